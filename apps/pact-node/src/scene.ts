@@ -18,6 +18,8 @@ export interface Scene {
   readonly pausedUnits: ReadonlySet<string>;
   /** The node is cut off, so it can change its interfaces without a reboot. */
   readonly isRescue: boolean;
+  /** The whole bundle takes back the entries from this one on. */
+  readonly undoes?: number | undefined;
   readonly askJournal?: AskJournal | undefined;
 }
 

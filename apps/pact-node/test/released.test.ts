@@ -11,7 +11,10 @@ import { hostAt } from '../src/system/host.ts';
 import { folderWith } from './scratch.ts';
 
 const RELEASED = join(import.meta.dirname, 'released');
-const FORMATS = Object.values(protocol).filter((each) => typeof each === 'object' && 'lineOf' in each);
+const UNRELEASED: readonly unknown[] = [protocol.INITIAL, protocol.PART];
+const FORMATS = Object.values(protocol).filter(
+  (each) => typeof each === 'object' && 'lineOf' in each && !UNRELEASED.includes(each),
+);
 
 describe.each(readdirSync(RELEASED))('the bundle and the records of %s', (release) => {
   const bytes = readFileSync(join(RELEASED, release, 'bundle'));

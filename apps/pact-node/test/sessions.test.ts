@@ -4,6 +4,7 @@ import { parseActivityBatch, type NodeActivity } from '@pact-journal/journal-sta
 import { parseItem } from '@pact-journal/boot-files/internal/protocol';
 import { expect, it } from 'vitest';
 import type { Bundle } from '../src/bundle/bundle.ts';
+import { readsBashrc } from '../src/sessions/callers.ts';
 import { RecordOutbox } from '../src/sessions/outbox.ts';
 import { ownersIn, People } from '../src/sessions/people.ts';
 import { parseLine } from '../src/sessions/system-log.ts';
@@ -142,4 +143,13 @@ it.each(['', '{"format":1', 'null', undefined])('records a gap if its file becom
   if (text === undefined) rmSync(`${host.state}/sessions.json`);
   else writeFileSync(`${host.state}/sessions.json`, text);
   expect(new RecordOutbox(host, 'n1').nextBatch()?.records).toMatchObject([{ type: 'gap' }]);
+});
+
+it.each([
+  ['# return\nif [ -f /etc/bashrc ]; then\n  . /etc/bashrc\nfi\n', true],
+  ['[ -z "$PS1" ] && return\n. /etc/bashrc\n', false],
+  ['# . /etc/bashrc\n', false],
+  [undefined, false],
+])("RHEL's bash reads /etc/bashrc with the ~/.bashrc %j: %s", (text, isRead) => {
+  expect(readsBashrc(folderWith(text === undefined ? {} : { '.bashrc': text }))).toBe(isRead);
 });

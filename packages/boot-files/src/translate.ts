@@ -9,7 +9,7 @@ import { kernelFiles, type FilledSysctls } from './kinds/kernel.ts';
 import { mountFiles } from './kinds/mounts.ts';
 import { networkFiles } from './kinds/network.ts';
 import { isStateOfService, serviceFiles } from './kinds/services.ts';
-import { textFile } from './system-file.ts';
+import { fileSpecOf, textFile } from './system-file.ts';
 import type { ItemsByKey, OmittedItem, SystemFile, Translation } from './system-file.ts';
 
 /** Configuration of some or all kinds. */
@@ -48,7 +48,9 @@ export function translate(config: PartialConfig, rules: FileRules): Translated {
       ...declared.edits.map(({ path }): OmittedItem => ({
         kind: 'files',
         key: path,
-        reason: 'only pact-node can edit a path of the image',
+        reason: fileSpecOf(config.files?.get(path) ?? REMOVED).initial
+          ? 'only pact-node can keep the changes of an initial content'
+          : 'only pact-node can edit a path of the image',
       })),
     ].map(leftOutLine),
     delivered: deliveredLines([...generated, ...declared.files]),

@@ -26,7 +26,7 @@ const messages: Readonly<Record<string, string>> = {
   'pact.config.FileDelta':
     'path=1 string; action=2 pact.config.DeltaAction; content_hash=3 ?string; mode=4 ?uint32; owner=5 ?string; previous=100 ?string; previous_mode=101 ?uint32; previous_owner=102 ?string; template=103 bool; previous_template=104 bool; details=105 pact.config.FileDetails; previous_details=106 pact.config.FileDetails',
   'pact.config.FileDetails':
-    'type=1 ?string; target=2 ?string; syntax=3 ?string; reload=4 pact.config.UnitList; restart=5 pact.config.UnitList; check=6 ?pact.config.TextList; run=7 ?pact.config.TextList; timeout=8 ?uint32; purge=9 ?bool; edit=10 ?string; replaces=11 ?pact.config.TextList; before=12 ?string; after=13 ?string; comment=14 ?string',
+    'type=1 ?string; target=2 ?string; syntax=3 ?string; reload=4 pact.config.UnitList; restart=5 pact.config.UnitList; check=6 ?pact.config.TextList; run=7 ?pact.config.TextList; timeout=8 ?uint32; purge=9 ?bool; edit=10 ?string; replaces=11 ?pact.config.TextList; before=12 ?string; after=13 ?string; comment=14 ?string; wait_for=15 pact.config.UnitList; initial=16 ?bool; part=17 ?string',
   'pact.config.TextList': 'texts=1 *string',
   'pact.config.UnitList': 'units=1 *string',
   'pact.config.NetworkDelta':

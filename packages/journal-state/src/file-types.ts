@@ -34,4 +34,10 @@ export interface FileSpec {
   readonly after?: string;
   /** Begins the two marker lines of a `block`. Default `#`. */
   readonly comment?: string;
+  /** `run` follows the start of these units. In a `Modify`, an empty list removes them. */
+  readonly wait_for?: readonly string[];
+  /** The node writes the content only if the file is missing or unchanged. Only a `Modify` has `false`, which removes it. */
+  readonly initial?: boolean;
+  /** The lines or the block add to other edits of a path. The key is that path, `#` and this name. */
+  readonly part?: string;
 }

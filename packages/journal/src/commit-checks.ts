@@ -22,7 +22,7 @@ export function commitChecks(member: Checked, compressor: OverlayCompressor): re
     { ofCallers: checkMounts },
     { first: (command) => (leads() || featureLevel() > FIRST_LEVEL ? levelWait.before(command) : undefined) },
     { first: (command) => (leads() ? overlayLimit.check(command) : undefined) },
-    { inOrder: (command) => (leads() ? checkContents(journal, command) : undefined) },
+    { inOrder: (command) => (leads() ? checkContents(journal, command, featureLevel()) : undefined) },
     precheckOf(machine, leads),
     { last: (propose, envelope) => secrecy.check(propose, envelope) },
     member.memoryCheck ?? {},

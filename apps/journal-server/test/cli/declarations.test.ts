@@ -15,6 +15,8 @@ const SITE = [
   'nodes = "e[1-2]"',
   `users.alice = { uid = 5001, groups = ["sudo"], ssh_keys = ["${KEY}"] }`,
   'unix_groups.ops = { gid = 5001, members = "alice, bob" }',
+  'users."a.b" = { password = "$6$salt$hidden" }',
+  'unix_groups.sudo = { exclusive = true }',
   'remove = { users = ["guest"], packages = ["telnet"] }',
   '[vclusters.east.files]',
   '"/usr/bin/wall" = { mode = "0700" }',
@@ -22,6 +24,8 @@ const SITE = [
   '"/etc/sudoers.d/" = { purge = true }',
   `"/etc/ssh/sshd_config" = { lines = [], replaces = '^Port\\s', check = ["sshd", "-tf", "%s"] }`,
   '"/etc/exports" = { block = "/a {{node.name}}", template = true, run = ["exportfs", "-ra"], timeout = 5 }',
+  '"/etc/limits" = { lines = ["a"], part = "gpu", run = ["true"], wait_for = "db" }',
+  '"/etc/state" = { content = "first", initial = true }',
 ].join('\n');
 
 let cluster: TestCluster;
@@ -238,4 +242,41 @@ it('check --strict accepts packages that the nodes manage', async () => {
   expect(
     await pact('check - --strict --manage-packages', [], '{"global":{"packages":{"nhc":"*"}}}'),
   ).toContain('is valid');
+});
+
+it('sets and removes wait_for and initial, and refuses them where they have no effect', async () => {
+  await pact('set files /etc/db --content a --run true --wait-for db,web.socket --initial --node n1');
+  await pact('set files /etc/db --content b --node n1');
+  expect(await specOf('/etc/db')).toEqual({
+    initial: true,
+    run: ['true'],
+    wait_for: ['db.service', 'web.socket'],
+  });
+  await pact('set files /etc/db --no-initial --node n1 --run', ['']);
+  expect(await specOf('/etc/db')).toBeUndefined();
+  for (const [options, text] of [
+    ['--content a --wait-for db', 'the item has no run'],
+    ['--line a --initial', 'only a whole content has it'],
+    ['--content a --part gpu', 'only lines or a block have it'],
+    ['--line a --part a/b', 'a name of letters'],
+  ])
+    expect(await refusal(`set files /etc/new ${options} --node n1`)).toContain(text);
+});
+
+it.each(['"hunter2"', '["hunter2"]', '"hunter2', '{ content = "hunter2" }'])(
+  'refuses the password %s without quoting it',
+  async (value) => {
+    const output = await refusal(
+      'commit -f - --format toml --node n1',
+      [],
+      `users.ada = { password = ${value} }`,
+    );
+    expect(output).toMatch(/users ada: password: expected (?:a|the) hash|unfinished string/u);
+    expect(output).not.toContain('hunter2');
+  },
+);
+
+it('warns that the end of a declaration leaves a former rule of sudo', async () => {
+  await pact('set files /etc/sudoers.d/ada --content rule --node n2');
+  expect(await pact('unset files /etc/sudoers.d/ada --node n2 --plan')).toContain('needs `absent` to go');
 });

@@ -3,7 +3,7 @@ import { beforeEach, expect, it } from 'vitest';
 import { declaring } from '../node/declaring.ts';
 import { inside, installDebian } from './debian.ts';
 
-const { applies, commit, ends, image, name, pact } = declaring();
+const { applies, attempt, commit, ends, image, name, pact } = declaring();
 const on = (script: string) => inside(image(), script);
 const accounts = () => on('cd /etc; sort passwd group gshadow subuid; cut -d: -f1,2,8 shadow | sort');
 const sysusers = (content: string, template = false) => ({
@@ -250,4 +250,112 @@ it('the accounts of a file in sysusers.d follow it, and survive a wrong line', a
   expect(on('getent group sudo; getent passwd guest')).toBe('sudo:x:27:\nguest:x:4001:4001::/tmp:/bin/sh');
   await undo();
   expect(accounts()).toBe(before);
+});
+
+it.each<[string, (named: boolean) => object]>([
+  ['groups', (named) => ({ users: { dave: { groups: named ? ['sudo'] : [] } } })],
+  ['members', (named) => ({ unix_groups: { sudo: { members: named ? ['dave'] : [] } } })],
+  ['sysusers.d', (named) => sysusers(named ? 'm dave sudo\n' : '# none\n')],
+])('a former membership ends when %s drops it', async (_, declaration) => {
+  on('useradd --groups adm,sudo dave');
+  await applies(declaration(true));
+  const undo = await applies(declaration(false));
+  expect(on('id -Gn dave')).toBe('dave adm');
+  await undo();
+  expect(on('id -Gn dave')).toBe('dave adm sudo');
+});
+
+it('neither an undone rollout nor a conflict drops a former membership', async () => {
+  on('useradd --uid 2050 --groups sudo dave');
+  await applies({ users: { dave: {} } });
+  const bad = { content: 'x', check: ['false', '%s'] };
+  image().put(
+    '/run/bad.json',
+    JSON.stringify({ users: { dave: { groups: ['sudo'] } }, files: { '/srv/x': bad } }),
+  );
+  image().watch();
+  const flags = [`--vcluster=${name()}`, '--rollout=1', '--healthy-for=1s', '--wait'];
+  const { stdout, stderr } = await attempt('commit', '-f', image().at('/run/bad.json'), ...flags);
+  expect(stdout + stderr).toContain('undone on 1 of 1');
+  await image().stop();
+  await applies({ users: { dave: { uid: 2050 } } });
+  expect(on('id -Gn dave')).toBe('dave sudo');
+  await applies({ users: { dave: { uid: 2050, groups: ['sudo'] } } });
+  await commit({ users: { dave: { uid: 2051, groups: ['sudo'] } } });
+  await ends('apply', 1);
+  expect(on('id -Gn dave')).toBe('dave sudo');
+});
+
+it('an exclusive group has only the members that any declaration names', async () => {
+  on('useradd --groups sudo dave; useradd --groups sudo erin');
+  const before = accounts();
+  const undo = await applies({
+    unix_groups: { sudo: { members: ['erin'], exclusive: true } },
+    users: { guest: { groups: ['sudo'] }, other: { group: 'sudo' } },
+  });
+  expect(on('getent group sudo')).toBe('sudo:x:27:erin,guest');
+  on('usermod --append --groups sudo daemon; useradd --gid sudo third');
+  expect(await ends('diff', 1)).toContain('the group sudo also has daemon, third');
+  expect(await ends('apply', 1)).toContain('sudo is the primary group of third');
+  on('userdel third');
+  await undo();
+  expect(accounts().replaceAll('erin,dave', 'dave,erin')).toBe(before);
+});
+
+it('a password follows its secret, shows nowhere, and has an undo', async () => {
+  on('echo root:image | chpasswd');
+  const before = on('grep ^root: /etc/shadow');
+  const [first = '', second = ''] = ['one', 'two'].map((word) => on(`openssl passwd -6 ${word}`));
+  const hashOf = (user: string) => on(`grep ^${user}: /etc/shadow | cut -d: -f2`);
+  const undo = await applies({ users: { root: { password: first }, guest: { password: first } } });
+  expect([hashOf('root'), hashOf('guest')]).toEqual([first, first]);
+  image().put('/run/hash', `${second}\r\n`);
+  const shown = [
+    await pact('set', 'users', 'root', '--password-from', image().at('/run/hash'), '--vcluster', name()),
+  ];
+  shown.push(await ends('apply', 0));
+  expect([hashOf('root'), hashOf('guest')]).toEqual([second, first]);
+  on('echo guest:manual | chpasswd');
+  shown.push(
+    await ends('diff', 1),
+    await pact('show', /committed (\d+)/u.exec(shown.join())?.[1] ?? ''),
+    await pact('log', '--vcluster', name()),
+  );
+  expect(shown.join()).toContain('the user guest has another password');
+  expect(shown.join()).not.toMatch(/\$[6y]\$/u);
+  expect(on(`grep -rlF '${second}' /etc/pact /run/pact-node | xargs stat -c %a | sort -u`)).toBe('600');
+  await commit({ users: { root: { password_variable: 'open' } }, variables: { open: '*' } });
+  expect(await ends('apply', 1)).toContain('the node has no secret variable open');
+  expect(hashOf('root')).toBe(second);
+  await undo();
+  expect(on('grep ^root: /etc/shadow')).toBe(before);
+});
+
+it('on a hardened image, an account ages only while it has a password', async () => {
+  on(
+    'sed -i "s/^PASS_MAX_DAYS.*/PASS_MAX_DAYS 60/" /etc/login.defs; useradd -D -f 35; echo GROUPS=audio >>/etc/default/useradd',
+  );
+  await applies({ users: { guest: {} } });
+  expect(on('chage --lastday 1 guest; su guest -c "id -Gn"')).toBe('guest');
+  on('echo guest:word | chpasswd');
+  await ends('apply', 0);
+  expect(on('grep guest /etc/shadow | cut -d: -f5,7')).toBe('60:35');
+  on('usermod --password "*" guest; chage --lastday 1 guest');
+  await ends('apply', 0);
+  expect(on('su guest -c "id -Gn"')).toBe('guest');
+});
+
+it('a new home directory comes before the paths in it', async () => {
+  const own = { content: 'declared\n', owner: 'carol:carol' };
+  const files = {
+    '/home/carol/.ssh/config': own,
+    '/home/carol/.profile': own,
+    '/etc/skel/.site': { content: 'x' },
+  };
+  const undo = await applies({ users: { carol: { uid: 2003 } }, files });
+  expect(on('cd /home/carol; stat -c "%U %a" . .ssh .bashrc .site; cat .profile')).toBe(
+    'carol 700\ncarol 755\ncarol 644\ncarol 644\ndeclared',
+  );
+  await undo();
+  expect(on('diff -r /etc/skel /home/carol')).toBe('Only in /home/carol: .site');
 });

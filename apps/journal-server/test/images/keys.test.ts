@@ -117,3 +117,15 @@ it('the drop-in stays as it is while sshd cannot answer', async () => {
   image().put(MAIN, INCLUDE);
   expect(working()).toBe('site declared');
 });
+
+it("a dropped key is reported while it is in the user's own file", async () => {
+  on('install -D -m 600 /declared.pub ~root/.ssh/authorized_keys');
+  const own = on('echo ~root/.ssh/authorized_keys');
+  await applies({ users: declared() });
+  await commit({ users: { root: {} } });
+  for (const command of ['apply', 'diff'])
+    expect(await ends(command, 1)).toContain(`still logs in: remove it from ${own}`);
+  expect(working()).toBe('declared');
+  await applies({ files: { [own]: { absent: true } } });
+  expect(working()).toBe('');
+});

@@ -138,3 +138,48 @@ it('a purged folder has only declared files, and the others return', async () =>
   await undo();
   expect([listed(), image().read('/etc/rules.d/README')]).toEqual([[...before, 'manual'].sort(), 'README']);
 });
+
+it('the parts of a path add to its edit in a wider scope, and each ends alone', async () => {
+  image().put('/etc/conf', 'a=1\nb=1\n');
+  const undoWider = await applies(file({ lines: ['a=2'], replaces: ['^a='], check: CHECK }));
+  const node = `--node=${name()}`;
+  await pact('set', 'files', '/etc/conf', '--line', 'c=1', '--part', 'gpu', node);
+  await applies(file({ block: 'text', part: 'site' }), node);
+  const block = '# BEGIN pact-journal site\ntext\n# END pact-journal site';
+  expect(image().read('/etc/conf')).toBe(`a=2\nb=1\nc=1\n${block}`);
+  for (const [line, problem] of [
+    ['bad', 'the check has ended'],
+    ['{{ variables.none }}', 'stays as it is'],
+  ]) {
+    await commit(file({ lines: [line], part: 'gpu', template: true }), node);
+    expect(await ends('apply', 1)).toContain(problem);
+    expect(image().read('/etc/conf')).toBe(`a=2\nb=1\nc=1\n${block}`);
+  }
+  appendFileSync(image().at('/etc/conf'), 'manual\n');
+  await pact('unset', 'files', '/etc/conf#gpu', node);
+  await undoWider();
+  expect(image().read('/etc/conf')).toBe(`a=1\nb=1\nmanual\n${block}`);
+  await commit(file({ content: 'whole' }));
+  expect(await ends('apply', 1)).toContain('the whole path is declared, so it can have no part');
+  await pact('unset', 'files', '/etc/conf#site', node);
+  await undoWider();
+  expect(image().read('/etc/conf')).toBe('a=1\nb=1\nmanual');
+});
+
+it('an initial content is replaced and removed only while it is unchanged', async () => {
+  image().put('/etc/image', 'image', 0o600);
+  await applies(file({ content: 'one\n' }, '/etc/grown'));
+  appendFileSync(image().at('/etc/grown'), 'job\n');
+  const paths = ['/etc/image', '/etc/grown', '/etc/conf'];
+  const initial = (content: string) => ({
+    files: Object.fromEntries(paths.map((path) => [path, { content, initial: true }])),
+  });
+  const texts = () => paths.map((path) => image().read(path));
+  await applies(initial('one\n'));
+  expect([...texts(), modeOf('/etc/image')]).toEqual(['image', 'one\njob', 'one', 0o600]);
+  await applies(initial('two\n'));
+  expect(texts()).toEqual(['image', 'one\njob', 'two']);
+  for (const path of paths) await pact('unset', 'files', path, '--vcluster', name());
+  await ends('apply', 0);
+  expect(texts()).toEqual(['image', 'one\njob', undefined]);
+});

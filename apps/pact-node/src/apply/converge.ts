@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { isOfKind, parseItem, textOf, type BundleItem } from '@pact-journal/boot-files/internal/protocol';
 import type { Bundle } from '../bundle/bundle.ts';
 import { withDerived } from '../bundle/derived.ts';
-import { isUsersJob } from '../jobs/commands.ts';
+import { isUsersJob, waits } from '../jobs/commands.ts';
 import { STAGES } from '../kinds/kind.ts';
 import { kindOf, KINDS_BY_STAGE, ownsPath } from '../kinds/table.ts';
 import { ExitError, messageOf, print } from '../messages.ts';
@@ -15,7 +15,7 @@ import { isCommand, loadRecords, type Job, type Origin } from '../state/records.
 import type { Host } from '../system/host.ts';
 import { isOwnUnit, UnitMemory } from '../units/memory.ts';
 import { startSkipped } from '../units/skipped.ts';
-import { runUnitJobs } from '../units/starting.ts';
+import { reloadSshd, runUnitJobs } from '../units/starting.ts';
 import { prepareUnits } from '../units/stopping.ts';
 import { CommandJobs } from './command-jobs.ts';
 import { arrange, derive, deriveFromResult, recallRecords } from './derive.ts';
@@ -213,7 +213,10 @@ class Run {
       const stage = ready[0]?.stage;
       if (stage === undefined) return tried.size > 0;
       const isPut = ({ itemId }: Job): boolean => tried.has(itemId) && this.#declaredIds.has(itemId);
-      if (stage === STAGES.packages) await this.#commands.run(isPut);
+      if (stage === STAGES.packages) {
+        await reloadSshd(this.#scene, isPut);
+        await this.#commands.run((job) => isPut(job) && !waits(job));
+      }
       // systemd-sysusers can add owners that no item has.
       if (
         stage >= STAGES.paths &&
@@ -242,7 +245,7 @@ class Run {
       state: { jobs },
     } = this.#scene;
     await runSystemJobs(this.#scene, () => true);
-    const hasRunCommands = await this.#commands.run(() => true);
+    const hasRunCommands = await this.#commands.run((job) => !waits(job));
     const ofUnits = new Map([...jobs].filter(([, job]) => !isCommand(job)));
     if (!host.hasSystemd) for (const key of ofUnits.keys()) jobs.delete(key);
     if (!host.hasSystemd || ofUnits.size + this.#memory.before.size === 0) return hasRunCommands;
@@ -305,12 +308,15 @@ class Run {
         if (difference === undefined) this.#wereRight.add(item.id);
       const hasChanged = (await this.#execute()) || state.jobs.size > 0;
       if (host.isLive) await afterSteps(host).catch(() => (isStored = false));
-      const hasRunUnits = !(hasChanged && (await isOutdated())) && (await this.#runJobs());
+      const isComplete = !(hasChanged && (await isOutdated()));
+      const hasRunUnits = isComplete && (await this.#runJobs());
       const hasWorked = [...this.#changes.values()].some(({ finding }) => finding.item.name !== '');
       const asksAgain = host.hasSystemd && !host.isBooting && (hasWorked || this.#options.task === 'correct');
       const hasStarted = asksAgain && (await startSkipped(this.#scene, this.#memory, this.#origin));
+      // During a boot, the units wait for this program, so `watch` runs these commands.
+      const hasWaited = isComplete && !host.isBooting && (await this.#commands.run(waits));
       // On a running system, one file can change how all others look, as nsswitch.conf does with their owners.
-      const isWide = hasRunUnits || hasStarted || (hasWorked && host.isLive);
+      const isWide = hasRunUnits || hasStarted || hasWaited || (hasWorked && host.isLive);
       if (hasChanged || isWide)
         await this.#observe(
           (item) => !ownsPath(item) || this.#changes.has(item.id) || (isWide && !this.#isStillRight(item)),
@@ -347,6 +353,7 @@ export async function converge(host: Host, declared: Bundle, options: ConvergeOp
     inEffect,
     pausedUnits: new Set(),
     isRescue: options.isRescue ?? false,
+    undoes: options.undoes,
     askJournal: options.askJournal,
   };
   const recall = async (): Promise<boolean> => canWrite && recallRecords({ ...scene, bundle: declared });

@@ -1,6 +1,7 @@
 /** Asks all kinds for the items and records that a run needs besides the declared ones. */
 import type { Bundle } from '../bundle/bundle.ts';
 import type { DerivedItem } from '../bundle/derived.ts';
+import { withParts } from '../kinds/paths/parts.ts';
 import { KINDS_BY_STAGE } from '../kinds/table.ts';
 import type { Scene } from '../scene.ts';
 
@@ -12,7 +13,7 @@ export async function recallRecords(scene: Scene): Promise<boolean> {
 }
 
 export async function derive(scene: Scene): Promise<Bundle> {
-  let { bundle } = scene;
+  let bundle = withParts(scene);
   for (const kind of KINDS_BY_STAGE) bundle = (await kind.derive?.({ ...scene, bundle })) ?? bundle;
   return bundle;
 }

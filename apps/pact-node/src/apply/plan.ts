@@ -107,7 +107,7 @@ function planDeclaration(
 
   const isHarmed =
     known?.harmedBy !== undefined && known.harmedBy.since >= (situation.repairsFrom ?? Infinity);
-  const isAffected = isHeir || isHarmed || situation.wereRight.has(item.id);
+  const isAffected = isHeir || isHarmed || finding.isOverdue === true || situation.wereRight.has(item.id);
   if (isSettled && !isAffected && !situation.corrects && obstacle === undefined) return undefined;
 
   let record = recordOfDeclaration(item, known, situation);
@@ -124,7 +124,7 @@ function planDeclaration(
   if (action === 'wait' && isSettled && !isAffected && !situation.corrects) record = known;
   return {
     action,
-    stage: kindOf(item).stageOf?.(item, situation.header) ?? kindOf(item).stage,
+    stage: kindOf(item).stageOf?.(item, finding.sight.scene) ?? kindOf(item).stage,
     finding,
     jobs,
     released: [],
@@ -153,8 +153,16 @@ export function plan(situation: Situation): readonly PlannedStep[] {
     [...endings, ...steps].some(
       ({ stage, action }) => stage === STAGES.packages && (action === 'put' || action === 'restore'),
     );
-  // The original of an item is what packages bring, or what the end of another item restores.
-  const isTooEarly = ({ stage, finding: { item, present = [] } }: PlannedStep): boolean =>
+  const awaited = steps.flatMap(({ finding: { awaitedBelow } }) => awaitedBelow ?? []);
+  // A link can take the place of a home directory.
+  const isBelowAwaited = (item: BundleItem): boolean =>
+    awaited.some(
+      (path) =>
+        item.key.startsWith(`${path}/`) || (item.key === path && kindOf(item).redirects === undefined),
+    );
+  // The original of an item is what packages or a new home directory bring, or what the end of another item restores.
+  const isTooEarly = ({ action, stage, finding: { item, present = [] } }: PlannedStep): boolean =>
+    (action === 'put' && ownsPath(item) && isBelowAwaited(item)) ||
     (ending.has(item.key) && [kindOf(item).owns, ending.get(item.key)].includes('part')) ||
     (changesPackages && stage > STAGES.packages && !present.some(([subject]) => handedOver.has(subject)));
   return [

@@ -6,6 +6,8 @@ import {
   type BundleItem,
 } from '@pact-journal/boot-files/internal/protocol';
 import { isCommandJob } from '../jobs/commands.ts';
+import { withoutPart } from '../kinds/paths/parts.ts';
+import { cached } from '../scene.ts';
 import type { ItemRecord, Origin } from '../state/records.ts';
 
 const EARLIER_VERSIONS_MAX = 16;
@@ -16,11 +18,15 @@ export interface BundleArrival {
   readonly undoes?: number | undefined;
 }
 
+const withoutParts = cached((names: ReadonlySet<string>) => new Set([...names].map(withoutPart)));
+
 export function originOf(
   { name }: BundleItem,
   { header: { sequence, rollout }, undoes }: BundleArrival,
 ): Origin {
-  return { since: sequence, undoes, rollout: rollout?.names?.has(name) === false ? undefined : rollout?.id };
+  const names = rollout?.names;
+  const isOwn = names === undefined || names.has(name) || withoutParts(names).has(name);
+  return { since: sequence, undoes, rollout: isOwn ? rollout?.id : undefined };
 }
 
 /** A new command takes the place of the old one. */

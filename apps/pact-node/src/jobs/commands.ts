@@ -21,13 +21,18 @@ const encoded = (command: TimedCommand): string => Buffer.from(JSON.stringify(co
 const decoded = (text: string): TimedCommand =>
   JSON.parse(Buffer.from(text, 'base64url').toString()) as TimedCommand;
 
-export const runJob = (command: TimedCommand): string => `run/${encoded(command)}`;
+/** The units that it waits for follow a `=`, which ends base64. */
+export const runJob = (command: TimedCommand, units: readonly string[] = []): string =>
+  `run/${encoded(command)}${units.length === 0 ? '' : `=${units.join()}`}`;
 export const loadJob = (path: string): string => `load/${encodeURI(path)}`;
 /** A check stands among the jobs of a line, because it is no part of the item's version. */
 export const checkJob = (command: TimedCommand): string => CHECK + encoded(command);
 
 export const isCommandJob = (job: string): boolean => job.startsWith('run/') || job.startsWith('load/');
 export const isUsersJob = ({ verb, target }: Job): boolean => `${verb}/${target}` === USERS_JOB;
+export const awaitedUnits = ({ verb, target }: Job): readonly string[] =>
+  (verb === 'run' ? target.split('=')[1]?.split(',') : undefined) ?? [];
+export const waits = (job: Job): boolean => awaitedUnits(job).length > 0;
 export const isCheck = (job: string): boolean => job.startsWith(CHECK);
 
 /** Returns the command of a check for the file with this path. */
@@ -38,7 +43,7 @@ export function checkOf(job: string, path: string): TimedCommand {
 
 /** Returns undefined if the job has nothing to do. */
 export function commandOfJob(host: Host, verb: string, target: string): TimedCommand | undefined {
-  if (verb === 'run') return decoded(target);
+  if (verb === 'run') return decoded(target.replace(/=.*/u, ''));
   const words = loaderOf(decodeURI(target))?.(host, decodeURI(target));
   return words && [120, ...words];
 }

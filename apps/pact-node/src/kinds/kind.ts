@@ -11,20 +11,21 @@ import type { Scene } from '../scene.ts';
 import type { Job } from '../state/records.ts';
 import type { Host } from '../system/host.ts';
 
-/** The node is observed again after each stage. Packages need their sources and fixed IDs, and bring groups and files. */
+/** The node is observed again after each stage. Packages need their sources and fixed IDs, and bring groups and files. They can be slow. */
 export const STAGES = {
   endings: 0,
   sources: 1,
   groups: 2,
   users: 3,
-  packages: 4,
-  otherUsers: 5,
-  members: 6,
-  paths: 7,
-  modules: 8,
-  system: 9,
-  units: 10,
-  last: 11,
+  logins: 4,
+  packages: 5,
+  otherUsers: 6,
+  members: 7,
+  paths: 8,
+  modules: 9,
+  system: 10,
+  units: 11,
+  last: 12,
 } as const;
 
 /**
@@ -83,6 +84,10 @@ export interface Circumstances<Original = unknown> {
   readonly obstacle?: Reason | typeof LATER;
   /** The folders that `put` creates. */
   readonly newFolders?: readonly string[];
+  /** The paths at and below this one wait for its step. */
+  readonly awaitedBelow?: string;
+  /** Its difference is no manual change, so each run corrects it. */
+  readonly isOverdue?: boolean;
   /** The jobs of `put`, besides the declared ones. */
   readonly jobs?: readonly string[];
   /** The system is about to change it. */
@@ -123,7 +128,7 @@ export interface KindRules<Item extends BundleItem = BundleItem> {
   readonly format: { readonly type: string; read(item: BundleItem): Item | undefined };
   readonly stage: number;
   /** Returns the stage of one item, if that can differ from `stage`. */
-  stageOf?(item: BundleItem, header: BundleHeader): number;
+  stageOf?(item: BundleItem, scene: Scene): number;
   /** Its items also end in `stage`. Others end before all stages. */
   readonly endsInStage?: boolean;
   /** Its items come before the others of their stage. */

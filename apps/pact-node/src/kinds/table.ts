@@ -1,7 +1,9 @@
 /** All kinds of items. */
 import type { BundleItem } from '@pact-journal/boot-files/internal/protocol';
-import { groupKind, memberKind } from './accounts/groups.ts';
+import { groupKind } from './accounts/groups.ts';
 import { homeKind } from './accounts/home.ts';
+import { exclusiveKind, memberKind } from './accounts/members.ts';
+import { shadowKind } from './accounts/shadow.ts';
 import { userKind } from './accounts/user.ts';
 import { moduleKind, tmpfileKind } from './commands/effects.ts';
 import { commandLineKind, hostnameKind } from './kernel.ts';
@@ -13,6 +15,7 @@ import { packageKind } from './packages/package.ts';
 import { directoryKind } from './paths/directory.ts';
 import { editKind } from './paths/edit.ts';
 import { absentKind, fileKind, linkKind } from './paths/file.ts';
+import { initialKind } from './paths/initial.ts';
 import { purgeKind } from './paths/purge.ts';
 import { recorderKind } from './recording/items.ts';
 import { noteKind, omittedKind, problemKind, unknownKind } from './reports.ts';
@@ -36,14 +39,17 @@ const KINDS = [
   withStores(purgeKind),
   withStores(absentKind),
   withStores(linkKind),
+  withStores(initialKind),
   withStores({ ...fileKind, recall: recallHeldItems }),
   withStores(directoryKind),
   mountKind,
   moduleKind,
+  shadowKind,
   memberKind,
   kernelKind,
   packageKind,
   userKind,
+  exclusiveKind,
   groupKind,
   noteKind,
   problemKind,

@@ -2,6 +2,7 @@
 import { realpathSync } from 'node:fs';
 import { basename } from 'node:path';
 import { ifReadable, readText } from '@pact-journal/host-capture/internal/readers';
+import { textOfUser } from '../system/files.ts';
 import { SCRIPT_PATH } from './script.ts';
 
 const CALL = `/bin/bash -p ${SCRIPT_PATH}`;
@@ -45,5 +46,12 @@ export function startupFilesOf(shell: string): readonly string[] {
   return CALLERS.find(({ program }) => program === name)?.paths ?? [];
 }
 
-export const recordsCommands = (shell: string): boolean =>
-  startupFilesOf(shell).some((path) => readText(path)?.includes(SCRIPT_PATH) === true);
+/** RHEL's bash reads `/etc/bashrc` only through the user's own file, which can return before that. */
+export const readsBashrc = (home: string): boolean =>
+  /\breturn\b|\/etc\/bashrc/u.exec(textOfUser(`${home}/.bashrc`).replaceAll(/^\s*#.*/gmu, ''))?.[0] ===
+  '/etc/bashrc';
+
+export const recordsCommands = (shell: string, home: string): boolean =>
+  startupFilesOf(shell).some(
+    (path) => readText(path)?.includes(SCRIPT_PATH) === true && (path !== '/etc/bashrc' || readsBashrc(home)),
+  );

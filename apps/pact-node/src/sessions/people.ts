@@ -72,10 +72,11 @@ export class People {
   /** Returns the login shell of an account if it records no commands. The node reports root's as a difference. */
   async silentShellOf(account: string): Promise<string | undefined> {
     if (account === 'root') return undefined;
-    const shell = (await this.#host.programs.run('getent', ['passwd', '--', account])).stdout
+    const [home = '', shell] = (await this.#host.programs.run('getent', ['passwd', '--', account])).stdout
       .trim()
-      .split(':')[6];
-    return shell === undefined || recordsCommands(shell) ? undefined : shell || '/bin/sh';
+      .split(':')
+      .slice(5);
+    return shell === undefined || recordsCommands(shell, home) ? undefined : shell || '/bin/sh';
   }
 
   /** `proof` is what sshd logs about the key. Other users than root can trust their own authority, so their account stays visible. */

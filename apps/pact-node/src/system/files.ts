@@ -87,3 +87,11 @@ export function readJson(path: string): unknown {
     return undefined;
   }
 }
+
+const USER_FILE_BYTES_MAX = 1024 ** 2;
+
+/** Returns an empty text unless it is a small file. A user can put a pipe in its place. */
+export function textOfUser(path: string): string {
+  const stat = ifReadable(() => statSync(path));
+  return stat?.isFile() === true && stat.size <= USER_FILE_BYTES_MAX ? (readText(path) ?? '') : '';
+}

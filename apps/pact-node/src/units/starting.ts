@@ -2,6 +2,7 @@
 import type { Reason } from '@pact-journal/boot-files/internal/protocol';
 import type { Scene } from '../scene.ts';
 import type { Job, Origin } from '../state/records.ts';
+import type { Host } from '../system/host.ts';
 import { declaredStates, isDeclaredOff, isOwnUnit, type UnitMemory } from './memory.ts';
 import { canBeOwed, stopUnits } from './stopping.ts';
 import {
@@ -44,6 +45,25 @@ export async function findBlocked(
   return units.filter((unit) =>
     reachedFrom(unit, lookup, requirementsOf).some((each) => blocks(lookup(each), each === unit)),
   );
+}
+
+const isSshd = (unit: string): boolean => /^sshd?\.service$/u.test(unit);
+
+/** An sshd that a socket has started ends at a reload, because it cannot bind its port. A restart keeps its sessions. */
+async function reloadVerb(host: Host, unit: UnitFacts): Promise<string> {
+  const sockets = isSshd(unit.Id) ? unitsIn(unit, ['TriggeredBy']) : [];
+  const hasSocket = sockets.map(await showUnits(host, sockets)).some(isRunning);
+  return isRunning(unit) && !hasSocket ? 'reload-or-restart' : 'restart';
+}
+
+/** Lets sshd read its new files before the slow packages. The job stays, and reports a failure when it runs again. */
+export async function reloadSshd({ host, state }: Scene, isDue: (job: Job) => boolean): Promise<void> {
+  const job = [...state.jobs.values()].find(
+    (each) => each.verb.startsWith('re') && isSshd(each.target) && isDue(each),
+  );
+  if (job === undefined || !host.hasSystemd) return;
+  const unit = (await showUnits(host, [job.target]))(job.target);
+  if (!isStopped(unit)) await systemctl(host, await reloadVerb(host, unit), [unit.Id], '--no-block');
 }
 
 class JobRun {
@@ -125,7 +145,7 @@ class JobRun {
   async reload(): Promise<void> {
     for (const [unit, origin] of this.#units('reload')) {
       if (isStopped(this.#before(unit))) continue;
-      const verb = isRunning(this.#before(unit)) ? 'reload-or-restart' : 'restart';
+      const verb = await reloadVerb(this.#scene.host, this.#before(unit));
       if (
         !(await this.#launch(verb, [[unit, origin]])) &&
         isRunning((await showUnits(this.#scene.host, [unit]))(unit))

@@ -118,3 +118,26 @@ it.each(Object.entries(PLANTS))('finds the planted bug %s', async (_, bug) => {
   };
   await expect(tryAll()).rejects.toThrow(/seed \d+, with a kill/u);
 });
+
+it('a command waits for its unit, also through a boot, and not after the unit has gone', async () => {
+  const machine = new Machine();
+  onTestFinished(() => machine.remove());
+  const commands = { run: ['compile'], wait_for: ['idle.service'] };
+  const items = [file('/srv/source', 'new'), { type: 'commands', path: '/srv/source', commands }] as const;
+  const run = async (bundle: Bundle, isBooting = false) => {
+    const outcome = await machine.run((host) => converge({ ...host, isBooting }, bundle, { task: 'follow' }));
+    return [
+      machine.facts()['/srv/compiled'],
+      ...(outcome?.differences.map(({ reason }) => reason.detail) ?? []),
+    ];
+  };
+  expect(await run(bundleOf(1, items), true)).toEqual([undefined]);
+  expect(await run(bundleOf(1, items))).toEqual([
+    undefined,
+    'the command waits for idle.service, which does not run',
+  ]);
+  expect(
+    await run(bundleOf(2, [...items, { type: 'unit', unit: 'idle.service', state: 'enabled' }])),
+  ).toEqual(['644 new']);
+  expect(await run(bundleOf(3))).toEqual(['644 new']);
+});

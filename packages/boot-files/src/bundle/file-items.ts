@@ -75,11 +75,20 @@ export function fileItems(
 /** Without a mode, a user or a group, the path keeps the one that it has. */
 function editItem(
   file: SystemFile,
-  { mode, owner = '', edit, replaces, before, after, comment }: FileSpec,
+  { mode, owner = '', edit, replaces, before, after, comment, initial, part }: FileSpec,
 ): ManifestItem {
   const [{ path, content }, isPrivate] = [file, !isReadableByAll(file.mode)];
+  if (initial === true) {
+    const whole = generatedItem(
+      mode === undefined ? file : { ...file, mode },
+      `files ${path}`,
+      owner,
+      isPrivate,
+    );
+    return whole.type === 'file' ? { ...whole, type: 'initial', isPrivate } : whole;
+  }
   return {
-    type: 'edit',
+    type: part === undefined ? 'edit' : 'part',
     key: path,
     name: `files ${path}`,
     path,
@@ -90,7 +99,7 @@ function editItem(
       .map((part) => part && accountOf(part))
       .join(':'),
     isSecret: isPrivate,
-    rules: { edit, replaces, before, after, comment },
+    rules: { edit, replaces, before, after, comment, part },
     file,
     isPrivate,
   };
@@ -99,11 +108,17 @@ function editItem(
 /** These are separate items, so that an older node still gets the path itself, and reports what it cannot do. */
 function companionsOf(
   { type, key, name, jobs = [] }: ManifestItem,
-  { check, run, timeout, purge }: FileSpec,
+  { check, run, timeout, wait_for, purge }: FileSpec,
 ): readonly ManifestItem[] {
   const companions: ManifestItem[] = [];
   if ((check ?? run) !== undefined)
-    companions.push({ type: 'commands', key, name, path: key, commands: { check, run, timeout } });
+    companions.push({
+      type: 'commands',
+      key,
+      name,
+      path: key,
+      commands: { check, run, timeout, wait_for: wait_for?.map(unitOf) },
+    });
   if (purge === true) companions.push({ type: 'purge', key, name, path: key, jobs });
   if ((type === 'file' || type === 'absent') && accountAt(key) !== undefined)
     companions.push({ type: 'account', key, name, path: key });

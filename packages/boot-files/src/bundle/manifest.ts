@@ -138,7 +138,9 @@ function listOf({ type, key }: ManifestItem): (typeof LISTS)[number] {
     case 'link':
     case 'absent':
       return key === VERSION_PATH ? 'last' : SYSUSERS_PATH.test(key) ? 'users' : 'files';
+    case 'initial':
     case 'edit':
+    case 'part':
     case 'purge':
     case 'commands':
     case 'account':
@@ -161,7 +163,7 @@ function listOf({ type, key }: ManifestItem): (typeof LISTS)[number] {
 }
 
 function jobsOf({ type, key, jobs = [] }: ManifestItem): readonly string[] {
-  if (!['file', 'link', 'absent', 'edit', 'purge'].includes(type)) return jobs;
+  if (!['file', 'initial', 'link', 'absent', 'edit', 'part', 'purge'].includes(type)) return jobs;
   if (SYSUSERS_PATH.test(key)) return [...jobs, 'system/users'];
   return /^(?:\/usr(?:\/local)?|\/etc|\/run)?(?:\/lib)?\/systemd\/system(?:\/|\.conf)/u.test(key)
     ? [...jobs, 'system/units']

@@ -25,6 +25,8 @@ export type { TemplateJournal } from '../templates/values.ts';
 export {
   accountAt,
   GROUPS_FOLDER,
+  hasTakeoverField,
+  isPasswordHash,
   problemOfAccount,
   problemOfAccountFile,
   USERS_FOLDER,
@@ -36,3 +38,4 @@ export { LOADED_PATHS } from '../kinds/loaded-paths.ts';
 export type { RemoteRenderer } from '../templates/remote.ts';
 export { renderRemotely } from '../templates/remote-site.ts';
 export { applyOwnPatch, checksumsOfPieces } from '../bundle/own-patch.ts';
+export { VARIABLES_FOLDER } from '@pact-journal/journal-state/internal/config';

@@ -14,12 +14,16 @@ export interface UnixUser {
   readonly system?: boolean;
   readonly locked?: boolean;
   readonly create_home?: boolean;
+  /** The name of the secret variable that has the hash of the password. */
+  readonly password_variable?: string;
   readonly absent?: boolean;
 }
 
 export interface UnixGroup {
   readonly gid?: number | undefined;
   readonly members?: readonly string[];
+  /** It has only the members that a declaration names. */
+  readonly exclusive?: boolean;
   readonly system?: boolean;
   readonly absent?: boolean;
 }
@@ -52,6 +56,13 @@ export const isAccountId: Rule[0] = (value) =>
   value < 2 ** 32 - 1 &&
   value !== 65_535;
 
+/** As in /etc/shadow. `*` and `!` stand for no password. */
+export const isPasswordHash = (text: string): boolean => /^(?:!?(?:\$[\w+,./=-]*){3,6}|[!*])$/u.test(text);
+
+/** Returns true if the text of an account has a field that needs feature level 12. */
+export const hasTakeoverField = (text: string): boolean =>
+  /"(?:exclusive|password_variable)"\s*:/u.test(text);
+
 /** A key consists of fields with their lengths, so a shortened one is recognized. */
 function isPublicKey(line: unknown): boolean {
   if (typeof line !== 'string' || /^\s*#|\p{Cc}/u.test(line)) return false;
@@ -82,9 +93,13 @@ const RULES: Readonly<Record<AccountType, Readonly<Record<string, Rule>>>> = {
     system: FLAG,
     locked: FLAG,
     create_home: FLAG,
+    password_variable: [matches(/^[\w-]+$/u), 'the name of a secret variable'],
     absent: FLAG,
   } satisfies Record<keyof UnixUser, Rule>,
-  group: { gid: ID, members: NAMES, system: FLAG, absent: FLAG } satisfies Record<keyof UnixGroup, Rule>,
+  group: { gid: ID, members: NAMES, exclusive: FLAG, system: FLAG, absent: FLAG } satisfies Record<
+    keyof UnixGroup,
+    Rule
+  >,
 };
 
 /** Returns the field and what is wrong, or undefined. It quotes no value, because the declaration can be secret. */

@@ -61,7 +61,7 @@ export function declaredFiles(
 ): Translation & {
   readonly owners: readonly string[];
   readonly actions: readonly FileAction[];
-  /** Their contents are only parts of files, so no archive has them. */
+  /** Their contents are only parts of files, or initial ones, so no archive has them. */
   readonly edits: readonly SystemFile[];
 } {
   const edits: SystemFile[] = [];
@@ -77,7 +77,8 @@ export function declaredFiles(
       if (item !== REMOVED) leftOut.push({ kind: 'files', key: path, reason: made });
       continue;
     }
-    if (made.file !== undefined && fileSpecOf(item).edit !== undefined) {
+    const { edit, initial } = fileSpecOf(item);
+    if (made.file !== undefined && (edit ?? initial) !== undefined) {
       edits.push({ ...made.file, mode: isPrivateFile(item, rules) ? SECRET_MODE : MODE });
       continue;
     }

@@ -5,29 +5,32 @@ import { itemFormat, type BundleItem, type FieldsOf, type ItemFormat, type ItemH
 
 type OfSpec<Field extends keyof FileSpec> = { readonly [Name in Field]?: FileSpec[Name] | undefined };
 
-export type EditRules = OfSpec<'edit' | 'replaces' | 'before' | 'after' | 'comment'>;
+export type EditRules = OfSpec<'edit' | 'replaces' | 'before' | 'after' | 'comment' | 'part'> & {
+  /** Only the node adds these. Their contents follow the edit's own one, and begin at the byte `start`. */
+  readonly parts?: readonly (EditRules & { readonly start: number })[] | undefined;
+};
 
 const [path, sha256, isSecret] = [field.text, field.text, field.flag('secret', 'public')];
 /** `USER:GROUP`, as names or numbers. */
 const owner = field.text;
 
-export const FILE = itemFormat('file', { path, sha256, mode: field.mode, owner, isSecret });
+const wholeFile = { path, sha256, mode: field.mode, owner, isSecret };
+/** Without a mode, a user or a group, the path keeps the one that it has. */
+const edit = { path, sha256, mode: field.modeOrEmpty, owner, isSecret, rules: field.json<EditRules>() };
+
+export const FILE = itemFormat('file', wholeFile);
+/** Its own type keeps an older node from overwriting the file. */
+export const INITIAL = itemFormat('initial', wholeFile);
 export const LINK = itemFormat('link', { path, target: field.text });
 export const DIRECTORY = itemFormat('directory', { path, mode: field.mode, owner });
 export const ABSENT = itemFormat('absent', { path });
-/** Without a mode, a user or a group, the path keeps the one that it has. */
-export const EDIT = itemFormat('edit', {
-  path,
-  sha256,
-  mode: field.modeOrEmpty,
-  owner,
-  isSecret,
-  rules: field.json<EditRules>(),
-});
+export const EDIT = itemFormat('edit', edit);
+/** Its `path` ends with `#NAME`. The node joins all parts of a path to one edit. */
+export const PART = itemFormat('part', edit);
 export const PURGE = itemFormat('purge', { path });
 export const COMMANDS = itemFormat('commands', {
   path,
-  commands: field.json<OfSpec<'check' | 'run' | 'timeout'>>(),
+  commands: field.json<OfSpec<'check' | 'run' | 'timeout' | 'wait_for'>>(),
 });
 /** Says that the file with this path declares a user or a group. */
 export const ACCOUNT = itemFormat('account', { path });
@@ -67,7 +70,7 @@ export const MOUNT = itemFormat('mount', {
 export const UNIT = itemFormat('unit', { unit: field.text, state: field.text });
 export const OMITTED = itemFormat('omitted', { reason: field.text });
 
-const PATH_FORMATS = [FILE, LINK, DIRECTORY, ABSENT, EDIT, PURGE] as const;
+const PATH_FORMATS = [FILE, INITIAL, LINK, DIRECTORY, ABSENT, EDIT, PART, PURGE] as const;
 const FORMATS = [
   ...PATH_FORMATS,
   ...([COMMANDS, ACCOUNT, PACKAGE, SYSCTL, HOSTNAME, COMMAND_LINE, INTERFACE, MOUNT, UNIT, OMITTED] as const),
@@ -91,4 +94,4 @@ export const isPath = ({ type }: { readonly type: string }): boolean => PATH_TYP
 
 /** Returns the item if it has a content. */
 export const withContent = (item: BundleItem): ReturnType<typeof FILE.read> | ReturnType<typeof EDIT.read> =>
-  FILE.read(item) ?? EDIT.read(item);
+  FILE.read(item) ?? EDIT.read(item) ?? INITIAL.read(item) ?? PART.read(item);

@@ -52,7 +52,11 @@ export async function accountDelta(
       `${table} ${name}: is declared as absent: unset it first, or use "commit -f"`,
     );
   const kept = given['absent'] === true ? {} : present;
-  const fields = Object.entries({ ...kept, ...given }).filter(([, value]) => String(value) !== '');
+  const fields = Object.entries({
+    ...kept,
+    ...('password' in given && { password_variable: '' }),
+    ...given,
+  }).filter(([, value]) => String(value) !== '');
   const delta = deltaOfDocument(
     files.takeFrom({ [table]: { [name]: Object.fromEntries(fields) } }, '-', 'set'),
     'set',
@@ -60,5 +64,5 @@ export async function accountDelta(
   // With `previous`, the journal refuses to overwrite a change that has arrived since.
   return scope !== 'Global' && 'Group' in scope
     ? delta
-    : { ...delta, files: delta.files.map((item) => ({ ...item, previous })) };
+    : { ...delta, files: delta.files.map((item) => (item.key === path ? { ...item, previous } : item)) };
 }

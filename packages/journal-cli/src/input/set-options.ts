@@ -30,6 +30,10 @@ export function addManagedOptions(command: Command): Command {
     )
     .option('--run <command>', 'runs after a change and after its undo', commandIn('--run'))
     .option('--timeout <seconds>', 'time limit of --check and of --run, default 60')
+    .option('--wait-for <units>', '--run follows the start of these units, separated by commas')
+    .option('--initial', 'the node keeps later changes of the content')
+    .option('--no-initial', 'the node compares the content again')
+    .option('--part <name>', 'the lines or the block add to other edits of the path')
     .option('--purge', 'the path is a directory without undeclared files')
     .option('--no-purge', 'undeclared files can stay')
     .option('--line <text>', "a line in the image's file, repeatable", collect)
@@ -46,11 +50,15 @@ export function addManagedOptions(command: Command): Command {
     .option('--create-home', 'create the home directory of a user')
     .option('--no-create-home', 'do not create it')
     .option('--ssh-key <key>', 'public SSH key of a user, repeatable', collect)
+    .option('--password-from <file>', "file with the hash of a user's password", (source) => ({ source }))
+    .option('--password-variable <name>', 'secret variable with that hash')
     .option('--locked', 'the user cannot log in')
     .option('--no-locked', 'the user can log in again')
     .option('--system', 'the user or Unix group belongs to a service')
     .option('--gid <number>', 'ID of a Unix group')
-    .option('--members <names>', 'users in a Unix group, separated by commas');
+    .option('--members <names>', 'users in a Unix group, separated by commas')
+    .option('--exclusive', 'the Unix group has only declared members')
+    .option('--no-exclusive', 'it can have others');
 }
 
 /** `--group` selects nodes. */
@@ -58,6 +66,9 @@ const OPTION_OF_FIELD: Readonly<Record<string, string>> = {
   group: 'primaryGroup',
   ssh_keys: 'sshKey',
   create_home: 'createHome',
+  password: 'passwordFrom',
+  password_variable: 'passwordVariable',
+  wait_for: 'waitFor',
 };
 
 export const optionOf = (field: string): string => OPTION_OF_FIELD[field] ?? field;

@@ -119,7 +119,7 @@ const files: Mapping<config.FileDelta> = {
 function detailsToWire(spec: FileSpec = {}): config.FileDetails | undefined {
   const { mode: _mode, owner: _owner, template: _template, ...details } = spec;
   if (Object.values<unknown>(details).every((value) => value === undefined)) return undefined;
-  const { check, reload, replaces, restart, run, ...plain } = details;
+  const { check, reload, replaces, restart, run, wait_for, ...plain } = details;
   return {
     ...plain,
     reload: reload && { units: [...reload] },
@@ -127,6 +127,7 @@ function detailsToWire(spec: FileSpec = {}): config.FileDetails | undefined {
     check: check && { texts: [...check] },
     replaces: replaces && { texts: [...replaces] },
     run: run && { texts: [...run] },
+    waitFor: wait_for && { units: [...wait_for] },
   };
 }
 
@@ -144,7 +145,9 @@ function withDetails(
     ...present('check', details.check?.texts),
     ...present('comment', details.comment),
     ...present('edit', wordOf(details.edit, ['attributes', 'block', 'lines'] as const, `${at}.edit`)),
+    ...present('initial', details.initial),
     ...permissions,
+    ...present('part', details.part),
     ...present('purge', details.purge),
     ...present('reload', details.reload?.units),
     ...present('replaces', details.replaces?.texts),
@@ -155,6 +158,7 @@ function withDetails(
     ...present('template', template),
     ...present('timeout', details.timeout),
     ...present('type', wordOf(details.type, ['absent', 'directory', 'link'] as const, `${at}.type`)),
+    ...present('wait_for', details.waitFor?.units),
   };
 }
 

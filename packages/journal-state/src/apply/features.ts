@@ -2,7 +2,7 @@
 import { base64DecodedLength } from '../base64.ts';
 import { restoredKeys } from '../parse/delta.ts';
 import { AUDIT_CURSOR, deltasOf, isSharedCapabilityChange } from '../parse/features.ts';
-import { hasManagedFields, hasSiteFields } from '../parse/file-spec.ts';
+import { hasManagedFields, hasSiteFields, hasTakeoverFields } from '../parse/file-spec.ts';
 import { inherits } from '../parse/interface.ts';
 import { nodeSetOf } from '../parse/node-set.ts';
 import { usesReboots, usesRollouts } from '../parse/rollout.ts';
@@ -184,6 +184,8 @@ const FEATURES: readonly Feature[] = [
     'turn vital signs off',
     (command) => command.type === 'SetPolicy' && Boolean(command.policy.ignored_signs),
   ),
+
+  feature(12, 'use wait_for, initial or part', hasFile(hasTakeoverFields)),
 ];
 
 /** Returns what the command does with the features of exactly this level. */

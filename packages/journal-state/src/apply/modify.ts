@@ -132,18 +132,24 @@ function wholeFile(item: DeltaItem, present: EffectiveItem | undefined): FileSpe
   const edits = basic.type === undefined ? [named.edit, old.edit] : [];
   const edit = edits.find((each) => each !== undefined && (each === 'attributes') === (value === null));
   const kept = edit === old.edit && basic.type === old.type ? old : {};
-  const { comment, purge, replaces } = { ...kept, ...named };
+  const { comment, initial, part, purge, replaces } = { ...kept, ...named };
   const { after, before } = named.after || named.before ? named : { ...kept, ...named };
   const check = named.check ?? (value === null ? undefined : old.check);
   const run = named.run ?? old.run;
   const timeout = named.timeout ?? (check?.length || run?.length ? old.timeout : undefined);
-  return normalSpec({ ...basic, after, before, check, comment, edit, purge, replaces, run, timeout });
+  const commands = {
+    check,
+    run,
+    timeout,
+    wait_for: named.wait_for ?? (run?.length ? old.wait_for : undefined),
+  };
+  return normalSpec({ ...basic, ...commands, after, before, comment, edit, initial, part, purge, replaces });
 }
 
 /** A client that knows no edits must not send a whole file as the new lines. Nor must a line displace a declared file. */
 function checkFile(item: DeltaItem, whole: DeltaItem, present: EffectiveItem | undefined): void {
   const [path, old] = [`files[${show(item.key)}]`, fileOf(present?.spec).edit];
-  checkManagedFields(fileOf(whole.spec), whole.value, path);
+  checkManagedFields(fileOf(whole.spec), whole, path);
   if (item.value === null || !present?.value || fileOf(item.spec).edit === old) return;
   const form = old === undefined ? 'a whole file' : old === 'block' ? 'a block' : 'lines';
   const advice = 'give the new content in that form, or declare the item anew with "commit -f"';

@@ -31,7 +31,18 @@ type Fields = Readonly<Record<string, unknown>>;
 
 const VALUE_LENGTH_MAX = 100;
 const EDITS = { attributes: 'only the attributes', block: 'only a block', lines: 'only some lines' };
-const QUOTED = ['purge', 'replaces', 'before', 'after', 'comment', 'check', 'run', 'timeout'] as const;
+const QUOTED = [
+  'initial',
+  'purge',
+  'replaces',
+  'before',
+  'after',
+  'comment',
+  'check',
+  'run',
+  'wait_for',
+  'timeout',
+] as const;
 /** A change of a longer variable is a diff. */
 const VARIABLE_LENGTH_MAX = 500;
 /** The other fields of an account follow by name. */

@@ -238,7 +238,7 @@ function fileItem(json: JsonRecord, item: PlainItem, where: string): DeltaItem {
   const previous = parseFileSpec(json['previous_spec'], `${where}.previous_spec`);
   const spec = parseFileSpec(json['spec'], `${where}.spec`, item.action === 'Modify');
   if (spec !== undefined) checkFileSpec(spec, item.value, where);
-  if (spec !== undefined) checkManagedFields(spec, item.value, where, item.action === 'Modify');
+  if (spec !== undefined) checkManagedFields(spec, item, where, item.action === 'Modify');
   return {
     action: item.action,
     ...(item.if_missing === true ? { if_missing: true } : {}),

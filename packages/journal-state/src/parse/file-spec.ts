@@ -60,8 +60,16 @@ const linesOf =
 
 const parseArguments = linesOf('a list of a program and its arguments, such as ["sshd", "-t"]');
 
-/** The fields that need version 10. Versions of Node differ in their regular expressions, so `apply` compiles none. */
+/** The fields that need version 12. */
+const TAKEOVER_FIELDS = {
+  initial: optional(boolean),
+  part: optional(parseLine),
+  wait_for: optional(parseUnits),
+};
+
+/** The fields that need at least version 10. Versions of Node differ in their regular expressions, so `apply` compiles none. */
 const MANAGED_FIELDS = {
+  ...TAKEOVER_FIELDS,
   after: optional(parseLine),
   before: optional(parseLine),
   check: optional(parseArguments),
@@ -132,7 +140,7 @@ export function checkFileSpec(spec: FileSpec, value: string | null, where: strin
 /** Refuses fields of version 10 that do not fit the item. `isPartial`: a `Modify` can take the rest from the present item. */
 export function checkManagedFields(
   given: FileSpec,
-  value: string | null,
+  { key, value }: Pick<DeltaItem, 'key' | 'value'>,
   where: string,
   isPartial = false,
 ): void {
@@ -160,20 +168,27 @@ export function checkManagedFields(
       value,
     );
   demand('template', edit !== 'attributes', 'left out (the edit is attributes)');
+  const [, part] = /[^/]#([\w-]{1,64})$/u.exec(key) ?? [];
+  demand('part', spec.part === part, 'letters, digits, _ and -, with which the key ends after a #');
   if (isPartial) return;
+  demand('initial', value !== null && edit === undefined, 'left out (only a whole content has it)');
+  demand('wait_for', run !== undefined, 'left out (the item has no run)');
   demand('edit', isFragment || (spec.mode ?? spec.owner) !== undefined, 'given with a mode or an owner');
   demand('check', value !== null, 'left out (only a content, lines or a block have it)');
   demand('timeout', (check ?? run) !== undefined, 'left out (the item has neither check nor run)');
   demand('purge', type === 'directory', 'left out (only a directory has it)');
   demand('replaces', edit === 'lines', 'left out (only lines have it)');
   demand('comment', edit === 'block', 'left out (only a block has it)');
-  for (const name of ['before', 'after'] as const)
+  for (const name of ['before', 'after', 'part'] as const)
     demand(name, isFragment, 'left out (only lines or a block have it)');
 }
 
 /** Returns true if an item of `files` has an attribute that needs version 10 of the rules. */
 export const hasManagedFields = ({ spec, previous_spec }: DeltaItem): boolean =>
   Object.keys({ ...spec, ...previous_spec }).some(isManagedField);
+
+export const hasTakeoverFields = ({ spec, previous_spec }: DeltaItem): boolean =>
+  Object.keys({ ...spec, ...previous_spec }).some((name) => Object.hasOwn(TAKEOVER_FIELDS, name));
 
 /** Returns true if an item of `files` has an attribute that needs version 5 of the rules. */
 export const hasSiteFields = ({ spec, previous_spec }: DeltaItem): boolean =>

@@ -28,8 +28,9 @@
  * - 10: a file can have a check and a command, or be an edit of the image's file. A directory can be purged.
  *   A policy can manage packages and record sessions. A rollout can reboot nodes. A change of the hardware can name several nodes.
  * - 11: a policy can turn vital signs off.
+ * - 12: a command can wait for units, a content can be only the initial one, and an edit can be a named part.
  */
-export const RULES_NEWEST = 11;
+export const RULES_NEWEST = 12;
 
 /** Before this version, a command that changes several nodes or removes nodes is malformed. */
 export const RULES_FOR_SEVERAL_NODES = 3;
@@ -60,6 +61,9 @@ export const RULES_FOR_MANAGED_NODES = 10;
 
 /** Version 11. A `pact-node` with this level checks its vital signs. @internal */
 export const RULES_FOR_VITAL_SIGNS = 11;
+
+/** Version 12. From this level on, the leader also accepts passwords and exclusive Unix groups. @internal */
+export const RULES_FOR_TAKEOVERS = 12;
 
 /** Returns the feature level that a version of the rules belongs to. Every release that knows version 1 also knows 3. */
 export function levelOfRules(rules: number): number {

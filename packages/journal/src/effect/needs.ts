@@ -1,7 +1,12 @@
 /** What only `pact-node` can carry out, from feature level 10 on. */
-import { accountAt, fileSpecOf, LOADED_PATHS } from '@pact-journal/boot-files/internal/translation';
+import {
+  accountAt,
+  fileSpecOf,
+  hasTakeoverField,
+  LOADED_PATHS,
+} from '@pact-journal/boot-files/internal/translation';
 import type { journal } from '@pact-journal/journal-proto';
-import { RULES_FOR_MANAGED_NODES } from '@pact-journal/journal-state/internal/commands';
+import { RULES_FOR_MANAGED_NODES, RULES_FOR_TAKEOVERS } from '@pact-journal/journal-state/internal/commands';
 import type { ItemEffect } from '@pact-journal/journal-state/internal/effect';
 
 export type Need =
@@ -11,6 +16,8 @@ export type Need =
   | 'home'
   | 'load'
   | 'mount'
+  | 'sudo'
+  | 'takeover'
   | 'tmpfiles'
   | 'udev'
   | 'package'
@@ -35,10 +42,17 @@ export function needsOf(item: ItemEffect): readonly Need[] {
     return ['mount'];
   if (item.kind !== 'files') return item.kind === 'packages' ? ['package'] : [];
   const [account, spec] = [accountAt(item.key), fileSpecOf(item)];
-  const fields = (['check', 'edit', 'purge', 'run'] as const).filter((name) => spec[name] !== undefined);
+  const fields: Need[] = (['check', 'edit', 'purge', 'run'] as const).filter(
+    (name) => spec[name] !== undefined,
+  );
+  const isNewAccount =
+    account !== undefined && item.diff?.some((line) => !line.startsWith('-') && hasTakeoverField(line));
+  if ((spec.initial ?? spec.part ?? spec.wait_for) !== undefined || isNewAccount === true)
+    fields.push('takeover');
   const lasting = (['tmpfiles', 'udev'] as const).filter((name) => LOADED_PATHS[name].test(item.key));
   if (Object.values(LOADED_PATHS).some((pattern) => pattern.test(item.key)))
     return ['load', ...lasting, ...fields];
+  if (item.action === 'Remove' && item.key.startsWith('/etc/sudoers')) fields.push('sudo');
   if (account === undefined) return fields;
   const concernsHome = item.action !== 'Modify' || (item.diff?.some((line) => HOME_FIELD.test(line)) ?? true);
   return [account.type, ...(account.type === 'user' && concernsHome ? ['home' as const] : []), ...fields];
@@ -48,9 +62,10 @@ export const isOlderNode = ({ level = 0 }: Pick<journal.NodePoll, 'level'>): boo
   level < RULES_FOR_MANAGED_NODES;
 
 /** Returns what configures a node in place of a present `pact-node`. Undefined also if no member has heard from the node. */
-export function lesserClient(contact: journal.NodeContact | undefined): string | undefined {
+export function lesserClient(contact: journal.NodeContact | undefined, need?: Need): string | undefined {
+  const level = need === 'takeover' ? RULES_FOR_TAKEOVERS : RULES_FOR_MANAGED_NODES;
   if (contact?.subscribes === true) return 'the Rust agent';
   if (contact?.lastPoll !== undefined)
-    return isOlderNode(contact.lastPoll) ? 'an older pact-node' : undefined;
+    return (contact.lastPoll.level ?? 0) < level ? 'an older pact-node' : undefined;
   return contact?.entryCount === undefined ? undefined : 'an archive or cloud-init';
 }

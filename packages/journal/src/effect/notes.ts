@@ -19,6 +19,7 @@ const CANNOT_DRAIN = `no way to drain: the rollout fails unless you declare ${ID
 
 const LASTING: Readonly<Partial<Record<Need, string>>> = {
   run: 'an undo runs a command again, but cannot take back what it has done',
+  sudo: 'a rule of sudo that a node had before its declaration needs `absent` to go',
   tmpfiles: 'an undo cannot take back the contents, ACLs and whole trees that tmpfiles.d has changed',
   udev: 'an undo cannot take back what a udev rule has set',
   package:
@@ -36,6 +37,7 @@ const CANNOT: Readonly<Partial<Record<Need, string>>> = {
   purge: 'purge',
   reboot: 'reboot',
   run: 'run the command of',
+  takeover: 'apply the fields of feature level 12 in',
   user: 'manage',
 };
 
@@ -128,7 +130,7 @@ export function unsupportedNotes(needs: Findings['needs'], contacts: NodeContact
   const lists = new Map(Array.from(needs, ([need, { names }]) => [need, listed(names)]));
   return notesBy('unsupported', needs, (need, id) => {
     const contact = contacts.get(id)?.contact;
-    const client = need === 'mount' && contact?.subscribes !== true ? undefined : lesserClient(contact);
+    const client = need === 'mount' && contact?.subscribes !== true ? undefined : lesserClient(contact, need);
     const action = CANNOT[need];
     return client && action && `${client} cannot ${action} ${lists.get(need) ?? ''}`;
   });

@@ -4,6 +4,7 @@ import {
   accountAt,
   excessOfData,
   fileSpecOf,
+  hasTakeoverField,
   problemOfAccountFile,
   problemSteps,
 } from '@pact-journal/boot-files/internal/translation';
@@ -14,7 +15,7 @@ import {
   type JournalCommand,
   type JournalState,
 } from '@pact-journal/journal-state';
-import { partsWithFiles } from '@pact-journal/journal-state/internal/commands';
+import { partsWithFiles, RULES_FOR_TAKEOVERS } from '@pact-journal/journal-state/internal/commands';
 import type { Steps } from '@pact-journal/journal-state/internal/config';
 import { validationError } from '../rpc/grpc-status.ts';
 import { runWithPauses } from '../rpc/pages.ts';
@@ -26,10 +27,11 @@ const AT_ONCE_MS = 5;
 export function checkContents(
   journal: () => JournalState,
   command: JournalCommand,
+  level: number,
 ): Promise<void> | undefined {
   const items = parsedItems(journal(), command);
   if (items.length === 0) return undefined;
-  const steps = checkSteps(journal, command, items);
+  const steps = checkSteps(journal, command, items, level);
   return endsWithin(steps, AT_ONCE_MS) ? undefined : runWithPauses(steps);
 }
 
@@ -37,6 +39,7 @@ function* checkSteps(
   journal: () => JournalState,
   command: JournalCommand,
   items: readonly DeltaItem[],
+  level: number,
 ): Steps {
   const seen = new Set<string>();
   for (const item of items) {
@@ -53,6 +56,13 @@ function* checkSteps(
       problem = content && (excessOfData(content) ?? problemOfAccountFile(item.key, content));
     else if (content === undefined) problem = 'store the content of a template before the entry';
     else problem = yield* problemSteps(content, spec);
+    // An older member would leave the whole account out of its bundles.
+    if (
+      level < RULES_FOR_TAKEOVERS &&
+      accountAt(item.key) &&
+      hasTakeoverField(Buffer.from(content ?? []).toString())
+    )
+      problem ??= `a password and exclusive need feature level ${String(RULES_FOR_TAKEOVERS)}: upgrade all members`;
     if (problem === undefined) continue;
     // The problem can quote a secret that the author must not use, so the journal's own refusal comes first.
     const refusal = journal().check(

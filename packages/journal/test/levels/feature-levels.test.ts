@@ -1,4 +1,10 @@
-import { JournalState, RULES_NEWEST, type JournalCommand } from '@pact-journal/journal-state';
+import { hash } from 'node:crypto';
+import {
+  JournalState,
+  parseStateDelta,
+  RULES_NEWEST,
+  type JournalCommand,
+} from '@pact-journal/journal-state';
 import {
   aCommit,
   aPolicy,
@@ -10,6 +16,7 @@ import {
 import { describe, expect, test } from 'vitest';
 import { commandAtLevel } from '../../src/levels/command-at-level.ts';
 import { FeatureLevels, type MemberLevel } from '../../src/levels/feature-levels.ts';
+import { checkContents } from '../../src/writes/content-check.ts';
 
 const self = { id: 1, version: '0.2.0', holds: false };
 const member = (over: Partial<MemberLevel>): MemberLevel => ({
@@ -146,4 +153,25 @@ test('a policy that turns vital signs off needs level 11', () => {
     vcluster_id: policy.vcluster_id,
   });
   expect(() => commandAtLevel(envelope, 10, new JournalState(), () => [])).toThrow('needs feature level 11');
+});
+
+test('an initial content, a password and an exclusive group need level 12', async () => {
+  const journal = new JournalState();
+  const commit = (key: string, text: string, spec?: object) => {
+    const value = `sha256:${hash('sha256', text)}`;
+    const data = Buffer.from(text).toString('base64');
+    journal.apply({ ...anEnvelope({ type: 'StoreContent', author: anIdentity(), data }), rules: 11 });
+    const state_delta = parseStateDelta({ files: [{ action: 'Add', key, value, spec }] });
+    return { type: 'AppendEntry', entry: { ...aCommit(vcluster('ml')), state_delta } } as const;
+  };
+  const initial = anEnvelope(commit('/etc/state', 'a', { initial: true }));
+  expect(() => commandAtLevel(initial, 11, journal, () => [])).toThrow('needs feature level 12');
+  for (const command of [
+    commit('/etc/pact/users/root', '{"password_variable": "root"}'),
+    commit('/etc/pact/groups/sudo', '{"exclusive": true}'),
+  ]) {
+    const check = async (level: number) => checkContents(() => journal, command, level);
+    await expect(check(11)).rejects.toThrow('need feature level 12');
+    await expect(check(12)).resolves.toBeUndefined();
+  }
 });

@@ -5,6 +5,7 @@ import {
   problemOfAccount,
   USERS_FOLDER,
 } from '@pact-journal/boot-files/internal/translation';
+import { VARIABLES_FOLDER } from '@pact-journal/journal-state/internal/config';
 import { tooDeepAt } from '@pact-journal/journal-state/internal/nesting';
 import { SiteConfigError } from '../errors.ts';
 import {
@@ -29,6 +30,17 @@ const primaryGroup: ValueParser<string | number> = (value, where) => {
   return /^\d+$/u.test(name) ? id(name, where) : name;
 };
 
+/** Begins the path of the secret variable that the field `password` declares. */
+export const PASSWORDS = `${VARIABLES_FOLDER}password-of-user-`;
+
+/** Returns the table of that variable. No error quotes the value. */
+const password: ValueParser<Table> = (value, where) => {
+  // A content is secret in all files that have it, so the tab keeps a `*` apart from other variables.
+  if (typeof value === 'string') return { content: `${value}\t\n`, secret: true };
+  if (isTable(value) && Object.keys(value).join() === 'source') return { ...value, secret: true };
+  throw new SiteConfigError('invalidInput', `${where}: expected a hash in quotes, or { source = "FILE" }`);
+};
+
 export const ACCOUNT_TABLES = ['users', 'unix_groups'] as const;
 export type AccountTable = (typeof ACCOUNT_TABLES)[number];
 
@@ -44,9 +56,17 @@ export const ACCOUNT_FIELDS: Readonly<Record<AccountTable, FieldTypes>> = {
     system: boolean,
     locked: boolean,
     create_home: boolean,
+    password,
+    password_variable: text('root_password'),
     absent: boolean,
   },
-  unix_groups: { gid: id, members: namesOf(required('alice')), system: boolean, absent: boolean },
+  unix_groups: {
+    gid: id,
+    members: namesOf(required('alice')),
+    exclusive: boolean,
+    system: boolean,
+    absent: boolean,
+  },
 };
 
 export const isAccountTable = (name: string): name is AccountTable => Object.hasOwn(ACCOUNT_FIELDS, name);
@@ -68,14 +88,29 @@ export function filesOfAccounts(
   files: Table,
 ): readonly { readonly path: string; readonly file: Table; readonly where: string }[] {
   if (!isTable(accounts)) return refuse(accounts, place, 'a table of names and their fields');
-  return Object.entries(accounts).map(([name, given]) => {
+  return Object.entries(accounts).flatMap(([name, given]) => {
     const where = `${place} ${name}`;
     if (!isTable(given)) return refuse(given, where, 'a table of fields, or {} for none');
-    const fields = parseFields(ACCOUNT_FIELDS[table], given, where);
+    const { password: secret, ...fields }: Record<string, unknown> = parseFields(
+      ACCOUNT_FIELDS[table],
+      given,
+      where,
+    );
+    // The name of a variable has no dot.
+    const variable = PASSWORDS + name.replaceAll('-', '--').replaceAll('.', '-_');
+    if (isTable(secret) && 'password_variable' in fields)
+      throw new SiteConfigError(
+        'invalidInput',
+        `${where}: password and password_variable exclude each other: remove one`,
+      );
+    if (isTable(secret)) fields['password_variable'] = variable.slice(VARIABLES_FOLDER.length);
     const path = accountPath(table, name, where, fields);
     if (Object.hasOwn(files, path))
       throw new SiteConfigError('invalidInput', `${where}: the file ${path} declares it too: remove one`);
-    return { path, where, file: { content: textOf(fields) } };
+    return [
+      { path, where, file: { content: textOf(fields) } },
+      ...(isTable(secret) ? [{ path: variable, where: `${where}: password`, file: secret }] : []),
+    ];
   });
 }
 

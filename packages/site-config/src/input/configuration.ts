@@ -13,6 +13,7 @@ import { DELTA_KINDS, type DeltaItem, type DeltaKind, type StateDelta } from '@p
 import { SiteConfigError } from '../errors.ts';
 import { accountPath, isAccountTable } from './accounts.ts';
 import { typedItems } from './fields/delta-item.ts';
+import { keyOfPart } from './fields/edits.ts';
 import { tableOfFile } from './fields/file.ts';
 import { KINDS } from './fields/kinds.ts';
 import { isList, isTable, refuse, required, type Table } from './fields/values.ts';
@@ -77,7 +78,12 @@ function itemsAt(
   const { value: parseValue, table: parseTable, continuesKey } = KINDS[kind];
   const where = `${whereKind} ${key}`;
   if (!isTable(value)) return [{ action: 'Add', key, value: parseValue(value, where) }];
-  if (continuesKey === undefined) return [{ action: 'Add', key, ...parseTable(value, where) }];
+  if (continuesKey === undefined) {
+    const declared = parseTable(value, where);
+    return [
+      { action: 'Add', key: keyOfPart(key, declared.spec?.['part'] as string | undefined), ...declared },
+    ];
+  }
   const entries = Object.entries(value);
   // An empty `[kernel.vm]` is only a heading.
   if (entries.length === 0 && (kind !== 'kernel' || key.includes('.'))) parseValue(value, where);

@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import {
+  isPasswordHash,
   problemOfAccountFile,
   problemOfContent,
   problemOfSysusers,
@@ -13,7 +14,8 @@ import { canonicalKey } from '@pact-journal/journal-state';
 import { SIZE_LIMITS } from '@pact-journal/journal-state/internal/commands';
 import { secretRefusal, signOfSecret } from '@pact-journal/host-capture/internal/secrets';
 import { SiteConfigError } from '../errors.ts';
-import { ACCOUNT_TABLES, filesOfAccounts } from './accounts.ts';
+import { ACCOUNT_TABLES, filesOfAccounts, PASSWORDS } from './accounts.ts';
+import { keyOfPart } from './fields/edits.ts';
 import { FILE_FIELDS } from './fields/file.ts';
 import { isTable, parseFields, refuse, type Table } from './fields/values.ts';
 import { filesInFolder, isFolder } from './source-folder.ts';
@@ -158,7 +160,7 @@ export class NewFiles {
 
   #withHash(file: Table, path: string, folder: string, where: string): Table {
     if (!['content', 'source', 'lines', 'block'].some((name) => name in file)) return file;
-    const { content, source, hash, lines, block, edit, secret, syntax, template } = parseFields(
+    const { content, source, hash, lines, block, edit, part, secret, syntax, template } = parseFields(
       FILE_FIELDS,
       file,
       where,
@@ -194,7 +196,7 @@ export class NewFiles {
       hash: this.#add(
         bytes,
         {
-          path: canonicalKey('files', path),
+          path: keyOfPart(canonicalKey('files', path), part),
           template,
           syntax,
           secret: file['secret'] === null ? undefined : secret,
@@ -255,10 +257,12 @@ function expanded(
 }
 
 /** With only these fields, a path that ends in `/` is a directory. */
-const OF_DIRECTORY = ['mode', 'owner', 'reload', 'restart', 'purge', 'run', 'timeout'];
+const OF_DIRECTORY = ['mode', 'owner', 'reload', 'restart', 'purge', 'run', 'timeout', 'wait_for'];
 
 function problemOfAccounts(content: Uint8Array, { path, template }: FileOptions): string | undefined {
   if (template === true) return undefined;
+  if (path.startsWith(PASSWORDS) && !isPasswordHash(Buffer.from(content).toString().trim()))
+    return 'expected the hash of a password, as "openssl passwd -6" prints it';
   return SYSUSERS_PATH.test(path) && path.endsWith('.conf')
     ? problemOfSysusers(Buffer.from(content).toString())
     : problemOfAccountFile(path, content);

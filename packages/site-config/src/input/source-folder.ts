@@ -31,7 +31,11 @@ export function filesInFolder(
   table: Table,
   where: string,
 ): readonly (readonly [string, Table])[] {
-  const { owner, purge, reload, restart, run, secret, timeout } = parseFields(FILE_FIELDS, table, where);
+  const { owner, purge, reload, restart, run, secret, timeout, wait_for } = parseFields(
+    FILE_FIELDS,
+    table,
+    where,
+  );
   const other = ['content', 'hash', 'link', 'directory', 'absent'].find((name) => name in table);
   if (other !== undefined)
     throw new SiteConfigError(
@@ -41,7 +45,7 @@ export function filesInFolder(
   const units = {
     ...(reload && { reload }),
     ...(restart && { restart }),
-    ...(run && { run, ...(timeout && { timeout }) }),
+    ...(run && { run, ...(timeout && { timeout }), ...(wait_for && { wait_for }) }),
   };
   const { purge: _ofFolder, ...ofFiles } = table;
   const found: (readonly [string, Table])[] =

@@ -22,3 +22,4 @@ export { variablePath } from '../input/variables.ts';
 export { checkWellFormed } from '../input/well-formed.ts';
 export { LINE_FORMATS, writeDocument, writeLines } from '../output/documents.ts';
 export { readSite, type Site } from '../site.ts';
+export { keyOfPart } from '../input/fields/edits.ts';

@@ -29,15 +29,19 @@ function parseQuestion(body: string): z.infer<typeof Question> {
 }
 
 /** Returns the types of the items that a declared path has in a bundle. */
-function typesOf({ type, edit, purge, mode, owner }: FileSpec): readonly string[] {
+function typesOf({ type, edit, initial, purge, mode, owner }: FileSpec): readonly string[] {
   if (purge === true) return (mode ?? owner) === undefined ? ['purge'] : ['purge', 'directory'];
-  return [edit === undefined ? (type ?? 'file') : 'edit'];
+  return [edit === undefined ? (type ?? (initial === true ? 'initial' : 'file')) : 'edit'];
 }
 
 function declares(state: JournalState, Node: string, path: string, type: string): boolean {
   if (state.assignment(Node) === undefined || state.registry.get(Node)?.state === 'Revoked') return false;
-  const item = journalOfWave(state, Node).effectiveItem({ Node }, 'files', path);
-  return item !== undefined && typesOf(fileSpecOf(item)).includes(type);
+  const journal = journalOfWave(state, Node);
+  const item = journal.effectiveItem({ Node }, 'files', path);
+  if (item !== undefined || type !== 'edit')
+    return item !== undefined && typesOf(fileSpecOf(item)).includes(type);
+  const { files } = journal.effectiveConfig({ Node });
+  return [...files].some(([key, each]) => key === `${path}#${fileSpecOf(each).part ?? '/'}`);
 }
 
 async function answer(

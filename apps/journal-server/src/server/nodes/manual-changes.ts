@@ -59,14 +59,13 @@ export async function manualChangesIn(body: string, Node: string, journal: Journ
       : problemOfDeclaredPath(path);
     if (problem !== undefined) throw invalid(`${JSON.stringify(path)} cannot be declared: ${problem}`);
     const present = journal.effectiveItem({ Node }, 'files', path);
-    const { check, edit, purge, reload, restart, run, template, timeout, syntax } = fileSpecOf(
-      present ?? { value: null },
-    );
+    const { check, edit, initial, purge, reload, restart, run, template, timeout, syntax, wait_for } =
+      fileSpecOf(present ?? { value: null });
     if (edit === 'lines' || edit === 'block')
       throw invalid(
         `${JSON.stringify(path)}: the journal declares only a part of this file: change it with "pact-journal set files" and --line or --block`,
       );
-    const units = { reload, restart, run, timeout: run && timeout };
+    const units = { reload, restart, run, timeout: run && timeout, wait_for };
     const attributes = { mode: Number.parseInt(octal, 8), owner };
     const declare = (value: string | null, spec: object): void =>
       void files.set(path, { action: 'Add', key: path, value, spec: { ...units, ...spec } });
@@ -96,7 +95,7 @@ export async function manualChangesIn(body: string, Node: string, journal: Journ
         throw invalid(`${path} looks like a secret because of ${sign}: pass --secret or --no-secret`);
       if (secret) notes.push(`${path} is stored as a secret`);
       contents.push({ path, content, secret, notSecret: access === 'public' });
-      declare(hash, { ...attributes, check, timeout, ...(syntax === 'json' && { syntax }) });
+      declare(hash, { ...attributes, check, initial, timeout, ...(syntax === 'json' && { syntax }) });
     } else {
       declare(null, {
         type,

@@ -19,7 +19,9 @@ export function unreportedIn(state: JournalState, sequences: readonly number[]):
   });
   const all = deltas
     .flatMap(itemsOfDelta)
-    .filter((item) => item.kind === 'gpu' || needsOf(item).some((need) => need !== 'mount'));
+    .filter(
+      (item) => item.kind === 'gpu' || needsOf(item).some((need) => need !== 'mount' && need !== 'sudo'),
+    );
   if (all.length === 0) return undefined;
   const none = [...new Map(all.map((item) => [`${item.kind} ${item.key}`, item])).values()];
   const ignored = {

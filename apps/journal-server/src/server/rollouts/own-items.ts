@@ -12,6 +12,8 @@ export function itemsIn(deltas: readonly StateDelta[]): ReadonlySet<string> {
       .flatMap(({ reload = [], restart = [] }) => [...reload, ...restart]);
     return [
       ...DELTA_KINDS.flatMap((kind) => delta[kind].map(({ key }) => `${kind} ${key}`)),
+      // A node reports all parts of a path under that path.
+      ...delta.files.map(({ key }) => `files ${key.replace(/#[\w-]+$/u, '')}`),
       ...[...named, ...delta.services.map(({ key }) => key)].map((unit) => `services ${unitOf(unit)}`),
     ];
   });

@@ -1,6 +1,14 @@
 /** Derives an item for each group, user, membership and list of keys, so that each can end alone. */
 import { basename } from 'node:path';
-import { ABSENT, ACCOUNT, EDIT, FILE, type BundleItem } from '@pact-journal/boot-files/internal/protocol';
+import {
+  ABSENT,
+  ACCOUNT,
+  EDIT,
+  FILE,
+  OMITTED,
+  parseItem,
+  type BundleItem,
+} from '@pact-journal/boot-files/internal/protocol';
 import {
   accountAt,
   problemOfAccount,
@@ -15,9 +23,10 @@ import { derivedFile, derivedItem, withDerived, type DerivedItem } from '../../b
 import type { Scene } from '../../scene.ts';
 import { leftOut, NOTE } from '../reports.ts';
 import { isNewUser, rowsOf } from './database.ts';
-import { GROUP, HOME, MEMBER, USER } from './items.ts';
+import { EXCLUSIVE, GROUP, HOME, MEMBER, USER } from './items.ts';
 import { KEYS_FOLDER } from './logins.ts';
 import { formerRecords } from './removed.ts';
+import { passwordItems } from './shadow.ts';
 
 const membership = (name: string, user: string, group: string, sysusersFile?: string): BundleItem =>
   derivedItem(MEMBER, name, `${user} ${group}`, { user, group, sysusersFile });
@@ -39,7 +48,8 @@ function itemsOfAccount({ host, bundle, state }: Scene, item: BundleItem): reado
     UnixGroup;
   const problem = problemOfAccount(type, name, all);
   if (problem !== undefined) return [leftOut(item.name, problem)];
-  const { groups = [], members = [], ssh_keys: keys = [], create_home: createsHome, ...fields } = all;
+  const { groups = [], members = [], ssh_keys: keys = [], create_home: createsHome, ...rest } = all;
+  const { exclusive, password_variable: variable, ...fields } = rest;
   const own = accountItem(type, item.name, name, fields);
   // With another ID, the account of the image can be another person's.
   const [id, present] = [
@@ -51,6 +61,11 @@ function itemsOfAccount({ host, bundle, state }: Scene, item: BundleItem): reado
   if (fields.absent === true || conflicts) return [own];
   return [
     own,
+    ...passwordItems(bundle, item.name, name, variable),
+    // A partial bundle can lack the declarations of members.
+    ...(exclusive === true && !bundle.header.isPartial
+      ? [derivedItem(EXCLUSIVE, item.name, name, { group: name, users: [] })]
+      : []),
     ...groups.map((group) => membership(item.name, name, group)),
     ...members.map((user) => membership(item.name, user, name)),
     ...(type === 'user' && (createsHome ?? (fields.system !== true && fields.home !== '/nonexistent'))
@@ -92,6 +107,26 @@ function itemsOfSysusers(bundle: Bundle): readonly BundleItem[] {
   return [...items, ...implied.filter(({ type, key }) => type !== GROUP.type || !users.has(key))];
 }
 
+/** Adds the users that any declaration puts into an exclusive group. */
+function withUsers(item: DerivedItem, items: readonly BundleItem[], { host, state }: Scene): DerivedItem {
+  const group = EXCLUSIVE.read(item)?.group;
+  if (group === undefined) return item;
+  const gid =
+    GROUP.all(items).find(({ account }) => account === group)?.fields.gid ??
+    rowsOf(host, 'group').get(group)?.[2];
+  // The memberships of a declaration that is left out stay.
+  const omitted = new Set(OMITTED.all(items).map(({ name }) => name));
+  const kept = omitted.size === 0 ? [] : Array.from(state.records.values(), ({ line }) => parseItem(line));
+  const all = [...items, ...kept.filter(({ name }) => omitted.has(name))];
+  const users = [
+    ...MEMBER.all(all).flatMap((each) => (each.group === group ? each.user : [])),
+    ...USER.all(all).flatMap(({ account, fields }) =>
+      [group, gid?.toString() ?? group].includes(fields.group?.toString() ?? '') ? account : [],
+    ),
+  ];
+  return EXCLUSIVE.changed(item, { users: [...new Set(users)].sort() });
+}
+
 export function withAccounts(scene: Scene): Bundle {
   const { bundle, state } = scene;
   formerRecords(state);
@@ -100,11 +135,14 @@ export function withAccounts(scene: Scene): Bundle {
     ({ type, key }) => (type === FILE.type || type === ABSENT.type) && paths.has(key),
   );
   const items = [...declared.flatMap((item) => itemsOfAccount(scene, item)), ...itemsOfSysusers(bundle)];
+  const all = [...items, ...OMITTED.all(bundle.items)];
   const gone = new Set(
     USER.all(items).flatMap(({ account, fields }) => (fields.absent === true ? account : [])),
   );
   return withDerived(
     { ...bundle, items: bundle.items.filter(({ type }) => type !== ACCOUNT.type) },
-    items.filter(({ type, key }) => type !== MEMBER.type || !gone.has(key)),
+    items
+      .filter(({ type, key }) => type !== MEMBER.type || !gone.has(key))
+      .map((item) => withUsers(item, all, scene)),
   );
 }

@@ -1,19 +1,18 @@
-/** Unix groups, and memberships in them. */
+/** Unix groups. */
 import type { ItemOf } from '@pact-journal/boot-files/internal/protocol';
 import type { UnixGroup } from '@pact-journal/boot-files/internal/translation';
 import type { Scene } from '../../scene.ts';
-import type { Host } from '../../system/host.ts';
 import { NotApplied, STAGES, unless, type ItemKind } from '../kind.ts';
 import {
   accountTool,
   FROM_DIRECTORY,
-  isFromEarlierSysusers,
   refuseIfItCanBeRemote,
   refuseUsedId,
   remoteRows,
   rowsOf,
 } from './database.ts';
-import { GROUP, MEMBER } from './items.ts';
+import { textOfHiding, hidingAmong, hidingCircumstances, type Hiding } from './hiding.ts';
+import { GROUP } from './items.ts';
 import {
   bringBack,
   declaredVersion,
@@ -46,6 +45,7 @@ export const groupKind: ItemKind<
   {
     readonly row: GroupRow | undefined;
     readonly isRemote: boolean;
+    readonly hiding: Hiding | undefined;
     readonly removed: RemovedAccount | undefined;
   },
   GroupRow | null,
@@ -63,19 +63,26 @@ export const groupKind: ItemKind<
       'group',
       all.map(({ group }) => group.name),
     );
-    const allRemoved = removedOn(host);
+    const own = all.flatMap(({ group: { name } }) =>
+      state.originals.get(`group ${name}`) === null ? name : [],
+    );
+    const [allRemoved, hiding] = [removedOn(host), await hidingAmong(host, 'group', own)];
     return ({ group: { name, absent } }, item) => {
       const row = rowsOf(host, 'group').get(name) ?? remote.get(name);
-      const isNew = absent !== true && (row === undefined || state.originals.get(`group ${name}`) === null);
+      const isNew =
+        absent !== true &&
+        !remote.has(name) &&
+        (row === undefined || state.originals.get(`group ${name}`) === null);
       const removed = isNew
         ? findRemoved(allRemoved, 'group', name, declaredVersion(scene, item))
         : undefined;
-      return { row, isRemote: remote.has(name), removed };
+      return { row, isRemote: remote.has(name), hiding: hiding.get(name), removed };
     };
   },
   isComparable: ({ host }) => host.isRoot,
   fields: {
-    group({ name, gid, absent = false }, { row, removed }) {
+    group({ name, gid, absent = false }, { row, removed, hiding }) {
+      if (hiding?.hidden !== undefined) return textOfHiding(name, hiding.hidden);
       if (absent || row === undefined)
         return unless(
           absent === (row === undefined),
@@ -88,19 +95,23 @@ export const groupKind: ItemKind<
       );
     },
   },
-  circumstances: ({ declared: { group }, observed: { row, isRemote } }) =>
-    isRemote ? {} : { present: [[`group ${group.name}`, row ?? null]] },
+  circumstances: ({ declared: { group }, observed: { row, isRemote, hiding } }) =>
+    isRemote
+      ? {}
+      : { present: [[`group ${group.name}`, row ?? null]], ...hidingCircumstances(group.name, hiding) },
   async put({
     item,
     declared: {
       group: { name, gid, system, absent },
     },
-    observed: { row, isRemote, removed },
+    observed: { row, isRemote, removed, hiding },
     scene,
   }) {
     const { host, state } = scene;
     if (isRemote) throw new NotApplied(FROM_DIRECTORY);
     const original = state.originals.get(`group ${name}`) as GroupRow | null;
+    if (hiding?.hidden === name)
+      return removeAccount(scene, { type: 'group', name, versions: formerVersions(scene, item) });
     if (absent === true) {
       const [user] = [...rowsOf(host, 'passwd').values()].find((each) => each[3] === row?.[2]) ?? [];
       if (user !== undefined) throw new Error(`cannot remove the primary group of the user ${user}`);
@@ -140,39 +151,5 @@ export const groupKind: ItemKind<
     if (original === null)
       await removeAccount(scene, { type: 'group', name, versions: formerVersions(scene, item) });
     else await recreateGroup(scene, name, original);
-  },
-};
-
-const isMember = (host: Host, [user = '', group = '']: readonly string[]): boolean =>
-  membersOf(rowsOf(host, 'group').get(group)).includes(user);
-
-export const memberKind: ItemKind<
-  { readonly names: readonly [user: string, group: string] },
-  boolean,
-  boolean,
-  ItemOf<typeof MEMBER>
-> = {
-  format: MEMBER,
-  stage: STAGES.members,
-  staysIfLeftOut: () => true,
-  declare: ({ user, group }) => ({ names: [user, group] }),
-  async observer({ host }, all) {
-    const remote = await remoteRows(host, 'group', [...new Set(all.map(({ names }) => names[1]))]);
-    return ({ names }) => isMember(host, names) || membersOf(remote.get(names[1])).includes(names[0]);
-  },
-  isComparable: ({ host }) => host.isRoot,
-  fields: { names: ([user, group], isIn) => unless(isIn, `${user} is not in the group ${group}`) },
-  circumstances: ({ item, declared: { names }, observed, scene }) => ({
-    present: [[`member ${names.join(' ')}`, observed && !isFromEarlierSysusers(scene, item.sysusersFile)]],
-  }),
-  put: ({
-    declared: {
-      names: [user, group],
-    },
-    scene,
-  }) => accountTool(scene.host, 'gpasswd', ['--add', user, '--', group]),
-  async restore({ declared: { names }, scene: { host } }, [wasMember]) {
-    if (wasMember === false && isMember(host, names))
-      await accountTool(host, 'gpasswd', ['--delete', names[0], '--', names[1]]);
   },
 };

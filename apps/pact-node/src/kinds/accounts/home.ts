@@ -2,13 +2,20 @@
 import { chmodSync, existsSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { ItemOf } from '@pact-journal/boot-files/internal/protocol';
+import type { Bundle } from '../../bundle/bundle.ts';
+import { cached } from '../../scene.ts';
 import { statOf } from '../../system/files.ts';
 import { mustRun } from '../../system/programs.ts';
 import { LATER, STAGES, unless, type ItemKind } from '../kind.ts';
 import { touch } from '../paths/labels.ts';
 import { circumstancesOf, prepareFolder } from '../paths/places.ts';
 import { isNewUser, rowsOf } from './database.ts';
-import { HOME } from './items.ts';
+import { HOME, USER } from './items.ts';
+
+const declaredHomes = cached(
+  ({ items }: Bundle) =>
+    new Map(USER.all(items).map(({ account, fields }) => [account, fields.home ?? `/home/${account}`])),
+);
 
 export const homeKind: ItemKind<
   { readonly name: string },
@@ -18,6 +25,7 @@ export const homeKind: ItemKind<
 > = {
   format: HOME,
   stage: STAGES.units,
+  affectsAll: true,
   declare: ({ user }) => ({ name: user }),
   observer:
     (scene) =>
@@ -29,10 +37,14 @@ export const homeKind: ItemKind<
         : undefined;
     },
   fields: { name: (_, missing) => unless(missing === undefined, 'the home directory is missing') },
-  circumstances({ observed, scene }) {
+  circumstances({ declared: { name }, observed, scene }) {
+    // The user can be created later in this run.
+    const coming = rowsOf(scene.host, 'passwd').has(name) ? undefined : declaredHomes(scene.bundle).get(name);
+    const awaitedBelow =
+      observed?.path ?? (coming && statOf(scene.host.root + coming) === undefined ? coming : undefined);
     const obstacle =
       observed && (scene.host.isOffline ? LATER : circumstancesOf(scene, observed.path, '', null).obstacle);
-    return obstacle === undefined ? {} : { obstacle };
+    return { ...(obstacle && { obstacle }), ...(awaitedBelow && { awaitedBelow }) };
   },
   async put({ observed, scene }) {
     if (observed === undefined) return;

@@ -16,8 +16,10 @@ import {
   remoteRows,
   rowsOf,
 } from './database.ts';
+import { droppedKeys } from './dropped-keys.ts';
 import { withAccounts } from './expand.ts';
 import { membersOf, recreateGroup } from './groups.ts';
+import { hidingAmong, hidingCircumstances, textOfHiding, type Hiding } from './hiding.ts';
 import { USER } from './items.ts';
 import { itemsOfSshd } from './keys.ts';
 import {
@@ -33,6 +35,7 @@ import {
   removedOn,
   type RemovedAccount,
 } from './removed.ts';
+import { agingItems } from './shadow.ts';
 import { runSysusers } from './sysusers.ts';
 import {
   defaultsOf,
@@ -64,6 +67,7 @@ interface UserFacts {
   readonly present: UserFields | undefined;
   readonly wanted: UserFields;
   readonly isRemote: boolean;
+  readonly hiding: Hiding | undefined;
   readonly hasShell: boolean;
   /** The removed account to which the declaration belongs. */
   readonly removed: RemovedAccount | undefined;
@@ -180,7 +184,11 @@ export const userKind: ItemKind<
   affectsAll: true,
   staysIfLeftOut: () => true,
   derive: withAccounts,
-  deriveFromResult: itemsOfSshd,
+  deriveFromResult: async (scene) => [
+    ...agingItems(scene),
+    ...(await droppedKeys(scene)),
+    ...(await itemsOfSshd(scene)),
+  ],
   runJobs: runSysusers,
   declare: ({ account, fields, sysusersFile }) => ({ user: { ...fields, name: account, sysusersFile } }),
   async observer(scene, all) {
@@ -195,7 +203,8 @@ export const userKind: ItemKind<
       'group',
       all.flatMap(({ user: { group } }) => (typeof group === 'string' ? group : [])),
     );
-    const allRemoved = removedOn(host);
+    const own = all.flatMap(({ user: { name } }) => (isNewUser(scene, name) ? name : []));
+    const [allRemoved, hiding] = [removedOn(host), await hidingAmong(host, 'passwd', own)];
     return ({ user }, item) => {
       const { name, uid, comment, home, shell, locked } = user;
       const [present, group] = [fieldsOf(host, name, remote.get(name)), user.group?.toString()];
@@ -222,13 +231,15 @@ export const userKind: ItemKind<
         present,
         wanted: Object.fromEntries(OPTIONS.map((option) => [option, declared[option] ?? others[option]])),
         isRemote: remote.has(name),
+        hiding: hiding.get(name),
         hasShell: !host.isLive || shell === undefined || existsSync(shell),
       };
     };
   },
   isComparable: ({ host }) => host.isRoot,
   fields: {
-    user({ name, absent = false, shell }, { present, wanted, removed, hasShell }) {
+    user({ name, absent = false, shell }, { present, wanted, removed, hasShell, hiding }) {
+      if (hiding?.hidden !== undefined) return textOfHiding(name, hiding.hidden);
       if (absent || present === undefined)
         return unless(
           absent === (present === undefined),
@@ -242,7 +253,7 @@ export const userKind: ItemKind<
       return `the user ${name} has the ${option} ${JSON.stringify(present[option])}`;
     },
   },
-  circumstances({ declared: { user }, observed: { present, wanted, isRemote }, scene }) {
+  circumstances({ declared: { user }, observed: { present, wanted, isRemote, hiding }, scene }) {
     if (isRemote) return {};
     const { name, sysusersFile } = user;
     // Only an account that is exactly as systemd-sysusers makes it can come from there.
@@ -261,14 +272,14 @@ export const userKind: ItemKind<
       /^![*!]$/u.test(rowsOf(scene.host, 'shadow').get(name)?.[1] ?? '');
     const ownGroup = isEarlier ? null : (groups.get(name) ?? null);
     if (present === undefined || isEarlier || isNewUser(scene, name))
-      return { present: [[subject, { account: null, ownGroup }]] };
+      return { present: [[subject, { account: null, ownGroup }]], ...hidingCircumstances(name, hiding) };
     const account = accountOf(scene.host, name, present);
     return { present: [[subject, { account, ownGroup }], ...presentFields(subject, wanted, present)] };
   },
-  async put({ item, declared: { user }, observed: { present, wanted, isRemote, removed }, scene }) {
+  async put({ item, declared: { user }, observed: { present, wanted, isRemote, removed, hiding }, scene }) {
     const [{ host }, { name }, original] = [scene, user, originalOf(scene, user.name)];
     if (isRemote || original === undefined) throw new NotApplied(FROM_DIRECTORY);
-    if (user.absent === true) return remove(scene, item, name, original);
+    if (user.absent === true || hiding?.hidden === name) return remove(scene, item, name, original);
     if (original.account !== null) {
       await recreate(scene, name, original);
       const { fields } = original.account;

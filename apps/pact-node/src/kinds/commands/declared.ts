@@ -12,37 +12,42 @@ import {
 import type { Bundle } from '../../bundle/bundle.ts';
 import { checkJob, checkOf, isCheck, loadJob, runCommand, runJob } from '../../jobs/commands.ts';
 import { loaderOf } from '../../jobs/loaders.ts';
-import type { Scene } from '../../scene.ts';
+import { groupedBy, type Scene } from '../../scene.ts';
 import type { Host } from '../../system/host.ts';
 import { NotApplied } from '../kind.ts';
 import { makeFolderOfSshd } from '../accounts/sshd.ts';
 
 /** Moves the items of the type `commands` into the jobs of their paths. */
 export function withCommands({ bundle }: Scene): Bundle {
-  const byPath = new Map(COMMANDS.all(bundle.items).map(({ path, commands }) => [path, commands]));
+  const byPath = groupedBy(COMMANDS.all(bundle.items), ({ path }) => path);
   const items = bundle.items
     .filter(({ type }) => type !== COMMANDS.type)
     .map((item) => {
       const isLoaded = item.type !== DIRECTORY.type && loaderOf(item.key) !== undefined;
       if (!(isLoaded || byPath.has(item.key)) || !isPath(item)) return item;
-      const { check, run, timeout = 60 } = byPath.get(item.key) ?? {};
       const jobs = [...item.jobs];
       if (isLoaded) jobs.push(loadJob(item.key));
-      if (check !== undefined) jobs.push(checkJob([timeout, ...check]));
-      if (run !== undefined) jobs.push(runJob([timeout, ...run]));
+      for (const { commands } of byPath.get(item.key) ?? []) {
+        const { check, run, timeout = 60, wait_for } = commands;
+        if (check !== undefined) jobs.push(checkJob([timeout, ...check]));
+        if (run !== undefined) jobs.push(runJob([timeout, ...run], wait_for));
+      }
       return withHead(item, { jobs });
     });
   return { ...bundle, items };
 }
 
-/** Throws if the item's check refuses the file `candidate`. An image with programs runs its own. */
+/** Throws if a check of the item refuses the file `candidate`. An image with programs runs its own. */
 export async function checkCandidate(
   host: Host,
   { jobs, isSecret }: ItemOf<typeof FILE | typeof EDIT>,
   candidate: string,
 ): Promise<void> {
-  const [{ root, isRoot }, check] = [host, jobs.find(isCheck)];
-  if (check === undefined) return;
+  for (const check of new Set(jobs.filter(isCheck))) await runCheck(host, check, candidate, isSecret);
+}
+
+async function runCheck(host: Host, check: string, candidate: string, isSecret: boolean): Promise<void> {
+  const { root, isRoot } = host;
   const isInside = root !== '' && isRoot && existsSync(`${root}/bin/sh`);
   const [seconds, ...words] = checkOf(check, isInside ? candidate.slice(root.length) : candidate);
   let printed = '';

@@ -138,7 +138,12 @@ export const editKind: ItemKind<DeclaredEdit, EditFacts, Attributes | null, Item
         { edit: () => edited(text, content, rules) },
         { timeout: MATCH_TIMEOUT_MS },
       ) as string;
-    return { path, mode, owner, edit: rules.edit === 'attributes' ? undefined : edit };
+    return {
+      path,
+      mode,
+      owner,
+      edit: rules.edit === 'attributes' && rules.parts === undefined ? undefined : edit,
+    };
   },
   async observer(scene, all) {
     const owners = await findOwners(

@@ -42,7 +42,7 @@ interface Found {
   readonly stat: Stats | undefined;
 }
 
-const SHARED = {
+export const PATH_METHODS = {
   ...PATH_RULES,
   circumstances: ({
     item,
@@ -72,7 +72,7 @@ export const fileKind: ItemKind<
   PathOriginal,
   ItemOf<typeof FILE>
 > = {
-  ...SHARED,
+  ...PATH_METHODS,
   format: FILE,
   staysIfLeftOut: (item) => !isSecret(item),
   derive: withCommands,
@@ -147,7 +147,7 @@ export const linkKind: ItemKind<
   PathOriginal,
   ItemOf<typeof LINK>
 > = {
-  ...SHARED,
+  ...PATH_METHODS,
   format: LINK,
   redirects: ['put', 'restore'],
   declare: ({ path, target }) => ({ path, target }),
@@ -175,7 +175,7 @@ export const linkKind: ItemKind<
 };
 
 export const absentKind: ItemKind<Place, Found, PathOriginal> = {
-  ...SHARED,
+  ...PATH_METHODS,
   format: ABSENT,
   owns: 'absence',
   declare: ({ key: path }) => ({ path }),
@@ -183,7 +183,7 @@ export const absentKind: ItemKind<Place, Found, PathOriginal> = {
     ({ host: { root } }) =>
     ({ path }) => ({ stat: statOf(root + path) }),
   fields: { path: (_, { stat }) => unless(stat === undefined, CHANGED) },
-  circumstances: (sight) => ({ ...SHARED.circumstances(sight), newFolders: [] }),
+  circumstances: (sight) => ({ ...PATH_METHODS.circumstances(sight), newFolders: [] }),
   put(sight) {
     const {
       declared: { path },

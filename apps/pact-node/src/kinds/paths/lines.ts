@@ -9,10 +9,16 @@ export interface EditedText {
 
 const linesOf = (text: string): string[] => (text === '' ? [] : text.replace(/\n$/u, '').split('\n'));
 const joined = (lines: readonly string[]): string => lines.map((line) => `${line}\n`).join('');
+/** The end of a line makes no difference. */
+const bare = (line: string): string => line.replace(/\r$/u, '');
+const setOf = (lines: readonly string[]): Set<string> => new Set(lines.map(bare));
+/** Gives a new line the end that the first one of the text has. */
+const endedLike = ([first]: readonly string[], line: string): string =>
+  first?.endsWith('\r') === true ? `${bare(line)}\r` : line;
 
 function matcher(pattern: string): (line: string) => boolean {
   const expression = new RegExp(pattern);
-  return (line) => expression.test(Buffer.from(line, 'latin1').toString());
+  return (line) => expression.test(Buffer.from(bare(line), 'latin1').toString());
 }
 
 function inserted(
@@ -37,12 +43,14 @@ function withLines(
   rules: EditRules,
 ): readonly string[] {
   const patterns = (rules.replaces ?? []).map(matcher);
-  const [wanted, missing] = [new Set(declared), new Set(declared)];
-  for (const line of lines) missing.delete(line);
+  const [wanted, present] = [setOf(declared), setOf(lines)];
+  const missing = new Set(
+    declared.filter((line) => !present.has(bare(line))).map((line) => endedLike(lines, line)),
+  );
   const hasAnchor = (rules.before ?? rules.after) !== undefined;
   const kept = lines.flatMap((line) => {
     const matching = patterns.filter((matches) => matches(line));
-    if (wanted.has(line) || matching.length === 0) return line;
+    if (wanted.has(bare(line)) || matching.length === 0) return line;
     const fits = (each: string): boolean =>
       matching.some((matches) => matches(each)) || (wanted.size === 1 && !hasAnchor);
     return [...missing].filter((each) => fits(each) && missing.delete(each));
@@ -50,13 +58,10 @@ function withLines(
   return inserted(kept, [...missing], rules);
 }
 
-const isMarker =
-  (word: string) =>
-  (line: string): boolean =>
-    line.endsWith(` ${word} pact-journal`);
-
-function blockIn(lines: readonly string[]): readonly [start: number, end: number] | undefined {
-  const [start, end] = [lines.findIndex(isMarker('BEGIN')), lines.findLastIndex(isMarker('END'))];
+/** `label`: `pact-journal`, and the name of a part. */
+function blockIn(lines: readonly string[], label: string): readonly [start: number, end: number] | undefined {
+  const start = lines.findIndex((line) => bare(line).endsWith(` BEGIN ${label}`));
+  const end = lines.findLastIndex((line) => bare(line).endsWith(` END ${label}`));
   if (start > end || (start < 0 && end >= 0)) throw new Error('a marker line of the block is missing');
   return start < 0 ? undefined : [start, end + 1];
 }
@@ -67,18 +72,23 @@ function withBlock(
   rules: EditRules,
 ): readonly string[] {
   const comment = Buffer.from(rules.comment ?? '#').toString('latin1');
-  const [block, found] = [
-    [`${comment} BEGIN pact-journal`, ...declared, `${comment} END pact-journal`],
-    blockIn(lines),
-  ];
-  return found === undefined
-    ? inserted(lines, block, rules)
-    : [...lines.slice(0, found[0]), ...block, ...lines.slice(found[1])];
+  const label = `pact-journal ${rules.part ?? ''}`.trim();
+  const block = [`${comment} BEGIN ${label}`, ...declared, `${comment} END ${label}`].map((line) =>
+    endedLike(lines, line),
+  );
+  const found = blockIn(lines, label);
+  if (found === undefined) return inserted(lines, block, rules);
+  const isThere = joined(lines.slice(...found).map(bare)) === joined(block.map(bare));
+  return isThere ? lines : [...lines.slice(0, found[0]), ...block, ...lines.slice(found[1])];
 }
 
 export function edited(text: string, content: string, rules: EditRules): string {
+  const all = [{ ...rules, start: 0 }, ...(rules.parts ?? [])];
   const result = joined(
-    (rules.edit === 'block' ? withBlock : withLines)(linesOf(text), linesOf(content), rules),
+    all.reduce<readonly string[]>((lines, each, at) => {
+      const declared = linesOf(content.slice(each.start, all[at + 1]?.start));
+      return (each.edit === 'block' ? withBlock : withLines)(lines, declared, each);
+    }, linesOf(text)),
   );
   return result === `${text}\n` ? text : result;
 }
@@ -87,17 +97,26 @@ export function edited(text: string, content: string, rules: EditRules): string 
 export function unedited(text: string, edits: readonly EditedText[]): string {
   const exact = edits.find(({ base, result }) => text === result || text === base);
   if (exact !== undefined || edits[0] === undefined) return exact?.base ?? text;
-  const [base, result, lines] = [linesOf(edits[0].base), linesOf(edits[0].result), linesOf(text)];
-  if (result.some(isMarker('BEGIN'))) {
-    const [start, end] = blockIn(lines) ?? [0, 0];
-    return joined(lines.toSpliced(start, end - start));
-  }
-  const [former, applied, present] = [new Set(base), new Set(result), new Set(lines)];
-  const kept = lines.filter((line) => former.has(line) || !applied.has(line));
+  const labels = edits[0].result.match(/(?<= BEGIN )pact-journal(?: [\w-]+)?$/gmu) ?? [];
+  const withoutBlocks = (whole: string): string[] => {
+    const left = linesOf(whole);
+    for (const label of labels) {
+      const [start, end] = blockIn(left, label) ?? [0, 0];
+      left.splice(start, end - start);
+    }
+    return left;
+  };
+  const [base, lines] = [withoutBlocks(edits[0].base), withoutBlocks(text)];
+  const [former, applied, present] = [setOf(base), setOf(withoutBlocks(edits[0].result)), setOf(lines)];
+  const kept = lines.filter((line) => former.has(bare(line)) || !applied.has(bare(line)));
+  const bareKept = kept.map(bare);
   let at = 0;
-  for (const line of base) {
-    if (applied.has(line) || present.has(line)) at = Math.max(at, kept.indexOf(line, at) + 1);
-    else kept.splice(at++, 0, line);
+  for (const line of base.map(bare)) {
+    if (applied.has(line) || present.has(line)) at = Math.max(at, bareKept.indexOf(line, at) + 1);
+    else {
+      bareKept.splice(at, 0, line);
+      kept.splice(at++, 0, endedLike(lines, line));
+    }
   }
   return joined(kept);
 }

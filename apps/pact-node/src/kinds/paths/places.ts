@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import {
   closeSync,
   constants,
+  lchownSync,
   openSync,
   readSync,
   realpathSync,
@@ -15,10 +16,12 @@ import { DIRECTORY, PURGE, type Reason } from '@pact-journal/boot-files/internal
 import { ifReadable } from '@pact-journal/host-capture/internal/readers';
 import type { Bundle } from '../../bundle/bundle.ts';
 import { cached, type Scene } from '../../scene.ts';
-import { makeOpenFolder, statOf, targetOf } from '../../system/files.ts';
+import { makeOpenFolder, readLines, statOf, targetOf } from '../../system/files.ts';
+import type { Host } from '../../system/host.ts';
 import type { Circumstances } from '../kind.ts';
 import { unmountedPoints } from '../mounts/mount-table.ts';
 import { labelAs, touch } from './labels.ts';
+import type { OwnerIds } from './owners.ts';
 
 export const NOT_MOUNTED: Reason = { code: 'awaitsMount' };
 
@@ -118,17 +121,36 @@ export function removeTemporary(scene: Scene, path: string): void {
   if (statOf(temporary) !== undefined && !folderAt(scene, dirname(path)).isOutside) unlinkSync(temporary);
 }
 
-/** Creates the missing folders above a path. */
+/** Returns the owner of a real folder, if it is in that user's home directory. */
+function homeAround({ root }: Host, real: string): OwnerIds | undefined {
+  const uid = statOf(real)?.uid ?? 0;
+  for (const [, , id, gid, , home = ''] of readLines(`${root}/etc/passwd`).map((line) => line.split(':'))) {
+    const isOwner = uid > 0 && id === String(uid);
+    if (isOwner && `${real}/`.startsWith(`${ifReadable(() => realpathSync.native(root + home)) ?? 'none'}/`))
+      return { uid, gid: Number(gid) };
+  }
+  return undefined;
+}
+
+/** Creates the missing folders above a path. In a home directory, they belong to its user. */
 export function prepareFolder(scene: Scene, path: string): void {
   const [{ host }, folder] = [scene, dirname(path)];
   if (readyFolders(scene).has(folder)) return;
-  const { missing, isOutside } = readFolder(host.root, folder);
+  const { missing, isOutside, real } = readFolder(host.root, folder);
   if (isOutside) throw new Error('a link leads out of the root');
   for (const each of missing) touch(host, each);
   makeOpenFolder(host.root + folder);
+  const owner = missing.length > 0 && host.isRoot ? homeAround(host, real) : undefined;
+  if (owner !== undefined) for (const each of missing) lchownSync(host.root + each, owner.uid, owner.gid);
   removeTemporary(scene, path);
   readyFolders(scene).add(folder);
 }
+
+const CAUSES: Readonly<Partial<Record<string, string>>> = {
+  EISDIR: 'the path is a directory',
+  EBUSY:
+    'the path is a bind mount, so it cannot be replaced: unmount it, or declare the file that is mounted there',
+};
 
 /** No program ever reads half of a file: `create` makes the new version under another name. */
 export async function replacePath(
@@ -146,7 +168,8 @@ export async function replacePath(
     renameSync(temporary, host.root + path);
   } catch (error) {
     removeTemporary(scene, path);
-    throw (error as NodeJS.ErrnoException).code === 'EISDIR' ? new Error('the path is a directory') : error;
+    const cause = CAUSES[(error as NodeJS.ErrnoException).code ?? ''];
+    throw cause === undefined ? error : new Error(cause);
   }
 }
 

@@ -1,24 +1,45 @@
 /** The rules that all kinds of paths share. */
 import {
+  DIRECTORY,
   LINK,
   VERSION_PATH,
   withContent,
-  type BundleHeader,
   type BundleItem,
 } from '@pact-journal/boot-files/internal/protocol';
 import { USERS_JOB } from '../../jobs/commands.ts';
+import type { Scene } from '../../scene.ts';
+import { statOf } from '../../system/files.ts';
 import { STAGES } from '../kind.ts';
 
 /** Repositories, their keys, and what it takes to reach them. */
 const PACKAGE_SOURCES =
   /^\/(?:etc\/(?:apt|dnf|zypp|yum\.repos\.d|pki\/(?:rpm-gpg|ca-trust)|hosts|resolv\.conf)|usr\/share\/keyrings|usr\/local\/share\/ca-certificates)(?:\/|$)/u;
 
+/** The declared keys need no package. */
+const KEYS = /^\/etc\/ssh\/(?:pact-keys\/|sshd_config\.d\/00-pact-keys\.conf$)/u;
+/** With the program that reads them. */
+const LOGIN_FILES = [
+  [/^\/(?:etc\/ssh|root\/\.ssh)(?:\/|$)/u, '/usr/sbin/sshd'],
+  [/^\/etc\/sudoers(?:\.d(?:\/|$)|$)/u, '/usr/bin/sudo'],
+] as const;
+
+/** On a running node, administrators can log in already, and these files can need a new version of their program. */
+function isForLogins(item: BundleItem, { host }: Scene): boolean {
+  const [, program] = (host.isBooting && LOGIN_FILES.find(([paths]) => paths.test(item.key))) || [];
+  if (program === undefined) return KEYS.test(item.key);
+  // A package can bring the owner.
+  const { owner = '' } = withContent(item) ?? DIRECTORY.read(item) ?? {};
+  return KEYS.test(item.key) || (/^[\d:]*$/u.test(owner) && statOf(host.root + program) !== undefined);
+}
+
 export const PATH_RULES = {
   stage: STAGES.paths,
-  stageOf({ key, jobs }: BundleItem, { managesPackages }: BundleHeader): number {
+  stageOf(item: BundleItem, scene: Scene): number {
+    const [{ key, jobs }, { managesPackages }] = [item, scene.bundle.header];
     if (key === VERSION_PATH) return STAGES.last;
     const isSource = jobs.includes(USERS_JOB) || (managesPackages && PACKAGE_SOURCES.test(key));
-    return isSource ? STAGES.sources : STAGES.paths;
+    if (isSource) return STAGES.sources;
+    return managesPackages && isForLogins(item, scene) ? STAGES.logins : STAGES.paths;
   },
 };
 

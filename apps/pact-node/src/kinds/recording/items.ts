@@ -7,6 +7,7 @@ import {
   itemFormat,
   OMITTED,
   type BundleItem,
+  type EditRules,
   type FieldsOf,
   type ItemOf,
 } from '@pact-journal/boot-files/internal/protocol';
@@ -75,15 +76,14 @@ const callerItem = (path: string, isOn: boolean): BundleItem =>
 /** Hides the line from the patterns of declared lines or a block. */
 function sparingLine(item: ItemOf<typeof EDIT>): BundleItem {
   const spare = (pattern: string): string => `^(?!.*${SCRIPT_PATH})[^]*?(?:${pattern})`;
-  const { replaces, before, after } = item.rules;
-  return EDIT.changed(item, {
-    rules: {
-      ...item.rules,
-      replaces: replaces?.map(spare),
-      before: before === undefined ? before : spare(before),
-      after: after === undefined ? after : spare(after),
-    },
+  const sparing = <Rules extends EditRules>(rules: Rules): Rules => ({
+    ...rules,
+    replaces: rules.replaces?.map(spare),
+    before: rules.before && spare(rules.before),
+    after: rules.after && spare(rules.after),
+    parts: rules.parts?.map(sparing),
   });
+  return EDIT.changed(item, { rules: sparing(item.rules) });
 }
 
 /** Adds these items to the bundle if its policy records sessions. A declared content of one of the files gets the line too. */

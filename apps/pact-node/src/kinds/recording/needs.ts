@@ -1,7 +1,7 @@
 /** What recording needs from other programs. Each of them reads its own configuration. */
 import { existsSync } from 'node:fs';
 import { readText } from '@pact-journal/host-capture/internal/readers';
-import { startupFilesOf } from '../../sessions/callers.ts';
+import { readsBashrc, startupFilesOf } from '../../sessions/callers.ts';
 import type { Host } from '../../system/host.ts';
 import { hasSshd, settingOf, settingsFor } from '../accounts/sshd.ts';
 
@@ -38,9 +38,7 @@ export async function missingOn(host: Host): Promise<readonly string[]> {
     '/usr/bin/logger': existsSync(`${host.root}/usr/bin/logger`),
     'bash, zsh, tcsh or fish as the shell of root': startupFilesOf(shell).length > 0,
     'a bashrc in /etc that root reads':
-      !shell.endsWith('/bash') ||
-      existsSync(`${host.root}/etc/bash.bashrc`) ||
-      readText(`${host.root}${home}/.bashrc`)?.includes('/etc/bashrc') === true,
+      !shell.endsWith('/bash') || existsSync(`${host.root}/etc/bash.bashrc`) || readsBashrc(host.root + home),
     'the LogLevel INFO of sshd': !hasSshd(host) || (await sshdLogsLogins(host)),
     'PAM sessions in sudo':
       !existsSync(`${host.root}/usr/bin/sudo`) ||

@@ -10,6 +10,7 @@ import {
   fileOf,
   isAccountTable,
   isFolder,
+  keyOfPart,
   KINDS,
   MOUNT_FIELDS,
   type NewFiles,
@@ -37,12 +38,14 @@ interface SetFlags extends ChangeFlags, Table {
   readonly syntax?: string;
   readonly line?: readonly string[];
   readonly block?: string;
+  readonly part?: string;
   readonly replaces?: readonly string[];
 }
 
 const FILE_ATTRIBUTES = [
   ...['mode', 'owner', 'template', 'syntax', 'link', 'directory', 'absent', 'reload', 'restart'],
   ...['check', 'run', 'timeout', 'purge', 'replaces', 'before', 'after', 'comment'],
+  ...['wait_for', 'initial', 'part'],
 ];
 
 const FIELDS_OF_KINDS: Readonly<Partial<Record<SiteKind, readonly string[]>>> = {
@@ -168,7 +171,7 @@ function variableDelta(name: string, text: string | undefined, flags: SetFlags, 
 
 function fileDelta(given: string, hash: string | undefined, flags: SetFlags, files: NewFiles): StateDelta {
   const { from, content, line, block, mode, template, secret, syntax } = flags;
-  const [key, where] = [canonicalKey('files', given), `files ${given}`];
+  const [key, where] = [keyOfPart(canonicalKey('files', given), flags.part), `files ${given}`];
   const fields = definedIn({
     ...fieldsIn(flags, FILE_ATTRIBUTES),
     mode: mode?.toString(8).padStart(4, '0'),

@@ -284,7 +284,19 @@ export interface FileDetails {
     | string
     | undefined;
   /** Begins the two marker lines of a block. Default `#`. */
-  comment?: string | undefined;
+  comment?:
+    | string
+    | undefined;
+  /** `run` follows the start of these units. It needs feature level 12, like the next two fields. */
+  waitFor:
+    | UnitList
+    | undefined;
+  /** The node writes the content only if the file is missing or unchanged. */
+  initial?:
+    | boolean
+    | undefined;
+  /** The lines or the block add to other edits of a path. The key is that path, `#` and this name. */
+  part?: string | undefined;
 }
 
 /** In a change, an empty list removes the texts, and a missing one keeps them. */
@@ -1355,6 +1367,9 @@ function createBaseFileDetails(): FileDetails {
     before: undefined,
     after: undefined,
     comment: undefined,
+    waitFor: undefined,
+    initial: undefined,
+    part: undefined,
   };
 }
 
@@ -1401,6 +1416,15 @@ export const FileDetails: MessageFns<FileDetails> = {
     }
     if (message.comment !== undefined) {
       writer.uint32(114).string(message.comment);
+    }
+    if (message.waitFor !== undefined) {
+      UnitList.encode(message.waitFor, writer.uint32(122).fork()).join();
+    }
+    if (message.initial !== undefined) {
+      writer.uint32(128).bool(message.initial);
+    }
+    if (message.part !== undefined) {
+      writer.uint32(138).string(message.part);
     }
     return writer;
   },
@@ -1530,6 +1554,30 @@ export const FileDetails: MessageFns<FileDetails> = {
             message.comment = reader.string();
             continue;
           }
+          case 15: {
+            if (tag !== 122) {
+              break;
+            }
+
+            message.waitFor = UnitList.decode(reader, reader.uint32());
+            continue;
+          }
+          case 16: {
+            if (tag !== 128) {
+              break;
+            }
+
+            message.initial = reader.bool();
+            continue;
+          }
+          case 17: {
+            if (tag !== 138) {
+              break;
+            }
+
+            message.part = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1569,6 +1617,11 @@ export const FileDetails: MessageFns<FileDetails> = {
     message.before = object.before ?? undefined;
     message.after = object.after ?? undefined;
     message.comment = object.comment ?? undefined;
+    message.waitFor = (object.waitFor !== undefined && object.waitFor !== null)
+      ? UnitList.fromPartial(object.waitFor)
+      : undefined;
+    message.initial = object.initial ?? undefined;
+    message.part = object.part ?? undefined;
     return message;
   },
 };

@@ -41,6 +41,12 @@ export const EDIT_FIELDS = {
   before: pattern,
   after: pattern,
   comment: text('#'),
+  initial: flag,
+  part: matching((name) => /^[\w-]{1,64}$/u.test(name), 'a name of letters, digits, _ and -, such as "gpu"'),
 };
+
+/** Each part of a path has its own key, so it adds to the others. */
+export const keyOfPart = (path: string, part: string | undefined): string =>
+  part === undefined || path.endsWith(`#${part}`) ? path : `${path}#${part}`;
 
 export const lines = listOf(matching((line) => !/[\r\n]/u.test(line), 'single lines such as ["Port 22"]'));

@@ -40,6 +40,7 @@ export const FILE_FIELDS = {
   absent: flag,
   reload: units,
   restart: units,
+  wait_for: units,
   lines,
   block: quoted('text', 'Port 22'),
   edit: matching((name) => /^(?:lines|block|none)$/u.test(name), '"lines", "block" or "none"'),

@@ -1,0 +1,129 @@
+/** Memberships in Unix groups, and groups without other members. */
+import { FILE, type ItemOf } from '@pact-journal/boot-files/internal/protocol';
+import { sysusersIn, type UnixGroup, type UnixUser } from '@pact-journal/boot-files/internal/translation';
+import { contentOf } from '../../bundle/bundle.ts';
+import type { Scene } from '../../scene.ts';
+import type { Host } from '../../system/host.ts';
+import { NotApplied, STAGES, unless, type ItemKind } from '../kind.ts';
+import { accountTool, FROM_DIRECTORY, isFromEarlierSysusers, remoteRows, rowsOf } from './database.ts';
+import { membersOf } from './groups.ts';
+import { EXCLUSIVE, MEMBER } from './items.ts';
+
+const isMember = (host: Host, [user = '', group = '']: readonly string[]): boolean =>
+  membersOf(rowsOf(host, 'group').get(group)).includes(user);
+
+const gpasswd = (host: Host, verb: 'add' | 'delete', user: string, group: string): Promise<void> =>
+  accountTool(host, 'gpasswd', [`--${verb}`, user, '--', group]);
+
+/** Returns true if the declaration continues without the membership. The undo of the change that has named it drops nothing. */
+function isDropped({ bundle, state, undoes = Infinity }: Scene, item: ItemOf<typeof MEMBER>): boolean {
+  const { id, name, user, group, sysusersFile } = item;
+  const file = bundle.items.find((each) =>
+    sysusersFile === undefined
+      ? each.name === name && each.type === FILE.type && name === `files ${each.key}`
+      : each.id === sysusersFile,
+  );
+  if (file === undefined || undoes <= (state.records.get(id)?.began ?? Infinity)) return false;
+  if (sysusersFile !== undefined)
+    return !sysusersIn(contentOf(bundle, file)).some(
+      (line) => line.type === 'member' && line.name === user && line.group === group,
+    );
+  const { absent, groups, members } = JSON.parse(contentOf(bundle, file)) as UnixUser & UnixGroup;
+  return absent !== true && groups?.includes(group) !== true && members?.includes(user) !== true;
+}
+
+export const memberKind: ItemKind<
+  { readonly names: readonly [user: string, group: string] },
+  boolean,
+  boolean,
+  ItemOf<typeof MEMBER>
+> = {
+  format: MEMBER,
+  stage: STAGES.members,
+  // An administrator needs the group before the packages.
+  stageOf(item, { host }) {
+    const { user = '', group = '' } = MEMBER.read(item) ?? {};
+    return rowsOf(host, 'passwd').has(user) && rowsOf(host, 'group').has(group)
+      ? STAGES.logins
+      : STAGES.members;
+  },
+  staysIfLeftOut: () => true,
+  declare: ({ user, group }) => ({ names: [user, group] }),
+  async observer({ host }, all) {
+    const remote = await remoteRows(host, 'group', [...new Set(all.map(({ names }) => names[1]))]);
+    return ({ names }) => isMember(host, names) || membersOf(remote.get(names[1])).includes(names[0]);
+  },
+  isComparable: ({ host }) => host.isRoot,
+  fields: { names: ([user, group], isIn) => unless(isIn, `${user} is not in the group ${group}`) },
+  circumstances: ({ item, declared: { names }, observed, scene }) => ({
+    present: [[`member ${names.join(' ')}`, observed && !isFromEarlierSysusers(scene, item.sysusersFile)]],
+  }),
+  put: ({ declared: { names }, scene }) => gpasswd(scene.host, 'add', ...names),
+  async restore({ item, declared: { names }, scene }, [wasMember]) {
+    if (isMember(scene.host, names) && (wasMember === false || isDropped(scene, item)))
+      await gpasswd(scene.host, 'delete', ...names);
+  },
+};
+
+interface Outsiders {
+  readonly listed: readonly string[];
+  /** The users who have it as their primary group. */
+  readonly primary: readonly string[];
+  readonly isRemote: boolean;
+}
+
+export const exclusiveKind: ItemKind<
+  { readonly group: string },
+  Outsiders,
+  readonly string[],
+  ItemOf<typeof EXCLUSIVE>
+> = {
+  format: EXCLUSIVE,
+  stage: STAGES.members,
+  staysIfLeftOut: () => true,
+  declare: ({ group }) => ({ group }),
+  async observer({ host }, all) {
+    const remote = await remoteRows(
+      host,
+      'group',
+      all.map(({ group }) => group),
+    );
+    return (_, { group, users }) => {
+      const row = rowsOf(host, 'group').get(group) ?? remote.get(group);
+      const primary = [...rowsOf(host, 'passwd')].flatMap(([user, fields]) =>
+        row && fields[3] === row[2] ? user : [],
+      );
+      const isOutsider = (user: string): boolean => !users.includes(user);
+      return {
+        listed: membersOf(row).filter(isOutsider),
+        primary: primary.filter((user) => user !== group && isOutsider(user)),
+        isRemote: remote.has(group),
+      };
+    };
+  },
+  isComparable: ({ host }) => host.isRoot,
+  fields: {
+    group: (group, { listed, primary }) =>
+      unless(
+        listed.length + primary.length === 0,
+        `the group ${group} also has ${[...listed, ...primary].slice(0, 10).join(', ')}`,
+      ),
+  },
+  // A declared membership has its own way back.
+  circumstances: ({ item: { group }, observed: { listed }, scene: { state } }) => ({
+    present: [
+      [`member list of ${group}`, listed.filter((user) => !state.originals.has(`member ${user} ${group}`))],
+    ],
+  }),
+  async put({ item: { group }, observed: { listed, primary, isRemote }, scene: { host } }) {
+    if (isRemote) throw new NotApplied(FROM_DIRECTORY);
+    for (const user of listed) await gpasswd(host, 'delete', user, group);
+    if (primary[0] !== undefined)
+      throw new Error(`${group} is the primary group of ${primary[0]}: declare another one`);
+  },
+  async restore({ item: { group }, scene: { host } }, [former = []]) {
+    const remote = await remoteRows(host, 'passwd', former);
+    for (const user of rowsOf(host, 'group').has(group) ? former : [])
+      if (rowsOf(host, 'passwd').has(user) || remote.has(user)) await gpasswd(host, 'add', user, group);
+  },
+};
