@@ -1,14 +1,14 @@
 /**
  * `npm test`, `npm run test:system`, `test:images` and `test:upgrade`: installs, then runs one tier of the tests from the
  * sources. Files that are named as arguments run in any tier, whereas `--under=PATH` selects a part of this tier.
- * `test:cluster`, `test:undo`, `test:campaign` and `test:linux` have their own runners. The last line is `N passed, N failed`.
+ * The tests in containers and on other systems have their own runners. The last line is `N passed, N failed`.
  */
 import { join } from 'node:path';
 import { command, ensureInstalled, pinnedNode, root, run, scriptArgs, sourceArgs } from './lib/workspace.mjs';
 
 await ensureInstalled();
 const [tier, ...args] = scriptArgs();
-if (['undo', 'campaign', 'linux'].includes(tier))
+if (['undo', 'campaign', 'linux', 'takeover'].includes(tier))
   process.exit(await run(pinnedNode(), sourceArgs(`scripts/${tier}/main.ts`, ...args)));
 const namesFiles = args.some((arg, at) => !arg.startsWith('-') && !/^-[^=]*$/.test(args[at - 1] ?? ''));
 const tiers = namesFiles ? [] : [`--project=${tier}*`];
