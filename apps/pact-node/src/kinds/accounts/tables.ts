@@ -9,10 +9,12 @@ import {
   existsSync,
   readFileSync,
   realpathSync,
+  rmSync,
   statSync,
   writeFileSync,
 } from 'node:fs';
 import { dirname } from 'node:path';
+import { listFolder } from '@pact-journal/host-capture/internal/readers';
 import type { Scene } from '../../scene.ts';
 import { syncPath } from '../../system/files.ts';
 import type { Host } from '../../system/host.ts';
@@ -30,12 +32,18 @@ export const tablesFrom = (rowsOf: (table: TableName) => string[][]): AccountTab
   Object.fromEntries(TABLES.map((table) => [table, rowsOf(table)])) as AccountTables;
 
 /** Node cannot take the lock that PAM and all account tools share. vipw holds it until its editor has read the end of our input. */
-async function withAccountsLocked({ isLive, programs }: Host, work: () => Promise<void>): Promise<void> {
+async function withAccountsLocked(
+  { root, isLive, programs }: Host,
+  work: () => Promise<void>,
+): Promise<void> {
   if (!isLive) return work();
+  // A killed vipw leaves its copy of the table, which has a new name each time.
+  const stale = listFolder(`${root}/etc`).filter((name) => /^\.vipw\.\w{6}$/u.test(name));
+  const editor = 'edit() { rm -f -- "$1"; echo is-locked; read line; }; edit';
   // SELinux lets vipw use only pipes.
   const vipw = programs.start('sh', ['-c', 'cat | { vipw; echo ended; } 2>&1 | cat'], {
     detached: true,
-    env: { ...process.env, LC_ALL: 'C', VISUAL: 'echo is-locked; read line; :' },
+    env: { ...process.env, LC_ALL: 'C', VISUAL: editor },
   });
   const closed = once(vipw, 'close');
   let output = '';
@@ -48,6 +56,7 @@ async function withAccountsLocked({ isLive, programs }: Host, work: () => Promis
       });
       closed.then(() => reject(new Error('vipw cannot lock the accounts')), reject);
     });
+    for (const name of stale) rmSync(`${root}/etc/${name}`, { force: true });
     await work();
   } finally {
     vipw.stdin?.end();
