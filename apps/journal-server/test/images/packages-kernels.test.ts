@@ -63,13 +63,15 @@ describe.each(MANAGERS)('%s', { timeout: 240_000 }, (manager) => {
   const declared = (number: number) => ({ packages: { [kernel]: `6.1.${String(number)}-1` } });
   const setMenu = (...numbers: readonly number[]) =>
     image().put('/boot/grub/grub.cfg', menu('${saved_entry}', ...numbers));
-  const choice = () => inside(image(), manager === 'dnf' ? 'grubby --default-kernel' : 'grub-editenv list');
+  const choice = () =>
+    inside(image(), manager === 'dnf' ? 'grubby --default-kernel' : 'grub-editenv list 2>/dev/null');
   const needsReboot = async () =>
     expect(await ends('apply', 1)).toContain(`packages ${kernel} (needs reboot)`);
   const unset = () => pact('unset', 'packages', kernel, '--vcluster', name());
 
   beforeEach(async () => {
     installDebian(image(), withZypperAndGrub);
+    inside(image(), 'rm -rf /etc/dnf /usr/bin/dnf');
     if (manager !== 'apt') image().put('/var/lib/dpkg/status', '');
     if (manager === 'dnf') {
       rmSync(image().at('/etc/zypp'), { recursive: true });
