@@ -91,7 +91,7 @@ const FILES = {
 
 /** Turns Debian into a system with rpm and one of its managers. */
 const WITH_RPM = `: >/var/lib/dpkg/status
-    rm /usr/bin/${MANAGER === 'dnf' ? 'zypper' : 'dnf'}
+    rm /usr/bin/${MANAGER === 'dnf' ? 'zypper' : 'dnf'} /etc/zypp/systemCheck
     mkdir -p /etc/rpm /etc/dnf/vars /etc/yum.repos.d /etc/zypp/repos.d
     echo '${RPM_SETTINGS}' >/etc/rpm/macros; echo 9 >/etc/dnf/vars/releasever
     printf '[main]\\nenabled=0\\n' >/etc/dnf/plugins/local.conf

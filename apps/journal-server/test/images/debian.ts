@@ -15,7 +15,7 @@ export function installDebian({ root }: Image, debian = small): void {
     'for each in "$0"/*; do case $each in */usr) cp -al "$each" "$1" 2>/dev/null || cp -a "$each" "$1" ;; *) cp -a "$each" "$1" ;; esac; done';
   execFileSync('sh', [
     '-ec',
-    `${script}; chmod 755 "$1"; rm -f "$1/etc/apt/sources.list" "$1"/etc/apt/sources.list.d/*`,
+    `${script}; chmod 755 "$1"; rm -f "$1/var/log/apt/history.log" "$1/etc/apt/sources.list" "$1"/etc/apt/sources.list.d/*`,
     debian,
     root,
   ]);
