@@ -21,7 +21,7 @@ function settings(random: Random, serial: number, name: string): Edit {
 
 /** A unit that adds a rule and a route. Only the same version of its unit file and script removes them. */
 function gate(name: string, subnet: number, port: number, place: 'script' | 'unit'): Edit {
-  const rule = 'chain in { type filter hook input priority 0; tcp dport $port drop; }';
+  const rule = 'chain door { type filter hook input priority 0; tcp dport $port drop; }';
   const script = `#!/bin/sh -e
 port=${place === 'script' ? port : '$2'}
 case $1 in
