@@ -4,7 +4,7 @@ import { declaring } from '../node/declaring.ts';
 import { debianWith, inside, installDebian } from './debian.ts';
 
 const { applies, commit, ends, image } = declaring();
-const debian = debianWith('openssh-server');
+const debian = debianWith('openssh-server', 'openssh-client');
 const on = (script: string) => inside(image(), script);
 const [MAIN, FOLDER] = ['/etc/ssh/sshd_config', '/etc/ssh/sshd_config.d'];
 const INCLUDE = `Include ${FOLDER}/*.conf\n`;

@@ -71,7 +71,7 @@ describe.each(MANAGERS)('%s', { timeout: 240_000 }, (manager) => {
 
   beforeEach(async () => {
     installDebian(image(), withZypperAndGrub);
-    inside(image(), 'rm -rf /etc/dnf /usr/bin/dnf');
+    inside(image(), 'rm -rf /etc/dnf /usr/bin/dnf /etc/zypp/systemCheck');
     if (manager !== 'apt') image().put('/var/lib/dpkg/status', '');
     if (manager === 'dnf') {
       rmSync(image().at('/etc/zypp'), { recursive: true });
