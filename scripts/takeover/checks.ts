@@ -42,13 +42,13 @@ async function fromAnsible(room: Room): Promise<void> {
   assert.match(await room.ssh('dave', `id -Gn; ${SUDO}`), /^dave ops\nsudo/u);
   assert.deepEqual(await ansible(room, '--check'), ['user dave']);
 
-  await room.change('set', 'files', '/etc/sudoers.d/erin', '--absent');
+  await room.change('set', 'files', '/etc/sudoers.d/erin', '--absent', '--accept-loss=sudo');
   assert.match(await room.ssh('erin', SUDO), /^sudo/u);
   await assert.rejects(
     room.change('set', 'users', 'erin', '--ssh-key='),
     /remove it from \/home\/erin\/\.ssh\/authorized_keys/u,
   );
-  await room.change('set', 'files', '/home/erin/.ssh/authorized_keys', '--absent');
+  await room.change('set', 'files', '/home/erin/.ssh/authorized_keys', '--absent', '--accept-loss=login');
   assert.match(await room.ssh('erin', 'id'), /Permission denied/u);
 }
 
