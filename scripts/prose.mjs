@@ -1,8 +1,8 @@
-/** Checks the language of what users read, and the subjects of commits that are not upstream yet. */
+/** Checks the language of what users read, the size of the manual, and the subjects of commits that are not upstream yet. */
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { checkSubject, checkWording } from './lib/prose.mjs';
+import { checkBudget, checkSubject, checkVersions, checkWording, isManual } from './lib/prose.mjs';
 import { root } from './lib/workspace.mjs';
 
 /** Files and folders that are checked, and exceptions. `node scripts/prose.mjs PATH...` checks others. */
@@ -42,10 +42,17 @@ function newSubjects() {
   return [];
 }
 
-const files = git('ls-files', '--cached', '--others', '--exclude-standard', '--', ...paths) ?? [];
-const findings = files
-  .filter((file) => /\.(md|ts|mjs|toml|ya?ml|sh|service|conf)$/.test(file) && existsSync(join(root, file)))
-  .flatMap((file) => checkWording(file, readFileSync(join(root, file), 'utf8')));
+/** Returns the existing files below these paths, including new ones. */
+const filesIn = (...places) =>
+  (git('ls-files', '--cached', '--others', '--exclude-standard', '--', ...places) ?? []).filter((file) =>
+    existsSync(join(root, file)),
+  );
+const read = (file) => readFileSync(join(root, file), 'utf8');
+
+const findings = filesIn(...paths)
+  .filter((file) => /\.(md|ts|mjs|toml|ya?ml|sh|service|conf)$/.test(file))
+  .flatMap((file) => [checkWording, checkVersions].flatMap((check) => check(file, read(file))));
+findings.push(...checkBudget(filesIn('docs').filter(isManual).map(read)));
 for (const subject of newSubjects()) {
   const fault = checkSubject(subject);
   if (fault !== undefined) findings.push(`commit "${subject}": ${fault}`);

@@ -1,18 +1,19 @@
-/** Reads the runbooks of the alarms from the pages for operators. */
+/** Reads the runbooks of the alarms from the page for operators. */
 import { readFileSync } from 'node:fs';
 import { marked } from 'marked';
 
-const read = (page) => readFileSync(new URL(`../../docs/operations/${page}`, import.meta.url), 'utf8');
+const PAGE = new URL('../../docs/operations/runbooks.md', import.meta.url);
 
 /**
  * Returns the runbook of each alarm by its code: the row of the table of alarms, and the section that the row links to.
  * Links to other runbooks and sections become plain text, because the console works without a network.
  */
 export function readRunbooks() {
-  const sections = new Map(sectionsOf(read('runbooks.md')));
+  const page = readFileSync(PAGE, 'utf8');
+  const sections = new Map(sectionsOf(page));
   const runbooks = {};
-  for (const [, code, meaning] of read('alarms.md').matchAll(/^\| `(\w+)` +\| (.+?) +\|$/gm)) {
-    const [, anchor] = /\]\(runbooks\.md#([\w-]+)\)/.exec(meaning) ?? [];
+  for (const [, code, meaning] of page.matchAll(/^\| `(\w+)` +\| (.+?) +\|$/gm)) {
+    const [, anchor] = /\]\(#([\w-]+)\)/.exec(meaning) ?? [];
     runbooks[code] = { meaning: htmlOf(meaning, true), ...sections.get(anchor) };
   }
   return runbooks;

@@ -3,6 +3,16 @@ import ts from 'typescript';
 
 export const SENTENCE_WORDS_MAX = 40;
 export const SUBJECT_LENGTH_MAX = 72;
+const MANUAL_PAGES_MAX = 50;
+const MANUAL_WORDS_MAX = 52_000;
+const UPGRADING = 'docs/operations/upgrading.md';
+
+/** Our own versions begin with 0, unlike the versions of all programs that the manual names. */
+const OLD_VERSIONS = [
+  /\blevels?\]? \d+/i,
+  /(?<![\w.])0\.\d+\.\d+|\b(version|release)s? 0\.\d+/i,
+  /\b(older|earlier) (releases?|clients?|servers?|members?|versions? of (the journal|pact-\w+)|pact-node)\b/i,
+];
 
 /** Add a pattern after a reader stumbled over the wording, and only if almost all of its matches are wrong. */
 const WORDINGS = [
@@ -104,6 +114,29 @@ export function checkWording(file, text) {
     }
   }
   return findings;
+}
+
+/** Pages for users. The API pages are generated, and the internals are for developers. */
+export const isManual = (file) => /^docs\/(?!api\/|internals\/|site\/).*\.md$/.test(file);
+
+/** Returns the places where a page of the manual, other than the one for upgrades, speaks of a feature level or an old version. */
+export function checkVersions(file, text) {
+  if (!isManual(file) || file === UPGRADING) return [];
+  return markdownPassages(text).flatMap(({ line, text: passage }) => {
+    const [found] = OLD_VERSIONS.map((pattern) => pattern.exec(passage)).find(Boolean) ?? [];
+    return found === undefined ? [] : [`${file}:${line}: "${found}": move this to ${UPGRADING}`];
+  });
+}
+
+/** Returns the ways in which the texts of all pages of the manual exceed its budget. Words count as in `wc -w`. */
+export function checkBudget(texts) {
+  const words = texts.reduce((sum, text) => sum + (text.match(/\S+/g)?.length ?? 0), 0);
+  return [
+    ['pages', texts.length, MANUAL_PAGES_MAX],
+    ['words', words, MANUAL_WORDS_MAX],
+  ]
+    .filter(([, count, max]) => count > max)
+    .map(([unit, count, max]) => `docs: the manual has ${count} ${unit}; at most ${max}`);
 }
 
 /** Returns what is wrong with a commit subject, or undefined. */

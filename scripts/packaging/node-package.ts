@@ -15,7 +15,6 @@ const LAYOUT = {
   [`${SOURCES}/dracut`]: 'usr/lib/dracut/modules.d/95pact-node',
   [`${SOURCES}/node.conf`]: 'etc/pact/node.conf',
   'docs/guides/pact-node.md': 'usr/share/doc/pact-node/pact-node.md',
-  'docs/reference/pact-node.md': 'usr/share/doc/pact-node/reference.md',
   LICENSE: 'usr/share/doc/pact-node/copyright',
 };
 
@@ -33,6 +32,7 @@ export function stageNode(files: string, version: string): SystemPackage {
   if (process.env['PACT_PACKAGED_NODE'] !== undefined) rmSync(join(files, HOME, 'pact-node.bytecode'));
   writeNode(join(files, HOME, 'bin/node'), join(files, HOME, 'LICENSE-node'));
   symlinkSync('bin/pact-node', join(files, HOME, 'pact-node'));
+  symlinkSync('pact-node.md', join(files, 'usr/share/doc/pact-node/reference.md'));
   for (const folder of ['usr/sbin', 'usr/lib/systemd/system-preset'])
     mkdirSync(join(files, folder), { recursive: true });
   symlinkSync('../lib/pact-node/pact-node', join(files, 'usr/sbin/pact-node'));

@@ -16,29 +16,17 @@ const NUMBERS: Readonly<Record<string, readonly (readonly [string, string, numbe
     ['A TTL can be # minutes', 'TTL_SECONDS_MIN', 60],
     ['minutes to # days', 'TTL_SECONDS_MAX', 86_400],
     ['A file can be up to # MiB', 'SIZE_LIMITS.contentBytes', MIB],
-    ['can name up to # nodes', 'SIZE_LIMITS.listedNodes'],
-    ['A group can have up to # nodes', 'SIZE_LIMITS.listedNodes'],
-    ['One entry holds at most # nodes', 'SIZE_LIMITS.listedNodes'],
-    ['nodes, # items and', 'SIZE_LIMITS.listedItems'],
-    ['items and # MiB. `apply`', 'SIZE_LIMITS.changeBytes', MIB],
     ['A TTL is # to', 'TTL_SECONDS_MIN'],
-    ['their names exceed # MiB', 'ENTRY_SIZE_BYTES_MAX', MIB],
     ['up to # records or', 'SEGMENT_RECORDS_MAX'],
   ],
-  [`${STATE}/past/cold-store.ts`]: [
-    ['and caches # MiB', 'CACHE_SIZE_BYTES', MIB],
-    ['one cache of # MiB', 'CACHE_SIZE_BYTES', MIB],
-  ],
+  [`${STATE}/past/cold-store.ts`]: [['one cache of # MiB', 'CACHE_SIZE_BYTES', MIB]],
   [`${STATE}/past/layout.ts`]: [['the newest # operations', 'OPERATION_IDS_MAX']],
   [`${BACKUP}/export/claim.ts`]: [['its last # addresses', 'ADDRESSES_MAX']],
   [`${BACKUP}/export/exporter.ts`]: [['an idle store every # seconds', 'CHORES_MS', SECOND]],
   [`${BACKUP}/export/pruner.ts`]: [['tries again at least every # minutes', 'RETRY_MS.last', MINUTE]],
   [`${BACKUP}/scrub/scrub.ts`]: [['the # newest restore points', 'RECENT_POINTS']],
   [`${BACKUP}/store/object-store.ts`]: [['`timeout`, which is # seconds', 'REQUEST_TIMEOUT_MS', SECOND]],
-  [`${SERVER}/alarms/conditions.ts`]: [
-    ['warns you # days', 'CERTIFICATE_DAYS_MIN'],
-    ['expired) within # days', 'CERTIFICATE_DAYS_MIN'],
-  ],
+  [`${SERVER}/alarms/conditions.ts`]: [['expired) within # days', 'CERTIFICATE_DAYS_MIN']],
   [`${SERVER}/alarms/space-guard.ts`]: [['free, but at most # MiB', 'RESERVE_BYTES_MAX', MIB]],
   [`${SERVER}/boots/change-waits.ts`]: [
     ['small request every # seconds', 'WAIT_MS', SECOND],
@@ -122,8 +110,7 @@ test('the table of feature levels ends with the newest one, and no page names a 
 test('the present version and the names of packages match this release', () => {
   const { version } = JSON.parse(read('apps/journal-server/package.json')) as { version: string };
   const present = found(/(?:This is|is at) version (\d+(?:\.\d+)+)/gu);
-  // A downgrade installs an earlier package.
-  const packages = found(/(?<!downgrades \.\/)pact-(?:journal|node)[-_](\d+\.\d+\.\d+)/gu);
+  const packages = found(/pact-(?:journal|node)[-_](\d+\.\d+\.\d+)/gu);
   expect([...present, ...packages].filter(({ value }) => !`${version}.`.startsWith(`${value}.`))).toEqual([]);
 });
 

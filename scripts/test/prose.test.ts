@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
-import { cpSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { beforeEach, expect, it } from 'vitest';
 
 const root = join(import.meta.dirname, '..', '..');
@@ -52,6 +52,34 @@ it('finds long sentences in comments, and wording in strings and templates', () 
     'a.ts:1: "word word word word ...": 41 words; split the sentence',
     'a.ts:2: "where none": write "if"',
     'a.ts:3: "one a ": write "one per ..."',
+  ]);
+});
+
+function writePage(path: string, text: string): void {
+  const file = join(repository, 'docs', path);
+  mkdirSync(dirname(file), { recursive: true });
+  writeFileSync(file, text);
+}
+
+it('accepts feature levels and old versions only on the page for upgrades, and in the internals', () => {
+  const text =
+    'It needs [feature level](a.md) 7.\n\nBefore 0.7.0, it failed.\n\nOlder clients fail.\n\nUse 10.0.3.1, 0.5 GB and Node 22.15.\n';
+  for (const page of ['guides/a.md', 'operations/upgrading.md', 'internals/a.md']) writePage(page, text);
+  expect(check('docs').findings).toEqual([
+    'docs/guides/a.md:1: "level] 7": move this to docs/operations/upgrading.md',
+    'docs/guides/a.md:3: "0.7.0": move this to docs/operations/upgrading.md',
+    'docs/guides/a.md:5: "Older clients": move this to docs/operations/upgrading.md',
+  ]);
+});
+
+it('limits the pages and words of the manual, without the API and the internals', () => {
+  for (let page = 0; page < 50; page++) writePage(`guides/${String(page)}.md`, 'Word. '.repeat(1_040));
+  for (const page of ['api/a.md', 'internals/a.md']) writePage(page, 'Word.');
+  expect(check('README.md')).toEqual({ status: 0, findings: [] });
+  writePage('more.md', 'Word.');
+  expect(check('README.md').findings).toEqual([
+    'docs: the manual has 51 pages; at most 50',
+    'docs: the manual has 52001 words; at most 52000',
   ]);
 });
 

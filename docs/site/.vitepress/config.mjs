@@ -25,13 +25,13 @@ const packages = [
 ];
 const raft = ['raft', 'raft-core', 'wal-storage', 'raft-grpc'];
 const readme = (name) => page(name, `packages/${name}/README`);
-/** The sections of the manual's table of contents, with the page that each row starts with. */
+/** The sections of the manual's table of contents, with the page that each item starts with. */
 const chapters = readFileSync(resolve(root, 'docs/README.md'), 'utf8')
   .split(/^## /m)
   .slice(1)
   .map((section) => ({
     text: section.split('\n')[0],
-    items: Array.from(section.matchAll(/^\| \[(.+?)\]\((\w.*?)\.md\)/gm), ([, text, file]) =>
+    items: Array.from(section.matchAll(/^- \[(.+?)\]\((\w.*?)\.md\)/gm), ([, text, file]) =>
       page(text, `docs/${file}`),
     ),
   }));

@@ -1,6 +1,6 @@
 /**
  * `pnpm bench power-cut`: nodes boot from a secured cluster, each with its own certificate, address and connections. nginx
- * serves the same bytes in turns with it. docs/performance.md describes the method.
+ * serves the same bytes in turns with it. docs/internals/benchmarks.md describes the method.
  *
  * - `--nodes 3000`, `--concurrency 200`, `--rounds 3`, `--members 1`
  * - `--only grpc,archive,cached,sequence,cold,large`: the measurements. `enroll` is the first step of `sequence` alone, and

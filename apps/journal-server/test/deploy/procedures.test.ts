@@ -241,7 +241,7 @@ test('Only a backup is left', async () => {
   const before = await messages();
   for (const id of [1, 2, 3, 4]) site.kill(id);
   cpSync(site.path(1, DATA), site.path(1, 'old'), { recursive: true });
-  const restore = follow('Only a backup is left');
+  const restore = printedCommands('operations/backups.md', 'Only a backup is left');
   const restored = await Promise.all([1, 2, 3].map((id) => site.runOn(id, ...restore)));
   expect(new Set(restored.map((said) => /^digest .*$/mu.exec(said)?.[0])).size).toBe(1);
   const addKey = (): Promise<CliResult> => cli('secret', 'add-key', join(site.own, 'pact-1.key'));

@@ -43,9 +43,7 @@ describe('with promtool', () => {
 
 describe('alarms', () => {
   test('are the same as in their table', () => {
-    const documented = [...page('docs/operations/alarms.md').matchAll(/^\| `(\w+)` /gmu)].map(
-      ([, code]) => code,
-    );
+    const documented = [...page(RUNBOOKS).matchAll(/^\| `(\w+)` /gmu)].map(([, code]) => code);
     expect(documented.sort()).toEqual([...ALARM_CODES].sort());
   });
 

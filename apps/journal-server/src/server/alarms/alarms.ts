@@ -1,4 +1,4 @@
-/** The codes of all alarms. docs/operations/alarms.md explains each, and Prometheus has one rule for each. */
+/** The codes of all alarms. docs/operations/runbooks.md explains each, and Prometheus has one rule for each. */
 export const ALARM_CODES = [
   'removed',
   'peerRefused',

@@ -1,4 +1,4 @@
-/** Keeps the history of this member on disk: see docs/operations/history.md. */
+/** Keeps the history of this member on disk: see docs/internals/member.md. */
 import type { Security } from '@pact-journal/journal-auth/internal/tls';
 import type { ChunkSources } from '@pact-journal/journal-backup/internal/backup';
 import { toNodeId } from '@pact-journal/raft-core';

@@ -1,6 +1,6 @@
 /**
  * Keeps an index of the full segments of both logs, and lets searches skip most of them. The journal never depends on it:
- * a search reads whatever the index does not cover. See docs/operations/history.md.
+ * a search reads whatever the index does not cover. See docs/internals/member.md.
  */
 import { join } from 'node:path';
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
