@@ -18,6 +18,8 @@ import { withLock } from '../system/lock.ts';
 /** How long the end of the process waits for its last records. */
 const FINISH_MS = 2_000;
 const SIGN_SECONDS = 8;
+/** A collection also drops compiled code, so it does not pay before the next look of a healthy time. */
+const SHORT_WAIT_SECONDS = 3;
 
 /** The bundle must not stay in memory next to the jobs. */
 const collectSoon = (): NodeJS.Timeout =>
@@ -101,7 +103,7 @@ class Watcher extends Driver {
   }
 
   override async wait(action: FollowAction<'wait'>): Promise<ResultOf<'wait'>> {
-    const collection = collectSoon();
+    const collection = action.seconds > SHORT_WAIT_SECONDS ? collectSoon() : undefined;
     this.#isWaiting = true;
     const result = await super.wait(action);
     clearTimeout(collection);
