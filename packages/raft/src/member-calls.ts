@@ -3,14 +3,17 @@ import { isRaftError, RaftError, toNodeId } from '@pact-journal/raft-core';
 import type { NodeId, RaftNode } from '@pact-journal/raft-core';
 import type { GrpcTransport } from '@pact-journal/raft-grpc';
 import { packFrames, unpackFrames } from './network/frames.ts';
+import type { RemovedMembers } from './removed-members.ts';
 
 const PROPOSE = 'p'.charCodeAt(0);
 const PROPOSE_BATCH = 'b'.charCodeAt(0);
 const JOIN = 'j'.charCodeAt(0);
+const REJOIN = 'r'.charCodeAt(0);
 const LEAVE = 'l'.charCodeAt(0);
 export const CALL_TIMEOUT_MS = 5_000;
 /** A large proposal gets the time that it needs at 4 Mbit/s. */
 const BYTES_PER_MS_MIN = 500;
+const FINAL_CODES = ['invalidArgument', 'membershipInvalid'] as const;
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
@@ -24,13 +27,17 @@ export async function answerCall(
   from: NodeId,
   request: Uint8Array,
   deliver: Deliver = (batch) => node.proposeInOrder(batch),
+  removed?: RemovedMembers,
 ): Promise<Uint8Array> {
   const data = request.subarray(1);
   try {
     if (request[0] === PROPOSE) await deliver([data]);
     else if (request[0] === PROPOSE_BATCH) await deliver(unpackFrames(data));
-    else if (request[0] === JOIN) await admit(node, from, decoder.decode(data));
-    else if (request[0] === LEAVE) await dismiss(node, from);
+    else if (request[0] === REJOIN && removed?.has(from) === true)
+      throw new RaftError('membershipInvalid', 'a program has removed this member; restart it to join again');
+    else if (request[0] === JOIN || request[0] === REJOIN)
+      await admit(node, from, decoder.decode(data), removed);
+    else if (request[0] === LEAVE) await dismiss(node, from, removed);
     else throw new RaftError('invalidArgument', 'this version does not know the call');
     return new Uint8Array();
   } catch (error) {
@@ -39,14 +46,21 @@ export async function answerCall(
   }
 }
 
-async function admit(node: CallableNode, id: NodeId, address: string): Promise<void> {
+async function admit(
+  node: CallableNode,
+  id: NodeId,
+  address: string,
+  removed: RemovedMembers | undefined,
+): Promise<void> {
   if (node.status().members.some((member) => member.id === id)) return;
+  await removed?.note(id, false);
   await node.addLearner({ id: toNodeId(id), address, attributes: {} }, { promoteWhenCaughtUp: true });
 }
 
-async function dismiss(node: CallableNode, id: NodeId): Promise<void> {
+async function dismiss(node: CallableNode, id: NodeId, removed: RemovedMembers | undefined): Promise<void> {
   const { role, members } = node.status();
-  if (role !== 'leader' || members.some((member) => member.id === id)) await node.remove(id);
+  if (role !== 'leader' || members.some((member) => member.id === id))
+    await (removed?.dismiss(id) ?? node.remove(id));
 }
 
 /** Sends proposals to a member. Resolves when they are committed. */
@@ -60,9 +74,23 @@ export async function forwardProposals(
   else await call(caller, to, PROPOSE_BATCH, packFrames(batch));
 }
 
-/** Asks a member to add this one to the group. Only the leader can do it. Does nothing if this one is a member. */
-export async function askToJoin(caller: Caller, member: NodeId, ownAddress: string): Promise<void> {
-  await call(caller, member, JOIN, encoder.encode(ownAddress));
+/**
+ * Asks a member to add this one to the group. Only the leader can do it. Does nothing if this one is a member.
+ * `isAgain`: this process has been a member.
+ */
+export async function askToJoin(
+  caller: Caller,
+  member: NodeId,
+  ownAddress: string,
+  isAgain = false,
+): Promise<void> {
+  try {
+    await call(caller, member, isAgain ? REJOIN : JOIN, encoder.encode(ownAddress));
+  } catch (error) {
+    // Older members know only one way to join.
+    if (!isAgain || !isRaftError(error, 'invalidArgument')) throw error;
+    await askToJoin(caller, member, ownAddress);
+  }
 }
 
 /** Asks a member to remove this one from the group. Only the leader can do it. Does nothing if this one is no member. */
@@ -79,6 +107,6 @@ async function call(caller: Caller, to: NodeId, kind: number, data: Uint8Array):
   );
   if (answer === '') return;
   // A failure of the other member says nothing about this one. Only an invalid request fails everywhere.
-  const code = answer.startsWith('invalidArgument ') ? 'invalidArgument' : 'notCommitted';
+  const code = FINAL_CODES.find((each) => answer.startsWith(`${each} `)) ?? 'notCommitted';
   throw new RaftError(code, `member ${to}: ${answer.slice(answer.indexOf(' ') + 1)}`);
 }

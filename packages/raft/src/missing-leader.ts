@@ -52,7 +52,11 @@ export class Refusals {
 }
 
 /** Explains why a member knows no leader, and what to do. */
-export function explainMissingLeader(participation: Participation, refusals: Refusals): string {
+export function explainMissingLeader(
+  participation: Participation,
+  refusals: Refusals,
+  restores = false,
+): string {
   const { waiting, recovering, bootstrapMismatch, otherGroup } = participation;
   const refused = refusals.list().join('; ');
   const unresponsive = participation.unresponsive.filter((id) => !refused.includes(`to member ${id}:`));
@@ -60,9 +64,9 @@ export function explainMissingLeader(participation: Participation, refusals: Ref
   const reasons = [
     refused,
     bootstrapMismatch.length > 0 &&
-      `${list(bootstrapMismatch)} started with another option members; use the same list everywhere`,
+      `${list(bootstrapMismatch)} started with another option members or restoreFrom; use the same everywhere`,
     otherGroup.length > 0 &&
-      `the data of ${list(otherGroup)} belongs to another group; use another directory, or an empty one`,
+      `the data of ${list(otherGroup)} belongs to another group; use another directory, or an empty one${restores ? ' without the option restoreFrom' : ''}`,
     (isLost || recovering.length > 0) &&
       `${[isLost ? 'this member' : '', recovering.length > 0 ? list(recovering) : ''].filter(Boolean).join(' and ')} lost the data, and too few others have it`,
     unresponsive.length > 0 &&

@@ -60,6 +60,11 @@ export interface StartRaftOptions<Result> extends ConnectionOptions {
    * answer. A removed member that starts again joins again. Default one hour; `Infinity` disables it.
    */
   readonly removeLostAfterMs?: number;
+  /**
+   * The path of a file of {@link RaftMember.backup}, from which a new group starts. Give the same file to all members, with
+   * empty directories. A directory that has data ignores it, with a warning.
+   */
+  readonly restoreFrom?: string | undefined;
   /** Other options of the node, for example its timing. */
   readonly nodeOptions?: Partial<
     Omit<
@@ -108,6 +113,7 @@ const OPTIONS: Readonly<Record<keyof StartRaftOptions<never>, true>> = {
   waitForDirectoryMs: true,
   signal: true,
   removeLostAfterMs: true,
+  restoreFrom: true,
   nodeOptions: true,
   joinSplitRecords: true,
 };
@@ -146,6 +152,7 @@ export function checkOptions<Result>(options: StartRaftOptions<Result>): Checked
   const conflict = Object.keys(OWN_NODE_OPTIONS).find((name) => name in nodeOptions);
   if (conflict !== undefined) refuse(`nodeOptions.${conflict}`, 'remove it, because startRaft sets it');
   if (!(removeLostAfterMs > 0)) refuse('removeLostAfterMs', 'it must be more than 0 milliseconds');
+  if (options.restoreFrom !== undefined) checkText('restoreFrom', options.restoreFrom);
   const directory = checkText('directory', options.directory);
   const waitForDirectoryMs = checkMs('waitForDirectoryMs', options.waitForDirectoryMs ?? 0, 0);
   return { ...connection, id, own, directory, removeLostAfterMs, waitForDirectoryMs };

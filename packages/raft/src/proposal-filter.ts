@@ -86,7 +86,11 @@ export class ProposalFilter<Result> implements StateMachine<Result | undefined> 
 
   /** The version of the state machine that is in effect. */
   get version(): number {
-    return this.#senders.get(VERSION_SENDER)?.answered ?? 0;
+    return this.answeredBy(VERSION_SENDER);
+  }
+
+  answeredBy(sender: string): number {
+    return this.#senders.get(sender)?.answered ?? 0;
   }
 
   blockingMs(entry: Entry): number {

@@ -2,7 +2,7 @@ import { RaftError } from '@pact-journal/raft-core';
 import type { Committed, LogIndex, RaftNode } from '@pact-journal/raft-core';
 import { checkWait, TIMEOUT_MS, WAIT_OPTIONS, waitFor } from './calls/waiting.ts';
 import type { WaitingOptions } from './calls/waiting.ts';
-import { checkMs } from './checks.ts';
+import { checkMs, checkText, refuse } from './checks.ts';
 
 /** The parts of a {@link RaftMember}. */
 export interface RaftMemberParts<Result> {
@@ -16,6 +16,8 @@ export interface RaftMemberParts<Result> {
   readonly explain: () => string;
   /** Ends everything besides the node. */
   readonly close: () => void;
+  /** See {@link RaftMember.backup}. */
+  readonly backup?: (file: string, options: WaitingOptions) => Promise<void>;
   /** @internal */
   readonly version: () => number;
   /** @internal */
@@ -74,6 +76,17 @@ export class RaftMember<Result> {
   async catchUp(options: WaitingOptions = {}): Promise<LogIndex> {
     checkWait('catchUp', options, WAIT_OPTIONS);
     return await this.#parts.catchUp(options);
+  }
+
+  /**
+   * Writes the state to a file, with everything that was acknowledged before the call. The group keeps working. The file is
+   * durable when this resolves, and replaces an earlier one in one step. A new group starts from it with `restoreFrom`.
+   * Fails like `catchUp` without a majority, and with `storageFailed` if the file cannot be written.
+   */
+  async backup(file: string, options: WaitingOptions = {}): Promise<void> {
+    checkWait('backup', options, WAIT_OPTIONS);
+    const { backup = () => refuse('file', 'only a member of startRaft has backups') } = this.#parts;
+    await backup(checkText('file', file), options);
   }
 
   /**

@@ -1,5 +1,6 @@
-import { RaftError } from '@pact-journal/raft-core';
+import { isRaftError, RaftError } from '@pact-journal/raft-core';
 import type { LogIndex, LogStore, NodeId, RaftNode } from '@pact-journal/raft-core';
+import { writeBackup } from './backup-file.ts';
 import { ProposalQueue } from './calls/proposal-queue.ts';
 import { SharedReads } from './calls/shared-reads.ts';
 import { GroupMembership } from './group-membership.ts';
@@ -12,6 +13,7 @@ import type { StartRaftOptions } from './options.ts';
 import { encodeVersion, ProposalFilter } from './proposal-filter.ts';
 import { RaftMember } from './raft-member.ts';
 import { raiseVersion } from './raise-version.ts';
+import { RemovedMembers } from './removed-members.ts';
 import { startNode } from './start-node.ts';
 
 /** A running member, with the parts that programs do not see. */
@@ -52,7 +54,11 @@ export async function startMember<Result>(
   const checked = checkOptions(options);
   const { id, own, members, removeLostAfterMs, warn } = checked;
   /** Undefined until the member has started. */
-  const started: { node?: RaftNode<Result | undefined>; queue?: ProposalQueue<Result> } = {};
+  const started: {
+    node?: RaftNode<Result | undefined>;
+    queue?: ProposalQueue<Result>;
+    removed?: RemovedMembers;
+  } = {};
   const refusals = new Refusals(warn, options);
   const filter = new ProposalFilter(
     options.stateMachine,
@@ -62,11 +68,12 @@ export async function startMember<Result>(
     },
     () => started.queue?.restored(),
   );
-  const { node, transport, log } = await startNode(options, checked, {
+  const { node, transport, log, snapshots } = await startNode(options, checked, {
     stateMachine: filter,
     answerCall: async (from, data) => {
       if (started.node === undefined) throw new RaftError('notCommitted', `member ${id} has not started yet`);
-      return await (clients?.answer(from, data) ?? answerCall(started.node, from, data, proposeHere));
+      return await (clients?.answer(from, data) ??
+        answerCall(started.node, from, data, proposeHere, started.removed));
     },
     features: {
       level: level ?? filter.machineVersion,
@@ -78,11 +85,12 @@ export async function startMember<Result>(
     },
     onEvent: (event) => refusals.observe(event),
   });
+  let refusedJoin: string | undefined;
   const describeTransfer = reportTransfers(node, warn);
   const explain = (): string => {
     const { leaderId, participation } = node.status();
     return leaderId === 0
-      ? explainMissingLeader(participation, refusals)
+      ? (refusedJoin ?? explainMissingLeader(participation, refusals, options.restoreFrom !== undefined))
       : (describeTransfer() ?? `the leader is member ${leaderId}`);
   };
   const proposeHere = (batch: readonly Uint8Array[]): Promise<void> =>
@@ -101,22 +109,30 @@ export async function startMember<Result>(
     globalThis.crypto.randomUUID(),
     checked.maxQueuedBytes,
   );
-  Object.assign(started, { node, queue });
+  const removed = new RemovedMembers(node, filter);
+  Object.assign(started, { node, queue, removed });
+  let hasBeenMember = leaderId !== 0;
   const reads = new SharedReads(() => node.linearizableRead(), explain);
   const outage = new OutageReport(explain, (message) => endOf(node) ?? warn(message));
   outage.note(leaderId !== 0);
   node.on('leaderChange', (change) => {
     leaderId = change.leaderId;
+    if (leaderId !== 0) [hasBeenMember, refusedJoin] = [true, undefined];
     outage.note(leaderId !== 0);
     queue.repeat();
   });
   reportMembers(node, members, warn);
   reportDifferences(node, filter.stateDigest !== undefined || clients !== undefined, warn);
   const membership = new GroupMembership({
-    node,
+    node: { id, status: () => node.status(), remove: removed.dismiss },
     members,
     removeLostAfterMs,
-    askToJoin: (member) => askToJoin(transport, member, own.address),
+    askToJoin: (member) =>
+      askToJoin(transport, member, own.address, hasBeenMember).catch((error: unknown) => {
+        if (!isRaftError(error, 'membershipInvalid') || refusedJoin !== undefined) return;
+        refusedJoin = `member ${id} cannot join the group: ${error.message}`;
+        warn(refusedJoin);
+      }),
     now: () => performance.now(),
   });
   const timer = setInterval(() => void membership.tick(), MEMBERSHIP_INTERVAL_MS).unref();
@@ -127,6 +143,11 @@ export async function startMember<Result>(
     version: () => filter.version,
     close: () => clearInterval(timer),
     catchUp: (wait) => reads.catchUp(wait),
+    backup: async (file, wait) => {
+      await reads.catchUp(wait);
+      const stored = await node.snapshot();
+      await writeBackup(file, stored.meta, snapshots.load(stored), wait.signal);
+    },
     leave: async (signal) => {
       clearInterval(timer);
       await queue.emptied(STOP_PATIENCE_MS, signal);

@@ -1,9 +1,13 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { isDeepStrictEqual } from 'node:util';
 import { RaftNode } from '@pact-journal/raft-core';
-import type { LogStore, StateMachine } from '@pact-journal/raft-core';
+import type { LogStore, Member, SnapshotStore, StateMachine } from '@pact-journal/raft-core';
 import { GrpcTransport } from '@pact-journal/raft-grpc';
 import type { GrpcTransportOptions } from '@pact-journal/raft-grpc';
 import { isWalStorageError, openWalStorage } from '@pact-journal/wal-storage';
+import type { WalStorage } from '@pact-journal/wal-storage';
+import { readBackup } from './backup-file.ts';
+import { refuse } from './checks.ts';
 import { defaultListener, isLoopback } from './network/listener.ts';
 import { securityOf } from './network/security.ts';
 import type { CheckedOptions, StartRaftOptions } from './options.ts';
@@ -17,11 +21,40 @@ interface StartedNode<Result> {
   readonly node: RaftNode<Result | undefined>;
   readonly transport: GrpcTransport;
   readonly log: LogStore;
+  readonly snapshots: SnapshotStore;
 }
 
 const DIRECTORY_RETRY_MS = 100;
 /** A member needs three connections, and a client one. */
 const CONNECTIONS_MAX = 2_048;
+
+/** Makes a backup the first snapshot of a directory. Returns false if the directory belongs to a group. */
+async function restoreInto(
+  { log, snapshots }: WalStorage,
+  file: string,
+  members: readonly Member[],
+): Promise<boolean> {
+  const { lastIndex } = await log.open();
+  try {
+    const latest = (await snapshots.open())?.meta;
+    if (latest?.groupId !== '' && (latest !== undefined || lastIndex > 0)) return false;
+    const { index, term, ...content } = await readBackup(file);
+    const voters = members.map(({ id }) => id);
+    const confState = { voters, votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false };
+    try {
+      if (latest === undefined)
+        await snapshots.save({ index, term, confState, members, groupId: '' }, content);
+      else if (latest.index !== index || latest.term !== term || !isDeepStrictEqual(latest.members, members))
+        refuse('restoreFrom', 'an earlier start had another backup or other members; empty the directory');
+    } finally {
+      content.release();
+    }
+    return true;
+  } finally {
+    await snapshots.close();
+    await log.close();
+  }
+}
 
 /** Starts a node with its stores and its transport. Waits for the directory if the options allow it. */
 export async function startNode<Result>(
@@ -32,15 +65,18 @@ export async function startNode<Result>(
   const deadline = performance.now() + waitForDirectoryMs;
   const listen = options.listen ?? (await defaultListener(own.address));
   const security = await securityOf(options);
-  for (let attempt = 1; ; attempt += 1) {
-    options.signal?.throwIfAborted();
-    const { log, snapshots } = openWalStorage({
+  const { restoreFrom, joinSplitRecords } = options;
+  const stores = (): WalStorage =>
+    openWalStorage({
       dataDir: directory,
       clusterId: group,
       nodeId: id,
       onWarning: ({ message }) => warn(message),
-      joinSplitRecords: options.joinSplitRecords,
+      joinSplitRecords,
     });
+  for (let attempt = 1; ; attempt += 1) {
+    options.signal?.throwIfAborted();
+    const { log, snapshots } = stores();
     const transport = new GrpcTransport({
       id,
       clusterId: group,
@@ -52,6 +88,8 @@ export async function startNode<Result>(
       ...security,
     });
     try {
+      if (restoreFrom !== undefined && !(await restoreInto(stores(), restoreFrom, members)))
+        warn(`member ${id} ignores the option restoreFrom, because ${directory} has data; remove the option`);
       const node = await RaftNode.start<Result | undefined>({
         // Followers answer their callers when they learn that an entry is committed.
         commitIndexDelayMs: options.nodeOptions?.commitNoticeDelayMs ?? 0,
@@ -61,7 +99,7 @@ export async function startNode<Result>(
         snapshotStore: snapshots,
         stateMachine,
         transport,
-        bootstrap: { members },
+        bootstrap: { members, skipIndexes: true },
         ownAddress: own,
       });
       if (security.serverTls === undefined && options.insecure !== true && !isLoopback(listen))
@@ -69,9 +107,9 @@ export async function startNode<Result>(
           `member ${id} listens on ${listen} without protection: every machine that reaches it can read and change ` +
             'all data; set the option secret or tls, or insecure: true in a trusted network',
         );
-      return { node, transport, log };
+      return { node, transport, log, snapshots };
     } catch (error) {
-      const cause = error instanceof Error ? error.cause : undefined;
+      const cause = error instanceof Error && !isWalStorageError(error) ? error.cause : error;
       if (!isWalStorageError(cause, 'locked') || performance.now() >= deadline) throw error;
       if (attempt === 1) warn(`member ${id} waits until another process has stopped using ${directory}`);
       await sleep(DIRECTORY_RETRY_MS);

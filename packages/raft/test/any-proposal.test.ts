@@ -114,6 +114,7 @@ const FIELDS = {
   release: request,
   claim: { job: name, timeMs: mostly('1', '2', '1e308'), dropsFuture: mostly('true', 'false') },
   set: { ...change, key: name, value: anyJson },
+  sets: { sets: listOf(objectOf({ ...change, type: mostly('"set"'), key: name, value: anyJson })) },
   transact: {
     ...change,
     versions: listOf(mostly('["c",0]').map(String)),

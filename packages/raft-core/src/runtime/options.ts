@@ -24,6 +24,11 @@ export interface Bootstrap {
    * exist from then on. Default false.
    */
   readonly allowIncomplete?: boolean;
+  /**
+   * For a group that starts from a restored snapshot, whose `groupId` is empty: continues far above its index and term, so
+   * that no fencing token of the old group is used again. The jump follows the time of day. Default false.
+   */
+  readonly skipIndexes?: boolean;
 }
 
 /** Options of a {@link RaftNode}. `Ms` is milliseconds, at most 2^31 - 1. All other numbers are integers. */
@@ -291,7 +296,7 @@ function checkRanges<Result>(options: ResolvedNodeOptions<Result>): void {
 
 function checkFounders(bootstrap: Bootstrap): void {
   const { members, learners = [] } = bootstrap;
-  const unknown = findUnknownOption(bootstrap, ['members', 'learners', 'allowIncomplete']);
+  const unknown = findUnknownOption(bootstrap, ['members', 'learners', 'allowIncomplete', 'skipIndexes']);
   if (unknown !== undefined) throw new RaftError('invalidArgument', `option bootstrap: ${unknown}`);
   for (const member of members) checkMember(member);
   const ids = new Set(members.map((member) => member.id));

@@ -27,10 +27,30 @@ export interface QueueOptions extends WaitingOptions {
   readonly isUrgent?: boolean;
 }
 
+/** Lets a proposal, which must be JSON, share an entry with its neighbours. The result of that entry is an array. */
+export interface Sharing {
+  /** An entry has each subject once. */
+  readonly subject: string;
+  /** Returns the command for a list of commands with commas between them. */
+  readonly join: (list: string) => string;
+}
+
+/** The content of one entry. It never changes, so its number protects all its proposals against repeats. */
+interface Parcel<Result> {
+  readonly number: number;
+  readonly data: Uint8Array | string;
+  /** A proposal that has ended leaves a hole. */
+  readonly proposals: (Pending<Result> | undefined)[];
+  open: number;
+}
+
 interface Pending<Result> {
   readonly data: Uint8Array | string;
-  /** 0 before the first delivery. */
-  number: number;
+  readonly sharing: Sharing | undefined;
+  /** Undefined before the first delivery. */
+  parcel: Parcel<Result> | undefined;
+  /** Its place in the parcel. */
+  at: number;
   /** The next proposal that waits. */
   next: Pending<Result> | undefined;
   previous: Pending<Result> | undefined;
@@ -48,6 +68,9 @@ const OVERHEAD_BYTES = 512;
 /** So much is on its way at most. More would only delay heartbeats and urgent proposals. */
 const WINDOW = { count: 2048, bytes: 2 * MIB };
 const BATCH_BYTES = MIB;
+/** No shared entry is larger. A character has up to three bytes. */
+export const SHARED_BYTES_MAX = 64 * 1024;
+const SHARED_LENGTH_MAX = SHARED_BYTES_MAX / 4;
 const RETRY_MIN_MS = 50;
 const RETRY_MAX_MS = 500;
 /** Timeouts are checked together, at most this often. */
@@ -69,8 +92,9 @@ export class ProposalQueue<Result> {
   #last: Pending<Result> | undefined;
   readonly #urgent = new Set<Pending<Result>>();
   /** The proposals that are on their way, by number, the oldest first. */
-  readonly #sent = new Map<number, Pending<Result>>();
+  readonly #sent = new Map<number, Parcel<Result>>();
   #bytes = 0;
+  #sentCount = 0;
   #sentBytes = 0;
   #lastNumber = 0;
   /** The last number of the batch that is on its way. */
@@ -95,7 +119,11 @@ export class ProposalQueue<Result> {
   }
 
   /** Resolves when the command is committed and applied in this process. Keeps `data`. */
-  propose(data: Uint8Array | string, options: QueueOptions = {}): Promise<Committed<Result>> {
+  propose(
+    data: Uint8Array | string,
+    options: QueueOptions = {},
+    sharing?: Sharing,
+  ): Promise<Committed<Result>> {
     return new Promise((resolve, reject) => {
       const { timeoutMs = TIMEOUT_MS, isUrgent = false } = options;
       const sizeBytes = data.length + OVERHEAD_BYTES;
@@ -105,7 +133,9 @@ export class ProposalQueue<Result> {
         throw new OverloadedError('proposing', this.#bytes, this.#maxBytes, 'bytes');
       const pending: Pending<Result> = {
         data,
-        number: 0,
+        sharing,
+        parcel: undefined,
+        at: 0,
         next: undefined,
         previous: undefined,
         sizeBytes,
@@ -126,19 +156,23 @@ export class ProposalQueue<Result> {
 
   /** Called when the state machine has applied a proposal. */
   applied({ sender, number }: ProposalNumber, { index, term }: Entry, result: Result): void {
-    const pending = sender === this.#sender ? this.#sent.get(number) : undefined;
-    if (pending === undefined) return;
+    const proposals = sender === this.#sender ? this.#sent.get(number)?.proposals : undefined;
+    if (proposals === undefined) return;
     this.#retries = 0;
-    this.#remove(pending);
-    pending.resolve({ index, term, result });
+    const results = (proposals.length === 1 ? [result] : result) as readonly Result[];
+    for (const pending of proposals) {
+      if (pending === undefined) continue;
+      this.#remove(pending);
+      pending.resolve({ index, term, result: results[pending.at] as Result });
+    }
   }
 
   /** Called when this process has received its state as a snapshot, which contains no results. */
   restored(): void {
     const what = 'the proposal was applied, but this process received the state without its result';
-    for (const [number, pending] of this.#sent)
+    for (const [number, parcel] of this.#sent)
       if (this.#route.hasApplied({ sender: this.#sender, number, answered: 0 }))
-        this.#fail(pending, new RaftError('outcomeUnknown', `proposing: ${what}; read the state`));
+        this.#failAll(parcel, new RaftError('outcomeUnknown', `proposing: ${what}; read the state`));
   }
 
   /** Repeats all proposals that are on their way. Call it when the leader or the way to it has changed. */
@@ -171,7 +205,8 @@ export class ProposalQueue<Result> {
     clearTimeout(this.#retry);
     clearTimeout(this.#expiry);
     const interrupted = new InterruptedError(error);
-    for (const pending of this.#all()) this.#fail(pending, pending.number === 0 ? error : interrupted);
+    for (const pending of this.#all())
+      this.#fail(pending, pending.parcel === undefined ? error : interrupted);
   }
 
   readonly #why = (): string => {
@@ -193,14 +228,22 @@ export class ProposalQueue<Result> {
 
   /** Gives numbers to as many proposals as fit into the window. */
   #takeWaiting(): void {
-    const take = (pending: Pending<Result>): void => {
-      this.#unlink(pending);
-      pending.number = this.#lastNumber += 1;
-      this.#sent.set(pending.number, pending);
-      this.#sentBytes += pending.sizeBytes;
+    const take = (first: Pending<Result>): void => {
+      const proposals = withNeighbours(first);
+      const list = proposals.length === 1 ? undefined : proposals.map(({ data }) => data as string).join();
+      const data = (list && first.sharing?.join(list)) ?? first.data;
+      const parcel = { number: (this.#lastNumber += 1), data, proposals, open: proposals.length };
+      this.#sent.set(parcel.number, parcel);
+      this.#sentCount += proposals.length;
+      proposals.forEach((pending, at) => {
+        this.#unlink(pending);
+        pending.parcel = parcel;
+        pending.at = at;
+        this.#sentBytes += pending.sizeBytes;
+      });
     };
     this.#urgent.forEach(take);
-    while (this.#first !== undefined && this.#sent.size < WINDOW.count && this.#sentBytes < WINDOW.bytes)
+    while (this.#first !== undefined && this.#sentCount < WINDOW.count && this.#sentBytes < WINDOW.bytes)
       take(this.#first);
   }
 
@@ -224,7 +267,7 @@ export class ProposalQueue<Result> {
     if (first === undefined) return;
     const batch = this.#encodeBatch(first.number);
     const sizeBytes = batch[0]?.length ?? 0;
-    if (sizeBytes > defaultLimits.maxEntryBytes) return this.#fail(first, tooLarge(sizeBytes));
+    if (sizeBytes > defaultLimits.maxEntryBytes) return this.#failAll(first, tooLarge(sizeBytes));
     const round = (this.#round += 1);
     this.#deliveredUpTo = first.number + batch.length - 1;
     try {
@@ -235,7 +278,7 @@ export class ProposalQueue<Result> {
       if (!isRaftError(error, 'invalidArgument')) return this.#retryLater();
       // One of them is refused, or the leader is of a version that takes no batches.
       if (batch.length > 1) this.#singlyUpTo = this.#deliveredUpTo;
-      else if (this.#sent.has(first.number)) this.#fail(first, error);
+      else this.#failAll(first, error);
       this.repeat();
     }
   }
@@ -273,9 +316,14 @@ export class ProposalQueue<Result> {
   }
 
   #all(): readonly Pending<Result>[] {
-    const all = [...this.#sent.values(), ...this.#urgent];
+    const sent = [...this.#sent.values()].flatMap(({ proposals }) => proposals);
+    const all = [...sent.filter((pending) => pending !== undefined), ...this.#urgent];
     for (let pending = this.#first; pending !== undefined; pending = pending.next) all.push(pending);
     return all;
+  }
+
+  #failAll({ proposals }: Parcel<Result>, error: unknown): void {
+    for (const pending of proposals) if (pending !== undefined) this.#fail(pending, error);
   }
 
   #fail(pending: Pending<Result>, error: unknown): void {
@@ -286,8 +334,14 @@ export class ProposalQueue<Result> {
   #remove(pending: Pending<Result>): void {
     pending.unwatch?.();
     this.#bytes -= pending.sizeBytes;
-    if (this.#sent.delete(pending.number)) this.#sentBytes -= pending.sizeBytes;
-    else this.#unlink(pending);
+    const { parcel } = pending;
+    if (parcel === undefined) this.#unlink(pending);
+    else {
+      parcel.proposals[pending.at] = undefined;
+      if ((parcel.open -= 1) === 0) this.#sent.delete(parcel.number);
+      this.#sentCount -= 1;
+      this.#sentBytes -= pending.sizeBytes;
+    }
     if (this.#bytes > 0) this.#schedule();
     this.#onProgress?.();
   }
@@ -308,6 +362,20 @@ export class ProposalQueue<Result> {
     else next.previous = previous;
     pending.previous = pending.next = undefined;
   }
+}
+
+/** Returns a waiting proposal, and the next ones that can share its entry. */
+function withNeighbours<Result>(first: Pending<Result>): Pending<Result>[] {
+  const proposals = [first];
+  if (first.sharing === undefined || first.next === undefined) return proposals;
+  const subjects = new Set([first.sharing.subject]);
+  let { length } = first.data;
+  for (let next: Pending<Result> | undefined = first.next; next?.sharing !== undefined; next = next.next) {
+    length += next.data.length + 1;
+    if (length > SHARED_LENGTH_MAX || subjects.add(next.sharing.subject).size === proposals.length) break;
+    proposals.push(next);
+  }
+  return proposals;
 }
 
 function timedOut(timeoutMs: number, why: string): RaftError {

@@ -7,6 +7,7 @@ import { CLIENT_ID, decodeMessage, encodeMessage, FEED } from './feed-protocol.t
 import type { FeedAnswer, FeedRequest, FeedPosition } from './feed-protocol.ts';
 import type { OlderClients } from './older-clients.ts';
 import { PIECE, PieceTransfers } from './pieces.ts';
+import { Polls } from './polls.ts';
 
 /** The state at one position, which a client fetches in pages. */
 interface Transfer {
@@ -27,8 +28,7 @@ const encoder = new TextEncoder();
 export class Feed<Result> implements ClientHooks {
   admit?: (entry: Uint8Array) => Uint8Array;
   #started: StartedMember<Result> | undefined;
-  /** The polls that wait for new entries, by client. */
-  readonly #polls = new Map<string, () => void>();
+  readonly polls = new Polls();
   readonly #transfers = new Map<string, Transfer>();
   readonly #pieces = new PieceTransfers();
   readonly #older: OlderClients;
@@ -39,8 +39,8 @@ export class Feed<Result> implements ClientHooks {
 
   start(started: StartedMember<Result>): void {
     this.#started = started;
-    started.member.node.on('leaderChange', () => this.wakeAll());
-    started.member.node.on('membershipChange', () => this.wakeAll());
+    started.member.node.on('leaderChange', () => this.polls.wakeAll());
+    started.member.node.on('membershipChange', () => this.polls.wakeAll());
   }
 
   answer(from: NodeId, request: Uint8Array): Promise<Uint8Array> | undefined {
@@ -60,13 +60,8 @@ export class Feed<Result> implements ClientHooks {
     return (head.level ?? 0) < 2 ? answer : this.#pieces.begin(answer);
   }
 
-  /** Answers the poll of a client. Entries that do not concern it, such as the renewals of others, wait for its timeout. */
   applied(client: string): void {
-    this.#polls.get(client)?.();
-  }
-
-  wakeAll(): void {
-    if (this.#polls.size > 0) this.#polls.forEach((wake) => wake());
+    this.polls.wake(client);
   }
 
   async #serve(started: StartedMember<Result>, request: FeedRequest): Promise<Uint8Array> {
@@ -96,7 +91,7 @@ export class Feed<Result> implements ClientHooks {
     const { appliedIndex: before } = member.node.status();
     // The client has seen more at another member. If that is still so after a read, the group has lost data.
     if (before < after.index) await member.node.linearizableRead();
-    else if (before === after.index) await this.#wait(client, Math.min(waitMs, POLL_MAX_MS));
+    else await this.polls.wait(client, Math.min(waitMs, POLL_MAX_MS), before > after.index);
     const { appliedIndex, groupId, leaderId, members } = member.node.status();
     const last = toLogIndex(after.index);
     const follows =
@@ -122,19 +117,6 @@ export class Feed<Result> implements ClientHooks {
       },
       commands.map(({ data }) => data),
     );
-  }
-
-  #wait(client: string, ms: number): Promise<void> {
-    this.applied(client);
-    return new Promise((resolve) => {
-      const wake = (): void => {
-        clearTimeout(timer);
-        this.#polls.delete(client);
-        resolve();
-      };
-      const timer = setTimeout(wake, ms).unref();
-      this.#polls.set(client, wake);
-    });
   }
 
   #beginTransfer({ member, log, filter }: StartedMember<Result>, { client, level }: FeedRequest): void {

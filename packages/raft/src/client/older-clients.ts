@@ -8,7 +8,12 @@ import { decodeProposal, encodeProposal } from '../proposal-filter.ts';
 const ENTRIES_MAX = 20_000;
 
 /** Returns the commands of an older level with the same effect. The first one gives the answer. */
-function translate(command: Command, { answer, changes }: Outcome, level: number): readonly Command[] {
+function translate(
+  command: Command,
+  { answer, answers, changes }: Outcome,
+  level: number,
+): readonly Command[] {
+  if (command.type === 'sets') return command.sets.filter((_, at) => (answers?.[at] ?? 'done') === 'done');
   if (command.type === 'raise' && level > 0) return [{ type: 'raise', level }];
   if (command.type === 'transact' && answer === 'done')
     return command.writes.map(({ key, value }) => ({
@@ -38,7 +43,9 @@ export class OlderClients {
   note(index: number, command: Command, outcome: Outcome): void {
     // No older command takes claims back.
     if (command.type === 'claim') return this.forgetUpTo(index);
-    this.#outcomes.set(index, command.type === 'transact' ? { ...outcome, changes: [] } : outcome);
+    const answers = outcome.answers?.every((answer) => answer === 'done') ? [] : (outcome.answers ?? []);
+    const isWrite = command.type === 'transact' || command.type === 'sets';
+    this.#outcomes.set(index, isWrite ? { ...outcome, answers, changes: [] } : outcome);
     if (this.#outcomes.size > ENTRIES_MAX)
       this.forgetUpTo([...this.#outcomes.keys()][ENTRIES_MAX / 2] ?? index);
   }

@@ -37,7 +37,8 @@ export class CoordinationMachine implements StateMachine<Answer> {
       const outcome = this.state.apply(command, index);
       if (outcome.level !== undefined) this.olderClients.note(index, command, outcome);
       for (const change of outcome.changes) this.#onChange(change);
-      return outcome.answer;
+      // Only the queue proposes `sets`, and it takes the array apart.
+      return (outcome.answers ?? outcome.answer) as Answer;
     });
   }
 

@@ -1,5 +1,5 @@
 import { systemClock } from '@pact-journal/raft-core';
-import type { ProposalQueue } from '../calls/proposal-queue.ts';
+import type { ProposalQueue, Sharing } from '../calls/proposal-queue.ts';
 import type { SharedReads } from '../calls/shared-reads.ts';
 import { callSafely, describeFailure } from '../calls/waiting.ts';
 import { checkMs, refuse } from '../checks.ts';
@@ -8,6 +8,7 @@ import type { Group } from './group.ts';
 import { leaseContext } from './held-lock.ts';
 import { PATIENCE } from './session-expiry.ts';
 import { SessionKeeper } from './session-keeper.ts';
+import { SETS } from './state/commands.ts';
 import type { Answer, Command } from './state/commands.ts';
 
 /** Options of every process that uses locks, leaders, maps and jobs. */
@@ -75,8 +76,9 @@ export class GroupBuilder {
       },
       propose: (command, options) => {
         const data = JSON.stringify(command.type === 'release' ? { ...command, isOrdered: true } : command);
+        const how = URGENT.has(command.type) ? { isUrgent: true } : options;
         return leaseContext
-          .outside(() => queue.propose(data, URGENT.has(command.type) ? { isUrgent: true } : options))
+          .outside(() => queue.propose(data, how, sharingOf(command, this.machine.state.level)))
           .then(outcomeOf);
       },
       catchUp: (options) => leaseContext.outside(() => reads.catchUp(options)),
@@ -100,6 +102,13 @@ export class GroupBuilder {
     const newName = (): string => globalThis.crypto.randomUUID();
     return { group, sessions: new SessionKeeper(group, { directory: owner, ttlMs: this.ttlMs, newName }) };
   }
+}
+
+const joinSets = (list: string): string => `${SETS}${list}]}`;
+
+/** A version is the index of an entry, so two writes of one key must not share one. */
+function sharingOf(command: Command, level: number): Sharing | undefined {
+  return command.type === 'set' && level >= 3 ? { subject: command.key, join: joinSets } : undefined;
 }
 
 function outcomeOf({ result, index }: { result: Answer; index: number }): { answer: Answer; index: number } {

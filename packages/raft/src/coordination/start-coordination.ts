@@ -1,6 +1,7 @@
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { types } from 'node:util';
+import { SHARED_BYTES_MAX } from '../calls/proposal-queue.ts';
 import { Feed } from '../client/feed.ts';
 import type { StartRaftOptions } from '../options.ts';
 import { raiseVersion } from '../raise-version.ts';
@@ -18,15 +19,20 @@ import type { Answer } from './state/commands.ts';
 export interface StartCoordinationOptions
   extends Omit<StartRaftOptions<Answer>, 'stateMachine' | 'joinSplitRecords'>, SharingOptions {}
 
+/** What the next level brings, by the present one. */
+const LACKS = ['refuse late changes under a lost lock', 'run transactions', 'write at full speed'];
+
 /** Starts a member of a group that shares locks, leaders, maps and cron jobs. Resolves before there is a majority. */
 export async function startCoordination(options: StartCoordinationOptions): Promise<Coordination> {
   const { sessionMs, onError, group: name = 'coordination', ...raftOptions } = options;
   const builder = new GroupBuilder({ sessionMs, onError });
   const feed = new Feed<Answer>(builder.machine.olderClients);
+  // A member that would refuse shared entries keeps its group from using them.
+  const newest = (options.nodeOptions?.proposalMaxBytes ?? Infinity) < SHARED_BYTES_MAX ? 2 : LEVEL_NEWEST;
   const started = await startMember(
     { ...raftOptions, group: name, stateMachine: builder.machine },
     feed,
-    LEVEL_NEWEST,
+    newest,
   );
   const { member } = started;
   let isLeader = member.node.status().role === 'leader';
@@ -37,27 +43,29 @@ export async function startCoordination(options: StartCoordinationOptions): Prom
   const guardClaim = claimGuard(group, () => void member.node.transferLeadership().catch(() => undefined));
   const commonLevel = (): number => {
     const others = member.node.status().members.filter(({ id }) => id !== member.node.id);
-    return Math.min(LEVEL_NEWEST, ...others.map(({ id }) => started.levelOf(id)));
+    return Math.min(newest, ...others.map(({ id }) => started.levelOf(id)));
   };
-  feed.admit = (entry) => guardClaim(checkProposal(entry, commonLevel));
+  feed.admit = (entry) => guardClaim(checkProposal(entry, group.state.level, commonLevel));
   // Programs can reach the node, and its proposals do not pass the feed.
   const propose = member.node.propose.bind(member.node);
   member.node.propose = async (data, wait) =>
-    await propose(types.isUint8Array(data) ? checkProposal(data, commonLevel) : data, wait);
+    await propose(
+      types.isUint8Array(data) ? checkProposal(data, group.state.level, commonLevel) : data,
+      wait,
+    );
   feed.start(started);
   raiseVersion({
     node: member.node,
     levelOf: started.levelOf,
     current: () => group.state.level,
-    newest: LEVEL_NEWEST,
+    newest,
     propose: (level) => group.propose({ type: 'raise', level }),
-    onWait: (names) => {
-      const task = group.state.level === 0 ? 'refuse late changes under a lost lock' : 'run transactions';
-      group.warn(`maps cannot ${task} yet: upgrade, start or remove ${names}`);
-    },
+    onWait: (names) =>
+      group.warn(`maps cannot ${LACKS[group.state.level] ?? ''} yet: upgrade, start or remove ${names}`),
   });
   group.onChange((change) => {
-    if (change.type === 'written' || change.type === 'restored') feed.wakeAll();
+    if (change.type === 'written') feed.polls.written();
+    else if (change.type === 'restored') feed.polls.wakeAll();
     else if (change.type === 'granted')
       feed.applied(group.state.sessions.get(change.request.session)?.directory ?? '');
   });

@@ -56,6 +56,9 @@ it('members and clients of both versions have the same state during and after a 
       await each.lock('a').run(async () => map.set('k', ((await map.get('k')) ?? 0) + 1));
       count += 1;
     }
+    const keys = ['a', 'k', 'b', 'a'];
+    const writes = keys.map((key) => client.map('m').set(key, count, key === 'k' ? { ifVersion: 0 } : {}));
+    expect(await Promise.all(writes)).toEqual([true, false, true, true]);
     const late = { type: 'set', map: 'm', key: 'late', value: count, under: [lost] } as const;
     const { answer } = await client.lock('any').group.propose(late);
     for (const each of [...members, ...clients]) expect(await stateOf(each)).toEqual(await stateOf(client));
@@ -68,7 +71,7 @@ it('members and clients of both versions have the same state during and after a 
     members[at] = await group.start(at + 1);
     await work();
   }
-  await expect.poll(() => client.lock('any').group.state.level).toBe(2);
+  await expect.poll(() => client.lock('any').group.state.level).toBe(3);
   clients.push(await group.connect({}, release), await group.connect());
   const brief = await group.connect();
   await brief.map('m').transact(

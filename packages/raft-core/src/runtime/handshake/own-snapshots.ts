@@ -18,13 +18,32 @@ const TIME_ORIGIN_MS = Date.UTC(2025, 0);
 /** Keeps indexes below 2^53 if the clock is wrong. */
 const SECONDS_MAX = 2 ** 32;
 
+const byTimeOfDay = (kind: keyof typeof SKIPPED): number =>
+  Math.floor(Math.min((Date.now() - TIME_ORIGIN_MS) / 1000, SECONDS_MAX) * PER_SECOND[kind]);
+
+/** Returns where a restored group begins, as the end of its id: all members must agree on it, and they agree on the id. */
+function markAfter({ index, term }: SnapshotMeta): string {
+  // The same snapshot can be restored again, and only the clock tells the two apart.
+  const after = (used: number, kind: keyof typeof SKIPPED): number =>
+    byTimeOfDay(kind) > used ? byTimeOfDay(kind) : used + SKIPPED[kind];
+  return `@${after(index, 'indexes')}.${after(term, 'terms')}`;
+}
+
+function positionIn(groupId: string): Pick<SnapshotMeta, 'index' | 'term'> | undefined {
+  const mark = /^[^/]*@(\d+)\.(\d+)(?:\/|$)/u.exec(groupId);
+  return mark === null ? undefined : { index: toLogIndex(Number(mark[1])), term: toTerm(Number(mark[2])) };
+}
+
 /** Saves the first snapshot of a new group. */
 export function bootstrapGroup<Result>(loop: NodeParts<Result>, existingId: string | undefined): void {
   const { bootstrap, snapshotStore, newId } = loop.options;
   const restored = snapshotStore.latest();
-  const groupId = existingId ?? replacingGroup(newId(), restored?.meta.replacedGroupId);
+  const mark = restored !== undefined && bootstrap?.skipIndexes === true ? markAfter(restored.meta) : '';
+  const groupId = existingId ?? replacingGroup(newId() + mark, restored?.meta.replacedGroupId);
   const meta =
-    restored === undefined ? bootstrap && bootstrapMeta(bootstrap, groupId) : { ...restored.meta, groupId };
+    restored === undefined
+      ? bootstrap && bootstrapMeta(bootstrap, groupId)
+      : { ...restored.meta, ...positionIn(groupId), groupId };
   if (meta === undefined) return;
   if (loop.applyWorker.isReplaying) {
     const reason =
@@ -33,7 +52,7 @@ export function bootstrapGroup<Result>(loop: NodeParts<Result>, existingId: stri
   }
   save(loop, meta, (stored) => {
     if (stored === undefined) loop.handshake.bootstrapFailed();
-    else if (restored === undefined) install(loop, stored);
+    else if (restored?.meta.index !== meta.index) install(loop, stored);
     else loop.joined(groupId);
   });
 }
@@ -67,9 +86,8 @@ export function skipLostEntries<Result>(
     offer(loop, { ...point, ...last }, highestTerm);
     return onEnd(false);
   }
-  const seconds = Math.min((Date.now() - TIME_ORIGIN_MS) / 1000, SECONDS_MAX);
   const after = (used: number, kind: keyof typeof SKIPPED): number =>
-    Math.max(used + SKIPPED[kind], Math.floor(seconds * PER_SECOND[kind]));
+    Math.max(used + SKIPPED[kind], byTimeOfDay(kind));
   const index = toLogIndex(after(last.index, 'indexes'));
   save(loop, { ...point, index, term: toTerm(after(highestTerm, 'terms')) }, (stored) => {
     if (stored !== undefined) install(loop, stored);

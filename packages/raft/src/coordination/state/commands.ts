@@ -18,7 +18,10 @@ type JsonField<Value> = Value extends JsonValue | undefined
     : JsonShape<Value>;
 
 /** The version of the rules. A group begins at level 0, where the state ignores the fields of later levels. */
-export const LEVEL_NEWEST = 2;
+export const LEVEL_NEWEST = 3;
+
+/** The start of the command `sets` as JSON. */
+export const SETS = '{"type":"sets","sets":[';
 
 export const CLOCK_ERROR_MAX_MS = 600_000;
 /** Every level refuses it. */
@@ -44,6 +47,8 @@ export type Command =
   | { readonly type: 'claim'; readonly job: string; readonly timeMs: number; readonly dropsFuture?: true }
   | { readonly type: 'raise'; readonly level: number }
   | SetCommand
+  /** From level 3: writes of different keys, each with its own answer. They get the same version. */
+  | { readonly type: 'sets'; readonly sets: readonly SetCommand[] }
   | TransactCommand;
 
 /** Begins a session, and ends all earlier ones of the same data directory, because their processes have ended. */

@@ -1,6 +1,6 @@
 import { ClaimedRuns } from './claimed-runs.ts';
 import { LEVEL_NEWEST } from './commands.ts';
-import type { Answer, StateChange, Command, OpenCommand, TransactCommand } from './commands.ts';
+import type { Answer, StateChange, Command, OpenCommand, SetCommand, TransactCommand } from './commands.ts';
 import { Locks } from './locks.ts';
 import { Maps } from './maps.ts';
 
@@ -22,6 +22,8 @@ export interface Outcome {
   readonly changes: readonly StateChange[];
   /** A process below this level needs other commands to get the same state. @internal */
   readonly level?: number;
+  /** The answer to each write of `sets`. */
+  readonly answers?: readonly Answer[];
 }
 
 const DONE: Outcome = { answer: 'done', changes: [] };
@@ -89,9 +91,15 @@ export class CoordinationState {
       case 'transact':
         return { ...this.#transact(command, index), level: 2 };
       case 'set': {
-        const keys = this.maps.set(command, index);
-        if (keys === undefined) return REFUSED;
-        return { answer: 'done', changes: keys.map((key) => ({ type: 'written', map: command.map, key })) };
+        const changes: StateChange[] = [];
+        return { answer: this.#set(command, index, changes), changes };
+      }
+      case 'sets': {
+        const changes: StateChange[] = [];
+        const answers = command.sets.map(
+          (each) => this.#answerWithoutChange(each) ?? this.#set(each, index, changes),
+        );
+        return { answer: 'done', answers, changes, level: 3 };
       }
       default: {
         const { type } = command as { readonly type: string };
@@ -110,6 +118,13 @@ export class CoordinationState {
     if (command.type === 'release' && command.isOrdered === true)
       return locks.tokenOf(command) === undefined ? 'done' : undefined;
     return undefined;
+  }
+
+  #set(command: SetCommand, index: number, changes: StateChange[]): Answer {
+    const keys = this.maps.set(command, index);
+    if (keys === undefined) return 'refused';
+    for (const key of keys) changes.push({ type: 'written', map: command.map, key });
+    return 'done';
   }
 
   #transact({ map, versions, writes, session, maxBytes }: TransactCommand, index: number): Outcome {

@@ -26,6 +26,7 @@ function having(fields: Readonly<Record<string, Check>>): Check {
 
 const REQUEST = having({ lock: text, session: text, request: number });
 const CHANGE = { map: text, maxBytes: optional(number), under: optional(listOf(REQUEST)) };
+const SET = having({ ...CHANGE, key: text, type: (type) => type === 'set' });
 
 /** The fields that the state stores or computes with. It only compares the others for equality. */
 const SHAPES = new Map<unknown, Check>(
@@ -37,7 +38,8 @@ const SHAPES = new Map<unknown, Check>(
     release: REQUEST,
     claim: having({ job: text, timeMs: number }),
     raise: having({ level: Number.isSafeInteger }),
-    set: having({ ...CHANGE, key: text }),
+    set: SET,
+    sets: having({ sets: listOf(SET) }),
     transact: having({
       ...CHANGE,
       session: optional(text),
@@ -60,4 +62,4 @@ export function parseCommand(json: string): Command | undefined {
 
 /** Returns true if a value in the text of a command has more levels than a new value may have. */
 export const isTooDeep = (json: string, { type }: Command): boolean =>
-  isDeeperThan(json, DEPTH_MAX + (type === 'transact' ? 3 : 1));
+  isDeeperThan(json, DEPTH_MAX + (type === 'transact' || type === 'sets' ? 3 : 1));
