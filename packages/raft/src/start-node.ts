@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
-import { RaftNode } from '@pact-journal/raft-core';
+import { NO_NODE, RaftNode } from '@pact-journal/raft-core';
 import type { LogStore, Member, SnapshotStore, StateMachine } from '@pact-journal/raft-core';
 import { GrpcTransport } from '@pact-journal/raft-grpc';
 import type { GrpcTransportOptions } from '@pact-journal/raft-grpc';
@@ -42,9 +42,14 @@ async function restoreInto(
     const voters = members.map(({ id }) => id);
     const confState = { voters, votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false };
     try {
-      if (latest === undefined)
+      if (latest === undefined) {
         await snapshots.save({ index, term, confState, members, groupId: '' }, content);
-      else if (latest.index !== index || latest.term !== term || !isDeepStrictEqual(latest.members, members))
+        await log.reset(index, term, { term, vote: NO_NODE, commit: index });
+      } else if (
+        latest.index !== index ||
+        latest.term !== term ||
+        !isDeepStrictEqual(latest.members, members)
+      )
         refuse('restoreFrom', 'an earlier start had another backup or other members; empty the directory');
     } finally {
       content.release();

@@ -25,16 +25,19 @@ it('a new group starts from the backup of a running one, and repeats no token or
   await two.member.backup(file);
   expect(statSync(file).mode & 0o777).toBe(0o600);
   const used = await numbersOf(one);
-  for (const group of [newGroup(), newGroup()]) {
-    const members = await group.startThree({ restoreFrom: file });
+  for (const ids of [[1, 2, 3], [1]]) {
+    const group = newGroup();
+    group.members = await freeAddresses(ids.length);
+    const members = await Promise.all(ids.map((id) => group.start(id, { restoreFrom: file })));
+    expect(group.warnings).toEqual([]);
     for (const shared of members) {
       expect(await shared.map('m').get('large')).toBe(large);
       expect([shared.map('m').keys(), shared.map('other').peek('k').value]).toEqual([['large'], [null]]);
     }
-    const numbers = await numbersOf(members[2]);
+    const numbers = await numbersOf(members.at(-1) as Coordination);
     expect(Math.min(...numbers)).toBeGreaterThan(Math.max(...used));
     used.push(...numbers);
-    await members[0].stop();
+    await members[0]?.stop();
     const again = await group.start(1, { restoreFrom: file });
     expect(await again.map('m').get('newest')).toBe(1);
     expect(group.warnings.join('\n')).toContain('member 1 ignores the option restoreFrom');
