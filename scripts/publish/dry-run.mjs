@@ -325,6 +325,7 @@ export async function dryRun() {
     checkOn(major, node, ['load.mjs', 'trace.mjs', ...scripts], project);
   }
   check('the examples of the READMEs', all[24], ['server.mjs', ...examples], { cwd: project });
+  check("three members of raft's counter", all[24], ['counters.ts'], { cwd: project });
   check('three members of the journal example', all[24], ['own-journal.ts'], { cwd: project });
   const jest = [join('node_modules', 'jest', 'bin', 'jest.js'), 'jest.test.cjs'];
   check('Jest loads each entry point', all[24], jest, { cwd: project });

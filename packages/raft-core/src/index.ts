@@ -42,6 +42,7 @@ export type {
   RaftEvents,
 } from './runtime/events.ts';
 export type {
+  AsyncStateMachine,
   CommittedEntries,
   Clock,
   LogAppend,
@@ -66,6 +67,8 @@ export type { Participation } from './runtime/handshake/participation.ts';
 export type { Bootstrap, RaftNodeOptions } from './runtime/options.ts';
 export type { Committed } from './runtime/requests/proposal-tracker.ts';
 export { RaftNode } from './runtime/raft-node.ts';
+export { createStateMachine } from './runtime/small-machine.ts';
+export type { SmallStateMachine } from './runtime/small-machine.ts';
 export type { MemberStatus, QueueSizes, RaftStatus } from './runtime/status.ts';
 export { systemClock } from './runtime/system-clock.ts';
 export { findUnknownOption } from './runtime/unknown-option.ts';

@@ -1,6 +1,13 @@
 /** Raft in one call, and the locks, leaders, maps and cron jobs that are built on it. */
-export { isRaftError } from '@pact-journal/raft-core';
-export type { Committed, Entry, SnapshotContent, StateMachine } from '@pact-journal/raft-core';
+export { createStateMachine, isRaftError } from '@pact-journal/raft-core';
+export type {
+  AsyncStateMachine,
+  Committed,
+  Entry,
+  SmallStateMachine,
+  SnapshotContent,
+  StateMachine,
+} from '@pact-journal/raft-core';
 export type { WaitingOptions } from './calls/waiting.ts';
 export type { ConnectionOptions, RaftTls, StartRaftOptions } from './options.ts';
 export { RaftMember } from './raft-member.ts';

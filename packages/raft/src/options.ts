@@ -1,4 +1,10 @@
-import type { Member, NodeId, RaftNodeOptions, StateMachine } from '@pact-journal/raft-core';
+import type {
+  AsyncStateMachine,
+  Member,
+  NodeId,
+  RaftNodeOptions,
+  StateMachine,
+} from '@pact-journal/raft-core';
 import { findAddressProblem } from '@pact-journal/raft-grpc';
 import type { WalStorageOptions } from '@pact-journal/wal-storage';
 import { callSafely, describeFailure } from './calls/waiting.ts';
@@ -37,13 +43,13 @@ export interface ConnectionOptions {
 }
 
 /** Options of {@link startRaft}. */
-export interface StartRaftOptions<Result> extends ConnectionOptions {
+export interface StartRaftOptions<Result, Machine = StateMachine<Result>> extends ConnectionOptions {
   /** The number of this member, from 1. */
   readonly id: number;
   /** The directory of this member. It is created if it does not exist. */
   readonly directory: string;
   /** The replicated state. */
-  readonly stateMachine: StateMachine<Result>;
+  readonly stateMachine: Machine;
   /**
    * The address to listen on, `host:port`. Default: the address of this member if it is an IP address of this machine or
    * `localhost`, else its port on all interfaces.
@@ -75,6 +81,9 @@ export interface StartRaftOptions<Result> extends ConnectionOptions {
   /** Recovers a snapshot in which an earlier version split records at their line breaks: see RECOVERY.md of wal-storage. */
   readonly joinSplitRecords?: WalStorageOptions['joinSplitRecords'];
 }
+
+/** The options with any kind of state machine. */
+export type MemberOptions<Result> = StartRaftOptions<Result, AsyncStateMachine<Result>>;
 
 /** The options with their defaults. */
 interface CheckedConnection {
@@ -133,7 +142,7 @@ const QUEUED_MAX_BYTES = 256 * 1024 * 1024;
 const SECRET_LENGTH_MIN = 16;
 
 /** Adds the defaults. Throws `invalidArgument` for options that cannot work. */
-export function checkOptions<Result>(options: StartRaftOptions<Result>): CheckedOptions {
+export function checkOptions<Result>(options: MemberOptions<Result>): CheckedOptions {
   checkNames('startRaft', options, OPTIONS);
   const { nodeOptions = {}, stateMachine, removeLostAfterMs = HOUR_MS } = options;
   const id = checkInteger('id', options.id, 1) as NodeId;
@@ -147,6 +156,9 @@ export function checkOptions<Result>(options: StartRaftOptions<Result>): Checked
   for (const method of ['apply', 'snapshot', 'restore'] as const)
     if (typeof (stateMachine as Partial<typeof stateMachine> | undefined)?.[method] !== 'function')
       refuse('stateMachine', `it needs an object with the method ${method}`);
+  for (const name of ['appliedIndexOnDisk', 'blockingMs'] as const)
+    if (!['function', 'undefined'].includes(typeof (stateMachine[name] ?? undefined)))
+      refuse('stateMachine', `${name} must be a method`);
   if (checkInteger('stateMachine.machineVersion', stateMachine.machineVersion ?? 0, 0) >= 2 ** 32)
     refuse('stateMachine.machineVersion', 'it must be below 2^32');
   const conflict = Object.keys(OWN_NODE_OPTIONS).find((name) => name in nodeOptions);

@@ -1,4 +1,10 @@
-import type { Entry, SnapshotContent, StateMachine, StoredSnapshot } from '@pact-journal/raft-core';
+import type {
+  AsyncStateMachine,
+  Entry,
+  SnapshotContent,
+  StateMachine,
+  StoredSnapshot,
+} from '@pact-journal/raft-core';
 
 /** The sender of a proposal: one running process. */
 interface Sender {
@@ -18,6 +24,11 @@ export interface ProposalNumber {
 }
 
 type Sections = Parameters<StateMachine<unknown>['restore']>[0];
+type Taken = ReturnType<AsyncStateMachine<unknown>['snapshot']>;
+type Results<Result> = readonly (Result | undefined)[];
+
+const isPromise = (value: unknown): value is PromiseLike<unknown> =>
+  !Array.isArray(value) && typeof (value as Partial<PromiseLike<unknown>> | undefined)?.then === 'function';
 
 /** Processes that are remembered. A proposal is repeated for less than a minute, so a group never needs as many. */
 const SENDERS_MAX = 1000;
@@ -61,19 +72,19 @@ async function* copies(records: AsyncIterable<Uint8Array>): AsyncIterable<Uint8A
 
 /**
  * Passes each proposal to a state machine once. So a member can repeat a proposal until it is answered, also when the
- * leader has changed.
+ * leader has changed. Its methods return a promise only if the state machine does.
  */
-export class ProposalFilter<Result> implements StateMachine<Result | undefined> {
+export class ProposalFilter<Result> implements AsyncStateMachine<Result | undefined> {
   readonly machineVersion: number;
   readonly stateDigest?: () => string;
-  readonly #machine: StateMachine<Result>;
+  readonly #machine: AsyncStateMachine<Result>;
   readonly #onApplied: (proposal: ProposalNumber, entry: Entry, result: Result) => void;
   readonly #onRestored: () => void;
   /** The process that was silent for the longest time is the first one. */
   readonly #senders = new Map<string, Sender>();
 
   constructor(
-    machine: StateMachine<Result>,
+    machine: AsyncStateMachine<Result>,
     onApplied: (proposal: ProposalNumber, entry: Entry, result: Result) => void,
     onRestored: () => void,
   ) {
@@ -100,7 +111,7 @@ export class ProposalFilter<Result> implements StateMachine<Result | undefined> 
     );
   }
 
-  appliedIndexOnDisk(): number {
+  appliedIndexOnDisk(): number | PromiseLike<number> {
     return this.#machine.appliedIndexOnDisk === undefined ? 0 : this.#machine.appliedIndexOnDisk();
   }
 
@@ -125,11 +136,11 @@ export class ProposalFilter<Result> implements StateMachine<Result | undefined> 
     return this.#senders.get(sender)?.applied.has(number) ?? false;
   }
 
-  apply(entries: readonly Entry[]): readonly (Result | undefined)[] {
+  apply(entries: readonly Entry[]): Results<Result> | PromiseLike<Results<Result>> {
     const proposals = entries.map((entry) => decodeProposal(entry.data));
     // All entries of a call have the same version.
     if (entries.length > 1 && proposals.some((proposal) => proposal?.sender === VERSION_SENDER))
-      return entries.flatMap((entry) => this.apply([entry]));
+      return this.#applyEach(entries.values(), []);
     const isNew = proposals.map((proposal) => proposal === undefined || this.#accept(proposal));
     const passed = entries.flatMap((entry, at) =>
       isNew[at] === true ? [{ ...entry, data: proposals[at]?.data ?? entry.data }] : [],
@@ -138,8 +149,31 @@ export class ProposalFilter<Result> implements StateMachine<Result | undefined> 
       passed.length === 0
         ? []
         : this.#machine.apply(passed, this.machineVersion > 0 ? this.version : undefined);
+    return isPromise(results)
+      ? Promise.resolve(results).then((later) =>
+          this.#report(entries, proposals, isNew, passed.length, later),
+        )
+      : this.#report(entries, proposals, isNew, passed.length, results);
+  }
+
+  #applyEach(rest: Iterator<Entry>, done: Results<Result>[]): Results<Result> | PromiseLike<Results<Result>> {
+    for (let next = rest.next(); next.done !== true; next = rest.next()) {
+      const results = this.apply([next.value]);
+      if (!isPromise(results)) done.push(results);
+      else return results.then((later) => (done.push(later), this.#applyEach(rest, done)));
+    }
+    return done.flat();
+  }
+
+  #report(
+    entries: readonly Entry[],
+    proposals: readonly (ProposalNumber | undefined)[],
+    isNew: readonly boolean[],
+    count: number,
+    results: readonly Result[],
+  ): Results<Result> {
     // The node reports it as a fatal error.
-    if (!Array.isArray(results) || results.length !== passed.length) return results;
+    if (!Array.isArray(results) || results.length !== count) return results;
     let next = 0;
     return entries.map((entry, at) => {
       if (isNew[at] !== true) return undefined;
@@ -150,13 +184,21 @@ export class ProposalFilter<Result> implements StateMachine<Result | undefined> 
     });
   }
 
-  snapshot(): SnapshotContent {
-    const content = this.#machine.snapshot();
+  snapshot(): Taken {
+    const taken = this.#machine.snapshot();
+    if (!isPromise(taken)) return this.#withSenders(taken) as SnapshotContent;
+    return Promise.resolve(taken).then((content) => this.#withSenders(content));
+  }
+
+  #withSenders(content: Awaited<Taken>): Awaited<Taken> {
+    // The node reports the wrong shape.
+    const { sections, release }: Partial<typeof content> = Object(content) as object;
+    if (typeof release !== 'function' || sections?.[Symbol.iterator] === undefined) return content;
     const lines = [...this.#senders].map(([sender, { answered, applied }]) =>
       encoder.encode(JSON.stringify([sender, answered, [...applied]])),
     );
     return {
-      sections: [{ key: SECTION, sealed: false, records: () => lines }, ...content.sections],
+      sections: [{ key: SECTION, sealed: false, records: () => lines }, ...sections],
       release: () => content.release(),
     };
   }

@@ -9,7 +9,7 @@ import { leaveGroup } from './leave-group.ts';
 import { answerCall, askToJoin, askToLeave, forwardProposals } from './member-calls.ts';
 import { explainMissingLeader, Refusals } from './missing-leader.ts';
 import { checkOptions } from './options.ts';
-import type { StartRaftOptions } from './options.ts';
+import type { MemberOptions } from './options.ts';
 import { encodeVersion, ProposalFilter } from './proposal-filter.ts';
 import { RaftMember } from './raft-member.ts';
 import { raiseVersion } from './raise-version.ts';
@@ -47,7 +47,7 @@ export const STOP_PATIENCE_MS = 1_000;
 
 /** Wires a member together. It announces `level` as the highest one that its state machine can apply. */
 export async function startMember<Result>(
-  options: StartRaftOptions<Result>,
+  options: MemberOptions<Result>,
   clients?: ClientHooks,
   level?: number,
 ): Promise<StartedMember<Result>> {

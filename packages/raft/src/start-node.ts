@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { NO_NODE, RaftNode } from '@pact-journal/raft-core';
-import type { LogStore, Member, SnapshotStore, StateMachine } from '@pact-journal/raft-core';
+import type { AsyncStateMachine, LogStore, Member, SnapshotStore } from '@pact-journal/raft-core';
 import { GrpcTransport } from '@pact-journal/raft-grpc';
 import type { GrpcTransportOptions } from '@pact-journal/raft-grpc';
 import { isWalStorageError, openWalStorage } from '@pact-journal/wal-storage';
@@ -10,11 +10,11 @@ import { readBackup } from './backup-file.ts';
 import { refuse } from './checks.ts';
 import { defaultListener, isLoopback } from './network/listener.ts';
 import { securityOf } from './network/security.ts';
-import type { CheckedOptions, StartRaftOptions } from './options.ts';
+import type { CheckedOptions, MemberOptions } from './options.ts';
 
 /** What a node needs besides the options of the program. */
 interface NodeHooks<Result> extends Pick<GrpcTransportOptions, 'answerCall' | 'onEvent' | 'features'> {
-  readonly stateMachine: StateMachine<Result | undefined>;
+  readonly stateMachine: AsyncStateMachine<Result | undefined>;
 }
 
 interface StartedNode<Result> {
@@ -63,7 +63,7 @@ async function restoreInto(
 
 /** Starts a node with its stores and its transport. Waits for the directory if the options allow it. */
 export async function startNode<Result>(
-  options: StartRaftOptions<Result>,
+  options: MemberOptions<Result>,
   { id, own, members, directory, group, waitForDirectoryMs, warn }: CheckedOptions,
   { stateMachine, ...hooks }: NodeHooks<Result>,
 ): Promise<StartedNode<Result>> {

@@ -1,3 +1,4 @@
+import type { AsyncStateMachine } from '@pact-journal/raft-core';
 import type { StartRaftOptions } from './options.ts';
 import type { RaftMember } from './raft-member.ts';
 import { startMember } from './start-member.ts';
@@ -9,6 +10,8 @@ import { startMember } from './start-member.ts';
  * A member that lost its directory gets the data back from the others. A member with a new address tells the others. A
  * fatal error stops the member, and is thrown as an uncaught exception if `node` has no listener for `fatal`.
  */
-export async function startRaft<Result>(options: StartRaftOptions<Result>): Promise<RaftMember<Result>> {
+export async function startRaft<Result>(
+  options: StartRaftOptions<Result, AsyncStateMachine<Result>>,
+): Promise<RaftMember<Result>> {
   return (await startMember(options)).member;
 }

@@ -41,3 +41,25 @@ it('a version begins at its entry, never goes back, and outlives any number of s
   expect(filter.version).toBe(2);
   expect(() => filter.skipEntries(entries(encodeVersion(3)))).toThrow('upgrade it');
 });
+
+it('passes each proposal once and with its version to a machine that waits, and reports it afterward', async () => {
+  const from = (number: number) => encodeProposal({ sender: 's', number, answered: 0 }, 'x');
+  const machine = new Versions(2);
+  const later = <Value>(work: () => Value) =>
+    new Promise<Value>((resolve) => setImmediate(() => resolve(work())));
+  const reported: number[][] = [];
+  const filter = new ProposalFilter<number>(
+    {
+      machineVersion: 2,
+      apply: (entries, version) => later(() => machine.apply(entries, version)),
+      snapshot: () => later(() => machine.snapshot()),
+      restore: (sections) => machine.restore(sections),
+    },
+    ({ number }) => void reported.push([number, machine.seen.length]),
+    vi.fn(),
+  );
+  const entries = [from(1), encodeVersion(2), from(1), from(2)].map((data) => ({ data }) as Entry);
+  expect(await filter.apply(entries)).toEqual([0, undefined, undefined, 2]);
+  expect(reported.join(' ')).toBe('1,1 2,2');
+  expect((await filter.snapshot()).sections).toHaveLength(2);
+});

@@ -40,6 +40,8 @@ it.each([
   [{ id: NaN }, 'option id: it must be an integer from 1, not NaN'],
   [{ id: 4 }, 'it has no address for member 4, only for 1'],
   [{ stateMachine: undefined }, 'option stateMachine: it needs an object with the method apply'],
+  [{ stateMachine: { ...machine, blockingMs: 5 } }, 'option stateMachine: blockingMs must be a method'],
+  [{ stateMachine: { ...machine, snapshot: () => ({ total: 0 }) } }, 'the method snapshot must return'],
   [{ members: ['127.0.0.1:1'] }, 'option members: 0 is no number of a member'],
   [{ members: { 1: 'localhost' } }, 'the address of member 1 must be host:port'],
   [{ members: { 1: 'http://localhost:7001' } }, 'the address of member 1 must be host:port'],
@@ -86,7 +88,7 @@ it('a process has one job per name, and a job that still runs does not start aga
 }, 120_000);
 
 it.each([
-  ['a promise', (entries: readonly Entry[]) => Promise.resolve(entries.map(() => 1))],
+  ['undefined', () => Promise.resolve()],
   ['0 results', () => []],
 ])('a state machine that returns %s is a fatal error', async (returned, apply) => {
   const members = { 1: await freeAddress() };

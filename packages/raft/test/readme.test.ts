@@ -68,7 +68,7 @@ it('the examples of the README work as printed', async () => {
 
   const [, short = ''] =
     /```js\n(.*?)```/s.exec(readFileSync(join(packageRoot, '../../README.md'), 'utf8')) ?? [];
-  const machine = counter.slice(counter.indexOf('let total'), counter.indexOf('const id'));
+  const machine = counter.slice(0, counter.indexOf('const id')).replace(', startRaft', '');
   await runThree('short.mjs', `${machine}${short.replace('data-', 'short-')}`, [/^3$/m]);
 
   writeFileSync(join(directory, 'simulation.mjs'), simulation);

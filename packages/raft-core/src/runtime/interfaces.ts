@@ -259,6 +259,32 @@ export interface StateMachine<Result> {
   skipEntries?(entries: readonly Entry[]): void;
 }
 
+/**
+ * A {@link StateMachine} that can wait, for example for a database. The node calls `apply`, `snapshot` and `restore` one
+ * at a time, and sends heartbeats while it waits for them. Every `StateMachine` is also of this type.
+ */
+export interface AsyncStateMachine<Result> extends Omit<
+  StateMachine<Result>,
+  'apply' | 'snapshot' | 'appliedIndexOnDisk'
+> {
+  /** Like `StateMachine.apply`. The entries count as applied when the promise resolves. If it rejects, the node stops. */
+  apply(entries: readonly Entry[], version?: number): readonly Result[] | PromiseLike<readonly Result[]>;
+  /**
+   * Like `StateMachine.snapshot`. Resolve as soon as later entries cannot change the content, because they wait until then.
+   * The records of such a snapshot can be asynchronous. The node collects those in memory while it applies entries.
+   */
+  snapshot():
+    | SnapshotContent
+    | PromiseLike<{
+        readonly sections: readonly (Omit<SnapshotSection, 'records'> & {
+          records(): Iterable<Uint8Array> | AsyncIterable<Uint8Array>;
+        })[];
+        release(): unknown;
+      }>;
+  /** Like `StateMachine.appliedIndexOnDisk`. */
+  appliedIndexOnDisk?(): number | PromiseLike<number>;
+}
+
 // ---------------------------------------------------------------------------------------------------------------
 // Transport
 

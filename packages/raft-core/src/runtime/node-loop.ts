@@ -126,9 +126,31 @@ export class NodeLoop<Result> implements TransportHandler, NodeParts<Result> {
     this.outbox = new Outbox(options);
     this.appliedSizes = new AppliedSizes(options.logRetentionBytes / 64);
     this.leaderTasks = new LeaderTasks(this);
+    this.applyWorker = new ApplyWorker(stateMachine, recovered, {
+      onResults: (entries, results) => {
+        this.proposals.applied(entries, results);
+        this.membership.othersApplied(entries);
+      },
+      onEmpty: (entry) => {
+        this.proposals.appliedOther(entry);
+        this.membership.othersApplied([entry]);
+        this.#comparison.reached(entry.index);
+      },
+      onConfChange: (entry) => applyConfChange(this, entry),
+      onApplied: (fromIndex, toIndex, bytes) => {
+        this.snapshotter.noteApplied(toIndex - fromIndex + 1, bytes);
+        this.appliedSizes.add(toIndex, bytes);
+        if (this.events.has('applied')) this.events.emit('applied', { fromIndex, toIndex });
+      },
+      onDone: (responses) => {
+        for (const response of responses) this.#step(response);
+      },
+      onResumed: () => this.wake(),
+      onFailure: (error) => this.fail(error),
+    });
     this.snapshotter = new Snapshotter(
       snapshotStore,
-      stateMachine,
+      this.applyWorker,
       clock,
       { entries: options.snapshotIntervalEntries, bytes: options.snapshotIntervalBytes },
       {
@@ -163,26 +185,6 @@ export class NodeLoop<Result> implements TransportHandler, NodeParts<Result> {
       },
       onFailure: (error) => this.fail(storageFailed('writing to the log', error)),
     });
-    this.applyWorker = new ApplyWorker(stateMachine, recovered, {
-      onResults: (entries, results) => {
-        this.proposals.applied(entries, results);
-        this.membership.othersApplied(entries);
-      },
-      onEmpty: (entry) => {
-        this.proposals.appliedOther(entry);
-        this.membership.othersApplied([entry]);
-        this.#comparison.reached(entry.index);
-      },
-      onConfChange: (entry) => applyConfChange(this, entry),
-      onApplied: (fromIndex, toIndex, bytes) => {
-        this.snapshotter.noteApplied(toIndex - fromIndex + 1, bytes);
-        this.appliedSizes.add(toIndex, bytes);
-        if (this.events.has('applied')) this.events.emit('applied', { fromIndex, toIndex });
-      },
-      onDone: (responses) => {
-        for (const response of responses) this.#step(response);
-      },
-    });
     this.handshake = createHandshake(this, recovered);
     this.#comparison = new StateComparison(this);
   }
@@ -205,6 +207,7 @@ export class NodeLoop<Result> implements TransportHandler, NodeParts<Result> {
     this.#running = false;
     this.#ticker?.stop();
     this.outbox.stop();
+    this.applyWorker.halt(error);
     this.leadership.resign(this.core.basicStatus().term);
     this.proposals.failAll(error);
     this.reads.failAll(error);
@@ -454,7 +457,7 @@ export class NodeLoop<Result> implements TransportHandler, NodeParts<Result> {
       room = this.applyWorker.run(room);
     }
     this.applyWorker.run(room);
-    if (!this.applyWorker.idle) this.wake();
+    if (this.applyWorker.canRun || this.core.hasReady()) this.wake();
     this.reads.applied(this.applyWorker.appliedIndex);
   }
 

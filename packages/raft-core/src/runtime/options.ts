@@ -3,7 +3,15 @@ import type { RaftEventSink } from '../core/events.ts';
 import { isLocalTarget } from '../core/message.ts';
 import type { NodeId } from '../core/types.ts';
 import { RaftError } from './errors.ts';
-import type { Clock, LogStore, Member, SnapshotStore, StateMachine, Transport } from './interfaces.ts';
+import type {
+  AsyncStateMachine,
+  Clock,
+  LogStore,
+  Member,
+  SnapshotStore,
+  StateMachine,
+  Transport,
+} from './interfaces.ts';
 import { checkMember } from './membership/member-directory.ts';
 import { mixSeeds, seededIds } from './random.ts';
 import { entropyId, entropySeed, systemClock } from './system-clock.ts';
@@ -32,7 +40,7 @@ export interface Bootstrap {
 }
 
 /** Options of a {@link RaftNode}. `Ms` is milliseconds, at most 2^31 - 1. All other numbers are integers. */
-export interface RaftNodeOptions<Result> {
+export interface RaftNodeOptions<Result, Machine = StateMachine<Result>> {
   /** The node's id, from 1. Never reuse an id in a group. A node that lost its data keeps its id. */
   readonly id: NodeId;
   /** Stores entries, term and vote. Pass it closed: the node opens and closes it. */
@@ -40,7 +48,7 @@ export interface RaftNodeOptions<Result> {
   /** Stores snapshots. Pass it closed: the node opens and closes it. */
   readonly snapshotStore: SnapshotStore;
   /** The state machine, in its initial state unless it has `appliedIndexOnDisk`. The node restores the newest snapshot and applies the log after it. */
-  readonly stateMachine: StateMachine<Result>;
+  readonly stateMachine: Machine;
   /** Connects the members. Pass it stopped: the node starts and stops it. */
   readonly transport: Transport;
   /** Default: the system clock. */
@@ -135,12 +143,13 @@ export interface RaftNodeOptions<Result> {
   readonly commitNoticeDelayMs?: number;
 }
 
+type GivenOptions<Result> = RaftNodeOptions<Result, AsyncStateMachine<Result>>;
 type Optional = 'bootstrap' | 'initialPeers' | 'ownAddress' | 'onCoreEvent' | 'commitNoticeDelayMs';
 type Defaulted = Omit<RaftNodeOptions<never>, 'stateMachine' | Optional>;
 
 /** The options with all defaults. */
 export type ResolvedNodeOptions<Result> = Required<Defaulted> &
-  Pick<RaftNodeOptions<Result>, 'stateMachine' | Optional> & {
+  Pick<GivenOptions<Result>, 'stateMachine' | Optional> & {
     /** Returns a new random id on each call. */
     readonly newId: () => string;
   };
@@ -195,7 +204,7 @@ const OTHERS: Readonly<Record<OtherOption, true>> = {
 };
 
 /** Applies defaults and validates the ranges. Throws `invalidArgument`. */
-export function resolveOptions<Result>(options: RaftNodeOptions<Result>): ResolvedNodeOptions<Result> {
+export function resolveOptions<Result>(options: GivenOptions<Result>): ResolvedNodeOptions<Result> {
   checkNames(options);
   const tickIntervalMs = options.tickIntervalMs ?? 100;
   const electionTicks = options.electionTicks ?? 10;
@@ -240,16 +249,26 @@ export function resolveOptions<Result>(options: RaftNodeOptions<Result>): Resolv
   return resolved;
 }
 
-function checkNames<Result>(options: RaftNodeOptions<Result>): void {
+function checkNames<Result>(options: GivenOptions<Result>): void {
   const unknown = findUnknownOption(options, [MINIMA, PARTS, OTHERS].flatMap(Object.keys));
   if (unknown !== undefined) throw new RaftError('invalidArgument', unknown);
-  const given = new Map<string, unknown>(Object.entries(options));
-  for (const [name, methods] of Object.entries(PARTS)) {
-    const part = given.get(name) as Partial<Record<string, unknown>> | undefined;
-    const missing = methods.find((method) => typeof part?.[method] !== 'function');
+  checkMethods(options, Object.keys(PARTS) as (keyof typeof PARTS)[]);
+}
+
+/** Throws `invalidArgument` with the name of a missing method. */
+export function checkMethods(
+  options: Partial<GivenOptions<unknown>>,
+  parts: readonly (keyof typeof PARTS)[],
+): void {
+  for (const name of parts) {
+    const part = options[name] as Partial<Record<string, unknown>> | undefined;
+    const missing = PARTS[name].find((method) => typeof part?.[method] !== 'function');
     if (missing !== undefined)
       throw new RaftError('invalidArgument', `option ${name}: it needs an object with the method ${missing}`);
   }
+  for (const name of ['appliedIndexOnDisk', 'blockingMs'] as const)
+    if (!['function', 'undefined'].includes(typeof (options.stateMachine?.[name] ?? undefined)))
+      throw new RaftError('invalidArgument', `option stateMachine: ${name} must be a method`);
 }
 
 function checkRanges<Result>(options: ResolvedNodeOptions<Result>): void {

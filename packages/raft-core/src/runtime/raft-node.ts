@@ -2,7 +2,7 @@ import type { CampaignPriority, LogIndex, NodeId } from '../core/types.ts';
 import { refuseLargeEntry } from './requests/entry-limit.ts';
 import { describeError, isRaftError, RaftError } from './errors.ts';
 import type { RaftEventListener, RaftEventName } from './events.ts';
-import type { Member, StoredSnapshot } from './interfaces.ts';
+import type { AsyncStateMachine, Member, StoredSnapshot } from './interfaces.ts';
 import type { MembershipChange } from './membership/membership-rules.ts';
 import { NodeLoop } from './node-loop.ts';
 import { resolveOptions, type RaftNodeOptions, type ResolvedNodeOptions } from './options.ts';
@@ -42,7 +42,9 @@ export class RaftNode<Result> {
    * Opens the stores, restores the newest snapshot and starts the transport. Resolves before a leader is known. Fails
    * with `invalidArgument`, `damaged`, `storageFailed` or `transportFailed`, and closes the stores in that case.
    */
-  static async start<Result>(options: RaftNodeOptions<Result>): Promise<RaftNode<Result>> {
+  static async start<Result>(
+    options: RaftNodeOptions<Result, AsyncStateMachine<Result>>,
+  ): Promise<RaftNode<Result>> {
     const resolved = resolveOptions(options);
     const { logStore, snapshotStore, transport } = resolved;
     try {
@@ -251,9 +253,9 @@ export class RaftNode<Result> {
 
   /**
    * Stops the node. A leader first transfers its leadership and waits up to `stopHandoverMs` for its proposals. Pending
-   * proposals then fail with `outcomeUnknown`. Idempotent; never rejects.
+   * proposals then fail with `outcomeUnknown`. It waits for a pending `apply`, and starts no other. Idempotent; never rejects.
    *
-   * Resolves after `stopTimeoutMs` even if the disk or the transport hangs. The current write may still become durable,
+   * Resolves after `stopTimeoutMs` even if the disk, the transport or `apply` hangs. The current write may still become durable,
    * but no queued write does. The stores stay locked until that write ends. The repair of a damaged file gets 12 times as long.
    */
   stop(): Promise<void> {
@@ -287,7 +289,7 @@ export class RaftNode<Result> {
 
   /** Stops all parts. The order matters, because a part may still call a later one. */
   async #close(error: RaftError): Promise<void> {
-    const { appendWorker, snapshotter, receiver, repair } = this.#loop;
+    const { appendWorker, applyWorker, snapshotter, receiver, repair } = this.#loop;
     const { transport, logStore, snapshotStore, clock, stopTimeoutMs } = this.#options;
     const failed = this.#fatal !== undefined;
     logStore.interrupt?.();
@@ -298,6 +300,7 @@ export class RaftNode<Result> {
       () => (failed ? appendWorker.abandon() : appendWorker.drain()),
       () => (failed ? Promise.resolve() : repair.finish()),
       () => snapshotter.stop(),
+      () => applyWorker.betweenBatches(() => Promise.resolve()),
       () => logStore.close(),
       () => snapshotStore.close(),
     ]);

@@ -3,9 +3,9 @@ import { toNodeId } from '../../src/core/ids.ts';
 import type { NodeId } from '../../src/core/types.ts';
 import {
   RaftNode,
+  type AsyncStateMachine,
   type Member,
   type RaftNodeOptions,
-  type StateMachine,
   type Transport,
 } from '../../src/index.ts';
 import {
@@ -31,7 +31,7 @@ export interface ClusterOptions {
   readonly faults?: Partial<NetworkFaults>;
   readonly queueMaxBytes?: number;
   /** Replaces the ledger state machine. `stateMachine` of each site is then unused. */
-  readonly stateMachine?: () => StateMachine<number>;
+  readonly stateMachine?: () => AsyncStateMachine<number>;
   readonly logStore?: (id: NodeId) => MemoryLogStoreOptions;
   readonly snapshotStore?: (id: NodeId) => MemorySnapshotStoreOptions;
 }

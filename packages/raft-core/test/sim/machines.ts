@@ -1,4 +1,4 @@
-import type { Entry, SnapshotContent, StateMachine } from '../../src/index.ts';
+import type { AsyncStateMachine, Entry, SnapshotContent, StateMachine } from '../../src/index.ts';
 
 export type Bug = 'clock' | 'missingField' | 'sharedState' | 'oldData' | 'lowIndex';
 
@@ -55,6 +55,42 @@ export function onDisk(bug?: Bug): (disk: string) => Tickets {
     const machine = new Tickets(bug);
     disks.set(disk, (machine.data = disks.get(disk) ?? machine.data));
     return machine;
+  };
+}
+
+/** Tickets in a database that answers later. */
+export function waiting(
+  bug?: 'lateClock' | 'parallel' | 'lateView',
+): (disk: string) => AsyncStateMachine<number> {
+  const open = onDisk();
+  const later = (): Promise<void> => new Promise((resolve) => void setImmediate(resolve));
+  return (disk) => {
+    const tickets = open(disk);
+    const applyOne = async (entry: Entry): Promise<number> => {
+      await later();
+      if (Buffer.from(entry.data).toString() === 'n3') await later();
+      if (bug === 'lateClock') tickets.data.held.set('day', Math.floor(Date.now() / 86_400_000));
+      return tickets.apply([entry])[0] ?? 0;
+    };
+    return {
+      appliedIndexOnDisk: () => later().then(() => tickets.appliedIndexOnDisk()),
+      restore: (...args) => tickets.restore(...args),
+      async apply(entries) {
+        if (bug === 'parallel') return await Promise.all(entries.map(applyOne));
+        const results = [];
+        for (const entry of entries) results.push(await applyOne(entry));
+        return results;
+      },
+      async snapshot() {
+        const view = await later().then(() => tickets.snapshot());
+        async function* records(): AsyncIterable<Uint8Array> {
+          await later();
+          for (const section of (bug === 'lateView' ? tickets.snapshot() : view).sections)
+            yield* section.records();
+        }
+        return { sections: [{ key: 'tickets', sealed: false, records }], release: later };
+      },
+    };
   };
 }
 

@@ -2,7 +2,7 @@ import { stat } from 'node:fs/promises';
 import { expect, it } from 'vitest';
 import type { Entry, SnapshotContent, SnapshotSection } from '../../src/index.ts';
 import { simulateStateMachine, testStateMachine } from '../../src/testing/index.ts';
-import { command, onDisk, Tickets } from './machines.ts';
+import { command, onDisk, Tickets, waiting } from './machines.ts';
 
 it.each([
   ['clock', /member \d.* has another state after command "n3"/],
@@ -40,7 +40,7 @@ it.each([
     { invariants: { few: ({ data }: Tickets) => data.issued < 1 } },
     /"few" fails after command "n\d" \(entry 3\)/,
   ],
-  [{ invariants: { late: () => Promise.resolve(false) } }, /must not be async/],
+  [{ invariants: { late: () => Promise.resolve(false) } }, /"late" fails.*: it returned false/],
   [{ command: () => '' }, /the data is empty/],
   [{ seeds: 0 }, /seeds must be an integer from 1/],
   [{ sed: 1 }, /sed/],
@@ -148,4 +148,34 @@ it('passes a machine that keeps its old rules, and restores the surroundings', a
   await simulateStateMachine({ create: listWith({ machineVersion: 2, rule }), command, seeds: 2 });
   expect([...versions]).toEqual([0, 1, 2]);
   expect(surroundings()).toEqual(real);
+});
+
+it('passes a machine that waits, also in two simulations at a time', async () => {
+  const real = [Date, Date.now, Math.random, process.env];
+  const [one, other] = await Promise.all(
+    [1, 2].map(() => simulateStateMachine({ create: waiting(), command, seeds: 2 })),
+  );
+  expect(one).toEqual(other);
+  expect([Date, Date.now, Math.random, process.env].map((each, at) => each === real[at])).not.toContain(
+    false,
+  );
+});
+
+it.each([
+  ['lateClock', /has another state/],
+  ['parallel', /in a batch of \d+, (returns another result|has another state)/],
+  ['lateView', /a snapshot of member \d changed/],
+] as const)('finds the bug %s of a machine that waits', async (bug, expected) => {
+  await expect(simulateStateMachine({ create: waiting(bug), command })).rejects.toThrow(expected);
+});
+
+it('shortens a failing run to the commands that it needs', async () => {
+  const invariants = { notBoth: ({ data: { held } }: Tickets) => !(held.has('n1') && held.has('n2')) };
+  const rare = (random: (bound: number) => number): string => `n${random(30)}`;
+  const failure = await simulateStateMachine({
+    create: () => new Tickets(),
+    command: rare,
+    invariants,
+  }).catch(String);
+  expect(failure).toMatch(/found:\n( {2}propose "n[12]"\n){2}Repeat this run/);
 });

@@ -1,4 +1,5 @@
 import { RaftError } from '@pact-journal/raft-core';
+import type { StateMachine } from '@pact-journal/raft-core';
 import { PeerCaller } from '@pact-journal/raft-grpc/internal/peers';
 import { ProposalQueue } from '../calls/proposal-queue.ts';
 import { SharedReads } from '../calls/shared-reads.ts';
@@ -57,7 +58,7 @@ export async function connectCoordination(options: ConnectCoordinationOptions): 
     client,
     members,
     caller: new PeerCaller({ id: CLIENT_ID, clusterId, ...security }),
-    machine: filter,
+    machine: filter as StateMachine<Answer | undefined>,
     pollMs: Math.min(POLL_MAX_MS, builder.ttlMs / POLLS_PER_SESSION),
     advise: (reason) => withAdvice(reason, options),
     onLeader: (isKnown) => {

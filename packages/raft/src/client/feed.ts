@@ -127,7 +127,7 @@ export class Feed<Result> implements ClientHooks {
     const idle = setTimeout(() => this.#endTransfer(client), TRANSFER_IDLE_MS).unref();
     this.#transfers.set(client, {
       position,
-      records: recordsOf(filter.snapshot(), level ?? 0),
+      records: recordsOf(filter.snapshot() as SnapshotContent, level ?? 0),
       idle,
     });
   }

@@ -1,5 +1,6 @@
 import { describeError, RaftError } from '../errors.ts';
-import type { StateMachine } from '../interfaces.ts';
+import type { AsyncStateMachine } from '../interfaces.ts';
+import { usingSnapshot } from '../storage/machine-snapshot.ts';
 
 /** What members compare of a state. */
 export interface MachineSummary {
@@ -16,15 +17,15 @@ const encoder = new TextEncoder();
 
 /** Summarizes the state at the time of the call, whatever the order of its records. Awaits `pause` between slices. */
 export async function summarize(
-  machine: StateMachine<unknown>,
+  machine: AsyncStateMachine<unknown>,
+  source: Pick<AsyncStateMachine<unknown>, 'snapshot'> = machine,
   pause?: () => Promise<void>,
 ): Promise<MachineSummary> {
   const own = ownDigest(machine);
   const isCertain = own !== undefined;
   const kind = `${isCertain ? 'digest' : 'records'} ${machine.machineVersion ?? 0}`;
   if (isCertain) return { kind, isCertain, digest: hash(encoder.encode(own)).join() };
-  const content = machine.snapshot();
-  try {
+  return await usingSnapshot(source.snapshot(), async (content) => {
     let [low, high, bytes] = [0, 0, 0];
     for (const section of content.sections) {
       const key = hash(encoder.encode(section.key));
@@ -38,9 +39,7 @@ export async function summarize(
       }
     }
     return { kind, isCertain, digest: `${low},${high}` };
-  } finally {
-    content.release();
-  }
+  });
 }
 
 export function differ(one: MachineSummary, other: MachineSummary): boolean {
@@ -48,7 +47,7 @@ export function differ(one: MachineSummary, other: MachineSummary): boolean {
 }
 
 /** Returns the answer of `stateDigest` if it is a text: older machines can use that name for something else. Throws `stateMachineFailed`. */
-export function ownDigest(machine: StateMachine<unknown>): string | undefined {
+export function ownDigest(machine: AsyncStateMachine<unknown>): string | undefined {
   try {
     const digest = typeof machine.stateDigest === 'function' && machine.stateDigest();
     return typeof digest === 'string' ? digest : undefined;

@@ -1,25 +1,22 @@
 /** Compares the data that the initial members bring into a new group. */
 import type { NodeId } from '../../core/types.ts';
 import { RaftError } from '../errors.ts';
-import type { StateMachine } from '../interfaces.ts';
+import type { AsyncStateMachine } from '../interfaces.ts';
+import { usingSnapshot } from '../storage/machine-snapshot.ts';
 import { differ, summarize } from './digest.ts';
 import type { MachineSummary } from './digest.ts';
 
 /** Null if the snapshot has no records. */
 export type InitialState = MachineSummary | null;
 
-export async function readInitialState(machine: StateMachine<unknown>): Promise<InitialState> {
-  const content = machine.snapshot();
-  try {
-    const hasData = content.sections.some((section) => {
+export async function readInitialState(machine: AsyncStateMachine<unknown>): Promise<InitialState> {
+  const hasData = await usingSnapshot(machine.snapshot(), ({ sections }) =>
+    sections.some((section) => {
       const [first] = section.records();
       return first !== undefined;
-    });
-    if (!hasData) return null;
-  } finally {
-    content.release();
-  }
-  return await summarize(machine);
+    }),
+  );
+  return hasData ? await summarize(machine) : null;
 }
 
 /**

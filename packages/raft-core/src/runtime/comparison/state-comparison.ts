@@ -75,7 +75,7 @@ export class StateComparison<Result> {
       const startedAt = clock.now();
       this.#isSummarizing = true;
       try {
-        const summary = await summarize(stateMachine, pause);
+        const summary = await summarize(stateMachine, loop.applyWorker, pause);
         this.#intervalMs = Math.max(
           INTERVAL_ELECTIONS * this.#electionMs,
           IDLE_FACTOR * (clock.now() - startedAt),

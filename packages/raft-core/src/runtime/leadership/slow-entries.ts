@@ -1,13 +1,13 @@
 /** Prevents elections while the members apply an entry that blocks their event loops for longer than the election timeout. */
 import type { Entry } from '../../core/types.ts';
-import type { Clock, StateMachine } from '../interfaces.ts';
+import type { AsyncStateMachine, Clock } from '../interfaces.ts';
 
 export class SlowEntries {
   readonly #clock: Clock;
-  readonly #stateMachine: StateMachine<unknown>;
+  readonly #stateMachine: AsyncStateMachine<unknown>;
   #untilMs = -Infinity;
 
-  constructor(clock: Clock, stateMachine: StateMachine<unknown>) {
+  constructor(clock: Clock, stateMachine: AsyncStateMachine<unknown>) {
     this.#clock = clock;
     this.#stateMachine = stateMachine;
   }

@@ -1,16 +1,22 @@
 import type { Entry, LogIndex, Message, Term } from '../../core/types.ts';
 import { describeError, RaftError } from '../errors.ts';
-import type { StateMachine } from '../interfaces.ts';
+import type { AsyncStateMachine } from '../interfaces.ts';
 import { entriesSizeBytes } from '../peers/message-size.ts';
+import { toRaftError } from '../refusal.ts';
+import { isPromise, type TakenSnapshot } from './machine-snapshot.ts';
 import type { Recovered } from './recovery.ts';
 
-function hasLength(results: unknown, length: number): boolean {
-  return Array.isArray(results) && results.length === length;
+const isCommand = (entry: Entry | undefined): boolean => entry?.type === 'normal' && entry.data.length > 0;
+
+function failed(batch: readonly Entry[], problem: string, cause?: unknown): RaftError {
+  const first = batch[0]?.index ?? 0;
+  const what = batch.length === 1 ? `entry ${first}` : `${batch.length} entries from ${first} on`;
+  return new RaftError('stateMachineFailed', `applying ${what}: ${problem}`, cause);
 }
 
-function describe(results: unknown): string {
-  if (Array.isArray(results)) return `${results.length} results`;
-  return results instanceof Promise ? 'a promise' : String(results);
+/** Returns a request like `model` for other entries. */
+function requestFor(entries: readonly Entry[], model: ApplyRequest): ApplyRequest {
+  return { entries, responses: model.responses.map((response) => ({ ...response, entries })) };
 }
 
 export interface ApplyRequest {
@@ -29,16 +35,21 @@ export interface ApplyWorkerHooks<Result> {
   /** Everything in `[from, to]` is applied. */
   onApplied(from: LogIndex, to: LogIndex, bytes: number): void;
   onDone(responses: readonly Message[]): void;
+  /** Called when a promise of the state machine has settled, so that `run` can continue. */
+  onResumed(): void;
+  onFailure(error: RaftError): void;
 }
 
 /**
  * Executes `MsgStorageApply` requests: passes committed entries to the state machine, in order. It applies a limited
  * number per turn, so that a long backlog does not delay heartbeats. A batch ends at a membership change.
+ *
+ * It pauses while a promise of `apply` or `snapshot` is pending. The entries that arrive meanwhile become one batch.
  */
 export class ApplyWorker<Result> {
-  readonly #stateMachine: StateMachine<Result>;
+  readonly #stateMachine: AsyncStateMachine<Result>;
   readonly #hooks: ApplyWorkerHooks<Result>;
-  readonly #queue: ApplyRequest[] = [];
+  #queue: ApplyRequest[] = [];
   /** Entries of the first request that are already applied. */
   #progress = 0;
   #queuedBytes = 0;
@@ -46,10 +57,15 @@ export class ApplyWorker<Result> {
   #appliedTerm: Term;
   /** The state machine contains the entries up to this one from its own storage. */
   #indexOnDisk: number;
-  #whenIdle: (() => void)[] = [];
+  readonly #whenIdle: { resolve(): void; reject(error: RaftError): void }[] = [];
+  #isPaused = false;
+  readonly #whenResumed: (() => void)[] = [];
+  #halted: RaftError | undefined;
+  /** After a rejection of `apply`, the state machine can be in the middle of an entry. */
+  #failure: RaftError | undefined;
 
   constructor(
-    stateMachine: StateMachine<Result>,
+    stateMachine: AsyncStateMachine<Result>,
     { applied, indexOnDisk }: Pick<Recovered, 'applied' | 'indexOnDisk'>,
     hooks: ApplyWorkerHooks<Result>,
   ) {
@@ -77,8 +93,9 @@ export class ApplyWorker<Result> {
     return this.#queuedBytes;
   }
 
-  get idle(): boolean {
-    return this.#queue.length === 0;
+  /** True if `run` has something to do. */
+  get canRun(): boolean {
+    return this.#queue.length > 0 && !this.#isPaused && this.#halted === undefined;
   }
 
   enqueue(request: ApplyRequest): void {
@@ -89,35 +106,56 @@ export class ApplyWorker<Result> {
   /** Applies up to `maxEntries` entries and returns the unused rest of that number. Throws `stateMachineFailed`. */
   run(maxEntries: number): number {
     let room = maxEntries;
-    for (let request = this.#queue[0]; request !== undefined && room > 0; request = this.#queue[0]) {
-      const { entries } = request;
+    for (let request = this.#queue[0]; request !== undefined && this.canRun; request = this.#queue[0]) {
       const from = this.#progress;
-      const to = Math.min(entries.length, from + room);
-      this.#applyRange(entries, from, to);
-      room -= to - from;
-      if (to < entries.length) {
-        this.#progress = to;
-        break;
-      }
-      this.#queue.shift();
-      this.#progress = 0;
-      this.#queuedBytes -= entriesSizeBytes(entries);
-      this.#hooks.onDone(request.responses);
+      if (from === request.entries.length) {
+        this.#queue.shift();
+        this.#done(request);
+      } else if (room > 0) {
+        room -= this.#applyNext(request.entries, from, Math.min(request.entries.length, from + room));
+      } else break;
     }
-    if (this.#queue.length === 0 && this.#whenIdle.length > 0) {
-      const waiting = this.#whenIdle;
-      this.#whenIdle = [];
-      for (const resolve of waiting) resolve();
+    const first = this.#queue[0];
+    if (first === undefined) while (this.#whenIdle.length > 0) this.#whenIdle.pop()?.resolve();
+    else if (this.#isPaused && this.#progress > 0) {
+      // The core accepts no membership change until it learns that the previous one is applied.
+      this.#queue[0] = requestFor(first.entries.slice(this.#progress), first);
+      this.#done(requestFor(first.entries.slice(0, this.#progress), first));
     }
     return room;
   }
 
-  /** Resolves when the queue is empty. Never resolves if the node fails first. */
+  /** Resolves when the queue is empty. Rejects if the node stops first. */
   untilIdle(): Promise<void> {
-    if (this.idle) return Promise.resolve();
-    return new Promise((resolve) => {
-      this.#whenIdle.push(resolve);
+    return new Promise((resolve, reject) => {
+      if (this.#queue.length === 0) resolve();
+      else if (this.#halted !== undefined) reject(this.#halted);
+      else this.#whenIdle.push({ resolve, reject });
     });
+  }
+
+  /** Starts no further batch. */
+  halt(error: RaftError): void {
+    this.#halted = error;
+    for (const waiting of this.#whenIdle.splice(0)) waiting.reject(error);
+  }
+
+  /** Starts `work` when no promise of the state machine is pending: at once, or before the next batch. */
+  async betweenBatches<Value>(work: () => Promise<Value>): Promise<Value> {
+    if (this.#failure !== undefined) throw this.#failure;
+    if (!this.#isPaused) return await work();
+    return await new Promise((resolve) => this.#whenResumed.push(() => resolve(this.betweenBatches(work))));
+  }
+
+  /** Takes a snapshot of the state machine. Call it from `betweenBatches` or `onEmpty`. */
+  snapshot(): TakenSnapshot {
+    const taken = this.#stateMachine.snapshot();
+    if (!isPromise(taken)) return taken;
+    // A query builder would run again for each call of `then`.
+    const promise = Promise.resolve(taken);
+    this.#isPaused = true;
+    promise.then(this.#resume, this.#resume);
+    return promise;
   }
 
   /** Sets the position after a snapshot has replaced the state machine. */
@@ -127,55 +165,79 @@ export class ApplyWorker<Result> {
     this.#indexOnDisk = 0;
   }
 
-  #applyRange(entries: readonly Entry[], from: number, to: number): void {
-    let start = from;
-    for (let at = from; at < to; at++) {
-      const entry = entries[at];
-      if (entry === undefined || (entry.type === 'normal' && entry.data.length > 0)) continue;
-      this.#applyNormal(entries, start, at);
-      if (entry.type === 'normal') this.#hooks.onEmpty(entry);
-      else this.#hooks.onConfChange(entry);
-      this.#advance([entry]);
-      start = at + 1;
+  #done({ entries, responses }: ApplyRequest): void {
+    this.#progress = 0;
+    this.#queuedBytes -= entriesSizeBytes(entries);
+    this.#hooks.onDone(responses);
+  }
+
+  /** Begins one batch of commands, or applies one other entry. Returns the number of entries. */
+  #applyNext(entries: readonly Entry[], from: number, limit: number): number {
+    const first = entries[from];
+    if (first !== undefined && !isCommand(first)) {
+      if (first.type === 'normal') this.#hooks.onEmpty(first);
+      else this.#hooks.onConfChange(first);
+      this.#advance([first]);
+      return 1;
     }
-    this.#applyNormal(entries, start, to);
+    const end = this.isReplaying ? Math.min(limit, from + this.#indexOnDisk - this.#appliedIndex) : limit;
+    let to = from + 1;
+    while (to < end && isCommand(entries[to])) to++;
+    const batch = to - from === entries.length ? entries : entries.slice(from, to);
+    if (this.isReplaying) {
+      this.#stateMachine.skipEntries?.(batch);
+      this.#advance(batch);
+    } else this.#apply(batch);
+    return batch.length;
   }
 
-  #applyNormal(entries: readonly Entry[], start: number, to: number): void {
-    const from = this.isReplaying ? this.#skip(entries, start, to) : start;
-    if (from >= to) return;
-    const batch = from === 0 && to === entries.length ? entries : entries.slice(from, to);
-    const results = this.#callStateMachine(batch);
-    this.#advance(batch);
-    this.#hooks.onResults(batch, results);
-  }
-
-  /** Passes over the entries that the state machine already contains. Returns the position of the next one. */
-  #skip(entries: readonly Entry[], from: number, to: number): number {
-    const skipped = entries.slice(from, Math.min(to, from + this.#indexOnDisk - this.#appliedIndex));
-    this.#stateMachine.skipEntries?.(skipped);
-    this.#advance(skipped);
-    return from + skipped.length;
-  }
-
-  #callStateMachine(batch: readonly Entry[]): readonly Result[] {
-    const first = batch[0]?.index ?? 0;
-    const doing =
-      batch.length === 1 ? `applying entry ${first}` : `applying ${batch.length} entries from ${first} on`;
-    let results: readonly Result[];
+  #apply(batch: readonly Entry[]): void {
+    let results: unknown;
     try {
       results = this.#stateMachine.apply(batch);
     } catch (error) {
-      throw new RaftError('stateMachineFailed', `${doing}: ${describeError(error)}`, error);
+      throw failed(batch, describeError(error), error);
     }
-    if (!hasLength(results, batch.length)) {
-      throw new RaftError(
-        'stateMachineFailed',
-        `${doing}: apply returned ${describe(results)}; it must return an array with one result per entry, and must not be async`,
-      );
-    }
-    return results;
+    if (Array.isArray(results) || !isPromise(results)) this.#finish(batch, results);
+    else void this.#finishLater(batch, results);
   }
+
+  async #finishLater(batch: readonly Entry[], promise: PromiseLike<unknown>): Promise<void> {
+    this.#isPaused = true;
+    let hasResolved = false;
+    try {
+      const results = await promise;
+      hasResolved = true;
+      this.#finish(batch, results);
+    } catch (error) {
+      this.#failure = hasResolved ? toRaftError(error) : failed(batch, describeError(error), error);
+      this.#hooks.onFailure(this.#failure);
+    }
+    this.#resume();
+  }
+
+  #finish(batch: readonly Entry[], results: unknown): void {
+    if (!Array.isArray(results) || results.length !== batch.length) {
+      const found = Array.isArray(results) ? `${results.length} results` : String(results);
+      throw failed(batch, `apply returned ${found}; it must return an array with one result per entry`);
+    }
+    this.#advance(batch);
+    this.#hooks.onResults(batch, results as readonly Result[]);
+  }
+
+  readonly #resume = (): void => {
+    this.#isPaused = false;
+    const [first, second] = this.#queue;
+    if (first !== undefined && second !== undefined)
+      this.#queue = [
+        requestFor(
+          this.#queue.flatMap(({ entries }) => entries),
+          first,
+        ),
+      ];
+    for (const work of this.#whenResumed.splice(0)) work();
+    this.#hooks.onResumed();
+  };
 
   #advance(batch: readonly Entry[]): void {
     const [first, last] = [batch[0], batch[batch.length - 1]];
@@ -183,6 +245,7 @@ export class ApplyWorker<Result> {
     if (first.index !== this.#appliedIndex + 1) {
       throw new Error(`applying entry ${first.index}: ${this.#appliedIndex + 1} was due`);
     }
+    this.#progress += batch.length;
     this.#appliedIndex = last.index;
     this.#appliedTerm = last.term;
     this.#hooks.onApplied(first.index, last.index, entriesSizeBytes(batch));

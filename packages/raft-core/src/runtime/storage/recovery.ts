@@ -7,6 +7,7 @@ import { RaftError } from '../errors.ts';
 import type { LogStore, LogStoreState, Member, SnapshotMeta, StoredSnapshot } from '../interfaces.ts';
 import { reaches, UNNAMED_GROUP } from '../handshake/hello.ts';
 import type { Bootstrap, ResolvedNodeOptions } from '../options.ts';
+import { checkSnapshot } from './machine-snapshot.ts';
 import { canResume, readIndexOnDisk } from './resume.ts';
 
 /** The state that a node starts with. */
@@ -63,6 +64,8 @@ export async function recover<Result>(options: ResolvedNodeOptions<Result>): Pro
   const recovered = await openStores(options);
   const { bootstrap, logStore, stateMachine } = options;
   const hasEntries = Math.max(logStore.lastIndex(), recovered.indexOnDisk) > FOUNDING.index;
+  // The machine of a node that joins may have no state before its first restore.
+  if (hasEntries || bootstrap !== undefined) await checkSnapshot(stateMachine, !hasEntries);
   if (hasEntries || (bootstrap?.members.length ?? 0) < 2) return recovered;
   return { ...recovered, initial: await readInitialState(stateMachine) };
 }
@@ -77,7 +80,7 @@ async function openStores<Result>(options: ResolvedNodeOptions<Result>): Promise
       );
     }
     checkCommit(log.hardState, log.lastIndex);
-    return { ...NOTHING, hardState: log.hardState, indexOnDisk: readIndexOnDisk(options.stateMachine) };
+    return { ...NOTHING, hardState: log.hardState, indexOnDisk: await readIndexOnDisk(options.stateMachine) };
   }
   if (snapshot.meta.index < log.compactedIndex) {
     throw damaged(
@@ -128,7 +131,7 @@ async function restore<Result>(
   snapshot: StoredSnapshot,
 ): Promise<LogIndex> {
   const { stateMachine, logStore, snapshotStore } = options;
-  const index = readIndexOnDisk(stateMachine);
+  const index = await readIndexOnDisk(stateMachine);
   if (canResume(logStore, snapshot.meta, index)) {
     await stateMachine.skipRestore?.(snapshotStore.load(snapshot));
     return index;

@@ -1,17 +1,17 @@
 import type { LogIndex } from '../../core/types.ts';
 import { RaftError } from '../errors.ts';
-import type { LogStore, SnapshotMeta, StateMachine } from '../interfaces.ts';
+import type { AsyncStateMachine, LogStore, SnapshotMeta } from '../interfaces.ts';
 
 const READ_BYTES = 64 * 1024;
 
 /** Returns the last entry in the state machine's own storage, or 0. */
-export function readIndexOnDisk(stateMachine: StateMachine<unknown>): LogIndex {
+export async function readIndexOnDisk(stateMachine: AsyncStateMachine<unknown>): Promise<LogIndex> {
   if (stateMachine.appliedIndexOnDisk === undefined) return 0 as LogIndex;
-  const index = stateMachine.appliedIndexOnDisk();
+  const index = await stateMachine.appliedIndexOnDisk();
   if (Number.isSafeInteger(index) && index >= 0) return index as LogIndex;
   throw new RaftError(
     'invalidArgument',
-    `starting: appliedIndexOnDisk returned ${String(index)}; it must return an integer from 0, and must not be async`,
+    `starting: appliedIndexOnDisk returned ${String(index)}; it must return an integer from 0`,
   );
 }
 

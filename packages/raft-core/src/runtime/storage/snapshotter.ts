@@ -1,14 +1,11 @@
 import type { SnapshotMetadata } from '../../core/types.ts';
 import { RaftError } from '../errors.ts';
-import type {
-  Clock,
-  Member,
-  SnapshotMeta,
-  SnapshotStore,
-  StateMachine,
-  StoredSnapshot,
-} from '../interfaces.ts';
+import type { Clock, Member, SnapshotMeta, SnapshotStore, StoredSnapshot } from '../interfaces.ts';
 import { isTemporary } from '../refusal.ts';
+import type { ApplyWorker } from './apply-worker.ts';
+import { usingSnapshot } from './machine-snapshot.ts';
+
+type Source = Pick<ApplyWorker<unknown>, 'snapshot' | 'betweenBatches'>;
 
 /** Delay after a snapshot failed because the disk was full. */
 const RETRY_MS = 10_000;
@@ -18,6 +15,9 @@ export interface SnapshotPoint extends SnapshotMetadata {
   readonly members: readonly Member[];
   readonly groupId: string;
 }
+
+/** A pending batch still moves the point, so the metadata is chosen when the state is captured. */
+type MetaAt = (point: SnapshotPoint) => SnapshotMeta;
 
 export interface SnapshotterHooks {
   /** Returns the last applied entry and the membership at it. */
@@ -32,7 +32,7 @@ export interface SnapshotterHooks {
 /** Saves snapshots of the state machine: after enough applied entries or bytes, and after each membership change. */
 export class Snapshotter {
   readonly #store: SnapshotStore;
-  readonly #stateMachine: Pick<StateMachine<unknown>, 'snapshot'>;
+  readonly #source: Source;
   readonly #clock: Clock;
   readonly #intervals: { readonly entries: number; readonly bytes: number };
   readonly #hooks: SnapshotterHooks;
@@ -46,13 +46,13 @@ export class Snapshotter {
 
   constructor(
     store: SnapshotStore,
-    stateMachine: Pick<StateMachine<unknown>, 'snapshot'>,
+    source: Source,
     clock: Clock,
     intervals: { readonly entries: number; readonly bytes: number },
     hooks: SnapshotterHooks,
   ) {
     this.#store = store;
-    this.#stateMachine = stateMachine;
+    this.#source = source;
     this.#clock = clock;
     this.#intervals = intervals;
     this.#hooks = hooks;
@@ -107,7 +107,7 @@ export class Snapshotter {
     // A newer snapshot is being installed, and the state may already be its own.
     if (!isNeeded() || this.#stopped || this.#hooks.isReplaying() || (latest?.index ?? 0) > point.index)
       return;
-    await this.#save(latest?.index === point.index ? latest : point);
+    await this.#save((now) => (latest?.index === now.index ? latest : now));
   }
 
   /** Runs `work` while no snapshot is being saved. */
@@ -128,7 +128,7 @@ export class Snapshotter {
   async saveAs(meta: SnapshotMeta): Promise<StoredSnapshot> {
     let saved: StoredSnapshot | undefined;
     await this.exclusive(async () => {
-      saved = await this.#write(meta);
+      saved = await this.#write(() => meta);
     });
     if (saved === undefined) throw new Error('saving a snapshot: it was not written');
     return saved;
@@ -140,17 +140,17 @@ export class Snapshotter {
     while (this.#busy !== undefined) await this.#busy;
   }
 
-  async #save(meta: SnapshotMeta = this.#hooks.point()): Promise<StoredSnapshot> {
+  async #save(metaAt: MetaAt = (point) => point): Promise<StoredSnapshot> {
     this.#reset();
-    const saving = this.#saveNow(meta);
+    const saving = this.#saveNow(metaAt);
     this.#occupy(saving);
     return await saving;
   }
 
-  async #saveNow(meta: SnapshotMeta): Promise<StoredSnapshot> {
+  async #saveNow(metaAt: MetaAt): Promise<StoredSnapshot> {
     const startedAt = this.#clock.now();
     try {
-      const stored = await this.#write(meta);
+      const stored = await this.#write(metaAt);
       this.#hooks.onSaved(stored, this.#clock.now() - startedAt);
       return stored;
     } catch (error) {
@@ -165,13 +165,11 @@ export class Snapshotter {
     }
   }
 
-  async #write(meta: SnapshotMeta): Promise<StoredSnapshot> {
-    const content = this.#stateMachine.snapshot();
-    try {
-      return await this.#store.save(meta, content);
-    } finally {
-      content.release();
-    }
+  #write(metaAt: MetaAt): Promise<StoredSnapshot> {
+    return this.#source.betweenBatches(() => {
+      const meta = metaAt(this.#hooks.point());
+      return usingSnapshot(this.#source.snapshot(), (content) => this.#store.save(meta, content));
+    });
   }
 
   #occupy(work: Promise<unknown>): void {

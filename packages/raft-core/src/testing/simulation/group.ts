@@ -1,14 +1,17 @@
 import { toNodeId } from '../../core/ids.ts';
 import { SeededRandom } from '../../core/random.ts';
 import { isRaftError } from '../../runtime/errors.ts';
-import type { Member, StateMachine } from '../../runtime/interfaces.ts';
+import type { Member, AsyncStateMachine } from '../../runtime/interfaces.ts';
+import { checkMethods } from '../../runtime/options.ts';
 import { RaftNode } from '../../runtime/raft-node.ts';
+import { checkSnapshot } from '../../runtime/storage/machine-snapshot.ts';
 import { ManualClock } from '../manual-clock.ts';
 import { MemoryLogStore } from '../memory-log-store.ts';
 import { MemoryNetwork } from '../memory-network.ts';
 import { MemorySnapshotStore } from '../memory-snapshot-store.ts';
 import type { SimulationOptions } from './options.ts';
-import { Reference } from './reference.ts';
+import { quoted, Reference, stateOf } from './reference.ts';
+import type { ScriptAction } from './script.ts';
 import { closeMachine, WatchedMachine } from './watched-machine.ts';
 
 interface Host {
@@ -25,11 +28,19 @@ const STEP_MS = 50;
 const RECOVERY_STEPS = 2_000;
 const TUNING = { tickIntervalMs: STEP_MS, electionTicks: 4, commitIndexDelayMs: 0, snapshotTimeoutMs: 500 };
 const memberOf = (id: number): Member => ({ id: toNodeId(id), address: `member-${id}`, attributes: {} });
+const randomOf = (seed: number): ((bound: number) => number) => {
+  const random = new SeededRandom(seed);
+  return (bound) => random.nextInt(bound);
+};
 let disks = 0;
 const newDisk = (): string => `disk-${(disks += 1)}`;
 
 /** One run: real nodes on the stores, the network and the clock in memory. */
-export class SimulatedGroup<Machine extends StateMachine<unknown>> {
+export class SimulatedGroup<Machine extends AsyncStateMachine<unknown>> {
+  /** The commands and faults so far, for people. */
+  readonly trace: string[] = [];
+  /** The number of actions that have begun. */
+  position = 0;
   readonly #options: SimulationOptions<Machine>;
   readonly #batchSize: number;
   readonly #counts: Record<string, number>;
@@ -40,6 +51,7 @@ export class SimulatedGroup<Machine extends StateMachine<unknown>> {
   readonly #hosts: Host[] = [];
   readonly #jobs: (() => Promise<void>)[] = [];
   readonly #failures: unknown[] = [];
+  #hasFaults = false;
 
   constructor(
     options: SimulationOptions<Machine>,
@@ -47,25 +59,28 @@ export class SimulatedGroup<Machine extends StateMachine<unknown>> {
     batchSize: number,
     counts: Record<string, number>,
   ) {
-    const random = new SeededRandom(seed);
-    this.#random = (bound) => random.nextInt(bound);
+    this.#random = randomOf(seed);
     this.#options = options;
     this.#batchSize = batchSize;
     this.#counts = counts;
   }
 
-  async run(steps: number): Promise<void> {
+  async run(script: readonly ScriptAction[]): Promise<void> {
     const machine = await this.#options.create(newDisk());
     try {
-      const reference = new Reference(machine, this.#options, this.#random(2 ** 31));
+      checkMethods({ stateMachine: machine }, ['stateMachine']);
+      await checkSnapshot(machine, true);
+      const reference = new Reference(machine, await stateOf(machine), this.#options, this.#random(2 ** 31));
       this.#founders.forEach(() => this.#addHost());
       await this.#recover(reference);
-      for (let step = 1; step <= steps; step += 1) {
-        for (let left = this.#random(4); left > 0; left -= 1) this.#propose();
-        if (step % 5 === 0) await this.#injectFault(reference);
-        await this.#step();
+      for (const action of script) {
+        this.position += 1;
+        if (action.kind === 'command') this.#propose(action);
+        else if (action.kind === 'fault') await this.#injectFault(randomOf(action.seed), reference);
+        else await this.#step();
       }
       await this.#recover(reference);
+      this.trace.push('restart all members');
       for (const host of this.#hosts) await host.crash?.();
       await this.#recover(reference);
       this.#count('commands', reference.commands);
@@ -76,38 +91,47 @@ export class SimulatedGroup<Machine extends StateMachine<unknown>> {
   }
 
   async #step(): Promise<void> {
+    this.#count('steps');
     await this.#clock.advance(STEP_MS);
     while (this.#failures.length === 0 && this.#jobs.length > 0) {
-      await this.#jobs.shift()?.();
+      for (const job of this.#jobs.splice(0)) await job();
       await this.#clock.settle();
     }
     if (this.#failures.length > 0) throw this.#failures[0];
   }
 
-  #propose(): void {
+  #propose(action: ScriptAction): void {
     const leader = this.#leader();
     if (leader === undefined) return;
-    const command = this.#options.command(this.#random);
+    const command = (action.command ??= this.#options.command(randomOf(action.seed)));
     const data = typeof command === 'string' ? new TextEncoder().encode(command) : command;
+    this.trace.push(`propose ${quoted(data)}`);
     leader
       .propose(data)
       .catch((error: unknown) => isRaftError(error, 'invalidArgument') && this.#fail(error));
   }
 
-  async #injectFault(reference: Reference<Machine>): Promise<void> {
+  async #injectFault(random: (bound: number) => number, reference: Reference<Machine>): Promise<void> {
     const leader = this.#leader();
     const members = leader?.status().members ?? [];
-    const id = members[this.#random(members.length)]?.id;
-    const kind = this.#random(6);
-    if (leader === undefined || id === undefined || kind > 3) return await this.#repair(reference);
+    const id = members[random(members.length)]?.id;
+    const kind = random(7);
+    if (leader === undefined || id === undefined || kind > 4) return await this.#repair(reference);
+    this.#hasFaults ||= kind < 3;
     if (kind === 0) {
       this.#count('crashes');
+      this.trace.push(`crash member ${id}`);
       await this.#hosts[id - 1]?.crash?.();
     } else if (kind < 3) {
       this.#count('partitions');
+      this.trace.push(`cut off member ${id}`);
       this.#network.heal();
       this.#network.isolate(id);
+    } else if (kind === 3) {
+      this.trace.push(`save a snapshot on member ${id}`);
+      this.#hosts[id - 1]?.node?.snapshot().catch(() => undefined);
     } else {
+      this.trace.push(members.length > 3 ? `remove member ${id}` : 'add a member');
       const change =
         members.length > 3
           ? leader.remove(id)
@@ -117,6 +141,8 @@ export class SimulatedGroup<Machine extends StateMachine<unknown>> {
   }
 
   async #repair(reference: Reference<Machine>): Promise<void> {
+    if (this.#hasFaults) this.trace.push('end the faults');
+    this.#hasFaults = false;
     this.#network.heal();
     for (const host of this.#hosts) if (host.crash === undefined) await this.#start(host, reference);
   }
@@ -141,9 +167,7 @@ export class SimulatedGroup<Machine extends StateMachine<unknown>> {
   #addHost(): Member {
     const member = memberOf(this.#hosts.length + 1);
     // Commands and crashes arrive while a snapshot is being saved.
-    const beforeSync = (): Promise<void> =>
-      new Promise((resolve) => void this.#clock.setTimer(this.#random(3) * STEP_MS, resolve));
-    const snapshotStore = new MemorySnapshotStore({ beforeSync });
+    const snapshotStore = new MemorySnapshotStore({ beforeSync: () => this.#pause(this.#random(3)) });
     this.#hosts.push({ member, disk: newDisk(), logStore: new MemoryLogStore(), snapshotStore });
     return member;
   }
@@ -160,6 +184,8 @@ export class SimulatedGroup<Machine extends StateMachine<unknown>> {
       reference,
       batchSize: this.#batchSize,
       betweenSteps: (work) => void this.#jobs.push(work),
+      // Some take longer than an election.
+      delay: () => this.#pause(this.#random(8) === 0 ? this.#random(10) : 0),
     });
     const whileUp = (work: () => void) => (): void => (stateMachine.isClosed ? undefined : work());
     const transport = this.#network.transport(id);
@@ -187,6 +213,10 @@ export class SimulatedGroup<Machine extends StateMachine<unknown>> {
       node.on('snapshotInstalled', () => this.#count('snapshotsInstalled'));
     }, this.#fail);
     await this.#clock.settle();
+  }
+
+  #pause(steps: number): Promise<void> {
+    return new Promise((resolve) => void this.#clock.setTimer(steps * STEP_MS, resolve));
   }
 
   readonly #fail = (error: unknown): void => {

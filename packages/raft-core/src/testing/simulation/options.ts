@@ -7,7 +7,7 @@ export interface SimulationOptions<Machine> {
   readonly create: (disk: string) => Machine | Promise<Machine>;
   /** Returns the next command. `random(n)` returns an integer from 0 to `n - 1` that depends only on the seed. */
   readonly command: (random: (bound: number) => number) => string | Uint8Array;
-  /** Synchronous checks of each member after each change, by name. One fails if it throws or returns false. */
+  /** Checks of each member after each change, by name. One fails if it throws or returns false. It can be async. */
   readonly invariants?: Readonly<Record<string, (machine: Machine) => unknown>>;
   /** The first seed. Default 1. */
   readonly seed?: number;

@@ -1,8 +1,10 @@
 import type { Entry } from '../../core/types.ts';
 import { ownDigest } from '../../runtime/comparison/digest.ts';
 import { describeError } from '../../runtime/errors.ts';
-import type { SnapshotContent, StateMachine } from '../../runtime/interfaces.ts';
+import type { AsyncStateMachine } from '../../runtime/interfaces.ts';
 import { mixSeeds } from '../../runtime/random.ts';
+import { copyOf, usingSnapshot } from '../../runtime/storage/machine-snapshot.ts';
+import type { TakenSnapshot } from '../../runtime/storage/machine-snapshot.ts';
 import type { SimulationOptions } from './options.ts';
 import { withSurroundings } from './surroundings.ts';
 
@@ -24,19 +26,23 @@ const COUNTED_VERSION_MAX = 100;
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
 /** Applies each command once to a machine without faults, and throws if a member differs from it. */
-export class Reference<Machine extends StateMachine<unknown>> {
+export class Reference<Machine extends AsyncStateMachine<unknown>> {
   readonly #machine: Machine;
   readonly #invariants: SimulationOptions<Machine>['invariants'];
   readonly #seed: number;
   readonly #steps: [Step, ...Step[]];
 
-  constructor(machine: Machine, { invariants }: SimulationOptions<Machine>, seed: number) {
+  /** `state` is the result of `stateOf` for the machine. */
+  constructor(
+    machine: Machine,
+    state: readonly string[],
+    { invariants }: SimulationOptions<Machine>,
+    seed: number,
+  ) {
     this.#machine = machine;
     this.#invariants = invariants;
     this.#seed = seed;
-    this.#steps = [
-      { index: 0, when: 'before the first command', version: 0, result: '', state: stateOf(machine) },
-    ];
+    this.#steps = [{ index: 0, when: 'before the first command', version: 0, result: '', state }];
   }
 
   get commands(): number {
@@ -49,46 +55,49 @@ export class Reference<Machine extends StateMachine<unknown>> {
   }
 
   /** Applies entries to a member's machine, and checks it. Like a node, it never opens a second snapshot. */
-  apply(machine: Machine, id: number, who: string, entries: readonly Entry[], isSaving: boolean): void {
-    for (const entry of entries) if (entry.index > this.at(Infinity).index) this.#extend(entry);
+  async apply(
+    machine: Machine,
+    id: number,
+    who: string,
+    entries: readonly Entry[],
+    isSaving: boolean,
+  ): Promise<void> {
+    for (const entry of entries) if (entry.index > this.at(Infinity).index) await this.#extend(entry);
     const last = this.at(entries.at(-1)?.index ?? 0);
     const name = entries.length > 1 ? `${who}, in a batch of ${entries.length},` : who;
     const versions = entries.map(({ index }) => this.at(index).version);
-    const results = explained(`${name} failed ${last.when}`, () =>
-      [...new Set(versions)].flatMap((version) =>
-        this.#results(
-          machine,
-          id,
-          entries.filter((_, at) => versions[at] === version),
-          version,
-        ),
-      ),
-    );
+    const results: string[] = [];
+    for (const version of new Set(versions)) {
+      const batch = entries.filter((_, at) => versions[at] === version);
+      results.push(
+        ...(await explained(`${name} failed ${last.when}`, () => this.#results(machine, id, batch, version))),
+      );
+    }
     for (const [at, { index }] of entries.entries()) {
       const { when, result } = this.at(index);
       ensureSame(results.slice(at, at + 1), [result], `${name} returns another result ${when}`);
     }
-    if (isSaving) this.#checkInvariants(machine, `on ${name} ${last.when}`);
-    else this.check(machine, name, last.index);
+    if (isSaving) await this.#checkInvariants(machine, `on ${name} ${last.when}`);
+    else await this.check(machine, name, last.index);
   }
 
   /** Checks a machine that must contain exactly the entries up to `index`. */
-  check(machine: Machine, who: string, index: number): void {
+  async check(machine: Machine, who: string, index: number): Promise<void> {
     const { when, state } = this.at(index);
-    ensureSame(stateOf(machine), state, `${who} has another state ${when}`);
-    this.#checkInvariants(machine, `on ${who} ${when}`);
+    ensureSame(await stateOf(machine), state, `${who} has another state ${when}`);
+    await this.#checkInvariants(machine, `on ${who} ${when}`);
   }
 
-  #extend(entry: Entry): void {
+  async #extend(entry: Entry): Promise<void> {
     const { index, data } = entry;
     const version = this.#nextVersion();
     const place = `entry ${index}${version === this.#machine.machineVersion ? '' : `, version ${version}`}`;
-    const when = `after command ${JSON.stringify(textOf(data).slice(0, SHOWN_CHARACTERS))} (${place})`;
-    const [result = ''] = explained(`apply failed ${when}`, () =>
+    const when = `after command ${quoted(data)} (${place})`;
+    const [result = ''] = await explained(`apply failed ${when}`, () =>
       this.#results(this.#machine, 0, [entry], version),
     );
-    this.#steps.push({ index, when, version, result, state: stateOf(this.#machine) });
-    this.#checkInvariants(this.#machine, when);
+    this.#steps.push({ index, when, version, result, state: await stateOf(this.#machine) });
+    await this.#checkInvariants(this.#machine, when);
   }
 
   /** A group begins with version 0. */
@@ -99,35 +108,40 @@ export class Reference<Machine extends StateMachine<unknown>> {
     return newest > COUNTED_VERSION_MAX ? newest * Math.floor(share) : Math.floor(newest * share);
   }
 
-  #results(
+  async #results(
     machine: Machine,
     id: number,
     entries: readonly Entry[],
     version: number | undefined,
-  ): readonly string[] {
+  ): Promise<readonly string[]> {
     const seed = mixSeeds(this.#seed, id, entries[0]?.index ?? 0);
     const copies = entries.map((entry) => ({ ...entry, data: entry.data.slice() }));
-    const results = withSurroundings(seed, () => machine.apply(copies, version));
+    const results = await withSurroundings(seed, () => machine.apply(copies, version));
     if (!Array.isArray(results) || results.length !== entries.length)
-      throw new Error('apply must return an array with one result per entry, and must not be async');
+      throw new Error('apply must return an array with one result per entry');
     return results.map((result) => JSON.stringify(result, toJson) ?? 'undefined');
   }
 
-  #checkInvariants(machine: Machine, where: string): void {
+  async #checkInvariants(machine: Machine, where: string): Promise<void> {
     for (const [name, holds] of Object.entries(this.#invariants ?? {})) {
-      explained(`the invariant "${name}" fails ${where}`, () => {
-        const answer = holds(machine);
-        if (answer === false) throw new Error('it returned false');
-        if (answer instanceof Promise) throw new Error('it must not be async');
+      await explained(`the invariant "${name}" fails ${where}`, async () => {
+        if ((await holds(machine)) === false) throw new Error('it returned false');
       });
     }
   }
 }
 
 /** Returns a line per record. */
-export function linesOf({ sections }: Pick<SnapshotContent, 'sections'>): readonly string[] {
-  return sections.flatMap((each) => Array.from(each.records(), (record) => `${each.key}: ${textOf(record)}`));
+export async function linesOf(sections: Awaited<TakenSnapshot>['sections']): Promise<readonly string[]> {
+  const lines: string[] = [];
+  for (const section of sections) {
+    for (const record of (await copyOf(section)).records()) lines.push(`${section.key}: ${textOf(record)}`);
+  }
+  return lines;
 }
+
+export const quoted = (command: Uint8Array): string =>
+  JSON.stringify(textOf(command).slice(0, SHOWN_CHARACTERS));
 
 /** Throws with the first line that differs. */
 export function ensureSame(found: readonly string[], expected: readonly string[], problem: string): void {
@@ -142,17 +156,12 @@ export function ensureSame(found: readonly string[], expected: readonly string[]
   }
 }
 
-function stateOf(machine: StateMachine<unknown>): readonly string[] {
+export async function stateOf(machine: AsyncStateMachine<unknown>): Promise<readonly string[]> {
   const digest = ownDigest(machine);
   if (digest !== undefined) return [digest];
   if (machine.stateDigest !== undefined)
     throw new Error('stateDigest must return a string, and must not be async');
-  const content = machine.snapshot();
-  try {
-    return linesOf(content);
-  } finally {
-    content.release();
-  }
+  return await usingSnapshot(machine.snapshot(), ({ sections }) => linesOf(sections));
 }
 
 function textOf(bytes: Uint8Array): string {
@@ -168,9 +177,9 @@ function toJson(_key: string, value: unknown): unknown {
   return typeof value === 'bigint' || value instanceof Error ? String(value) : value;
 }
 
-function explained<Value>(problem: string, work: () => Value): Value {
+async function explained<Value>(problem: string, work: () => Promise<Value>): Promise<Value> {
   try {
-    return work();
+    return await work();
   } catch (cause) {
     throw new Error(`${problem}: ${describeError(cause)}`, { cause });
   }

@@ -1,4 +1,5 @@
 import { SeededRandom } from '../../core/random.ts';
+import { isPromise } from '../../runtime/storage/machine-snapshot.ts';
 
 const TIME_ZONES = ['UTC', 'Pacific/Kiritimati', 'America/St_Johns', 'Asia/Kathmandu', 'Pacific/Pago_Pago'];
 /** These control the tools of a program, not its state. */
@@ -8,8 +9,20 @@ interface Process {
   readonly env?: { TZ?: string | undefined };
 }
 
-/** Runs synchronous work on a machine that depends only on `seed`: its clocks, random numbers and process. The date varies by decades. */
-export function withSurroundings<Value>(seed: number, work: () => Value): Value {
+/** The surroundings are global, so simulations that run at the same time take turns. */
+let turn: Promise<unknown> = Promise.resolve();
+
+/** Runs work on a machine that depends only on `seed`: its clocks, random numbers and process. The date varies by decades. */
+export function withSurroundings<Value>(
+  seed: number,
+  work: () => Value | PromiseLike<Value>,
+): Promise<Value> {
+  const result = turn.then(() => run(seed, work));
+  turn = result.catch(() => undefined);
+  return result;
+}
+
+async function run<Value>(seed: number, work: () => Value | PromiseLike<Value>): Promise<Value> {
   const random = new SeededRandom(seed);
   let time = Math.floor(1e12 * (1 + random.nextFloat()));
   const now = (): number => (time += 1);
@@ -25,7 +38,8 @@ export function withSurroundings<Value>(seed: number, work: () => Value): Value 
     ...varyProcess(random),
   ];
   try {
-    return work();
+    const result = work();
+    return isPromise(result) ? await result : result;
   } finally {
     for (const each of undo.reverse()) each();
   }

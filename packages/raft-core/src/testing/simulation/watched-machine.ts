@@ -1,26 +1,32 @@
 import type { Entry } from '../../core/types.ts';
-import type { SnapshotContent, SnapshotSection, StateMachine } from '../../runtime/interfaces.ts';
+import type { AsyncStateMachine, SnapshotContent, SnapshotSection } from '../../runtime/interfaces.ts';
+import { copyOf } from '../../runtime/storage/machine-snapshot.ts';
+import type { TakenSnapshot } from '../../runtime/storage/machine-snapshot.ts';
 import { readIndexOnDisk } from '../../runtime/storage/resume.ts';
 import { ensureSame, linesOf } from './reference.ts';
 import type { Reference } from './reference.ts';
 
-interface Watch<Machine extends StateMachine<unknown>> {
+interface Watch<Machine extends AsyncStateMachine<unknown>> {
   readonly id: number;
   readonly reference: Reference<Machine>;
   readonly batchSize: number;
   /** Runs work while the simulated time stands still, so that real I/O cannot change the run. */
   readonly betweenSteps: (work: () => Promise<void>) => void;
+  /** Resolves after a simulated time, like a slow database. */
+  readonly delay: () => Promise<void>;
 }
 
 /** The user's machine in one process of a member. Checks it after each call of the node. */
-export class WatchedMachine<Machine extends StateMachine<unknown>> implements StateMachine<unknown> {
+export class WatchedMachine<
+  Machine extends AsyncStateMachine<unknown>,
+> implements AsyncStateMachine<unknown> {
   isClosed = false;
   readonly #machine: Machine;
   readonly #watch: Watch<Machine>;
   #who: string;
   /** The lines of each sealed section, by its key. */
   readonly #sealed = new Map<string, readonly string[]>();
-  #saving: { readonly content: SnapshotContent; readonly lines: readonly string[] } | undefined;
+  #saving: { readonly content: Awaited<TakenSnapshot>; readonly lines: readonly string[] } | undefined;
 
   constructor(machine: Machine, watch: Watch<Machine>) {
     this.#machine = machine;
@@ -28,79 +34,99 @@ export class WatchedMachine<Machine extends StateMachine<unknown>> implements St
     this.#who = `member ${watch.id}`;
   }
 
-  appliedIndexOnDisk(): number {
-    const index = readIndexOnDisk(this.#machine);
-    if (index === 0) return 0;
-    this.#who = `member ${this.#watch.id} (restarted with appliedIndexOnDisk ${index})`;
-    this.#watch.reference.check(this.#machine, this.#who, index);
-    return index;
+  appliedIndexOnDisk(): Promise<number> {
+    return this.#call(async () => {
+      const index = await readIndexOnDisk(this.#machine);
+      if (index === 0) return 0;
+      this.#who = `member ${this.#watch.id} (restarted with appliedIndexOnDisk ${index})`;
+      await this.#watch.reference.check(this.#machine, this.#who, index);
+      return index;
+    });
   }
 
-  apply(entries: readonly Entry[]): readonly unknown[] {
-    const { id, reference } = this.#watch;
-    const batchSize = this.#saving === undefined ? this.#watch.batchSize : 1;
-    for (let from = 0; from < entries.length; from += batchSize) {
-      const batch = entries.slice(from, from + batchSize);
-      reference.apply(this.#machine, id, this.#who, batch, this.#saving !== undefined);
-      if (this.#saving === undefined) continue;
-      const { when } = reference.at(batch.at(-1)?.index ?? 0);
-      const problem = `a snapshot of member ${id} changed ${when}: it must not share mutable state with the machine`;
-      ensureSame(linesOf(this.#saving.content), this.#saving.lines, problem);
-    }
+  async apply(entries: readonly Entry[]): Promise<readonly unknown[]> {
+    const { id, reference, delay } = this.#watch;
+    await this.#call(async () => {
+      const batchSize = this.#saving === undefined ? this.#watch.batchSize : 1;
+      for (let from = 0; from < entries.length; from += batchSize) {
+        const batch = entries.slice(from, from + batchSize);
+        await reference.apply(this.#machine, id, this.#who, batch, this.#saving !== undefined);
+        if (this.#saving === undefined) continue;
+        const { when } = reference.at(batch.at(-1)?.index ?? 0);
+        const problem = `a snapshot of member ${id} changed ${when}: it must not share mutable state with the machine`;
+        ensureSame(await linesOf(this.#saving.content.sections), this.#saving.lines, problem);
+      }
+    });
+    await delay();
     return entries;
   }
 
-  snapshot(): SnapshotContent {
-    const content = this.#machine.snapshot();
-    const lines = content.sections.flatMap((section) => this.#checked(section));
-    if (this.#watch.batchSize === 1) return copyOf(content);
-    this.#saving = { content, lines };
-    return { sections: content.sections, release: () => this.#release() };
+  snapshot(): Promise<SnapshotContent> {
+    return this.#call(async () => {
+      const content = await this.#machine.snapshot();
+      // If a check fails, `close` releases it.
+      this.#saving = { content, lines: [] };
+      const sections: SnapshotSection[] = [];
+      for (const section of content.sections) sections.push(await this.#checked(section));
+      this.#saving = { content, lines: await linesOf(sections) };
+      // The search for the exact command reads the state after each one.
+      if (this.#watch.batchSize === 1) await this.#release();
+      return { sections, release: () => void this.#call(() => this.#release()) };
+    });
   }
 
-  #checked(section: SnapshotSection): readonly string[] {
-    const read = (): readonly string[] => linesOf({ sections: [section] });
-    const [lines, name] = [read(), `the section ${JSON.stringify(section.key)} of ${this.#who}`];
-    ensureSame(read(), lines, `${name} has other records at the second call of records()`);
-    if (!section.sealed) return lines;
+  async #checked(section: Parameters<typeof copyOf>[0]): Promise<SnapshotSection> {
+    const copy = await copyOf(section);
+    const [lines, name] = [
+      await linesOf([copy]),
+      `the section ${JSON.stringify(section.key)} of ${this.#who}`,
+    ];
+    ensureSame(await linesOf([section]), lines, `${name} has other records at the second call of records()`);
+    if (!section.sealed) return copy;
     ensureSame(
       lines,
       this.#sealed.get(section.key) ?? lines,
       `${name} is sealed, but has changed since an earlier snapshot`,
     );
     this.#sealed.set(section.key, lines);
-    return lines;
+    return copy;
   }
 
-  restore(...[sections, snapshot]: Parameters<StateMachine<unknown>['restore']>): Promise<void> {
-    const { id, reference, betweenSteps } = this.#watch;
+  restore(...[sections, snapshot]: Parameters<AsyncStateMachine<unknown>['restore']>): Promise<void> {
+    const { id, reference } = this.#watch;
     const index = snapshot?.meta.index ?? 0;
-    return new Promise((resolve) => {
-      betweenSteps(async () => {
-        if (this.isClosed) return;
-        this.#sealed.clear();
-        await this.#machine.restore(withReusedMemory(sections), snapshot);
-        if (index > 1) this.#who = `member ${id} (restored from the snapshot at entry ${index})`;
-        reference.check(this.#machine, this.#who, index);
-        resolve();
-      });
+    return this.#call(async () => {
+      this.#sealed.clear();
+      await this.#machine.restore(withReusedMemory(sections), snapshot);
+      if (index > 1) this.#who = `member ${id} (restored from the snapshot at entry ${index})`;
+      await reference.check(this.#machine, this.#who, index);
     });
   }
 
   async close(): Promise<void> {
     if (this.isClosed) return;
     this.isClosed = true;
-    this.#release();
+    await this.#release();
     await closeMachine(this.#machine);
   }
 
-  #release(): void {
-    this.#saving?.content.release();
+  /** Never settles after a crash or an error. An error ends the run. */
+  #call<Value>(work: () => Promise<Value>): Promise<Value> {
+    return new Promise((resolve) => {
+      this.#watch.betweenSteps(async () => {
+        if (!this.isClosed) resolve(await work());
+      });
+    });
+  }
+
+  async #release(): Promise<void> {
+    const content = this.#saving?.content;
     this.#saving = undefined;
+    await content?.release();
   }
 }
 
-type Sections = Parameters<StateMachine<unknown>['restore']>[0];
+type Sections = Parameters<AsyncStateMachine<unknown>['restore']>[0];
 
 /** A record is valid only until the next one is read. Afterward, it has this text. */
 const OVERWRITTEN = new TextEncoder().encode('(restore must copy a record to keep it)');
@@ -116,16 +142,8 @@ async function* overwritten(records: AsyncIterable<Uint8Array>): AsyncIterable<U
   }
 }
 
-/** Releases a snapshot at once, so that the search for the exact command can read the state after each one. */
-function copyOf(content: SnapshotContent): SnapshotContent {
-  const sections = content.sections.map((section) => {
-    const copies = Array.from(section.records(), (record) => new Uint8Array(record));
-    return { key: section.key, sealed: section.sealed, records: () => copies };
-  });
-  content.release();
-  return { sections, release: () => undefined };
-}
-
-export async function closeMachine(machine: StateMachine<unknown> & { close?(): unknown }): Promise<void> {
+export async function closeMachine(
+  machine: AsyncStateMachine<unknown> & { close?(): unknown },
+): Promise<void> {
   if (typeof machine.close === 'function') await machine.close();
 }

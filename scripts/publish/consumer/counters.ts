@@ -1,0 +1,45 @@
+/** Runs the counter in the README of the installed package raft, in three processes. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:net';
+import type { AddressInfo } from 'node:net';
+import { createInterface } from 'node:readline';
+
+const MACHINE_LINES_MAX = 5;
+
+const readme = readFileSync('node_modules/@pact-journal/raft/README.md', 'utf8');
+let [, program = ''] = /`counter\.mjs`:\n\n```js\n(.*?)```/su.exec(readme) ?? [];
+const [, machine] = /^import .*?\n\n(.*?)\n\nconst id/su.exec(program) ?? [];
+if (machine === undefined || machine.split('\n').length > MACHINE_LINES_MAX)
+  throw new Error(`the counter needs a state machine of at most ${MACHINE_LINES_MAX} lines`);
+
+const servers = [1, 2, 3].map(() => createServer().listen(0, '127.0.0.1'));
+await Promise.all(servers.map((server) => once(server, 'listening')));
+for (const [at, server] of servers.entries()) {
+  program = program.replace(
+    `'localhost:700${at + 1}'`,
+    `'localhost:${(server.address() as AddressInfo).port}'`,
+  );
+  await once(server.close(), 'close');
+}
+writeFileSync('counter.mjs', program);
+
+const members = ['1', '2', '3'].map((id) =>
+  spawn(process.execPath, ['counter.mjs', id], { stdio: ['ignore', 'pipe', 'inherit'], timeout: 200_000 }),
+);
+try {
+  const totals = await Promise.all(
+    members.map(async ({ stdout }) => {
+      for await (const line of createInterface({ input: stdout })) {
+        stdout.resume();
+        return Number(/^member \d counted (\d+)$/u.exec(line)?.[1]);
+      }
+      return NaN;
+    }),
+  );
+  if (totals.some(Number.isNaN) || new Set(totals).size < 3)
+    throw new Error(`the members counted ${totals.join()}`);
+} finally {
+  for (const member of members) member.kill('SIGKILL');
+}
