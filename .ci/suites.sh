@@ -19,7 +19,7 @@ tests=$server/test
 # A change of these paths selects every suite.
 everything=(.ci/ .npmrc package.json pnpm- tsconfig tsup.base.ts turbo.json scripts/lib/workspace.mjs)
 # A change of these paths selects all system suites, unless one of them names the file.
-whole_server=("$server/" 'packages/*/src/' 'packages/*/package.json' proto/ vitest.config.ts scripts/test.mjs scripts/lib/)
+whole_server=("$server/" 'packages/*/src/' 'packages/*/package.json' proto/ vitest.config.ts scripts/test.mjs scripts/lib/ tests/launcher/)
 shared_inputs "${everything[*]}" "${whole_server[*]}"
 
 packaging="scripts/release.mjs scripts/lib/release-tree.mjs */package.json */tsup.config.ts */bundle.ts $server/bin/"

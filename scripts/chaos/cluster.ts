@@ -1,8 +1,9 @@
 /** The processes of a group, behind their proxies. */
-import { spawn, type ChildProcess } from 'node:child_process';
-import { appendFileSync, closeSync, openSync, rmSync } from 'node:fs';
+import type { ChildProcess } from 'node:child_process';
+import { appendFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { Launched } from '../../tests/launcher/processes.ts';
 import { Network } from './network.ts';
 import type { Client, Target } from './target.ts';
 
@@ -71,16 +72,11 @@ export class Cluster {
     });
     const logFile = join(this.#folder, `member-${id}.log`);
     appendFileSync(logFile, `started at ${new Date().toISOString()}\n`);
-    const log = openSync(logFile, 'a');
-    const child = spawn(
-      process.execPath,
-      ['--v8-pool-size=1', ...nodeFlags, '--require', preload, bundle, ...args],
-      {
-        stdio: ['ignore', log, log, this.#target.usesIpc ? 'ipc' : 'ignore'],
-        env: { ...process.env, CHAOS_HOST: hostOf(id) },
-      },
-    );
-    closeSync(log);
+    const { child } = new Launched(args, {
+      ...{ program: bundle, isBuilt: true, logFile, usesIpc: this.#target.usesIpc },
+      nodeFlags: ['--v8-pool-size=1', ...nodeFlags, '--require', preload],
+      env: { CHAOS_HOST: hostOf(id) },
+    });
     const client = this.#target.connect(child, hostOf(id));
     const exited = new Promise<void>((resolve) => {
       child.once('exit', (code, signal) => {

@@ -1,5 +1,6 @@
 /** The target `server`: each register is one setting in a separate virtual cluster. */
 import { isJournalClientError, JournalClient } from '../../packages/journal-client/src/index.ts';
+import { serveArgs } from '../../tests/launcher/flags.ts';
 import { ELECTION_TICKS, type Client, type Target } from './target.ts';
 
 export const RAFT = { own: 8701, proxy: 8702 } as const;
@@ -20,13 +21,8 @@ export const server: Target = {
           (member) =>
             `--member=${member}=${at(member, RAFT.proxy)},${at(member, GRPC.proxy)},${at(member, METRICS_PORT)}`,
         );
-    return [
-      'serve',
-      `--node-id=${id}`,
-      `--data-dir=${directory}`,
-      `--listen-raft=${at(id, RAFT.own)}`,
-      `--listen-grpc=${at(id, GRPC.own)}`,
-      `--listen-metrics=${at(id, METRICS_PORT)}`,
+    const [grpc, raft, metrics] = [at(id, GRPC.own), at(id, RAFT.own), at(id, METRICS_PORT)];
+    return serveArgs({ id, dataDir: directory, grpc, raft, metrics }, [
       `--advertise-raft=${at(id, RAFT.proxy)}`,
       `--advertise-grpc=${at(id, GRPC.proxy)}`,
       ...group,
@@ -36,7 +32,7 @@ export const server: Target = {
       // Short logs make members that were away need a snapshot. Each one adds files to the history, so a long run takes fewer.
       `--snapshot-interval-entries=${Math.max(100, 4 * faults)}`,
       '--retained-entries=10',
-    ];
+    ]);
   },
   connect: (_child, host) => clientOf(journalAt(`${host}:${GRPC.own}`)),
 };

@@ -5,17 +5,17 @@ import { connect, type ClientHttp2Session, type OutgoingHttpHeaders } from 'node
 import { createConnection } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { loadConfig } from '../../apps/journal-server/src/config/index.ts';
 import { createLogger } from '../../apps/journal-server/src/server/lifecycle/log.ts';
 import { manualChangesIn } from '../../apps/journal-server/src/server/nodes/manual-changes.ts';
-import { startServer } from '../../apps/journal-server/src/server/server.ts';
 import { BOOT_FORMATS } from '../../apps/journal-server/src/server/boots/formats.ts';
-import type * as Clusters from '../../apps/journal-server/test/support/test-cluster.ts';
 import { signingRequest } from '../../apps/pact-node/src/identity/signing-request.ts';
 import { initCerts } from '../../packages/journal-auth/src/index.ts';
 import type * as Cli from '../../packages/journal-cli/test/run-cli.ts';
 import { JournalState } from '../../packages/journal-state/src/index.ts';
 import { localSocketPath } from '../../packages/utilities/src/directories.ts';
+import { placeAt } from '../../tests/launcher/flags.ts';
+import { startHere } from '../../tests/launcher/in-process.ts';
+import { freePorts } from '../../tests/launcher/ports.ts';
 import { once, unbundled, type Target } from './target.ts';
 
 /** A long poll gets no answer. */
@@ -40,7 +40,6 @@ interface Member {
 }
 
 export const member = once(async (): Promise<Member> => {
-  const { freePorts } = await unbundled<typeof Clusters>('apps/journal-server/test/support/test-cluster.ts');
   const { runHere } = await unbundled<typeof Cli>('packages/journal-cli/test/run-cli.ts');
   const folder = mkdtempSync(join(tmpdir(), 'pact-readers-'));
   process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
@@ -50,27 +49,16 @@ export const member = once(async (): Promise<Member> => {
     'tls-cert': 'member-1/server.pem',
     'tls-key': 'member-1/server.key',
     'tls-client-ca': 'client-ca.pem',
-    'data-dir': 'data',
   };
-  const flags = Object.fromEntries([
-    ...Object.entries(files).map(([flag, name]) => [flag, join(folder, name)] as const),
-    ...['grpc', 'boot-http', 'raft', 'metrics'].map(
-      (name, at) => [`listen-${name}`, `127.0.0.1:${port + at}`] as const,
-    ),
-  ]);
-  const more = {
-    'node-id': '1',
-    'cluster-id': 'pact',
-    'max-workers': '0',
-    'log-level': 'error',
-    'log-format': 'json',
+  const flags = {
+    ...Object.fromEntries(Object.entries(files).map(([flag, name]) => [flag, join(folder, name)])),
+    ...{ 'listen-boot-http': `127.0.0.1:${port + 3}`, 'cluster-id': 'pact', 'max-workers': '0' },
+    ...{ 'log-level': 'error', 'log-format': 'json' },
   };
-  const { config } = await loadConfig({ environment: {}, flags: { ...flags, ...more } });
   const errors: string[] = [];
-  const log = await createLogger(config, {
-    write: (line) => void (line.includes('"stack"') && errors.push(line)),
-  });
-  const server = await startServer(config, { log, version: '0.0.0', signal: new AbortController().signal });
+  const server = await startHere(placeAt(1, join(folder, 'data'), port), flags, (config) =>
+    createLogger(config, { write: (line) => void (line.includes('"stack"') && errors.push(line)) }),
+  );
   for (const line of SITE) {
     const { code, stderr } = await runHere(line.split(' '), {
       env: { PACT_ENDPOINT: `unix:${localSocketPath(join(folder, 'data'))}` },
@@ -83,7 +71,7 @@ export const member = once(async (): Promise<Member> => {
   let open: ClientHttp2Session | undefined;
   return {
     errors,
-    plainPort: port + 1,
+    plainPort: port + 3,
     session: () =>
       (open =
         open?.closed === false && !open.destroyed

@@ -1,5 +1,4 @@
 /** A secured journal with one member. Each node has its own, so that a TTL can end without affecting the others. */
-import type { ChildProcess } from 'node:child_process';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { uptime } from 'node:os';
@@ -9,7 +8,9 @@ import { runCommand } from '../../packages/journal-cli/src/index.ts';
 import { JournalClient, type JournalClientOptions } from '../../packages/journal-client/src/index.ts';
 import { journal } from '../../packages/journal-proto/src/index.ts';
 import { BRIDGE, ip, PREFIX_LENGTH } from '../cluster/network.ts';
-import { eventually, kill, startLogged } from '../cluster/processes.ts';
+import { eventually } from '../cluster/processes.ts';
+import { argsOf, groupFlags, placeOn, protection } from '../../tests/launcher/flags.ts';
+import { MemberProcess } from '../../tests/launcher/processes.ts';
 import { command, pinnedNode, root } from '../lib/workspace.mjs';
 
 const { credentials } = createRequire(join(root, 'packages/journal-client/'))('@grpc/grpc-js') as {
@@ -44,7 +45,7 @@ export function writeCertificates(indexes: readonly number[]): void {
 export class Member {
   readonly address: string;
   readonly #client: JournalClient;
-  #server: ChildProcess | undefined;
+  #server: MemberProcess | undefined;
   #sleptSeconds = 0;
 
   constructor(index: number) {
@@ -59,7 +60,7 @@ export class Member {
   /** Starts with an empty journal. */
   async start(program = PROGRAM): Promise<void> {
     const { address } = this;
-    await kill(this.#server);
+    await this.#server?.kill('SIGKILL');
     rmSync(address, { recursive: true, force: true });
     this.#sleptSeconds = 0;
     writeFileSync(`${address}.uptime`, `${uptime()} 0\n`);
@@ -68,30 +69,30 @@ export class Member {
 
   /** Starts the present program on the same data. */
   async upgrade(): Promise<void> {
-    await kill(this.#server);
+    await this.#server?.kill('SIGKILL');
     await this.#serve(PROGRAM);
   }
 
   async #serve(program: string): Promise<void> {
     const { address } = this;
-    const own = 'certs/member-1';
-    this.#server = startLogged(`${address}.log`, 'unshare', [
-      ...['--mount', 'sh', '-ec', `mount --bind ${address}.uptime /proc/uptime; exec "$@"`, 'sh'],
-      ...[pinnedNode(), program, 'serve', '--node-id=1', '--cluster-id=room', `--data-dir=${address}`],
-      ...[
-        `--listen-grpc=${address}:9443`,
-        `--listen-raft=${address}:9444`,
-        `--listen-metrics=${address}:9091`,
-      ],
-      `--member=1=${address}:9444,${address}:9443`,
-      ...[
-        `--tls-cert=${own}/server.pem`,
-        `--tls-key=${own}/server.key`,
-        '--tls-client-ca=certs/client-ca.pem',
-        '--tls-user-ca=certs/user-ca.pem',
-      ],
-      ...[`--peer-cert=${own}/peer.pem`, `--peer-key=${own}/peer.key`, '--peer-ca=certs/peer-ca.pem'],
-    ]);
+    const place = placeOn(1, address, address);
+    const users = { 'cluster-id': 'room', 'tls-user-ca': 'certs/user-ca.pem' };
+    rmSync(`${address}.log`, { force: true });
+    this.#server = new MemberProcess(
+      place,
+      argsOf({ ...users, ...groupFlags([place]), ...protection('certs', 1) }),
+      {
+        ...{ program, isBuilt: true, logFile: `${address}.log` },
+        wrapper: [
+          'unshare',
+          '--mount',
+          'sh',
+          '-ec',
+          `mount --bind ${address}.uptime /proc/uptime; exec "$@"`,
+          'sh',
+        ],
+      },
+    );
     await eventually(() => this.progress(), 60_000).catch((cause: unknown) => {
       throw new Error(`the member does not start:\n${readFileSync(`${address}.log`, 'utf8')}`, { cause });
     });

@@ -2,10 +2,10 @@ import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
-import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, expect, it } from 'vitest';
+import { freeAddress } from '../../../tests/launcher/ports.ts';
 
 const main = join(import.meta.dirname, '..', 'src', 'kv', 'main.ts');
 const running = new Map<number, ChildProcess>();
@@ -15,15 +15,6 @@ afterEach(async () => {
   await Promise.all([...running.keys()].map((id) => end(id, 'SIGKILL')));
   for (const directory of scratches.splice(0)) rmSync(directory, { recursive: true, force: true });
 });
-
-async function freePort(): Promise<number> {
-  const server = createServer().listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const address = server.address();
-  await new Promise((resolve) => server.close(resolve));
-  if (address === null || typeof address === 'string') throw new Error('no port');
-  return address.port;
-}
 
 async function begin(id: number, directory: string, members: string): Promise<void> {
   const args = [
@@ -58,9 +49,9 @@ it('three processes agree, survive the death of their leader, and remember every
   const http: string[] = [];
   const parts: string[] = [];
   for (const id of [1, 2, 3]) {
-    const address = `127.0.0.1:${String(await freePort())}`;
+    const address = await freeAddress();
     http.push(address);
-    parts.push(`${String(id)}=127.0.0.1:${String(await freePort())}/${address}`);
+    parts.push(`${String(id)}=${await freeAddress()}/${address}`);
   }
   const members = parts.join(',');
   await Promise.all([1, 2, 3].map((id) => begin(id, directory, members)));

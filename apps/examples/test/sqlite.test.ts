@@ -1,20 +1,10 @@
-import { once } from 'node:events';
 import { cpSync, mkdtempSync, rmSync } from 'node:fs';
-import { createServer } from 'node:net';
-import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { startRaft } from '@pact-journal/raft';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { Bank } from '../src/sqlite/bank.ts';
-
-async function freeAddress(): Promise<string> {
-  const server = createServer().listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const { port } = server.address() as AddressInfo;
-  await new Promise((resolve) => server.close(resolve));
-  return `127.0.0.1:${port}`;
-}
+import { freeAddress } from '../../../tests/launcher/ports.ts';
 
 it('the SQLite database applies each command once, whatever a member kept on its disk', async () => {
   const root = mkdtempSync(join(tmpdir(), 'sqlite-'));

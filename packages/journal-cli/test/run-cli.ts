@@ -1,12 +1,12 @@
 /** Runs the command line from its sources, in a separate process or in this one. */
-import { spawn, type ChildProcessByStdio } from 'node:child_process';
+import type { ChildProcessByStdio } from 'node:child_process';
 import { Readable, type Writable } from 'node:stream';
-import { MAIN } from '../../../scripts/lib/program-under-test.ts';
+import { spawnProgram, type LaunchOptions } from '../../../tests/launcher/processes.ts';
 import type { TextStream } from '../src/output/output.ts';
 import { run } from '../src/program.ts';
 import type { ServerCommands } from '../src/registry.ts';
 
-export { MAIN, SOURCE_MAIN } from '../../../scripts/lib/program-under-test.ts';
+export { MAIN, SOURCE_MAIN } from '../../../tests/launcher/program.ts';
 
 export interface CliResult {
   readonly code: number | null;
@@ -14,45 +14,19 @@ export interface CliResult {
   readonly stderr: string;
 }
 
-export interface CliOptions {
-  readonly env?: Readonly<Record<string, string>>;
+export interface CliOptions extends Pick<LaunchOptions, 'env' | 'program' | 'isBuilt' | 'openFilesMax'> {
   readonly stdin?: string;
-  /** Runs this program instead of the command line. */
-  readonly program?: string;
-  /** The program is built, and must not load the sources of its packages. */
-  readonly isBuilt?: boolean;
   /** For `runHere`: simulates a terminal on stdout and stderr. */
   readonly terminal?: boolean;
   /** For `runHere`: receives stdout and stderr while the command runs. */
   readonly onOutput?: (text: string) => void;
-  /** Limit for open files of the process. */
-  readonly openFilesMax?: number;
 }
 
 export type CliProcess = ChildProcessByStdio<Writable, Readable, Readable>;
 
 /** Starts the command line, without environment variables of the test that would affect it. */
-export function startCli(args: readonly string[], options: CliOptions = {}): CliProcess {
-  const {
-    PACT_ENDPOINT: _endpoint,
-    PACT_TOKEN: _token,
-    PACT_TOKEN_FILE: _tokenFile,
-    NO_COLOR: _noColor,
-    ...inherited
-  } = process.env;
-  const conditions = options.isBuilt === true ? [] : ['--conditions=@pact-journal/source'];
-  const command = [process.execPath, ...conditions, options.program ?? MAIN, ...args];
-  const { openFilesMax } = options;
-  const limited =
-    openFilesMax === undefined
-      ? command
-      : ['sh', '-c', `ulimit -n ${String(openFilesMax)} && exec "$@"`, 'sh', ...command];
-  const [file = '', ...rest] = limited;
-  return spawn(file, rest, {
-    env: { ...inherited, ...options.env },
-    stdio: ['pipe', 'pipe', 'pipe'],
-  });
-}
+export const startCli = (args: readonly string[], options: CliOptions = {}): CliProcess =>
+  spawnProgram(args, options) as CliProcess;
 
 /** Runs the command line until it exits. */
 export async function runCli(args: readonly string[], options: CliOptions = {}): Promise<CliResult> {

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { startCoordination } from '../src/index.ts';
 import type { Coordination, HeldLock, MapEntry } from '../src/index.ts';
-import { freeAddress } from './free-address.ts';
+import { freeAddress } from '../../../tests/launcher/ports.ts';
 import { runKills } from './kills/run-kills.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'pact-coordination-'));

@@ -2,7 +2,7 @@ import { networkInterfaces } from 'node:os';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { defaultListener } from '../src/network/listener.ts';
 import { certificateOf } from '../src/network/secret.ts';
-import { freeAddress } from './free-address.ts';
+import { freeAddress } from '../../../tests/launcher/ports.ts';
 import { freeAddresses, LocalGroup } from './local-group.ts';
 
 const SECRET = 'a secret for these tests';

@@ -1,7 +1,7 @@
 /** Wrong clocks, slow networks and replaced members. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import type { CoordinationClient } from '../src/index.ts';
-import { freeAddress } from './free-address.ts';
+import { freeAddress } from '../../../tests/launcher/ports.ts';
 import { linkTo } from './link.ts';
 import { freeAddresses, LocalGroup } from './local-group.ts';
 

@@ -8,7 +8,7 @@ import type {
   CoordinationClient,
   StartCoordinationOptions,
 } from '../src/index.ts';
-import { freeAddress } from './free-address.ts';
+import { freeAddress } from '../../../tests/launcher/ports.ts';
 
 export async function freeAddresses(count: number): Promise<Record<number, string>> {
   const addresses = await Promise.all(Array.from({ length: count }, freeAddress));

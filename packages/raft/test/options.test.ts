@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { startCoordination, startRaft } from '../src/index.ts';
 import type { Coordination, Entry, RaftMember, SnapshotContent, StateMachine } from '../src/index.ts';
-import { freeAddress } from './free-address.ts';
+import { freeAddress } from '../../../tests/launcher/ports.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'pact-raft-options-'));
 let shared: Coordination;

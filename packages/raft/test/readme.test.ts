@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterEach, expect, it, vi } from 'vitest';
-import { freeAddress } from './free-address.ts';
+import { freeAddress } from '../../../tests/launcher/ports.ts';
 
 const packageRoot = join(import.meta.dirname, '..');
 const conditions = '--conditions=@pact-journal/source';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { startRaft } from '../src/index.ts';
 import type { RaftMember } from '../src/index.ts';
-import { freeAddress } from './free-address.ts';
+import { freeAddress } from '../../../tests/launcher/ports.ts';
 
 const COMMANDS = ['two\nlines', '\xff\0\n', '{\n}', 'plain'];
 

@@ -8,7 +8,7 @@ import { LedgerStateMachine } from '@pact-journal/raft-core/testing';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { startRaft } from '../src/index.ts';
 import type { RaftMember, StartRaftOptions } from '../src/index.ts';
-import { freeAddress } from './free-address.ts';
+import { freeAddress } from '../../../tests/launcher/ports.ts';
 
 /** For a busy machine. */
 const PATIENT = { timeoutMs: 100_000 };

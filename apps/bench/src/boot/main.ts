@@ -56,7 +56,7 @@ async function compare(tls: Tls | undefined, rounds: number, requests: number): 
   const nginx = await startNginx(randomBytes(SIZE_BYTES), tls);
   const encryption = tls === undefined ? [] : [tls.cert, tls.key, tls.cipher];
   const script = join(import.meta.dirname, 'server.ts');
-  const program = await startNode([...process.execArgv, script, String(SIZE_BYTES), ...encryption]);
+  const program = await startNode(process.execArgv, script, [String(SIZE_BYTES), ...encryption]);
   const request = { nodeId: 'node-00001', vclusterId: 'bench', lastKnownVersion: undefined };
   const replica: Server = {
     address: `127.0.0.1:${program.greeting}`,

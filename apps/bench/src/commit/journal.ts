@@ -2,7 +2,9 @@
 import { join } from 'node:path';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { freePorts, startNode, type Program } from './processes.ts';
+import { placeAt } from '../../../../tests/launcher/flags.ts';
+import { launchDev, MemberProcess, type LaunchOptions } from '../../../../tests/launcher/processes.ts';
+import { freePorts, programOf, type Program } from './processes.ts';
 
 export interface JournalCluster {
   /** Client address of the leader. */
@@ -13,14 +15,6 @@ export interface JournalCluster {
   readonly addresses: readonly string[];
   readonly pids: readonly number[];
   stop(): Promise<void>;
-}
-
-/** A member in the greeting of `pact-journal dev --json`. */
-interface MemberLine {
-  readonly role: string;
-  readonly grpc: string;
-  readonly metrics: string;
-  readonly pid: number;
 }
 
 export const NODE_FLAGS = [...process.execArgv, '--max-semi-space-size=16', '--v8-pool-size=1'];
@@ -34,16 +28,22 @@ export const BUILT_CLI = [
   join(SERVER, 'dist/cli.js'),
 ];
 
+/** The last of the arguments is the program. */
+export const launchOf = (cli: readonly string[]): LaunchOptions => ({
+  nodeFlags: cli.slice(0, -1),
+  program: cli.at(-1) ?? '',
+  isBuilt: true,
+  stderr: 'ignore',
+});
+
 /** Starts `pact-journal dev` in a new directory. */
 export async function startJournal(nodes: number, flags: readonly string[] = []): Promise<JournalCluster> {
   const directory = mkdtempSync(join(tmpdir(), 'pact-bench-journal-'));
-  const place = [`--data-dir=${directory}`, `--base-port=${await freePorts(3 * nodes)}`];
-  const dev = await startNode([...CLI, 'dev', '--json', `--nodes=${nodes}`, ...place, ...flags]);
+  const { dev, members } = await launchDev(directory, nodes, flags, { ...launchOf(CLI), stderr: 'inherit' });
   const stop = async (): Promise<void> => {
-    await dev.stop();
+    await dev.kill('SIGTERM');
     rmSync(directory, { recursive: true, force: true });
   };
-  const { nodes: members } = JSON.parse(dev.greeting) as { readonly nodes: readonly MemberLine[] };
   const leader = members.find(({ role }) => role === 'leader');
   if (leader === undefined) {
     await stop();
@@ -62,12 +62,8 @@ export async function startJournal(nodes: number, flags: readonly string[] = [])
 export async function startServer(
   dataDir: string,
   flags: readonly string[],
-  firstPort?: number,
   cli: readonly string[] = CLI,
 ): Promise<Program & { readonly port: number }> {
-  const port = firstPort ?? (await freePorts(3));
-  const listen = ['grpc', 'raft', 'metrics'].map((name, at) => `--listen-${name}=127.0.0.1:${port + at}`);
-  const args = ['serve', '--json', `--data-dir=${dataDir}`, ...listen, ...flags];
-  const program = await startNode([...cli, ...args], 'ignore');
-  return { ...program, port };
+  const port = await freePorts(3);
+  return { ...(await programOf(new MemberProcess(placeAt(1, dataDir, port), flags, launchOf(cli)))), port };
 }

@@ -2,10 +2,11 @@
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
-import { createServer } from 'node:net';
-import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
+import { Launched } from '../../../../tests/launcher/processes.ts';
+
+export { freePorts } from '../../../../tests/launcher/ports.ts';
 
 /** Clock ticks per second; 100 on every Linux that Node runs on. */
 const TICKS_PER_SECOND = 100;
@@ -17,39 +18,20 @@ export interface Program {
   stop(): Promise<void>;
 }
 
-/** Runs Node with these arguments, and waits until it prints a line. */
+/** Runs a program, and waits until it prints a line. */
 export async function startNode(
+  nodeFlags: readonly string[],
+  program: string,
   args: readonly string[],
-  errors: 'inherit' | 'ignore' = 'inherit',
 ): Promise<Program> {
-  const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', errors] });
-  const kill = (): void => void child.kill();
-  process.once('exit', kill);
-  child.once('exit', () => process.off('exit', kill));
-  const exited = once(child, 'exit');
-  const line = once(createInterface({ input: child.stdout }), 'line');
-  const [greeting] = await Promise.race([line, exited.then(() => [])]);
-  if (greeting === undefined) throw new Error(`node ${args.join(' ')} ended before it was ready`);
-  return {
-    pid: child.pid ?? 0,
-    greeting: String(greeting),
-    stop: async () => {
-      child.kill('SIGTERM');
-      await exited;
-    },
-  };
+  return await programOf(new Launched(args, { program, nodeFlags, isBuilt: true, stderr: 'inherit' }));
 }
 
-/** Returns the first of `count` consecutive ports that are free on loopback. */
-export async function freePorts(count: number): Promise<number> {
-  for (let first = 21_000; first < 60_000; first += count) {
-    const servers = Array.from({ length: count }, (_, at) => createServer().listen(first + at, '127.0.0.1'));
-    const outcomes = await Promise.allSettled(servers.map((server) => once(server, 'listening')));
-    await Promise.all(servers.map((server) => new Promise((resolve) => server.close(resolve))));
-    if (outcomes.every(({ status }) => status === 'fulfilled')) return first;
-  }
-  throw new Error(`no ${count} consecutive ports are free on loopback`);
-}
+export const programOf = async (launched: Launched): Promise<Program> => ({
+  pid: launched.pid,
+  greeting: await launched.greeting,
+  stop: () => launched.kill('SIGTERM'),
+});
 
 /** Repeats `attempt` until it returns a value. A rejection counts as undefined, because the server needs time to start. */
 export async function waitFor<Value>(

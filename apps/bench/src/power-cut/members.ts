@@ -2,8 +2,10 @@
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { BUILT_CLI, startServer } from '../commit/journal.ts';
-import { freePorts, waitFor, type Program } from '../commit/processes.ts';
+import { argsOf, groupFlags, placeAt, protection } from '../../../../tests/launcher/flags.ts';
+import { MemberProcess } from '../../../../tests/launcher/processes.ts';
+import { BUILT_CLI, launchOf } from '../commit/journal.ts';
+import { freePorts, programOf, waitFor, type Program } from '../commit/processes.ts';
 
 export interface Members {
   /** `restart` changes them. */
@@ -37,17 +39,13 @@ export async function startMembers(
 ): Promise<Members> {
   const firstPort = await freePorts(3 * count);
   const ports = Array.from({ length: count }, (_, at) => firstPort + 3 * at);
-  const group = ports.map((port, at) => `--member=${at + 1}=127.0.0.1:${port + 1},127.0.0.1:${port}`);
   const dataDir = (at: number): string => join(folder, `data-${at + 1}`);
+  const places = ports.map((port, at) => placeAt(at + 1, dataDir(at), port));
   const start = (): Promise<readonly Program[]> =>
     Promise.all(
-      ports.map((port, at) => {
-        const own = join(certs, `member-${at + 1}`);
-        const tls = [`--tls-cert=${own}/server.pem`, `--tls-key=${own}/server.key`];
-        const peer = [`--peer-cert=${own}/peer.pem`, `--peer-key=${own}/peer.key`];
-        const trust = [`--tls-client-ca=${certs}/client-ca.pem`, `--peer-ca=${certs}/peer-ca.pem`];
-        const all = [`--node-id=${at + 1}`, ...group, ...tls, ...peer, ...trust, ...flags];
-        return startServer(dataDir(at), all, port, BUILT_CLI);
+      places.map((place) => {
+        const all = [...argsOf({ ...groupFlags(places), ...protection(certs, place.id) }), ...flags];
+        return programOf(new MemberProcess(place, all, launchOf(BUILT_CLI)));
       }),
     );
   const gauges = (name: string): Promise<number[]> => Promise.all(ports.map((port) => gauge(port, name)));

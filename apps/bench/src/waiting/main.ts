@@ -74,7 +74,7 @@ export async function run(args: readonly string[]): Promise<BenchReport> {
       const member = { name: 'member', pid: members.pids[0] ?? 0, port: members.leaderPort, change: commit };
       ours.push(await kibPerNode(folder, nodes, member));
       const program = join(import.meta.dirname, 'bare-server.ts');
-      const bare = await startNode([...NODE_FLAGS, program, certs, join(folder, 'boot/self/bundle')]);
+      const bare = await startNode(NODE_FLAGS, program, [certs, join(folder, 'boot/self/bundle')]);
       const change = (): unknown => process.kill(bare.pid, 'SIGUSR2');
       const holder = { name: 'bare server', pid: bare.pid, port: Number(bare.greeting), change };
       theirs.push(await kibPerNode(folder, nodes, holder).finally(() => bare.stop()));

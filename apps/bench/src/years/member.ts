@@ -1,7 +1,8 @@
 /** One member of the built server, which can be started again on its data. */
 import { BootClient } from '@pact-journal/boot-stream';
 import { JournalClient } from '@pact-journal/journal-client';
-import { freePorts, startNode, waitFor } from '../commit/processes.ts';
+import { startServer } from '../commit/journal.ts';
+import { waitFor } from '../commit/processes.ts';
 
 const INDEX_LIMIT_MS = 3_600_000;
 
@@ -16,10 +17,8 @@ export interface RunningMember {
 }
 
 export async function startMember(program: string, dataDir: string): Promise<RunningMember> {
-  const port = await freePorts(3);
-  const listen = ['grpc', 'raft', 'metrics'].map((name, at) => `--listen-${name}=127.0.0.1:${port + at}`);
-  const serve = [program, 'serve', '--json', `--data-dir=${dataDir}`, ...listen];
-  const server = await startNode(['--max-semi-space-size=16', '--v8-pool-size=1', ...serve], 'ignore');
+  const server = await startServer(dataDir, [], ['--max-semi-space-size=16', '--v8-pool-size=1', program]);
+  const { port } = server;
   const endpoints = [`127.0.0.1:${port}`];
   const client = new JournalClient({ endpoints });
   const isIndexed = async (): Promise<true | undefined> => {

@@ -6,10 +6,10 @@ import { JournalClient } from '@pact-journal/journal-client';
 import { aCommit, vcluster } from '@pact-journal/journal-state/testing';
 import { pino } from 'pino';
 import { expect, onTestFinished, vi } from 'vitest';
-import { readVersion } from '../../src/cli/version.ts';
-import { loadConfig } from '../../src/config/index.ts';
-import { startServer, type RunningServer } from '../../src/server/server.ts';
-import { freePorts } from '../support/test-cluster.ts';
+import { groupFlags, placeAt } from '../../../../tests/launcher/flags.ts';
+import { startHere } from '../../../../tests/launcher/in-process.ts';
+import { freePorts } from '../../../../tests/launcher/ports.ts';
+import type { RunningServer } from '../../src/server/server.ts';
 import { WAIT } from './exporting-cluster.ts';
 
 type Flags = Readonly<Record<string, string>>;
@@ -56,24 +56,11 @@ export class LocalCluster {
   }
 
   async startMember(id: number, more: Flags = {}): Promise<void> {
-    const flags = {
-      'node-id': String(id),
-      'data-dir': join(this.#directory, String(id)),
-      'listen-grpc': this.address(id),
-      'listen-raft': this.address(id, 1),
-      'listen-metrics': this.address(id, 2),
-      member: this.ids.map(
-        (one) => `${String(one)}=${[1, 0, 2].map((at) => this.address(one, at)).join(',')}`,
-      ),
-      ...this.#flags,
-      ...more,
-    };
-    const { config } = await loadConfig({ environment: {}, flags });
+    const placeOf = (one: number) =>
+      placeAt(one, join(this.#directory, String(one)), this.#firstPort + 3 * (one - 1));
+    const flags = { ...groupFlags(this.ids.map(placeOf)), ...this.#flags, ...more };
     const log = pino({ level: 'warn' }, { write: (line: string) => void (this.log += line) });
-    this.#servers.set(
-      id,
-      await startServer(config, { log, version: readVersion(), signal: new AbortController().signal }),
-    );
+    this.#servers.set(id, await startHere(placeOf(id), flags, log));
   }
 
   /** Stops the members at the same time. */

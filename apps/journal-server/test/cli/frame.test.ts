@@ -1,7 +1,6 @@
 /** Tests the arguments, the help, the exit statuses and the errors of all commands. */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Command } from 'commander';
@@ -10,6 +9,7 @@ import { Context, EXAMPLES, createProgram, COMMANDS } from '@pact-journal/journa
 import { SERVER_COMMANDS } from '../../src/cli/registry.ts';
 import { Output, printTable } from '@pact-journal/journal-cli/internal/commands';
 import { failureLine, runCli, runHere } from './run-cli.ts';
+import { freeAddress } from '../../../../tests/launcher/ports.ts';
 
 let folder: string;
 
@@ -25,15 +25,6 @@ function file(name: string, content: string): string {
   const path = join(folder, name);
   writeFileSync(path, content);
   return path;
-}
-
-/** Returns an unused port. */
-async function freePort(): Promise<number> {
-  const server = createServer();
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-  const address = server.address();
-  await new Promise((resolve) => server.close(resolve));
-  return typeof address === 'object' && address !== null ? address.port : 0;
 }
 
 /** Returns the names of all commands without subcommands, and lets them do nothing. */
@@ -173,7 +164,7 @@ describe('input is checked before anything is sent', () => {
       /value\.json: kernel\[0\]\.value/u,
     ],
   ])('%s', async (_what, path, expected) => {
-    const endpoint = `127.0.0.1:${String(await freePort())}`;
+    const endpoint = await freeAddress();
     const result = await runHere(['commit', '--vcluster', 'v', '-f', path(), '--endpoint', endpoint]);
     expect(failureLine(result)).toMatch(expected);
     expect(result).toMatchObject({ code: 2, stdout: '' });
@@ -196,7 +187,7 @@ describe('input is checked before anything is sent', () => {
     ['emergency start', ['emergency', 'start', '--global', '-m']],
     ['emergency end', ['emergency', 'end', '--global', '-m']],
   ])('a too long message is refused with its size and the limit: %s', async (_what, args) => {
-    const endpoint = `127.0.0.1:${String(await freePort())}`;
+    const endpoint = await freeAddress();
     const result = await runHere([...args, 'ä'.repeat(32_769), '--endpoint', endpoint], {
       stdin: '{"kernel":[]}',
     });
@@ -205,7 +196,7 @@ describe('input is checked before anything is sent', () => {
   });
 
   test.each(['', ' \t\n'])('an emergency needs a reason: %j', async (reason) => {
-    const endpoint = `127.0.0.1:${String(await freePort())}`;
+    const endpoint = await freeAddress();
     const start = ['emergency', 'start', '--global', '--endpoint', endpoint, '-m', reason];
     const result = await runHere(start);
     expect(failureLine(result)).toContain(
@@ -238,7 +229,7 @@ describe('input is checked before anything is sent', () => {
 });
 
 test('an endpoint without a server is reported with exit status 3', async () => {
-  const endpoint = `127.0.0.1:${String(await freePort())}`;
+  const endpoint = await freeAddress();
   for (const args of [
     ['status'],
     ['log'],

@@ -10,11 +10,19 @@ import { expect, vi } from 'vitest';
 import { Authority, CertsFolder, userAuthority } from '@pact-journal/journal-auth/internal/certs';
 import { initCerts } from '@pact-journal/journal-auth';
 import { localSocketPath } from '@pact-journal/utilities/internal/system';
-import { formatAddress, loadConfig } from '../../src/config/index.ts';
-import { startServer, type RunningServer } from '../../src/server/server.ts';
+import type { RunningServer } from '../../src/server/server.ts';
 import '../../../../packages/raft-core/test/follower-delay.ts';
 import { OpenIdProvider } from './openid-provider.ts';
-import { freePorts } from './test-cluster.ts';
+import {
+  freePlaces,
+  groupFlags,
+  protection,
+  type Flags,
+  type NodePlace,
+} from '../../../../tests/launcher/flags.ts';
+import { startHere } from '../../../../tests/launcher/in-process.ts';
+
+export { protection };
 
 export const CLUSTER_ID = 'secured';
 
@@ -75,19 +83,13 @@ export class SecuredCluster {
     await initCerts({ folder, clusterId: CLUSTER_ID, members: ids, hosts: [], nodes: computeNodes, days });
     if (options.users === true) await userAuthority(new CertsFolder(folder), CLUSTER_ID);
     const users = options.users === true ? { 'tls-user-ca': join(folder, 'user-ca.pem') } : {};
-    const first = await freePorts(3 * count);
-    const addressOf = (id: number, port: number): string =>
-      `127.0.0.1:${String(first + 3 * (id - 1) + port)}`;
-    const members = ids.map(
-      (id) => `${String(id)}=${addressOf(id, 1)},${addressOf(id, 0)},${addressOf(id, 2)}`,
-    );
+    const places = await freePlaces(directory, count);
     const start = (id: number): Promise<SecuredNode> =>
       startNode({
-        id,
-        addresses: [addressOf(id, 0), addressOf(id, 1), addressOf(id, 2)],
+        place: places[id - 1] as NodePlace,
         directory,
         issuer: provider.issuer,
-        flags: { ...(count === 1 ? {} : { member: members }), ...users, ...flags, ...options.flagsOf?.(id) },
+        flags: { ...(count === 1 ? {} : groupFlags(places)), ...users, ...flags, ...options.flagsOf?.(id) },
       });
     const nodes = await Promise.all(ids.map(start));
     await Promise.all(nodes.map(ready));
@@ -98,11 +100,9 @@ export class SecuredCluster {
   async join(id: number, known: SecuredNode): Promise<SecuredNode> {
     const plan = { clusterId: CLUSTER_ID, members: [id], hosts: [], nodes: [], days: 2 };
     await initCerts({ folder: this.folder, ...plan });
-    const first = await freePorts(3);
-    const address = (at: number): string => `127.0.0.1:${String(first + at)}`;
+    const [place] = await freePlaces(this.#directory, 1, id);
     return startNode({
-      id,
-      addresses: [address(0), address(1), address(2)],
+      place: place as NodePlace,
       directory: this.#directory,
       issuer: this.provider.issuer,
       flags: { join: [known.grpc] },
@@ -194,42 +194,27 @@ export class SecuredCluster {
 }
 
 interface NodePlan {
-  readonly id: number;
-  readonly addresses: readonly [grpc: string, raft: string, metrics: string];
+  readonly place: NodePlace;
   readonly directory: string;
   readonly issuer: string;
   readonly flags: Readonly<Record<string, string | readonly string[]>>;
 }
 
-async function startNode({ id, addresses, directory, issuer, flags }: NodePlan): Promise<SecuredNode> {
-  const [grpc, raft, metrics] = addresses;
-  const { config } = await loadConfig({
-    environment: {},
-    flags: {
-      'node-id': String(id),
-      'cluster-id': CLUSTER_ID,
-      'data-dir': join(directory, `node-${String(id)}`),
-      'listen-grpc': grpc,
-      'listen-raft': raft,
-      'listen-metrics': metrics,
-      ...protection(join(directory, 'certs'), id),
-      'auth-issuer': issuer,
-      'tls-reload-interval': '100ms',
-      ...flags,
-    },
-  });
+async function startNode({ place, directory, issuer, flags }: NodePlan): Promise<SecuredNode> {
+  const all: Flags = {
+    'cluster-id': CLUSTER_ID,
+    ...protection(join(directory, 'certs'), place.id),
+    'auth-issuer': issuer,
+    'tls-reload-interval': '100ms',
+    ...flags,
+  };
   const log: string[] = [];
   const sink = { write: (line: string): void => void log.push(line) };
-  const { signal } = new AbortController();
-  const server = await startServer(config, { log: pino({}, sink), version: '0.0.0', signal });
-  return {
-    id,
-    grpc: formatAddress(config.listen.grpc),
-    raft: formatAddress(config.listen.raft),
-    metrics: formatAddress(config.listen.metrics),
-    server,
-    log,
-  };
+  const server = await startHere(place, all, pino({}, sink), '0.0.0');
+  const [grpc = '', raft = '', metrics = ''] = (['grpc', 'raft', 'metrics'] as const).map((port) =>
+    String(all[`listen-${port}`] ?? place[port]),
+  );
+  return { id: place.id, grpc, raft, metrics, server, log };
 }
 
 /** Waits until the server has a leader. It already responds before. */
@@ -250,17 +235,4 @@ export function bearer(token: string): Metadata {
   const metadata = new Metadata();
   metadata.set('authorization', `Bearer ${token}`);
   return metadata;
-}
-
-/** Returns the flags for the certificates of a member from `certs init`. */
-export function protection(folder: string, id: number): Readonly<Record<string, string>> {
-  const own = join(folder, `member-${String(id)}`);
-  return {
-    'tls-cert': join(own, 'server.pem'),
-    'tls-key': join(own, 'server.key'),
-    'tls-client-ca': join(folder, 'client-ca.pem'),
-    'peer-cert': join(own, 'peer.pem'),
-    'peer-key': join(own, 'peer.key'),
-    'peer-ca': join(folder, 'peer-ca.pem'),
-  };
 }

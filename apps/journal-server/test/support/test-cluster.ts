@@ -1,21 +1,14 @@
 /** Runs clusters of `serve` processes, whose nodes can be killed and restarted. */
-import type { ChildProcess } from 'node:child_process';
 import { mkdtemp, rm } from 'node:fs/promises';
-import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { createInterface } from 'node:readline';
-import { MAIN, SOURCE_MAIN, startCli, type CliOptions } from '../cli/run-cli.ts';
+import { argsOf, freePlaces, groupFlags, type NodePlace } from '../../../../tests/launcher/flags.ts';
+import { MemberProcess } from '../../../../tests/launcher/processes.ts';
+import { MAIN, SOURCE_MAIN, type CliOptions } from '../cli/run-cli.ts';
 
-export interface ReadyLine {
-  readonly id: number;
-  readonly role: 'leader' | 'follower' | 'learner';
-  readonly grpc: string;
-  readonly raft: string;
-  readonly metrics: string;
-  readonly data_dir: string;
-  readonly pid: number;
-}
+export type { NodePlace } from '../../../../tests/launcher/flags.ts';
+export { freePorts } from '../../../../tests/launcher/ports.ts';
+export type { ReadyLine } from '../../../../tests/launcher/processes.ts';
 
 /** The tested fields of `/health` and `/ready`. */
 export interface NodeHealth {
@@ -24,45 +17,6 @@ export interface NodeHealth {
   readonly leader_id: number;
   readonly term: number;
   readonly applied_index: number;
-}
-
-/** The ports, the directory and the flags of a node. */
-export interface NodePlace {
-  readonly id: number;
-  readonly grpc: string;
-  readonly raft: string;
-  readonly metrics: string;
-  readonly dataDir: string;
-}
-
-const PORTS_PER_NODE = 3;
-/** These ports are below 32768, because Linux uses higher ones for outgoing connections. */
-const ALL_PORTS = { first: 10_000, parts: 4, perPart: 5_400 } as const;
-/** Files that run at the same time get different parts. Otherwise one could take the port of a node that another has killed. */
-const firstPort =
-  ALL_PORTS.first + (Number(process.env['VITEST_POOL_ID'] ?? 0) % ALL_PORTS.parts) * ALL_PORTS.perPart;
-const PORTS = { first: firstPort, last: firstPort + ALL_PORTS.perPart - 100 } as const;
-let nextPort = PORTS.first + (process.pid % 170) * 30;
-
-/** Returns the first of `count` consecutive free ports. Later calls in this process return other ports. */
-export async function freePorts(count: number): Promise<number> {
-  for (;;) {
-    const first = nextPort;
-    nextPort += count;
-    if (nextPort > PORTS.last) nextPort = PORTS.first;
-    const free = await Promise.all(Array.from({ length: count }, (_, index) => isFree(first + index)));
-    if (free.every(Boolean)) return first;
-  }
-}
-
-function isFree(port: number): Promise<boolean> {
-  return new Promise((resolve) => {
-    const server = createServer();
-    server.once('error', () => {
-      resolve(false);
-    });
-    server.listen(port, '127.0.0.1', () => server.close(() => resolve(true)));
-  });
 }
 
 const started = new Set<TestNode>();
@@ -83,68 +37,12 @@ function withFollowerDelay(options: CliOptions): CliOptions {
 }
 
 /** A running `serve` process. */
-export class TestNode {
-  readonly place: NodePlace;
-  readonly pid: number;
-  /** The log output so far. */
-  log = '';
-  /** Number of printed ready lines. */
-  announcements = 0;
-  readonly exited: Promise<{ readonly code: number | null; readonly signal: NodeJS.Signals | null }>;
-  readonly #child: ChildProcess;
-  readonly #ready: Promise<ReadyLine>;
-
+export class TestNode extends MemberProcess {
   constructor(place: NodePlace, flags: readonly string[], options: Omit<CliOptions, 'stdin'> = {}) {
-    const own = [
-      '--node-id',
-      String(place.id),
-      '--data-dir',
-      place.dataDir,
-      '--listen-grpc',
-      place.grpc,
-      '--listen-raft',
-      place.raft,
-      '--listen-metrics',
-      place.metrics,
-    ];
-    const child = startCli(['serve', '--json', ...own, ...flags], withFollowerDelay(options));
-    this.place = place;
-    this.pid = child.pid ?? 0;
-    this.#child = child;
-    child.stderr.setEncoding('utf8').on('data', (text: string) => (this.log += text));
-    this.exited = new Promise((resolve) => {
-      child.once('close', (code, signal) => {
-        resolve({ code, signal });
-      });
-    });
-    this.#ready = new Promise((resolve, reject) => {
-      createInterface({ input: child.stdout }).on('line', (line) => {
-        this.announcements += 1;
-        const parsed = JSON.parse(line) as { readonly nodes: readonly ReadyLine[] };
-        const [node] = parsed.nodes;
-        // A launcher in between would swallow SIGSTOP, and turn SIGKILL into a clean stop. This error fails the whole run.
-        if (node?.pid !== this.pid) throw new Error(`process ${String(this.pid)} is not the server: ${line}`);
-        resolve(node);
-      });
-      void this.exited.then(() => {
-        reject(new Error(`node ${String(place.id)} exited before it was ready:\n${this.log}`));
-      });
-    });
-    this.#ready.catch(() => undefined);
+    super(place, flags, withFollowerDelay(options));
     started.add(this);
-  }
-
-  get running(): boolean {
-    return this.#child.exitCode === null && this.#child.signalCode === null;
-  }
-
-  ready(): Promise<ReadyLine> {
-    return this.#ready;
-  }
-
-  async kill(signal: NodeJS.Signals): Promise<void> {
-    this.#child.kill(signal);
-    await this.exited;
+    // An error here fails the whole run.
+    void this.greeting.then(() => this.ready(), String);
   }
 
   async http(path: string): Promise<Response> {
@@ -200,17 +98,13 @@ export class TestCluster {
     const { nodes = 1, learners = 0, flags = [], env = () => ({}) } = options;
     const count = nodes + learners;
     const directory = await mkdtemp(join(tmpdir(), 'pact-cluster-'));
-    const places = await makePlaces(directory, count);
-    const members = places.flatMap((place, index) => [
-      '--member',
-      `${String(place.id)}=${place.raft},${place.grpc},${place.metrics}${index >= nodes ? ',learner' : ''}`,
-    ]);
-    return new TestCluster(directory, places, [...members, ...flags], env);
+    const places = await freePlaces(directory, count);
+    return new TestCluster(directory, places, [...argsOf(groupFlags(places, nodes)), ...flags], env);
   }
 
   /** Adds a node without starting it. */
   async newPlace(id: number): Promise<NodePlace> {
-    const [place] = await makePlaces(this.#directory, 1, id);
+    const [place] = await freePlaces(this.#directory, 1, id);
     if (place === undefined) throw new Error('no place');
     return place;
   }
@@ -285,13 +179,4 @@ export class TestCluster {
   async stopAll(signal: NodeJS.Signals): Promise<void> {
     await Promise.all(this.running.map((node) => node.kill(signal)));
   }
-}
-
-async function makePlaces(directory: string, count: number, firstId = 1): Promise<readonly NodePlace[]> {
-  const base = await freePorts(PORTS_PER_NODE * count);
-  return Array.from({ length: count }, (_, index): NodePlace => {
-    const at = (offset: number): string => `127.0.0.1:${String(base + PORTS_PER_NODE * index + offset)}`;
-    const id = firstId + index;
-    return { id, grpc: at(0), raft: at(1), metrics: at(2), dataDir: join(directory, `node-${String(id)}`) };
-  });
 }

@@ -11,15 +11,9 @@ import type {
 } from '@pact-journal/raft-core';
 import { GrpcTransport } from '../../src/index.ts';
 import type { GrpcTransportOptions, TransportEvent } from '../../src/index.ts';
+import { freeAddress } from '../../../../tests/launcher/ports.ts';
 
-/** Returns an unused address. */
-export async function freeAddress(): Promise<string> {
-  const server = createServer();
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-  const { port } = server.address() as AddressInfo;
-  await new Promise((resolve) => server.close(resolve));
-  return `127.0.0.1:${port}`;
-}
+export { freeAddress };
 
 /** Records what a transport delivers, and serves chunks. */
 export class Recorder implements TransportHandler {

@@ -5,7 +5,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { freeAddress } from '../free-address.ts';
+import { freeAddress } from '../../../../tests/launcher/ports.ts';
 
 export interface KillsOptions {
   /** Ends after this many runs of jobs. */
