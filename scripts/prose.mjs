@@ -12,6 +12,7 @@ const COVERED = [
   'docs',
   'packages',
   'scripts',
+  'tests',
   ':!*/gen/*',
   ':!.changeset',
   ':!apps/journal-server/deploy',
