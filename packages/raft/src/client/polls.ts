@@ -8,7 +8,7 @@ const CONCERNED_MAX = 10_000;
  */
 export class Polls {
   readonly #waiting = new Map<string, () => void>();
-  /** The processes with news of their own since their last poll. */
+  /** The processes that an entry has concerned since their last poll. */
   readonly #concerned = new Set<string>();
   #interval: NodeJS.Timeout | undefined;
   /** In this interval. */
