@@ -1,4 +1,5 @@
 /** Accounts in a real Debian, judged by its own programs. */
+import { execFileSync } from 'node:child_process';
 import { beforeEach, expect, it } from 'vitest';
 import { declaring } from '../node/declaring.ts';
 import { inside, installDebian } from './debian.ts';
@@ -198,7 +199,13 @@ it('a new owner keeps the capabilities of a program', async () => {
 
 it('without records of accounts, only the users that systemd-sysusers has made end with their file', async () => {
   const lines = 'u made 1500\nu manual 1501\n';
-  on(`useradd --uid 1501 manual; echo '${lines}' | systemd-sysusers -`);
+  on('useradd --uid 1501 manual');
+  // Version 247 needs /proc.
+  execFileSync(
+    'unshare',
+    [`--mount-proc=${image().at('/proc')}`, 'chroot', image().root, 'systemd-sysusers', '-'],
+    { input: lines, stdio: 'pipe' },
+  );
   const before = on('getent passwd manual');
   const undo = await applies(sysusers(lines));
   const stored = JSON.parse(image().read('/etc/pact/state/records.json') ?? '') as Record<
@@ -256,8 +263,12 @@ it.each<[string, (named: boolean) => object]>([
   ['groups', (named) => ({ users: { dave: { groups: named ? ['sudo'] : [] } } })],
   ['members', (named) => ({ unix_groups: { sudo: { members: named ? ['dave'] : [] } } })],
   ['sysusers.d', (named) => sysusers(named ? 'm dave sudo\n' : '# none\n')],
-])('a former membership ends when %s drops it', async (_, declaration) => {
+])('a former membership ends when %s drops it, but not in a rollback', async (_, declaration) => {
   on('useradd --groups adm,sudo dave');
+  await commit(declaration(false));
+  const undoGrant = await applies(declaration(true));
+  await undoGrant();
+  expect(on('id -Gn dave')).toBe('dave adm sudo');
   await applies(declaration(true));
   const undo = await applies(declaration(false));
   expect(on('id -Gn dave')).toBe('dave adm');

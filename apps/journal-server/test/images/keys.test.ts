@@ -118,9 +118,12 @@ it('the drop-in stays as it is while sshd cannot answer', async () => {
   expect(working()).toBe('site declared');
 });
 
-it("a dropped key is reported while it is in the user's own file", async () => {
+it("a dropped key is reported while it is in the user's own file, but not after a rollback", async () => {
   on('install -D -m 600 /declared.pub ~root/.ssh/authorized_keys');
   const own = on('echo ~root/.ssh/authorized_keys');
+  await commit({ users: { root: {} } });
+  const undoGrant = await applies({ users: declared() });
+  await undoGrant();
   await applies({ users: declared() });
   await commit({ users: { root: {} } });
   for (const command of ['apply', 'diff'])

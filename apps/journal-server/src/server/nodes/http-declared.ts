@@ -1,4 +1,7 @@
-/** `POST /boot/NODE/declared`: before a node restores a path on shared storage, it asks whether other nodes still declare it. */
+/**
+ * `POST /boot/NODE/declared`: before a node restores a path on shared storage, it asks whether other nodes still declare it.
+ * With the type `before N`, it asks whether a declaration is older than that entry.
+ */
 import { status } from '@grpc/grpc-js';
 import { fileSpecOf } from '@pact-journal/boot-files/internal/translation';
 import type { Caller } from '@pact-journal/journal-auth/internal/access';
@@ -38,6 +41,9 @@ function declares(state: JournalState, Node: string, path: string, type: string)
   if (state.assignment(Node) === undefined || state.registry.get(Node)?.state === 'Revoked') return false;
   const journal = journalOfWave(state, Node);
   const item = journal.effectiveItem({ Node }, 'files', path);
+  // The output of a template can be newer than its declaration.
+  if (type.startsWith('before '))
+    return item !== undefined && item.set_by < Number(type.slice(7)) && fileSpecOf(item).template !== true;
   if (item !== undefined || type !== 'edit')
     return item !== undefined && typesOf(fileSpecOf(item)).includes(type);
   const { files } = journal.effectiveConfig({ Node });

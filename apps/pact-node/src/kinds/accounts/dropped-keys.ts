@@ -2,7 +2,7 @@
 import { parseItem, type BundleItem } from '@pact-journal/boot-files/internal/protocol';
 import { readText } from '@pact-journal/host-capture/internal/readers';
 import { contentOf } from '../../bundle/bundle.ts';
-import type { DerivedItem } from '../../bundle/derived.ts';
+import { derivedFile, type DerivedItem } from '../../bundle/derived.ts';
 import { failedWith } from '../../messages.ts';
 import { cached, type Scene } from '../../scene.ts';
 import { textOfUser } from '../../system/files.ts';
@@ -11,13 +11,14 @@ import { PROBLEM } from '../reports.ts';
 import { remoteRows, rowsOf } from './database.ts';
 import { USER } from './items.ts';
 import { KEYS_FOLDER } from './logins.ts';
+import { isGrantUndone } from './rights.ts';
 import { hasSshd, settingOf, settingsFor } from './sshd.ts';
 
 const keysIn = (text: string): readonly string[] =>
   text.replaceAll(/^\s*#.*/gmu, '').match(/\bAAAA[\w+/]{40,}/gu) ?? [];
 const idOf = (user: string, key = ''): string => `dropped-key ${user} ${key}`;
 
-/** The keys of each user before the run, with those that are still reported. */
+/** The keys that each user loses in the run, with those that are still reported. */
 const formerKeys = cached<Scene['state'], Map<string, readonly string[]>>(() => new Map());
 
 async function filesOf(host: Host, user: string): Promise<readonly string[]> {
@@ -39,7 +40,8 @@ async function filesOf(host: Host, user: string): Promise<readonly string[]> {
     .filter((path) => !path.startsWith(KEYS_FOLDER));
 }
 
-export async function droppedKeys({ host, bundle, state, undoes }: Scene): Promise<readonly DerivedItem[]> {
+export async function droppedKeys(scene: Scene): Promise<readonly DerivedItem[]> {
+  const { host, bundle, state } = scene;
   const users = USER.all(hasSshd(host) ? bundle.items : []).filter(
     ({ fields }) => fields.absent !== true && fields.locked !== true,
   );
@@ -51,16 +53,25 @@ export async function droppedKeys({ host, bundle, state, undoes }: Scene): Promi
   );
   const found: DerivedItem[] = [];
   for (const { name, account: user } of users) {
-    const former = formerKeys(state).get(user) ?? [
-      // An undo returns to the keys from before its change.
-      ...(undoes === undefined ? keysIn(readText(`${host.root}${KEYS_FOLDER}/${user}`) ?? '') : []),
-      ...reported.flatMap((id) => (id.startsWith(idOf(user)) ? id.slice(idOf(user).length) : [])),
-    ];
-    formerKeys(state).set(user, former);
-    const declared = [name, `files ${KEYS_FOLDER}/${user}`].map((each) =>
-      contentOf(bundle, files.get(each) ?? parseItem('')),
+    const [keyFile, declaration = parseItem('')] = [`${KEYS_FOLDER}/${user}`, files.get(name)];
+    const declared = [declaration, files.get(`files ${keyFile}`)].map(
+      (each) => each && contentOf(bundle, each),
     );
-    const dropped = former.filter((key) => !declared.join().includes(key));
+    const isGone = (key: string): boolean => !declared.join().includes(key);
+    if (!formerKeys(state).has(user)) {
+      const gone = keysIn(readText(host.root + keyFile) ?? '').filter(isGone);
+      const granted = gone.length > 0 && state.records.get(derivedFile(name, keyFile, []).id)?.origin.since;
+      const isUndo =
+        granted !== false &&
+        (await isGrantUndone(scene, files.get(`files ${keyFile}`) ?? declaration, granted).catch(
+          () => false,
+        ));
+      formerKeys(state).set(user, [
+        ...(isUndo ? [] : gone),
+        ...reported.flatMap((id) => (id.startsWith(idOf(user)) ? id.slice(idOf(user).length) : [])),
+      ]);
+    }
+    const dropped = formerKeys(state).get(user)?.filter(isGone) ?? [];
     for (const path of dropped.length === 0 ? [] : await filesOf(host, user))
       for (const key of keysIn(textOfUser(host.root + path)).filter((each) => dropped.includes(each))) {
         const reason = failedWith(

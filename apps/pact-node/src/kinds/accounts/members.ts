@@ -8,6 +8,7 @@ import { NotApplied, STAGES, unless, type ItemKind } from '../kind.ts';
 import { accountTool, FROM_DIRECTORY, isFromEarlierSysusers, remoteRows, rowsOf } from './database.ts';
 import { membersOf } from './groups.ts';
 import { EXCLUSIVE, MEMBER } from './items.ts';
+import { isGrantUndone } from './rights.ts';
 
 const isMember = (host: Host, [user = '', group = '']: readonly string[]): boolean =>
   membersOf(rowsOf(host, 'group').get(group)).includes(user);
@@ -15,21 +16,26 @@ const isMember = (host: Host, [user = '', group = '']: readonly string[]): boole
 const gpasswd = (host: Host, verb: 'add' | 'delete', user: string, group: string): Promise<void> =>
   accountTool(host, 'gpasswd', [`--${verb}`, user, '--', group]);
 
-/** Returns true if the declaration continues without the membership. The undo of the change that has named it drops nothing. */
-function isDropped({ bundle, state, undoes = Infinity }: Scene, item: ItemOf<typeof MEMBER>): boolean {
-  const { id, name, user, group, sysusersFile } = item;
+/** Returns true if the declaration continues without the membership, and that is no undo. */
+async function isDropped(scene: Scene, item: ItemOf<typeof MEMBER>): Promise<boolean> {
+  const [{ host, bundle, state }, { id, name, user, group, sysusersFile }] = [scene, item];
   const file = bundle.items.find((each) =>
     sysusersFile === undefined
       ? each.name === name && each.type === FILE.type && name === `files ${each.key}`
       : each.id === sysusersFile,
   );
-  if (file === undefined || undoes <= (state.records.get(id)?.began ?? Infinity)) return false;
-  if (sysusersFile !== undefined)
-    return !sysusersIn(contentOf(bundle, file)).some(
-      (line) => line.type === 'member' && line.name === user && line.group === group,
-    );
-  const { absent, groups, members } = JSON.parse(contentOf(bundle, file)) as UnixUser & UnixGroup;
-  return absent !== true && groups?.includes(group) !== true && members?.includes(user) !== true;
+  if (file === undefined) return false;
+  const content = contentOf(bundle, file);
+  if (sysusersFile === undefined) {
+    const { absent, groups, members } = JSON.parse(content) as UnixUser & UnixGroup;
+    if (absent === true || groups?.includes(group) === true || members?.includes(user) === true) return false;
+  } else if (
+    sysusersIn(content).some((line) => line.type === 'member' && line.name === user && line.group === group)
+  )
+    return false;
+  if (host.isOffline && scene.askJournal === undefined)
+    throw new Error('the node asks the journal about this membership after its start');
+  return !(await isGrantUndone(scene, file, state.records.get(id)?.began));
 }
 
 export const memberKind: ItemKind<
@@ -60,7 +66,7 @@ export const memberKind: ItemKind<
   }),
   put: ({ declared: { names }, scene }) => gpasswd(scene.host, 'add', ...names),
   async restore({ item, declared: { names }, scene }, [wasMember]) {
-    if (isMember(scene.host, names) && (wasMember === false || isDropped(scene, item)))
+    if (isMember(scene.host, names) && (wasMember === false || (await isDropped(scene, item))))
       await gpasswd(scene.host, 'delete', ...names);
   },
 };
