@@ -14,9 +14,10 @@ import type { Image } from '../node/image.ts';
 import { borrowPrograms, debianWith, inside } from './debian.ts';
 
 export const MANAGERS = RELEASE === 'bullseye' ? ['apt'] : ['apt', 'dnf', 'zypper'];
+export const isOutsideCi = process.env['PACT_TEST_SYSTEM'] !== undefined;
 /** For a test that only `npm run test:linux` has the time for. */
 export const itOutsideCi = (title: string, test: () => Promise<void>): void => {
-  if (process.env['PACT_TEST_SYSTEM'] !== undefined) it(title, test);
+  if (isOutsideCi) it(title, test);
 };
 /** Debian 12 cannot have both zypper and the plugins of dnf, so zypper comes from here. */
 export const withZypperAndGrub = debianWith('grub-common', ...(RELEASE === 'bullseye' ? [] : ['zypper']));

@@ -4,7 +4,7 @@ import { beforeEach, describe, expect, it, vi } from 'vitest';
 import type { TestPackage } from '../../../../scripts/lib/test-packages.ts';
 import { declaring } from '../node/declaring.ts';
 import { inside, installDebian } from './debian.ts';
-import { itOutsideCi, MANAGERS, managing, withZypperAndGrub } from './managers.ts';
+import { isOutsideCi, itOutsideCi, MANAGERS, managing, withZypperAndGrub } from './managers.ts';
 
 const { applies, commit, ends, image, name, pact } = declaring(6);
 const release = (number: number) => `6.1.${String(number)}-hpc`;
@@ -53,82 +53,92 @@ const kernels = () =>
     .join();
 const running = (number: number) => image().put('/proc/sys/kernel/osrelease', `${release(number)}\n`);
 
-describe.each(MANAGERS)('%s', { timeout: 240_000 }, (manager) => {
-  const { offer, byHand } = managing(
-    manager,
-    image,
-    [1, 2, 3].flatMap((number) => packagesOf(manager, number)),
-  );
-  const kernel = packagesOf(manager, 1).at(-1)?.name ?? '';
-  const declared = (number: number) => ({ packages: { [kernel]: `6.1.${String(number)}-1` } });
-  const setMenu = (...numbers: readonly number[]) =>
-    image().put('/boot/grub/grub.cfg', menu('${saved_entry}', ...numbers));
-  const choice = () =>
-    inside(image(), manager === 'dnf' ? 'grubby --default-kernel' : 'grub-editenv list 2>/dev/null');
-  const needsReboot = async () =>
-    expect(await ends('apply', 1)).toContain(`packages ${kernel} (needs reboot)`);
-  const unset = () => pact('unset', 'packages', kernel, '--vcluster', name());
-
-  beforeEach(async () => {
-    installDebian(image(), withZypperAndGrub);
-    inside(image(), 'rm -rf /etc/dnf /usr/bin/dnf /etc/zypp/systemCheck');
-    if (manager !== 'apt') image().put('/var/lib/dpkg/status', '');
-    if (manager === 'dnf') {
-      rmSync(image().at('/etc/zypp'), { recursive: true });
-      image().put('/usr/sbin/grubby', GRUBBY, 0o755);
-    } else setMenu(1);
-    if (manager === 'zypper') {
-      image().put('/run/zypp.conf', '[main]\nmultiversion = provides:multiversion(kernel)\n');
-      vi.stubEnv('ZYPP_CONF', image().at('/run/zypp.conf'));
-    }
-    offer();
-    byHand(`install ${kernel}=6.1.1-1`);
-    running(1);
-    await pact('policy', 'set', name(), '--set', 'manage_packages=true');
-  });
-
-  it('needs a reboot for a new kernel, and one more for its undo, which removes it', async () => {
-    await commit(declared(2));
-    setMenu(2, 1);
-    await needsReboot();
-    running(2);
-    await ends('apply', 0);
-    if (manager !== 'apt') byHand(manager === 'dnf' ? 'upgrade' : 'update');
-    expect(kernels()).toBe('1,2');
-
-    await unset();
-    await needsReboot();
-    expect(choice()).toContain(release(1));
-    expect(kernels()).toBe(manager === 'apt' ? '1' : '1,2');
-    running(1);
-    setMenu(1);
-    expect(await ends('apply', 0)).toContain(`restored: packages ${kernel}`);
-    expect([kernels(), choice()]).toEqual([
-      '1',
-      manager === 'dnf' ? `/boot/vmlinuz-${release(1)}` : 'saved_entry=',
-    ]);
-  });
-
-  const itMostly = manager === 'zypper' ? it : itOutsideCi;
-  itMostly('goes back to an earlier declaration, and boots it although a newer kernel is there', async () => {
-    await applies(declared(1));
-    const undo = await commit(declared(2));
-    setMenu(2, 1);
-    await needsReboot();
-    await undo();
-    expect(kernels()).toBe('1');
-
-    image().put(`/boot/vmlinuz-${release(3)}`, '');
-    rmSync(image().at('/boot/default'), { force: true });
-    image().put('/boot/grub/grub.cfg', menu('0', 3, 1));
-    expect(await ends('diff', 1)).toContain(`the boot loader starts the kernel ${release(3)}`);
-    if (manager !== 'dnf') expect(await ends('apply', 1)).toContain('set GRUB_DEFAULT=saved');
-    setMenu(3, 1);
-    await ends('apply', 0);
-    expect(choice()).toBe(
-      manager === 'dnf'
-        ? `/boot/vmlinuz-${release(1)}`
-        : `saved_entry=gnulinux-advanced-1f2e>gnulinux-${release(1)}-advanced-1f2e`,
+describe.each(MANAGERS.filter((each) => each !== 'apt' || isOutsideCi))(
+  '%s',
+  { timeout: 240_000 },
+  (manager) => {
+    const { offer, byHand } = managing(
+      manager,
+      image,
+      [1, 2, 3].flatMap((number) => packagesOf(manager, number)),
     );
-  });
-});
+    const kernel = packagesOf(manager, 1).at(-1)?.name ?? '';
+    const declared = (number: number) => ({ packages: { [kernel]: `6.1.${String(number)}-1` } });
+    const setMenu = (...numbers: readonly number[]) =>
+      image().put('/boot/grub/grub.cfg', menu('${saved_entry}', ...numbers));
+    const choice = () =>
+      inside(image(), manager === 'dnf' ? 'grubby --default-kernel' : 'grub-editenv list 2>/dev/null');
+    const needsReboot = async () =>
+      expect(await ends('apply', 1)).toContain(`packages ${kernel} (needs reboot)`);
+    const unset = () => pact('unset', 'packages', kernel, '--vcluster', name());
+
+    beforeEach(async () => {
+      installDebian(image(), withZypperAndGrub);
+      inside(image(), 'rm -rf /etc/dnf /usr/bin/dnf /etc/zypp/systemCheck');
+      if (manager !== 'apt') image().put('/var/lib/dpkg/status', '');
+      if (manager === 'dnf') {
+        rmSync(image().at('/etc/zypp'), { recursive: true });
+        image().put('/usr/sbin/grubby', GRUBBY, 0o755);
+      } else setMenu(1);
+      if (manager === 'zypper') {
+        image().put('/run/zypp.conf', '[main]\nmultiversion = provides:multiversion(kernel)\n');
+        vi.stubEnv('ZYPP_CONF', image().at('/run/zypp.conf'));
+      }
+      offer();
+      byHand(`install ${kernel}=6.1.1-1`);
+      running(1);
+      await pact('policy', 'set', name(), '--set', 'manage_packages=true');
+    });
+
+    const itWith = (one: string) => (manager === one ? it : itOutsideCi);
+    itWith('dnf')(
+      'needs a reboot for a new kernel, and one more for its undo, which removes it',
+      async () => {
+        await commit(declared(2));
+        setMenu(2, 1);
+        await needsReboot();
+        running(2);
+        await ends('apply', 0);
+        if (manager !== 'apt') byHand(manager === 'dnf' ? 'upgrade' : 'update');
+        expect(kernels()).toBe('1,2');
+
+        await unset();
+        await needsReboot();
+        expect(choice()).toContain(release(1));
+        expect(kernels()).toBe(manager === 'apt' ? '1' : '1,2');
+        running(1);
+        setMenu(1);
+        expect(await ends('apply', 0)).toContain(`restored: packages ${kernel}`);
+        expect([kernels(), choice()]).toEqual([
+          '1',
+          manager === 'dnf' ? `/boot/vmlinuz-${release(1)}` : 'saved_entry=',
+        ]);
+      },
+    );
+
+    itWith('zypper')(
+      'goes back to an earlier declaration, and boots it although a newer kernel is there',
+      async () => {
+        await applies(declared(1));
+        const undo = await commit(declared(2));
+        setMenu(2, 1);
+        await needsReboot();
+        await undo();
+        expect(kernels()).toBe('1');
+
+        image().put(`/boot/vmlinuz-${release(3)}`, '');
+        rmSync(image().at('/boot/default'), { force: true });
+        image().put('/boot/grub/grub.cfg', menu('0', 3, 1));
+        expect(await ends('diff', 1)).toContain(`the boot loader starts the kernel ${release(3)}`);
+        if (manager !== 'dnf') expect(await ends('apply', 1)).toContain('set GRUB_DEFAULT=saved');
+        setMenu(3, 1);
+        await ends('apply', 0);
+        expect(choice()).toBe(
+          manager === 'dnf'
+            ? `/boot/vmlinuz-${release(1)}`
+            : `saved_entry=gnulinux-advanced-1f2e>gnulinux-${release(1)}-advanced-1f2e`,
+        );
+      },
+    );
+  },
+);

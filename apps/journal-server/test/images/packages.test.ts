@@ -2,12 +2,12 @@
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, readdirSync, rmSync } from 'node:fs';
-import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { declaring } from '../node/declaring.ts';
 import { inside, installDebian } from './debian.ts';
 import { itOutsideCi, MANAGERS, managing } from './managers.ts';
 
-const { applies, attempt, commit, ends, image, name, pact } = declaring(42);
+const { applies, attempt, commit, ends, image, name, pact } = declaring(46);
 const PACKAGES = [
   ...['1-1', '2-1'].flatMap((version) => [
     { name: 'libtool9', version },
@@ -41,9 +41,12 @@ const manage = () => pact('policy', 'set', name(), '--set', 'manage_packages=tru
 describe.each(MANAGERS)('%s', { timeout: 240_000 }, (manager) => {
   const { offer, byHand } = managing(manager, image, [
     ...PACKAGES,
-    ...(manager === 'dnf' ? TWO_ARCHITECTURES : []),
+    ...(manager === 'dnf'
+      ? [...TWO_ARCHITECTURES, { name: 'legacy', version: '1-1', architecture: 'i686' }]
+      : []),
   ]);
   const itMostly = manager === 'zypper' ? itOutsideCi : it;
+  const itWithApt = manager === 'apt' ? it : itOutsideCi;
   beforeEach(() => {
     if (manager === 'apt') installDebian(image());
     offer();
@@ -201,7 +204,7 @@ describe.each(MANAGERS)('%s', { timeout: 240_000 }, (manager) => {
     expect(installed()).toBe('libtool9 2-1, rival 2-1, spare 1-1, victim 1-1');
   });
 
-  it('waits while another program has a lock', async () => {
+  itWithApt('waits while another program has a lock', async () => {
     const hold = async (path: string) => {
       const script =
         'import fcntl, sys; file = open(sys.argv[1], "w"); fcntl.lockf(file, fcntl.LOCK_EX); print(flush=True); input()';
@@ -232,8 +235,25 @@ describe.each(MANAGERS)('%s', { timeout: 240_000 }, (manager) => {
     expect(installed()).toBe('spare 2-1');
   });
 
+  if (manager !== 'apt')
+    itOutsideCi(`waits for the lock of another ${manager}`, async () => {
+      const [lock, log, words] =
+        manager === 'dnf'
+          ? ['/var/lib/dnf/rpmdb_lock.pid', '/var/log/dnf.log', 'Waiting for process']
+          : ['/run/zypp.pid', '/run/zypper.log', 'has a ZYpp lock'];
+      vi.stubEnv('ZYPP_LOGFILE', image().at(log));
+      image().put(lock, String(process.pid));
+      await manage();
+      const release = async () => {
+        await expect.poll(() => image().read(log)?.includes(words), { timeout: 120_000 }).toBe(true);
+        rmSync(image().at(lock));
+      };
+      await Promise.all([applies({ packages: { spare: '2-1' } }), release()]);
+      expect(installed()).toBe('spare 2-1');
+    });
+
   if (manager !== 'zypper')
-    it('keeps a dependency from autoremove while it is declared', async () => {
+    itWithApt('keeps a dependency from autoremove while it is declared', async () => {
       byHand('install plugin');
       await manage();
       const undo = await applies({ packages: { libtool9: '*' } });
@@ -246,7 +266,7 @@ describe.each(MANAGERS)('%s', { timeout: 240_000 }, (manager) => {
     });
 
   if (manager === 'dnf' && process.arch === 'x64')
-    it('takes a name for the native architecture, and names the versions that exist', async () => {
+    itOutsideCi('takes a name for the native architecture, and names the versions that exist', async () => {
       const architectures = () => ['x86_64', 'i686'].flatMap((each) => image().read(`/srv/${each}`) ?? []);
       await manage();
       await commit({ packages: { libx: '1-1' } });
@@ -266,6 +286,24 @@ describe.each(MANAGERS)('%s', { timeout: 240_000 }, (manager) => {
       await undoRemoval();
       expect(architectures()).toEqual(['x86_64', 'i686']);
     });
+
+  if (manager === 'dnf' && process.arch === 'x64')
+    itOutsideCi(
+      'takes a name for the foreign package if there is no other, or if it only compares',
+      async () => {
+        byHand('install libx.i686 legacy');
+        await commit({ packages: { libx: '*', legacy: '1-1' } });
+        await ends('diff', 0);
+        byHand('clean all');
+        await manage();
+        await ends('apply', 0);
+        expect(image().read('/srv/x86_64')).toBe('x86_64');
+        await ends('diff', 0);
+        await pact('unset', 'packages', 'legacy', '--vcluster', name());
+        await ends('apply', 0);
+        expect(installed()).toContain('legacy 1-1');
+      },
+    );
 
   if (manager === 'apt')
     it('names a failed refresh as the cause', async () => {

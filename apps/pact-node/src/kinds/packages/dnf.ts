@@ -120,6 +120,18 @@ export const dnf: PackageManager = {
     );
   },
 
+  async lacksNative(host, name) {
+    const query = [
+      '--quiet',
+      '--cacheonly',
+      '--setopt=*.skip_if_unavailable=False',
+      'repoquery',
+      name + NATIVE,
+    ];
+    const { status, stdout } = await ask(host, query);
+    return status === 0 && !stdout.includes(NATIVE);
+  },
+
   async automatic(host) {
     const query = [
       '--quiet',

@@ -47,6 +47,8 @@ export interface PackageManager {
   ): Promise<{ readonly changes: PackageWishes; run(): Promise<string> }>;
   /** Returns the versions that the node can return to, as `NAME VERSION` without an architecture or the epoch 0. */
   offered(host: Host, names: readonly string[]): Promise<ReadonlySet<string>>;
+  /** Returns true if the downloaded lists have no native package with this name. */
+  lacksNative?(host: Host, name: string): Promise<boolean>;
   /** Returns the kernels that these packages contain, or depend on. */
   kernels(host: Host, packages: readonly InstalledPackage[]): Promise<readonly InstalledKernel[]>;
   /** Returns the names of the packages that are only installed as dependencies. */

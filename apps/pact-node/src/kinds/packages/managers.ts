@@ -17,23 +17,31 @@ export function managerOf({ root }: Host): PackageManager {
 
 /**
  * A name without an architecture stands for all of them. But if a foreign package was there before the declaration, the name needs
- * the native one, and its end removes only that.
+ * the native one if the node can install that, and its end removes only that.
  */
 export async function installedOn(
   host: Host,
-  { items }: Bundle,
+  { items, header }: Bundle,
   originals: ReadonlyMap<string, unknown>,
 ): Promise<InstalledPackages> {
   const manager = managerOf(host);
   const installed = new Map(await manager.installed(host));
-  const absent = new Set(
-    PACKAGE.all(items).flatMap(({ packageName, version }) => (version === NOT_INSTALLED ? packageName : [])),
-  );
+  const declared = new Map(PACKAGE.all(items).map(({ packageName, version }) => [packageName, version]));
   for (const [key, all] of installed) {
-    const { name } = all;
-    const hadNone = originals.has(`presence of ${name}`) && !originals.has(`foreign of ${name}`);
-    // zypper installs only one architecture of a name.
-    if (key.endsWith('.*') && (absent.has(name) || hadNone || manager === zypper)) installed.set(name, all);
+    if (!key.endsWith('.*')) continue;
+    const [{ name }, original] = [all, originals.get(`presence of ${all.name}`)];
+    const hadNone = original !== undefined && !originals.has(`foreign of ${name}`);
+    const isWanted =
+      !installed.has(name) && (declared.has(name) || (original ?? NOT_INSTALLED) !== NOT_INSTALLED);
+    if (
+      declared.get(name) === NOT_INSTALLED ||
+      hadNone ||
+      !header.managesPackages ||
+      // zypper installs only one architecture of a name.
+      manager === zypper ||
+      (isWanted && (await manager.lacksNative?.(host, name)) === true)
+    )
+      installed.set(name, all);
   }
   // The undo of a removal brings the foreign package back.
   for (const subject of originals.keys()) {
