@@ -106,10 +106,16 @@ function takeDownload({ run }: Host): Download | undefined {
 
 /** Differences must not keep the services from starting. */
 export async function commandBoot(invocation: Invocation): Promise<number> {
-  const { host } = invocation;
+  let delays: readonly string[] | undefined;
+  const host: Host = { ...invocation.host, noteDelay: (text) => (delays = [text]) };
   const confirmSeconds = await confirmSecondsOf(invocation);
   const download = takeDownload(host) ?? (await fetchForBoot(invocation));
-  const { askJournal } = new JournalContact(invocation);
-  await finish(host, await applyDownload(host, download, { task: 'correct', confirmSeconds, askJournal }));
+  const contact = new JournalContact(invocation);
+  const work = applyDownload(host, download, {
+    task: 'correct',
+    confirmSeconds,
+    askJournal: contact.askJournal,
+  });
+  await finish(host, await contact.withSignsOfLife(download.bundle.header, work, () => delays));
   return 0;
 }

@@ -17,7 +17,6 @@ import { withLock } from '../system/lock.ts';
 
 /** How long the end of the process waits for its last records. */
 const FINISH_MS = 2_000;
-const SIGN_SECONDS = 8;
 /** A collection also drops compiled code, so it does not pay before the next look of a healthy time. */
 const SHORT_WAIT_SECONDS = 3;
 
@@ -76,18 +75,8 @@ class Watcher extends Driver {
     return this.#withSignsOfLife(super.apply(action));
   }
 
-  /** Packages and commands can take long, and the node must not count as silent. An outdated stamp gets its answer at once. */
   #withSignsOfLife<Result>(work: Promise<Result>): Promise<Result> {
-    const { stamp } = known(this.fetched).download.bundle.header;
-    const atWork = { stamp: `old${stamp}`, applied: undefined, problems: [] };
-    const done = new AbortController();
-    const send = async (): Promise<unknown> =>
-      (await this.contact.open()).journal.waitForChange(atWork, SIGN_SECONDS / 2, done.signal);
-    const stop = this.host.clock.every(SIGN_SECONDS, send);
-    return work.finally(() => {
-      stop();
-      done.abort();
-    });
+    return this.contact.withSignsOfLife(known(this.fetched).download.bundle.header, work, () => []);
   }
 
   override report(action: FollowAction<'report'>): Promise<ResultOf<'report'>> {

@@ -1,6 +1,6 @@
 /** The way to the journal, by the present settings. A change can replace them. */
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { isSignName, VERSION_PATH } from '@pact-journal/boot-files/internal/protocol';
+import { isSignName, VERSION_PATH, type BundleHeader } from '@pact-journal/boot-files/internal/protocol';
 import { formatFacts, readFacts } from '@pact-journal/host-capture/internal/readers';
 import { sortedOnce, type Difference } from '../apply/outcome.ts';
 import type { Invocation } from '../invocation.ts';
@@ -18,14 +18,14 @@ const REPORTED_BYTES_MAX = 16_384;
 /** In a rollout, the node reports every few seconds. It reads its hardware less often. */
 const FACTS_SECONDS = 60;
 const ASK_AGAIN_SECONDS = 3;
+const SIGN_SECONDS = 8;
 
 interface OpenContact {
   readonly journal: Journal;
   readonly settings: NodeSettings;
 }
 
-/** A report has names, never contents. */
-/** A report can name only items, so a vital sign counts as a part of this program. */
+/** A report has the names of items, never contents. So a vital sign counts as a part of this program. */
 function reportOf({ root }: Host, names: readonly string[]): string {
   const version = readLines(root + VERSION_PATH).flatMap((line) =>
     /^\d+$/u.test(line) ? `version ${line}` : [],
@@ -94,6 +94,30 @@ export class JournalContact {
       throw error;
     }
   };
+
+  /**
+   * Packages and commands can take long, and the node must not count as silent. An outdated stamp gets its answer at once.
+   * `delays` returns what holds up a boot, or undefined to send nothing.
+   */
+  withSignsOfLife<Result>(
+    { stamp, sequence: since }: BundleHeader,
+    work: Promise<Result>,
+    delays: () => readonly string[] | undefined,
+  ): Promise<Result> {
+    const done = new AbortController();
+    const send = async (): Promise<void> => {
+      const problems = delays()?.map((name) => ({ since, name, reason: { code: 'starting' as const } }));
+      if (problems === undefined) return;
+      const atWork = { stamp: `old${stamp}`, applied: undefined, problems };
+      await (await this.open()).journal.waitForChange(atWork, SIGN_SECONDS / 2, done.signal);
+    };
+    // A boot continues with wrong settings.
+    const stop = this.host.clock.every(SIGN_SECONDS, () => send().catch(() => undefined));
+    return work.finally(() => {
+      stop();
+      done.abort();
+    });
+  }
 
   #facts(): string | undefined {
     const facts = this.host.clock.uptime() >= this.#factsDue ? readFacts(this.host.root) : undefined;

@@ -22,6 +22,8 @@ export interface Host {
   readonly isRoot: boolean;
   readonly programs: Programs;
   readonly clock: NodeClock;
+  /** Reports to the journal what holds up a boot. */
+  readonly noteDelay?: (text: string) => unknown;
   /** What runs this process, also if it works on an image. `proc` is the folder /proc. */
   readonly kernel: { readonly proc: string; hostname(): string; memoryBytes(): number };
 }

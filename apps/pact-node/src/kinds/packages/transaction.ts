@@ -36,8 +36,10 @@ export async function refreshInTurn(
 ): Promise<string> {
   const seconds = Math.random() * Math.min(peers / NODES_PER_SECOND, SPREAD_SECONDS_MAX);
   if (seconds > 5) say(`packages wait ${seconds.toFixed(0)} s, to spread the load on the mirror`);
+  host.noteDelay?.('packages wait for the mirror');
   await host.clock.sleep(seconds);
   const result = await manager.refresh(host);
+  host.noteDelay?.('packages are downloaded and installed');
   if (result.status === 0) return '';
   const failure = `the refresh of the repositories has failed: ${failureOf(result).slice(-300)}`;
   say(failure);

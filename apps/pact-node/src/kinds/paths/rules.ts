@@ -6,6 +6,7 @@ import {
   withContent,
   type BundleItem,
 } from '@pact-journal/boot-files/internal/protocol';
+import { contentOf } from '../../bundle/bundle.ts';
 import { USERS_JOB } from '../../jobs/commands.ts';
 import type { Scene } from '../../scene.ts';
 import { statOf } from '../../system/files.ts';
@@ -23,8 +24,23 @@ const LOGIN_FILES = [
   [/^\/etc\/sudoers(?:\.d(?:\/|$)|$)/u, '/usr/bin/sudo'],
 ] as const;
 
+const PAM_FOLDERS = ['lib64', 'lib/x86_64-linux-gnu', 'lib/aarch64-linux-gnu'].flatMap((lib) => [
+  `/${lib}`,
+  `/usr/${lib}`,
+]);
+
+/** pam_nologin refuses all users but root until the boot ends, unless a rule skips it. A missing module would refuse root too. */
+function opensPam(item: BundleItem, { host, bundle }: Scene): boolean {
+  const modules: readonly string[] = contentOf(bundle, item).match(/\bpam_\w+\.so/gu) ?? [];
+  const isThere = (module: string): boolean =>
+    PAM_FOLDERS.some((folder) => statOf(`${host.root}${folder}/security/${module}`) !== undefined);
+  return modules.includes('pam_succeed_if.so') && modules.every(isThere);
+}
+
 /** On a running node, administrators can log in already, and these files can need a new version of their program. */
-function isForLogins(item: BundleItem, { host }: Scene): boolean {
+function isForLogins(item: BundleItem, scene: Scene): boolean {
+  const { host } = scene;
+  if (host.isBooting && item.key === '/etc/pam.d/sshd') return opensPam(item, scene);
   const [, program] = (host.isBooting && LOGIN_FILES.find(([paths]) => paths.test(item.key))) || [];
   if (program === undefined) return KEYS.test(item.key);
   // A package can bring the owner.
