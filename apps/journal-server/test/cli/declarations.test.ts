@@ -229,6 +229,10 @@ it('the plan and the progress name the nodes that cannot carry out an item', asy
 
 it.each([
   ['[global.packages]\nnhc = "*"', 'packages are only compared'],
+  [
+    'vclusters.a = { nodes = "n1", policy.manage_packages = true }\nvclusters.b.nodes = "n2"\nglobal.packages.nhc = "*"',
+    'packages are only compared',
+  ],
   ['[global.gpu]\n0 = "A100"', 'would not reach'],
   [
     'vclusters.a.nodes = "n1"\nglobal.users.a.uid = 7\nnodes.n1.users.b.uid = 7',
@@ -242,6 +246,9 @@ it('check --strict accepts packages that the nodes manage', async () => {
   expect(
     await pact('check - --strict --manage-packages', [], '{"global":{"packages":{"nhc":"*"}}}'),
   ).toContain('is valid');
+  const site = `vclusters.a = { nodes = "n1", policy.manage_packages = true, packages.nhc = "*" }
+    vclusters.b.nodes = "n2"\nnodes.n1.packages.lmod = "*"`;
+  expect(await pact('check - --format toml --strict', [], site)).toContain('is valid');
 });
 
 it('sets and removes wait_for and initial, and refuses them where they have no effect', async () => {

@@ -1,7 +1,7 @@
 /** `pact-journal check`: validates a site without a server. */
 import type { Command } from 'commander';
 import { NewFiles } from '@pact-journal/site-config/internal/files';
-import { NOTHING_PRESENT, planSite, rehearse } from '@pact-journal/site-config/internal/plan';
+import { NOTHING_PRESENT, planSite, rehearse, type Plan } from '@pact-journal/site-config/internal/plan';
 import type { CliContext } from '../../context.ts';
 import { CliError } from '../../errors.ts';
 import { formatCount } from '../../output/tables.ts';
@@ -11,6 +11,20 @@ import { addSiteOptions, siteAt, type SiteFlags } from '../../site/read-site.ts'
 interface CheckFlags extends SiteFlags {
   readonly strict?: boolean;
   readonly managePackages?: boolean;
+}
+
+/** An empty name stands for a virtual cluster that the site does not name. */
+function vclustersOf({ groups, moves }: Plan, scope: Plan['parts'][number]['scope']): readonly string[] {
+  if (scope !== 'Global' && 'VCluster' in scope) return [scope.VCluster];
+  const own = new Set<string>(
+    scope === 'Global'
+      ? []
+      : 'Node' in scope
+        ? [scope.Node]
+        : groups.find(({ name }) => name === scope.Group)?.nodes,
+  );
+  const reached = moves.filter(({ nodes }) => own.size === 0 || nodes.some((node) => own.has(node)));
+  return reached.length === 0 ? [''] : reached.map(({ to }) => to ?? '');
 }
 
 export function register(program: Command, context: CliContext): void {
@@ -32,11 +46,18 @@ export function register(program: Command, context: CliContext): void {
     for (const objection of rehearsal.objections) context.out.warn(objection);
     const lost = rehearsal.omissions.filter(({ kind }) => kind !== 'packages');
     warnOfOmissions(context, flags.strict === true ? lost : rehearsal.omissions, flags.strict);
+    const compares = (vcluster: string): boolean =>
+      !Object.entries(site.policies?.get(vcluster) ?? {}).some(
+        ([field, is]) => field === 'manage_packages' && is,
+      );
     const onlyCompares =
-      flags.managePackages !== true && plan.parts.some(({ delta }) => delta.packages.length > 0);
+      flags.managePackages !== true &&
+      plan.parts.some(
+        ({ scope, delta }) => delta.packages.length > 0 && vclustersOf(plan, scope).some(compares),
+      );
     if (onlyCompares)
       context.out.warn(
-        'packages are only compared, unless the policy has manage_packages: pass --manage-packages if it does',
+        'packages are only compared, unless the policy has manage_packages: declare it, or pass --manage-packages',
       );
     const counts = {
       nodes: plan.moves.reduce((sum, { nodes }) => sum + nodes.length, 0),
