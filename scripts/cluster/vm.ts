@@ -23,7 +23,7 @@ export interface VmBoot {
 }
 
 /** Some hosts have /dev/kvm without hardware support, and it then runs only special kernels. */
-function accelerator(): readonly string[] {
+export function accelerator(): readonly string[] {
   const hasKvm = existsSync('/dev/kvm') && /\b(?:vmx|svm)\b/u.test(readFileSync('/proc/cpuinfo', 'utf8'));
   return hasKvm ? ['-accel', 'kvm', '-cpu', 'host'] : ['-accel', 'tcg', '-cpu', 'qemu64,+rdrand'];
 }

@@ -1,8 +1,10 @@
 /** `npm run test:linux`: runs the tests of a compute node on other systems. The last line is `N passed, N failed`. */
 import { parseArgs } from 'node:util';
+import { installPackages } from '../cluster/debian.ts';
 import { PRETEND_SELINUX } from '../cluster/systems.ts';
 import { fail, pinnedNode, run, scriptArgs, workspaceEnv } from '../lib/workspace.mjs';
 
+const HOST_PACKAGES = 'createrepo-c curl debootstrap dnf dnf-plugins-core iproute2 mmdebstrap rpm'.split(' ');
 const IMAGES = ['accounts', 'packages', 'keys'];
 const UNDO: Readonly<Record<string, readonly string[]>> = {
   undo: [`--only=${Array.from({ length: 16 }, (_, at) => at + 1).join()}`],
@@ -10,13 +12,13 @@ const UNDO: Readonly<Record<string, readonly string[]>> = {
   upgrade: ['--changes=1', '--upgrade'],
 };
 const ALL = [...IMAGES, ...Object.keys(UNDO)];
-/** The parts that run on each system. Those that are not in `UNDO` begin the names of test files. */
+/** The parts that run on each system. Except for `takeover` and those in `UNDO`, they begin the names of test files. */
 const SYSTEMS: Readonly<Record<string, readonly string[]>> = {
   bullseye: ALL,
   bookworm: ALL,
   'bookworm+selinux': ALL,
-  sid: [...ALL, 'firewall'],
-  'sid+dnf': ['undo-packages', 'upgrade'],
+  sid: [...ALL, 'firewall', 'takeover'],
+  'sid+dnf': Object.keys(UNDO),
   'sid+zypper': ['undo-packages'],
 };
 const PARTS = [...new Set(Object.values(SYSTEMS).flat())];
@@ -40,6 +42,7 @@ function readOptions(): { readonly systems: readonly string[]; readonly only: re
 
 function runPart(system: string, part: string): Promise<number> {
   const options = { env: workspaceEnv({ PACT_TEST_SYSTEM: system }) };
+  if (part === 'takeover') return run(pinnedNode(), ['scripts/test.mjs', part], options);
   const undo = UNDO[part];
   if (undo !== undefined)
     return run(pinnedNode(), ['scripts/test.mjs', 'undo', '--nodes=4', ...undo], options);
@@ -51,6 +54,7 @@ function runPart(system: string, part: string): Promise<number> {
 const { systems, only } = readOptions();
 if (process.getuid?.() !== 0)
   fail('this test changes images and starts containers, so it needs root: run it with sudo');
+installPackages(HOST_PACKAGES);
 const results: string[] = [];
 for (const system of systems)
   for (const part of SYSTEMS[system]?.filter((each) => only.includes(each)) ?? []) {

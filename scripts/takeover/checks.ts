@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
-import { createServer } from 'node:net';
+import { createServer, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { ADMIN_ADDRESS } from '../cluster/network.ts';
 import { eventually } from '../cluster/processes.ts';
@@ -105,18 +105,31 @@ async function commandAfterUnit(room: Room): Promise<void> {
 }
 
 async function hangingMirror(room: Room): Promise<void> {
-  const mirror = createServer((socket) => socket.on('error', () => undefined)).listen(80, ADMIN_ADDRESS);
+  const sockets: Socket[] = [];
+  const mirror = createServer((socket) => sockets.push(socket.on('error', () => undefined)));
+  mirror.listen(80, ADMIN_ADDRESS);
   await room.commit(
     `packages.site-tools = "*"
-    users.oncall = { uid = 2001, groups = ["sudo"], ssh_keys = ["KEY"] }
+    users = { oncall = { uid = 2001, groups = ["sudo"], ssh_keys = ["KEY"] }, guest = { uid = 2002, ssh_keys = ["KEY"] } }
+    files."/etc/pam.d/sshd" = { lines = ["account [success=1 default=ignore] pam_succeed_if.so quiet user ingroup sudo"], before = "pam_nologin" }
     files."/etc/sudoers.d/admins" = { content = "%sudo ALL=(ALL) NOPASSWD: ALL\\n", mode = "0440" }
     files."/etc/apt/sources.list" = { content = "deb [trusted=yes] http://${ADMIN_ADDRESS}/ ./\\n" }`,
     [],
   );
+  // As in a boot, /run/nologin exists.
+  await room.node.run('systemctl stop systemd-user-sessions');
   room.follow().catch(() => undefined);
   await once(mirror, 'connection');
   await eventually(async () => assert.match(await room.ssh('oncall', SUDO), /^root$/mu), 30_000);
+  assert.equal(await room.ssh('guest', 'id'), '');
+  await eventually(() => room.node.run('journalctl --unit=ssh | grep "denied for user guest by PAM"'));
+  const reports = (pattern: RegExp): Promise<void> =>
+    eventually(async () => assert.match(await room.member.command(['node', 'status']), pattern));
+  await reports(/outdated.*packages wait for the mirror/u);
   assert.equal(await room.node.run('systemctl is-active pact-node-boot || :'), 'activating\n');
+  mirror.close();
+  for (const socket of sockets) socket.destroy();
+  await reports(new RegExp(`refresh of the repositories has failed.*${ADMIN_ADDRESS}`, 'u'));
 }
 
 async function sshSocket(room: Room): Promise<void> {
@@ -135,11 +148,23 @@ async function bindMount(room: Room): Promise<void> {
   await assert.rejects(room.commit('files."/srv/bound" = { content = "new" }'), /the path is a bind mount/u);
 }
 
+async function beforeEnrollment({ node }: Room): Promise<void> {
+  await node.run('mkdir -p /etc/pact/state; mount -t tmpfs -o ro tmpfs /etc/pact/state; touch /tmp/before');
+  const output = await node.run('pact-node check || echo status $?');
+  assert.match(output, /^files: .*\/etc\/pact\/state is on a read-only file system/mu);
+  assert.match(output, /^network: declared interfaces have no effect[^]*^status 1$/mu);
+  assert.equal(
+    await node.run('find /etc /var/lib /var/cache /run/pact* -newer /tmp/before 2>/dev/null || :'),
+    '',
+  );
+}
+
 export const CHECKS: Readonly<Record<string, (room: Room) => Promise<void>>> = {
+  'before the enrollment, check names the limits and changes nothing': beforeEnrollment,
   'a takeover from Ansible changes nothing, and a dropped right is gone': fromAnsible,
   'a local account gives way to LDAP when sssd starts': lateDirectory,
   'a command waits for a new service, at a boot and in a rollout': commandAfterUnit,
-  'an administrator logs in while the mirror hangs': hangingMirror,
+  'while the mirror hangs, an administrator logs in, and the node reports why it waits': hangingMirror,
   'the first and the last key work with ssh.socket': sshSocket,
   'a file that is a bind mount is reported as one': bindMount,
 };

@@ -3,10 +3,12 @@ import { copyFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createSandbox, runInSandbox } from '../cluster/sandbox.ts';
 import { debianWith } from '../cluster/systems.ts';
+import { VM_HOST_PACKAGES } from '../cluster/vm-image.ts';
 import { buildAptRepository } from '../lib/test-packages.ts';
-import { command, pinnedNode, sourceArgs } from '../lib/workspace.mjs';
+import { command, pinnedNode, scriptArgs, sourceArgs } from '../lib/workspace.mjs';
 import { writeDeb } from '../packaging/deb.ts';
 import { stageNode } from '../packaging/node-package.ts';
+import { kernelImage } from './kernel-image.ts';
 
 const PACKAGES = [
   'ansible-core',
@@ -26,15 +28,17 @@ const SETUP = String.raw`dpkg --force-unsafe-io --install /srv/pact-node.deb
   find /etc/systemd/system -type l -regex '.*/[^/]*\(cron\|sss\|slapd\|[fF]irewall\|dnf\)[^/]*' -delete
   systemctl mask console-getty slapd`;
 
-const directory = createSandbox('pact-takeover-');
+const isVm = scriptArgs().includes('--vm');
+const directory = createSandbox('pact-takeover-', isVm ? [...VM_HOST_PACKAGES, 'openssh-client'] : []);
 const image = join(directory, 'image');
 command(pinnedNode(), sourceArgs('scripts/lib/bundle-program.ts', join(directory, 'pact-journal.mjs')));
-command('cp', ['-a', debianWith(...PACKAGES), image]);
-copyFileSync(
-  writeDeb(stageNode(join(directory, 'package'), '0.0.0'), directory),
-  join(image, 'srv/pact-node.deb'),
-);
-copyFileSync(join(import.meta.dirname, 'playbook.yml'), join(image, 'srv/playbook.yml'));
-buildAptRepository(join(image, 'repository'), [{ name: 'site-tools', version: '1' }]);
-command('chroot', [image, 'sh', '-ec', SETUP]);
-process.exitCode = await runInSandbox('scripts/takeover/run.ts', directory);
+const deb = writeDeb(stageNode(join(directory, 'package'), '0.0.0'), directory);
+if (isVm) kernelImage();
+else {
+  command('cp', ['-a', debianWith(...PACKAGES), image]);
+  copyFileSync(deb, join(image, 'srv/pact-node.deb'));
+  copyFileSync(join(import.meta.dirname, 'playbook.yml'), join(image, 'srv/playbook.yml'));
+  buildAptRepository(join(image, 'repository'), [{ name: 'site-tools', version: '1' }]);
+  command('chroot', [image, 'sh', '-ec', SETUP]);
+}
+process.exitCode = await runInSandbox(`scripts/takeover/${isVm ? 'kernel' : 'run'}.ts`, directory);
