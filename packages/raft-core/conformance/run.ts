@@ -23,7 +23,7 @@ function main(): number {
         ? 'The scripts are not where they usually are'
         : `There is no folder ${values.dir}`;
     console.error(
-      `${what}: pass the folder with them as --dir DIR (it has interaction/, quorum/ and confchange/).`,
+      `${what}: pass a checkout of etcd-io/raft as --dir DIR, or a folder with interaction/, quorum/ and confchange/.`,
     );
     return 2;
   }

@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync, statSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
 import { diff, normalize } from './compare.ts';
 import { ConfChanges } from './confchange.ts';
@@ -25,11 +25,15 @@ export interface SuiteResult {
 
 const LANGUAGES = ['interaction', 'confchange', 'quorum'];
 
-/** Runs every data file below `root`, each in the language of the folder it lies in. */
+/** The folders with data files in a checkout of etcd's library. The first one has the interactions. */
+const CHECKOUT = ['testdata', 'quorum/testdata', 'confchange/testdata'];
+
+/** Runs every data file below `root`, each in the language of the folder it lies in. `root` can be a checkout of etcd's library. */
 export function runSuite(root: string, exact: boolean): SuiteResult {
   let passed = 0;
   const failures: Failure[] = [];
-  for (const file of dataFiles(root)) {
+  const folders = CHECKOUT.map((folder) => join(root, folder));
+  for (const file of (folders.every((folder) => existsSync(folder)) ? folders : [root]).flatMap(dataFiles)) {
     const name = relative(root, file);
     try {
       const run = runnerFor(root, file);
@@ -69,6 +73,7 @@ function languageOf(root: string, file: string): string | undefined {
   for (let folder = dirname(file); ; folder = dirname(folder)) {
     const name = basename(folder);
     if (LANGUAGES.includes(name)) return name;
+    if (folder === join(root, 'testdata')) return 'interaction';
     if (folder === root || folder === dirname(folder)) return undefined;
   }
 }

@@ -1,5 +1,7 @@
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { normalize } from '../../conformance/compare.ts';
 import { parseDataFile } from '../../conformance/data-file.ts';
 import { runSuite } from '../../conformance/suite.ts';
@@ -13,6 +15,22 @@ describe('interaction scripts', () => {
     const { passed, failures } = runSuite(folder, true);
     expect(failures.map(({ place, detail }) => `${place}\n${detail}`)).toEqual([]);
     expect(passed).toBeGreaterThan(80);
+  });
+
+  it("a checkout of etcd's library has its scripts in three folders, next to other files", () => {
+    const checkout = mkdtempSync(join(tmpdir(), 'raft-checkout-'));
+    onTestFinished(() => rmSync(checkout, { recursive: true }));
+    const scripts = {
+      '.': 'log-level none\n----\nok\n',
+      quorum: 'vote cfg=(7) votes=(y)\n----\nVoteWon\n',
+      confchange: "leave-joint\n----\ncan't leave a non-joint config\n",
+    };
+    for (const [name, script] of Object.entries(scripts)) {
+      mkdirSync(join(checkout, name, 'testdata'), { recursive: true });
+      writeFileSync(join(checkout, name, 'testdata/a.txt'), script);
+      writeFileSync(join(checkout, name, 'a.go'), 'package a\n');
+    }
+    expect(runSuite(checkout, true)).toEqual({ passed: 3, failures: [] });
   });
 
   it('an unknown folder causes an error', () => {
