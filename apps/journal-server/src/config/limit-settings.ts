@@ -75,7 +75,7 @@ export const limitsSettings = {
     size(2 ** 12, 2 ** 20),
     'max-header-size',
     2 ** 14,
-    'total size of the headers of a call, or of a request of the web page; they contain the token',
+    'total size of the headers of a call, or of a request of the web console; they contain the token',
   ),
   handshakeTimeout: setting(
     duration(100, 600_000),
