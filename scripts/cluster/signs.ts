@@ -7,6 +7,13 @@ import { eventually } from './processes.ts';
 
 const NODE = 'cpu001';
 const KINDS = ['login', 'sudo', 'unit', 'port', 'mount', 'user', 'group', 'host', 'item'];
+/** These blocks override what lets a probe in: its key for both users, and its certificate for ada. */
+const OTHER_COMMANDS = `Match User root Address 10.0.0.0/8
+AuthorizedKeysCommand /usr/bin/true
+AuthorizedKeysCommandUser daemon
+Match User ada
+TrustedUserCAKeys /dev/null
+`;
 
 const roll = (values: object, flags = ''): string => commit(NODE, values, `${ROLLOUT} --wait ${flags}`);
 const line = (path: string, text: string, more = {}): object => ({
@@ -82,6 +89,7 @@ export const SIGNS: Checks = {
       { files: limited('CapabilityBoundingSet=~CAP_CHOWN') },
       /ada could log in .*chown/u,
     );
+    await assertUndone(cluster, { files: limited('InaccessiblePaths=/dev/pts') }, /could log in .*pty/iu);
     const path = '/etc/ssh/sshd_config.d/60-command.conf';
     const asking = (program: string): object => ({
       [path]: {
@@ -93,6 +101,7 @@ export const SIGNS: Checks = {
     const rule = { '/etc/sudoers.d/bea': { content: 'bea ALL=(ALL) NOPASSWD: ALL\n', mode: '0440' } };
     const files = {
       ...asking('/usr/bin/cat'),
+      '/etc/ssh/sshd_config.d/61-others.conf': { content: OTHER_COMMANDS },
       ...key,
       ...rule,
       ...limited('PrivateTmp=yes\nCapabilityBoundingSet=~CAP_SYS_BOOT'),

@@ -285,6 +285,19 @@ test('a change can remove the only administrator, but not all of several', async
   );
 });
 
+test('a shell that refuses logins locks an administrator, so not all of several can get one', async () => {
+  const root = folderWith({});
+  write(root, { '/etc/passwd': 'ada:x:1:1::/:/usr/sbin/nologin\nbob:x:2:2::/:/bin/false\n' });
+  const host = hostAt(root);
+  const reading = {
+    host: { ...host, programs: { ...host.programs, has: () => false } },
+    changed: new Set(['user ada', 'user bob']),
+  } as unknown as SignReading;
+  expect(await sudoSign.check(reading, 'ada', true, ['root', 'ada', 'bob'])).toEqual(
+    lost('the change leaves none of the administrators'),
+  );
+});
+
 test('a probe runs no command for keys that a user could replace', () => {
   const folder = folderWith({});
   write(folder, { '/keys': '' }, 0o755);

@@ -41,6 +41,14 @@ export const isRedeclared = ({ changed }: SignReading, user: string): boolean =>
 export const isRemoved = (reading: SignReading, user: string): boolean =>
   isRedeclared(reading, user) && !rowsOf(reading.host, 'passwd').has(user);
 
+export const hasShell = ({ host }: SignReading, user: string): boolean =>
+  !/\/(?:nologin|false)$/u.test(rowsOf(host, 'passwd').get(user)?.[6] ?? '');
+
+/** The change lets the account expire, or gives it a shell that refuses logins. */
+export const isLocked = (reading: SignReading, user: string, hadShell = true): boolean =>
+  isRedeclared(reading, user) &&
+  (Boolean(rowsOf(reading.host, 'shadow').get(user)?.[7]) || (hadShell && !hasShell(reading, user)));
+
 export interface SudoResult {
   /** A rule lets the user run any command. */
   readonly isAllowed: boolean;

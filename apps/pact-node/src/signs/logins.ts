@@ -9,7 +9,14 @@ import { cached } from '../scene.ts';
 import { messageOf } from '../messages.ts';
 import { statOf } from '../system/files.ts';
 import { accessStamp, isMissing, readLocal } from './access-files.ts';
-import { administrators, isAboutAccess, isRedeclared, isRemoved, namedInSudoers } from './administrators.ts';
+import {
+  administrators,
+  isAboutAccess,
+  isLocked,
+  isRedeclared,
+  isRemoved,
+  namedInSudoers,
+} from './administrators.ts';
 import { answersFor, INTENDED, lost, type Loss, type SignReading, type Sign } from './sign.ts';
 import { hasTraceOf, keyFilesOf, keysIn, readKeyFiles, runKeyCommand } from './ssh-keys.ts';
 import { offersKeyExchange, tryLogin } from './ssh-probe.ts';
@@ -108,14 +115,12 @@ async function lossIfForced(reading: SignReading, user: string, { client }: Logi
 
 /** A declaration can lock an account, give it a shell that refuses logins, or end its keys. */
 function isClosed(reading: SignReading, user: string): boolean {
-  const { host, changed } = reading;
-  const shell = rowsOf(host, 'passwd').get(user)?.[6] ?? '';
-  const isLocked = Boolean(rowsOf(host, 'shadow').get(user)?.[7]) || /\/(?:nologin|false)$/u.test(shell);
+  const { changed } = reading;
   const keys = `${KEYS_FOLDER}/${user}`;
   return (
     user !== 'root' &&
     (isRemoved(reading, user) ||
-      (isRedeclared(reading, user) && isLocked) ||
+      isLocked(reading, user) ||
       (changed.has(`file ${keys}`) && !changed.has(`absent ${keys}`) && statOf(keys) === undefined))
   );
 }
@@ -147,7 +152,7 @@ async function compare(
   if (damaged !== undefined) return lost(now.complaint ?? `sshd refuses the key ...${damaged.slice(-12)}`);
   if (refused.length > 0 && now.acceptedKeys.length === 0)
     return lost(now.complaint ?? 'sshd no longer accepts any key');
-  const missing = before.programs.find((program) => !now.programs.includes(program));
+  const missing = before.programs.find((program) => now.programs?.includes(program) === false);
   const isRemovedProgram = missing !== undefined && !reading.host.programs.has(missing.replace(/ .*/u, ''));
   return missing === undefined || isRemovedProgram ? undefined : lost(`the PATH lacks ${missing}`);
 }
@@ -173,7 +178,7 @@ export const loginSign: Sign<Login> = {
       if ((keys.length === 0 && !clients.has(user)) || isForced(settings)) return undefined;
       const known = clients.get(user) ?? clients.get('root');
       const client = known ?? ownAddress();
-      const { loss, acceptedKeys, programs } = await tryLogin(reading, settings, { user, client, keys });
+      const { loss, acceptedKeys, programs = [] } = await tryLogin(reading, settings, { user, client, keys });
       const works = loss === undefined && (acceptedKeys.length > 0 || clients.has(user));
       return works ? { client, isGuessed: known === undefined, keyFiles, acceptedKeys, programs } : undefined;
     };

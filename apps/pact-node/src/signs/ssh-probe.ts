@@ -20,8 +20,10 @@ export interface LoginResult {
   /** Undefined if the shell of the user has run. */
   readonly loss: Loss | undefined;
   readonly acceptedKeys: readonly string[];
-  /** The programs that a command, and then a login shell, have found in their PATH. */
-  readonly programs: readonly string[];
+  /** The programs that a command, and then a login shell, have found in their PATH. Undefined if no shell can be tried. */
+  readonly programs: readonly string[] | undefined;
+  /** sshd has not accepted the key of the probe. */
+  readonly refusesProbe: boolean;
   /** The first message of sshd or PAM that is not routine. */
   readonly complaint: string | undefined;
 }
@@ -36,7 +38,7 @@ const SCRIPT = [
   "ssh-keygen -q -t \"$type\" -N '' -C '' -f key && read -r key <key.pub || exit",
   // A Match block can keep the command of the site in effect. The key then gets in with a certificate.
   'case $way in *certificate) ssh-keygen -q -s key -I probe -n "$user" key.pub && cp key.pub /tmp/ca.pub || exit',
-  'set -- "$@" -o TrustedUserCAKeys=/tmp/ca.pub -o AuthorizedPrincipalsFile=none;; esac',
+  'set -- "$@" -o TrustedUserCAKeys=/tmp/ca.pub -o AuthorizedPrincipalsCommandUser=root -o "AuthorizedPrincipalsCommand=/bin/echo %u";; esac',
   'case $way in terminal*) tty=-tt;; *) tty=-T;; esac',
   '[ "$way" = keys ] || set -- "$@" -o AuthorizedKeysCommandUser=root -o "AuthorizedKeysCommand=/bin/echo $key"',
   // The startup files in /etc run, and must not write to the disks.
@@ -70,17 +72,23 @@ const cheapFirst = (methods: string): string =>
 
 /**
  * `settings` apply to this user. The key of the probe takes the place of an `AuthorizedKeysCommand`, so another connection asks
- * about the keys of that. An sshd without some capabilities can fail only with a terminal, which takes one more.
+ * about the keys of that. An sshd with limits can fail only with a terminal, which takes one more.
  */
 export async function tryLogin(
   reading: SignReading,
   settings: SshdSettings,
   attempt: LoginAttempt,
 ): Promise<LoginResult> {
-  const login = await connectInRoom(reading, settings, attempt, 'shell');
+  const plain = await connectInRoom(reading, settings, attempt, 'shell');
+  const proof = plain.refusesProbe ? '+certificate' : '';
+  const login = proof === '' ? plain : await connectInRoom(reading, settings, attempt, `shell${proof}`);
+  // A Match block can also override the settings for the certificate. The user's keys are then the only evidence.
+  if (login.refusesProbe && login.acceptedKeys.length > 0)
+    return { ...login, loss: undefined, programs: undefined };
   if (login.loss !== undefined) return login;
-  if ((await limitsOfSessions(reading)).dropped !== '' && settingOf(settings, 'permittty') === 'yes') {
-    const { loss } = await connectInRoom(reading, settings, { ...attempt, keys: [] }, 'terminal');
+  const { view, dropped } = await limitsOfSessions(reading);
+  if ((view.length > 0 || dropped !== '') && settingOf(settings, 'permittty') === 'yes') {
+    const { loss } = await connectInRoom(reading, settings, { ...attempt, keys: [] }, `terminal${proof}`);
     if (loss !== undefined) return { ...login, loss };
   }
   if (!hasKeyCommand(settings) || login.acceptedKeys.length === attempt.keys.length) return login;
@@ -92,8 +100,9 @@ async function connectInRoom(
   reading: SignReading,
   settings: SshdSettings,
   { user, client, keys }: LoginAttempt,
-  way: 'keys' | 'shell' | 'terminal',
+  way: 'keys' | `${'shell' | 'terminal'}${'' | '+certificate'}`,
 ): Promise<LoginResult> {
+  const hasTerminal = way.startsWith('terminal');
   const algorithms =
     settingOf(settings, 'pubkeyacceptedalgorithms') + settingOf(settings, 'pubkeyacceptedkeytypes');
   const tries = settingOf(settings, 'maxauthtries') === '0' ? 0 : keys.length + 3;
@@ -104,12 +113,11 @@ async function connectInRoom(
     programs: ['ssh', 'ssh-keygen', 'ip', 'nsenter'],
     files: {
       ...Object.fromEntries(keys.map((key, at) => [`${String(at)}.pub`, `${key}\n`])),
-      command:
-        way === 'terminal'
-          ? 'echo; echo pact-ran with a terminal\n'
-          : `${SHELL_PROBE('a command')}; exec "$SHELL" -l\n`,
+      command: hasTerminal
+        ? 'echo; echo pact-ran with a terminal\n'
+        : `${SHELL_PROBE('a command')}; exec "$SHELL" -l\n`,
       disks: `${mountPoints('disk').join('\n')}\n`,
-      input: way === 'terminal' ? '' : `${SHELL_PROBE('a login shell')}\n`,
+      input: hasTerminal ? '' : `${SHELL_PROBE('a login shell')}\n`,
     },
     args: [
       ...[
@@ -121,7 +129,7 @@ async function connectInRoom(
       cheapFirst(settingOf(settings, 'kexalgorithms')),
       cheapFirst(settingOf(settings, 'hostkeyalgorithms')),
       keys.map((_, at) => `-i ${String(at)}.pub`).join(' '),
-      way !== 'keys' && hasKeyCommand(settings) ? `${way}+certificate` : way,
+      way,
       (await limitsOfSessions(reading)).dropped,
       ...commandOfSshd(reading.host),
       '-i',
@@ -130,7 +138,7 @@ async function connectInRoom(
   });
   const complaint = missingModuleIn(log) ?? log.find((line) => !ROUTINE.test(line));
   const printed = lastLineOf((stdout || output).replaceAll(CLIENT_NOISE, ''));
-  const hasRun = (way === 'terminal' ? ['with a terminal'] : ['a command', 'a login shell']).every((kind) =>
+  const hasRun = (hasTerminal ? ['with a terminal'] : ['a command', 'a login shell']).every((kind) =>
     stdout.includes(`\npact-ran ${kind}`),
   );
   const failure = status === TIMED_OUT ? NO_ANSWER : lost(complaint ?? (printed || 'the shell ends at once'));
@@ -138,6 +146,7 @@ async function connectInRoom(
     loss: hasRun ? undefined : failure,
     acceptedKeys: keys.filter((_, at) => stdout.includes(`Server accepts key: ${String(at)}.pub `)),
     programs: Array.from(stdout.matchAll(/^pact-found (.*)/gmu), ([, program = '']) => program),
+    refusesProbe: stdout.includes(': Permission denied (') && !stdout.includes('Server accepts key: key'),
     complaint,
   };
 }

@@ -1,18 +1,16 @@
 /** sudo for root and the administrators. */
-import { rowsOf } from '../kinds/accounts/database.ts';
 import { accessStamp } from './access-files.ts';
 import {
   administrators,
+  hasShell,
   isAboutAccess,
+  isLocked,
   isRedeclared,
   isRemoved,
   namedInSudoers,
   trySudo,
 } from './administrators.ts';
 import { answersFor, INTENDED, lost, type Loss, type Sign, type SignReading } from './sign.ts';
-
-const isLocked = (reading: SignReading, user: string): boolean =>
-  isRedeclared(reading, user) && Boolean(rowsOf(reading.host, 'shadow').get(user)?.[7]);
 
 /** One lost line of a site file can end the declarations of all administrators. `all` had the sign before the change. */
 async function declaredLoss(reading: SignReading, all: readonly string[]): Promise<Loss> {
@@ -21,18 +19,21 @@ async function declaredLoss(reading: SignReading, all: readonly string[]): Promi
   return isAnyLeft ? INTENDED : lost('the change leaves none of the administrators');
 }
 
-export const sudoSign: Sign<true> = {
+/** Records whether the user has a shell. An account of a service can use sudo without one. */
+export const sudoSign: Sign<boolean> = {
   stamp: accessStamp,
   words: (user) => [`${user} could use sudo`, 'cannot'],
   async record(reading) {
     if (!reading.host.programs.has('sudo')) return new Map();
     const others = await administrators(reading);
     const users = isAboutAccess(reading) || others.length === 0 ? ['root', ...others] : others;
-    return answersFor(users, async (user) => (await trySudo(reading, user)).loss === undefined || undefined);
+    return answersFor(users, async (user) =>
+      (await trySudo(reading, user)).loss === undefined ? hasShell(reading, user) : undefined,
+    );
   },
-  async check(reading, user, _, all) {
+  async check(reading, user, hadShell, all) {
     if (reading.changed.has('package sudo') && !reading.host.programs.has('sudo')) return INTENDED;
-    if (isLocked(reading, user) || isRemoved(reading, user)) return declaredLoss(reading, all);
+    if (isLocked(reading, user, hadShell) || isRemoved(reading, user)) return declaredLoss(reading, all);
     const { isAllowed, loss } = await trySudo(reading, user);
     if (isAllowed || user === 'root' || namedInSudoers(reading).includes(user)) return loss;
     // A change can take a user out of the rules, if it does so in the user's declaration, or if another administrator stays.
