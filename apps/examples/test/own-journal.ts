@@ -76,7 +76,7 @@ try {
   const lines = readFileSync('journal.ts', 'utf8').trimEnd().split('\n').length;
   equal(lines <= 30, true, `the example has ${String(lines)} lines`);
   for (const id of IDS) startExample(id);
-  await eventually(() => command(1, 'node', 'assign', 'n1', 'ml'));
+  await eventually(() => command(1, 'node', 'assign', 'n1', 'ml', '--create'));
   const leaderId = (await withClient(1, (client) => client.status())).leader_id ?? 0;
   const followers = IDS.filter((id) => id !== leaderId);
   const [follower = 0] = followers;
