@@ -4,6 +4,7 @@ import type { Host } from '../../system/host.ts';
 import { inBatches } from '../../system/programs.ts';
 import type { Circumstances } from '../kind.ts';
 import { rowsOf } from './database.ts';
+import { askDirectory } from './directory.ts';
 
 export interface Hiding {
   /** The account of the service that has the same name or ID. */
@@ -35,7 +36,7 @@ export async function hidingAmong(
   if (services.length === 0) return new Map();
   const remote: string[][] = [];
   for (const keys of inBatches(rows.flatMap(([name = '', , id = '']) => [name, id]))) {
-    const { stdout } = await host.programs.run('getent', [
+    const { stdout } = await askDirectory(host, 'getent', [
       '--service',
       `${table}:${services.join(' ')}`,
       table,

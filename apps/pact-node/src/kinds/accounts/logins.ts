@@ -2,6 +2,7 @@
 import { statSync } from 'node:fs';
 import { digestOf } from '@pact-journal/boot-files/internal/protocol';
 import type { Host } from '../../system/host.ts';
+import { askDirectory } from './directory.ts';
 import { settingOf, settingsFor, type SshdConfiguration, type SshdSettings } from './sshd.ts';
 
 /** The nodes share the home directories, but not the keys. */
@@ -46,7 +47,7 @@ async function barrierIn(host: Host, settings: SshdSettings, user: string): Prom
   if (!isNamed(allowed ?? ['*'], [user])) return 'AllowUsers without the user';
   if (!settings.has('allowgroups') && !settings.has('denygroups')) return undefined;
   const inside = host.root === '' ? [] : ['chroot', host.root];
-  const { status, stdout } = await host.programs.run('env', [...inside, 'id', '-Gnz', '--', user]);
+  const { status, stdout } = await askDirectory(host, 'env', [...inside, 'id', '-Gnz', '--', user]);
   if (status !== 0) return undefined;
   const groups = stdout.split('\0').slice(0, -1);
   if (isNamed(settings.get('denygroups') ?? [], groups)) return 'a group of the user in DenyGroups';
