@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto';
 import type { ComputeNodeId } from '@pact-journal/journal-state';
 import { planArchive } from './archive/node-archive.ts';
-import { buildArchive, type ArchivePlan, type BootArchive } from './archive/own-parts.ts';
+import { buildArchive, filesOfPlan, type ArchivePlan, type BootArchive } from './archive/own-parts.ts';
 import type { ArchiveFormat } from './archive/part.ts';
 import { changedNames, nodeItems, type NodeItems } from './bundle/changed-items.ts';
 import { bundleOf, type BootBundle } from './bundle/node-bundle.ts';
@@ -74,6 +74,12 @@ export class BootFiles {
   archive(nodeId: ComputeNodeId, { onlyPublic = false }: ArchiveOptions = {}): BootArchive {
     const config = this.#configOf(nodeId);
     return buildArchive(planArchive(config, identityFiles(config), onlyPublic, this.#slicer.lasting));
+  }
+
+  /** Returns the files of `archive`. @internal */
+  files(nodeId: ComputeNodeId): readonly SystemFile[] {
+    const config = this.#configOf(nodeId);
+    return filesOfPlan(planArchive(config, identityFiles(config), false, this.#slicer.lasting));
   }
 
   /** Like `archive`, but leaves the node's own part to `buildArchive`. It reads the journal at once. @internal */

@@ -1,12 +1,11 @@
 /** Finds what the archive of a node would have or lack, without building it. */
 import { emptyDelta, NO_VCLUSTER } from '@pact-journal/journal-state';
-import type { ComputeNodeId, FileResult, Scope } from '@pact-journal/journal-state';
+import type { ComputeNodeId, Scope } from '@pact-journal/journal-state';
 import { itemsOf } from './bundle/manifest.ts';
-import { hostnameFile } from './kinds/hostname.ts';
 import type { JournalWithFiles } from './slices.ts';
 import type { FileRules } from './kinds/files.ts';
 import { rulesOfNode, splitConfig } from './split.ts';
-import type { OmittedItem } from './system-file.ts';
+import { fileSpecOf, type OmittedItem } from './system-file.ts';
 import { templatesOf } from './templates/templates.ts';
 import { leftOutOf } from './translate.ts';
 
@@ -37,26 +36,16 @@ export class ArchiveCheck {
     return [...shared, ...leftOutOf(split.own(), { ...rules, read })];
   }
 
-  /** Returns undefined if the node gets no content for this path. */
-  fileOf(nodeId: ComputeNodeId, path: string): FileResult | undefined {
+  /** Returns what `pact-node` gets for the declarations of a path and of its parts. */
+  ofPath(nodeId: ComputeNodeId, path: string): ReturnType<typeof itemsOf> {
     const journal = this.#journal;
     const VCluster = journal.assignment(nodeId) ?? NO_VCLUSTER;
     const split = splitConfig(journal.effectiveConfig({ VCluster }), journal.nodeDelta(nodeId));
-    const item = journal.effectiveItem({ Node: nodeId }, 'files', path);
-    const config =
-      item === undefined
-        ? { ...split.shared(), ...split.own(), files: new Map() }
-        : { files: new Map([[path, item]]) };
-    const { items, leftOut } = itemsOf(config, {
-      ...rulesOfNode(journal, nodeId, split, false),
-      isDeclared: () => false,
-    });
-    if (item !== undefined && leftOut[0] !== undefined) return { problem: leftOut[0].reason };
-    const { content } =
-      [...items.flatMap(({ file }) => file ?? []), ...hostnameFile(nodeId, journal)].find(
-        (file) => file.path === path,
-      ) ?? {};
-    return content instanceof Uint8Array && item?.value !== null ? { content } : undefined;
+    const files = [...(split.shared().files ?? []), ...(split.own().files ?? [])].filter(
+      ([key, item]) => key === path || key === `${path}#${fileSpecOf(item).part}`,
+    );
+    const rules = { ...rulesOfNode(journal, nodeId, split, false), isDeclared: () => false };
+    return itemsOf({ files: new Map(files.sort(([one], [other]) => (one < other ? -1 : 1))) }, rules);
   }
 
   /** For a scope that has no nodes yet. Ignores templates, because they need a node. */

@@ -34,3 +34,26 @@ test('mistakes are errors, and a refused change leaves the site as it was', asyn
   });
   expect(() => site.file('login1', '/etc/a')).toThrow(/login1 does not get \/etc\/a: .*switch/u);
 });
+
+test('a test can read links, owners, edits, bytes and policies', async () => {
+  const site = await loadSite(SITE);
+  expect(site.journal.policy('compute').record_sessions).toEqual(['root']);
+  expect(site.entry('cpu001', '/etc/localtime')).toMatchObject({ type: 'link' });
+  expect(site.file('cpu001', '/etc/localtime')).toContain('zoneinfo');
+  await site.change({
+    vclusters: { compute: { policy: { two_person_approval: true, required_rollout: '1' } } },
+  });
+  const files = {
+    '/opt/a': { directory: true, mode: '2750', owner: 'slurm:root' },
+    '/opt/b': { lines: ['x'], part: 'one' },
+  };
+  await site.change({ vclusters: { compute: { files } } });
+  expect(site.journal.policy('compute')).toMatchObject({ two_person_approval: true, required_rollout: '1' });
+  expect(site.entry('cpu001', '/opt/a')).toMatchObject({
+    type: 'directory',
+    mode: 0o2750,
+    owner: 'slurm:root',
+  });
+  expect(site.entry('cpu001', '/opt/b')).toEqual({ type: 'edit', owner: '', content: Buffer.from('x\n') });
+  expect([site.file('cpu001', '/opt/a'), site.entry('login1', '/opt/a')]).toEqual(['', undefined]);
+});

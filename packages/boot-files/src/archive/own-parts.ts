@@ -1,6 +1,6 @@
 /** Builds the end of a node's archive from its plan. It reads no journal, so it can run in another process. */
 import { hash } from 'node:crypto';
-import { isShared, runsOf, share, type JoinedFile } from '../joined.ts';
+import { isShared, runsOf, share, wholeFile, type JoinedFile } from '../joined.ts';
 import { NO_FILES } from '../kinds/files.ts';
 import { fillSysctls } from '../kinds/kernel.ts';
 import type { SystemFile } from '../system-file.ts';
@@ -25,8 +25,7 @@ export interface BootArchive {
   read(format: ArchiveFormat): Promise<readonly Uint8Array[]>;
 }
 
-/** If the parts of the plan are packed, only their format can be read. */
-export function buildArchive({ shared, own }: ArchivePlan<ArchivePart | PackedPart>): BootArchive {
+function ownFiles({ shared, own }: ArchivePlan<unknown>): [readonly SystemFile[], readonly JoinedFile[]] {
   for (const { delivered } of shared.slices) share(delivered);
   const sysctls = shared.sysctls.map((template) => fillSysctls(template, own.sysctls));
   const all = sysctls.map(translatedSysctls);
@@ -37,10 +36,18 @@ export function buildArchive({ shared, own }: ArchivePlan<ArchivePart | PackedPa
     ({ path }) => !all.some((each) => each.declaredPaths.has(path)),
   );
   const files = [...generated, ...all.flatMap((each) => each.declared)];
-  const parts = [
-    ...shared.parts,
-    ...ownParts(files, [...sysctls.flatMap((each) => each.joined), ...records.joined]),
-  ];
+  return [files, [...sysctls.flatMap((each) => each.joined), ...records.joined]];
+}
+
+/** Returns the files of the archive. A later one replaces an earlier one with its path. */
+export function filesOfPlan(plan: ArchivePlan<ArchivePart>): readonly SystemFile[] {
+  const [files, joined] = ownFiles(plan);
+  return [...plan.shared.parts.flatMap((part) => part.files), ...files, ...joined.map(wholeFile)];
+}
+
+/** If the parts of the plan are packed, only their format can be read. */
+export function buildArchive(plan: ArchivePlan<ArchivePart | PackedPart>): BootArchive {
+  const parts = [...plan.shared.parts, ...ownParts(...ownFiles(plan))];
   const [base = '', ...others] = parts.map((part) => part.digest);
   const digests = [
     Buffer.from(base, 'hex').toString('base64url'),

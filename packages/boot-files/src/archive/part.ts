@@ -41,6 +41,8 @@ type Packed = Omit<PackedPart, 'digest'>;
  * sequence of blocks.
  */
 export class ArchivePart {
+  /** The files of a part that `of` has made. */
+  files: readonly SystemFile[] = [];
   readonly #encode: (container: Container) => readonly Uint8Array[];
   readonly #isDense: boolean;
   #tar: Uint8Array | undefined;
@@ -55,7 +57,7 @@ export class ArchivePart {
   }
 
   static of(files: readonly SystemFile[]): ArchivePart {
-    return new ArchivePart((container) => container.entries(files));
+    return Object.assign(new ArchivePart((container) => container.entries(files)), { files });
   }
 
   get tar(): Uint8Array {

@@ -12,7 +12,7 @@ export { renderedSteps, templatesOf } from '../templates/templates.ts';
 export { fileSpecOf, type OmittedItem } from '../system-file.ts';
 export { COMMAND_LINE_PATH, problemOfCommandLine } from '../command-line.ts';
 export { deviceOf } from '../mounts/names.ts';
-export { fileItems } from '../bundle/file-items.ts';
+export { fileItems, generatedItem } from '../bundle/file-items.ts';
 export type { ManifestItem } from '../bundle/item.ts';
 export { mountItems, unitItems } from '../bundle/system-items.ts';
 export { declaredFiles, REMOVED, type FileRules } from '../kinds/files.ts';

@@ -6,7 +6,13 @@ import {
   RULES_NEWEST,
   formatScope,
 } from '@pact-journal/journal-state';
-import type { ComputeNodeId, DeltaItem, NewConfigEntry, StateDelta } from '@pact-journal/journal-state';
+import type {
+  ComputeNodeId,
+  DeltaItem,
+  JournalCommand,
+  NewConfigEntry,
+  StateDelta,
+} from '@pact-journal/journal-state';
 import type { ChangePart } from '@pact-journal/journal-state/internal/commands';
 import { nativeSha256 } from '@pact-journal/journal-state/node';
 import { SiteConfigError } from '../errors.ts';
@@ -23,7 +29,7 @@ export interface KnownContent {
   readonly where?: string;
 }
 
-const AUTHOR = { principal: 'draft', principal_type: 'Human', role: PLATFORM_ADMIN } as const;
+export const AUTHOR = { principal: 'draft', principal_type: 'Human', role: PLATFORM_ADMIN } as const;
 const TIME = '2000-01-01T00:00:00.000Z';
 const UNREAD = Buffer.from('0\n');
 
@@ -59,14 +65,13 @@ export class Draft extends JournalState {
 
   /** The items of the plan must be complete. Throws if the rules refuse it. */
   commit(plan: Plan): void {
-    for (const change of changesOf(plan)) {
-      const { result } = this.apply({
-        time: TIME,
-        rules: RULES_NEWEST,
-        command: { type: 'CommitChange', author: AUTHOR, change },
-      });
-      if (result.type === 'ValidationError') throw refusal(result.reason);
-    }
+    for (const change of changesOf(plan)) this.execute({ type: 'CommitChange', author: AUTHOR, change });
+  }
+
+  /** Throws if the rules refuse the command. */
+  protected execute(command: JournalCommand): void {
+    const { result } = this.apply({ time: TIME, rules: RULES_NEWEST, command });
+    if (result.type === 'ValidationError') throw refusal(result.reason);
   }
 
   /** Returns a part without `Modify` items and conditions. Throws if a condition does not hold. */
