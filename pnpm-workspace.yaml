@@ -20,6 +20,7 @@ catalog:
   '@tanstack/preact-query': 5.107.1
   '@types/node': 24.19.2
   '@types/oidc-provider': 9.12.1
+  '@types/pg': 8.23.1
   axe-core: 4.14.1
   cli-progress: 3.12.0
   '@types/cli-progress': ^3.11.6
@@ -51,6 +52,7 @@ catalog:
   node-gyp: 13.1.0
   oidc-provider: 9.13.3
   openid-client: 6.9.1
+  pg: 8.23.1
   pino: 10.4.0
   pino-pretty: 13.2.0
   playwright-core: 1.66.1

@@ -59,7 +59,7 @@ suite system-members run=system_tests uses=user machine=faketime \
 suite system-monitoring run=system_tests uses=user machine='faketime prometheus util-linux' \
   tests="$tests/loki/ $tests/telemetry/ $tests/server/alarms/" \
   inputs="$src/loki/ $parts/loki-export/ $parts/alarms/ $parts/health/ $parts/metrics/ $parts/traces/ $server/deploy/prometheus/ $server/deploy/grafana/ packages/outgoing-http/ docs/operations/"
-suite system-libraries run=system_tests uses='user user-zstd' machine='g++ git make openssl python3' \
+suite system-libraries run=system_tests uses='user user-zstd' machine='g++ git make openssl postgresql python3' \
   tests='apps/examples/ packages/raft/ packages/raft-core/ packages/rpc-server/test/ packages/wal-storage/ packages/zstd/ scripts/test/' \
   inputs="$raft CONTRIBUTING.md apps/bench/ scripts/build-native.mjs scripts/fuzz.mjs scripts/prose.mjs scripts/readers/"
 

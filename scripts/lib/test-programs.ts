@@ -20,6 +20,7 @@ export const PACKAGES = {
   nmcli: 'network-manager',
   nodeset: 'clustershell',
   openssl: 'openssl',
+  pg_ctlcluster: 'postgresql',
   prlimit: 'util-linux',
   prometheus: 'prometheus',
   promtool: 'prometheus',

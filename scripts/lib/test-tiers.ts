@@ -35,8 +35,8 @@ const SYSTEM_ELSEWHERE = [
   'packages/zstd/test/implementations',
   'scripts/test/prose',
   // These start many processes or clusters.
-  'apps/examples/test/kv',
-  'packages/journal-cli/test/{cluster,emergency,endpoints,fields-at-boot,files,import-sequences,new-names}',
+  'apps/examples/test/{kv,postgres}',
+  'packages/journal-cli/test/{cluster,emergency,endpoints,fields-at-boot,files,import-sequences,load-site,new-names}',
   'packages/journal-cli/test/{effect,forms,promote,queries,questions,quick,site,storm,terminal}',
   'packages/raft/test/{equal-members,readme,start-raft}',
   'packages/raft-core/test/sim/mutants',
