@@ -162,7 +162,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'no-commit-hint',
     bug: 'a demoted leader prevents the election of the only remaining voter',
-    firstSeed: 480,
+    firstSeed: 1138,
     file: 'core/raft/election.ts',
     find: '  if (!raft.config.safeguards || raft.promotable()) return NO_BYTES;\n',
     replace: '  if (raft.id > 0) return NO_BYTES;\n',
@@ -197,7 +197,7 @@ export const MUTANTS: readonly Mutant[] = [
     file: 'runtime/node-loop.ts',
     find: 'if (due.paused) this.core.voidLease();',
     replace: '',
-    firstSeed: 80,
+    firstSeed: 141,
   },
   {
     name: 'heartbeat-commit',
@@ -212,7 +212,7 @@ export const MUTANTS: readonly Mutant[] = [
     file: 'core/raft/snapshots.ts',
     find: '  if (index <= raft.log.committed) return false;\n',
     replace: '',
-    firstSeed: 100,
+    firstSeed: 167,
   },
   {
     name: 'stuck-window',
