@@ -293,6 +293,7 @@ describe.each(MANAGERS)('%s', { timeout: 240_000 }, (manager) => {
       async () => {
         byHand('install libx.i686 legacy');
         await commit({ packages: { libx: '*', legacy: '1-1' } });
+        await ends('apply', 0);
         await ends('diff', 0);
         byHand('clean all');
         await manage();

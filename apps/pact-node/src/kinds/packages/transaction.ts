@@ -8,12 +8,14 @@ import { failureOf } from '../../system/programs.ts';
 import { goBack, versionIn, type PastTransaction } from './history.ts';
 import {
   byVersion,
+  differenceFrom,
   isAmong,
   withoutArchitecture,
   type InstalledPackages,
   type PackageManager,
   type PackageWishes,
 } from './manager.ts';
+import { installedOn } from './managers.ts';
 
 type PackagePlan = Awaited<ReturnType<PackageManager['plan']>>;
 
@@ -49,7 +51,7 @@ export async function refreshInTurn(
 export class PackageTransaction {
   readonly #scene: Scene;
   readonly #manager: PackageManager;
-  readonly #installed: InstalledPackages;
+  #installed: InstalledPackages;
   /** By the names without the architecture. */
   readonly #declared: PackageWishes;
   #wishes: PackageWishes = new Map();
@@ -138,12 +140,22 @@ export class PackageTransaction {
 
   /** Returns what it has tried to change, and the errors of the manager. */
   async run(
-    groups: readonly PackageWishes[],
+    wished: readonly PackageWishes[],
   ): Promise<{ readonly changes: PackageWishes; readonly errors: string }> {
-    const [{ host, bundle }, installed] = [this.#scene, this.#installed];
+    const { host, bundle, state } = this.#scene;
+    const arriving = wished.flatMap((group) => [...group]).filter(([, version]) => version !== NOT_INSTALLED);
+    const refresh = arriving.length > 0 ? await refreshInTurn(host, this.#manager, bundle.header) : '';
+    // Only the lists tell whether a foreign package is enough.
+    if (arriving.some(([name]) => this.#installed.has(`${name}.*`)))
+      this.#installed = await installedOn(host, bundle, state.originals);
+    const installed = this.#installed;
+    const groups = wished
+      .map(
+        (group) =>
+          new Map([...group].filter(([name, version]) => differenceFrom(version, installed.get(name)))),
+      )
+      .filter(({ size }) => size > 0);
     const all = new Map(groups.flatMap((group) => [...group]));
-    const needsLists = [...all.values()].some((version) => version !== NOT_INSTALLED);
-    const refresh = needsLists ? await refreshInTurn(host, this.#manager, bundle.header) : '';
     const past = historyOf(host);
     const isFree = (name: string, version: string): boolean =>
       !all.has(withoutArchitecture(name)) &&
