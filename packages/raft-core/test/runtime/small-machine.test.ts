@@ -41,6 +41,17 @@ it('writes and reads the stored format', async () => {
   for (const [key, value] of restored.state.map) expect(key).toBe(value);
 });
 
+it('keeps the holes and the named properties of an array', () => {
+  const byId = Object.assign([], { 4_000_000_000: 'a' });
+  const named = Object.assign(new Array<string>(2), { 0: 'b', name: 'c' });
+  const machine = holding([byId, named]);
+  expect(linesOf(machine).slice(1)).toEqual([
+    '["Sparse","length",4000000001,"4000000000","a"]',
+    '["Sparse","length",2,"0","b","name","c"]',
+  ]);
+  expect(machine.state.map((array) => Array.isArray(array))).toEqual([true, true]);
+});
+
 it('restores any plain value, also a deep or circular one', () => {
   const kinds = { withBigInt: true, withDate: true, withMap: true, withSet: true, withNullPrototype: true };
   const key = fc.oneof(fc.constantFrom('__proto__', '1', '0'), fc.string({ unit: 'binary' }));

@@ -10,6 +10,7 @@ const KINDS = {
   Object: () => ({}),
   Dictionary: () => Object.create(null) as object,
   Array: () => [],
+  Sparse: () => [],
   Map: () => new Map(),
   Set: () => new Set(),
   Date: () => new Date(0),
@@ -36,6 +37,8 @@ function lineOf(object: object): Line {
   const prototype = Object.getPrototypeOf(object) as object | null;
   const kind =
     prototype === null ? 'Dictionary' : (prototype.constructor as { name?: string } | undefined)?.name;
+  if (kind === 'Array' && !isDense(object as unknown[]))
+    return ['Sparse', 'length', (object as unknown[]).length, ...Object.entries(object as unknown[]).flat()];
   if (kind === 'Array' || kind === 'Set') return [kind, ...(object as Iterable<unknown>)];
   if (kind === 'Map') return [kind, ...[...(object as Map<unknown, unknown>)].flat()];
   if (kind === 'Date') return [kind, (object as Date).getTime()];
@@ -45,6 +48,12 @@ function lineOf(object: object): Line {
     'invalidArgument',
     `createStateMachine: a snapshot cannot store the ${kind ?? 'object'} in the state; use plain objects, arrays, maps, sets and dates`,
   );
+}
+
+/** Returns false for an array with holes or named properties. Names come after the indexes. */
+function isDense(array: readonly unknown[]): boolean {
+  const keys = Object.keys(array);
+  return keys.length === array.length && (keys.at(-1) ?? '-1') === String(array.length - 1);
 }
 
 export function decodeValue(texts: readonly string[]): unknown {
@@ -57,18 +66,19 @@ export function decodeValue(texts: readonly string[]): unknown {
     if (typeof tag === 'number') return objects[tag];
     return tag === 'bigint' ? BigInt(text) : Number(text);
   };
-  for (const [at, object] of objects.entries()) fill(object, lines[at]?.slice(1).map(decode) ?? []);
+  for (const [at, [kind, ...items]] of lines.entries()) fill(objects[at] as object, kind, items.map(decode));
   return objects[0];
 }
 
-function fill(object: object, items: readonly unknown[]): void {
+function fill(object: object, kind: Line[0], items: readonly unknown[]): void {
   if (object instanceof Date) object.setTime(items[0] as number);
   else if (object instanceof Set) for (const item of items) object.add(item);
-  else if (Array.isArray(object)) for (const item of items) object.push(item);
+  else if (kind === 'Array') for (const item of items) (object as unknown[]).push(item);
   else
     for (let at = 0; at < items.length; at += 2) {
       const [key, value] = [items[at], items[at + 1]];
       if (object instanceof Map) object.set(key, value);
+      else if (Array.isArray(object) && key === 'length') object.length = value as number;
       // An assignment would lose the key `__proto__`.
       else
         Object.defineProperty(object, key as string, {
