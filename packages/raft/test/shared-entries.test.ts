@@ -59,6 +59,15 @@ it('each write of one key has its own version', async () => {
   expect(new Set(seen.map(({ version }) => version)).size).toBe(20);
 });
 
+it('watch reports a value that a simultaneous write with maxBytes deletes', async () => {
+  const map = (await start()).shared.map<number>('n');
+  const seen: string[] = [];
+  map.watch(({ key, value }) => void seen.push(`${key} ${value}`));
+  await Promise.all(['a', 'b', 'c'].map((key) => map.set(key, 1, { maxBytes: 4 })));
+  await map.get('');
+  expect(seen).toEqual(['a 1', 'b 1', 'c 1', 'a undefined']);
+});
+
 it('small writes pass a small limit on the size of a proposal', async () => {
   const map = (await start({ proposalMaxBytes: 1_000 })).shared.map<number>('m');
   const results = await Promise.all(Array.from({ length: 100 }, (_, n) => map.set(String(n), n)));

@@ -106,9 +106,10 @@ export class GroupBuilder {
 
 const joinSets = (list: string): string => `${SETS}${list}]}`;
 
-/** A version is the index of an entry, so two writes of one key must not share one. */
+/** Versions and `watch` see only whole entries, so one entry must not change a key twice. `maxBytes` can change any key. */
 function sharingOf(command: Command, level: number): Sharing | undefined {
-  return command.type === 'set' && level >= 3 ? { subject: command.key, join: joinSets } : undefined;
+  if (command.type !== 'set' || command.maxBytes !== undefined || level < 3) return undefined;
+  return { subject: command.key, join: joinSets };
 }
 
 function outcomeOf({ result, index }: { result: Answer; index: number }): { answer: Answer; index: number } {
