@@ -10,7 +10,7 @@ import { isTemporary } from '../refusal.ts';
 import { bootstrapMeta, FOUNDING } from '../storage/recovery.ts';
 import { replacingGroup } from './hello.ts';
 
-/** A recovery skips at least this many, whatever the clock shows. */
+/** A recovery skips this many if the clock is behind. */
 const SKIPPED = { indexes: 2 ** 32, terms: 2 ** 20 };
 /** No group is faster, so numbers from the time of day also exceed the numbers of a recovery that was lost itself. */
 const PER_SECOND = { indexes: 1_000_000, terms: 10 };
@@ -18,16 +18,15 @@ const TIME_ORIGIN_MS = Date.UTC(2025, 0);
 /** Keeps indexes below 2^53 if the clock is wrong. */
 const SECONDS_MAX = 2 ** 32;
 
-const byTimeOfDay = (kind: keyof typeof SKIPPED): number =>
-  Math.floor(Math.min((Date.now() - TIME_ORIGIN_MS) / 1000, SECONDS_MAX) * PER_SECOND[kind]);
+/** The same data can be recovered again, and only the clock tells the two apart. So no number gets ahead of a right clock. */
+function after(used: number, kind: keyof typeof SKIPPED): number {
+  const now = Math.floor(Math.min((Date.now() - TIME_ORIGIN_MS) / 1000, SECONDS_MAX) * PER_SECOND[kind]);
+  return now > used ? now : used + SKIPPED[kind];
+}
 
 /** Returns where a restored group begins, as the end of its id: all members must agree on it, and they agree on the id. */
-function markAfter({ index, term }: SnapshotMeta): string {
-  // The same snapshot can be restored again, and only the clock tells the two apart.
-  const after = (used: number, kind: keyof typeof SKIPPED): number =>
-    byTimeOfDay(kind) > used ? byTimeOfDay(kind) : used + SKIPPED[kind];
-  return `@${after(index, 'indexes')}.${after(term, 'terms')}`;
-}
+const markAfter = ({ index, term }: SnapshotMeta): string =>
+  `@${after(index, 'indexes')}.${after(term, 'terms')}`;
 
 function positionIn(groupId: string): Pick<SnapshotMeta, 'index' | 'term'> | undefined {
   const mark = /^[^/]*@(\d+)\.(\d+)(?:\/|$)/u.exec(groupId);
@@ -86,8 +85,6 @@ export function skipLostEntries<Result>(
     offer(loop, { ...point, ...last }, highestTerm);
     return onEnd(false);
   }
-  const after = (used: number, kind: keyof typeof SKIPPED): number =>
-    Math.max(used + SKIPPED[kind], byTimeOfDay(kind));
   const index = toLogIndex(after(last.index, 'indexes'));
   save(loop, { ...point, index, term: toTerm(after(highestTerm, 'terms')) }, (stored) => {
     if (stored !== undefined) install(loop, stored);
