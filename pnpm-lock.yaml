@@ -1031,6 +1031,8 @@ importers:
         specifier: 'catalog:'
         version: 0.0.13
 
+  tests: {}
+
 packages:
 
   '@andrewbranch/untar.js@1.0.4':

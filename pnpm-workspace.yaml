@@ -1,6 +1,7 @@
 packages:
   - packages/*
   - apps/*
+  - tests
 
 # Every version in one place; packages say `catalog:`.
 catalog:

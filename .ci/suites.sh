@@ -33,7 +33,7 @@ suite first-start run='machine_run new user pact-journal/.ci/first-start.sh pact
   inputs="README.md pact-journal scripts/start.mjs scripts/lib/launch.mjs scripts/readme-tour.ts scripts/lib/tour.ts apps/pact-node/ packages/journal-cli/src/ $src/dev/ apps/examples/slurm-site/"
 suite failed-starts run='missing_after_installation new' uses='debian user' after=first-start \
   inputs="scripts/start.mjs $src/dev/"
-suite quick run="tests_there 'npm test'" uses=user tests='apps/ packages/ scripts/' \
+suite quick run="tests_there 'npm test'" uses=user tests='apps/ packages/ scripts/ tests/' \
   inputs='*.md proto/ surface/ pact-journal vitest.config.ts'
 
 suite system-auth run=system_tests uses=user machine='curl faketime openssl swtpm tpm2-tools wget' \
@@ -60,8 +60,8 @@ suite system-monitoring run=system_tests uses=user machine='faketime prometheus 
   tests="$tests/loki/ $tests/telemetry/ $tests/server/alarms/" \
   inputs="$src/loki/ $parts/loki-export/ $parts/alarms/ $parts/health/ $parts/metrics/ $parts/traces/ $server/deploy/prometheus/ $server/deploy/grafana/ packages/outgoing-http/ docs/operations/"
 suite system-libraries run=system_tests uses='user user-zstd' machine='g++ git make openssl postgresql python3' \
-  tests='apps/examples/ packages/raft/ packages/raft-core/ packages/rpc-server/test/ packages/wal-storage/ packages/zstd/ scripts/test/' \
-  inputs="$raft CONTRIBUTING.md apps/bench/ scripts/build-native.mjs scripts/fuzz.mjs scripts/prose.mjs scripts/readers/"
+  tests='apps/examples/ packages/raft/ packages/raft-core/ packages/rpc-server/test/ packages/wal-storage/ packages/zstd/ scripts/test/ tests/test/' \
+  inputs="$raft CONTRIBUTING.md apps/bench/ scripts/build-native.mjs scripts/fuzz.mjs scripts/prose.mjs tests/readers/"
 
 suite upgrade run=upgrade_tests uses=user machine='curl faketime git openssl systemd' tests="$tests/upgrade/ packages/raft/test/upgrade/" \
   inputs="apps/pact-node/ $server/deploy/pact- proto/ packages/journal-state/src/ packages/journal-client/src/ packages/raft/src/ $raft packages/journal/src/levels/ scripts/lib/release-setup.ts scripts/lib/built-release.ts"
@@ -73,17 +73,17 @@ suite conformance-exact run='npm run --silent conformance -- --exact' uses=works
 suite simulator run='npm run --silent sim -- --seeds 200' uses=workspace inputs='packages/raft-core/ scripts/sim.mjs'
 # One fault of each kind, with the server's usual election timeout, because the machine is busy.
 suite chaos run='npm run --silent chaos -- --faults 11 --tick-ms 160' uses=workspace host=golang-go \
-  inputs="scripts/chaos/ packages/raft/src/ $raft $parts/raft/"
-# Six of these seeds each find one of the plants. scripts/test/soak.test.ts names what else they must contain.
+  inputs="tests/chaos/ packages/raft/src/ $raft $parts/raft/"
+# Six of these seeds each find one of the plants. tests/test/soak.test.ts names what else they must contain.
 suite soak run="in_checkout 'npm run --silent soak -- --seed 703,1726,623,558,34,36,241,253,374,2444 --steps 40 --shorten 60'" uses=user machine=git after=first-start \
-  inputs="scripts/soak/ scripts/chaos/ apps/pact-node/src/ packages/journal-backup/src/export/ packages/journal-state/src/ $parts/secrets/ $parts/rollouts/ packages/journal/src/effect/"
+  inputs="tests/soak/ tests/chaos/ apps/pact-node/src/ packages/journal-backup/src/export/ packages/journal-state/src/ $parts/secrets/ $parts/rollouts/ packages/journal/src/effect/"
 suite cluster run='npm run --silent test:cluster' uses='debian workspace' host='clustershell dnsmasq-base iproute2 rsync' \
-  inputs="apps/pact-node/ scripts/cluster/ scripts/packaging/ apps/examples/slurm-site/ docs/getting-started/first-cluster.md"
+  inputs="apps/pact-node/ tests/cluster/ scripts/packaging/ apps/examples/slurm-site/ docs/getting-started/first-cluster.md"
 suite undo run='npm run --silent test:undo -- --changes 32' uses='debian workspace' host=iproute2 \
-  inputs="scripts/undo/ scripts/cluster/ scripts/packaging/ apps/pact-node/ packages/boot-files/src/ $parts/rollouts/"
+  inputs="tests/undo/ tests/cluster/ scripts/packaging/ apps/pact-node/ packages/boot-files/src/ $parts/rollouts/"
 # Only the vital signs catch the wrong mode of the folder of keys, and the mistake in PAM.
 suite campaign run='npm run --silent test:campaign -- --seed 2,3 --harmful 3 --good 2 --nodes 2' uses='debian workspace' host='iproute2 openssh-client' \
-  inputs='scripts/campaign/ scripts/cluster/ scripts/undo/member.ts apps/pact-node/ apps/examples/slurm-site/'
+  inputs='tests/campaign/ tests/cluster/ tests/undo/member.ts apps/pact-node/ apps/examples/slurm-site/'
 suite images run='npm run --silent test:images' uses='debian workspace' host='createrepo-c curl dnf dnf-plugins-core iproute2 mmdebstrap rpm' \
   tests="$tests/images/" inputs="apps/pact-node/ packages/boot-files/src/ scripts/lib/test-packages.ts"
 

@@ -9,7 +9,7 @@ import { command, ensureInstalled, pinnedNode, root, run, scriptArgs, sourceArgs
 await ensureInstalled();
 const [tier, ...args] = scriptArgs();
 if (['undo', 'campaign', 'linux', 'takeover'].includes(tier))
-  process.exit(await run(pinnedNode(), sourceArgs(`scripts/${tier}/main.ts`, ...args)));
+  process.exit(await run(pinnedNode(), sourceArgs(`tests/${tier}/main.ts`, ...args)));
 const namesFiles = args.some((arg, at) => !arg.startsWith('-') && !/^-[^=]*$/.test(args[at - 1] ?? ''));
 const tiers = namesFiles ? [] : [`--project=${tier}*`];
 if (!namesFiles) {
@@ -17,7 +17,7 @@ if (!namesFiles) {
   command(pinnedNode(), sourceArgs('scripts/lib/bundle-program.ts', bundle));
   process.env.PACT_TEST_BUNDLE = bundle;
 }
-if (tier === 'cluster') process.exit(await run(pinnedNode(), sourceArgs('scripts/cluster/main.ts', ...args)));
+if (tier === 'cluster') process.exit(await run(pinnedNode(), sourceArgs('tests/cluster/main.ts', ...args)));
 const reporters = ['--reporter=default', '--reporter=./scripts/lib/summary-reporter.mjs'];
 const filters = args.map((arg) => arg.replace(/^--under=/, ''));
 process.exitCode = await run('vitest', ['run', ...tiers, ...reporters, ...filters]);

@@ -43,7 +43,8 @@ const SYSTEM_ELSEWHERE = [
   'packages/rpc-server/test/through-workers',
   'packages/site-config/test/random-sites',
   'packages/wal-storage/test/kill',
-  'scripts/test/{contributing,readers}',
+  'scripts/test/contributing',
+  'tests/test/readers',
 ].map(testFiles);
 
 /** These run an earlier release, which is built from the git history. */
@@ -69,7 +70,9 @@ export const TIERS: readonly Tier[] = [
   {
     name: 'quick',
     include: [
-      ...['packages/*/test/**/*', 'apps/!(journal-server)/test/**/*', 'scripts/test/**/*'].map(testFiles),
+      ...['packages/*/test/**/*', 'apps/!(journal-server)/test/**/*', '{scripts,tests}/test/**/*'].map(
+        testFiles,
+      ),
       ...QUICK_IN_SERVER,
     ],
     exclude: [...SYSTEM_ELSEWHERE, UPGRADE],

@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { debianWith, RPM_SETTINGS } from '../../../../scripts/cluster/systems.ts';
+import { debianWith, RPM_SETTINGS } from '../../../../tests/cluster/systems.ts';
 import type { Image } from '../node/image.ts';
 
 export { debianWith };

@@ -4,7 +4,7 @@ import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, it } from 'vitest';
-import { RELEASE } from '../../../../scripts/cluster/systems.ts';
+import { RELEASE } from '../../../../tests/cluster/systems.ts';
 import {
   buildAptRepository,
   buildDnfRepository,

@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { PRETEND_SELINUX } from '../../../../scripts/cluster/systems.ts';
+import { PRETEND_SELINUX } from '../../../../tests/cluster/systems.ts';
 
 const PROGRAMS = join(import.meta.dirname, '../../../pact-node/src/system/programs.ts');
 

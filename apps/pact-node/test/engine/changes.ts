@@ -1,7 +1,7 @@
 /** Draws changes for the model of a node. */
 import { hash } from 'node:crypto';
 import { digestOf, encodeItem, parseItem, type SentFields } from '@pact-journal/boot-files/internal/protocol';
-import { pick, seeded } from '../../../../scripts/chaos/random.ts';
+import { pick, seeded } from '../../../../tests/chaos/random.ts';
 import type { Bundle } from '../../src/bundle/bundle.ts';
 import { UNIT } from './machine.ts';
 

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { build } from 'esbuild';
 import { beforeAll, expect, it, onTestFinished, vi } from 'vitest';
-import { plantedSource, PLANTS, type PlantedBug } from '../../../../scripts/undo/plants.ts';
+import { plantedSource, PLANTS, type PlantedBug } from '../../../../tests/undo/plants.ts';
 import { converge } from '../../src/apply/converge.ts';
 import type { Bundle } from '../../src/bundle/bundle.ts';
 import { bundleOf, drawChanges, file, type Change } from './changes.ts';

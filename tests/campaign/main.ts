@@ -1,0 +1,31 @@
+/**
+ * `npm run test:campaign`: rolls out random mistakes and good changes of the site of `init`, and lets a judge decide which of them
+ * do harm. It shares no code with pact-node. This part builds the image, and then starts run.ts in separate namespaces.
+ */
+import { join } from 'node:path';
+import { baseImage } from '../cluster/debian.ts';
+import { createSandbox, runInSandbox } from '../cluster/sandbox.ts';
+import { buildAptRepository } from '../../scripts/lib/test-packages.ts';
+import { command, pinnedNode, scriptArgs, sourceArgs } from '../../scripts/lib/workspace.mjs';
+import { writeDeb } from '../../scripts/packaging/deb.ts';
+import { stageNode } from '../../scripts/packaging/node-package.ts';
+import { readOptions } from './options.ts';
+import { PACKAGES } from './site.ts';
+
+readOptions(scriptArgs());
+const directory = createSandbox('pact-campaign-', ['openssh-client']);
+const image = join(directory, 'image');
+command(pinnedNode(), sourceArgs('scripts/lib/bundle-program.ts', join(directory, 'pact-journal.mjs')));
+command('cp', ['-a', baseImage(), image]);
+command('cp', [writeDeb(stageNode(join(directory, 'package'), '0.0.0'), directory), `${image}/tmp/node.deb`]);
+buildAptRepository(join(image, 'srv/repository'), PACKAGES);
+command('chroot', [
+  image,
+  'sh',
+  '-ec',
+  `dpkg --force-unsafe-io --install /tmp/node.deb
+  echo 'deb [trusted=yes] file:/srv/repository ./' >/etc/apt/sources.list
+  systemctl enable systemd-networkd
+  rm /etc/hostname /etc/resolv.conf`,
+]);
+process.exitCode = await runInSandbox('tests/campaign/run.ts', directory);

@@ -1,0 +1,69 @@
+/** The options of `npm run test:campaign`. */
+import { parseArgs } from 'node:util';
+import { fail } from '../../scripts/lib/workspace.mjs';
+
+export interface Options {
+  /** The changes take turns with them. */
+  readonly seeds: readonly number[];
+  readonly harmful: number;
+  readonly mistakes: number;
+  readonly good: number;
+  readonly nodes: number;
+  /** Names of changes, such as `m17` for a mistake and `g3` for a good change. */
+  readonly only: readonly string[] | undefined;
+  readonly shell: boolean;
+}
+
+const USAGE = `usage: npm run test:campaign -- [options]
+  --seed N,M     selects the changes. Several seeds take turns (default: 1)
+  --harmful N    make mistakes until this many have done harm (default: 60)
+  --mistakes N   but make at most this many
+  --good N       how many good changes (default: 140)
+  --nodes N      containers that work at once (default: 8)
+  --only m17,g3  replay these mistakes and good changes of the seed
+  --shell        with --only: open a shell on the node while it has the change`;
+
+const OPTIONS = {
+  seed: { type: 'string', default: '1' },
+  harmful: { type: 'string', default: '60' },
+  mistakes: { type: 'string', default: '1000000' },
+  good: { type: 'string', default: '140' },
+  nodes: { type: 'string', default: '8' },
+  only: { type: 'string' },
+  shell: { type: 'boolean', default: false },
+  help: { type: 'boolean', default: false },
+} as const;
+
+export function readOptions(args: string[]): Options {
+  try {
+    const { values } = parseArgs({ args, options: OPTIONS });
+    if (values.help) {
+      console.log(USAGE);
+      process.exit(0);
+    }
+    const only = values.only?.split(',');
+    if (only?.some((name) => !/^[mg][1-9]\d*$/u.test(name))) throw new Error('--only: expected m17 or g3');
+    if (values.shell && only === undefined) throw new Error('--shell needs --only');
+    const count = (
+      name: 'good' | 'harmful' | 'mistakes' | 'nodes' | 'seed',
+      min = 0,
+      max = 1e15,
+      text = values[name],
+    ): number => {
+      const value = /^\d+$/u.test(text) ? Number(text) : -1;
+      if (value >= min && value <= max) return value;
+      throw new Error(`--${name}: expected a number from ${min} to ${max}, but found "${values[name]}"`);
+    };
+    return {
+      seeds: values.seed.split(',').map((text) => count('seed', 0, 1e15, text)),
+      harmful: count('harmful'),
+      mistakes: count('mistakes'),
+      good: count('good'),
+      nodes: Math.min(count('nodes', 1, 64), values.shell ? 1 : (only?.length ?? Infinity)),
+      only,
+      shell: values.shell,
+    };
+  } catch (error) {
+    return fail(`${error instanceof Error ? error.message : String(error)}\n${USAGE}`, 2);
+  }
+}

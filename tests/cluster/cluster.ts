@@ -1,0 +1,73 @@
+/** The parts of the running cluster, and the steps that many checks share. */
+import assert from 'node:assert/strict';
+import type { ChildProcess } from 'node:child_process';
+import { quoted } from '../../scripts/lib/workspace.mjs';
+import type { Admin } from './admin.ts';
+import type { Machine } from './machine.ts';
+import type { Members } from './members.ts';
+import type { NodeName } from './network.ts';
+import { eventually } from './processes.ts';
+
+export interface Cluster {
+  readonly admin: Admin;
+  readonly dhcp: ChildProcess;
+  readonly members: Members;
+  readonly machines: Readonly<Record<NodeName, Machine>>;
+}
+
+/** Checks by their titles. They run in this order, and each one builds on those before it. */
+export type Checks = Readonly<Record<string, (cluster: Cluster) => Promise<void>>>;
+
+export const COMPUTE_NODES = ['cpu001', 'cpu002', 'cpu003'] as const;
+/** A busy machine must not make a node look silent. */
+export const ROLLOUT = '--rollout 1 --healthy-for 2s --silent-after 10m';
+
+export async function powerOn({ machines }: Cluster, nodes: readonly NodeName[]): Promise<void> {
+  for (const node of nodes) await machines[node].powerOn();
+}
+
+export async function reboot(cluster: Cluster, node: NodeName, boot = { keepDisk: false }): Promise<void> {
+  await cluster.machines[node].powerOff();
+  await cluster.machines[node].powerOn(boot);
+  await awaitBoot(cluster, [node]);
+}
+
+/** Returns the command that commits values to a node. */
+export function commit(node: NodeName, values: object, flags = ''): string {
+  return `printf %s ${quoted(JSON.stringify(values))} | pact-journal commit -f - --format json --node ${node} ${flags}`;
+}
+
+/** Waits until `status` shows a leader, and all members answer. */
+export async function awaitMembers({ admin }: Cluster): Promise<void> {
+  await eventually(async () => assert.doesNotMatch(await admin.run('pact-journal status'), /no answer/u));
+}
+
+/** Waits until the nodes follow the journal and run Slurm. */
+export async function awaitBoot({ admin, machines }: Cluster, nodes: readonly NodeName[]): Promise<void> {
+  for (const node of nodes) {
+    const units = `pact-node munge ${node === 'ctl1' ? 'slurmctld' : 'slurmd'}`;
+    await eventually(async () => {
+      assert.equal(await admin.on(node, `systemctl is-active ${units}`), 'active\nactive\nactive');
+      await admin.on(node, 'ss -Htn state established dport = 9443 | grep .');
+    }, machines[node].bootPatienceMs);
+  }
+}
+
+/** Asserts that commands print this text on each of the nodes. */
+export async function assertOn(
+  { admin }: Cluster,
+  nodes: readonly NodeName[],
+  script: string,
+  expected: string,
+): Promise<void> {
+  const printed = await Promise.all(nodes.map(async (node) => `${node}: ${await admin.on(node, script)}`));
+  assert.deepEqual(
+    printed,
+    nodes.map((node) => `${node}: ${expected}`),
+  );
+}
+
+/** Asserts that the output of `srun hostname` has exactly these nodes. */
+export function assertRanOn(output: string, nodes: readonly NodeName[]): void {
+  assert.deepEqual(output.match(/^\w+$/gmu)?.sort(), nodes, output);
+}
