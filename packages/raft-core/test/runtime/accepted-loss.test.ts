@@ -1,4 +1,4 @@
-import { afterEach, expect, it } from 'vitest';
+import { afterEach, expect, it, onTestFinished, vi } from 'vitest';
 import { toNodeId } from '../../src/core/ids.ts';
 import type { NodeId } from '../../src/core/types.ts';
 import { bytes, Cluster } from './cluster.ts';
@@ -54,4 +54,21 @@ it('skips nothing if a loss is accepted although enough members have their data'
   for (const node of cluster.nodes) node.acceptDataLoss();
   await commit('new');
   expect((await cluster.leader()).status().lastIndex).toBeLessThan(100);
+});
+
+it('follows the time of day after each loss, so that a later recovery gets above all numbers', async () => {
+  onTestFinished(() => void vi.useRealTimers());
+  cluster = await Cluster.start();
+  for (const seconds of [100_000, 100_060]) {
+    vi.setSystemTime(Date.UTC(2025, 0) + 1_000 * seconds);
+    await commit('old');
+    await cluster.converge();
+    for (const id of [ONE, TWO, THREE]) await cluster.crash(id);
+    for (const id of [TWO, THREE]) cluster.sites.delete(id);
+    for (const id of [ONE, TWO, THREE]) await restart(id);
+    cluster.node(ONE).acceptDataLoss();
+    await commit('new');
+    const { lastIndex, term } = (await cluster.leader()).status();
+    expect([Math.floor(lastIndex / 1_000_000), Math.floor(term / 10)]).toEqual([seconds, seconds]);
+  }
 });
