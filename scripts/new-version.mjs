@@ -35,6 +35,12 @@ const changes = files.sort().flatMap((file) => {
 });
 // A broken surface stops this command before it changes any file.
 await surface();
+// pact-node is private, and ships with the server.
+for (const file of files.map((name) => `.changeset/${name}`)) {
+  const text = read(file);
+  const instead = /^'@pact-journal\/journal-server':/m.test(text) ? '' : "'@pact-journal/journal-server'$1";
+  writeFileSync(join(root, file), text.replace(/^'@pact-journal\/pact-node'(:.*\n)/m, instead));
+}
 await runOrExit('changeset', ['version']);
 
 const { version } = JSON.parse(read('apps/journal-server/package.json'));

@@ -16,6 +16,7 @@ Another.
 `;
 const FIX = `---
 '@pact-journal/zstd': patch
+'@pact-journal/pact-node': patch
 ---
 
 A fix.
@@ -55,11 +56,11 @@ it('`pnpm new-version` moves the texts in .changeset to CHANGELOG.md, upgrade st
   expect(section?.trim().split('\n\n')).toEqual([
     version,
     '### Upgrading',
-    '- **zstd**: Restart.',
+    '- **zstd, pact-node**: Restart.',
     '### Incompatible changes',
-    '- **zstd**: A flag is refused.\n- **zstd, raft-core**: One line.\n  Another.',
+    '- **zstd, pact-node**: A flag is refused.\n- **zstd, raft-core**: One line.\n  Another.',
     '### Fixed',
-    '- **zstd**: A fix.',
+    '- **zstd, pact-node**: A fix.',
   ]);
   expect(String(output)).toContain(`surface record ${version}`);
   expect(existsSync(join(copy, '.changeset/test.md'))).toBe(false);
