@@ -33,6 +33,10 @@ const primaryGroup: ValueParser<string | number> = (value, where) => {
 /** Begins the path of the secret variable that the field `password` declares. */
 export const PASSWORDS = `${VARIABLES_FOLDER}password-of-user-`;
 
+/** The name of a variable has no dot. */
+export const passwordPath = (user: string): string =>
+  PASSWORDS + user.replaceAll('-', '--').replaceAll('.', '-_');
+
 /** Returns the table of that variable. No error quotes the value. */
 const password: ValueParser<Table> = (value, where) => {
   // A content is secret in all files that have it, so the tab keeps a `*` apart from other variables.
@@ -96,8 +100,7 @@ export function filesOfAccounts(
       given,
       where,
     );
-    // The name of a variable has no dot.
-    const variable = PASSWORDS + name.replaceAll('-', '--').replaceAll('.', '-_');
+    const variable = passwordPath(name);
     if (isTable(secret) && 'password_variable' in fields)
       throw new SiteConfigError(
         'invalidInput',

@@ -4,6 +4,7 @@ export {
   accountIn,
   accountPath,
   isAccountTable,
+  passwordPath,
   type AccountTable,
 } from '../input/accounts.ts';
 export { documentOf, sameItem } from '../input/configuration.ts';
