@@ -159,6 +159,29 @@ async function beforeEnrollment({ node }: Room): Promise<void> {
   );
 }
 
+async function formerValues(room: Room): Promise<void> {
+  const { node, member } = room;
+  await node.run('echo image >/srv/kept');
+  await member.command(
+    ['commit', '-f', '-', '--format=toml', '--global'],
+    'users.root.password = "$6$wide$a"',
+  );
+  await room.commit(
+    'users.root.password = "$6$narrow$b"\nfiles."/srv/grown" = { content = "", initial = true }',
+    [],
+  );
+  await room.follow();
+  await room.change('unset', 'users', 'root');
+  assert.match(await node.run('getent shadow root'), /^root:\$6\$wide\$a:/u);
+
+  await node.run('echo job >>/srv/grown');
+  await room.commit('files = { "/srv/kept" = { content = "whole" }, "/srv/grown" = { content = "whole" } }');
+  await room.commit('files."/srv/kept" = { content = "first", initial = true }');
+  assert.equal(await node.run('cat /etc/pact/state/manual/* /srv/kept'), 'job\nfirst');
+  await room.change('unset', 'files', '/srv/kept');
+  assert.equal(await node.run('cat /srv/kept'), 'image\n');
+}
+
 export const CHECKS: Readonly<Record<string, (room: Room) => Promise<void>>> = {
   'before the enrollment, check names the limits and changes nothing': beforeEnrollment,
   'a takeover from Ansible changes nothing, and a dropped right is gone': fromAnsible,
@@ -167,4 +190,5 @@ export const CHECKS: Readonly<Record<string, (room: Room) => Promise<void>>> = {
   'while the mirror hangs, an administrator logs in, and the node reports why it waits': hangingMirror,
   'the first and the last key work with ssh.socket': sshSocket,
   'a file that is a bind mount is reported as one': bindMount,
+  'a wider password and the original of an initial file return': formerValues,
 };

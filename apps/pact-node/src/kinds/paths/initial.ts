@@ -1,9 +1,9 @@
 /** A file that belongs to other programs once it exists. The node replaces or removes it only while it has its declared content. */
-import { INITIAL, parseItem } from '@pact-journal/boot-files/internal/protocol';
+import { FILE, INITIAL, LINK, parseItem } from '@pact-journal/boot-files/internal/protocol';
 import { NotApplied } from '../kind.ts';
 import { subjectOf } from '../mounts/covers.ts';
 import { fileKind, PATH_METHODS } from './file.ts';
-import { restorePath } from './originals.ts';
+import { formerItem, restorePath } from './originals.ts';
 import { unknownOwner } from './owners.ts';
 import { fingerprintOf } from './places.ts';
 import { declaredFingerprint, isSecret } from './rules.ts';
@@ -18,8 +18,12 @@ export const initialKind: typeof fileKind = {
     return (file, item) => {
       const facts = observe(file, item);
       const { line = '', replaces = line } = scene.state.records.get(item.id) ?? {};
-      const former = declaredFingerprint(parseItem(replaces)) ?? item.sha256;
-      const isOutdated = former !== item.sha256 && former === fingerprintOf(scene.host.root + file.path);
+      const isOutdated = [parseItem(replaces), formerItem(scene, file.path, FILE.type, LINK.type)]
+        .map(declaredFingerprint)
+        .some(
+          (former = item.sha256) =>
+            former !== item.sha256 && former === fingerprintOf(scene.host.root + file.path),
+        );
       return { ...facts, isEqual: facts.stat !== undefined && !isOutdated };
     };
   },

@@ -13,7 +13,13 @@ import {
   unlinkSync,
 } from 'node:fs';
 import { basename, dirname } from 'node:path';
-import { digestOf, FILE, parseItem } from '@pact-journal/boot-files/internal/protocol';
+import {
+  digestOf,
+  FILE,
+  INITIAL,
+  parseItem,
+  type BundleItem,
+} from '@pact-journal/boot-files/internal/protocol';
 import { messageOf, say } from '../../messages.ts';
 import type { Scene } from '../../scene.ts';
 import { copyPath } from '../../state/records.ts';
@@ -21,6 +27,7 @@ import { statOf, syncPath, targetOf } from '../../system/files.ts';
 import { stateFolderIn, type Host } from '../../system/host.ts';
 import { inBatches, mustRun } from '../../system/programs.ts';
 import { hasMasked } from '../../units/memory.ts';
+import { formerRecords } from '../accounts/removed.ts';
 import { NotApplied, type Sight } from '../kind.ts';
 import { subjectOf } from '../mounts/covers.ts';
 import { committedPaths, isDelivered, isGenerated, isSecretOfArchive } from './archives.ts';
@@ -109,14 +116,24 @@ export async function keepPath(
   return isSecret(item) || (await isAddition(scene.host, path)) ? null : { isUnknown: true };
 }
 
+/** Returns the item of one of these types that the path had when the run began. */
+export function formerItem({ state }: Scene, path: string, ...types: readonly string[]): BundleItem {
+  const record = types.map((type) => formerRecords(state).get(`${type}-${digestOf(path)}`)).find(Boolean);
+  return parseItem(record?.replaces ?? record?.line ?? '');
+}
+
 /**
  * Keeps the last manual version of a declared file, unless it is a secret. Users work on the paths of a store, so it keeps each
  * version, and also a file that has taken the place of a link or of nothing.
  */
-export function keepManualVersion({ item, declared: { path }, scene: { host, state } }: PathSight): void {
-  const applied = parseItem(state.records.get(item.id)?.replaces ?? '');
+export function keepManualVersion({ item, declared: { path }, scene }: PathSight): void {
+  const { host, state } = scene;
+  const replaces = state.records.get(item.id)?.replaces;
+  const applied = replaces === undefined ? formerItem(scene, path, INITIAL.type) : parseItem(replaces);
   const [file, isStore] = [host.root + path, host.state !== stateFolderIn(host.root)];
-  const isKept = isStore ? ![applied, item].some(isSecret) : FILE.read(applied)?.isSecret === false;
+  const isKept = isStore
+    ? ![applied, item].some(isSecret)
+    : (FILE.read(applied) ?? INITIAL.read(applied))?.isSecret === false;
   if (!isKept || statOf(file)?.isFile() !== true) return;
   const others = isStore ? Array.from(state.records.values(), ({ line }) => parseItem(line)) : [];
   const versions = [applied, item, ...others.filter(({ key }) => key === path)].map(declaredFingerprint);
