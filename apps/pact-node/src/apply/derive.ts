@@ -1,7 +1,6 @@
 /** Asks all kinds for the items and records that a run needs besides the declared ones. */
 import type { Bundle } from '../bundle/bundle.ts';
 import type { DerivedItem } from '../bundle/derived.ts';
-import { withParts } from '../kinds/paths/parts.ts';
 import { KINDS_BY_STAGE } from '../kinds/table.ts';
 import type { Scene } from '../scene.ts';
 
@@ -13,7 +12,8 @@ export async function recallRecords(scene: Scene): Promise<boolean> {
 }
 
 export async function derive(scene: Scene): Promise<Bundle> {
-  let bundle = withParts(scene);
+  let { bundle } = scene;
+  for (const kind of KINDS_BY_STAGE) bundle = kind.join?.({ ...scene, bundle }) ?? bundle;
   for (const kind of KINDS_BY_STAGE) bundle = (await kind.derive?.({ ...scene, bundle })) ?? bundle;
   return bundle;
 }

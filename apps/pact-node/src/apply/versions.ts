@@ -5,8 +5,8 @@ import {
   type BundleHeader,
   type BundleItem,
 } from '@pact-journal/boot-files/internal/protocol';
+import { withoutPart } from '../bundle/bundle.ts';
 import { isCommandJob } from '../jobs/commands.ts';
-import { withoutPart } from '../kinds/paths/parts.ts';
 import { cached } from '../scene.ts';
 import type { ItemRecord, Origin } from '../state/records.ts';
 

@@ -19,3 +19,6 @@ export const isDeliveryRecord = (path: string): boolean =>
 /** Returns an empty text unless the item has a content. */
 export const contentOf = ({ contents }: Pick<Bundle, 'contents'>, item: BundleItem): string =>
   contents.get(withContent(item)?.sha256 ?? '')?.toString() ?? '';
+
+/** Returns a path or the name of an item without `#NAME`. */
+export const withoutPart = (key: string): string => key.replace(/#[\w-]+$/u, '');

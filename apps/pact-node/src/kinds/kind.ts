@@ -153,6 +153,8 @@ export interface KindRules<Item extends BundleItem = BundleItem> {
 export interface KindHooks {
   /** Adds the records that the node has forgotten, and returns true if there is one. */
   recall?(scene: Scene): Promise<boolean>;
+  /** Combines declared items, before any kind derives from them. */
+  join?(scene: Scene): Bundle;
   /** Returns the bundle with the items that follow from the declared ones on this node. */
   derive?(scene: Scene): Eventually<Bundle>;
   /** Like `derive`, for items that depend on the result of the run. The run is repeated until they stay the same. */

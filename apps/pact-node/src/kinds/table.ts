@@ -16,6 +16,7 @@ import { directoryKind } from './paths/directory.ts';
 import { editKind } from './paths/edit.ts';
 import { absentKind, fileKind, linkKind } from './paths/file.ts';
 import { initialKind } from './paths/initial.ts';
+import { withParts } from './paths/parts.ts';
 import { purgeKind } from './paths/purge.ts';
 import { recorderKind } from './recording/items.ts';
 import { noteKind, omittedKind, problemKind, unknownKind } from './reports.ts';
@@ -35,7 +36,7 @@ const KINDS = [
   commandLineKind,
   tmpfileKind,
   homeKind,
-  withStores(editKind),
+  { ...withStores(editKind), join: withParts },
   withStores(purgeKind),
   withStores(absentKind),
   withStores(linkKind),

@@ -9,14 +9,11 @@ import {
   parseItem,
   type BundleItem,
 } from '@pact-journal/boot-files/internal/protocol';
-import type { Bundle } from '../../bundle/bundle.ts';
+import { withoutPart, type Bundle } from '../../bundle/bundle.ts';
 import { openFile, withDerived, type DerivedItem } from '../../bundle/derived.ts';
 import { groupedBy, type Scene } from '../../scene.ts';
 import { leftOut } from '../reports.ts';
 import { isSecret } from './rules.ts';
-
-/** Returns a path or the name of an item without `#NAME`. */
-export const withoutPart = (key: string): string => key.replace(/#[\w-]+$/u, '');
 
 const idOf = (path: string): string => `${EDIT.type}-${digestOf(path)}`;
 
