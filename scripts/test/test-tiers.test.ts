@@ -8,7 +8,10 @@ const [quick = [], ...others] = TIERS.map(({ include, exclude }) =>
 );
 
 it('every test file is in exactly one tier', () => {
-  const all = globSync('{apps,packages,scripts,tests}/**/*.test.ts', { cwd: root, exclude: ['**/node_modules'] });
+  const all = globSync('{apps,packages,scripts,tests}/**/*.test.ts', {
+    cwd: root,
+    exclude: ['**/node_modules'],
+  });
   expect([...quick, ...others.flat()].sort()).toEqual(all.sort());
 });
 
