@@ -111,7 +111,11 @@ async function raisesLevel(): Promise<void> {
   await mixed.cluster.node(last).kill('SIGTERM');
   const refused = mixed.launch(last, release);
   expect((await refused.exited).code).not.toBe(0);
-  expect(refused.log).toMatch(/start (?:the version that wrote it, or a newer one|a newer version)/u);
+  // Newer releases name both versions of the rules if they meet the level in the log, and not in a snapshot.
+  const inLog = `has version ${present.level}, but this package knows versions up to ${release.level}: stop here, and upgrade`;
+  expect(refused.log).toMatch(
+    new RegExp(`start (?:the version that wrote it, or a newer one|a newer version)|${inLog}`, 'u'),
+  );
 
   rmSync(refused.place.dataDir, { recursive: true });
   mixed.launch(last, release);
