@@ -59,6 +59,8 @@ export class SpaceGuard {
   #reason = '';
   /** The size of all proposals since that measurement. */
   #proposedBytes = 0;
+  /** The last measurement. A busy member can answer too late for the next one. */
+  #voters: readonly Voter[] = [];
   #refusal: string | undefined;
   #measuring: Promise<void> | undefined;
   #timer: NodeJS.Timeout | undefined;
@@ -121,7 +123,8 @@ export class SpaceGuard {
       members
         .filter(({ role }) => role !== 'learner')
         .map(async (member): Promise<Voter> => {
-          const found = await (member.id === nodeId ? disk() : ask(member));
+          const last = member.active === false ? undefined : this.#voters.find(({ id }) => id === member.id);
+          const found = (await (member.id === nodeId ? disk() : ask(member))) ?? last?.disk;
           return { id: member.id, disk: found, roomBytes: roomOf(member, found) };
         }),
     );
@@ -136,6 +139,7 @@ export class SpaceGuard {
 
   #conclude(roomBytes: number, voters: readonly Voter[]): void {
     const { alarms, log, abandon } = this.#options;
+    this.#voters = voters;
     const limits = voters.flatMap(({ id, disk, roomBytes: room }) =>
       disk !== undefined && room <= Math.max(0, roomBytes) ? [{ id, disk }] : [],
     );

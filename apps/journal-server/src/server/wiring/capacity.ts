@@ -32,7 +32,7 @@ export function capacityChecks(
       const answer = await leaderClient()
         .ask(member, journal.ClusterServiceDefinition.getStatus, {}, STATUS_TIMEOUT_MS)
         .catch(() => undefined);
-      memory.heard(member.id, answer?.alarms ?? []);
+      if (answer !== undefined || member.active === false) memory.heard(member.id, answer?.alarms ?? []);
       const lacksDescriptors = answer?.alarms.some(({ code }) => code === 'tooManyFiles') === true;
       return answer?.disk && { ...answer.disk, lacksDescriptors };
     },

@@ -73,6 +73,17 @@ test.each([
   expect(alarms.list().map(({ code }) => code)).toEqual(refusal === undefined ? [] : ['diskFull']);
 });
 
+test('a full member that answers too late still counts as full', async () => {
+  const free = [GIB, 0, 0] as (number | undefined)[];
+  const { guard, alarms } = lead(free);
+  await expect(guard.admit(1)).rejects.toMatchObject({ code: 8 });
+  free[1] = undefined;
+  await expect(guard.admit(1)).rejects.toThrow(/member 2 .*member 3 /);
+  expect(alarms.list()).toHaveLength(1);
+  free[1] = GIB;
+  await guard.admit(1);
+});
+
 test('proposals between two measurements count, and freed space is used at once', async () => {
   const free = [512 * MIB + 10_000];
   const { guard } = lead(free);
