@@ -116,7 +116,10 @@ export function describeFailure(error: unknown): Failure {
   if (!isRecord(error)) return { message: String(error), exitCode: EXIT_CODES.failed };
   const code = error['code'];
   const said = typeof error['message'] === 'string' ? error['message'] : JSON.stringify(error);
-  const message = systemFailure(error) ?? said;
+  // The journal calls each list "an array", even if a list is the right type. Its texts are part of its digest.
+  const message =
+    systemFailure(error) ??
+    said.replace(/(must be (?:left out|a command|a list without) .*), not an array/u, '$1');
   if (typeof code === 'string' && code.startsWith('commander.')) {
     return {
       message: oneLine(message).replace(/^error: /u, ''),

@@ -262,12 +262,15 @@ it('sets and removes wait_for and initial, and refuses them where they have no e
   await pact('set files /etc/db --no-initial --node n1 --run', ['']);
   expect(await specOf('/etc/db')).toBeUndefined();
   for (const [options, text] of [
-    ['--content a --wait-for db', 'the item has no run'],
+    ['--content a --wait-for db', /\(the item has no run\)$/mu],
+    ['--content a --check false', /must be a command with %s for the new file$/mu],
     ['--line a --initial', 'only a whole content has it'],
     ['--content a --part gpu', 'only lines or a block have it'],
     ['--line a --part a/b', 'a name of letters'],
-  ])
-    expect(await refusal(`set files /etc/new ${options} --node n1`)).toContain(text);
+  ] as const)
+    expect(await refusal(`set files /etc/new ${options} --node n1`)).toMatch(text);
+  const site = 'global.files."/etc/new" = { content = "a", wait_for = "db" }';
+  expect(await refusal('check - --format toml', [], site)).toMatch(/has no run\) \(line 1\)$/mu);
 });
 
 it.each(['"hunter2"', '["hunter2"]', '"hunter2', '{ content = "hunter2" }'])(

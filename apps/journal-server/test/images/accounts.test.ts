@@ -276,6 +276,35 @@ it.each<[string, (named: boolean) => object]>([
   expect(on('id -Gn dave')).toBe('dave adm sudo');
 });
 
+it('a move takes former rights away, whether or not the new virtual cluster declares them', async () => {
+  const [other, rule] = [`${name()}-other`, { content: 'erin ALL=(ALL) ALL\n' }];
+  on('useradd --groups adm,sudo dave; useradd --groups adm,sudo erin');
+  for (const file of ['named', 'unnamed']) image().put(`/etc/sudoers.d/${file}`, rule.content);
+  const rights = () => on('id -Gn dave; id -Gn erin; ls /etc/sudoers.d | grep named').split('\n');
+  await pact('node', 'assign', name(), other, '--create');
+  await commit({ users: { dave: {} } }, `--vcluster=${other}`);
+  await pact('node', 'assign', name(), name());
+  const grant = {
+    users: { dave: { groups: ['sudo'] }, erin: { groups: ['sudo'] } },
+    files: { '/etc/sudoers.d/named': rule, '/etc/sudoers.d/unnamed': { content: '# none\n' } },
+  };
+  const undo = await applies(grant);
+  await undo();
+  expect(rights()).toEqual(['dave adm sudo', 'erin adm sudo', 'named', 'unnamed']);
+  await applies(grant);
+  await pact('node', 'assign', name(), other);
+  await ends('apply', 0);
+  expect(rights()).toEqual(['dave adm', 'erin adm', 'unnamed']);
+});
+
+it('a node that has missed the end of a rollout takes a later drop for no undo', async () => {
+  on('useradd --groups sudo dave');
+  await applies({ users: { dave: { groups: ['sudo'] } } });
+  image().put('/etc/pact/state/rollout', '1\n');
+  await applies({ users: { dave: {} } });
+  expect(on('id -Gn dave')).toBe('dave');
+});
+
 it('neither an undone rollout nor a conflict drops a former membership', async () => {
   on('useradd --uid 2050 --groups sudo dave');
   await applies({ users: { dave: {} } });

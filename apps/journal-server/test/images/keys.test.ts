@@ -3,7 +3,7 @@ import { beforeEach, expect, it } from 'vitest';
 import { declaring } from '../node/declaring.ts';
 import { debianWith, inside, installDebian } from './debian.ts';
 
-const { applies, commit, ends, image } = declaring();
+const { applies, commit, ends, image, name, pact } = declaring();
 const debian = debianWith('openssh-server', 'openssh-client');
 const on = (script: string) => inside(image(), script);
 const [MAIN, FOLDER] = ['/etc/ssh/sshd_config', '/etc/ssh/sshd_config.d'];
@@ -129,6 +129,10 @@ it("a dropped key is reported while it is in the user's own file, but not after 
   for (const command of ['apply', 'diff'])
     expect(await ends(command, 1)).toContain(`still logs in: remove it from ${own}`);
   expect(working()).toBe('declared');
+  await applies({ users: declared() });
+  await pact('unset', 'users', 'root', '--vcluster', name());
+  for (const command of ['apply', 'apply'])
+    expect(await ends(command, 1)).toContain(`still logs in: remove it from ${own}`);
   await applies({ files: { [own]: { absent: true } } });
   expect(working()).toBe('');
 });

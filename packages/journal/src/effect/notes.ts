@@ -19,7 +19,7 @@ const CANNOT_DRAIN = `no way to drain: the rollout fails unless you declare ${ID
 
 const LASTING: Readonly<Partial<Record<Need, string>>> = {
   run: 'an undo runs a command again, but cannot take back what it has done',
-  sudo: 'a rule of sudo that a node had before its declaration needs `absent` to go',
+  sudo: 'another rule of sudo that a node had at that path needs `absent` to go',
   tmpfiles: 'an undo cannot take back the contents, ACLs and whole trees that tmpfiles.d has changed',
   udev: 'an undo cannot take back what a udev rule has set',
   package:

@@ -1,6 +1,6 @@
 /**
  * `POST /boot/NODE/declared`: before a node restores a path on shared storage, it asks whether other nodes still declare it.
- * With the type `before N`, it asks whether a declaration is older than that entry.
+ * With the type `undone N` or `dropped N`, it asks what became of the declaration that it had at that entry.
  */
 import { status } from '@grpc/grpc-js';
 import { fileSpecOf } from '@pact-journal/boot-files/internal/translation';
@@ -14,6 +14,7 @@ import { z } from 'zod';
 import { answerAs, type HttpResponse } from '../rpc/http-response.ts';
 import { nodeOf } from '../boots/http-boots.ts';
 import type { ServerMember } from '../member.ts';
+import { fateOf } from './fate.ts';
 
 const BODY_BYTES_MAX = 512 * 1024;
 const NODES_MAX = 500;
@@ -41,9 +42,6 @@ function declares(state: JournalState, Node: string, path: string, type: string)
   if (state.assignment(Node) === undefined || state.registry.get(Node)?.state === 'Revoked') return false;
   const journal = journalOfWave(state, Node);
   const item = journal.effectiveItem({ Node }, 'files', path);
-  // The output of a template can be newer than its declaration.
-  if (type.startsWith('before '))
-    return item !== undefined && item.set_by < Number(type.slice(7)) && fileSpecOf(item).template !== true;
   if (item !== undefined || type !== 'edit')
     return item !== undefined && typesOf(fileSpecOf(item)).includes(type);
   const { files } = journal.effectiveConfig({ Node });
@@ -62,7 +60,11 @@ async function answer(
   const { type, path, nodes } = parseQuestion(String(await request.body(BODY_BYTES_MAX)));
   // After an outdated yes, no node would restore the path.
   await member.lag.catchUp();
-  const isDeclared = nodes.some((node) => declares(member.journal(), node, path, type));
+  const [, fate, had] = /^(undone|dropped) (\d+)$/u.exec(type) ?? [];
+  const isDeclared =
+    fate === undefined
+      ? nodes.some((node) => declares(member.journal(), node, path, type))
+      : fateOf(member.journal(), nodeId, path, Number(had)) === fate;
   return [200, { 'content-type': 'text/plain' }, [Buffer.from(isDeclared ? 'yes\n' : 'no\n')]];
 }
 

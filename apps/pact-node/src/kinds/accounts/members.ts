@@ -8,7 +8,7 @@ import { NotApplied, STAGES, unless, type ItemKind } from '../kind.ts';
 import { accountTool, FROM_DIRECTORY, isFromEarlierSysusers, remoteRows, rowsOf } from './database.ts';
 import { membersOf } from './groups.ts';
 import { EXCLUSIVE, MEMBER } from './items.ts';
-import { isGrantUndone } from './rights.ts';
+import { isRightDropped } from './rights.ts';
 
 const isMember = (host: Host, [user = '', group = '']: readonly string[]): boolean =>
   membersOf(rowsOf(host, 'group').get(group)).includes(user);
@@ -16,16 +16,15 @@ const isMember = (host: Host, [user = '', group = '']: readonly string[]): boole
 const gpasswd = (host: Host, verb: 'add' | 'delete', user: string, group: string): Promise<void> =>
   accountTool(host, 'gpasswd', [`--${verb}`, user, '--', group]);
 
-/** Returns true if the declaration continues without the membership, and that is no undo. */
+/** Returns true if the declaration no longer names the membership, and that is no undo. */
 async function isDropped(scene: Scene, item: ItemOf<typeof MEMBER>): Promise<boolean> {
-  const [{ host, bundle, state }, { id, name, user, group, sysusersFile }] = [scene, item];
+  const [{ bundle, state }, { id, name, user, group, sysusersFile }] = [scene, item];
   const file = bundle.items.find((each) =>
     sysusersFile === undefined
       ? each.name === name && each.type === FILE.type && name === `files ${each.key}`
       : each.id === sysusersFile,
   );
-  if (file === undefined) return false;
-  const content = contentOf(bundle, file);
+  const content = file === undefined ? '{}' : contentOf(bundle, file);
   if (sysusersFile === undefined) {
     const { absent, groups, members } = JSON.parse(content) as UnixUser & UnixGroup;
     if (absent === true || groups?.includes(group) === true || members?.includes(user) === true) return false;
@@ -33,9 +32,7 @@ async function isDropped(scene: Scene, item: ItemOf<typeof MEMBER>): Promise<boo
     sysusersIn(content).some((line) => line.type === 'member' && line.name === user && line.group === group)
   )
     return false;
-  if (host.isOffline && scene.askJournal === undefined)
-    throw new Error('the node asks the journal about this membership after its start');
-  return !(await isGrantUndone(scene, file, state.records.get(id)?.began));
+  return isRightDropped(scene, name, state.records.get(id)?.began);
 }
 
 export const memberKind: ItemKind<
