@@ -12,10 +12,9 @@ import type {
 } from '@pact-journal/raft-core';
 import type { RefusalReason } from './codec/decode.ts';
 import { controlTypes } from './codec/types.ts';
-import { plain } from './codec/snapshot.ts';
 import { isRaftGrpcError, RaftGrpcError } from './errors.ts';
 import { featuresOf } from './features.ts';
-import { Lane as WireLane, RaftTransportServiceDefinition } from './gen/raft/v1/raft.ts';
+import { Lane as WireLane } from './gen/raft/v1/raft.ts';
 import type { Hello } from './gen/raft/v1/raft.ts';
 import type { CallerRefusal } from './inbound/caller-refusal.ts';
 import { ConnectedCallers } from './inbound/connected-callers.ts';
@@ -27,7 +26,7 @@ import { resolveOptions } from './options.ts';
 import type { GrpcTransportOptions, ResolvedTransportOptions } from './options.ts';
 import { helloFrom, openClient } from './outbound/calling.ts';
 import { PeerLink } from './outbound/peer-link.ts';
-import { ask, fetchSnapshot } from './outbound/snapshot-client.ts';
+import { fetchSnapshot } from './outbound/snapshot-client.ts';
 import type { CallerRefusalCounts, GrpcPeerStats, RefusalCounts } from './stats.ts';
 
 /** The size that raft-core counts for the smallest entry. */
@@ -184,7 +183,7 @@ export class GrpcTransport implements Transport {
     const host = {
       timings: this.#options.timings,
       hello: () => this.#hello(from, WireLane.UNSPECIFIED),
-      client: () => link.callClient(),
+      client: () => link.callClient().client,
     };
     return await fetchSnapshot(host, from, index, term, signal);
   }
@@ -203,8 +202,7 @@ export class GrpcTransport implements Transport {
     }
     const request = { hello: this.#hello(to, WireLane.UNSPECIFIED), data: Buffer.from(data) };
     try {
-      const { call } = RaftTransportServiceDefinition;
-      return plain((await ask(link.callClient(), call, request, timeoutMs, doing)).data);
+      return await link.callClient().call(request, timeoutMs, doing);
     } catch (error) {
       if (isRaftGrpcError(error, 'unavailable')) link.closeCalls();
       throw error;

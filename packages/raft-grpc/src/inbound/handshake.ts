@@ -16,7 +16,7 @@ interface Refusal {
 }
 
 type AnyCall =
-  | ServerDuplexStream<Buffer, unknown>
+  | ServerDuplexStream<unknown, unknown>
   | ServerUnaryCall<unknown, unknown>
   | ServerWritableStream<unknown, unknown>;
 

@@ -7,7 +7,7 @@ import type { ServiceDefinition } from '@grpc/grpc-js';
 import { RaftGrpcError } from '../errors.ts';
 import { RaftTransportServiceDefinition } from '../gen/raft/v1/raft.ts';
 import type { ResolvedTransportOptions } from '../options.ts';
-import { answerCall } from './call-service.ts';
+import { answerCall, answerCalls } from './call-service.ts';
 import { readCommitted } from './committed-service.ts';
 import type { InboundHost } from './host.ts';
 import { serveMessages } from './message-stream.ts';
@@ -76,6 +76,7 @@ function createService(host: InboundHost): Server {
     readSnapshot: readSnapshot.bind(undefined, host),
     readCommitted: readCommitted.bind(undefined, host),
     call: answerCall.bind(undefined, host),
+    calls: answerCalls.bind(undefined, host),
   };
   server.addService(definition, methods);
   return server;

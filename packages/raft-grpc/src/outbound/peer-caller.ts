@@ -1,17 +1,15 @@
-import type { Client } from '@grpc/grpc-js';
 import type { Member } from '@pact-journal/raft-core';
-import { plain } from '../codec/snapshot.ts';
-import { Lane, RaftTransportServiceDefinition } from '../gen/raft/v1/raft.ts';
+import { Lane } from '../gen/raft/v1/raft.ts';
 import { defaultLimits, defaultTimings } from '../options.ts';
 import type { GrpcTransportOptions } from '../options.ts';
+import { CallStreams } from './call-streams.ts';
 import { helloFrom, openClient } from './calling.ts';
 import type { CallerOptions } from './calling.ts';
-import { ask } from './snapshot-client.ts';
 
 /** Makes the calls of `GrpcTransport.call` from a process that is no member and has no port. @internal */
 export class PeerCaller {
   readonly #options: CallerOptions;
-  readonly #clients = new Map<string, Client>();
+  readonly #clients = new Map<string, CallStreams>();
 
   constructor(
     options: Pick<GrpcTransportOptions, 'id' | 'clusterId' | 'channelCredentials' | 'channelOptions'>,
@@ -26,12 +24,10 @@ export class PeerCaller {
     timeoutMs: number,
     signal: AbortSignal,
   ): Promise<Uint8Array> {
-    const client = this.#clients.get(to.address) ?? openClient(this.#options, to);
+    const client = this.#clients.get(to.address) ?? new CallStreams(openClient(this.#options, to));
     this.#clients.set(to.address, client);
     const hello = helloFrom(this.#options, { to: to.id, lane: Lane.UNSPECIFIED, address: '' });
-    const request = { hello, data: Buffer.from(data) };
-    const { call } = RaftTransportServiceDefinition;
-    return plain((await ask(client, call, request, timeoutMs, `calling node ${to.id}`, signal)).data);
+    return await client.call({ hello, data: Buffer.from(data) }, timeoutMs, `calling node ${to.id}`, signal);
   }
 
   /** Closes all connections. The next call opens a new one. */

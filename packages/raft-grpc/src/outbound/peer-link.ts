@@ -1,7 +1,7 @@
-import type { Client } from '@grpc/grpc-js';
 import type { NodeId } from '@pact-journal/raft-core';
 import type { PeerFeatures } from '../features.ts';
 import type { GrpcPeerStats } from '../stats.ts';
+import { CallStreams } from './call-streams.ts';
 import { Lane } from './lane.ts';
 import type { LaneHost } from './lane.ts';
 
@@ -17,7 +17,7 @@ export class PeerLink {
   softwareVersion = '';
   features: PeerFeatures | undefined;
   readonly #host: LaneHost;
-  #calls: { readonly client: Client; readonly idle: NodeJS.Timeout } | undefined;
+  #calls: { readonly client: CallStreams; readonly idle: NodeJS.Timeout } | undefined;
 
   constructor(peer: NodeId, address: string, host: LaneHost) {
     this.address = address;
@@ -32,9 +32,9 @@ export class PeerLink {
   }
 
   /** Returns the connection for snapshots and calls, and opens it if necessary. */
-  callClient(): Client {
+  callClient(): CallStreams {
     if (this.#calls === undefined) {
-      const client = this.#host.open();
+      const client = new CallStreams(this.#host.open());
       const idle = setTimeout(() => this.closeCalls(), CALLS_IDLE_MS);
       idle.unref();
       this.#calls = { client, idle };

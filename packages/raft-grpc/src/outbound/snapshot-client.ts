@@ -187,7 +187,11 @@ const codes: Readonly<Partial<Record<status, RaftGrpcErrorCode>>> = {
   [status.INVALID_ARGUMENT]: 'refused',
 };
 
-function asError(error: ServiceError, signal: AbortSignal | undefined, doing: string): RaftGrpcError {
+export function asError(
+  error: Pick<ServiceError, 'code' | 'details'>,
+  signal: AbortSignal | undefined,
+  doing: string,
+): RaftGrpcError {
   if (signal?.aborted === true)
     return new RaftGrpcError('aborted', `${doing}: cancelled by the caller`, signal.reason);
   return new RaftGrpcError(codes[error.code] ?? 'unavailable', `${doing}: ${error.details}`, error);

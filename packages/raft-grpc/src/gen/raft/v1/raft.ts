@@ -355,6 +355,22 @@ export interface CallResponse {
   data: Uint8Array;
 }
 
+/** A `CallRequest` on a stream. */
+export interface CallsRequest {
+  /** Who asks. */
+  hello:
+    | Hello
+    | undefined;
+  /** Only the programs know its format. */
+  data: Uint8Array;
+}
+
+/** A `CallResponse` on a stream. */
+export interface CallsResponse {
+  /** Only the programs know its format. */
+  data: Uint8Array;
+}
+
 function createBaseHello(): Hello {
   return {
     clusterId: "",
@@ -2222,6 +2238,128 @@ export const CallResponse: MessageFns<CallResponse> = {
   },
 };
 
+function createBaseCallsRequest(): CallsRequest {
+  return { hello: undefined, data: new Uint8Array(0) };
+}
+
+export const CallsRequest: MessageFns<CallsRequest> = {
+  encode(message: CallsRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.hello !== undefined) {
+      Hello.encode(message.hello, writer.uint32(10).fork()).join();
+    }
+    if (message.data.length !== 0) {
+      writer.uint32(18).bytes(message.data);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): CallsRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseCallsRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.hello = Hello.decode(reader, reader.uint32());
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.data = reader.bytes();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<CallsRequest>): CallsRequest {
+    return CallsRequest.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<CallsRequest>): CallsRequest {
+    const message = createBaseCallsRequest();
+    message.hello = (object.hello !== undefined && object.hello !== null) ? Hello.fromPartial(object.hello) : undefined;
+    message.data = object.data ?? new Uint8Array(0);
+    return message;
+  },
+};
+
+function createBaseCallsResponse(): CallsResponse {
+  return { data: new Uint8Array(0) };
+}
+
+export const CallsResponse: MessageFns<CallsResponse> = {
+  encode(message: CallsResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.data.length !== 0) {
+      writer.uint32(10).bytes(message.data);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): CallsResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseCallsResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.data = reader.bytes();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<CallsResponse>): CallsResponse {
+    return CallsResponse.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<CallsResponse>): CallsResponse {
+    const message = createBaseCallsResponse();
+    message.data = object.data ?? new Uint8Array(0);
+    return message;
+  },
+};
+
 /**
  * A peer's inbound side. Every node serves it on its peer port and calls it on all others; nothing is sent back on a
  * stream but the handshake's answer, because the other side has streams of its own.
@@ -2288,6 +2426,16 @@ export const RaftTransportServiceDefinition = {
     responseSerialize: (value: CallResponse): Buffer => asBuffer(CallResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): CallResponse => CallResponse.decode(value),
   },
+  /** Like `Call`, for one request after the other. A failure ends the stream. Earlier versions have only `Call`. */
+  calls: {
+    path: "/raft.v1.RaftTransportService/Calls" as const,
+    requestStream: true as const,
+    responseStream: true as const,
+    requestSerialize: (value: CallsRequest): Buffer => asBuffer(CallsRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): CallsRequest => CallsRequest.decode(value),
+    responseSerialize: (value: CallsResponse): Buffer => asBuffer(CallsResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): CallsResponse => CallsResponse.decode(value),
+  },
 } as const;
 
 export interface RaftTransportServiceServer extends UntypedServiceImplementation {
@@ -2307,6 +2455,8 @@ export interface RaftTransportServiceServer extends UntypedServiceImplementation
    * answers none.
    */
   call: handleUnaryCall<CallRequest, CallResponse>;
+  /** Like `Call`, for one request after the other. A failure ends the stream. Earlier versions have only `Call`. */
+  calls: handleBidiStreamingCall<CallsRequest, CallsResponse>;
 }
 
 export interface RaftTransportServiceClient extends Client {
@@ -2375,6 +2525,10 @@ export interface RaftTransportServiceClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: CallResponse) => void,
   ): ClientUnaryCall;
+  /** Like `Call`, for one request after the other. A failure ends the stream. Earlier versions have only `Call`. */
+  calls(): ClientDuplexStream<CallsRequest, CallsResponse>;
+  calls(options: Partial<CallOptions>): ClientDuplexStream<CallsRequest, CallsResponse>;
+  calls(metadata: Metadata, options?: Partial<CallOptions>): ClientDuplexStream<CallsRequest, CallsResponse>;
 }
 
 export const RaftTransportServiceClient = makeGenericClientConstructor(
