@@ -19,7 +19,7 @@ const decoder = new TextDecoder();
 
 type CallableNode = Pick<RaftNode<unknown>, 'proposeInOrder' | 'status' | 'addLearner' | 'remove'>;
 type Caller = Pick<GrpcTransport, 'call'>;
-type Deliver = (batch: readonly Uint8Array[]) => Promise<void>;
+type Deliver = (batch: readonly Uint8Array[], from: NodeId) => Promise<void>;
 
 /** Answers with an empty text, or with why the call failed. `deliver` replaces proposing on this node. */
 export async function answerCall(
@@ -31,8 +31,8 @@ export async function answerCall(
 ): Promise<Uint8Array> {
   const data = request.subarray(1);
   try {
-    if (request[0] === PROPOSE) await deliver([data]);
-    else if (request[0] === PROPOSE_BATCH) await deliver(unpackFrames(data));
+    if (request[0] === PROPOSE) await deliver([data], from);
+    else if (request[0] === PROPOSE_BATCH) await deliver(unpackFrames(data), from);
     else if (request[0] === REJOIN && removed?.has(from) === true)
       throw new RaftError('membershipInvalid', 'a program has removed this member; restart it to join again');
     else if (request[0] === JOIN || request[0] === REJOIN)

@@ -39,6 +39,8 @@ export interface ClientHooks {
   applied(sender: string): void;
   /** Returns what the leader puts into the log for a proposal, or throws `invalidArgument`. */
   admit?: (entry: Uint8Array) => Uint8Array;
+  /** Returns true if only the sender of a proposal waits for it. */
+  concernsOnlySender?: (entry: Uint8Array) => boolean;
 }
 
 const MEMBERSHIP_INTERVAL_MS = 1_000;
@@ -93,8 +95,12 @@ export async function startMember<Result>(
       ? (refusedJoin ?? explainMissingLeader(participation, refusals, options.restoreFrom !== undefined))
       : (describeTransfer() ?? `the leader is member ${leaderId}`);
   };
-  const proposeHere = (batch: readonly Uint8Array[]): Promise<void> =>
-    node.proposeInOrder(clients?.admit === undefined ? batch : batch.map(clients.admit));
+  const { concernsOnlySender = () => false } = clients ?? {};
+  const proposeHere = (batch: readonly Uint8Array[], from = id): Promise<void> =>
+    node.proposeInOrder(
+      clients?.admit === undefined ? batch : batch.map(clients.admit),
+      batch.every(concernsOnlySender) ? from : undefined,
+    );
   let { leaderId } = node.status();
   const deliver = async (batch: readonly Uint8Array[]): Promise<void> => {
     try {

@@ -1,5 +1,6 @@
 import { expect, it, onTestFinished } from 'vitest';
 import type { MapEntry } from '../src/index.ts';
+import { linkTo } from './link.ts';
 import { freeAddresses, LocalGroup } from './local-group.ts';
 
 async function start(nodeOptions = {}) {
@@ -72,4 +73,31 @@ it('small writes pass a small limit on the size of a proposal', async () => {
   const map = (await start({ proposalMaxBytes: 1_000 })).shared.map<number>('m');
   const results = await Promise.all(Array.from({ length: 100 }, (_, n) => map.set(String(n), n)));
   expect(results).toEqual(Array(100).fill(true));
+});
+
+it('a client that writes without pause gets each result and refusal', async () => {
+  const { group, shared } = await start({ proposalMaxBytes: 1_000 });
+  const map = (await group.connect()).map<string>('m');
+  const seen: unknown[] = [];
+  shared.map('m').watch(({ value }) => void seen.push(value));
+  for (let n = 0; n < 5; n += 1) {
+    expect(await map.set('a', String(n))).toBe(true);
+    expect(await map.set('a', 'late', { ifVersion: 0 })).toBe(false);
+    await expect(map.set('a', 'x'.repeat(2_000))).rejects.toMatchObject({ code: 'invalidArgument' });
+  }
+  expect(seen).toEqual([...'01234']);
+});
+
+it('a client that writes without pause continues if it cannot reach the leader', async () => {
+  const group = new LocalGroup();
+  const all = await group.startThree({ nodeOptions: {} });
+  await all[0].map('m').get('');
+  const { leaderId } = all[0].member.node.status();
+  const link = await linkTo(group.members[leaderId] ?? '');
+  onTestFinished(() => group.end());
+  link.cut();
+  const map = (await group.connect({ members: { ...group.members, [leaderId]: link.address } })).map('m');
+  for (let n = 0; n < 70; n += 1) await Promise.all([map.set('a', n), map.set('b', n)]);
+  const values = () => all.map((each) => each.map('m').peek('b').value);
+  await expect.poll(values, { timeout: 30_000 }).toEqual([69, 69, 69]);
 });

@@ -91,9 +91,14 @@ export class RaftNode<Result> {
     return outcome;
   }
 
-  /** Proposes entries in their order. If one is refused, none of the later ones enters the log. @internal */
-  async proposeInOrder(batch: readonly Uint8Array[]): Promise<void> {
-    const { proposals } = this.#loop;
+  /**
+   * Proposes entries in their order. If one is refused, none of the later ones enters the log. With a `waiter`, all other
+   * members can learn of the commit some milliseconds later. @internal
+   */
+  async proposeInOrder(batch: readonly Uint8Array[], waiter?: NodeId): Promise<void> {
+    const { proposals, outbox } = this.#loop;
+    const open = { waiter };
+    outbox.commitBatcher.batches.add(open);
     const outcomes: Promise<unknown>[] = [];
     for (const data of batch) {
       const refusal = this.#refuseProposal(data) ?? proposals.overloadBy(data);
@@ -102,7 +107,7 @@ export class RaftNode<Result> {
     }
     if (proposals.shouldSendNow) this.#loop.runNow();
     else this.#loop.wake();
-    await Promise.all(outcomes);
+    await Promise.all(outcomes).finally(() => outbox.commitBatcher.batches.delete(open));
   }
 
   /**

@@ -35,6 +35,10 @@ export type FeedAnswer =
       readonly indexes: readonly number[];
       /** Only members that take requests in pieces name them. */
       readonly members?: readonly MemberAddress[];
+      /** True if the further frames of a request for entries can be proposals. */
+      readonly takesProposals?: boolean;
+      /** True if those are committed. Otherwise the client repeats them in a separate call, and gets the error there. */
+      readonly isDelivered?: boolean;
     }
   /** The further frames are pairs: the key of a section, and a record. */
   | { readonly type: 'records'; readonly position: FeedPosition; readonly isLast: boolean }

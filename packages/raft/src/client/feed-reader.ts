@@ -1,5 +1,5 @@
 import { setMaxListeners } from 'node:events';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import { RaftError, toLogIndex, toTerm } from '@pact-journal/raft-core';
 import type { Member, NodeId, StateMachine } from '@pact-journal/raft-core';
 import type { PeerCaller } from '@pact-journal/raft-grpc/internal/peers';
@@ -29,9 +29,19 @@ export interface FeedReaderHost {
   readonly advise: (reason: string) => string;
 }
 
+/** A batch that leaves with the next poll, which saves a call. */
+interface Carried {
+  readonly batch: readonly Uint8Array[];
+  readonly resolve: (isDelivered: boolean | Promise<boolean>) => void;
+}
+
 const RETRY_MS = 100;
 /** A member that takes this much longer than the poll is replaced by the next one. */
 const LATE_MS = 750;
+/** Larger batches could make a poll late. */
+const CARRIED_BYTES_MAX = 32 * 1024;
+/** A client changes to the leader after so many batches without a pause. */
+const STREAK_MAX = 50;
 const decoder = new TextDecoder();
 
 /** Keeps the state of a client up to date, from one member at a time. It has no vote and no disk. */
@@ -44,6 +54,12 @@ export class FeedReader {
   readonly #members: KnownMembers;
   #member: MemberAddress;
   #takesPieces = false;
+  #takesProposals = false;
+  /** Exists only between two polls. */
+  #nextPoll: { carried?: Carried } | undefined;
+  #streak = 0;
+  /** A leader that this client cannot reach gets one attempt. */
+  #triedLeaderId = 0;
   #position: FeedPosition | undefined;
   #leaderId = 0;
   #end: RaftError | undefined;
@@ -56,16 +72,17 @@ export class FeedReader {
 
   async run(): Promise<void> {
     while (this.#end === undefined) {
-      const member = this.#member;
       setMaxListeners(0, this.#visit.signal);
       try {
         for (;;)
           await (this.#position === undefined ? this.#fetchState() : this.#fetchEntries(this.#position));
       } catch (error) {
         if (this.#end !== undefined) return;
+        const member = this.#member;
         const reason = this.#host.advise(describeFailure(error).replace(/^calling node \d+: /, ''));
         this.#problems.set(member.id, `member ${member.id} at ${member.address}: ${reason}`);
         this.#leaderId = 0;
+        this.#takesProposals = false;
         this.#host.onLeader(false);
         this.#visit.abort();
         this.#host.caller.close();
@@ -90,6 +107,12 @@ export class FeedReader {
 
   async deliver(batch: readonly Uint8Array[]): Promise<void> {
     if (this.#end === undefined && this.#leaderId === 0) throw new RaftError('notLeader', this.explain());
+    const poll = this.#nextPoll;
+    this.#streak = poll === undefined ? 0 : this.#streak + 1;
+    if (this.#streak >= STREAK_MAX && this.#triedLeaderId !== this.#leaderId) this.#changeToLeader();
+    const fits = batch.reduce((sum, { length }) => sum + length, 0) <= CARRIED_BYTES_MAX;
+    if (poll !== undefined && poll.carried === undefined && this.#takesProposals && fits)
+      if (await new Promise((resolve) => (poll.carried = { batch, resolve }))) return;
     const caller = { call: (_: NodeId, data: Uint8Array, timeoutMs: number) => this.#call(data, timeoutMs) };
     await forwardProposals(caller, this.#member.id, batch);
   }
@@ -107,26 +130,41 @@ export class FeedReader {
     return index;
   }
 
+  #changeToLeader(): void {
+    this.#triedLeaderId = this.#leaderId;
+    if (this.#member.id === this.#leaderId) return;
+    this.#member = this.#host.members.find(({ id }) => id === this.#leaderId) ?? this.#member;
+    this.#takesPieces = false;
+  }
+
   async #fetchEntries(after: FeedPosition): Promise<void> {
     const { client, pollMs, machine } = this.#host;
+    const poll: { carried?: Carried } = (this.#nextPoll = {});
+    // The callers that the last entries have answered continue in one turn, and the queue sends their proposals in the next.
+    await nextTurn().then(nextTurn);
+    this.#nextPoll = undefined;
     // The first answer of a member shows the leader, so it must not wait.
     const isFirst = this.#leaderId === 0;
-    const request = encodeMessage<FeedRequest>({
-      type: 'entries',
-      client,
-      level: LEVEL_NEWEST,
-      after,
-      waitMs: isFirst ? 0 : pollMs,
-    });
-    const { head, frames } = decodeMessage<FeedAnswer>(
-      await this.#call(request, pollMs + LATE_MS * (isFirst ? 2 : 1)),
+    const request = encodeMessage<FeedRequest>(
+      {
+        type: 'entries',
+        client,
+        level: LEVEL_NEWEST,
+        after,
+        waitMs: isFirst ? 0 : pollMs,
+      },
+      poll.carried?.batch,
     );
+    const answer = this.#call(request, pollMs + LATE_MS * (isFirst ? 2 : 1)).then(decodeMessage<FeedAnswer>);
+    poll.carried?.resolve(answer.then(({ head }) => head.type === 'entries' && head.isDelivered === true));
+    const { head, frames } = await answer;
     if (head.type !== 'entries') {
       this.#position = undefined;
       return;
     }
     this.#members.learn(head.members);
     this.#takesPieces = head.members !== undefined;
+    this.#takesProposals = head.takesProposals === true;
     // The locks and maps do not use the terms of entries.
     const term = toTerm(head.position.term);
     const entries = frames.map((data, at) => ({

@@ -1,6 +1,8 @@
 import { RaftError, toLogIndex } from '@pact-journal/raft-core';
 import type { Entry, LogStore, NodeId, SnapshotContent } from '@pact-journal/raft-core';
+import { orAfter } from '@pact-journal/utilities/internal/timing';
 import { LEVEL_SECTION } from '../coordination/coordination-machine.ts';
+import { SETS } from '../coordination/state/commands.ts';
 import { answerCall } from '../member-calls.ts';
 import type { ClientHooks, StartedMember } from '../start-member.ts';
 import { CLIENT_ID, decodeMessage, encodeMessage, FEED } from './feed-protocol.ts';
@@ -20,6 +22,7 @@ const PAGE_BYTES = 1024 * 1024;
 const POLL_MAX_MS = 5_000;
 const TRANSFER_IDLE_MS = 10_000;
 const encoder = new TextEncoder();
+const SHARED = encoder.encode(`\n${SETS}`);
 
 /**
  * Serves clients that are not members. A client fetches the state once, and then polls for the entries after it. The member
@@ -52,11 +55,16 @@ export class Feed<Result> implements ClientHooks {
       : this.#answer(started, request);
   }
 
+  concernsOnlySender(this: void, entry: Uint8Array): boolean {
+    const start = entry.indexOf(10);
+    return SHARED.every((byte, at) => entry[start + at] === byte);
+  }
+
   async #answer(started: StartedMember<Result>, request: Uint8Array): Promise<Uint8Array> {
     if (request[0] !== FEED)
       return await answerCall(started.member.node, CLIENT_ID, request, started.deliver);
-    const { head } = decodeMessage<FeedRequest>(request);
-    const answer = await this.#serve(started, head);
+    const { head, frames } = decodeMessage<FeedRequest>(request);
+    const answer = await this.#serve(started, head, frames);
     return (head.level ?? 0) < 2 ? answer : this.#pieces.begin(answer);
   }
 
@@ -64,15 +72,19 @@ export class Feed<Result> implements ClientHooks {
     this.polls.wake(client);
   }
 
-  async #serve(started: StartedMember<Result>, request: FeedRequest): Promise<Uint8Array> {
+  async #serve(
+    started: StartedMember<Result>,
+    request: FeedRequest,
+    batch: readonly Uint8Array[],
+  ): Promise<Uint8Array> {
     const { node } = started.member;
     const { client } = request;
-    const { fatal, leaderId, lifecycle } = node.status();
+    const { appliedIndex, fatal, leaderId, lifecycle } = node.status();
     // A connection can outlive the node, which still names its last leader. The client would wait here forever.
     if (lifecycle === 'stopped' || fatal !== undefined)
       throw new RaftError('notLeader', 'the member has stopped');
     if (leaderId === 0) throw new RaftError('notLeader', started.explain());
-    if (request.type === 'entries') return await this.#entries(started, request);
+    if (request.type === 'entries') return await this.#entries(started, request, batch, appliedIndex);
     if (request.type === 'more') return this.#page(client);
     const index = await node.linearizableRead();
     if (request.type === 'state') {
@@ -86,12 +98,19 @@ export class Feed<Result> implements ClientHooks {
   async #entries(
     started: StartedMember<Result>,
     { client, level = 0, after, waitMs }: Extract<FeedRequest, { type: 'entries' }>,
+    batch: readonly Uint8Array[],
+    before: number,
   ): Promise<Uint8Array> {
     const { member, log } = started;
-    const { appliedIndex: before } = member.node.status();
+    const ms = Math.min(waitMs, POLL_MAX_MS);
+    let isDelivered = false;
     // The client has seen more at another member. If that is still so after a read, the group has lost data.
     if (before < after.index) await member.node.linearizableRead();
-    else await this.polls.wait(client, Math.min(waitMs, POLL_MAX_MS), before > after.index);
+    else if (batch.length === 0) await this.polls.wait(client, ms, before > after.index);
+    else {
+      const delivered = started.deliver(batch).then(() => true);
+      isDelivered = await orAfter(delivered, ms, () => false).catch(() => false);
+    }
     const { appliedIndex, groupId, leaderId, members } = member.node.status();
     const last = toLogIndex(after.index);
     const follows =
@@ -114,6 +133,8 @@ export class Feed<Result> implements ClientHooks {
         leaderId,
         indexes,
         members: members.map(({ id, address }) => ({ id, address })),
+        takesProposals: leaderId === member.node.id,
+        isDelivered,
       },
       commands.map(({ data }) => data),
     );

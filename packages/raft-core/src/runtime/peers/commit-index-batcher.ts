@@ -14,6 +14,8 @@ const FEW_ENTRIES = 64;
 const HURRY = 5;
 /** Multiplies the delay while appends arrive in time to replace the held message. */
 const PATIENCE = 2;
+/** Replaces a delay of 0 for a peer that does not wait for the entries. */
+const UNAWAITED_MS = 5;
 
 /**
  * Delays append messages that contain only a new commit index. If the next entries follow soon, their message includes
@@ -21,6 +23,8 @@ const PATIENCE = 2;
  * tolerates the loss of any message, so dropping is safe.
  */
 export class CommitIndexBatcher {
+  /** The open calls of `proposeInOrder`. Without a waiter, any peer can be waiting for the result. */
+  readonly batches = new Set<{ readonly waiter: NodeId | undefined }>();
   readonly #clock: Clock;
   readonly #delayMs: number;
   readonly #release: (notice: Message) => void;
@@ -49,8 +53,8 @@ export class CommitIndexBatcher {
       return false;
     }
     const end = this.#ends.get(to);
-    const isNotice = entries.length === 0 && end?.term === term && end.index === index && this.#delayMs > 0;
-    if (!isNotice) {
+    const isNotice = entries.length === 0 && end?.term === term && end.index === index;
+    if (!isNotice || (this.#delayMs === 0 && this.#isAwaitedBy(to))) {
       this.#ends.set(to, { term, index: index + entries.length, commit });
       if (this.#held.delete(to)) this.#notNeeded();
       return false;
@@ -60,9 +64,14 @@ export class CommitIndexBatcher {
     return true;
   }
 
+  #isAwaitedBy(peer: NodeId): boolean {
+    return this.batches.size === 0 || [...this.batches].some(({ waiter = peer }) => waiter === peer);
+  }
+
   #delayFor(entries: number): number {
-    if (entries > FEW_ENTRIES) return this.#delayMs / HURRY;
-    return this.#inRhythm ? this.#delayMs * PATIENCE : this.#delayMs;
+    const delayMs = this.#delayMs || UNAWAITED_MS;
+    if (entries > FEW_ENTRIES) return delayMs / HURRY;
+    return this.#inRhythm ? delayMs * PATIENCE : delayMs;
   }
 
   #releaseIn(delayMs: number): void {

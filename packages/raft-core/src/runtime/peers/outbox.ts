@@ -21,7 +21,7 @@ export class Outbox {
   /** The ids of all peers that the transport has. */
   #known: ReadonlySet<NodeId> = new Set();
   readonly #snapshots: RecentSnapshots;
-  readonly #commitBatcher: CommitIndexBatcher;
+  readonly commitBatcher: CommitIndexBatcher;
   readonly #moved = new Map<NodeId, { readonly member: Member; readonly remembered: Member }>();
 
   constructor({
@@ -37,7 +37,7 @@ export class Outbox {
     this.#transport = transport;
     this.#initialPeers = [...initialPeers, ...(bootstrap?.members ?? [])];
     this.#snapshots = new RecentSnapshots(snapshotStore);
-    this.#commitBatcher = new CommitIndexBatcher(clock, commitIndexDelayMs, (notice) => {
+    this.commitBatcher = new CommitIndexBatcher(clock, commitIndexDelayMs, (notice) => {
       transport.send(notice.to, [notice]);
     });
   }
@@ -47,7 +47,7 @@ export class Outbox {
     let byPeer: Map<NodeId, Message[]> | undefined;
     for (const message of messages) {
       const { to } = message;
-      if (isLocalTarget(to) || to === this.#self || to === NO_NODE || this.#commitBatcher.holds(message))
+      if (isLocalTarget(to) || to === this.#self || to === NO_NODE || this.commitBatcher.holds(message))
         continue;
       byPeer ??= new Map<NodeId, Message[]>();
       const queued = byPeer.get(message.to);
@@ -72,7 +72,7 @@ export class Outbox {
     }
     known.delete(this.#self);
     // A removed member needs the commit index to learn about its removal.
-    this.#commitBatcher.flush();
+    this.commitBatcher.flush();
     this.#transport.setPeers([...known.values()]);
     this.#known = new Set(known.keys());
   }
@@ -94,7 +94,7 @@ export class Outbox {
   }
 
   stop(): void {
-    this.#commitBatcher.stop();
+    this.commitBatcher.stop();
   }
 
   /** Returns the newest snapshot, for a peer that will request it. */

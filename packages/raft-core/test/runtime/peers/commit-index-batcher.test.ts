@@ -63,6 +63,17 @@ describe('a message that only updates the commit index', () => {
     ]);
   });
 
+  it('waits without a delay only while all open batches name other waiters', async () => {
+    const { clock, notices: held, released } = notices(0);
+    held.batches.add({ waiter: toNodeId(2) });
+    for (const peer of [2, 3]) held.holds(append(peer, 4, 2, 4));
+    expect([2, 3].map((peer) => held.holds(append(peer, 6, 0, 5)))).toEqual([false, true]);
+    await clock.advance(DELAY_MS);
+    expect(released).toEqual([[3, 5]]);
+    held.batches.add({ waiter: undefined });
+    expect(held.holds(append(3, 6, 0, 6))).toBe(false);
+  });
+
   it('is sent earlier if it commits more than 64 entries, together with all others', async () => {
     const { clock, notices: held, released } = notices();
     held.holds(append(2, 4, 1, 4));

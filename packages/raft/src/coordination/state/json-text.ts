@@ -7,7 +7,11 @@ export const TOO_DEEP = `it has more than ${DEPTH_MAX} levels of arrays and obje
 
 /** Returns true if a JSON text has more than `depthMax` levels. */
 export function isDeeperThan(json: string, depthMax: number): boolean {
-  if (json.length <= 2 * depthMax) return false;
+  let opened = 0;
+  for (const sign of '[{')
+    for (let at = json.indexOf(sign); at >= 0 && opened <= depthMax; at = json.indexOf(sign, at + 1))
+      opened += 1;
+  if (opened <= depthMax) return false;
   for (let at = 0, depth = 0; at < json.length; at += 1) {
     const sign = json[at];
     if (sign === '"') at = endOfString(json, at);

@@ -39,22 +39,19 @@ export class Maps {
   ): readonly string[] | undefined {
     if (version !== undefined && version !== (this.get(name, key)?.version ?? 0)) return undefined;
     const map = this.#maps.get(name) ?? { values: new Map<string, StoredValue>(), sizeBytes: 0 };
-    const changed = this.#delete(map, key) ? [key] : [];
+    const changed = this.#delete(map, key) || value !== undefined ? [key] : [];
     if (value !== undefined) {
-      this.#put(map, key, {
-        json: stringify(value),
-        version: index,
-        ...(session !== undefined && { session }),
-      });
-      if (changed.length === 0) changed.push(key);
+      const stored = { json: stringify(value), version: index };
+      this.#put(map, key, session === undefined ? stored : { ...stored, session });
     }
+    const limit = maxBytes ?? Infinity;
     // Finding the first key is slow after many were deleted.
-    const isTooLarge = (): boolean => map.sizeBytes > (maxBytes ?? Infinity);
-    for (const oldest of isTooLarge() ? map.values.keys() : []) {
-      if (!isTooLarge()) break;
-      this.#delete(map, oldest);
-      if (oldest !== key) changed.push(oldest);
-    }
+    if (map.sizeBytes > limit)
+      for (const oldest of map.values.keys()) {
+        this.#delete(map, oldest);
+        if (oldest !== key) changed.push(oldest);
+        if (map.sizeBytes <= limit) break;
+      }
     if (map.values.size === 0) this.#maps.delete(name);
     else this.#maps.set(name, map);
     return changed;
