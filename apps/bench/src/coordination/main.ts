@@ -1,4 +1,5 @@
 /** The maps, locks and leaders of `@pact-journal/raft` in real processes, compared with etcd from Node. */
+import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { runCallers } from '../commit/callers.ts';
 import { encodePut, EtcdPutClient, startEtcd } from '../commit/etcd.ts';
@@ -12,15 +13,22 @@ import type { SharingGroup } from './processes.ts';
 const CALLERS = 64;
 
 export async function run(args: readonly string[]): Promise<BenchReport> {
-  const { rounds, ms, only } = readOptions(args, { rounds: 3, ms: 2_000, only: 'rates,bursts,heap,crash' });
+  const { rounds, ms, only, library } = readOptions(args, {
+    rounds: 3,
+    ms: 2_000,
+    only: 'rates,single,bursts,heap,crash',
+    library: '',
+  });
+  const usual = library === '' ? {} : { library: resolve(library) };
   const parts = only.split(',');
   const rates = parts.includes('rates')
-    ? await withGroup({}, (group) => compareRates(group, rounds, ms))
+    ? await withGroup(usual, (group) => compareRates(group, rounds, ms))
     : undefined;
-  if (parts.includes('bursts')) await withGroup({}, measureBursts);
-  if (parts.includes('heap')) await withGroup({}, measureHeap);
+  if (parts.includes('single')) await withGroup(usual, (group) => measureSingle(group, rounds, ms));
+  if (parts.includes('bursts')) await withGroup(usual, measureBursts);
+  if (parts.includes('heap')) await withGroup(usual, measureHeap);
   for (const sessionMs of parts.includes('crash') ? [10_000, 4_000] : [])
-    await withGroup({ sessionMs }, (group) => measureCrash(group, sessionMs));
+    await withGroup({ ...usual, sessionMs }, (group) => measureCrash(group, sessionMs));
   return rates ?? { ours: {}, peer: null, ratios: {} };
 }
 
@@ -50,6 +58,8 @@ async function compareRates(group: SharingGroup, rounds: number, ms: number): Pr
   };
   try {
     await Promise.all([...locks.map((lock) => lock.open()), ...clients.map((each) => each.run('status'))]);
+    for (const [name, measure] of Object.entries(measurements))
+      if (name.startsWith('writes')) await measure();
     const samples = new Map<string, number[]>();
     for (let at = 0; at < rounds; at += 1)
       for (const [name, measure] of Object.entries(measurements))
@@ -67,6 +77,18 @@ async function compareRates(group: SharingGroup, rounds: number, ms: number): Pr
   } finally {
     for (const each of [putter, ...locks]) each.close();
     await etcd.stop();
+  }
+}
+
+async function measureSingle(
+  { leader, follower, connect }: SharingGroup,
+  rounds: number,
+  ms: number,
+): Promise<void> {
+  for (const [role, each] of Object.entries({ leader, follower, client: connect() })) {
+    const rates: number[] = [];
+    for (let at = 0; at < rounds; at += 1) rates.push(await each.run('writes', 1, ms));
+    print(`a single write on a ${role}: ${round(1_000 / median(rates), 2)} ms`);
   }
 }
 

@@ -48,7 +48,7 @@ export interface SharingGroup {
 
 /** Runs `work` with three members that have elected a leader. */
 export async function withGroup<Result>(
-  options: { readonly sessionMs?: number },
+  options: { readonly sessionMs?: number; readonly library?: string },
   work: (group: SharingGroup) => Promise<Result>,
 ): Promise<Result> {
   const directory = mkdtempSync(join(tmpdir(), 'pact-bench-coordination-'));

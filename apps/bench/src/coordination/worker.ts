@@ -1,10 +1,12 @@
 /** One process with `@pact-journal/raft`, a member or a client. It runs the tasks that its parent sends. */
 import { once } from 'node:events';
-import { connectCoordination, Coordination, startCoordination } from '@pact-journal/raft';
-import type { StartCoordinationOptions } from '@pact-journal/raft';
+import type * as Library from '@pact-journal/raft';
 import { runCallers } from '../commit/callers.ts';
 
-const options = JSON.parse(process.argv[2] ?? '') as StartCoordinationOptions;
+const { library = '@pact-journal/raft', ...options } = JSON.parse(
+  process.argv[2] ?? '',
+) as Library.StartCoordinationOptions & { library?: string };
+const { connectCoordination, Coordination, startCoordination } = (await import(library)) as typeof Library;
 const shared = await ('id' in options ? startCoordination(options) : connectCoordination(options));
 const map = shared.map<string>('bench');
 const VALUE = 'x'.repeat(100);
