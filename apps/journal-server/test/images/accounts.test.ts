@@ -263,6 +263,7 @@ it.each<[string, (named: boolean) => object]>([
   ['groups', (named) => ({ users: { dave: { groups: named ? ['sudo'] : [] } } })],
   ['members', (named) => ({ unix_groups: { sudo: { members: named ? ['dave'] : [] } } })],
   ['sysusers.d', (named) => sysusers(named ? 'm dave sudo\n' : '# none\n')],
+  ['a template', (named) => sysusers(named ? 'm dave sudo\n' : '# {{ node.name }}\n', true)],
 ])('a former membership ends when %s drops it, but not in a rollback', async (_, declaration) => {
   on('useradd --groups adm,sudo dave');
   await commit(declaration(false));
@@ -276,25 +277,34 @@ it.each<[string, (named: boolean) => object]>([
   expect(on('id -Gn dave')).toBe('dave adm sudo');
 });
 
-it('a move takes former rights away, whether or not the new virtual cluster declares them', async () => {
+it('a move takes a former membership away only if the new virtual cluster declares the user', async () => {
   const [other, rule] = [`${name()}-other`, { content: 'erin ALL=(ALL) ALL\n' }];
   on('useradd --groups adm,sudo dave; useradd --groups adm,sudo erin');
-  for (const file of ['named', 'unnamed']) image().put(`/etc/sudoers.d/${file}`, rule.content);
-  const rights = () => on('id -Gn dave; id -Gn erin; ls /etc/sudoers.d | grep named').split('\n');
+  image().put('/etc/sudoers.d/erin', rule.content);
   await pact('node', 'assign', name(), other, '--create');
   await commit({ users: { dave: {} } }, `--vcluster=${other}`);
   await pact('node', 'assign', name(), name());
-  const grant = {
-    users: { dave: { groups: ['sudo'] }, erin: { groups: ['sudo'] } },
-    files: { '/etc/sudoers.d/named': rule, '/etc/sudoers.d/unnamed': { content: '# none\n' } },
-  };
-  const undo = await applies(grant);
-  await undo();
-  expect(rights()).toEqual(['dave adm sudo', 'erin adm sudo', 'named', 'unnamed']);
-  await applies(grant);
+  await applies({
+    users: { dave: { groups: ['sudo'] }, erin: { groups: ['sudo', 'audio'] } },
+    files: { '/etc/sudoers.d/erin': rule },
+  });
   await pact('node', 'assign', name(), other);
   await ends('apply', 0);
-  expect(rights()).toEqual(['dave adm', 'erin adm', 'unnamed']);
+  expect(on('id -Gn dave; id -Gn erin; cat /etc/sudoers.d/erin')).toBe(
+    'dave adm\nerin adm sudo\nerin ALL=(ALL) ALL',
+  );
+});
+
+it('unset restores the memberships that the node had', async () => {
+  on('useradd --groups sudo dave; useradd --groups adm erin');
+  const before = accounts();
+  await applies({
+    users: { dave: { groups: ['sudo'] } },
+    unix_groups: { adm: { members: ['dave', 'erin'] } },
+  });
+  await unset('users', 'dave');
+  await unset('unix_groups', 'adm');
+  expect(accounts()).toBe(before);
 });
 
 it('a node that has missed the end of a rollout takes a later drop for no undo', async () => {

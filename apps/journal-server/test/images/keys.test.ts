@@ -118,7 +118,7 @@ it('the drop-in stays as it is while sshd cannot answer', async () => {
   expect(working()).toBe('site declared');
 });
 
-it("a dropped key is reported while it is in the user's own file, but not after a rollback", async () => {
+it("a dropped key is reported while it is in the user's own file, but not after a rollback or an unset", async () => {
   on('install -D -m 600 /declared.pub ~root/.ssh/authorized_keys');
   const own = on('echo ~root/.ssh/authorized_keys');
   await commit({ users: { root: {} } });
@@ -131,8 +131,10 @@ it("a dropped key is reported while it is in the user's own file, but not after 
   expect(working()).toBe('declared');
   await applies({ users: declared() });
   await pact('unset', 'users', 'root', '--vcluster', name());
-  for (const command of ['apply', 'apply'])
-    expect(await ends(command, 1)).toContain(`still logs in: remove it from ${own}`);
+  await ends('apply', 0);
+  await applies({ users: declared() });
+  await commit({ users: { root: {} } });
+  await ends('apply', 1);
   await applies({ files: { [own]: { absent: true } } });
   expect(working()).toBe('');
 });

@@ -1,6 +1,6 @@
 /**
  * `POST /boot/NODE/declared`: before a node restores a path on shared storage, it asks whether other nodes still declare it.
- * With the type `undone N` or `dropped N`, it asks what became of the declaration that it had at that entry.
+ * With the type `dropped N`, it asks whether the declaration that it had at that entry was replaced, and not undone.
  */
 import { status } from '@grpc/grpc-js';
 import { fileSpecOf } from '@pact-journal/boot-files/internal/translation';
@@ -14,7 +14,7 @@ import { z } from 'zod';
 import { answerAs, type HttpResponse } from '../rpc/http-response.ts';
 import { nodeOf } from '../boots/http-boots.ts';
 import type { ServerMember } from '../member.ts';
-import { fateOf } from './fate.ts';
+import { isUndone } from './fate.ts';
 
 const BODY_BYTES_MAX = 512 * 1024;
 const NODES_MAX = 500;
@@ -60,11 +60,11 @@ async function answer(
   const { type, path, nodes } = parseQuestion(String(await request.body(BODY_BYTES_MAX)));
   // After an outdated yes, no node would restore the path.
   await member.lag.catchUp();
-  const [, fate, had] = /^(undone|dropped) (\d+)$/u.exec(type) ?? [];
+  const [, had] = /^dropped (\d+)$/u.exec(type) ?? [];
   const isDeclared =
-    fate === undefined
+    had === undefined
       ? nodes.some((node) => declares(member.journal(), node, path, type))
-      : fateOf(member.journal(), nodeId, path, Number(had)) === fate;
+      : !isUndone(member.journal(), nodeId, path, Number(had));
   return [200, { 'content-type': 'text/plain' }, [Buffer.from(isDeclared ? 'yes\n' : 'no\n')]];
 }
 

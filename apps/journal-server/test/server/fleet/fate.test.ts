@@ -10,7 +10,7 @@ import {
   vcluster,
 } from '@pact-journal/journal-state/testing';
 import { expect, it } from 'vitest';
-import { fateOf } from '../../../src/server/nodes/fate.ts';
+import { isUndone } from '../../../src/server/nodes/fate.ts';
 
 const PATH = '/etc/rights';
 const PLAN = { healthy_seconds: 30, silent_seconds: 90, timeout_seconds: 600, waves: '100%' };
@@ -87,11 +87,11 @@ class Site extends JournalFixture {
 /** The grant returns the entry at which the node had the right. */
 type Story = readonly [string, (site: Site) => number, (site: Site, had: number) => unknown];
 
-const fateIn = (...[, grant, end]: Story) => {
+const isUndoneIn = (...[, grant, end]: Story) => {
   const site = new Site();
   const had = grant(site);
   end(site, had);
-  return fateOf(site.journal, 'n1', PATH, had);
+  return isUndone(site.journal, 'n1', PATH, had);
 };
 
 it.each<Story>([
@@ -107,7 +107,7 @@ it.each<Story>([
   ['an undone rollout', (s) => s.rollOut('undo'), () => 0],
   ['an undo of a complete rollout', (s) => s.rollOut('complete'), (s) => s.undo(s.last)],
   ['a restore of an older backup', (s) => s.last + 1, () => 0],
-])('%s undoes a declaration', (...story) => expect(fateIn(...story)).toBe('undone'));
+])('%s undoes a declaration', (...story) => expect(isUndoneIn(...story)).toBe(true));
 
 it.each<Story>([
   ['a commit', (s) => s.set(A), (s) => s.set(A)],
@@ -121,7 +121,17 @@ it.each<Story>([
   ['a move before the end of the TTL', (s) => s.set(A, 900), (s) => [s.move('n1', 'b'), s.endTtls()]],
   ['a commit after a complete rollout', (s) => s.rollOut('complete'), (s) => s.set(A)],
   ['a commit before an undone rollout', (s) => s.set(A), (s) => [s.set(A), s.rollOut('undo')]],
-])('%s drops a declaration', (...story) => expect(fateIn(...story)).toBe('dropped'));
+])('%s drops a declaration', (...story) => expect(isUndoneIn(...story)).toBe(false));
+
+it.each([
+  ['undo', true],
+  ['complete', false],
+] as const)('without a change of the path itself, the step %s of a rollout decides', (step, expected) => {
+  const site = new Site();
+  const wave = site.rollOut(step);
+  expect(isUndone(site.journal, 'n1', '/etc/other', wave)).toBe(expected);
+  expect(isUndone(site.journal, 'n1', '/etc/other', site.first.a)).toBe(false);
+});
 
 it('leaving a group drops its declaration, and an undo of joining it undoes that', () => {
   const site = new Site();
@@ -138,8 +148,8 @@ it('leaving a group drops its declaration, and an undo of joining it undoes that
   );
   const joined = change(['n1', 'n2']);
   site.undo(joined);
-  expect(fateOf(site.journal, 'n1', PATH, joined)).toBe('undone');
+  expect(isUndone(site.journal, 'n1', PATH, joined)).toBe(true);
   const again = change(['n1', 'n2']);
   change(['n2']);
-  expect(fateOf(site.journal, 'n1', PATH, again)).toBe('dropped');
+  expect(isUndone(site.journal, 'n1', PATH, again)).toBe(false);
 });

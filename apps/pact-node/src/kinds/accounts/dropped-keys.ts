@@ -1,5 +1,5 @@
 /** Reports a key that a declaration has dropped, while a file of its user still has it. The node changes no such file. */
-import { OMITTED, parseItem, type BundleItem } from '@pact-journal/boot-files/internal/protocol';
+import { parseItem, type BundleItem } from '@pact-journal/boot-files/internal/protocol';
 import { readText } from '@pact-journal/host-capture/internal/readers';
 import { contentOf } from '../../bundle/bundle.ts';
 import { derivedFile, type DerivedItem } from '../../bundle/derived.ts';
@@ -11,7 +11,6 @@ import { PROBLEM } from '../reports.ts';
 import { remoteRows, rowsOf } from './database.ts';
 import { USER } from './items.ts';
 import { KEYS_FOLDER } from './logins.ts';
-import { formerRecords } from './removed.ts';
 import { isRightDropped } from './rights.ts';
 import { hasSshd, settingOf, settingsFor } from './sshd.ts';
 
@@ -43,17 +42,9 @@ async function filesOf(host: Host, user: string): Promise<readonly string[]> {
 
 export async function droppedKeys(scene: Scene): Promise<readonly DerivedItem[]> {
   const { host, bundle, state } = scene;
-  if (!hasSshd(host)) return [];
-  // A user whose declaration has ended keeps the name of that declaration.
-  const users = new Map<string, string>();
-  for (const [id, { line }] of formerRecords(state))
-    if (id.startsWith('dropped-key ')) users.set(id.split(' ')[1] ?? '', parseItem(line).name);
-    else if (id.startsWith('user-'))
-      for (const { account, name } of USER.all([parseItem(line)])) users.set(account, name);
-  for (const { account, name, fields } of USER.all(bundle.items))
-    if (fields.absent === true || fields.locked === true) users.delete(account);
-    else users.set(account, name);
-  const omitted = new Set(OMITTED.all(bundle.items).map(({ name }) => name));
+  const users = USER.all(hasSshd(host) ? bundle.items : []).filter(
+    ({ fields }) => fields.absent !== true && fields.locked !== true,
+  );
   const reported = [...state.records.keys()].filter((id) => id.startsWith('dropped-key '));
   const files = new Map(
     bundle.items.flatMap((item): [string, BundleItem][] =>
@@ -61,20 +52,19 @@ export async function droppedKeys(scene: Scene): Promise<readonly DerivedItem[]>
     ),
   );
   const found: DerivedItem[] = [];
-  for (const [user, name] of users) {
-    if (omitted.has(name)) continue;
-    const keyFile = `${KEYS_FOLDER}/${user}`;
-    const declared = [files.get(name), files.get(`files ${keyFile}`)].map(
+  for (const { name, account: user } of users) {
+    const [keyFile, declaration = parseItem('')] = [`${KEYS_FOLDER}/${user}`, files.get(name)];
+    const declared = [declaration, files.get(`files ${keyFile}`)].map(
       (each) => each && contentOf(bundle, each),
     );
     const isGone = (key: string): boolean => !declared.join().includes(key);
     if (!formerKeys(state).has(user)) {
       const gone = keysIn(readText(host.root + keyFile) ?? '').filter(isGone);
-      const { line = '', origin } = state.records.get(derivedFile(name, keyFile, []).id) ?? {};
+      const granted = state.records.get(derivedFile(name, keyFile, []).id)?.origin.since;
       const isDropped =
         gone.length > 0 &&
-        (await isRightDropped(scene, parseItem(line).name, origin?.since).catch(
-          () => files.has(name) && scene.undoes === undefined,
+        (await isRightDropped(scene, files.get(`files ${keyFile}`) ?? declaration, granted).catch(
+          () => true,
         ));
       formerKeys(state).set(user, [
         ...(isDropped ? gone : []),

@@ -16,7 +16,7 @@ const isMember = (host: Host, [user = '', group = '']: readonly string[]): boole
 const gpasswd = (host: Host, verb: 'add' | 'delete', user: string, group: string): Promise<void> =>
   accountTool(host, 'gpasswd', [`--${verb}`, user, '--', group]);
 
-/** Returns true if the declaration no longer names the membership, and that is no undo. */
+/** Returns true if the declaration continues without the membership, and that is no undo. */
 async function isDropped(scene: Scene, item: ItemOf<typeof MEMBER>): Promise<boolean> {
   const [{ bundle, state }, { id, name, user, group, sysusersFile }] = [scene, item];
   const file = bundle.items.find((each) =>
@@ -24,7 +24,8 @@ async function isDropped(scene: Scene, item: ItemOf<typeof MEMBER>): Promise<boo
       ? each.name === name && each.type === FILE.type && name === `files ${each.key}`
       : each.id === sysusersFile,
   );
-  const content = file === undefined ? '{}' : contentOf(bundle, file);
+  if (file === undefined) return false;
+  const content = contentOf(bundle, file);
   if (sysusersFile === undefined) {
     const { absent, groups, members } = JSON.parse(content) as UnixUser & UnixGroup;
     if (absent === true || groups?.includes(group) === true || members?.includes(user) === true) return false;
@@ -32,7 +33,7 @@ async function isDropped(scene: Scene, item: ItemOf<typeof MEMBER>): Promise<boo
     sysusersIn(content).some((line) => line.type === 'member' && line.name === user && line.group === group)
   )
     return false;
-  return isRightDropped(scene, name, state.records.get(id)?.began);
+  return isRightDropped(scene, file, state.records.get(id)?.began);
 }
 
 export const memberKind: ItemKind<

@@ -28,7 +28,6 @@ import { stateFolderIn, type Host } from '../../system/host.ts';
 import { inBatches, mustRun } from '../../system/programs.ts';
 import { hasMasked } from '../../units/memory.ts';
 import { formerRecords } from '../accounts/removed.ts';
-import { isRightDropped } from '../accounts/rights.ts';
 import { NotApplied, type Sight } from '../kind.ts';
 import { subjectOf } from '../mounts/covers.ts';
 import { committedPaths, isDelivered, isGenerated, isSecretOfArchive } from './archives.ts';
@@ -36,11 +35,8 @@ import { formerDirectory } from './aside.ts';
 import { fingerprintOf, prepareFolder, removeEmptyFolders, removeTemporary, replacePath } from './places.ts';
 import { declaredFingerprint, isSecret } from './rules.ts';
 
-/**
- * Null if there was nothing. Otherwise there is a copy. If `isUnknown`, that copy came from the journal too.
- * If `isRight`, it is a sudo rule that a declaration has named, so only an undo restores it.
- */
-export type PathOriginal = { readonly isUnknown: boolean; readonly isRight?: true } | null;
+/** Null if there was nothing. Otherwise there is a copy. If `isUnknown`, that copy came from the journal too. */
+export type PathOriginal = { readonly isUnknown: boolean } | null;
 
 type PathSight = Sight<{ readonly path: string }, unknown>;
 
@@ -116,12 +112,7 @@ export async function keepPath(
     isSecretOfArchive(scene, path)
   )
     return null;
-  if (!isDelivered(scene, path) && !(isAsDeclared && committedPaths(scene).has(path)))
-    return dirname(path) === '/etc/sudoers.d' &&
-      item.type === FILE.type &&
-      fingerprintOf(scene.host.root + path) === declaredFingerprint(item)
-      ? { ...present, isRight: true }
-      : present;
+  if (!isDelivered(scene, path) && !(isAsDeclared && committedPaths(scene).has(path))) return present;
   return isSecret(item) || (await isAddition(scene.host, path)) ? null : { isUnknown: true };
 }
 
@@ -156,16 +147,13 @@ export function keepManualVersion({ item, declared: { path }, scene }: PathSight
   say(`${path} was changed by hand: that version is now ${kept}`);
 }
 
-export async function restorePath(sight: PathSight, [former]: readonly PathOriginal[]): Promise<void> {
+export async function restorePath(sight: PathSight, [original]: readonly PathOriginal[]): Promise<void> {
   const {
     item,
     declared: { path },
     scene,
   } = sight;
   const [file, kept] = [scene.host.root + path, copyPath(scene.host, subjectOf(item))];
-  const began = scene.state.records.get(item.id)?.began;
-  const original =
-    former?.isRight === true && (await isRightDropped(scene, item.name, began)) ? null : former;
   removeTemporary(scene, path);
   // The file can have become a secret after its original was kept.
   if (original?.isUnknown === true && !isSecret(item)) {
