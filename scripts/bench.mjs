@@ -2,7 +2,16 @@
 import { command, ensureInstalled, runSource, scriptArgs } from './lib/workspace.mjs';
 
 /** These measure the program as it is shipped. */
-const OF_THE_BUILD = ['changes', 'node', 'power-cut', 'records', 'startup', 'waiting', 'years'];
+const OF_THE_BUILD = [
+  'alternatives',
+  'changes',
+  'node',
+  'power-cut',
+  'records',
+  'startup',
+  'waiting',
+  'years',
+];
 
 await ensureInstalled();
 if (OF_THE_BUILD.includes(scriptArgs()[0])) {

@@ -1,4 +1,4 @@
-/** A Debian container with one shell. It shares the host's loopback, and its root stays in the cache for the next run. */
+/** A Debian container with one shell. Its root stays in the cache for the next run. */
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, renameSync, rmSync } from 'node:fs';
@@ -19,12 +19,11 @@ const END = 'end of the command: ';
 
 export const PACT_NODE = '/checkout/apps/journal-server/deploy/pact-node/pact-node';
 
-function debianRoot(hasPeers: boolean): string {
-  const whole = join(CACHE, 'with-peers');
-  const root = hasPeers || existsSync(whole) ? whole : join(CACHE, 'plain');
+/** Installs the packages, unless the cache has a root with this name. */
+export function debianRoot(name: string, packages: readonly string[]): string {
+  const root = join(CACHE, name);
   if (existsSync(root)) return root;
   process.stderr.write(`installing Debian in ${root} ...\n`);
-  const packages = ['libatomic1', 'rsync', ...(hasPeers ? ['cfengine3', 'puppet-agent'] : [])];
   const unfinished = `${root}.new`;
   rmSync(unfinished, { recursive: true, force: true });
   mkdirSync(dirname(root), { recursive: true });
@@ -33,7 +32,7 @@ function debianRoot(hasPeers: boolean): string {
     'mmdebstrap',
     '--quiet',
     '--variant=apt',
-    `--include=${packages.join()}`,
+    `--include=libatomic1,${packages.join()}`,
     'bookworm',
     unfinished,
   ];
@@ -42,8 +41,8 @@ function debianRoot(hasPeers: boolean): string {
   return root;
 }
 
-/** `folder` becomes `/bench`. */
-export function startContainer(folder: string, hasPeers: boolean): DebianShell {
+/** `folder` becomes `/bench`. Without `more` flags of systemd-nspawn, the container shares the host's network. */
+export function startContainer(folder: string, root: string, ...more: readonly string[]): DebianShell {
   const binds = [
     `--bind=${folder}:/bench`,
     `--bind-ro=${CHECKOUT}:/checkout`,
@@ -57,7 +56,7 @@ export function startContainer(folder: string, hasPeers: boolean): DebianShell {
     '--as-pid2',
     '--hostname=localhost',
   ];
-  const child = spawn('systemd-nspawn', [...flags, ...binds, `--directory=${debianRoot(hasPeers)}`, 'bash'], {
+  const child = spawn('systemd-nspawn', [...flags, ...more, ...binds, `--directory=${root}`, 'bash'], {
     stdio: ['pipe', 'pipe', 'inherit'],
   });
   const closed = once(child, 'close');

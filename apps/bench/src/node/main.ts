@@ -13,7 +13,7 @@ import { readOptions } from '../options.ts';
 import { startMembers, type Members } from '../power-cut/members.ts';
 import { median, print, round, thousands, type BenchReport } from '../report.ts';
 import { makeCertificates } from '../secured/server.ts';
-import { startContainer, type DebianShell } from './container.ts';
+import { debianRoot, startContainer, type DebianShell } from './container.ts';
 import {
   BASELINE,
   CHANGED,
@@ -70,7 +70,11 @@ export async function run(args: readonly string[]): Promise<BenchReport> {
   const folder = mkdtempSync(join(tmpdir(), 'pact-bench-node-'));
   let [container, members]: [DebianShell?, Members?] = [];
   try {
-    container = startContainer(folder, !options['skip-peers']);
+    const peers = options['skip-peers'] ? [] : ['cfengine3', 'puppet-agent'];
+    container = startContainer(
+      folder,
+      debianRoot(peers.length > 0 ? 'with-peers' : 'plain', ['rsync', ...peers]),
+    );
     const nodes = sizes.flatMap((size) => [`--node=applies${size}`, `--node=waits${size}`]);
     await makeCertificates(join(folder, 'certs'), ['--members=1', ...nodes]);
     members = await startMembers(folder, join(folder, 'certs'), 1);
