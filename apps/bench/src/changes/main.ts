@@ -1,13 +1,15 @@
 /**
- * `pnpm bench changes [--nodes 10000] [--rounds 3] [--skip-curl]`: nodes wait for one complete member like `pact-node watch`, each with its
- * own certificate, address and connection. Measures when the last one learns of a commit, and when it has its new bundle.
+ * `pnpm bench changes [--nodes 10000] [--rounds 3] [--skip-bare] [--skip-curl]`: nodes wait for one complete member like `pact-node watch`,
+ * each with its own certificate, address and connection. Measures when the last one has a change. A bare Node server sends the same bytes in turns.
  * The real curl measures the bytes of a check, which takes 90 s. The benchmark needs Go, and as many open files as nodes.
  */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { NODE_FLAGS } from '../commit/journal.ts';
+import { startNode } from '../commit/processes.ts';
 import { readOptions } from '../options.ts';
-import { requireGo, startGenerator } from '../power-cut/generator.ts';
+import { requireGo, startGenerator, type WaitResult } from '../power-cut/generator.ts';
 import { startMembers, type Members } from '../power-cut/members.ts';
 import { familyMemoryMib } from '../power-cut/process-tree.ts';
 import { nodeName, nodeRange } from '../power-cut/site.ts';
@@ -15,7 +17,6 @@ import { median, print, round, thousands, type BenchReport } from '../report.ts'
 import { makeCertificates } from '../secured/server.ts';
 import { bytesPerCheck } from './curl.ts';
 
-const LIMIT_S = 5;
 const CHECK_BYTES_MAX = 2_000;
 export const CONNECTING_AT_ONCE = 50;
 
@@ -30,70 +31,85 @@ files."/etc/nodes" = { content = "{{ nodes | hostlist }}", template = true }
 `;
 }
 
+interface BareServer {
+  readonly pid: number;
+  readonly port: number;
+  readonly change: () => unknown;
+  readonly stop: () => Promise<void>;
+}
+
+/** The folder has the certificates, and the recorded answers of a member. */
+export async function startBareServer(folder: string): Promise<BareServer> {
+  const program = join(import.meta.dirname, '../waiting/bare-server.ts');
+  const bare = await startNode(NODE_FLAGS, program, [join(folder, 'certs'), folder]);
+  const { greeting, pid } = bare;
+  return { pid, port: Number(greeting), change: () => process.kill(pid, 'SIGUSR2'), stop: () => bare.stop() };
+}
+
+export const setSysctl = (members: Members, value: number): Promise<string> =>
+  members.command('set', 'kernel', 'vm.swappiness', String(value), '--vcluster=compute', '--json');
+
+/** Returns the seconds since the newest entry. It has the time of its commit, so the start of the command does not count. */
+export async function secondsAfterEntry(
+  members: Members,
+  { fetchedMs }: Pick<WaitResult, 'fetchedMs'>,
+): Promise<number> {
+  const stdout = await members.command('log', '--limit=1', '--json');
+  return (fetchedMs - Date.parse((JSON.parse(stdout) as { readonly timestamp: string }).timestamp)) / 1_000;
+}
+
 export async function run(args: readonly string[]): Promise<BenchReport> {
-  const options = readOptions(args, { nodes: 10_000, rounds: 3, 'skip-curl': false });
-  const { nodes: count, rounds } = options;
+  const options = readOptions(args, { nodes: 10_000, rounds: 3, 'skip-bare': false, 'skip-curl': false });
+  const { nodes, rounds } = options;
   await requireGo();
   const folder = mkdtempSync(join(tmpdir(), 'pact-bench-changes-'));
   const certs = join(folder, 'certs');
-  const curlNode = nodeName(count + 1);
+  const curlNode = nodeName(nodes + 1);
   await makeCertificates(certs, ['--members=1', `--node=${curlNode}`]);
-  const generator = await startGenerator(folder, certs, count);
+  const [generator, other] = [
+    await startGenerator(folder, certs, nodes),
+    await startGenerator(folder, certs, nodes),
+  ];
   const members = await startMembers(folder, certs, 1);
+  let bare: BareServer | undefined;
   try {
-    writeFileSync(join(folder, 'site.toml'), siteOf(count + 1));
+    writeFileSync(join(folder, 'site.toml'), siteOf(nodes + 1));
     await members.command('apply', join(folder, 'site.toml'));
     const bytes = options['skip-curl'] ? null : await bytesPerCheck(members.leaderPort, certs, curlNode);
-    const load = { ports: members.ports, nodes: count, concurrency: CONNECTING_AT_ONCE };
-
-    const measure = async (
-      command: (round: number) => readonly string[],
-    ): Promise<Record<string, number>> => {
-      const [learned, fetched]: [number[], number[]] = [[], []];
-      for (let at = 0; at < rounds; at += 1) {
-        const { learnedMs, fetchedMs } = await generator.wait(load, () => members.command(...command(at)));
-        // The entry has the time of its commit, so the start of the command does not count.
-        const committedMs = await newestEntryMs(members);
-        learned.push((learnedMs - committedMs) / 1_000);
-        fetched.push((fetchedMs - committedMs) / 1_000);
-      }
-      return { learned_s: round(median(learned)), fetched_s: round(median(fetched)) };
-    };
-    const commit = await measure((at) => [
-      'set',
-      'kernel',
-      'vm.swappiness',
-      String(10 + at),
-      '--vcluster=compute',
-    ]);
-    const template = await measure((at) => ['node', 'assign', `new${String(at)}`, 'compute', '--create']);
+    const load = { ports: members.ports, nodes, concurrency: CONNECTING_AT_ONCE };
+    const seconds = { sysctl: [] as number[], bare: [] as number[], template: [] as number[] };
+    const note = (what: keyof typeof seconds, time: number): void =>
+      print(`${what}, round ${seconds[what].push(time)}: the last node has it after ${round(time)} s`);
+    for (let at = 0; at < rounds; at += 1) {
+      const result = await generator.wait({ ...load, recordTo: folder }, () => setSysctl(members, 10 + at));
+      note('sysctl', await secondsAfterEntry(members, result));
+      if (options['skip-bare']) continue;
+      const { change, port } = (bare ??= await startBareServer(folder));
+      let changedMs = 0;
+      const { fetchedMs } = await other.wait({ ...load, ports: [port] }, () => {
+        changedMs = Date.now();
+        change();
+      });
+      note('bare', (fetchedMs - changedMs) / 1_000);
+    }
+    for (let at = 0; at < rounds; at += 1) {
+      const add = (): unknown => members.command('node', 'assign', `new${at}`, 'compute', '--create');
+      note('template', await secondsAfterEntry(members, await generator.wait(load, add)));
+    }
     const memory_mib = Math.round(await familyMemoryMib(members.pids[0] ?? 0));
-    print(`${thousands(count)} nodes wait, and the member uses ${String(memory_mib)} MiB`);
-    for (const [what, { learned_s, fetched_s }] of Object.entries({
-      'a commit': commit,
-      'a new node in a template': template,
-    }))
-      print(
-        `${what}: the last node knows after ${String(learned_s)} s, and has its bundle after ${String(fetched_s)} s`,
-      );
-    if (bytes !== null) print(`a check without a change transfers ${String(bytes)} bytes`);
-    const ratios = {
-      limit_to_learned: round(LIMIT_S / (commit['learned_s'] ?? Infinity)),
-      ...(bytes === null ? {} : { limit_to_bytes: round(CHECK_BYTES_MAX / bytes) }),
-    };
+    print(`${thousands(nodes)} nodes wait, and the member uses ${memory_mib} MiB`);
+    if (bytes !== null) print(`a check without a change transfers ${bytes} bytes`);
+    const [sysctl_s, template_s] = [round(median(seconds.sysctl)), round(median(seconds.template))];
     return {
-      ours: { nodes: count, commit, template, bytes_per_check: bytes, memory_mib },
-      peer: null,
-      ratios,
+      ours: { nodes, sysctl_s, template_s, bytes_per_check: bytes, memory_mib },
+      peer: bare ? { sysctl_s: round(median(seconds.bare)) } : null,
+      ratios: {
+        ...(bare && { sysctl: round(median(seconds.bare) / median(seconds.sysctl)) }),
+        ...(bytes !== null && { limit_to_bytes: round(CHECK_BYTES_MAX / bytes) }),
+      },
     };
   } finally {
-    await generator.stop();
-    await members.stop();
+    for (const running of [generator, other, members, bare]) await running?.stop();
     rmSync(folder, { recursive: true, force: true });
   }
-}
-
-async function newestEntryMs(members: Members): Promise<number> {
-  const stdout = await members.command('log', '--limit=1', '--json');
-  return Date.parse((JSON.parse(stdout) as { readonly timestamp: string }).timestamp);
 }

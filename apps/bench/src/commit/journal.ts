@@ -22,10 +22,10 @@ const SERVER = join(import.meta.dirname, '../../../journal-server');
 
 /** Arguments with which Node runs `pact-journal` from its sources. */
 export const CLI = [...NODE_FLAGS, join(SERVER, 'src/cli/main.ts')];
-/** Arguments with which Node runs `pact-journal` as it is shipped. */
+/** Arguments with which Node runs `pact-journal` as it is shipped. `PACT_BENCH_CHECKOUT` selects another built version. */
 export const BUILT_CLI = [
   ...NODE_FLAGS.filter((flag) => !flag.startsWith('--conditions')),
-  join(SERVER, 'dist/cli.js'),
+  join(process.env['PACT_BENCH_CHECKOUT'] ?? join(SERVER, '../..'), 'apps/journal-server/dist/cli.js'),
 ];
 
 /** The last of the arguments is the program. */

@@ -15,6 +15,7 @@ export interface Load {
   readonly isReplay?: boolean;
   readonly isHybrid?: boolean;
   readonly recordTo?: string;
+  readonly savesMemory?: boolean;
 }
 
 /** See `stormResult` in storm.go. */
@@ -28,16 +29,21 @@ export interface StormResult {
   readonly handshakeP99Ms: number;
 }
 
+/** See `waitResult` in wait.go. */
+export interface WaitResult {
+  readonly fetchedMs: number;
+  readonly version: number;
+  readonly moved: number;
+  readonly second: number;
+}
+
 export interface LoadGenerator {
   readonly pid: number;
   /** Gives the first nodes a new key for their next enrollment. */
   rekey(nodes: number): Promise<void>;
   storm(boot: BootKind, load: Load): Promise<StormResult>;
-  /** Calls `change` when all nodes wait. Returns the times of the last node, in milliseconds since 1970. */
-  wait(
-    load: Load,
-    change: () => Promise<unknown>,
-  ): Promise<{ readonly learnedMs: number; readonly fetchedMs: number }>;
+  /** Calls `change` when all nodes wait, and resolves when all have got it. */
+  wait(load: Load, change: () => unknown): Promise<WaitResult>;
   stop(): Promise<void>;
 }
 
@@ -62,6 +68,7 @@ export async function startGenerator(
   certs: string,
   count: number,
   members = 1,
+  skipped = 0,
 ): Promise<LoadGenerator> {
   const program = join(folder, 'generator');
   await promisify(execFile)('go', ['build', '-buildvcs=false', '-o', program], {
@@ -73,7 +80,7 @@ export async function startGenerator(
     0,
     WORKER_NICENESS - Math.round(Math.log(members) / Math.log(SHARE_PER_NICENESS)),
   );
-  const child = spawn('nice', ['-n', String(niceness), program, certs, String(count)], {
+  const child = spawn('nice', ['-n', String(niceness), program, certs, String(count), String(skipped)], {
     env: { ...process.env, GODEBUG: 'tlsmlkem=1' },
     stdio: ['pipe', 'pipe', 'inherit'],
   });

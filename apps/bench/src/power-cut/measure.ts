@@ -4,7 +4,7 @@ import { aCommit, node } from '@pact-journal/journal-state/testing';
 import { percentile } from '../report.ts';
 import type { WireClient } from '../secured/wire-client.ts';
 import type { StormResult } from './generator.ts';
-import { mainThreadCpuMs, treeCpuMs, familyMemoryMib } from './process-tree.ts';
+import { ownCpuMs, treeCpuMs, familyMemoryMib } from './process-tree.ts';
 
 const WARM_UP_COMMITS = 200;
 const MEMORY_INTERVAL_MS = 1_000;
@@ -23,6 +23,7 @@ export interface Committer {
 interface Commits {
   readonly count: number;
   readonly failed: number;
+  readonly p50Ms: number;
   readonly p99Ms: number;
 }
 
@@ -30,15 +31,20 @@ const commit = (client: WireClient): Promise<number> =>
   client.append(aCommit(node('login1'), { kernel: { 'kernel.time': String(Date.now()) } }));
 
 /** Commits do not wait for each other, so a pause of the member delays all commits during that time. */
-async function commitDuring({ client, intervalMs }: Committer, work: Promise<unknown>): Promise<Commits> {
+export async function commitDuring(
+  { client, intervalMs }: Committer,
+  work: Promise<unknown>,
+): Promise<Commits> {
   const commits: Promise<number | undefined>[] = [];
   const timer = setInterval(() => commits.push(commit(client).catch(() => undefined)), intervalMs);
   await work.finally(() => clearInterval(timer));
   const waitsMs = (await Promise.all(commits)).filter((waitMs) => waitMs !== undefined);
-  return { count: commits.length, failed: commits.length - waitsMs.length, p99Ms: percentile(waitsMs, 0.99) };
+  const [p50Ms, p99Ms] = [percentile(waitsMs, 0.5), percentile(waitsMs, 0.99)];
+  return { count: commits.length, failed: commits.length - waitsMs.length, p50Ms, p99Ms };
 }
 
 export interface IdleCommits {
+  readonly p50Ms: number;
   readonly p99Ms: number;
   /** The share of one core that the members use for the commits. */
   readonly cores: number;
@@ -62,9 +68,9 @@ export async function measureIdle(
   for (let at = 0; at < WARM_UP_COMMITS; at += 1) await commit(committer.client);
   await untilQuiet(pids);
   const cpuBefore = treeCpuMs(pids);
-  const { count, failed, p99Ms } = await commitDuring(committer, sleep(durationMs));
+  const { count, failed, p50Ms, p99Ms } = await commitDuring(committer, sleep(durationMs));
   if (failed > 0) throw new Error(`${failed} of ${count} commits have failed without any load`);
-  return { p99Ms, cores: (treeCpuMs(pids) - cpuBefore) / durationMs };
+  return { p50Ms, p99Ms, cores: (treeCpuMs(pids) - cpuBefore) / durationMs };
 }
 
 export interface StormSetup {
@@ -79,7 +85,7 @@ export interface StormSetup {
 export interface RoundFigures {
   readonly boots_per_s: number;
   readonly cpu_ms_per_boot: number;
-  readonly main_thread_ms_per_boot: number;
+  readonly main_process_ms_per_boot: number;
   readonly generator_cpu_ms_per_boot: number;
   readonly bytes_per_boot: number;
   readonly connections_per_boot: number;
@@ -99,7 +105,7 @@ export async function measureStorm(
   const sample = (): Promise<number[]> => Promise.all(pids.map(familyMemoryMib));
   const samples = [sample()];
   const timer = setInterval(() => samples.push(sample()), MEMORY_INTERVAL_MS);
-  const [cpuBefore, mainBefore] = cold ? [0, 0] : [treeCpuMs(pids), mainThreadCpuMs(pids)];
+  const [cpuBefore, mainBefore] = cold ? [0, 0] : [treeCpuMs(pids), ownCpuMs(pids)];
   const generatorBefore = treeCpuMs([generatorPid]);
   const storm = start().finally(() => clearInterval(timer));
   await cold?.elected;
@@ -110,7 +116,7 @@ export async function measureStorm(
   return {
     boots_per_s: booted / (seconds + (cold?.startSeconds ?? 0)),
     cpu_ms_per_boot: (treeCpuMs(pids) - cpuBefore) / booted,
-    main_thread_ms_per_boot: (mainThreadCpuMs(pids) - mainBefore) / booted,
+    main_process_ms_per_boot: (ownCpuMs(pids) - mainBefore) / booted,
     generator_cpu_ms_per_boot: (treeCpuMs([generatorPid]) - generatorBefore) / booted,
     bytes_per_boot: bytes / booted,
     connections_per_boot: connections / booted,

@@ -25,8 +25,12 @@ export interface Members {
   stop(): Promise<void>;
 }
 
+/** Returns 0 for a member that is down. */
 async function gauge(clientPort: number, name: string): Promise<number> {
-  const metrics = await (await fetch(`http://127.0.0.1:${clientPort + 2}/metrics`)).text();
+  const metrics = await fetch(`http://127.0.0.1:${clientPort + 2}/metrics`).then(
+    (answer) => answer.text(),
+    () => `${name} 0`,
+  );
   return Number(new RegExp(`^${name}(?:\\{.*\\})? (\\S+)`, 'mu').exec(metrics)?.[1]);
 }
 
@@ -36,6 +40,7 @@ export async function startMembers(
   certs: string,
   count: number,
   flags: readonly string[] = [],
+  voters = count,
 ): Promise<Members> {
   const firstPort = await freePorts(3 * count);
   const ports = Array.from({ length: count }, (_, at) => firstPort + 3 * at);
@@ -44,7 +49,7 @@ export async function startMembers(
   const start = (): Promise<readonly Program[]> =>
     Promise.all(
       places.map((place) => {
-        const all = [...argsOf({ ...groupFlags(places), ...protection(certs, place.id) }), ...flags];
+        const all = [...argsOf({ ...groupFlags(places, voters), ...protection(certs, place.id) }), ...flags];
         return programOf(new MemberProcess(place, all, launchOf(BUILT_CLI)));
       }),
     );

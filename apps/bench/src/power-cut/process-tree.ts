@@ -9,6 +9,7 @@ interface ProcessTimes {
   readonly parent: number;
   /** Includes the children that have ended. */
   readonly cpuMs: number;
+  readonly ownMs: number;
 }
 
 function timesOf(pid: string): readonly ProcessTimes[] {
@@ -21,8 +22,9 @@ function timesOf(pid: string): readonly ProcessTimes[] {
   }
   // The command may contain blanks. After it, ppid is the 2nd field, and utime, stime, cutime and cstime start at the 12th.
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-  const ticks = fields.slice(11, 15).reduce((sum, field) => sum + Number(field), 0);
-  return [{ pid: Number(pid), parent: Number(fields[1]), cpuMs: ticks * MS_PER_TICK }];
+  const msUpTo = (end: number): number =>
+    fields.slice(11, end).reduce((sum, field) => sum + Number(field) * MS_PER_TICK, 0);
+  return [{ pid: Number(pid), parent: Number(fields[1]), cpuMs: msUpTo(15), ownMs: msUpTo(13) }];
 }
 
 function treeOf(roots: readonly number[]): readonly ProcessTimes[] {
@@ -38,11 +40,9 @@ export function treeCpuMs(roots: readonly number[]): number {
   return treeOf(roots).reduce((sum, { cpuMs }) => sum + cpuMs, 0);
 }
 
-/** Returns the CPU time of the first thread of each process. In a member, this thread runs Raft. */
-export function mainThreadCpuMs(pids: readonly number[]): number {
-  const nanoseconds = (pid: number): number => parseInt(readFileSync(`/proc/${pid}/schedstat`, 'utf8'), 10);
-  return pids.reduce((sum, pid) => sum + nanoseconds(pid) / 1e6, 0);
-}
+/** Returns the CPU time of these processes, without their children. */
+export const ownCpuMs = (pids: readonly number[]): number =>
+  pids.flatMap((pid) => timesOf(String(pid))).reduce((sum, { ownMs }) => sum + ownMs, 0);
 
 /** The parent of each process that was seen. Reading all of them for each sample would delay the measured commits. */
 const parents = new Map<string, number | undefined>();

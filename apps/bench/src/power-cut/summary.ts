@@ -14,7 +14,7 @@ export function summarize(rounds: readonly RoundFigures[]): RoundFigures {
   return {
     boots_per_s: middle('boots_per_s'),
     cpu_ms_per_boot: middle('cpu_ms_per_boot'),
-    main_thread_ms_per_boot: middle('main_thread_ms_per_boot'),
+    main_process_ms_per_boot: middle('main_process_ms_per_boot'),
     generator_cpu_ms_per_boot: middle('generator_cpu_ms_per_boot'),
     bytes_per_boot: Math.round(median(all('bytes_per_boot'))),
     connections_per_boot: middle('connections_per_boot'),
@@ -42,7 +42,7 @@ export function printFigures(label: string, figures: RoundFigures): void {
   const failures = Object.entries(figures.failures);
   const parts = [
     `${thousands(figures.boots_per_s)} boots/s`,
-    `CPU ${round(figures.cpu_ms_per_boot)} ms (main thread ${figures.main_thread_ms_per_boot.toFixed(2)}, generator ${round(figures.generator_cpu_ms_per_boot)})`,
+    `CPU ${round(figures.cpu_ms_per_boot)} ms (main process ${figures.main_process_ms_per_boot.toFixed(2)}, generator ${round(figures.generator_cpu_ms_per_boot)})`,
     `${thousands(figures.bytes_per_boot)} bytes`,
     `${thousands(figures.memory_mib)} MiB`,
     `p99: handshake ${round(figures.handshake_p99_ms)} ms, commit ${round(figures.commit_p99_ms)} ms`,

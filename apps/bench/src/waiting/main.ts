@@ -6,15 +6,13 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { NODE_FLAGS } from '../commit/journal.ts';
-import { startNode } from '../commit/processes.ts';
 import { readOptions } from '../options.ts';
 import { requireGo, startGenerator } from '../power-cut/generator.ts';
 import { startMembers } from '../power-cut/members.ts';
 import { familyMemoryMib } from '../power-cut/process-tree.ts';
 import { median, print, round, type BenchReport } from '../report.ts';
 import { makeCertificates } from '../secured/server.ts';
-import { CONNECTING_AT_ONCE, siteOf } from '../changes/main.ts';
+import { CONNECTING_AT_ONCE, siteOf, startBareServer } from '../changes/main.ts';
 
 const SETTLE_MS = 3_000;
 
@@ -31,7 +29,7 @@ async function kibPerNode(
   { name, pid, port, change }: Holder,
 ): Promise<number> {
   const generator = await startGenerator(folder, join(folder, 'certs'), count);
-  const load = { ports: [port], concurrency: CONNECTING_AT_ONCE };
+  const load = { ports: [port], concurrency: CONNECTING_AT_ONCE, recordTo: folder };
   const memoryWith = async (nodes: number): Promise<number> => {
     let mib = 0;
     await generator.wait({ ...load, nodes }, async () => {
@@ -42,7 +40,6 @@ async function kibPerNode(
     return mib;
   };
   try {
-    await generator.storm('cached', { ...load, nodes: 1, recordTo: folder });
     const some = Math.floor(count / 5);
     const [before, after] = [await memoryWith(some), await memoryWith(count)];
     const kib = (1_024 * (after - before)) / (count - some);
@@ -73,11 +70,10 @@ export async function run(args: readonly string[]): Promise<BenchReport> {
       await members.elected();
       const member = { name: 'member', pid: members.pids[0] ?? 0, port: members.leaderPort, change: commit };
       ours.push(await kibPerNode(folder, nodes, member));
-      const program = join(import.meta.dirname, 'bare-server.ts');
-      const bare = await startNode(NODE_FLAGS, program, [certs, join(folder, 'boot/self/bundle')]);
-      const change = (): unknown => process.kill(bare.pid, 'SIGUSR2');
-      const holder = { name: 'bare server', pid: bare.pid, port: Number(bare.greeting), change };
-      theirs.push(await kibPerNode(folder, nodes, holder).finally(() => bare.stop()));
+      const bare = await startBareServer(folder);
+      theirs.push(
+        await kibPerNode(folder, nodes, { name: 'bare server', ...bare }).finally(() => bare.stop()),
+      );
     }
     return {
       ours: { nodes, kib_per_node: round(median(ours)) },

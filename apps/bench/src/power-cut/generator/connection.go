@@ -50,7 +50,7 @@ func (forgetful) Put(string, *tls.ClientSessionState)        {}
 func (n *node) connect(job *job, certificate *tls.Certificate) (*connection, error) {
 	deadline, cancel := context.WithTimeout(context.Background(), requestTimeout)
 	defer cancel()
-	address := fmt.Sprintf("127.0.0.1:%d", job.Ports[n.number%len(job.Ports)])
+	address := fmt.Sprintf("127.0.0.1:%d", job.Ports[(n.number+n.moves)%len(job.Ports)])
 	plain, err := dial(deadline, n.address(), address, certificate == nil && os.Getuid() == 0)
 	if err != nil {
 		return nil, err

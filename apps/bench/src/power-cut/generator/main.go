@@ -1,7 +1,8 @@
 // The load generator plays compute nodes on loopback. Each node has its own key, certificate and source address.
 // It reads one job per line of its input, and answers with lines of JSON. generator.ts is the other side.
 //
-// Usage: generator CERTS NODES, where CERTS is a folder of `pact-journal certs init`.
+// Usage: generator CERTS NODES [SKIPPED], where CERTS is a folder of `pact-journal certs init`.
+// Other processes play the SKIPPED nodes before the first one.
 package main
 
 import (
@@ -31,6 +32,8 @@ type job struct {
 	IsHybrid bool
 	// If set, each body is stored in this folder under the path of its request.
 	RecordTo string
+	// Collects garbage more often.
+	SavesMemory bool
 }
 
 func main() {
@@ -41,7 +44,7 @@ func main() {
 }
 
 func serve(args []string) error {
-	if len(args) != 2 {
+	if len(args) < 2 {
 		return errors.New("pass the folder of the certificates and the number of nodes")
 	}
 	count, err := strconv.Atoi(args[1])
@@ -50,7 +53,8 @@ func serve(args []string) error {
 	}
 	// The generator shares its cores with the server, so it trades memory for CPU time.
 	debug.SetGCPercent(400)
-	nodes, err := newNodes(args[0], count)
+	skipped, _ := strconv.Atoi(append(args, "0")[2])
+	nodes, err := newNodes(args[0], skipped, count)
 	if err != nil {
 		return err
 	}

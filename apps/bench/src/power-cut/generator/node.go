@@ -14,6 +14,8 @@ import (
 	"net/url"
 	"path/filepath"
 	"runtime"
+	"strconv"
+	"strings"
 	"time"
 )
 
@@ -25,9 +27,15 @@ type node struct {
 	// For the next enrollment.
 	nextKey *ecdsa.PrivateKey
 	// Only for the action "wait".
-	watch *connection
-	// The header of its bundle.
-	header map[string]string
+	watch  *connection
+	bundle bundle
+	// Selects another member after a failure.
+	moves int
+}
+
+func (n *node) version() int {
+	version, _ := strconv.Atoi(strings.TrimSpace(n.bundle.header["version"]))
+	return version
 }
 
 func (n *node) name() string { return fmt.Sprintf("n%06d", n.number) }
@@ -41,7 +49,7 @@ func (n *node) macAddress() string {
 	return fmt.Sprintf("02:00:00:%02x:%02x:%02x", byte(n.number>>16), byte(n.number>>8), byte(n.number))
 }
 
-func newNodes(certs string, count int) ([]*node, error) {
+func newNodes(certs string, skipped, count int) ([]*node, error) {
 	pair, err := tls.LoadX509KeyPair(filepath.Join(certs, "client-ca.pem"), filepath.Join(certs, "client-ca.key"))
 	if err != nil {
 		return nil, err
@@ -52,7 +60,7 @@ func newNodes(certs string, count int) ([]*node, error) {
 	}
 	nodes := make([]*node, count)
 	for at := range nodes {
-		nodes[at] = &node{number: at + 1}
+		nodes[at] = &node{number: skipped + at + 1}
 	}
 	return nodes, forEach(nodes, runtime.NumCPU(), func(n *node) error {
 		key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)

@@ -113,7 +113,7 @@ func (b *boot) call(certificate *tls.Certificate, r request) (response, error) {
 		}
 		pause, isDeferred := retryAfter(received)
 		if !isDeferred || time.Since(b.started) > patience {
-			return received, b.record(r.path, received)
+			return received, b.job.record(r.path, received)
 		}
 		b.deferrals++
 		b.hangUp()
@@ -129,11 +129,11 @@ func retryAfter(r response) (time.Duration, bool) {
 	return time.Duration(seconds) * time.Second, err == nil
 }
 
-func (b *boot) record(path string, r response) error {
-	if b.job.RecordTo == "" || r.StatusCode != 200 {
+func (j *job) record(path string, r response) error {
+	if j.RecordTo == "" || r.StatusCode != 200 {
 		return nil
 	}
-	file := filepath.Join(b.job.RecordTo, path)
+	file := filepath.Join(j.RecordTo, path)
 	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
 		return err
 	}

@@ -2,35 +2,46 @@ package main
 
 import (
 	"context"
+	"math/rand"
 	"net/http"
 	"net/http/httptrace"
+	"runtime/debug"
 	"time"
 )
 
-// The times of the last node, in milliseconds since 1970.
 type waitResult struct {
-	LearnedMs int64 `json:"learnedMs"`
+	// When the last node had its answer, in milliseconds since 1970.
 	FetchedMs int64 `json:"fetchedMs"`
+	// The lowest version that a node has then.
+	Version int `json:"version"`
+	// The nodes that have lost their connection, and the answers that needed a second request.
+	Moved  int `json:"moved"`
+	Second int `json:"second"`
 }
 
 type waitOutcome struct {
 	waitResult
-	err error
+	node   *node
+	answer response
+	err    error
 }
 
 // wait answers twice: when all nodes wait for a change, and when all have downloaded it. The connections stay open.
 func wait(job job, nodes []*node) error {
+	if job.SavesMemory {
+		debug.SetGCPercent(30)
+	}
 	outcomes := make(chan waitOutcome, len(nodes))
-	err := forEach(nodes, job.Concurrency, func(n *node) (err error) {
-		if n.watch == nil {
-			if n.watch, err = n.connect(&job, n.certificate); err != nil {
-				return err
+	err := forEach(nodes, job.Concurrency, func(n *node) error {
+		if n.bundle.end == nil {
+			received, _, err := n.insist(context.Background(), &job, bundleRequest(n.bundle, http.Header{}))
+			if err == nil {
+				err = n.take(&job, received)
 			}
-			if err = n.download(); err != nil {
+			if err != nil {
 				return err
 			}
 		}
-		current := bundleRequest(n.header, http.Header{})
 		sent := make(chan struct{}, 1)
 		signal := func() {
 			select {
@@ -40,63 +51,102 @@ func wait(job job, nodes []*node) error {
 		}
 		go func() {
 			defer signal()
-			outcomes <- n.follow(httptrace.WithClientTrace(context.Background(), &httptrace.ClientTrace{WroteHeaders: signal}))
+			outcomes <- n.follow(httptrace.WithClientTrace(context.Background(), &httptrace.ClientTrace{WroteHeaders: signal}), &job)
 		}()
 		<-sent
-		// The member reads a connection in order, so this response proves that the node waits.
-		received, err := n.watch.send(context.Background(), current)
-		if err != nil {
-			return err
+		// The member reads a connection in order, so any response proves that the node waits.
+		if open := n.watch; open != nil {
+			open.send(context.Background(), request{path: "/auth/discovery"})
 		}
-		return received.expect(304)
+		return nil
 	})
 	if err != nil {
 		return err
 	}
 	answer(struct{}{})
-	var last waitResult
-	for range nodes {
-		outcome := <-outcomes
+	all := make([]waitOutcome, len(nodes))
+	for at := range all {
+		all[at] = <-outcomes
+	}
+	result := waitResult{Version: 1 << 62}
+	// Unpacking would take the processor from the server.
+	for _, outcome := range all {
+		if outcome.err == nil {
+			outcome.err = outcome.node.take(&job, outcome.answer)
+		}
 		if outcome.err != nil {
 			return outcome.err
 		}
-		if outcome.LearnedMs > last.LearnedMs {
-			last.LearnedMs = outcome.LearnedMs
+		if outcome.FetchedMs > result.FetchedMs {
+			result.FetchedMs = outcome.FetchedMs
 		}
-		if outcome.FetchedMs > last.FetchedMs {
-			last.FetchedMs = outcome.FetchedMs
+		if version := outcome.node.version(); version < result.Version {
+			result.Version = version
 		}
+		result.Moved += outcome.Moved
+		result.Second += outcome.Second
 	}
-	answer(last)
+	answer(result)
 	return nil
 }
 
 // follow waits for one change, and downloads it.
-func (n *node) follow(traced context.Context) waitOutcome {
-	for {
-		received, err := n.watch.send(traced, waitRequest(n.header))
-		if err == nil && received.StatusCode == 204 {
-			continue
+func (n *node) follow(traced context.Context, job *job) waitOutcome {
+	outcome := waitOutcome{node: n}
+	for next := waitRequest(n.bundle, http.Header{}); ; {
+		received, hasMoved, err := n.insist(traced, job, next)
+		if hasMoved {
+			outcome.Moved = 1
 		}
-		learnedMs := time.Now().UnixMilli()
-		if err == nil {
-			err = received.expect(412)
+		if err == nil && received.StatusCode == 412 {
+			outcome.Second = 1
+			next.path = bundlePath
+			next.headers.Del("Pact-Answer")
+		} else if err != nil || received.StatusCode != 204 {
+			outcome.FetchedMs, outcome.answer, outcome.err = time.Now().UnixMilli(), received, err
+			return outcome
 		}
-		if err == nil {
-			err = n.download()
-		}
-		return waitOutcome{waitResult{learnedMs, time.Now().UnixMilli()}, err}
 	}
 }
 
-func (n *node) download() error {
-	received, err := n.watch.send(context.Background(), bundleRequest(n.header, http.Header{}))
-	if err == nil {
-		err = received.expect(200)
+// insist asks the next member after a failure, with growing pauses like pact-node.
+func (n *node) insist(traced context.Context, job *job, r request) (received response, hasMoved bool, err error) {
+	var started time.Time
+	for pause := 2 * time.Second; ; {
+		if n.watch == nil {
+			n.watch, err = n.connect(job, n.certificate)
+		}
+		if open := n.watch; open != nil {
+			if received, err = open.send(traced, r); err == nil && received.StatusCode < 500 {
+				return received, hasMoved, nil
+			} else if err == nil {
+				err = received.expect(200)
+			}
+			open.close()
+		}
+		if !hasMoved {
+			hasMoved, started = true, time.Now()
+		} else if time.Since(started) > patience {
+			return received, true, err
+		}
+		n.watch = nil
+		n.moves = rand.Intn(len(job.Ports))
+		time.Sleep(time.Duration(rand.Int63n(int64(pause))))
+		if pause < time.Minute {
+			pause *= 2
+		}
 	}
-	if err != nil {
+}
+
+func (n *node) take(job *job, received response) (err error) {
+	if err = received.expect(200); err != nil {
 		return err
 	}
-	n.header, err = headerOf(received.body)
+	if n.number == 1 {
+		if err = job.record(received.Request.URL.Path, received); err != nil {
+			return err
+		}
+	}
+	n.bundle, err = n.bundle.next(received.body)
 	return err
 }
