@@ -10,10 +10,8 @@ import type { CloudInit, CloudInitInput } from './cloud-init.ts';
 import { COMMAND_LINE_PATH, commandLineOf } from './command-line.ts';
 import { cachedSha256 } from './delivered.ts';
 import { declaredFiles } from './kinds/files.ts';
-import { hostnameFile } from './kinds/hostname.ts';
 import { parseInterface } from './network/interface.ts';
-import { Slicer, type JournalWithFiles, type SlicedConfig } from './slices.ts';
-import { fileSpecOf, VERSION_PATH } from './system-file.ts';
+import { isLiquid, Slicer, type JournalWithFiles, type SlicedConfig } from './slices.ts';
 import type { SystemFile } from './system-file.ts';
 import { Preparer } from './templates/preparer.ts';
 import type { RemoteRenderer } from './templates/remote.ts';
@@ -60,26 +58,30 @@ export class BootFiles {
     return this.prepareWhile(nodeId, () => true);
   }
 
-  /** Like `prepare`, but gives up when `isWanted` returns false. @internal */
-  prepareWhile(nodeId: ComputeNodeId, isWanted: () => boolean): Promise<void> {
-    return this.#preparer.prepare(nodeId, () => this.#configOf(nodeId).unrendered, isWanted);
+  /** Like `prepare`, but gives up when `isWanted` returns false. With a `purpose`, it skips what is kept for that. @internal */
+  prepareWhile(
+    nodeId: ComputeNodeId,
+    isWanted: () => boolean,
+    purpose?: 'archive' | 'bundle',
+  ): Promise<void> {
+    return this.#preparer.prepare(nodeId, () => this.#configOf(nodeId).unrendered(purpose), isWanted);
   }
 
   /** Like `prepare`, but only for `stamp`. @internal */
   prepareStamp(nodeId: ComputeNodeId): Promise<void> {
-    return this.#preparer.prepare(nodeId, () => this.#configOf(nodeId).unrenderedForStamp);
+    return this.#preparer.prepare(nodeId, () => this.#configOf(nodeId).unrendered('stamp'));
   }
 
   /** Returns the present configuration of a node. Throws `notAssigned` if the node has no virtual cluster and is not registered. */
   archive(nodeId: ComputeNodeId, { onlyPublic = false }: ArchiveOptions = {}): BootArchive {
     const config = this.#configOf(nodeId);
-    return buildArchive(planArchive(config, identityFiles(config), onlyPublic, this.#slicer.lasting));
+    return buildArchive(planArchive(config, onlyPublic, this.#slicer.lasting));
   }
 
   /** Returns the files of `archive`. @internal */
   files(nodeId: ComputeNodeId): readonly SystemFile[] {
     const config = this.#configOf(nodeId);
-    return filesOfPlan(planArchive(config, identityFiles(config), false, this.#slicer.lasting));
+    return filesOfPlan(planArchive(config, false, this.#slicer.lasting));
   }
 
   /** Like `archive`, but leaves the node's own part to `buildArchive`. It reads the journal at once. @internal */
@@ -89,7 +91,7 @@ export class BootFiles {
     { onlyPublic = false }: ArchiveOptions,
   ): Promise<ArchivePlan> {
     const config = this.#configOf(nodeId);
-    const { shared, own } = planArchive(config, identityFiles(config), onlyPublic, this.#slicer.lasting);
+    const { shared, own } = planArchive(config, onlyPublic, this.#slicer.lasting);
     const parts = await Promise.all(shared.parts.map((part) => part.portable(format)));
     return { shared: { ...shared, parts }, own };
   }
@@ -113,7 +115,7 @@ export class BootFiles {
    */
   bundle(nodeId: ComputeNodeId, { onlyPublic = false }: ArchiveOptions = {}): BootBundle {
     const config = this.#configOf(nodeId);
-    return bundleOf(config, identityFiles(config), onlyPublic, this.#slicer.lasting);
+    return bundleOf(config, onlyPublic, this.#slicer.lasting);
   }
 
   /**
@@ -126,7 +128,7 @@ export class BootFiles {
     nodeId: ComputeNodeId,
     { onlyPublic = false }: ArchiveOptions = {},
   ): readonly string[] | undefined {
-    const itemsIn = (config: SlicedConfig): NodeItems => nodeItems(config, identityFiles(config), onlyPublic);
+    const itemsIn = (config: SlicedConfig): NodeItems => nodeItems(config, onlyPublic);
     return changedNames(itemsIn(other.#configOf(nodeId)), itemsIn(this.#configOf(nodeId)));
   }
 
@@ -137,24 +139,11 @@ export class BootFiles {
    * @internal
    */
   stamp(nodeId: ComputeNodeId): string {
-    const { journal, slices } = this.#configOf(nodeId);
-    const outputsOf = ({
-      files = new Map(),
-    }: PartialConfig): { readonly text: string; readonly sizeBytes: number } => {
-      const text = [...files]
-        .filter(([, item]) => fileSpecOf(item).syntax === 'liquid')
-        .map(([path, item]) => templatesOf(journal).file(nodeId, path, item))
-        .map((file) => ('problem' in file ? JSON.stringify(file.problem) : cachedSha256(file.content)))
-        .join('');
-      return { text, sizeBytes: text.length };
-    };
-    const outputs = slices
-      .map((slice) => ('own' in slice ? outputsOf(slice.own) : slice.once('stamp', outputsOf)).text)
-      .join('');
+    const config = this.#configOf(nodeId);
+    const { journal } = config;
     const scopes = [journal.assignment(nodeId), journal.inventory?.groupsOf(nodeId)];
-    const digest = (text: string): string => hash('sha256', text, 'base64url').slice(0, STAMP_PART);
-    const entries = digest(JSON.stringify([journal.reports.configVersion(nodeId), scopes]));
-    return `${entries}.${outputs === '' ? '' : digest(outputs)}`;
+    const entries = digestOf(JSON.stringify([journal.reports.configVersion(nodeId), scopes]));
+    return `${entries}.${(config.outputsDigest ??= outputsDigest(config))}`;
   }
 
   /** Returns the kernel command line in `/etc/pact/cmdline`, or an empty text. Throws `notAssigned` or `leftOut`. */
@@ -195,11 +184,27 @@ export class BootFiles {
   }
 }
 
-function identityFiles({ nodeId, journal }: SlicedConfig): readonly SystemFile[] {
-  const version = journal.reports.configVersion(nodeId);
-  const versionFile =
-    version === undefined ? [] : [{ path: VERSION_PATH, content: Buffer.from(`${String(version)}\n`) }];
-  return [...versionFile, ...hostnameFile(nodeId, journal)];
+const digestOf = (text: string): string => hash('sha256', text, 'base64url').slice(0, STAMP_PART);
+
+function outputsDigest(config: SlicedConfig): string {
+  const { journal, nodeId, slices } = config;
+  const outputsOf = ({
+    files = new Map(),
+  }: PartialConfig): { readonly text: string; readonly sizeBytes: number } => {
+    const text = [...files]
+      .filter(([, item]) => isLiquid(item))
+      .map(([path, item]) => templatesOf(journal).file(nodeId, path, item))
+      .map((file) => ('problem' in file ? JSON.stringify(file.problem) : cachedSha256(file.content)))
+      .join('');
+    return { text, sizeBytes: text.length };
+  };
+  const outputs = slices.map((slice) => {
+    if (!('own' in slice)) return slice.once('stamp', outputsOf).text;
+    return slice.kind === 'files'
+      ? (config.kept('stamp') ?? config.keep('stamp', outputsOf(slice.own()).text))
+      : '';
+  });
+  return outputs.some(Boolean) ? digestOf(outputs.join('')) : '';
 }
 
 const CACHE_BYTES_MAX = 128 * 1024 * 1024;

@@ -195,6 +195,11 @@ export class Security {
     return this.#authenticator !== undefined;
   }
 
+  /** Returns false if a node's certificate has been revoked or replaced since its call began. */
+  isCurrent(node: ComputeNode): boolean {
+    return this.#registeredNodes?.isCurrent(node) !== false;
+  }
+
   /** Renews the certificates of this server from now on. */
   renews(clientPort: Pick<RpcServer, 'closeConnections' | 'renewAllTls'>): void {
     this.#clientPort = clientPort;

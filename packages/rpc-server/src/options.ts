@@ -120,6 +120,10 @@ export interface WorkerOptions {
   readonly maxWorkers: number;
   /** How many connections can wait for a worker without counting as open. Each needs a file descriptor. */
   readonly maxWaiting: number;
+  /** How many proven connections only a worker keeps open, if half of the places are taken. They then take no place. Default 0. */
+  readonly maxReleased?: number;
+  /** If all workers have this many connections, another one starts, also beyond `maxWorkers`. Default: no limit. */
+  readonly maxPerWorker?: number;
   /** Returns true if the connections of an address should stay in this process during a wave of other connections. */
   readonly isPreferred?: (address: string) => boolean;
   /** The URL of a module whose exports build the responses of tasks. Without it, the server builds all responses. */

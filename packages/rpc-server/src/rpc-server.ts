@@ -124,8 +124,10 @@ export class RpcServer<Identity = unknown> {
     if (known !== undefined) return known;
     const [name, hasPlace] = [peerName(connection.socket), !this.#acceptor.isReserveReached];
     this.#kept.set(connection, hasPlace);
-    if (hasPlace) this.#acceptor.proven(name);
-    else setTimeout(() => connection.destroyed || this.#acceptor.drop(name), FAREWELL_MS).unref();
+    if (hasPlace) {
+      this.#acceptor.proven(name);
+      this.#workers?.proven(connection);
+    } else setTimeout(() => connection.destroyed || this.#acceptor.drop(name), FAREWELL_MS).unref();
     return hasPlace;
   }
 

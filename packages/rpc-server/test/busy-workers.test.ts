@@ -25,7 +25,13 @@ it('helps a worker that takes no connections only while it relays no calls', () 
   const listener = { onCall: vi.fn(), onFlood: vi.fn(), onHandshakeFailure: vi.fn() };
   const options = { maxWorkers: 1, maxWaiting: 100, waveSize: 0, onFailure: expect.unreachable };
   const pool = new WorkerPool(options, settingsOf({ methods: {} }), listener);
-  const arrival = { isFull: () => false, admit: () => true, serve: vi.fn() };
+  const arrival = {
+    isFull: () => false,
+    isHalfFull: () => false,
+    releases: () => false,
+    admit: () => true,
+    serve: vi.fn(),
+  };
   for (let at = 0; at < 10; at += 1) pool.offer(new Socket(), arrival);
 
   for (let at = 0; at < 100; at += 1) {

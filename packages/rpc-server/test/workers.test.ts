@@ -1,5 +1,5 @@
 /** What only happens with workers. through-workers.test.ts has the behavior that stays the same. */
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { expect, it, vi } from 'vitest';
 import type { GetRequest } from '../src/index.ts';
@@ -46,6 +46,27 @@ onLinux('connections beyond the limit wait for a worker, and a preferred address
   expect(new Set(await statuses)).toEqual(new Set(['0']));
   expect(server.stats().connectionsRefused).toBe(0);
 });
+
+onLinux(
+  'workers hold more connections than the server has places, and the server can still close them',
+  async () => {
+    const workers = { ...IN_WORKER, maxReleased: 40, maxPerWorker: 30 };
+    const { address, server } = await start({ workers, maxConnections: 16 });
+    const opened: ReturnType<typeof session>[] = [];
+    const before = readdirSync('/proc/self/fd').length;
+    for (let at = 0; at < 45; at += 1) {
+      const next = session(address);
+      opened.push(next);
+      expect((await post(next, REQUEST)).trailers['grpc-status']).toBe('0');
+    }
+    expect([server.stats().connections, server.workerStats().running]).toEqual([45, 2]);
+    // The clients have 45 descriptors, and each worker has three pipes.
+    expect(readdirSync('/proc/self/fd').length - before).toBeLessThanOrEqual(45 + 16 + 6);
+    server.closeConnections(({ remoteAddress }) => remoteAddress === '127.0.0.1');
+    await expect.poll(() => opened.every(({ destroyed }) => destroyed), { timeout: 20_000 }).toBe(true);
+    expect(await statusOf(address)).toBe('0');
+  },
+);
 
 onLinux('the server helps a worker that gets no processor time', async () => {
   const { address, server } = await start({ workers: { ...IN_WORKER, maxWaiting: 1_000, patienceMs: 50 } });

@@ -213,6 +213,15 @@ groups:
           summary: 'a member has little memory left'
           description: '{{ $labels.instance }} will soon refuse commits that add data.'
           runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/operations/runbooks.md#pactmemorylow'
+      - alert: PactNoRoomForNodes
+        expr: 'pact_alarms_raised{code="noRoomForNodes"} > 0'
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'the members could not take over the nodes of one member'
+          description: 'If a member fails, some nodes get no changes.'
+          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/operations/runbooks.md#pactnoroomfornodes'
       - alert: PactMemoryFull
         expr: 'pact_alarms_raised{code="memoryFull"} > 0'
         for: 1m

@@ -1,6 +1,23 @@
 /** The limits for clients. */
+import { totalmem } from 'node:os';
 import { setting } from './setting.ts';
 import { duration, integer, networkList, size } from './value-types.ts';
+
+/** A waiting node needs half of this. */
+const BYTES_PER_NODE = 200 * 1024;
+
+/** Replaces each 0 by the limit that follows from the memory. */
+export function limitsByMemory(
+  given: Readonly<Record<'maxConnections' | 'maxSubscribers', number>>,
+  memoryBytes = Math.min(process.constrainedMemory() || Infinity, totalmem()),
+): typeof given {
+  const fitting = Math.floor(memoryBytes / BYTES_PER_NODE / 1_000) * 1_000;
+  const maxSubscribers = given.maxSubscribers || Math.min(Math.max(20_000, fitting), 150_000);
+  return {
+    maxSubscribers,
+    maxConnections: given.maxConnections || Math.max(32_768, Math.ceil(maxSubscribers * 1.25)),
+  };
+}
 
 /** `[limits]` */
 export const limitsSettings = {
@@ -10,7 +27,12 @@ export const limitsSettings = {
     15_000,
     'boots at the same time; beyond it, compute nodes must try again later',
   ),
-  maxSubscribers: setting(integer(1, 1_000_000), 'max-subscribers', 20_000, 'subscriptions at the same time'),
+  maxSubscribers: setting(
+    integer(0, 1_000_000),
+    'max-subscribers',
+    0,
+    'waiting nodes, and also subscriptions, at the same time; 0 allows one per 200 KiB of memory, from 20,000 to 150,000',
+  ),
   maxMessageSize: setting(
     size(2 ** 16, 2 ** 30),
     'max-message-size',
@@ -36,10 +58,10 @@ export const limitsSettings = {
     'open calls per user or compute node on this member; needs authentication',
   ),
   maxConnections: setting(
-    integer(1, 1_000_000),
+    integer(0, 1_000_000),
     'max-connections',
-    32_768,
-    'client connections at the same time',
+    0,
+    'client connections at the same time; 0 allows a quarter more than max_subscribers, and at least 32,768',
   ),
   maxWorkers: setting(
     integer(0, 256),

@@ -8,6 +8,7 @@ import {
   type Address,
 } from '@pact-journal/rpc-server/internal/network';
 import type { ConfigProblem } from './errors.ts';
+import { limitsByMemory } from './limit-settings.ts';
 import { lokiConflicts } from './loki-conflicts.ts';
 import type { ConfiguredMember } from './members.ts';
 import { missingProtection, securityConflicts, type OriginOf } from './security.ts';
@@ -25,7 +26,11 @@ export interface Resolution {
 export function resolveConfig(given: readonly EffectiveSetting[]): Resolution {
   const merged = nest(given);
   const self = merged.cluster.members.find((member) => member.id === merged.node.id);
-  const config: ServerConfig = { ...merged, advertise: advertised(merged, self) };
+  const config: ServerConfig = {
+    ...merged,
+    advertise: advertised(merged, self),
+    limits: { ...merged.limits, ...limitsByMemory(merged.limits) },
+  };
   const settings = given.map((item): EffectiveSetting => {
     if (item.row.section !== 'advertise' || item.value !== undefined) return item;
     const name = endpoints.find((endpoint) => endpoint === item.row.name) ?? 'grpc';

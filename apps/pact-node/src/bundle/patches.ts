@@ -1,9 +1,10 @@
 /** Applies the patches in the answer of a member to the stored bundle. */
 import { hash } from 'node:crypto';
 import { zstdDecompressSync } from 'node:zlib';
-import type { BundleWishes } from '@pact-journal/boot-files/internal/protocol';
+import { KEPT_PATCH, type BundleWishes } from '@pact-journal/boot-files/internal/protocol';
 import { applyOwnPatch, checksumsOfPieces } from '@pact-journal/boot-files/internal/translation';
 import { envelopeOf, unpack, type Envelope, type Unpacked } from './read.ts';
+import { readTar } from './tar.ts';
 
 /** Node ignores the dictionary of zstd before 22.19 and 24.6. */
 function hasDictionaries(): boolean {
@@ -16,10 +17,24 @@ export const patchWishes = (old: Envelope | undefined): Pick<BundleWishes, 'take
   pieces: old && checksumsOfPieces(old.own),
 });
 
+/** The end of a bundle begins with the header, and with the list and the content of the version. Returns where the rest begins. */
+function startOfOwnItems(own: Buffer): number {
+  const ends: number[] = [];
+  readTar(own, (_, { length }, at) => ends.push(at + 512 + Math.ceil(length / 512) * 512));
+  return ends[2] ?? 0;
+}
+
 /** Throws if a result has a wrong hash. */
 export function applyPatches(answer: Unpacked, old: Envelope): Envelope {
-  const ownPatch = answer.patches.find(({ name }) => name === 'own');
-  const envelope = envelopeOf(ownPatch ? unpack(applyOwnPatch(old.own, ownPatch.content)) : answer);
+  const ownPatch = answer.patches.find(({ name }) => name === 'own' || name === KEPT_PATCH);
+  const own =
+    ownPatch?.name === KEPT_PATCH
+      ? Buffer.concat([
+          answer.own.subarray(0, startOfOwnItems(answer.own)),
+          old.own.subarray(startOfOwnItems(old.own)),
+        ])
+      : ownPatch && applyOwnPatch(old.own, ownPatch.content);
+  const envelope = envelopeOf(own ? unpack(own) : answer);
   const parts = new Map(answer.parts);
   const partAt = (prefix: string): Buffer[] =>
     [...old.parts].flatMap(([name, part]) => (name.startsWith(prefix) ? [part] : []));

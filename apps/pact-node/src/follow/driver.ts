@@ -185,8 +185,9 @@ export class Driver implements Handlers<Exclude<ActionType, BootAction>> {
   }
 
   async wait({ progress, seconds, untilIdle }: FollowAction<'wait'>): Done<'wait'> {
-    this.fetched = undefined;
     const { journal } = await this.contact.open();
+    if (this.fetched !== undefined) await journal.follow(this.fetched.download);
+    this.fetched = undefined;
     const signal = untilIdle === true ? this.#idle?.ended : undefined;
     return { hasChanged: (await journal.waitForChange(progress, seconds, signal)) === 'changed' };
   }

@@ -2,11 +2,14 @@
 import {
   encodeProgress,
   HEADERS,
+  waitForBundle,
+  type BundleHeader,
   type BundleItem,
+  type SentHeaders,
   type WaitProgress,
 } from '@pact-journal/boot-files/internal/protocol';
 import { NODE_LEVEL } from '../bundle/bundle.ts';
-import type { Download } from '../bundle/read.ts';
+import { storedEnvelope, type Download } from '../bundle/read.ts';
 import type { OwnCertificate } from '../identity/identity.ts';
 import type { WebAnswer, WebRequest } from '../journal/connection.ts';
 import { JournalError, MemberList, refusalOf, shuffled, type MemberRequest } from '../journal/members.ts';
@@ -35,6 +38,10 @@ export class Journal {
   #identity: OwnCertificate | undefined;
   /** The last answered report or wait. The node does not change its network right after either. */
   #last: { readonly kind: 'report' | 'wait'; readonly uptime: number } | undefined;
+  /** The newest bundle, and the headers with which a wait asks for the next one. */
+  #followed: { readonly header: BundleHeader; readonly wishes: SentHeaders } | undefined;
+  /** The answer to the last wait, if it has the bundle that follows the one with this tag. */
+  #carried: { readonly answer: WebAnswer; readonly tag: string; readonly uptime: number } | undefined;
 
   /** Throws ExitError if the settings lack the members or their authority. */
   constructor(host: Host, settings: NodeSettings) {
@@ -53,12 +60,21 @@ export class Journal {
   async fetchBundle(stored: Download | undefined): Promise<Download> {
     const { download } = await import('../journal/download.ts');
     const ask = async (request: WebRequest): Promise<WebAnswer> => {
-      const answer = await this.#request({ ...request, followsAnswer: this.#follows('wait') });
+      const answer =
+        this.#takeCarried(stored) ??
+        (await this.#request({ ...request, followsAnswer: this.#follows('wait') }));
       const uptime = Number(answer.headers[HEADERS.uptime]);
       this.memberUptimeSeconds = Number.isFinite(uptime) ? uptime : undefined;
       return answer;
     };
     return download(ask, stored, this.#caches).catch(throwJournalError);
+  }
+
+  /** Lets the waits with the stamp of this bundle ask for the next bundle as their answer. */
+  async follow(download: Download): Promise<void> {
+    const { bundleWishes } = await import('../journal/download.ts');
+    const wishes = bundleWishes(storedEnvelope(download), this.#caches.length > 0);
+    this.#followed = { header: download.bundle.header, wishes };
   }
 
   async report(text: string, facts?: string): Promise<void> {
@@ -127,12 +143,20 @@ export class Journal {
 
   async #poll(url: string, progress: WaitProgress, signal: AbortSignal): Promise<WaitResult> {
     const identity = await this.#loadIdentity();
-    const headers = encodeProgress({ ...progress, level: NODE_LEVEL, boot: bootId(this.#host) ?? '0' });
+    const told = encodeProgress({ ...progress, level: NODE_LEVEL, boot: bootId(this.#host) ?? '0' });
+    const { header, wishes = {} } = this.#followed ?? {};
+    const asks = header?.stamp === progress.stamp && header.sequence === progress.applied;
+    const headers = (asks ? waitForBundle(told, wishes) : undefined) ?? told;
     const request = { path: '/boot/self/changes', headers, silentSeconds: POLL_SECONDS, signal };
     for (let followsAnswer = this.#follows('report'); ; followsAnswer = true) {
       const began = this.#host.clock.uptime();
       const answer = await this.#members.send(url, { ...request, followsAnswer, pair: identity.current() });
-      if (answer.status === 412) {
+      if (asks && answer.status === 200) {
+        this.#carried = { answer, tag: header.tag, uptime: this.#host.clock.uptime() };
+        return 'changed';
+      }
+      // After a 304, the stamp has changed and changed back.
+      if (answer.status === 412 || answer.status === 304) {
         this.#last = { kind: 'wait', uptime: this.#host.clock.uptime() };
         return 'changed';
       }
@@ -141,6 +165,13 @@ export class Journal {
       // A proxy that answers at once must not cause a busy loop.
       if (this.#host.clock.uptime() - began < 1) await this.#host.clock.sleep(1, signal);
     }
+  }
+
+  #takeCarried(stored: Download | undefined): WebAnswer | undefined {
+    const carried = this.#carried;
+    this.#carried = undefined;
+    const isFresh = carried !== undefined && this.#host.clock.uptime() - carried.uptime < LONG_WAIT_SECONDS;
+    return isFresh && carried.tag === stored?.bundle.header.tag ? carried.answer : undefined;
   }
 
   #follows(kind: 'report' | 'wait'): boolean {

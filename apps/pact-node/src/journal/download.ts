@@ -1,7 +1,12 @@
 /** Fetches the bundle. A member sends only what is neither in the stored bundle nor in a cache. */
 import { hash } from 'node:crypto';
 import { constants, gunzipSync, gzipSync } from 'node:zlib';
-import { encodeWishes, FormatError, HEADERS } from '@pact-journal/boot-files/internal/protocol';
+import {
+  encodeWishes,
+  FormatError,
+  HEADERS,
+  type SentHeaders,
+} from '@pact-journal/boot-files/internal/protocol';
 import { NODE_LEVEL } from '../bundle/bundle.ts';
 import { applyPatches, patchWishes } from '../bundle/patches.ts';
 import {
@@ -21,6 +26,23 @@ type Parts = Map<string, Buffer>;
 /** So many hashes fit into a header. */
 const NAMED_PARTS_MAX = 64;
 
+/** Returns the headers of a request for the bundle that follows `old`. */
+export const bundleWishes = (
+  old: Envelope | undefined,
+  hasCache: boolean,
+  known = old?.parts,
+  wantsPatches = true,
+): SentHeaders => ({
+  'if-none-match': `"${old?.header.tag ?? ''}"`,
+  [HEADERS.level]: NODE_LEVEL,
+  [HEADERS.applied]: old?.header.sequence,
+  ...encodeWishes({
+    parts: [...(known?.keys() ?? [])].slice(-NAMED_PARTS_MAX),
+    hasCache,
+    ...patchWishes(wantsPatches ? old : undefined),
+  }),
+});
+
 /** Returns `stored` if it is still current. */
 export async function download(
   ask: (request: WebRequest) => Promise<WebAnswer>,
@@ -30,21 +52,10 @@ export async function download(
 ): Promise<Download> {
   const old = stored && storedEnvelope(stored);
   const known: Parts = new Map(old?.parts);
-  const { tag = '', sequence } = stored?.bundle.header ?? {};
   let reason = '';
   // The second answer has all that the caches and the stored bundle have failed to deliver.
   for (const sources of [caches, []]) {
-    const parts = [...known.keys()].slice(-NAMED_PARTS_MAX);
-    const headers = {
-      'if-none-match': `"${tag}"`,
-      [HEADERS.level]: NODE_LEVEL,
-      [HEADERS.applied]: sequence,
-      ...encodeWishes({
-        parts,
-        hasCache: sources.length > 0,
-        ...patchWishes(wantsPatches ? old : undefined),
-      }),
-    };
+    const headers = bundleWishes(old, sources.length > 0, known, wantsPatches);
     const { status, body } = await ask({ path: '/boot/self/bundle', headers });
     if (status === 304 && stored !== undefined) return stored;
     const answer = explained(() => unpackGzip(body));

@@ -36,16 +36,15 @@ class EncodedSlice implements Sized {
 
 export function planArchive(
   config: SlicedConfig,
-  identity: readonly SystemFile[],
   onlyPublic: boolean,
   cache: Cache,
 ): ArchivePlan<ArchivePart> {
   const rules = config.rules(onlyPublic);
   const purpose = onlyPublic ? 'public archive' : 'archive';
-  return planBoot(config, identity, {
+  return planBoot(config, purpose, {
     base: ({ once }) => [once(purpose, (items) => basePart(items, rules))],
     sysctls: ({ once, own }) => ({
-      rest: once('archive', ({ kernel = new Map() }) => sysctlTemplate(kernel, own)),
+      rest: once('archive', ({ kernel = new Map() }) => sysctlTemplate(kernel, own())),
     }),
     shared: ({ once }) => {
       const { parts, large, rest } = once(purpose, (items) => new EncodedSlice(items, rules));

@@ -7,7 +7,7 @@ import type { SystemFile } from '../system-file.ts';
 import { recordsOf, translate, translatedSysctls, type Translated } from '../translate.ts';
 import type { Container } from './container.ts';
 import { ArchivePart, joinParts, type ArchiveFormat, type PackedPart } from './part.ts';
-import { restsOf, type SlicedPlan } from '../plan.ts';
+import { ownValuesOf, versionFile, type SlicedPlan } from '../plan.ts';
 
 /** Smaller pieces of a file are cheaper to compress with the node's own part. */
 const SHARED_PIECE_BYTES_MIN = 4 * 1024;
@@ -27,12 +27,13 @@ export interface BootArchive {
 
 function ownFiles({ shared, own }: ArchivePlan<unknown>): [readonly SystemFile[], readonly JoinedFile[]] {
   for (const { delivered } of shared.slices) share(delivered);
-  const sysctls = shared.sysctls.map((template) => fillSysctls(template, own.sysctls));
-  const all = sysctls.map(translatedSysctls);
-  all.push(...restsOf({ shared, own }, (config) => translate(config, NO_FILES)));
+  const values = ownValuesOf({ shared, own }, (config) => translate(config, NO_FILES));
+  const sysctls = shared.sysctls.map((template) => fillSysctls(template, values.sysctls));
+  const all = [...sysctls.map(translatedSysctls), ...values.rests];
+  const identity = [...versionFile(own.version), ...values.hostname];
   const records = recordsOf(all, '-node');
   // A declared file wins over a generated one with the same path.
-  const generated = [...own.identity, ...all.flatMap((each) => each.generated), ...records.files].filter(
+  const generated = [...identity, ...all.flatMap((each) => each.generated), ...records.files].filter(
     ({ path }) => !all.some((each) => each.declaredPaths.has(path)),
   );
   const files = [...generated, ...all.flatMap((each) => each.declared)];

@@ -106,6 +106,19 @@ async function compressDeflate(content: Uint8Array, isDense: boolean): Promise<U
     : deflate(content, DEFLATE);
 }
 
+/** Compressing fewer bytes would save less than it costs. */
+const UNCOMPRESSED_BYTES_MAX = 512;
+
+/** Returns a part for a tar.gz. See RFC 1951, 3.2.4. */
+export function uncompressed(plain: Uint8Array): ArchivePart | PackedPart {
+  const sizeBytes = plain.length;
+  if (sizeBytes > UNCOMPRESSED_BYTES_MAX) return new ArchivePart(() => [plain]);
+  const bytes = Buffer.allocUnsafe(5 + sizeBytes);
+  bytes.writeUInt16LE(sizeBytes ^ 0xffff, bytes.writeUInt16LE(sizeBytes, bytes.writeUInt8(0)));
+  bytes.set(plain, 5);
+  return { digest: '', bytes, crc: { value: crc32(plain), factor: crcFactor(sizeBytes), sizeBytes } };
+}
+
 /** Returns an archive in pieces. The last part must contain the end of the container. */
 export async function joinParts(
   parts: readonly (ArchivePart | PackedPart)[],

@@ -1,7 +1,7 @@
 /** Compares two configurations of a node, item by item. The nodes of a class share the comparison of their shared slices. */
 import type { Sized } from '../cache.ts';
+import { hostnameFile } from '../kinds/hostname.ts';
 import type { SlicedConfig } from '../slices.ts';
-import type { SystemFile } from '../system-file.ts';
 import type { PartialConfig } from '../translate.ts';
 import { fileItems } from './file-items.ts';
 import type { ManifestItem } from './item.ts';
@@ -27,11 +27,7 @@ const linesOf = (items: readonly ManifestItem[]): Lines =>
       .map((item) => [JSON.stringify({ ...item, file: undefined }), item.name]),
   );
 
-export function nodeItems(
-  config: SlicedConfig,
-  identity: readonly SystemFile[],
-  onlyPublic: boolean,
-): NodeItems {
+export function nodeItems(config: SlicedConfig, onlyPublic: boolean): NodeItems {
   const { slices, sysctls } = config;
   // A declared file can displace a generated one. Its own name stands for that change.
   const rules = { ...config.rules(onlyPublic), isDeclared: () => false };
@@ -42,15 +38,18 @@ export function nodeItems(
   };
   const purpose = `lines ${String(onlyPublic)}`;
   const shared = slices.flatMap((slice) => ('own' in slice ? [] : [slice.once(purpose, read).lines]));
-  const own = slices.flatMap((slice) => ('own' in slice ? [read(slice.own).lines] : []));
+  const own = slices.flatMap((slice) => ('own' in slice ? [read(slice.own()).lines] : []));
   if (sysctls !== undefined) {
+    const ownSysctls = sysctls.own();
     const inherited = sysctls.once(purpose, ({ kernel }) =>
-      read({ kernel: new Map([...(kernel ?? [])].filter(([key]) => !sysctls.own.has(key))) }),
+      read({ kernel: new Map([...(kernel ?? [])].filter(([key]) => !ownSysctls.has(key))) }),
     );
     shared.push(inherited.lines);
-    own.push(read({ kernel: sysctls.own }).lines);
+    own.push(read({ kernel: ownSysctls }).lines);
   }
-  own.push(linesOf(fileItems(new Map(), { files: identity, actions: [] })));
+  own.push(
+    linesOf(fileItems(new Map(), { files: hostnameFile(config.nodeId, config.journal), actions: [] })),
+  );
   return { base: config.base.once(purpose, read).lines, shared, own };
 }
 

@@ -26,6 +26,8 @@ interface Receiver {
 
 export interface BootBundle {
   readonly parts: readonly BundlePart[];
+  /** Changes with the node's own items besides its version, and with some other commits. Members have different ones. */
+  readonly ownRevision: string;
   /** The header of the bundle names all parts, also those that it does not contain. */
   plan(receiver?: Receiver): Promise<NodeBundlePlan>;
   /** Returns a public part of this bundle as a tar.gz, or undefined if none has this hash. */
@@ -75,22 +77,16 @@ class PackedSysctls implements Sized {
   }
 }
 
-/** `identity`: the version and the hostname of the node. */
-export function bundleOf(
-  config: SlicedConfig,
-  identity: readonly SystemFile[],
-  onlyPublic: boolean,
-  cache: Cache,
-): BootBundle {
+export function bundleOf(config: SlicedConfig, onlyPublic: boolean, cache: Cache): BootBundle {
   const { declaredPaths } = config;
   const rules = { ...config.rules(onlyPublic), isDeclared: (path: string) => declaredPaths.has(path) };
   const purpose = onlyPublic ? 'public bundle' : 'bundle';
   const partsOf = ({ manifests }: PackedSlice): BundlePart[] =>
     manifests.flatMap((each) => each.parts(cache));
-  const { shared, own } = planBoot(config, identity, {
+  const { shared, own } = planBoot(config, purpose, {
     base: ({ once }) => partsOf(once(purpose, (items) => new PackedSlice(items, rules, 'base'))),
     sysctls: (slice) => {
-      const packed = slice.once('bundle', (all) => new PackedSysctls(all.kernel ?? new Map(), slice.own));
+      const packed = slice.once('bundle', (all) => new PackedSysctls(all.kernel ?? new Map(), slice.own()));
       return { parts: packed.manifest.parts(cache), rest: packed.template };
     },
     shared: ({ once }) => {
@@ -99,9 +95,10 @@ export function bundleOf(
     },
     own: (items) => withoutLarge(ownSlice(items, rules), cache),
   });
-  const parts = [...new Set(shared.parts)];
+  const [parts, records] = [[...new Set(shared.parts)], shared.slices.flatMap(({ delivered }) => delivered)];
   return {
     parts,
+    ownRevision: [config.ownRevision, own.version === undefined, ...records.map(cachedSha256)].join(),
     plan: async ({ known, hasCache = false, patches } = {}) => {
       const names = parts.map((part) =>
         encodePart({ hash: part.hash, sizeBytes: part.body.tar.length }, part.access),

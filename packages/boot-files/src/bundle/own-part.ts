@@ -15,14 +15,16 @@ import {
   joinedItem,
   manifestOf,
   omittedItems,
+  type Manifest,
   type ManifestRules,
 } from './manifest.ts';
 import { makeOwnPatch } from './own-patch.ts';
+import { shortEnd } from './short-end.ts';
 import { sysctlItems } from './system-items.ts';
-import { restsOf, type SlicedPlan } from '../plan.ts';
+import { ownValuesOf, versionFile, type SlicedPlan } from '../plan.ts';
 
-/** Characters in a tag: 132 bits. */
-const TAG_LENGTH = 22;
+/** Characters of each digest in a tag: 132 bits. */
+const DIGEST_LENGTH = 22;
 
 export interface BundleRest {
   readonly items: readonly ManifestItem[];
@@ -39,6 +41,8 @@ export type NodeBundlePlan = SlicedPlan<PackedPart, BundleRest> & {
     readonly patches?: readonly SystemFile[];
     /** The checksums of the pieces of the node's stored bundle. */
     readonly pieces?: string;
+    /** The node has its own items already, and they have this digest. */
+    readonly keptDigest?: string;
   };
 };
 
@@ -53,21 +57,40 @@ export interface BuiltBundle {
   read(header: string): Promise<readonly Uint8Array[]>;
 }
 
+const digestOf = (bytes: Uint8Array | string): string =>
+  hash('sha256', bytes, 'base64url').slice(0, DIGEST_LENGTH);
+
+/** Returns the digest of the node's own items in a tag, or undefined if an older member has made the tag. */
+export const ownDigestIn = (tag: string): string | undefined => /^"[\w-]{22}([\w-]{22})\./u.exec(tag)?.[1];
+
+const filesOf = ({ lists, contents }: Manifest): readonly SystemFile[] => [
+  ...lists,
+  ...contents.map(contentFile),
+];
+
 export function buildBundle(plan: NodeBundlePlan): BuiltBundle {
-  const { partNames, patches = [], pieces } = plan.own;
-  const { lists, contents } = manifestOf(ownItems(plan), 'node');
-  // The lists contain the hashes of the contents.
-  const listed = Buffer.concat([
-    Buffer.from(partNames),
-    ...lists.map(({ content }) => content as Uint8Array),
-  ]);
+  const { keptDigest, partNames, patches = [], pieces, version } = plan.own;
+  const digest = digestOf(partNames + String(version));
+  const versionFiles = (): readonly SystemFile[] =>
+    filesOf(manifestOf(fileItems(new Map(), { files: versionFile(version), actions: [] }), 'version'));
+  if (keptDigest !== undefined && version !== undefined)
+    return {
+      tag: digest + keptDigest,
+      read: (header) =>
+        joinParts(
+          [...plan.shared.parts, ...shortEnd(header, { digest, partNames, patches, versionFiles })],
+          'tar.gz',
+        ),
+    };
+  const manifest = manifestOf(ownItems(plan), 'node');
   return {
-    tag: hash('sha256', listed, 'base64url').slice(0, TAG_LENGTH),
+    // The lists contain the hashes of the contents.
+    tag: digest + digestOf(Buffer.concat(manifest.lists.map(({ content }) => content as Uint8Array))),
     read: (header) => {
       const files = [
         { path: '/header', content: Buffer.from(header + partNames) },
-        ...lists,
-        ...contents.map(contentFile),
+        ...versionFiles(),
+        ...filesOf(manifest),
       ];
       const content = pieces === undefined ? undefined : makeOwnPatch(lastPart(files).tar, pieces);
       const last = lastPart(
@@ -85,13 +108,14 @@ const lastPart = (files: readonly SystemFile[], isDense = false): ArchivePart =>
 function ownItems({ shared, own }: NodeBundlePlan): readonly ManifestItem[] {
   const isDeclared = (path: string): boolean => shared.declaredPaths[0].has(path);
   const rules = { ...NO_FILES, onlyPublic: own.onlyPublic, isDeclared };
+  const { hostname, rests, sysctls } = ownValuesOf({ shared, own }, (config) => ownSlice(config, rules));
   const items = [
-    ...fileItems(new Map(), { files: own.identity, actions: [] }),
-    ...shared.sysctls.flatMap((template) => ownSysctls(template, own.sysctls ?? new Map(), rules)),
+    ...fileItems(new Map(), { files: hostname, actions: [] }),
+    ...shared.sysctls.flatMap((template) => ownSysctls(template, sysctls ?? new Map(), rules)),
   ];
   const delivered: Uint8Array[] = [];
   for (const slice of shared.slices) slice.delivered.forEach(share);
-  for (const rest of restsOf({ shared, own }, (config) => ownSlice(config, rules))) {
+  for (const rest of rests) {
     items.push(...rest.items);
     delivered.push(...rest.delivered);
   }

@@ -58,6 +58,9 @@ interface HeaderField<Value> {
 
 const FORMAT = '1';
 
+/** The name of the patch that stands for the node's own items in its stored bundle. */
+export const KEPT_PATCH = 'kept';
+
 /** The header names an unknown format. */
 export class FormatError extends Error {}
 
@@ -145,10 +148,11 @@ export function headerLines(header: Partial<BundleHeader>): HeaderLines {
 }
 
 /** The lines of the parts follow this text. */
-export const encodeHeader = (lines: HeaderLines): string =>
-  Object.entries({ format: FORMAT, ...lines })
-    .map((field) => `${field.join(' ')}\n`)
-    .join('');
+export function encodeHeader(lines: HeaderLines): string {
+  let text = `format ${FORMAT}\n`;
+  for (const name in lines) text += `${name} ${String(lines[name])}\n`;
+  return text;
+}
 
 export const encodePart = ({ hash, sizeBytes }: NamedPart, access: 'public' | 'private'): string =>
   `part ${hash} ${String(sizeBytes)} ${access}\n`;

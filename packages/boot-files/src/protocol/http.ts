@@ -12,6 +12,7 @@ export const HEADERS = {
   cache: 'pact-cache',
   patches: 'pact-patches',
   pieces: 'pact-pieces',
+  answer: 'pact-answer',
   node: 'pact-node',
   facts: 'pact-facts',
   uptime: 'pact-uptime',
@@ -138,8 +139,10 @@ export const encodeProgress = (progress: WaitProgress): SentHeaders => ({
   [HEADERS.boot]: progress.boot,
 });
 
+export const stampIn = (source: HeaderSource): string => source.header('if-match')?.replaceAll('"', '') ?? '';
+
 export const decodeProgress = (source: HeaderSource): ReceivedProgress => ({
-  stamp: source.header('if-match')?.replaceAll('"', '') ?? '',
+  stamp: stampIn(source),
   level: numberIn(source, HEADERS.level),
   applied: numberIn(source, HEADERS.applied),
   problems: decodeProblems(source.header(HEADERS.problems)),
@@ -159,6 +162,21 @@ export function encodeWishes({ parts, hasCache, takesPatches, pieces }: BundleWi
     [HEADERS.patches]: takesPatches ? 'zstd' : undefined,
     [HEADERS.pieces]: pieces?.slice(0, Math.max(0, WISHES_LENGTH_MAX - named.length)),
   };
+}
+
+/** HTTP/2 adds 32 bytes for each header, and the method, the host and the path need some too. */
+const WAIT_BYTES_MAX = 3_600;
+
+/** Returns the headers of a wait that asks for the next bundle as its answer, or undefined if they do not fit into 4 KiB. */
+export function waitForBundle(progress: SentHeaders, wishes: SentHeaders): SentHeaders | undefined {
+  const headers = { ...wishes, ...progress, [HEADERS.answer]: 'bundle', [HEADERS.pieces]: '' };
+  const room = Object.entries(headers).reduce(
+    (left, [name, value]) => left - 32 - name.length - String(value).length,
+    WAIT_BYTES_MAX,
+  );
+  return room < 0
+    ? undefined
+    : { ...headers, [HEADERS.pieces]: wishes[HEADERS.pieces]?.toString().slice(0, room) };
 }
 
 export const decodeWishes = (source: HeaderSource): BundleWishes => ({

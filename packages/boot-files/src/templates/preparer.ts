@@ -65,8 +65,9 @@ export class Preparer {
 
   async #attempt({ nodeId, files, isWanted }: Wanted, hasTurn: boolean): Promise<Outcome> {
     if (!isWanted()) return 'done';
-    const templates = templatesOf(this.#view());
     const given = [...files()];
+    if (given.length === 0) return 'done';
+    const templates = templatesOf(this.#view());
     const goesOn = (): boolean => isWanted() && templatesOf(this.#view()) === templates;
     const isOverdue = hasTurn && this.#restarts >= RESTARTS_MAX;
     const renderer = isOverdue ? undefined : this.#renderer();

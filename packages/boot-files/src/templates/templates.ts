@@ -88,7 +88,8 @@ export function templatesOf(journal: TemplateJournal): Templates {
 export class Templates {
   readonly #journal: TemplateJournal;
   readonly #site: { readonly inventory: TemplateInventory; readonly values: Values } | undefined;
-  readonly #version = (lastVersion += 1);
+  /** No other instance has it. */
+  readonly version = (lastVersion += 1);
   readonly #sources = new Map<string, Source>();
   /** The last results of `preparation`, because the trees lack those that are for one node. */
   readonly #prepared = new LRUCache<ComputeNodeId, Map<string, FileResult>>({ maxSize: PREPARED_BYTES });
@@ -163,7 +164,7 @@ export class Templates {
     const { hash, isGlobal, isPlain, isSecret, source } = job;
     if ((isPlain && source.isSmall) || this.#known(job) !== undefined) return undefined;
     const isDraft = journal.isDraft === true;
-    const target = { nodeId, hash, isDraft, isGlobal, isPlain, isSecret, version: this.#version };
+    const target = { nodeId, hash, isDraft, isGlobal, isPlain, isSecret, version: this.version };
     const remote = (this.#remote ??= new RemoteRuns(
       {
         assignment: (id) => journal.assignment(id),

@@ -55,15 +55,19 @@ export class RegisteredNodes {
     return this.#options.registry().get(nodeId)?.state === 'Revoked';
   }
 
+  isCurrent(node: ComputeNode): boolean {
+    return !this.isRevoked(node.nodeId) && this.#isValid(node);
+  }
+
   /**
    * Returns the node if its credential is valid. A member can get the call of a node before it has applied the
    * certificate of this node, so it can have to wait. @throws AuthError, or rejects with one
    */
   check(node: ComputeNode): ComputeNode | Promise<ComputeNode> {
     const { catchUp, find } = this.#options;
+    if (this.isCurrent(node)) return node;
     // A decommissioned node can be registered again.
     const isRevoked = this.isRevoked(node.nodeId);
-    if (!isRevoked && this.#isValid(node)) return node;
     return (isRevoked ? catchUp() : find(node.nodeId, node.issued?.serial ?? '')).then(() => {
       if (this.isRevoked(node.nodeId)) throw revokedNode(node.nodeId);
       if (this.#isValid(node)) return node;

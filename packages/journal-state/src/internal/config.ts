@@ -1,3 +1,4 @@
+export { isNode } from '../config/layers-of.ts';
 export { changeItem } from '../config/node-delta.ts';
 export { sameDeclared } from '../config/resolve.ts';
 export { addressIn, TemplateError, VARIABLES_FOLDER } from '../config/template.ts';
@@ -7,4 +8,5 @@ export type { LayeredConfig } from '../moment/layered-config.ts';
 export type { Moment, Proposed } from '../moment/moment.ts';
 export { mapKinds } from '../parse/delta.ts';
 export { INHERIT, inherits, isAttributes, mergeAttributes } from '../parse/interface.ts';
+export { layersOfNode } from '../query/inventory.ts';
 export { toEnd, type Steps } from '../steps.ts';

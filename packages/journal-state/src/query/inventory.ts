@@ -11,6 +11,9 @@ import type { Tables } from '../tables/tables.ts';
 import type { ComputeNodeId, DeltaKind, Scope, VClusterId } from '../types.ts';
 import type { EffectiveItem } from '../view.ts';
 
+/** Returns the layers of a node, the widest first. */
+export let layersOfNode: (inventory: InventoryQueries, nodeId: ComputeNodeId) => readonly LayerView[];
+
 export class InventoryQueries {
   readonly #tables: Tables;
   readonly #wave: Moment | undefined;
@@ -21,6 +24,10 @@ export class InventoryQueries {
   constructor(tables: Tables, wave?: Moment) {
     this.#wave = wave;
     this.#tables = tables;
+  }
+
+  static {
+    layersOfNode = (inventory, Node) => inventory.#layers({ Node });
   }
 
   /** Changes with each value, content, group and assignment, but not with reports. Members have different ones. */

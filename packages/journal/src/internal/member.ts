@@ -16,7 +16,7 @@ export { levelOf, type MemberLevel } from '../levels/feature-levels.ts';
 export { GroupLevel, UNNAMED_GROUP } from '../levels/group-level.ts';
 export { checkpointOf, MARK_INTERVAL, type DigestMark } from '../machine/checkpoints.ts';
 export { JournalMachine } from '../machine/journal-machine.ts';
-export { methodsOf, runLeaderJobs, type JournalFeature } from '../member/feature.ts';
+export { methodsOf, runLeaderJobs, type JournalFeature, type LeaderJob } from '../member/feature.ts';
 export type { JournalMember, MemberHost, MemberParts } from '../member/member.ts';
 export { approvalRequired, invalid, notFound, notPossible, requiredId, unknownNode } from '../rpc/errors.ts';
 export { statusOf, validationError } from '../rpc/grpc-status.ts';

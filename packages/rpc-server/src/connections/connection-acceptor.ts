@@ -46,8 +46,11 @@ export interface Elsewhere {
 export interface Arrival {
   /** Returns true if `admit` would replace another connection, or refuse. */
   isFull(): boolean;
+  isHalfFull(): boolean;
   /** Counts the connection as open. Returns false if there is no room, and refuses it then. */
   admit(socket: Socket): boolean;
+  /** Returns true if the connection no longer takes a place. The caller must then close its file descriptor. */
+  releases(socket: Socket, most: number): boolean;
   /** Serves an admitted connection in this process. */
   serve(socket: Socket): void;
 }
@@ -198,6 +201,8 @@ export class ConnectionAcceptor {
 
   readonly #arrival: Arrival = {
     isFull: () => this.#limiter.isFull,
+    isHalfFull: () => this.#limiter.isHalfFull,
+    releases: (socket, most) => this.#limiter.releases(socket, most),
     admit: (socket) => {
       if (this.#limiter.has(socket)) return true;
       const hasRoom = this.#options.isCountedElsewhere === true || this.#limiter.admits(socket);

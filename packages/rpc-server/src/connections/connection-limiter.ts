@@ -28,6 +28,8 @@ export class ConnectionLimiter {
   readonly #unproven = new Set<Socket>();
   readonly #addresses = new Map<string, Address>();
   readonly #open = new Map<Socket, string>();
+  /** They count only for their addresses. */
+  readonly #released = new Set<Socket>();
   #refused = 0;
 
   /** `drop` closes a replaced connection. */
@@ -43,11 +45,26 @@ export class ConnectionLimiter {
 
   /** The number of places that proven connections have not taken. */
   get placesForUnproven(): number {
-    return this.#limits.maxConnections - this.#open.size + this.#unproven.size;
+    return this.#limits.maxConnections - this.#taken + this.#unproven.size;
   }
 
   get isFull(): boolean {
-    return this.#open.size >= this.#limits.maxConnections;
+    return this.#taken >= this.#limits.maxConnections;
+  }
+
+  get isHalfFull(): boolean {
+    return 2 * this.#taken >= this.#limits.maxConnections;
+  }
+
+  get #taken(): number {
+    return this.#open.size - this.#released.size;
+  }
+
+  /** Frees the place of a proven connection if places get scarce, unless `most` have been freed. */
+  releases(socket: Socket, most: number): boolean {
+    if (!this.isHalfFull || this.#released.size >= most || !this.#open.has(socket)) return false;
+    this.#released.add(socket);
+    return true;
   }
 
   has(socket: Socket): boolean {
@@ -61,7 +78,7 @@ export class ConnectionLimiter {
     const known = this.#addresses.get(name);
     if (known !== undefined && known.open >= maxConnectionsPerAddress && isGateway?.(name) !== true) {
       if (!this.#replaceOldest(known.unproven ?? [])) return false;
-    } else if (this.#open.size >= maxConnections && !this.#replaceOldest(this.#unproven)) return false;
+    } else if (this.#taken >= maxConnections && !this.#replaceOldest(this.#unproven)) return false;
     const address = this.#addresses.get(name) ?? { open: 0, unproven: undefined };
     this.#addresses.set(name, address);
     address.open += 1;
@@ -94,6 +111,7 @@ export class ConnectionLimiter {
     if (name === undefined) return;
     this.proven(socket);
     this.#open.delete(socket);
+    this.#released.delete(socket);
     const address = this.#addresses.get(name);
     if (address === undefined) return;
     address.open -= 1;

@@ -1,11 +1,13 @@
 /** Passes waves of connections to worker processes, so that their handshakes and responses use all cores. */
 import type { Socket } from 'node:net';
 import { performance } from 'node:perf_hooks';
+import type { CallConnection } from '../calls/call-stream.ts';
 import { AddressRateLimiter } from '../connections/address-rate-limiter.ts';
 import type { Arrival, Elsewhere } from '../connections/connection-acceptor.ts';
 import type { FrontListener, FrontSettings } from '../connections/front.ts';
 import { reasonOf } from '@pact-journal/utilities/internal/system';
 import type { TlsContext, TlsExtras, WorkerOptions } from '../options.ts';
+import { RelayedConnection } from './relayed-stream.ts';
 import { WaitingRoom } from './waiting-room.ts';
 import { Worker } from './worker.ts';
 
@@ -81,7 +83,7 @@ export class WorkerPool implements Elsewhere {
 
   offer(socket: Socket, acceptor: Arrival): boolean {
     const address = socket.remoteAddress ?? '';
-    if (!this.#isWave(address)) return false;
+    if (!this.#isWave(address, acceptor)) return false;
     const isAdmitted = this.#room.size >= this.#options.maxWaiting;
     if (isAdmitted && !acceptor.admit(socket)) return true;
     this.#acceptor = acceptor;
@@ -91,6 +93,16 @@ export class WorkerPool implements Elsewhere {
     this.#pass();
     this.#watchProgress();
     return true;
+  }
+
+  /** Closes this process's file descriptor for a worker's connection, if it is needed for others. */
+  proven(connection: CallConnection): void {
+    if (!(connection instanceof RelayedConnection)) return;
+    const socket: Socket & { _handle?: { close(): void } | null } = connection.socket;
+    if (this.#acceptor?.releases(socket, this.#options.maxReleased ?? 0) !== true) return;
+    // Node does the same if it passes a socket for good. The object keeps the address, and can still be destroyed.
+    socket._handle?.close();
+    socket._handle = null;
   }
 
   renewTls(tls: TlsContext, extras: TlsExtras | undefined): void {
@@ -116,11 +128,11 @@ export class WorkerPool implements Elsewhere {
     await Promise.all([...this.#workers].map(({ exited }) => exited));
   }
 
-  #isWave(address: string): boolean {
+  #isWave(address: string, acceptor: Arrival): boolean {
     if (this.#options.isPreferred?.(address) === true && this.#calm.admits('preferred')) return false;
     const nowMs = performance.now();
     if (!this.#calm.admits('others', nowMs)) this.#waveEndMs = nowMs + WAVE_END_MS;
-    return nowMs < this.#waveEndMs;
+    return nowMs < this.#waveEndMs || ((this.#options.maxReleased ?? 0) > 0 && acceptor.isHalfFull());
   }
 
   #watchProgress(): void {
@@ -179,6 +191,7 @@ export class WorkerPool implements Elsewhere {
   #freest(): Worker | undefined {
     let best: Worker | undefined;
     for (const worker of this.#workers) {
+      if (this.#isFull(worker)) continue;
       const lead = worker.room - (best?.room ?? 0);
       const hasFewer = best !== undefined && worker.connections.size < best.connections.size;
       if (lead > 0 || (lead === 0 && hasFewer)) best = worker;
@@ -186,10 +199,16 @@ export class WorkerPool implements Elsewhere {
     return best;
   }
 
+  #isFull({ connections }: Worker): boolean {
+    return connections.size >= (this.#options.maxPerWorker ?? Infinity);
+  }
+
   /** Starts one worker at a time, because a short wave may be over before it is ready. */
   #startWorker(): void {
     const workers = this.#workers;
-    if (workers.size >= this.#options.maxWorkers || performance.now() < this.#retryMs) return;
+    const usable = [...workers].filter((worker) => !this.#isFull(worker));
+    const isEnough = workers.size >= this.#options.maxWorkers && usable.length > 0;
+    if (isEnough || performance.now() < this.#retryMs) return;
     if ([...workers].some(({ isReady }) => !isReady)) return;
     const failed = (reason: string, hasStarted: boolean): void => {
       if (!hasStarted) this.#retryMs = performance.now() + RETRY_MS;

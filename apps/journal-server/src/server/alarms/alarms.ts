@@ -16,6 +16,7 @@ export const ALARM_CODES = [
   'tooManyFiles',
   'memoryLow',
   'memoryFull',
+  'noRoomForNodes',
   'certificateEnds',
   'certificateExpired',
   'providerUnavailable',

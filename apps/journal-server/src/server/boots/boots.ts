@@ -1,8 +1,10 @@
 /** Boots over gRPC and HTTP, and the long polls of `pact-node`. */
 import { status } from '@grpc/grpc-js';
 import type { BootCallEnd } from '@pact-journal/boot-stream';
+import type { Caller } from '@pact-journal/journal-auth/internal/access';
 import type { journal } from '@pact-journal/journal-proto';
 import { bootFeature } from '@pact-journal/journal/internal/member';
+import type { GetRequest } from '@pact-journal/rpc-server';
 import type { Sessions } from '../enrollment/sessions.ts';
 import type { Feature, ServerMember, BootRoute } from '../member.ts';
 import { AddressIndex } from './address-index.ts';
@@ -11,6 +13,7 @@ import { BootLoad } from './boot-load.ts';
 import type { Followers } from './followers.ts';
 import { HttpBoots } from './http-boots.ts';
 import { serveChanges } from './http-changes.ts';
+import { takeoverWatch } from './takeover-watch.ts';
 
 export interface BootParts extends Followers, Pick<ReturnType<typeof bootFeature>, 'bootServer' | 'source'> {
   readonly httpBoots: HttpBoots;
@@ -62,23 +65,35 @@ export function boots(
   );
   const { bootServer } = overGrpc;
   const httpBoots = new HttpBoots({ bootServer, contacts, files, journal, onEnd, refusal, view, waits });
-  const polls = { access, contacts, sessions, waits };
-  const GET: BootRoute = (exchange) => {
-    if (serveChanges(exchange, polls)) return true;
+  const serve = (exchange: GetRequest<Caller>, waiter?: string): void => {
     const { address, identity, share } = exchange;
+    // The node can have got another certificate during its wait.
+    if (waiter !== undefined && identity?.kind === 'node' && !member.security.isCurrent(identity))
+      return exchange.respond(412, {}, []);
     const authorize = (nodeId: string): void => {
       access.authorizeBoot({ method: 'StreamBootConfig', nodeId, vclusterId: '', identity, address });
     };
     const ownNode = identity?.kind === 'node' ? identity.nodeId : undefined;
     // A role for a virtual cluster does not allow to read secret files.
     const onlyPublic = ownNode === undefined && !access.canRead(access.callerOf(identity), EVERYTHING);
-    httpBoots.serve({ exchange, ownNode, share, authorize, onlyPublic, isPerson: identity?.kind === 'user' });
+    const isPerson = identity?.kind === 'user';
+    httpBoots.serve({ exchange, ownNode, share, authorize, onlyPublic, isPerson, waiter });
+  };
+  const polls = { access, contacts, sessions, waits, sendBundle: serve };
+  const GET: BootRoute = (exchange) => {
+    if (!serveChanges(exchange, polls)) serve(exchange);
     return true;
   };
+  const report: BootParts['load'] = () => ({
+    ...load.report(bootServer.stats()),
+    ...waits.load,
+    subscribersMax,
+  });
   return {
     ...{ ...overGrpc, contacts, files, httpBoots, view, waits },
     routes: { GET },
     addresses: new AddressIndex(journal, files),
-    load: () => load.report(bootServer.stats()),
+    load: report,
+    jobs: [takeoverWatch(member, report)],
   };
 }

@@ -61,6 +61,8 @@ interface Waiting extends Follower {
   compared: number;
   /** Undefined after the response. */
   exchange: HttpExchange | undefined;
+  /** Ends the wait after a change. Undefined after the response. */
+  tell: (() => void) | undefined;
   connectedUntilMs: number;
 }
 
@@ -88,8 +90,8 @@ export class ChangeWaits {
     this.#options = options;
   }
 
-  /** Answers 412 as soon as the stamp in `if-match` is outdated, or else 204 after a while. Never rejects. */
-  async serve(exchange: HttpExchange, nodeId: string): Promise<void> {
+  /** As soon as the stamp in `if-match` is outdated, calls `sendBundle` or answers 412. Else answers 204 after a while. Never rejects. */
+  async serve(exchange: HttpExchange, nodeId: string, sendBundle?: () => void): Promise<void> {
     const { view, waitsMax, waitMs = WAIT_MS } = this.#options;
     const { stamp, check, boot, applied = -1, problems, booted, level } = decodeProgress(exchange);
     const earlier = this.#nodes.get(nodeId);
@@ -117,6 +119,11 @@ export class ChangeWaits {
       rendered: outputsIn(stamp) === '' ? undefined : (earlier?.rendered ?? -1),
       compared: -1,
       exchange,
+      tell: () => {
+        if (sendBundle === undefined) return exchange.respond(412, {}, []);
+        end();
+        sendBundle();
+      },
       connectedUntilMs: Infinity,
     };
     if (earlier?.stamp === waiting.stamp)
@@ -130,13 +137,24 @@ export class ChangeWaits {
       if (late === undefined) exchange.respond(204, {}, []);
       else respondStatus(exchange, late);
     }, waitMs);
-    exchange.onceClosed(() => {
+    const end = (): void => {
+      if (waiting.exchange === undefined) return;
       clearTimeout(timer);
       this.#open -= 1;
       const seenMs = performance.now();
-      Object.assign(waiting, { exchange: undefined, seenMs, connectedUntilMs: seenMs + SILENT_MS_MAX });
-    });
+      Object.assign(waiting, {
+        exchange: undefined,
+        tell: undefined,
+        seenMs,
+        connectedUntilMs: seenMs + SILENT_MS_MAX,
+      });
+    };
+    exchange.onceClosed(end);
     await this.#compare(nodeId, waiting);
+  }
+
+  get load(): { readonly waits: number; readonly waitsMax: number } {
+    return { waits: this.#open, waitsMax: this.#options.waitsMax };
   }
 
   /** Call this when a node has fetched a new bundle. */
@@ -258,14 +276,15 @@ export class ChangeWaits {
       await view.prepareStamp(nodeId, waiting.applied);
       const stamp = view.stamp(nodeId);
       if (outputsIn(stamp) !== outputsIn(waiting.stamp)) waiting.rendered = view.sequence;
-      if (stamp !== waiting.stamp) return exchange.respond(412, {}, []);
+      if (stamp !== waiting.stamp) return waiting.tell?.();
       view.confirm(nodeId, waiting.applied);
       Object.assign(waiting, { compared: this.#changes, current: view.sequence });
     } catch (error) {
-      respondStatus(
-        exchange,
-        isBootFilesError(error) ? { code: status.NOT_FOUND, message: error.message } : statusOf(error),
-      );
+      if (waiting.exchange !== undefined)
+        respondStatus(
+          exchange,
+          isBootFilesError(error) ? { code: status.NOT_FOUND, message: error.message } : statusOf(error),
+        );
     }
   }
 }

@@ -6,6 +6,7 @@ import { Contacts } from './contacts.ts';
 import { EarlyRendering } from './early-rendering.ts';
 import { NodeView } from './node-view.ts';
 import { WaveFiles } from './wave-files.ts';
+import { placesInWorkers } from './workers.ts';
 
 export interface Followers {
   readonly files: WaveFiles;
@@ -26,7 +27,10 @@ export function followers({
   const files = new WaveFiles(journal);
   const view = new NodeView({ files, journal, catchUp });
   // Each waiting node has a connection, and booting nodes need some too.
-  const waitsMax = Math.min(config.limits.maxSubscribers, Math.ceil((clientPlaces(config) * 7) / 8));
+  const waitsMax = Math.min(
+    config.limits.maxSubscribers,
+    Math.ceil(((clientPlaces(config) + placesInWorkers(config)) * 7) / 8),
+  );
   const waits = new ChangeWaits({ view, refusal, waitsMax });
   tellChanges(machine, waits);
   for (const event of ['participationChange', 'leaderChange'] as const)

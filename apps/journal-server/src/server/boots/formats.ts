@@ -48,9 +48,11 @@ function archive(format: ArchiveFormat): BootEncoder {
   };
 }
 
-const bundle: BootEncoder = async ({ nodeId, exchange, options, view }) => {
+export const encodeBundle: BootEncoder = async ({ nodeId, exchange, options, view }) => {
   const plan = await view.bundle(nodeId, options, exchange);
-  return { plan, name: 'bundleResponse', build: () => bundleResponse(plan) };
+  const build = (): Promise<ArchiveResponse> => bundleResponse(plan);
+  // A short end costs less than its way to a worker.
+  return plan.own.keptDigest === undefined ? { plan, name: 'bundleResponse', build } : { build };
 };
 
 const userData: BootEncoder = async ({ nodeId, options, files }) => {
@@ -82,5 +84,5 @@ export const BOOT_FORMATS: ReadonlyMap<string, BootEncoder> = new Map<string, Bo
   ['/network-config', cloudInitText('networkConfig')],
   ['/cmdline', (input) => text(PLAIN, `${commandLine(input)}\n`)],
   ['/cmdline.ipxe', (input) => text(PLAIN, `#!ipxe\nset cmdline ${commandLine(input)}\n`)],
-  ['/bundle', bundle],
+  ['/bundle', encodeBundle],
 ]);

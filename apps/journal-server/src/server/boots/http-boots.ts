@@ -14,7 +14,7 @@ import type { ChangeWaits } from './change-waits.ts';
 import { appliedBy, type NodeView } from './node-view.ts';
 import { REPORT_SCRIPT_PATH, sendReportScript } from './report-script.ts';
 import { withBody, type ArchiveResponse } from './responses.ts';
-import { BOOT_FORMATS, type BootEncoder, type PlannedBoot } from './formats.ts';
+import { BOOT_FORMATS, encodeBundle, type BootEncoder, type PlannedBoot } from './formats.ts';
 import type { Contacts } from './contacts.ts';
 
 export interface HttpBootsOptions {
@@ -43,6 +43,8 @@ export interface HttpBoot {
   readonly onlyPublic: boolean;
   /** A person who looks at the files does not boot the node. */
   readonly isPerson?: boolean;
+  /** The request is the wait of this node, and gets its bundle. If that fails, it gets 412, and the node asks again. */
+  readonly waiter?: string | undefined;
 }
 
 interface Target {
@@ -63,7 +65,7 @@ export class HttpBoots {
   }
 
   /** Answers the request, now or later. */
-  serve({ exchange, ownNode, share, authorize, onlyPublic, isPerson }: HttpBoot): void {
+  serve({ exchange, ownNode, share, authorize, onlyPublic, isPerson, waiter }: HttpBoot): void {
     if (exchange.path === REPORT_SCRIPT_PATH) return sendReportScript(exchange);
     const { bootServer, contacts, onEnd } = this.#options;
     const startedMs = performance.now();
@@ -74,12 +76,16 @@ export class HttpBoots {
     });
     let caller: string | undefined;
     const fail = (error: unknown): void => {
+      if (waiter !== undefined) exchange.respond(412, {}, []);
       end = respondError(exchange, error);
-      if (caller !== undefined && isPerson !== true && end.statusCode !== undefined)
+      if (waiter === undefined && caller !== undefined && isPerson !== true && end.statusCode !== undefined)
         contacts.refused(caller, end.statusCode);
     };
     try {
-      const target = parsePath(exchange.path, ownNode);
+      const target =
+        waiter === undefined
+          ? parsePath(exchange.path, ownNode)
+          : { nodeId: waiter, isBundle: true, encode: encodeBundle };
       caller = ownNode;
       const check = (): void => {
         authorize(target.nodeId);
@@ -109,14 +115,17 @@ export class HttpBoots {
         if (refusal !== undefined) throw new RpcError(status.UNAVAILABLE, `${refusal}: try another member`);
         return answer(await plan());
       };
-      bootServer.admit(boot, () => {
+      const start = (): void => {
         plan()
           .then(
             (planned) =>
               this.#memory.reserve(boot, planned.plan?.own)?.then(sendAfterWait) ?? answer(planned),
           )
           .catch(fail);
-      });
+      };
+      // Waiting nodes take turns already, and their configuration is at hand.
+      bootServer.admit(boot, waiter === undefined ? start : () => undefined);
+      if (waiter !== undefined) start();
     } catch (error) {
       fail(error);
     }
@@ -168,7 +177,10 @@ export class HttpBoots {
     const { files, journal, view } = this.#options;
     const isInEmergency = (id: string): boolean => journal().nodeState(id) === 'Emergency';
     const { nodeId, isBundle, encode } = target;
-    await (isBundle ? view.prepareBundle(nodeId, appliedBy(exchange)) : files.of(nodeId).prepare(nodeId));
+    const purpose = options.onlyPublic === true || exchange.path.includes('/cmdline') ? undefined : 'archive';
+    await (isBundle
+      ? view.prepareBundle(nodeId, appliedBy(exchange), options)
+      : files.of(nodeId).prepareWhile(nodeId, () => true, purpose));
     return encode({ nodeId, exchange, options, files: files.of(nodeId), view, isInEmergency });
   }
 

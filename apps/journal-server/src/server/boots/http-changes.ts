@@ -1,5 +1,6 @@
 /** Admits the long polls of `pact-node`. */
 import { status } from '@grpc/grpc-js';
+import { HEADERS } from '@pact-journal/boot-files/internal/protocol';
 import { statusOf } from '@pact-journal/boot-stream';
 import { respondStatus, RpcError, type GetRequest } from '@pact-journal/rpc-server';
 import type { Access, Caller } from '@pact-journal/journal-auth/internal/access';
@@ -13,12 +14,14 @@ export interface HttpChangesOptions {
   readonly sessions: Pick<Sessions, 'open'>;
   readonly waits: ChangeWaits;
   readonly contacts: Pick<Contacts, 'polled'>;
+  /** Answers a wait with the bundle of this node. */
+  readonly sendBundle: (request: GetRequest<Caller>, nodeId: string) => void;
 }
 
 /** Returns false if the request is not for `/boot/NODE/changes`. */
 export function serveChanges(
   request: GetRequest<Caller>,
-  { access, sessions, waits, contacts }: HttpChangesOptions,
+  { access, sessions, waits, contacts, sendBundle }: HttpChangesOptions,
 ): boolean {
   const { address, identity } = request;
   const nodeId = nodeOf(request, '/changes');
@@ -39,6 +42,7 @@ export function serveChanges(
   request.onceClosed(sessions.open(nodeId));
   contacts.polled(nodeId);
   request.onceClosed(() => contacts.polled(nodeId));
-  void waits.serve(request, nodeId);
+  const wantsBundle = request.header(HEADERS.answer) === 'bundle';
+  void waits.serve(request, nodeId, wantsBundle ? () => sendBundle(request, nodeId) : undefined);
   return true;
 }

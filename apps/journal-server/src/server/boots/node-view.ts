@@ -2,12 +2,13 @@
 import { hash } from 'node:crypto';
 import { status } from '@grpc/grpc-js';
 import { isBootFilesError, type ArchiveOptions } from '@pact-journal/boot-files';
-import { Patcher, type PartHolder } from '@pact-journal/boot-files/internal/plans';
+import { ownDigestIn, Patcher, type PartHolder } from '@pact-journal/boot-files/internal/plans';
 import {
   decodeWishes,
   headerLines,
   HEADERS,
   numberIn,
+  stampIn,
   type BundleHeader,
 } from '@pact-journal/boot-files/internal/protocol';
 import type { EnforcementMode, JournalState } from '@pact-journal/journal-state';
@@ -24,6 +25,8 @@ export interface NodeViewOptions {
   readonly catchUp: () => Promise<unknown>;
 }
 
+type Declared = Pick<BundleHeader, 'compared' | 'gpus'>;
+
 /** Returns the entry that a node has applied, or -1. */
 export function appliedBy(exchange: HttpExchange): number {
   return numberIn(exchange, HEADERS.applied) ?? -1;
@@ -35,8 +38,8 @@ function ignoreUnassigned(error: unknown): void {
 
 export class NodeView {
   readonly #options: NodeViewOptions;
-  /** A capture has hundreds of packages, so nodes with the same scopes share the result of `#compared`. */
-  readonly #newestPackages = new WeakMap<JournalState, { revision: string; byScopes: Map<string, number> }>();
+  /** A capture has hundreds of packages, so nodes with the same scopes share the result of `#declared`. */
+  readonly #shared = new WeakMap<JournalState, { revision: string; byScopes: Map<string, Declared> }>();
   readonly #accepted = new AcceptedLosses();
   #openedMs: number | undefined;
   #patches = { erasedCount: 0, patcher: new Patcher() };
@@ -82,18 +85,21 @@ export class NodeView {
   }
 
   /** Call this before `bundle`. The bundle of a node in a wave also needs the committed outputs of its templates. */
-  async prepareBundle(nodeId: string, applied: number): Promise<void> {
+  async prepareBundle(nodeId: string, applied: number, { onlyPublic }: ArchiveOptions): Promise<void> {
     const { files } = this.#options;
     if (files.of(nodeId) !== files.committed) await files.committed.prepare(nodeId).catch(ignoreUnassigned);
+    else if (applied <= this.sequence && onlyPublic !== true)
+      return files.committed.prepareWhile(nodeId, () => true, 'bundle');
     await this.prepare(nodeId, applied);
   }
 
   stamp(nodeId: string): string {
     const { files, journal } = this.#options;
     const rollout = journal().rollouts.of(nodeId);
-    const duties = JSON.stringify(headerLines(this.#duties(nodeId)));
+    const duties = this.#duties(nodeId);
+    const lines = Object.values(duties).some(Boolean) ? JSON.stringify(headerLines(duties)) : '';
     const reboot = this.#reboot(nodeId);
-    const policy = this.#mode(nodeId) + (duties === '{}' ? '' : `-${hash('sha256', duties).slice(0, 16)}`);
+    const policy = this.#mode(nodeId) + (lines === '' ? '' : `-${hash('sha256', lines).slice(0, 16)}`);
     return [
       files.of(nodeId).stamp(nodeId),
       policy,
@@ -110,13 +116,14 @@ export class NodeView {
     const reboot = this.#reboot(nodeId);
     // A node that was off must not drain beyond the limit, so it takes the change like a commit.
     const isInWave = rollout !== undefined && (rollout.plan.reboot === undefined || reboot !== undefined);
+    const [duties, { compared, gpus }] = [this.#duties(nodeId), this.#declared(nodeId)];
     const header: BundleHeader = {
       node: encodeURIComponent(nodeId),
       sequence: this.sequence,
       stamp,
       tag: stamp,
       mode: this.#mode(nodeId),
-      ...this.#duties(nodeId),
+      ...duties,
       peers: rollout?.reached.size ?? this.#options.journal().nodeCount,
       isPartial: options.onlyPublic === true,
       rollout: isInWave
@@ -127,8 +134,8 @@ export class NodeView {
           }
         : undefined,
       reboot,
-      gpus: this.#gpus(nodeId),
-      compared: this.#compared(nodeId),
+      gpus,
+      compared: duties.managesPackages ? undefined : compared,
       acceptedLosses: this.#accepted.of(this.#options.journal(), nodeId, appliedBy(exchange)),
     };
     const ifNoneMatch = appliedBy(exchange) <= this.sequence ? exchange.header('if-none-match') : undefined;
@@ -136,7 +143,12 @@ export class NodeView {
     const known = new Set(parts);
     // Old parts can have secrets, and files that were public then.
     const patcher = options.onlyPublic === true ? undefined : this.#patcher();
-    const holder = this.#holder(nodeId);
+    const holder = this.#holder(nodeId, `${stamp} ${bundle.ownRevision}`);
+    // Only the answer to a wait relies on the node's own items. So a later request for the bundle repairs them.
+    const isKept =
+      exchange.header(HEADERS.answer) !== undefined &&
+      patcher?.hasOwn(nodeId, `${stampIn(exchange)} ${bundle.ownRevision}`, known) === true;
+    const keptDigest = isKept ? ownDigestIn(ifNoneMatch ?? '') : undefined;
     const patches = takesPatches ? patcher?.patches(holder, bundle.parts, known) : undefined;
     patcher?.remember(holder, bundle.parts);
     const { shared, own } = await bundle.plan({ known, hasCache, patches: patches && (await patches) });
@@ -147,6 +159,7 @@ export class NodeView {
       own: {
         ...own,
         ...(pieces !== undefined && { pieces }),
+        ...(keptDigest !== undefined && { keptDigest }),
         ifNoneMatch,
         uptimeS,
         fields: headerLines(header),
@@ -157,7 +170,8 @@ export class NodeView {
   /** Call this if a node has its present bundle. It then gets patches, also if another member has sent that bundle. */
   confirm(nodeId: string, applied: number): void {
     if (this.#knowsParts(nodeId, applied)) return;
-    this.#patcher().remember(this.#holder(nodeId), this.#options.files.of(nodeId).bundle(nodeId).parts);
+    const { ownRevision, parts } = this.#options.files.of(nodeId).bundle(nodeId);
+    this.#patcher().remember(this.#holder(nodeId, `${this.stamp(nodeId)} ${ownRevision}`), parts);
   }
 
   #knowsParts(nodeId: string, applied: number): boolean {
@@ -171,10 +185,10 @@ export class NodeView {
     return this.#patches.patcher;
   }
 
-  #holder(nodeId: string): PartHolder {
+  #holder(nodeId: string, own: string): PartHolder {
     const journal = this.#options.journal();
     const rights = JSON.stringify([journal.assignment(nodeId), journal.inventory.groupsOf(nodeId)]);
-    return { nodeId, rights, sequence: this.sequence };
+    return { nodeId, own, rights, sequence: this.sequence };
   }
 
   /** Returns a public part of the node's present bundle, or undefined. Call `prepare` first. */
@@ -182,33 +196,30 @@ export class NodeView {
     return this.#options.files.of(nodeId).bundle(nodeId).publicPart(hash);
   }
 
-  /** They are in the header, because an older pact-node would report an unknown type of item. */
-  #gpus(nodeId: string): BundleHeader['gpus'] {
-    const items = journalOfWave(this.#options.journal(), nodeId).inventory.items(nodeId, 'gpu');
-    const gpus = Array.from(items, ([index, { set_by, value }]) => [index, set_by, value ?? ''] as const);
-    return gpus.length === 0 ? undefined : gpus;
-  }
-
-  /** Returns the newest entry that has declared a package, if the node only compares packages. */
-  #compared(nodeId: string): number | undefined {
-    if (this.#duties(nodeId).managesPackages) return undefined;
+  /** Returns the newest entry that has declared a package, and the GPUs. An older pact-node would report them as unknown items. */
+  #declared(nodeId: string): Declared {
     const journal = journalOfWave(this.#options.journal(), nodeId);
     const { inventory } = journal;
-    if (this.#newestPackages.get(journal)?.revision !== inventory.sharedRevision)
-      this.#newestPackages.set(journal, { revision: inventory.sharedRevision, byScopes: new Map() });
-    const shared =
-      inventory.ownKeys(nodeId, 'packages').size > 0
-        ? undefined
-        : this.#newestPackages.get(journal)?.byScopes;
+    const revision = inventory.sharedRevision;
+    if (this.#shared.get(journal)?.revision !== revision)
+      this.#shared.set(journal, { revision, byScopes: new Map() });
+    const hasOwn = inventory.ownKeys(nodeId, 'packages').size + inventory.ownKeys(nodeId, 'gpu').size > 0;
+    const shared = hasOwn ? undefined : this.#shared.get(journal)?.byScopes;
     const scopes = JSON.stringify([journal.assignment(nodeId), inventory.groupsOf(nodeId)]);
-    const compared =
-      shared?.get(scopes) ??
-      [...inventory.items(nodeId, 'packages').values()].reduce(
-        (newest, { set_by }) => Math.max(newest, set_by),
-        -1,
-      );
-    shared?.set(scopes, compared);
-    return compared < 0 ? undefined : compared;
+    const known = shared?.get(scopes);
+    if (known !== undefined) return known;
+    const packages = [...inventory.items(nodeId, 'packages').values()];
+    const newest = packages.reduce((found, { set_by }) => Math.max(found, set_by), -1);
+    const gpus = Array.from(
+      inventory.items(nodeId, 'gpu'),
+      ([index, { set_by, value }]) => [index, set_by, value ?? ''] as const,
+    );
+    const declared = {
+      compared: newest < 0 ? undefined : newest,
+      gpus: gpus.length === 0 ? undefined : gpus,
+    };
+    shared?.set(scopes, declared);
+    return declared;
   }
 
   #reboot(nodeId: string): BundleHeader['reboot'] {

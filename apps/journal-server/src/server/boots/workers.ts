@@ -15,6 +15,13 @@ export function workerCount({ limits, node }: ServerConfig, cores: number = avai
   return Math.min(limits.maxWorkers, node.mode === 'co-located' ? Math.ceil(cores / 2) : cores);
 }
 
+/** Returns how many connections the limit for open files leaves no place for. Only workers can have them. */
+export function placesInWorkers(config: ServerConfig): number {
+  const { limits, tls } = config;
+  const hasWorkers = workerCount(config) > 0 && tls.cert !== '';
+  return hasWorkers ? limits.maxConnections - portLimits(limits.maxConnections).clients : 0;
+}
+
 export class Workers {
   /** Undefined if the settings allow no worker. */
   readonly options: WorkerOptions | undefined;
@@ -32,6 +39,8 @@ export class Workers {
       // The module is next to this one, both in the sources and in a build.
       program: new URL(`./boot-worker${extname(import.meta.url)}`, import.meta.url).href,
       maxWaiting: portLimits(Infinity).clients - portLimits(config.limits.maxConnections).clients,
+      maxReleased: placesInWorkers(config),
+      maxPerWorker: portLimits(Infinity).clients,
       isPreferred: (address) => this.#preferred.has(address) || this.#isMember(address),
       onFailure: (reason) => {
         log.warn({ reason }, 'a worker for connections has ended: its clients must connect again');

@@ -359,6 +359,13 @@ export interface GetBootLoadResponse {
   periodMs: number;
   /** The periods in which boots have ended, the oldest first. */
   periods: BootPeriod[];
+  /** The limit for `subscribers`. */
+  subscribersMax?:
+    | number
+    | undefined;
+  /** The number of nodes that wait with `pact-node`, and its limit. */
+  waits?: number | undefined;
+  waitsMax?: number | undefined;
 }
 
 /** The boots that ended in a short time. */
@@ -2709,7 +2716,16 @@ export const GetBootLoadRequest: MessageFns<GetBootLoadRequest> = {
 };
 
 function createBaseGetBootLoadResponse(): GetBootLoadResponse {
-  return { active: 0, subscribers: 0, refused: 0, periodMs: 0, periods: [] };
+  return {
+    active: 0,
+    subscribers: 0,
+    refused: 0,
+    periodMs: 0,
+    periods: [],
+    subscribersMax: undefined,
+    waits: undefined,
+    waitsMax: undefined,
+  };
 }
 
 export const GetBootLoadResponse: MessageFns<GetBootLoadResponse> = {
@@ -2728,6 +2744,15 @@ export const GetBootLoadResponse: MessageFns<GetBootLoadResponse> = {
     }
     for (const v of message.periods ?? []) {
       BootPeriod.encode(v!, writer.uint32(42).fork()).join();
+    }
+    if (message.subscribersMax !== undefined) {
+      writeUint64(writer.uint32(48), message.subscribersMax);
+    }
+    if (message.waits !== undefined) {
+      writeUint64(writer.uint32(56), message.waits);
+    }
+    if (message.waitsMax !== undefined) {
+      writeUint64(writer.uint32(64), message.waitsMax);
     }
     return writer;
   },
@@ -2785,6 +2810,30 @@ export const GetBootLoadResponse: MessageFns<GetBootLoadResponse> = {
             message.periods.push(BootPeriod.decode(reader, reader.uint32()));
             continue;
           }
+          case 6: {
+            if (tag !== 48) {
+              break;
+            }
+
+            message.subscribersMax = readUint64(reader);
+            continue;
+          }
+          case 7: {
+            if (tag !== 56) {
+              break;
+            }
+
+            message.waits = readUint64(reader);
+            continue;
+          }
+          case 8: {
+            if (tag !== 64) {
+              break;
+            }
+
+            message.waitsMax = readUint64(reader);
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2807,6 +2856,9 @@ export const GetBootLoadResponse: MessageFns<GetBootLoadResponse> = {
     message.refused = object.refused ?? 0;
     message.periodMs = object.periodMs ?? 0;
     message.periods = object.periods?.map((e) => BootPeriod.fromPartial(e)) || [];
+    message.subscribersMax = object.subscribersMax ?? undefined;
+    message.waits = object.waits ?? undefined;
+    message.waitsMax = object.waitsMax ?? undefined;
     return message;
   },
 };
