@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { NODE_FLAGS } from '../commit/journal.ts';
 import { startNode } from '../commit/processes.ts';
 import { readOptions } from '../options.ts';
-import { requireGo, startGenerator, type WaitResult } from '../power-cut/generator.ts';
+import { requireGo, startGenerator, type FollowResult } from '../power-cut/generator.ts';
 import { startMembers, type Members } from '../power-cut/members.ts';
 import { familyMemoryMib } from '../power-cut/process-tree.ts';
 import { nodeName, nodeRange } from '../power-cut/site.ts';
@@ -52,7 +52,7 @@ export const setSysctl = (members: Members, value: number): Promise<string> =>
 /** Returns the seconds since the newest entry. It has the time of its commit, so the start of the command does not count. */
 export async function secondsAfterEntry(
   members: Members,
-  { fetchedMs }: Pick<WaitResult, 'fetchedMs'>,
+  { fetchedMs }: Pick<FollowResult, 'fetchedMs'>,
 ): Promise<number> {
   const stdout = await members.command('log', '--limit=1', '--json');
   return (fetchedMs - Date.parse((JSON.parse(stdout) as { readonly timestamp: string }).timestamp)) / 1_000;

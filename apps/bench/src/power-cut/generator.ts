@@ -30,7 +30,7 @@ export interface StormResult {
 }
 
 /** See `waitResult` in wait.go. */
-export interface WaitResult {
+export interface FollowResult {
   readonly fetchedMs: number;
   readonly version: number;
   readonly moved: number;
@@ -43,7 +43,7 @@ export interface LoadGenerator {
   rekey(nodes: number): Promise<void>;
   storm(boot: BootKind, load: Load): Promise<StormResult>;
   /** Calls `change` when all nodes wait, and resolves when all have got it. */
-  wait(load: Load, change: () => unknown): Promise<WaitResult>;
+  wait(load: Load, change: () => unknown): Promise<FollowResult>;
   stop(): Promise<void>;
 }
 

@@ -117,7 +117,7 @@ export class Journal {
       for (;;) {
         const [url, began] = [this.#members.preferred, this.#host.clock.uptime()];
         try {
-          return await this.#poll(url, progress, end.signal);
+          return await this.#poll(url, progress, seconds > POLL_SECONDS, end.signal);
         } catch (error) {
           if (end.signal.aborted) return 'unchanged';
           // After a long wait, only this member has failed, and the node moves at once.
@@ -141,11 +141,17 @@ export class Journal {
     this.#members.close();
   }
 
-  async #poll(url: string, progress: WaitProgress, signal: AbortSignal): Promise<WaitResult> {
+  /** Only a long wait asks for the bundle. A short one would often end while the answer is under way. */
+  async #poll(
+    url: string,
+    progress: WaitProgress,
+    isLong: boolean,
+    signal: AbortSignal,
+  ): Promise<WaitResult> {
     const identity = await this.#loadIdentity();
     const told = encodeProgress({ ...progress, level: NODE_LEVEL, boot: bootId(this.#host) ?? '0' });
     const { header, wishes = {} } = this.#followed ?? {};
-    const asks = header?.stamp === progress.stamp && header.sequence === progress.applied;
+    const asks = isLong && header?.stamp === progress.stamp && header.sequence === progress.applied;
     const headers = (asks ? waitForBundle(told, wishes) : undefined) ?? told;
     const request = { path: '/boot/self/changes', headers, silentSeconds: POLL_SECONDS, signal };
     for (let followsAnswer = this.#follows('report'); ; followsAnswer = true) {
