@@ -5,6 +5,8 @@ import { command, ensureInstalled, runSource, scriptArgs } from './lib/workspace
 const OF_THE_BUILD = [
   'alternatives',
   'changes',
+  'crowd',
+  'learner',
   'node',
   'power-cut',
   'records',
