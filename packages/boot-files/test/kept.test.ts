@@ -116,7 +116,7 @@ it.each(SEEDS)('no change leaves outdated values of a node: seed %d', async (see
       const [revision, digest] = [name + files.bundle(name).ownRevision, ownDigestIn(`"${found[0]}.`)];
       if (digests.has(revision)) repeated += 1;
       else digests.set(revision, digest);
-      expect(digest ?? '').toBe(digests.get(revision));
+      expect([digest ?? '', files.bundle(name).ownDigest()]).toEqual([digests.get(revision), digest]);
     }
   }
   expect(repeated).toBeGreaterThan(30);

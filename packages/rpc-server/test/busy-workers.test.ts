@@ -13,6 +13,7 @@ vi.mock('../src/workers/worker.ts', () => ({
   Worker: class {
     readonly isReady = true;
     readonly room = 0;
+    readonly connections = new Map();
     constructor(_: unknown, __: unknown, listener: { onCall: () => void }) {
       started.relay = listener.onCall;
     }

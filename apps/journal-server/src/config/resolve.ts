@@ -26,12 +26,15 @@ export interface Resolution {
 export function resolveConfig(given: readonly EffectiveSetting[]): Resolution {
   const merged = nest(given);
   const self = merged.cluster.members.find((member) => member.id === merged.node.id);
+  const byMemory = limitsByMemory(merged.limits);
   const config: ServerConfig = {
     ...merged,
     advertise: advertised(merged, self),
-    limits: { ...merged.limits, ...limitsByMemory(merged.limits) },
+    limits: { ...merged.limits, ...byMemory },
   };
   const settings = given.map((item): EffectiveSetting => {
+    if (item.row.section === 'limits' && item.value === 0 && item.row.name in byMemory)
+      return { ...item, value: byMemory[item.row.name as keyof typeof byMemory] };
     if (item.row.section !== 'advertise' || item.value !== undefined) return item;
     const name = endpoints.find((endpoint) => endpoint === item.row.name) ?? 'grpc';
     return {

@@ -94,6 +94,20 @@ it('each change arrives in the answer to the wait, and a node keeps its own item
   }
 });
 
+it('a node whose own items differ from those of the member gets all of them, although its stamp is current', async () => {
+  await pact('set', 'files', '/etc/open', '--content', 'later a secret', '--node', 'n1');
+  const old = await whole('n1');
+  await pact('set', 'files', '/etc/closed', '--content', 'later a secret', '--secret', '--node', 'n2');
+  const { bundle: present } = await whole('n1');
+  expect([present.header.stamp, present.header.tag === old.bundle.header.tag]).toEqual([
+    old.bundle.header.stamp,
+    false,
+  ]);
+  const { answered } = await beginWait('n1', old);
+  await pact('set', 'kernel', 'vm.swappiness', '2', '--vcluster', 'a');
+  expect((await download(() => answered, old, [])).bundle).toEqual((await whole('n1')).bundle);
+});
+
 it('pact-node needs no second request for a change', async () => {
   await pact('node', 'assign', 'real', 'b', '--create');
   await pact('set', 'files', '/etc/motd', '--content', 'first', '--vcluster', 'b');

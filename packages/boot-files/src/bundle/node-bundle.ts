@@ -11,7 +11,7 @@ import type { ItemsByKey, SystemFile } from '../system-file.ts';
 import type { PartialConfig } from '../translate.ts';
 import type { ManifestItem } from './item.ts';
 import { itemsOf, joinedItem, manifestOf, omittedItems, type ManifestRules } from './manifest.ts';
-import { type NodeBundlePlan, ownSlice, type BundleRest } from './own-part.ts';
+import { type NodeBundlePlan, ownDigestOf, ownSlice, type BundleRest } from './own-part.ts';
 import { contentPart, largestOf, PackedManifest, type PartAccess, type BundlePart } from './parts.ts';
 import type { PartPatch } from './patcher.ts';
 import { sysctlItems } from './system-items.ts';
@@ -28,6 +28,8 @@ export interface BootBundle {
   readonly parts: readonly BundlePart[];
   /** Changes with the node's own items besides its version, and with some other commits. Members have different ones. */
   readonly ownRevision: string;
+  /** Returns the digest of these items, as in the tag. */
+  ownDigest(): string;
   /** The header of the bundle names all parts, also those that it does not contain. */
   plan(receiver?: Receiver): Promise<NodeBundlePlan>;
   /** Returns a public part of this bundle as a tar.gz, or undefined if none has this hash. */
@@ -99,6 +101,8 @@ export function bundleOf(config: SlicedConfig, onlyPublic: boolean, cache: Cache
   return {
     parts,
     ownRevision: [config.ownRevision, own.version === undefined, ...records.map(cachedSha256)].join(),
+    ownDigest: () =>
+      ownDigestOf({ shared: { ...shared, declaredPaths: [declaredPaths] }, own: { ...own, onlyPublic } }),
     plan: async ({ known, hasCache = false, patches } = {}) => {
       const names = parts.map((part) =>
         encodePart({ hash: part.hash, sizeBytes: part.body.tar.length }, part.access),

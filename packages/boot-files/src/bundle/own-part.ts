@@ -32,12 +32,15 @@ export interface BundleRest {
   readonly delivered: readonly Uint8Array[];
 }
 
-export type NodeBundlePlan = SlicedPlan<PackedPart, BundleRest> & {
+type OwnPlan<Part = unknown> = SlicedPlan<Part, BundleRest> & {
   readonly shared: { readonly declaredPaths: readonly [ReadonlySet<string>] };
+  readonly own: { readonly onlyPublic: boolean };
+};
+
+export type NodeBundlePlan = OwnPlan<PackedPart> & {
   /** `partNames`: the lines of the header that name all parts, also those that are left out. */
   readonly own: {
     readonly partNames: string;
-    readonly onlyPublic: boolean;
     readonly patches?: readonly SystemFile[];
     /** The checksums of the pieces of the node's stored bundle. */
     readonly pieces?: string;
@@ -68,6 +71,12 @@ const filesOf = ({ lists, contents }: Manifest): readonly SystemFile[] => [
   ...contents.map(contentFile),
 ];
 
+/** The lists contain the hashes of the contents. */
+const digestOfLists = ({ lists }: Manifest): string =>
+  digestOf(Buffer.concat(lists.map(({ content }) => content as Uint8Array)));
+
+export const ownDigestOf = (plan: OwnPlan): string => digestOfLists(manifestOf(ownItems(plan), 'node'));
+
 export function buildBundle(plan: NodeBundlePlan): BuiltBundle {
   const { keptDigest, partNames, patches = [], pieces, version } = plan.own;
   const digest = digestOf(partNames + String(version));
@@ -84,8 +93,7 @@ export function buildBundle(plan: NodeBundlePlan): BuiltBundle {
     };
   const manifest = manifestOf(ownItems(plan), 'node');
   return {
-    // The lists contain the hashes of the contents.
-    tag: digest + digestOf(Buffer.concat(manifest.lists.map(({ content }) => content as Uint8Array))),
+    tag: digest + digestOfLists(manifest),
     read: (header) => {
       const files = [
         { path: '/header', content: Buffer.from(header + partNames) },
@@ -105,7 +113,7 @@ export function buildBundle(plan: NodeBundlePlan): BuiltBundle {
 const lastPart = (files: readonly SystemFile[], isDense = false): ArchivePart =>
   new ArchivePart((tar) => [...tar.entries(files), tar.end], isDense);
 
-function ownItems({ shared, own }: NodeBundlePlan): readonly ManifestItem[] {
+function ownItems({ shared, own }: OwnPlan): readonly ManifestItem[] {
   const isDeclared = (path: string): boolean => shared.declaredPaths[0].has(path);
   const rules = { ...NO_FILES, onlyPublic: own.onlyPublic, isDeclared };
   const { hostname, rests, sysctls } = ownValuesOf({ shared, own }, (config) => ownSlice(config, rules));

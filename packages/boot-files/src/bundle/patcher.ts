@@ -30,8 +30,12 @@ export interface PartHolder {
   /** A node loses the right to its old parts when this changes. */
   readonly rights: string;
   readonly sequence: number;
-  /** Identifies the bundle, and the node's own items in it. */
-  readonly own: string;
+  readonly ownRevision: string;
+}
+
+interface OwnItems {
+  readonly revision: string;
+  digest?: string | undefined;
 }
 
 /** Nodes with the same parts and rights share this. */
@@ -42,7 +46,7 @@ interface Grant {
 
 interface Holding {
   readonly sequence: number;
-  readonly own: string;
+  readonly own: OwnItems;
   readonly newest: Grant;
   /** The node still has these parts if a response was lost. */
   readonly former: Grant | undefined;
@@ -72,14 +76,13 @@ export class Patcher {
     return (this.#nodes.get(nodeId)?.sequence ?? -Infinity) >= sequence;
   }
 
-  /** Returns true if the node's last bundle had these own items, and the node has all of its parts. */
-  hasOwn(nodeId: string, own: string, known: ReadonlySet<string>): boolean {
-    const holding = this.#nodes.get(nodeId);
-    return holding?.own === own && holding.newest.parts.every(({ hash }) => known.has(hash));
+  /** Returns the place for the digest of the node's own items. It stays the same as long as their revision. */
+  ownItems(nodeId: string): OwnItems | undefined {
+    return this.#nodes.get(nodeId)?.own;
   }
 
   /** Keeps the parts of a node's present bundle for later patches. */
-  remember({ nodeId, own, rights, sequence }: PartHolder, parts: readonly BundlePart[]): void {
+  remember({ nodeId, ownRevision, rights, sequence }: PartHolder, parts: readonly BundlePart[]): void {
     let key = rights;
     for (const { hash, body } of parts) {
       this.#parts.get(hash, (): OldPart => ({ tar: body.tar, sizeBytes: body.tar.length }));
@@ -93,7 +96,7 @@ export class Patcher {
     const last = this.#nodes.get(nodeId);
     this.#nodes.set(nodeId, {
       sequence,
-      own,
+      own: last?.own.revision === ownRevision ? last.own : { revision: ownRevision },
       newest,
       former: last?.newest === newest ? last.former : last?.newest,
     });

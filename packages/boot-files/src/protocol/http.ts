@@ -139,10 +139,8 @@ export const encodeProgress = (progress: WaitProgress): SentHeaders => ({
   [HEADERS.boot]: progress.boot,
 });
 
-export const stampIn = (source: HeaderSource): string => source.header('if-match')?.replaceAll('"', '') ?? '';
-
 export const decodeProgress = (source: HeaderSource): ReceivedProgress => ({
-  stamp: stampIn(source),
+  stamp: source.header('if-match')?.replaceAll('"', '') ?? '',
   level: numberIn(source, HEADERS.level),
   applied: numberIn(source, HEADERS.applied),
   problems: decodeProblems(source.header(HEADERS.problems)),

@@ -28,7 +28,8 @@ export interface Ending {
 
 /** At most one of these is called, and none if the client leaves first. */
 export interface TaskListener {
-  onBuilt(status: number | undefined): void;
+  /** `tag`: the header `etag` of the response. */
+  onBuilt(status: number | undefined, tag?: string): void;
   /** Nothing of the response was sent, so the server must end the call. */
   onError(error: Error): void;
 }

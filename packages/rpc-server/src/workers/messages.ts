@@ -63,6 +63,6 @@ export type ConnectionNotice = { readonly connection: number } & (
 export type StreamNotice = { readonly stream: number } & (
   | { readonly type: 'data'; readonly wantsRead: boolean }
   | { readonly type: 'ended' | 'sent' | 'closed' }
-  | { readonly type: 'built'; readonly status: number | undefined }
+  | { readonly type: 'built'; readonly status: number | undefined; readonly tag: string | undefined }
   | { readonly type: 'failed'; readonly reason: string }
 );

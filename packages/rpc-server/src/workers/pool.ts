@@ -132,7 +132,12 @@ export class WorkerPool implements Elsewhere {
     if (this.#options.isPreferred?.(address) === true && this.#calm.admits('preferred')) return false;
     const nowMs = performance.now();
     if (!this.#calm.admits('others', nowMs)) this.#waveEndMs = nowMs + WAVE_END_MS;
-    return nowMs < this.#waveEndMs || ((this.#options.maxReleased ?? 0) > 0 && acceptor.isHalfFull());
+    return nowMs < this.#waveEndMs || this.#lacksFiles(acceptor);
+  }
+
+  /** A connection that this process serves would keep its file descriptor. */
+  #lacksFiles(acceptor: Arrival): boolean {
+    return (this.#options.maxReleased ?? 0) > 0 && acceptor.isHalfFull();
   }
 
   #watchProgress(): void {
@@ -157,7 +162,12 @@ export class WorkerPool implements Elsewhere {
     while (acceptor !== undefined && this.#room.size > 0 && !this.#awaitsPlace(acceptor)) {
       const worker = this.#freest();
       if (worker === undefined) this.#startWorker();
-      if (worker === undefined && this.#workers.size > 0 && (served += 1) > servedMax) return;
+      if (
+        worker === undefined &&
+        this.#workers.size > 0 &&
+        ((served += 1) > servedMax || this.#lacksFiles(acceptor))
+      )
+        return;
       const next = this.#room.next();
       if (next === undefined || next.socket.destroyed) continue;
       const { socket, isAdmitted } = next;

@@ -96,7 +96,7 @@ export class RelayedStream extends Duplex implements CallStream {
       if (this.push(take())) this._read();
     } else if (notice.type === 'ended') this.push(null);
     else if (notice.type === 'sent') this.#onSent?.();
-    else if (notice.type === 'built') this.#task?.onBuilt(notice.status);
+    else if (notice.type === 'built') this.#task?.onBuilt(notice.status, notice.tag);
     else if (notice.type === 'failed') this.#task?.onError(new Error(`in a worker: ${notice.reason}`));
     else this.destroy();
   }

@@ -82,7 +82,7 @@ export class ServedStream {
     const body = omitsBody === true ? [] : pieces;
     if (status !== undefined)
       this.#stream.respond({ ':status': status, ...headers }, { endStream: body.length === 0 });
-    this.#channel.sendLater({ type: 'built', stream: this.#id, status });
+    this.#channel.sendLater({ type: 'built', stream: this.#id, status, tag: headers?.['etag'] });
     for (const piece of body) this.#unwritten.push(piece);
     this.#trailers = trailers;
     this.#mustEnd = true;

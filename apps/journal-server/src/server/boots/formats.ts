@@ -34,6 +34,8 @@ export interface PlannedBoot {
   readonly plan?: TaskPlan;
   /** The export of boot-worker.ts that builds the same response from the plan. */
   readonly name?: string;
+  /** Gets the tag of the built response. */
+  readonly onTag?: (tag: string) => void;
   readonly build: () => ArchiveResponse | Promise<ArchiveResponse>;
 }
 
@@ -49,10 +51,10 @@ function archive(format: ArchiveFormat): BootEncoder {
 }
 
 export const encodeBundle: BootEncoder = async ({ nodeId, exchange, options, view }) => {
-  const plan = await view.bundle(nodeId, options, exchange);
+  const { onTag, ...plan } = await view.bundle(nodeId, options, exchange);
   const build = (): Promise<ArchiveResponse> => bundleResponse(plan);
   // A short end costs less than its way to a worker.
-  return plan.own.keptDigest === undefined ? { plan, name: 'bundleResponse', build } : { build };
+  return plan.own.keptDigest === undefined ? { plan, name: 'bundleResponse', build, onTag } : { build };
 };
 
 const userData: BootEncoder = async ({ nodeId, options, files }) => {

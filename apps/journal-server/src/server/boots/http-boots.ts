@@ -94,18 +94,19 @@ export class HttpBoots {
       check();
       caller = target.nodeId;
       isUpdate = target.isBundle && this.#options.waits.follower(target.nodeId) !== undefined;
-      const onBuilt: TaskListener['onBuilt'] = (code) => {
-        end = { statusCode: OK.code, defect: undefined };
-        if (target.isBundle && code === 200) this.#options.waits.fetched(target.nodeId);
-        if (isPerson !== true) contacts.booted(target.nodeId);
-      };
       const boot = waiting(exchange, share);
-      const answer = async ({ name, plan, build }: PlannedBoot): Promise<void> => {
+      const answer = async ({ name, plan, build, onTag }: PlannedBoot): Promise<void> => {
+        const onBuilt: TaskListener['onBuilt'] = (code, tag) => {
+          if (tag !== undefined) onTag?.(tag);
+          end = { statusCode: OK.code, defect: undefined };
+          if (target.isBundle && code === 200) this.#options.waits.fetched(target.nodeId);
+          if (isPerson !== true) contacts.booted(target.nodeId);
+        };
         // The process that has the connection builds the response.
         if (name && plan && exchange.delegate?.({ name, plan }, { onBuilt, onError: fail })) return;
         const response = await build();
         send(exchange, response);
-        onBuilt(response.status);
+        onBuilt(response.status, response.headers['etag']);
       };
       const plan = (): Promise<PlannedBoot> => this.#plan(exchange, target, { onlyPublic });
       // The journal can have changed during the wait.

@@ -8,7 +8,6 @@ import {
   headerLines,
   HEADERS,
   numberIn,
-  stampIn,
   type BundleHeader,
 } from '@pact-journal/boot-files/internal/protocol';
 import type { EnforcementMode, JournalState } from '@pact-journal/journal-state';
@@ -109,7 +108,11 @@ export class NodeView {
   }
 
   /** Reads the journal at once. Leaves out the parts that the request says the node has, or gets from a cache. */
-  async bundle(nodeId: string, options: ArchiveOptions, exchange: HttpExchange): Promise<BundleRequest> {
+  async bundle(
+    nodeId: string,
+    options: ArchiveOptions,
+    exchange: HttpExchange,
+  ): Promise<BundleRequest & { readonly onTag: (tag: string) => void }> {
     const bundle = this.#options.files.of(nodeId).bundle(nodeId, options);
     const stamp = this.stamp(nodeId);
     const rollout = this.#options.journal().rollouts.of(nodeId);
@@ -143,18 +146,19 @@ export class NodeView {
     const known = new Set(parts);
     // Old parts can have secrets, and files that were public then.
     const patcher = options.onlyPublic === true ? undefined : this.#patcher();
-    const holder = this.#holder(nodeId, `${stamp} ${bundle.ownRevision}`);
-    // Only the answer to a wait relies on the node's own items. So a later request for the bundle repairs them.
-    const isKept =
-      exchange.header(HEADERS.answer) !== undefined &&
-      patcher?.hasOwn(nodeId, `${stampIn(exchange)} ${bundle.ownRevision}`, known) === true;
-    const keptDigest = isKept ? ownDigestIn(ifNoneMatch ?? '') : undefined;
+    const holder = this.#holder(nodeId, bundle.ownRevision);
     const patches = takesPatches ? patcher?.patches(holder, bundle.parts, known) : undefined;
     patcher?.remember(holder, bundle.parts);
+    const items = patcher?.ownItems(nodeId);
+    // Older nodes, and the requests of a node that repairs its bundle, need all items.
+    const canKeep =
+      exchange.header(HEADERS.answer) !== undefined && items?.digest === ownDigestIn(ifNoneMatch ?? '');
+    const keptDigest = canKeep ? items?.digest : undefined;
     const { shared, own } = await bundle.plan({ known, hasCache, patches: patches && (await patches) });
     const uptimeS =
       this.#openedMs === undefined ? 0 : Math.floor((performance.now() - this.#openedMs) / 1000);
     return {
+      onTag: (tag) => items && (items.digest ??= ownDigestIn(tag)),
       shared,
       own: {
         ...own,
@@ -170,8 +174,10 @@ export class NodeView {
   /** Call this if a node has its present bundle. It then gets patches, also if another member has sent that bundle. */
   confirm(nodeId: string, applied: number): void {
     if (this.#knowsParts(nodeId, applied)) return;
-    const { ownRevision, parts } = this.#options.files.of(nodeId).bundle(nodeId);
-    this.#patcher().remember(this.#holder(nodeId, `${this.stamp(nodeId)} ${ownRevision}`), parts);
+    const bundle = this.#options.files.of(nodeId).bundle(nodeId);
+    this.#patcher().remember(this.#holder(nodeId, bundle.ownRevision), bundle.parts);
+    const items = this.#patcher().ownItems(nodeId);
+    if (items !== undefined) items.digest ??= bundle.ownDigest();
   }
 
   #knowsParts(nodeId: string, applied: number): boolean {
@@ -185,10 +191,10 @@ export class NodeView {
     return this.#patches.patcher;
   }
 
-  #holder(nodeId: string, own: string): PartHolder {
+  #holder(nodeId: string, ownRevision: string): PartHolder {
     const journal = this.#options.journal();
     const rights = JSON.stringify([journal.assignment(nodeId), journal.inventory.groupsOf(nodeId)]);
-    return { nodeId, own, rights, sequence: this.sequence };
+    return { nodeId, ownRevision, rights, sequence: this.sequence };
   }
 
   /** Returns a public part of the node's present bundle, or undefined. Call `prepare` first. */

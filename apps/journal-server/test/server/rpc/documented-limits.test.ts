@@ -4,6 +4,7 @@ import { defaultTimings } from '@pact-journal/raft-grpc';
 import { CALLER_MEMORY_BYTES, MESSAGE_TIMEOUT_MS } from '@pact-journal/rpc-server';
 import { expect, test } from 'vitest';
 import { loadConfig } from '../../../src/config/index.ts';
+import { limitsByMemory } from '../../../src/config/limit-settings.ts';
 import { plainPlaces, portLimits, limitsOf } from '../../../src/server/rpc/port-limits.ts';
 import { addressLimits } from '../../../src/server/wiring/client-port.ts';
 import {
@@ -39,7 +40,12 @@ const kib = (bytes: number): string => `${count(bytes / 2 ** 10)} KiB`;
 const seconds = (ms: number): string => `${String(ms / 1_000)} s`;
 
 test('the page of limits contains the current limits on connections and messages', async () => {
-  const { config } = await loadConfig({ environment: {}, flags: { 'listen-boot-http': '127.0.0.1:9480' } });
+  // The table is for a machine with little memory.
+  const flags = {
+    'listen-boot-http': '127.0.0.1:9480',
+    'max-subscribers': String(limitsByMemory({ maxSubscribers: 0, maxConnections: 0 }, 0).maxSubscribers),
+  };
+  const { config } = await loadConfig({ environment: {}, flags });
   const { limits } = config;
   const many = portLimits(limits.maxConnections, 65_536);
   const few = portLimits(limits.maxConnections, 1_024);
