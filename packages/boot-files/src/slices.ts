@@ -14,7 +14,7 @@ import type {
   NodeDelta,
   Scope,
 } from '@pact-journal/journal-state';
-import { isNode, layersOfNode } from '@pact-journal/journal-state/internal/config';
+import { isNode, layersOfNode, VARIABLES_FOLDER } from '@pact-journal/journal-state/internal/config';
 import { Cache, type Sized } from './cache.ts';
 import { BootFilesError } from './errors.ts';
 import type { FileRules } from './kinds/files.ts';
@@ -64,6 +64,7 @@ interface NodeClass extends Sized {
   /** The kinds whose values differ between its nodes. */
   readonly varying: ReadonlySet<DeltaKind>;
   readonly kinds: Map<DeltaKind, SharedSlice>;
+  readonly pathsKey: string;
   surroundings?: string;
   files?: { readonly shared: ItemsByKey; readonly slice: SharedSlice; readonly templates: ItemsByKey };
 }
@@ -176,7 +177,7 @@ export class SlicedConfig {
 
   /** The paths of all files that the node has in its configuration. Its class shares the set. */
   get declaredPaths(): ReadonlySet<string> {
-    return this.#slicer.present.get(`paths ${this.#class.key}`, () => {
+    return this.#slicer.present.get(this.#class.pathsKey, () => {
       const paths = new Set(changedItems(this.#values.vcluster.files, this.#delta.files).keys());
       return { paths, sizeBytes: paths.size * PATH_BYTES };
     }).paths;
@@ -185,8 +186,8 @@ export class SlicedConfig {
   /** Changes with the node's own slices, sysctls and hostname, and with some other commits. Members have different ones. */
   get ownRevision(): string {
     const { files, scopes } = this.#node;
-    const accessOf = ({ value }: DeltaItem): unknown => this.journal.contentAccess(value ?? '');
-    return (this.#ownRevision ??= [this.#surroundings(), scopes, ...files.map(accessOf)].join());
+    const revisionOf = (item: Item): string => templatesOf(this.journal).revisionOf(item);
+    return (this.#ownRevision ??= [this.#surroundings(), scopes, ...files.map(revisionOf)].join());
   }
 
   /** Returns what `keep` has got, unless `ownRevision` has changed since. */
@@ -248,24 +249,33 @@ export class SlicedConfig {
   #surroundings(): string {
     if (this.#class.surroundings !== undefined) return this.#class.surroundings;
     const [{ journal }, { split, varying }, { templates }] = [this, this.#class, this.#files()];
-    const wide =
-      journal.inventory && layersOfNode(journal.inventory, this.nodeId).filter(({ scope }) => !isNode(scope));
+    const { inventory } = journal;
+    const wide = inventory ? layersOfNode(inventory, this.nodeId).filter(({ scope }) => !isNode(scope)) : [];
     const paths = [...templates.keys(), ...this.#node.files.map(({ key }) => key)];
+    const variables = paths.length > 0 ? wide.flatMap((layer) => layer.cells('files')) : [];
+    const kinds = KINDS.filter((kind) => varying.has(kind) || (kind === 'network' && paths.length > 0));
+    const cells = [
+      ...kinds.flatMap((kind) => wide.flatMap((layer) => layer.cells(kind))),
+      ...variables.filter(({ of }) => of.key.startsWith(VARIABLES_FOLDER)),
+    ];
     const inputs = [
-      this.#slicer.known.id,
-      KINDS.filter((kind) => varying.has(kind)).map((kind) =>
-        wide?.flatMap((layer) => layer.cells(kind)).map(({ lineage, of, scope }) => [scope, of.key, lineage]),
-      ),
+      [this.#slicer.known.id, inventory ? 0 : journal.contentRevision],
+      cells.map(({ declared, isUnset, of, scope }) => [
+        scope,
+        of.kind,
+        of.key,
+        isUnset,
+        declared,
+        journal.contentAccess(declared?.value ?? ''),
+      ]),
       [...this.declaredPaths],
-      Array.from(templates, ([path, { spec, value }]) => [
+      Array.from(templates, ([path, item]) => [
         path,
-        spec,
-        value,
-        journal.contentAccess(value ?? ''),
+        item.spec,
+        item.value,
+        templatesOf(journal).revisionOf(item),
       ]),
       paths.map((path) => [split.isFolder(path), split.isMasked(path)]),
-      paths.length > 0 && templatesOf(journal).version,
-      wide ? 0 : journal.contentRevision,
     ];
     return (this.#class.surroundings = hash('sha256', JSON.stringify(inputs), 'base64url'));
   }
@@ -284,7 +294,16 @@ export class SlicedConfig {
     const itemCount = Object.values(this.#delta).reduce((count, items) => count + items.length, 0);
     const declared = KINDS.filter((kind) => this.#delta[kind].length > 0);
     const sizeBytes = itemCount * ITEM_BYTES;
-    return { key, split, base, declared, varying: new Set(varying.keys()), kinds: new Map(), sizeBytes };
+    return {
+      key,
+      split,
+      base,
+      declared,
+      varying: new Set(varying.keys()),
+      kinds: new Map(),
+      pathsKey: `paths ${key}`,
+      sizeBytes,
+    };
   }
 
   #lastingKey({ nodeClass }: SplitConfig, detail: unknown): string {

@@ -113,20 +113,22 @@ it.each(SEEDS)('no change leaves outdated values of a node: seed %d', async (see
       expect(found, `${name} at step ${step}`).toEqual(
         await responses(new BootFiles({ view: () => site.journal }), name),
       );
-      const [revision, digest] = [name + files.bundle(name).ownRevision, ownDigestIn(`"${found[0]}.`)];
+      const [revision, digest] = [name + files.bundle(name).ownRevision, files.bundle(name).ownDigest()];
       if (digests.has(revision)) repeated += 1;
       else digests.set(revision, digest);
-      expect([digest ?? '', files.bundle(name).ownDigest()]).toEqual([digests.get(revision), digest]);
+      expect(digest).toBe(digests.get(revision));
+      expect(ownDigestIn(`"${found[0]}.`) ?? digest).toBe(digest);
     }
   }
   expect(repeated).toBeGreaterThan(30);
 });
 
-it('after a commit to a virtual cluster, only one node of a class is evaluated', async () => {
+it('after a commit to a virtual cluster and a new node, only one node of a class is evaluated', async () => {
   const site = new Site();
   const files = new BootFiles({ view: () => site.journal });
   site.declare('Global', '/name', '{{ node.name }}', LIQUID);
   site.declare('Global', '/motd', 'old');
+  site.declare('Global', '/hosts', '{{ nodes | hostlist }}', LIQUID);
   for (const [at, name] of NODES.entries()) {
     site.assign(name, 'a');
     site.append(aCommit(node(name), { network: { eth0: `ip=10.0.0.${at + 1}/24` } }));
@@ -134,6 +136,7 @@ it('after a commit to a virtual cluster, only one node of a class is evaluated',
   for (const name of NODES) await responses(files, name);
   site.append(aCommit(vcluster('a'), { kernel: { 'k.a': '1' } }));
   site.declare('Global', '/motd', 'new');
+  site.assign('n4', 'a');
   const evaluations = vi.spyOn(site.journal, 'nodeDelta');
   for (const name of NODES) await responses(files, name);
   expect(evaluations.mock.calls).toEqual([['n1']]);

@@ -1,4 +1,5 @@
 /** Plans the bundle of a node. docs/internals/node-protocol.md describes the format. */
+import { hash } from 'node:crypto';
 import { joinParts } from '../archive/part.ts';
 import type { Cache, Sized } from '../cache.ts';
 import { cachedSha256, deliveredRecord } from '../delivered.ts';
@@ -36,10 +37,14 @@ export interface BootBundle {
   publicPart(hash: string): Promise<readonly Uint8Array[]> | undefined;
 }
 
+const NOTHING: BundleRest = { items: [], delivered: [] };
+
 /** A shared slice. Its public parts do not depend on the caller, so a cache needs only one version of them. */
 class PackedSlice implements Sized {
   readonly manifests: readonly PackedManifest[];
-  readonly rest: BundleRest;
+  /** Its lines for the record of delivered files, and their digest. */
+  readonly delivered: readonly Uint8Array[];
+  readonly digest: string;
 
   constructor(config: PartialConfig, rules: ManifestRules, name: string) {
     const files = [...(config.files ?? [])];
@@ -48,9 +53,9 @@ class PackedSlice implements Sized {
       rules,
     );
     const closed = itemsOf({ files: new Map(files.filter(([, item]) => isPrivateFile(item, rules))) }, rules);
-    this.rest = { items: [], delivered: [share(open.delivered), share(closed.delivered)] };
-    const record = name === 'base' ? deliveredRecord(this.rest.delivered, '').map(joinedItem) : [];
-    const rest = [...closed.items, ...record, ...omittedItems([...open.leftOut, ...closed.leftOut], rules)];
+    this.delivered = [share(open.delivered), share(closed.delivered)];
+    this.digest = hash('sha256', this.delivered.map(cachedSha256).join(), 'base64url');
+    const rest = [...closed.items, ...omittedItems([...open.leftOut, ...closed.leftOut], rules)];
     this.manifests = [
       new PackedManifest(manifestOf(open.items, name, [open.delivered]), 'public'),
       new PackedManifest(manifestOf(rest, `${name}-private`, [closed.delivered]), 'private'),
@@ -83,8 +88,11 @@ export function bundleOf(config: SlicedConfig, onlyPublic: boolean, cache: Cache
   const { declaredPaths } = config;
   const rules = { ...config.rules(onlyPublic), isDeclared: (path: string) => declaredPaths.has(path) };
   const purpose = onlyPublic ? 'public bundle' : 'bundle';
-  const partsOf = ({ manifests }: PackedSlice): BundlePart[] =>
-    manifests.flatMap((each) => each.parts(cache));
+  const slices: PackedSlice[] = [];
+  const partsOf = (slice: PackedSlice): BundlePart[] => {
+    slices.push(slice);
+    return slice.manifests.flatMap((each) => each.parts(cache));
+  };
   const { shared, own } = planBoot(config, purpose, {
     base: ({ once }) => partsOf(once(purpose, (items) => new PackedSlice(items, rules, 'base'))),
     sysctls: (slice) => {
@@ -93,14 +101,22 @@ export function bundleOf(config: SlicedConfig, onlyPublic: boolean, cache: Cache
     },
     shared: ({ once }) => {
       const packed = once(purpose, (all) => new PackedSlice(all, rules, `group-${Object.keys(all).join()}`));
-      return { parts: partsOf(packed), rest: packed.rest };
+      return { parts: partsOf(packed), rest: NOTHING };
     },
     own: (items) => withoutLarge(ownSlice(items, rules), cache),
   });
-  const [parts, records] = [[...new Set(shared.parts)], shared.slices.flatMap(({ delivered }) => delivered)];
+  // The record of all shared slices is shared too. So a new output of a template leaves the node's own items as they are.
+  const record = cache.get(`record ${slices.map(({ digest }) => digest).join()}`, () => {
+    const items = deliveredRecord(
+      slices.flatMap(({ delivered }) => delivered),
+      '',
+    ).map(joinedItem);
+    return new PackedManifest(manifestOf(items, 'record'), 'private');
+  });
+  const parts = [...new Set([...shared.parts, ...record.parts(cache)])];
   return {
     parts,
-    ownRevision: [config.ownRevision, own.version === undefined, ...records.map(cachedSha256)].join(),
+    ownRevision: config.ownRevision,
     ownDigest: () =>
       ownDigestOf({ shared: { ...shared, declaredPaths: [declaredPaths] }, own: { ...own, onlyPublic } }),
     plan: async ({ known, hasCache = false, patches } = {}) => {

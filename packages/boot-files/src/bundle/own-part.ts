@@ -2,7 +2,6 @@
 import { hash } from 'node:crypto';
 import { ArchivePart, joinParts, type PackedPart } from '../archive/part.ts';
 import { deliveredRecord } from '../delivered.ts';
-import { share } from '../joined.ts';
 import { NO_FILES } from '../kinds/files.ts';
 import { fillSysctls, type SysctlTemplate } from '../kinds/kernel.ts';
 import type { ItemsByKey, SystemFile } from '../system-file.ts';
@@ -63,7 +62,7 @@ export interface BuiltBundle {
 const digestOf = (bytes: Uint8Array | string): string =>
   hash('sha256', bytes, 'base64url').slice(0, DIGEST_LENGTH);
 
-/** Returns the digest of the node's own items in a tag, or undefined if an older member has made the tag. */
+/** Returns the digest of the node's own items in a tag. Returns undefined for the tag of an older member, or without a version. */
 export const ownDigestIn = (tag: string): string | undefined => /^"[\w-]{22}([\w-]{22})\./u.exec(tag)?.[1];
 
 const filesOf = ({ lists, contents }: Manifest): readonly SystemFile[] => [
@@ -93,7 +92,7 @@ export function buildBundle(plan: NodeBundlePlan): BuiltBundle {
     };
   const manifest = manifestOf(ownItems(plan), 'node');
   return {
-    tag: digest + digestOfLists(manifest),
+    tag: digest + (version === undefined ? '-' : '') + digestOfLists(manifest),
     read: (header) => {
       const files = [
         { path: '/header', content: Buffer.from(header + partNames) },
@@ -122,7 +121,6 @@ function ownItems({ shared, own }: OwnPlan): readonly ManifestItem[] {
     ...shared.sysctls.flatMap((template) => ownSysctls(template, sysctls ?? new Map(), rules)),
   ];
   const delivered: Uint8Array[] = [];
-  for (const slice of shared.slices) slice.delivered.forEach(share);
   for (const rest of rests) {
     items.push(...rest.items);
     delivered.push(...rest.delivered);

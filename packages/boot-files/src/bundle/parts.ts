@@ -64,6 +64,7 @@ export class PackedManifest implements Sized {
   }
 
   parts(cache: Cache): readonly BundlePart[] {
+    if (this.#large.length === 0) return this.#parts;
     return [...this.#parts, ...this.#large.map((content) => contentPart(content, this.#access, cache))];
   }
 

@@ -29,6 +29,8 @@ interface Source {
   readonly parse: () => Steps<Template[] | string>;
   /** False if the template probably reads no other nodes. This only decides whether they are listed in steps. */
   readonly listsNodes: boolean;
+  /** False if the template cannot reach other nodes, not even by a computed name. */
+  readonly mayReadNodes: boolean;
   readonly isSmall: boolean;
   lastSteps?: number;
 }
@@ -88,8 +90,7 @@ export function templatesOf(journal: TemplateJournal): Templates {
 export class Templates {
   readonly #journal: TemplateJournal;
   readonly #site: { readonly inventory: TemplateInventory; readonly values: Values } | undefined;
-  /** No other instance has it. */
-  readonly version = (lastVersion += 1);
+  readonly #version = (lastVersion += 1);
   readonly #sources = new Map<string, Source>();
   /** The last results of `preparation`, because the trees lack those that are for one node. */
   readonly #prepared = new LRUCache<ComputeNodeId, Map<string, FileResult>>({ maxSize: PREPARED_BYTES });
@@ -119,6 +120,15 @@ export class Templates {
   /** Returns undefined before the first run of a template. */
   lastStepsOf({ value }: Item): number | undefined {
     return this.#sources.get(value ?? '')?.lastSteps;
+  }
+
+  /** Returns a text that changes with whatever a file depends on, besides its item, and the variables and interfaces of its node. */
+  revisionOf(item: Item): string {
+    const hash = item.value ?? '';
+    const access = this.#journal.contentAccess(hash);
+    const readsNodes =
+      access !== undefined && fileSpecOf(item).syntax === 'liquid' && this.#sourceOf(hash).mayReadNodes;
+    return `${String(access)} ${String(readsNodes && this.#version)}`;
   }
 
   /** Returns a file as a node gets it. `item`: the item for this path in the node's configuration. */
@@ -164,7 +174,7 @@ export class Templates {
     const { hash, isGlobal, isPlain, isSecret, source } = job;
     if ((isPlain && source.isSmall) || this.#known(job) !== undefined) return undefined;
     const isDraft = journal.isDraft === true;
-    const target = { nodeId, hash, isDraft, isGlobal, isPlain, isSecret, version: this.version };
+    const target = { nodeId, hash, isDraft, isGlobal, isPlain, isSecret, version: this.#version };
     const remote = (this.#remote ??= new RemoteRuns(
       {
         assignment: (id) => journal.assignment(id),
@@ -211,6 +221,7 @@ export class Templates {
     const source = {
       parse: parserOf(read, this.#journal.isDraft === true),
       isSmall: text.length < SMALL_LENGTH_MAX,
+      mayReadNodes: /nodes|groups|self|_exp|\[/u.test(text),
       listsNodes: /(?<![.\w])(?:nodes|groups)\b/u.test(text),
     };
     this.#sources.set(hash, source);

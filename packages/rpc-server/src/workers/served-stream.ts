@@ -105,7 +105,8 @@ export class ServedStream {
     this.#owesSent &&= this.#isWriting;
     stream.cork();
     for (const piece of pieces) stream.write(piece);
-    if (ends) return void stream.end(last, () => this.#wantsTrailers || this.#completed());
+    // A callback of `end` would cost an error object if the stream closes first, which is usual.
+    if (ends) return void stream.once('finish', () => this.#wantsTrailers || this.#completed()).end(last);
     if (last !== undefined)
       stream.write(last, () => {
         this.#isWriting = false;
