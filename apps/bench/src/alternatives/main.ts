@@ -1,5 +1,5 @@
 /**
- * `pnpm bench alternatives [--site 1000] [--scale 1] [--rounds 3] [--replays 600]`: the CPU time per node of a member, of Debian's
+ * `pnpm bench alternatives [--site 1000] [--scale 1] [--rounds 3] [--replays 600] [--peers ansible]`: the CPU time per node of a member, of Debian's
  * puppetserver and of an Ansible controller, for a first boot and for one changed file. Each round takes new nodes of the site, and
  * `--scale` multiplies their number. `--replays` warms up puppetserver. It needs root, mmdebstrap and systemd-nspawn.
  */
@@ -14,7 +14,7 @@ import { median, print, round, thousands, type BenchReport } from '../report.ts'
 import { makeCertificates } from '../secured/server.ts';
 import { ANSIBLE, CHANGED, MEMBER, PUPPET, type Rival } from './servers.ts';
 
-const DEFAULTS = { site: 1_000, scale: 1, rounds: 3, replays: 600 };
+const DEFAULTS = { site: 1_000, scale: 1, rounds: 3, replays: 600, peers: 'puppetserver,ansible' };
 const PACKAGES = ['puppetserver', 'ansible-core', 'openssh-server'];
 const FILES = 20;
 const VERIFY =
@@ -51,7 +51,7 @@ export async function run(args: readonly string[]): Promise<BenchReport> {
     print(`CPU time of the server per node, as the median of ${rounds} rounds:`);
     const ours = await measure(container, MEMBER, options);
     const [peer, ratios]: [Record<string, Costs>, Record<string, number>] = [{}, {}];
-    for (const rival of [PUPPET, ANSIBLE]) {
+    for (const rival of [PUPPET, ANSIBLE].filter(({ name }) => options.peers.split(',').includes(name))) {
       const costs = (peer[rival.name] = await measure(container, rival, options));
       for (const step of ['first_boot_ms', 'one_change_ms'] as const)
         ratios[`${rival.name}_to_${step}`] = round(costs[step] / ours[step]);
