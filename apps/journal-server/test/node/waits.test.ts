@@ -94,7 +94,7 @@ it('each change arrives in the answer to the wait, and a node keeps its own item
   }
 });
 
-it('a node whose own items differ from those of the member gets all of them, although its stamp is current', async () => {
+it('a node with outdated own items gets all of them, although its stamp is current', async () => {
   await pact('set', 'files', '/etc/open', '--content', 'later a secret', '--node', 'n1');
   const old = await whole('n1');
   await pact('set', 'files', '/etc/closed', '--content', 'later a secret', '--secret', '--node', 'n2');
