@@ -363,8 +363,11 @@ export interface GetBootLoadResponse {
   subscribersMax?:
     | number
     | undefined;
-  /** The number of nodes that wait with `pact-node`, and its limit. */
-  waits?: number | undefined;
+  /** The number of nodes that wait with `pact-node`. */
+  waits?:
+    | number
+    | undefined;
+  /** The limit for `waits`. */
   waitsMax?: number | undefined;
 }
 
