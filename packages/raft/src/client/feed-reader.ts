@@ -109,7 +109,7 @@ export class FeedReader {
     if (this.#end === undefined && this.#leaderId === 0) throw new RaftError('notLeader', this.explain());
     const poll = this.#nextPoll;
     this.#streak = poll === undefined ? 0 : this.#streak + 1;
-    if (this.#streak >= STREAK_MAX && this.#triedLeaderId !== this.#leaderId) this.#changeToLeader();
+    if (this.#streak >= STREAK_MAX && this.#triedLeaderId !== this.#leaderId) void this.#changeToLeader();
     const fits = batch.reduce((sum, { length }) => sum + length, 0) <= CARRIED_BYTES_MAX;
     if (poll !== undefined && poll.carried === undefined && this.#takesProposals && fits)
       if (await new Promise((resolve) => (poll.carried = { batch, resolve }))) return;
@@ -130,10 +130,16 @@ export class FeedReader {
     return index;
   }
 
-  #changeToLeader(): void {
+  /** The leader must answer first. Otherwise the locks of this client could end while it waits in vain. */
+  async #changeToLeader(): Promise<void> {
+    const [{ caller, client, members }, { signal }] = [this.#host, this.#visit];
+    const leader = members.find(({ id }) => id === this.#leaderId);
     this.#triedLeaderId = this.#leaderId;
-    if (this.#member.id === this.#leaderId) return;
-    this.#member = this.#host.members.find(({ id }) => id === this.#leaderId) ?? this.#member;
+    if (leader === undefined || leader.id === this.#member.id) return;
+    const question = encodeMessage<FeedRequest>({ type: 'read', client });
+    const answer = await caller.call(leader, question, CALL_TIMEOUT_MS, signal).catch(() => undefined);
+    if (answer === undefined || signal.aborted) return;
+    this.#member = leader;
     this.#takesPieces = false;
   }
 
