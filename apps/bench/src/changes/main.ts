@@ -1,7 +1,7 @@
 /**
- * `pnpm bench changes [--nodes 10000] [--rounds 3] [--skip-bare] [--skip-curl]`: nodes wait for one complete member like `pact-node watch`,
+ * `pnpm bench changes [--nodes 10000] [--rounds 3] [--skip-bare]`: nodes wait for one complete member like `pact-node watch`,
  * each with its own certificate, address and connection. Measures when the last one has a change. A bare Node server sends the same bytes in turns.
- * The real curl measures the bytes of a check, which takes 90 s. The benchmark needs Go, and as many open files as nodes.
+ * It needs Go, and as many open files as nodes.
  */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -12,12 +12,10 @@ import { readOptions } from '../options.ts';
 import { requireGo, startGenerator, type FollowResult } from '../power-cut/generator.ts';
 import { startMembers, type Members } from '../power-cut/members.ts';
 import { familyMemoryMib } from '../power-cut/process-tree.ts';
-import { nodeName, nodeRange } from '../power-cut/site.ts';
+import { nodeRange } from '../power-cut/site.ts';
 import { median, print, round, thousands, type BenchReport } from '../report.ts';
 import { makeCertificates } from '../secured/server.ts';
-import { bytesPerCheck } from './curl.ts';
 
-const CHECK_BYTES_MAX = 2_000;
 export const CONNECTING_AT_ONCE = 50;
 
 export function siteOf(count: number): string {
@@ -59,13 +57,12 @@ export async function secondsAfterEntry(
 }
 
 export async function run(args: readonly string[]): Promise<BenchReport> {
-  const options = readOptions(args, { nodes: 10_000, rounds: 3, 'skip-bare': false, 'skip-curl': false });
+  const options = readOptions(args, { nodes: 10_000, rounds: 3, 'skip-bare': false });
   const { nodes, rounds } = options;
   await requireGo();
   const folder = mkdtempSync(join(tmpdir(), 'pact-bench-changes-'));
   const certs = join(folder, 'certs');
-  const curlNode = nodeName(nodes + 1);
-  await makeCertificates(certs, ['--members=1', `--node=${curlNode}`]);
+  await makeCertificates(certs, ['--members=1']);
   const [generator, other] = [
     await startGenerator(folder, certs, nodes),
     await startGenerator(folder, certs, nodes),
@@ -73,9 +70,8 @@ export async function run(args: readonly string[]): Promise<BenchReport> {
   const members = await startMembers(folder, certs, 1);
   let bare: BareServer | undefined;
   try {
-    writeFileSync(join(folder, 'site.toml'), siteOf(nodes + 1));
+    writeFileSync(join(folder, 'site.toml'), siteOf(nodes));
     await members.command('apply', join(folder, 'site.toml'));
-    const bytes = options['skip-curl'] ? null : await bytesPerCheck(members.leaderPort, certs, curlNode);
     const load = { ports: members.ports, nodes, concurrency: CONNECTING_AT_ONCE };
     const seconds = { sysctl: [] as number[], bare: [] as number[], template: [] as number[] };
     const note = (what: keyof typeof seconds, time: number): void =>
@@ -98,15 +94,11 @@ export async function run(args: readonly string[]): Promise<BenchReport> {
     }
     const memory_mib = Math.round(await familyMemoryMib(members.pids[0] ?? 0));
     print(`${thousands(nodes)} nodes wait, and the member uses ${memory_mib} MiB`);
-    if (bytes !== null) print(`a check without a change transfers ${bytes} bytes`);
     const [sysctl_s, template_s] = [round(median(seconds.sysctl)), round(median(seconds.template))];
     return {
-      ours: { nodes, sysctl_s, template_s, bytes_per_check: bytes, memory_mib },
+      ours: { nodes, sysctl_s, template_s, memory_mib },
       peer: bare ? { sysctl_s: round(median(seconds.bare)) } : null,
-      ratios: {
-        ...(bare && { sysctl: round(median(seconds.bare) / median(seconds.sysctl)) }),
-        ...(bytes !== null && { limit_to_bytes: round(CHECK_BYTES_MAX / bytes) }),
-      },
+      ratios: bare ? { sysctl: round(median(seconds.bare) / median(seconds.sysctl)) } : {},
     };
   } finally {
     for (const running of [generator, other, members, bare]) await running?.stop();
