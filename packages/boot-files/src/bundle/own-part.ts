@@ -92,6 +92,7 @@ export function buildBundle(plan: NodeBundlePlan): BuiltBundle {
     };
   const manifest = manifestOf(ownItems(plan), 'node');
   return {
+    // An end without a version has other first entries, so `ownDigestIn` must not accept its tag.
     tag: digest + (version === undefined ? '-' : '') + digestOfLists(manifest),
     read: (header) => {
       const files = [
