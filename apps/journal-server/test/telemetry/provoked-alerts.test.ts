@@ -1,5 +1,6 @@
 /** Makes every alert fire with real servers and Prometheus. */
 import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -453,6 +454,30 @@ test.concurrent(
       s3.fault = ({ method }) =>
         method === 'POST' ? { kind: 'refuse', status: 403, code: 'AccessDenied' } : undefined;
       return restartAt('+4d');
+    });
+  },
+  TIMEOUT_MS,
+);
+
+test.concurrent(
+  'more waiting nodes than one member can hold',
+  async () => {
+    const cluster = await prepare({ nodes: 2, flags: ['--max-subscribers', '1'] });
+    const members = [1, 2].map((id) => cluster.startNode(id));
+    await cluster.leader();
+    await (
+      await watch(cluster)
+    ).provokes(['PactNoRoomForNodes'], async () => {
+      for (const { place } of members) {
+        const client = stubs(place.grpc);
+        cleanups.push(() => client.close());
+        const subscriber = client.boot.subscribeConfigUpdates({
+          nodeId: '',
+          vclusterId: '',
+          fromSequence: 0,
+        });
+        await once(subscriber.on('error', () => undefined).resume(), 'metadata');
+      }
     });
   },
   TIMEOUT_MS,
