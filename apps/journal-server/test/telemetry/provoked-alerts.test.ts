@@ -460,14 +460,13 @@ test.concurrent(
 );
 
 test.concurrent(
-  'more waiting nodes than one member can hold',
+  'more subscribers than one member can hold',
   async () => {
     const cluster = await prepare({ nodes: 2, flags: ['--max-subscribers', '1'] });
     const members = [1, 2].map((id) => cluster.startNode(id));
     await cluster.leader();
-    await (
-      await watch(cluster)
-    ).provokes(['PactNoRoomForNodes'], async () => {
+    const alerts = await watch(cluster);
+    await alerts.provokes(['PactNoRoomForNodes'], async () => {
       for (const { place } of members) {
         const client = stubs(place.grpc);
         cleanups.push(() => client.close());
