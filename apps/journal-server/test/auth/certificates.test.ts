@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { readDocument } from '@pact-journal/journal-auth/internal/tokens';
 import { initCerts } from '@pact-journal/journal-auth';
+import { freePlaces } from '../../../../tests/launcher/flags.ts';
 import { failureLine, runHere, type CliResult } from '../cli/run-cli.ts';
 
 const home = mkdtempSync(join(tmpdir(), 'pact-certificates-'));
@@ -69,10 +70,15 @@ test('config check and serve refuse the same certificates, with the same message
     [[...peer('other', 1), ...ca, '--cluster-id', 'room'], /is not from an authority in peer\.ca/u],
   ];
   const dataDir = ['--data-dir', join(home, 'data')];
+  const ports = (await freePlaces(home, 1)).flatMap(({ grpc, raft, metrics }) => [
+    `--listen-grpc=${grpc}`,
+    `--listen-raft=${raft}`,
+    `--listen-metrics=${metrics}`,
+  ]);
   for (const [flags, words] of cases) {
     const [checked, served] = [
       await runHere(['config', 'check', ...dataDir, ...flags]),
-      await runHere(['serve', '--log-level', 'fatal', '--json', ...dataDir, ...flags]),
+      await runHere(['serve', '--log-level', 'fatal', '--json', ...ports, ...dataDir, ...flags]),
     ];
     // `serve` does not wait for its parent, but this process must.
     process.channel?.ref();
