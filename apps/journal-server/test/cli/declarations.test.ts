@@ -177,7 +177,9 @@ it('names the shells that recording needs, if a plan or a policy names a group',
 
 it('says what the policy makes of packages, and sends the policy to the nodes', async () => {
   const node = new ScriptedNode('e1', cluster.node(1).place.grpc);
-  expect(await pact('set packages ncdu --vcluster east')).toContain('e[1-2]: packages are only compared');
+  expect(await pact('set packages ncdu --vcluster east')).toContain(
+    'e[1-2]: packages are only compared until the policy has manage_packages=true, from the site or "pact-journal policy set"',
+  );
   await node.fetch();
   const { stamp } = node.header;
   expect(await pact('policy set east --set manage_packages=yes --set record_sessions=true')).toContain(

@@ -12,7 +12,8 @@ type Note = NonNullable<Effect['notes']>[number];
 export type NodeContacts = ReadonlyMap<string, { readonly contact?: journal.NodeContact | undefined }>;
 
 const NAMES_MAX = 10;
-const ONLY_COMPARED = 'packages are only compared, because the policy does not have manage_packages';
+const ONLY_COMPARED =
+  'packages are only compared until the policy has manage_packages=true, from the site or "pact-journal policy set"';
 
 const IDLE_HOOK = '/etc/pact/hooks/idle';
 const CANNOT_DRAIN = `no way to drain: the rollout fails unless you declare ${IDLE_HOOK}, or the image has it`;
