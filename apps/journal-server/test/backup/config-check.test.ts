@@ -1,4 +1,5 @@
 /** Tests that `config check` tries the backup store and Loki. */
+import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readdirSync } from 'node:fs';
 import { createServer } from 'node:http';
@@ -6,7 +7,7 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { Repository, openStore } from '@pact-journal/journal-backup/internal/backup';
-import { runHere } from '../cli/run-cli.ts';
+import { MAIN, runHere } from '../cli/run-cli.ts';
 import { usePlaces } from './exporting-cluster.ts';
 
 const places = usePlaces();
@@ -28,6 +29,23 @@ test('a directory must exist, and must not belong to another cluster', async () 
   expect(readdirSync(place)).toEqual([]);
   await new Repository(await openStore(place)).claim('other', '2026-01-01T00:00:00.000Z');
   expect(await warnings('--backup-url', place)).toContain('the backup of cluster other');
+});
+
+test('a check without any setting warns that it has read no file', async () => {
+  const check = ['config', 'check', '--settings-only'];
+  expect((await runHere(check)).stderr).toContain('only the defaults');
+  for (const result of [
+    await runHere([...check, '--node-id', '2']),
+    await runHere(check, { env: { PACT_JOURNAL_NODE_ID: '2' } }),
+  ])
+    expect(result.stderr).toBe('the configuration is valid\n');
+});
+
+test('warnings follow the table of settings', () => {
+  const check = [MAIN, 'config', 'check', '--backup-url', join(places.directory, 'missing')];
+  const command = [process.execPath, '--conditions=@pact-journal/source', ...check];
+  const output = execFileSync('sh', ['-c', '"$@" 2>&1', 'sh', ...command], { encoding: 'utf8' });
+  expect(output).toMatch(/^KEY .*\nwarning: backup\.url: [^\n]*\nthe configuration is valid\n$/msu);
 });
 
 test.each(['GET', 'PUT', 'POST'])('a bucket must allow %s', async (denied) => {

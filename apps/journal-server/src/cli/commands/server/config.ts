@@ -37,16 +37,17 @@ export function register(program: Command, context: CliContext): void {
       'do not check the certificates, other files and the services that the settings name; use this on another machine',
     );
   addSettingFlags(check).action(async (options: Readonly<Record<string, unknown>>) => {
-    const { config: loaded, settings } = await loadConfig(configSources(options, context.env)).catch(
-      asUsageError(context),
-    );
+    const sources = configSources(options, context.env);
+    const { config: loaded, settings } = await loadConfig(sources).catch(asUsageError(context));
+    let findings: readonly Finding[] = [];
     if (options['settingsOnly'] !== true) {
       const { Materials } = await import('@pact-journal/journal-auth/internal/tls');
       (await Materials.load({ config: loaded, onFailure: () => undefined }).catch(serverFailure)).close();
       const { checkCertificates } = await import('../../doctor/machine.ts');
       const { checkServices } = await import('../../doctor/services.ts');
-      report([...(await checkCertificates(loaded)), ...(await checkServices(loaded))], context);
+      findings = [...(await checkCertificates(loaded)), ...(await checkServices(loaded))];
     }
+    if (findings.some(({ status }) => status === 'problem')) report(findings, context);
     if (context.globals.json) context.out.json(Object.fromEntries(settings.map(described)));
     else
       printTable(
@@ -54,8 +55,17 @@ export function register(program: Command, context: CliContext): void {
         ['KEY', 'VALUE', 'FROM'],
         settings.map((item) => row(item, context)),
       );
+    // The table is longer than a screen, so the warnings follow it.
+    report(findings, context);
+    if (hasOnlyDefaults(sources))
+      context.out.warn('these are only the defaults: for the service, pass --config /etc/pact/journal.toml');
     if (!context.globals.json) context.out.note('the configuration is valid');
   });
+}
+
+function hasOnlyDefaults({ file, flags, environment }: ReturnType<typeof configSources>): boolean {
+  const hasVariable = Object.keys(environment).some((name) => name.startsWith('PACT_JOURNAL_'));
+  return file === undefined && Object.keys(flags).length === 0 && !hasVariable;
 }
 
 /** Prints the warnings. Throws if there is a problem. */
