@@ -95,7 +95,7 @@ beforeAll(async () => {
   provider = await OpenIdProvider.start();
   site = new Site({ 'https://sso.example.org': provider.issuer });
   site.env = { XDG_CONFIG_HOME: join(site.own, '.config') };
-  mkdirSync(join(site.folder, 'mnt/backup'), { recursive: true });
+  mkdirSync(join(site.folder, 'mnt/backup/journal'), { recursive: true });
   writeFileSync(
     join(site.own, 'change.json'),
     '{"kernel":[{"action":"Add","key":"vm.swappiness","value":"10"}]}',
@@ -112,7 +112,7 @@ test('three empty machines become a secured cluster with six commands', async ()
   const commands = setUp.replaceAll('\\\n', '').trim().split('\n');
   expect(commands).toHaveLength(6);
   expect(setUp).not.toMatch(/[;&|]/u);
-  const backup = "echo 'PACT_JOURNAL_BACKUP_URL=file:///mnt/backup' >/etc/pact/journal.env";
+  const backup = "echo 'PACT_JOURNAL_BACKUP_URL=/mnt/backup/journal' >/etc/pact/journal.env";
   for (const id of [1, 2, 3]) await site.runOn(id, backup);
   // Create certificates that expire soon.
   await site.run(
@@ -134,7 +134,7 @@ test('the administrator encrypts secrets, adds and revokes a user, and adds a pr
   await site.run(...printedCommands(SET_UP, 'Add a user'));
   expect(await asBob()).toMatchObject({ code: 0 });
   await site.run(...printedCommands(SET_UP, 'Revoke a user'));
-  const [onMember = '', login = ''] = printedCommands(SET_UP, 'Add an OpenID provider');
+  const [onMember = '', login = ''] = printedCommands('operations/identity.md', 'Add an OpenID provider');
   for (const id of [1, 2, 3]) await site.runOn(id, onMember);
   // Another test has the browser for the login.
   await site.run(login.replace(/^pact-journal (?:login|context use).*$/gmu, ''));
@@ -241,11 +241,11 @@ test('Only a backup is left', async () => {
   const before = await messages();
   for (const id of [1, 2, 3, 4]) site.kill(id);
   cpSync(site.path(1, DATA), site.path(1, 'old'), { recursive: true });
-  const restore = printedCommands('operations/backups.md', 'Only a backup is left');
-  const restored = await Promise.all([1, 2, 3].map((id) => site.runOn(id, ...restore)));
+  // The first block prepares new machines, and these still have their certificates.
+  const [, restore = '', addKey = ''] = printedCommands('operations/backups.md', 'Only a backup is left');
+  const restored = await Promise.all([1, 2, 3].map((id) => site.runOn(id, restore)));
   expect(new Set(restored.map((said) => /^digest .*$/mu.exec(said)?.[0])).size).toBe(1);
-  const addKey = (): Promise<CliResult> => cli('secret', 'add-key', join(site.own, 'pact-1.key'));
-  await vi.waitFor(async () => expect(await addKey()).toMatchObject({ code: 0 }), WAIT);
+  await vi.waitFor(() => site.run(addKey), WAIT);
   await healthy(1, 2, 3);
   await commit('after the restore');
   await boots();
