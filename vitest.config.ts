@@ -1,3 +1,5 @@
+import { globSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { defineConfig } from 'vitest/config';
 import { SHARING_PROCESSES, TIERS } from './scripts/lib/test-tiers.ts';
 
@@ -7,12 +9,26 @@ const conditions = ['@pact-journal/source', 'node', 'import', 'default'];
 /** The release is built once for all files. Each test restarts members many times. */
 const UPGRADE = { globalSetup: ['scripts/lib/release-setup.ts'], testTimeout: 300_000 };
 
-const projects = TIERS.flatMap((tier) => {
-  if (tier.name !== 'quick') return [{ ...tier, ...(tier.name === 'upgrade' ? UPGRADE : {}) }];
+/** Node loads the sources itself, as in the product. That saves a quarter of the processor time, but leaves out mocks. */
+const LOADED_BY_NODE = {
+  server: { deps: { external: [/\/(?:packages|apps)\/(?!console\/)[^/]+\/(?:src|sim)\/.*\.ts$/u] } },
+};
+
+const cwd = import.meta.dirname;
+const mocksModules = (file: string): boolean =>
+  /\bvi\.(?:mock|doMock)\(/u.test(readFileSync(join(cwd, file), 'utf8'));
+
+const projects = TIERS.flatMap(({ name, include, exclude }) => {
+  const mocking = globSync(include, { cwd, exclude }).filter(mocksModules);
+  const sharing = name === 'quick' ? SHARING_PROCESSES : [];
+  const others = [...exclude, ...mocking];
   return [
-    { ...tier, exclude: [...tier.exclude, ...SHARING_PROCESSES] },
-    { ...tier, name: 'quick-shared', include: SHARING_PROCESSES, isolate: false },
-  ];
+    { name, include, exclude: [...others, ...sharing], ...LOADED_BY_NODE },
+    { name: `${name}-shared`, include: sharing, exclude: others, isolate: false, ...LOADED_BY_NODE },
+    { name: `${name}-mocks`, include: mocking },
+  ]
+    .filter((project) => project.include.length > 0)
+    .map((project) => ({ ...project, ...(name === 'upgrade' ? UPGRADE : {}) }));
 });
 
 export default defineConfig({
@@ -20,6 +36,8 @@ export default defineConfig({
   ssr: { resolve: { conditions, externalConditions: conditions } },
   test: {
     projects: projects.map((test) => ({ extends: true, test })),
+    // Projects that share a server also share its choice of who loads a module.
+    sharedViteServer: false,
     setupFiles: ['scripts/lib/property-seed.ts'],
     testTimeout: 60_000,
     hookTimeout: 60_000,
