@@ -54,7 +54,7 @@ suite system-console run=system_tests uses=user machine=chromium \
 suite system-deploy run=system_tests uses=user machine='curl faketime haproxy openssl python3 systemd' \
   tests="$tests/deploy/" inputs="$server/deploy/ docs/getting-started/ docs/operations/"
 suite system-members run=system_tests uses=user machine=faketime \
-  tests="$tests/server/access/ $tests/server/clock/ $tests/server/lifecycle/ $tests/server/queries/ $tests/server/raft/ $tests/server/rpc/ $tests/server/services/" \
+  tests="$tests/server/access/ $tests/server/clock/ $tests/server/lifecycle/ $tests/server/queries/ $tests/server/raft/ $tests/server/rpc/ $tests/server/services/ $tests/stored/" \
   inputs="$raft packages/journal/src/ $parts/index/"
 suite system-monitoring run=system_tests uses=user machine='faketime prometheus util-linux' \
   tests="$tests/loki/ $tests/telemetry/ $tests/server/alarms/" \

@@ -19,7 +19,6 @@ const QUICK_IN_SERVER = [
   'server/raft/removal',
   'server/rpc/documented-limits',
   'server/services/{first-release,services}',
-  'stored/*',
   'telemetry/{event-loop-delay,span-queue}',
 ].map((pattern) => testFiles(`${SERVER}/${pattern}`));
 
@@ -38,13 +37,16 @@ const SYSTEM_ELSEWHERE = [
   'apps/examples/test/{kv,postgres}',
   'packages/journal-cli/test/{cluster,emergency,endpoints,fields-at-boot,files,import-sequences,load-site,new-names}',
   'packages/journal-cli/test/{effect,forms,promote,queries,questions,quick,site,storm,terminal}',
-  'packages/raft/test/{equal-members,readme,start-raft}',
-  'packages/raft-core/test/sim/mutants',
+  'packages/journal-cli/test/{several-nodes,site-words}',
+  'packages/raft/test/{damaged-files,deployments,equal-members,lasting,readme,start-raft}',
   'packages/rpc-server/test/through-workers',
-  'packages/site-config/test/random-sites',
   'packages/wal-storage/test/kill',
   'scripts/test/contributing',
   'tests/test/readers',
+  // These compute for a long time.
+  'packages/raft-core/test/sim/{mutants,own-machine}',
+  'packages/site-config/test/random-sites',
+  'packages/wal-storage/test/log-crash',
 ].map(testFiles);
 
 /** These run an earlier release, which is built from the git history. */
@@ -53,10 +55,10 @@ const UPGRADE = testFiles('{apps,packages}/*/test/upgrade/*');
 /** These need root, because they change accounts and packages in images, or create networks. */
 const IMAGES = testFiles(`${SERVER}/images/*`);
 
-/** These quick tests mock no module and change nothing global. They share processes, which saves a second per file. */
+/** These quick tests change nothing global. They share processes, which saves a second per file. */
 export const SHARING_PROCESSES = [
   'packages/{boot-files,journal-proto,overlay-builder,site-config}/test/**/*',
-  'packages/journal-state/test/**/!(archive|cold-history|command-memory|key-changes|long-history)',
+  'packages/journal-state/test/**/!(command-memory|key-changes|long-history)',
   'packages/raft-core/test/**/!(group-commit)',
 ].map(testFiles);
 
