@@ -126,14 +126,16 @@ system_tests() {
   tests_there "npm run test:system$only"
 }
 
+# The upgrade tests build the earlier release there, and the undo judge uses it too.
+built_releases() { echo "${cache:-$machines}/built-releases"; }
+
 upgrade_tests() {
-  local machine_options=()
-  if [ -n "$cache" ]; then
-    install -d -o 1000 -g 1000 "$cache/releases" || return
-    machine_options=(--bind="$cache/releases:/cache" --setenv=XDG_CACHE_HOME=/cache)
-  fi
+  install -d -o 1000 -g 1000 "$(built_releases)" || return
+  local machine_options=(--bind="$(built_releases):/releases" --setenv=PACT_BUILT_RELEASES=/releases)
   tests_there 'npm run test:upgrade'
 }
+
+undo_judge() { PACT_BUILT_RELEASES=$(built_releases) npm run --silent test:undo -- --changes 32; }
 
 # A machine that has only Node, npm and git, and a clone that was never built.
 installer_machine() { [ -d "$machines/installer" ] || { user_machine installer && install_there installer git; }; }

@@ -79,7 +79,7 @@ suite soak run="in_checkout 'npm run --silent soak -- --seed 703,1726,623,558,34
   inputs="tests/soak/ tests/chaos/ apps/pact-node/src/ packages/journal-backup/src/export/ packages/journal-state/src/ $parts/secrets/ $parts/rollouts/ packages/journal/src/effect/"
 suite cluster run='npm run --silent test:cluster' uses='debian workspace' host='clustershell dnsmasq-base iproute2 rsync' \
   inputs="apps/pact-node/ tests/cluster/ scripts/packaging/ apps/examples/slurm-site/ docs/getting-started/first-cluster.md"
-suite undo run='npm run --silent test:undo -- --changes 32' uses='debian workspace' host=iproute2 \
+suite undo run=undo_judge uses='debian workspace' host=iproute2 \
   inputs="tests/undo/ tests/cluster/ scripts/packaging/ apps/pact-node/ packages/boot-files/src/ $parts/rollouts/"
 # Only the vital signs catch the wrong mode of the folder of keys, and the mistake in PAM.
 suite campaign run='npm run --silent test:campaign -- --seed 2,3 --harmful 3 --good 2 --nodes 2' uses='debian workspace' host='iproute2 openssh-client' \

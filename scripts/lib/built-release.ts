@@ -4,7 +4,9 @@ import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { capture, command, fail, workspaceEnv } from './workspace.mjs';
 
-const CACHE = join(process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache'), 'pact-journal', 'releases');
+const CACHE =
+  process.env['PACT_BUILT_RELEASES'] ??
+  join(process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache'), 'pact-journal', 'releases');
 
 /** Returns the directory of a built checkout of this commit or tag. Ends the process if it cannot be built. */
 export function builtRelease(name: string): string {
