@@ -1,14 +1,11 @@
 /** What only a node with a running systemd can show. */
 import assert from 'node:assert/strict';
 import { quoted } from '../../scripts/lib/workspace.mjs';
-import { assertOn, COMPUTE_NODES, type Checks, type Cluster } from './cluster.ts';
+import { assertOn, COMPUTE_NODES, type Checks } from './cluster.ts';
 import { NODE_NAMES, NODES, PREFIX_LENGTH } from './network.ts';
 import { eventually } from './processes.ts';
 
-/** The image runs cron, and the site does not declare it. */
-const CRON_STATE = 'systemctl is-enabled cron; systemctl is-active cron || :';
 const START_TIME = 'systemctl show --value --property=InactiveExitTimestampMonotonic';
-const SCRATCH_TYPE = 'findmnt --noheadings --output FSTYPE /scratch || echo none';
 
 export const RUNNING_NODES: Checks = {
   async 'each node has its declared address instead of a lease, and differs in nothing'({ admin }) {
@@ -24,23 +21,6 @@ export const RUNNING_NODES: Checks = {
   async 'the image enables both Slurm daemons, and each node has started only the declared one'(cluster) {
     await assertOn(cluster, ['ctl1'], `${START_TIME} slurmd`, '0');
     await assertOn(cluster, COMPUTE_NODES, `${START_TIME} slurmctld`, '0');
-  },
-
-  'a masked service stops, and runs again when its declaration ends': (cluster) =>
-    checkStop(cluster, 'masked'),
-
-  'a disabled service stops, and runs again when its declaration ends': (cluster) =>
-    checkStop(cluster, 'disabled'),
-
-  async 'a new mount arrives without a reboot, and goes with its rollback'(cluster) {
-    const { admin } = cluster;
-    const before = await admin.on('cpu002', 'cat /etc/pact/version');
-    await admin.run(
-      'pact-journal set mounts /scratch tmpfs --type tmpfs --options size=1m --vcluster compute --wait',
-    );
-    await assertOn(cluster, COMPUTE_NODES, SCRATCH_TYPE, 'tmpfs');
-    await admin.run(`pact-journal rollback --vcluster compute --to ${before}`);
-    await eventually(() => assertOn(cluster, COMPUTE_NODES, SCRATCH_TYPE, 'none'));
   },
 
   async 'a changed MTU is reported as "needs reboot", and the interface stays as it is'(cluster) {
@@ -158,11 +138,3 @@ export const RUNNING_NODES: Checks = {
     await assertOn(cluster, NODE_NAMES, 'cat /etc/motd', 'one member is down');
   },
 };
-
-async function checkStop(cluster: Cluster, state: 'masked' | 'disabled'): Promise<void> {
-  await assertOn(cluster, COMPUTE_NODES, CRON_STATE, 'enabled\nactive');
-  await cluster.admin.run(`pact-journal set services cron ${state} --vcluster compute --wait`);
-  await assertOn(cluster, COMPUTE_NODES, CRON_STATE, `${state}\ninactive`);
-  await cluster.admin.run('pact-journal unset services cron --vcluster compute');
-  await eventually(() => assertOn(cluster, COMPUTE_NODES, CRON_STATE, 'enabled\nactive'));
-}

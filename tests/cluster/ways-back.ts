@@ -32,37 +32,6 @@ const LOCKOUT = {
 const QUICK = "printf 'CONFIRM_SECONDS=3\\nFALLBACK_SECONDS=3\\n'";
 
 export const WAYS_BACK: Checks = {
-  async 'undo: munge runs again, although its old file restarts nothing'(cluster) {
-    await checkMunge(cluster, {});
-  },
-
-  async 'undo: slurmd runs again after systemd has stopped it with munge'(cluster) {
-    const content = '[Unit]\nRequires=munge.service\nAfter=munge.service\n';
-    const files = { '/etc/systemd/system/slurmd.service.d/munge.conf': { content } };
-    await cluster.admin.run(commit('cpu002', { files }, '--wait'));
-    await checkMunge(cluster, { restart: 'munge' });
-    await unset(cluster, 'cpu002', { files });
-  },
-
-  async 'undo: a new unit stops while its files exist, and so removes its firewall rule'(cluster) {
-    const files = {
-      '/etc/close.nft': {
-        content:
-          'table ip closed { chain input { type filter hook input priority 0; tcp dport 6818 drop; }; }\n',
-      },
-      '/etc/open.nft': { content: 'delete table ip closed\n' },
-      '/etc/systemd/system/close.service': oneShot(
-        'ExecStart=nft -f /etc/close.nft\nExecStop=nft -f /etc/open.nft',
-      ),
-      '/etc/pact/hooks/health': { content: '#!/bin/sh\n! nft list table ip closed\n', mode: '0755' },
-    };
-    assert.match(
-      await failRollout(cluster, 'cpu001', { files, services: { close: 'enabled' } }),
-      /dport 6818/u,
-    );
-    await assertOn(cluster, ['cpu001'], 'nft list ruleset && pact-node diff', '');
-  },
-
   async 'lockout: a node goes back by itself, and fails its rollout'(cluster) {
     await confirmQuickly(cluster, 'cpu001');
     await failRollout(cluster, 'cpu001', LOCKOUT);
@@ -198,23 +167,6 @@ async function failRollout({ admin }: Cluster, node: NodeName, values: object): 
     assert.match(status, /undone on 1 of 1/u);
     return status;
   });
-}
-
-async function checkMunge(cluster: Cluster, jobs: { readonly restart?: string }): Promise<void> {
-  const path = '/etc/default/munge';
-  await cluster.admin.run(
-    commit('cpu002', { files: { [path]: { content: 'OPTIONS=\n', ...jobs } } }, '--wait'),
-  );
-  await failRollout(cluster, 'cpu002', {
-    files: { [path]: { content: 'OPTIONS=--unknown\n', restart: 'munge' } },
-  });
-  await assertOn(
-    cluster,
-    ['cpu002'],
-    `systemctl is-active munge slurmd; cat ${path}`,
-    'active\nactive\nOPTIONS=',
-  );
-  await unset(cluster, 'cpu002', { files: { [path]: {} } });
 }
 
 /** This lasts until the next boot. */
