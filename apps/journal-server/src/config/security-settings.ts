@@ -39,13 +39,13 @@ export const tlsSettings = {
     optionalText('FILE'),
     'tls-client-ca',
     '',
-    'PEM file with the certificate authorities for compute nodes; turns on authentication',
+    'PEM file with the CAs for compute nodes; turns on authentication',
   ),
   userCa: setting(
     optionalText('FILE'),
     'tls-user-ca',
     '',
-    'PEM file with the certificate authorities for users; turns on authentication. They must not issue other certificates',
+    'PEM file with the CAs for users; turns on authentication. They must not issue other certificates',
   ),
   spiffePath: setting(
     text('PATH', 256),
@@ -74,7 +74,7 @@ export const peerSettings = {
     optionalText('FILE'),
     'peer-ca',
     '',
-    'PEM file with the certificate authority for members; it must not issue other certificates',
+    'PEM file with the CA for members; it must not issue other certificates',
   ),
 };
 
@@ -90,7 +90,7 @@ export const authSettings = {
     optionalText('FILE'),
     'auth-issuer-ca',
     '',
-    'PEM file with the certificate authority of the provider, if the system does not trust it',
+    'PEM file with the CA of the provider, if the system does not trust it',
   ),
   audience: setting(
     text('TEXT', 256),

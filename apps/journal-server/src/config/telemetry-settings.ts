@@ -28,7 +28,7 @@ export const lokiSettings = {
     optionalText('FILE'),
     'loki-ca',
     '',
-    'PEM file with the certificate authority of Loki, if the system does not trust it',
+    'PEM file with the CA of Loki, if the system does not trust it',
   ),
   batchSize: setting(
     size(2 ** 10, 4 * 2 ** 20),
@@ -74,7 +74,7 @@ export const tracingSettings = {
     optionalText('FILE'),
     'tracing-ca',
     '',
-    'PEM file with the certificate authority of the collector, if the system does not trust it',
+    'PEM file with the CA of the collector, if the system does not trust it',
   ),
   timeout: setting(
     duration(100, 600_000),
