@@ -21,8 +21,10 @@ import {
 
 const PAGE = new URL('../../../../../docs/reference/limits.md', import.meta.url);
 
-/** Returns the limits of each row of both tables by the first cell. */
-async function documented(): Promise<Readonly<Record<string, readonly string[]>>> {
+/** Returns the limits of each row of both tables by the first cell, with the values of the settings that they name. */
+async function documented(
+  settings: Readonly<Record<string, string>>,
+): Promise<Readonly<Record<string, readonly string[]>>> {
   const text = await readFile(PAGE, 'utf8');
   const [, section = ''] = text.split('\n## Limits on connections and messages\n');
   const [tables = ''] = section.split('\n## ');
@@ -30,7 +32,7 @@ async function documented(): Promise<Readonly<Record<string, readonly string[]>>
   return Object.fromEntries(
     rows
       .filter(([what = '']) => what !== 'limit' && !what.startsWith('--'))
-      .map(([what = '', ...limits]) => [what, limits.map((limit) => limit.trim())]),
+      .map(([what = '', ...limits]) => [what, limits.map((limit) => settings[limit.trim()] ?? limit.trim())]),
   );
 }
 
@@ -54,7 +56,14 @@ test('the page of limits contains the current limits on connections and messages
   expect(rates?.connectionsPerSecond).toBe(ofAddress.connectionsPerSecond);
   const size = (method: { readonly path: string }): number => requestBytesMax(method, limits.maxMessageSize);
   const handshakes = [limits.handshakeTimeout, defaultTimings.handshakeTimeoutMs];
-  expect(await documented()).toEqual({
+  expect(size(configMethods.appendEntry)).toBe(limits.maxMessageSize);
+  const settings = {
+    '`max_connections`': count(limits.maxConnections),
+    '`max_connections_per_address`': count(limits.maxConnectionsPerAddress),
+    '`connection_rate_per_address`': count(limits.connectionRatePerAddress),
+    '`handshake_timeout`': seconds(limits.handshakeTimeout),
+  };
+  expect(await documented(settings)).toEqual({
     connections: [many.clients, many.raft, many.metrics, plainPlaces(config, 65_536)].map(count),
     'connections if the process may open 1,024 files': [
       few.clients,
@@ -78,12 +87,7 @@ test('the page of limits contains the current limits on connections and messages
     'time for the handshake or the request': [...handshakes, REQUEST_TIMEOUT_MS, REQUEST_TIMEOUT_MS].map(
       seconds,
     ),
-    'open calls per connection': [count(limits.maxStreamsPerConnection)],
-    'open calls per caller': [count(limits.maxStreamsPerIdentity)],
-    'unfinished requests and unread answers per connection': [mib(limits.maxSessionMemory)],
     'unfinished requests and unread answers per caller': [mib(CALLER_MEMORY_BYTES)],
-    headers: [kib(limits.maxHeaderSize)],
-    'message with an entry, a site or a file': [mib(size(configMethods.appendEntry))],
     'message with a policy, an operation, a host list, or a question about an entry': [
       mib(size(policyMethods.evaluate)),
     ],
@@ -91,8 +95,6 @@ test('the page of limits contains the current limits on connections and messages
     'tags, lengths and numbers in a message with an entry or a host list': [count(REQUEST_NUMBERS_MAX)],
     'tags, lengths and numbers in other messages': [count(SMALL_REQUEST_NUMBERS_MAX)],
     'time for a message to arrive': [seconds(MESSAGE_TIMEOUT_MS)],
-    'time in which a client must read 16 KiB of each answer': [seconds(limits.stallTimeout)],
-    'time without a call': [seconds(limits.idleTimeout)],
   });
   const text = await readFile(PAGE, 'utf8');
   expect(text).toContain(`headers of at most ${kib(REQUEST_HEADERS_BYTES_MAX)}`);
