@@ -164,7 +164,7 @@ machines_to_boot() {
 install_packages() { scripts/check-release.sh "$machines/managed"; }
 
 # An unmodified Debian that the journal configures through cloud-init.
-stock_linux() { scripts/check-stock-linux.sh "$machines/stock"; }
+stock_linux() { tests/stock-linux/check.sh "$machines/stock"; }
 
 # Runs a command with its temporary files in memory, because a disk takes long to delete many small files.
 in_memory() {

@@ -19,7 +19,7 @@ tests=$server/test
 # A change of these paths selects every suite.
 everything=(.ci/ .npmrc package.json pnpm- tsconfig tsup.base.ts turbo.json scripts/lib/workspace.mjs)
 # A change of these paths selects all system suites, unless one of them names the file.
-whole_server=("$server/" 'packages/*/src/' 'packages/*/package.json' proto/ vitest.config.ts scripts/test.mjs scripts/lib/ tests/launcher/)
+whole_server=("$server/" 'packages/*/src/' 'packages/*/package.json' proto/ vitest.config.ts scripts/test.mjs scripts/lib/ tests/launcher/ tests/support/programs.ts)
 shared_inputs "${everything[*]}" "${whole_server[*]}"
 
 packaging="scripts/release.mjs scripts/lib/release-tree.mjs */package.json */tsup.config.ts */bundle.ts $server/bin/"
@@ -85,13 +85,13 @@ suite undo run=undo_judge uses='debian workspace' host=iproute2 \
 suite campaign run='npm run --silent test:campaign -- --seed 2,3 --harmful 3 --good 2 --nodes 2' uses='debian workspace' host='iproute2 openssh-client' \
   inputs='tests/campaign/ tests/cluster/ tests/undo/member.ts apps/pact-node/ apps/examples/slurm-site/'
 suite images run='npm run --silent test:images' uses='debian workspace' host='createrepo-c curl dnf dnf-plugins-core iproute2 mmdebstrap rpm' \
-  tests="$tests/images/" inputs="apps/pact-node/ packages/boot-files/src/ scripts/lib/test-packages.ts"
+  tests="$tests/images/" inputs="apps/pact-node/ packages/boot-files/src/ tests/support/packages.ts"
 
 suite release run=build_release uses=workspace host=rpm inputs="$packaging scripts/packaging/"
 suite packages run=install_packages uses=debian after=release host=rpm \
   inputs="$packaging scripts/packaging/ scripts/check-release.sh $server/deploy/ apps/pact-node/deploy/ README.md"
 suite stock-linux run=stock_linux uses=debian after=release host='dnsmasq-base iproute2' \
-  inputs="scripts/check-stock-linux.sh docs/guides/stock-linux.md packages/boot-files/src/ $server/deploy/pact-"
+  inputs="tests/stock-linux/check.sh docs/guides/stock-linux.md packages/boot-files/src/ $server/deploy/pact-"
 suite install-git run=install_from_git uses=debian inputs="$packaging"
 suite install-tarballs run=install_from_tarballs uses=debian after=release inputs="$packaging scripts/publish/"
 suite published run='in_memory npm run --silent release -- --dry-run' uses='workspace host-zstd' \

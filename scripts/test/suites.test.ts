@@ -2,7 +2,7 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { PACKAGES } from '../lib/test-programs.ts';
+import { PACKAGES } from '../../tests/support/programs.ts';
 import { TIERS } from '../lib/test-tiers.ts';
 import { root } from '../lib/workspace.mjs';
 

@@ -5,7 +5,7 @@
 import { join } from 'node:path';
 import { baseImage } from '../cluster/debian.ts';
 import { createSandbox, runInSandbox } from '../cluster/sandbox.ts';
-import { buildAptRepository } from '../../scripts/lib/test-packages.ts';
+import { buildAptRepository } from '../support/packages.ts';
 import { command, pinnedNode, scriptArgs, sourceArgs } from '../../scripts/lib/workspace.mjs';
 import { writeDeb } from '../../scripts/packaging/deb.ts';
 import { stageNode } from '../../scripts/packaging/node-package.ts';

@@ -1,7 +1,7 @@
 /** The site of `init` for one machine that is both controller and compute node, with some users and a service. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
-import type { TestPackage } from '../../scripts/lib/test-packages.ts';
+import type { TestPackage } from '../support/packages.ts';
 
 /** The contents of its files, by their relative paths. Each character is one byte. */
 export type Site = Readonly<Record<string, string>>;

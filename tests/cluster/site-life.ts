@@ -4,7 +4,7 @@ import { createReadStream, mkdtempSync, readFileSync, rmSync, writeFileSync } fr
 import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
-import { buildAptRepository } from '../../scripts/lib/test-packages.ts';
+import { buildAptRepository } from '../support/packages.ts';
 import { quoted, root } from '../../scripts/lib/workspace.mjs';
 import { assertOn, commit, COMPUTE_NODES, reboot, ROLLOUT, type Checks, type Cluster } from './cluster.ts';
 import { ADMIN_ADDRESS } from './network.ts';

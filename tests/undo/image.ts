@@ -2,7 +2,7 @@
 import { copyFileSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { debianWith, MANAGER, RELEASE, RPM_SETTINGS } from '../cluster/systems.ts';
-import { buildAptRepository, buildDnfRepository } from '../../scripts/lib/test-packages.ts';
+import { buildAptRepository, buildDnfRepository } from '../support/packages.ts';
 import { command } from '../../scripts/lib/workspace.mjs';
 import { PACKAGES } from './system-topics.ts';
 

@@ -1,7 +1,7 @@
 /** Changes of accounts, packages and paths of the image, and files with checks and commands. */
 import { hash } from 'node:crypto';
 import { pick } from '../chaos/random.ts';
-import type { TestPackage } from '../../scripts/lib/test-packages.ts';
+import type { TestPackage } from '../support/packages.ts';
 import type { DeclaredFile, Edit, Topic } from './declaration.ts';
 
 /** The image has version 1 of `stock` and its library. */

@@ -7,7 +7,7 @@ import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
 import { SeededRandom } from '@pact-journal/raft-core/core';
 import { beforeEach, expect, it, onTestFinished, vi } from 'vitest';
-import { needs } from '../../../scripts/lib/test-programs.ts';
+import { needs } from '../../../tests/support/programs.ts';
 import { freePorts } from '../../../tests/launcher/ports.ts';
 import { end, isRunning, PATIENT, PostgresServer } from './postgres-server.ts';
 

@@ -5,7 +5,7 @@ import { readFileSync } from 'node:fs';
 import type { AddressInfo } from 'node:net';
 import { createServer } from 'node:tls';
 import { expect, it, onTestFinished } from 'vitest';
-import { needs } from '../../../scripts/lib/test-programs.ts';
+import { needs } from '../../../tests/support/programs.ts';
 import { openSocket, UntrustedError } from '../src/journal/sockets.ts';
 import { folderWith } from './scratch.ts';
 

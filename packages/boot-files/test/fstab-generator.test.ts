@@ -13,7 +13,7 @@ import {
 import { tmpdir } from 'node:os';
 import { dirname, join, relative } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { needs } from '../../../scripts/lib/test-programs.ts';
+import { needs } from '../../../tests/support/programs.ts';
 import { mountFiles } from '../src/kinds/mounts.ts';
 import { UNIT_FOLDER } from '../src/kinds/services.ts';
 import { CHECK_OPTION } from '../src/mounts/mount.ts';

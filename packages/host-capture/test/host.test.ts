@@ -4,7 +4,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { type DeltaItem, DELTA_KINDS } from '@pact-journal/journal-state';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { captureHost, type Capture } from '../src/index.ts';
-import { needs } from '../../../scripts/lib/test-programs.ts';
+import { needs } from '../../../tests/support/programs.ts';
 
 let capture: Capture;
 

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { captureHost } from '../src/index.ts';
 import { parseUnitFiles } from '../src/host/services.ts';
-import { needs } from '../../../scripts/lib/test-programs.ts';
+import { needs } from '../../../tests/support/programs.ts';
 import { link, put, root, values } from './system.ts';
 
 const UNITS = 'usr/lib/systemd/system';

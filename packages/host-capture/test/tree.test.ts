@@ -8,7 +8,7 @@ import { describe, expect, test } from 'vitest';
 import { captureHost, completeDelta } from '../src/index.ts';
 import { parseGpus } from '../src/host/gpus.ts';
 import { parseRpm } from '../src/host/packages.ts';
-import { needs } from '../../../scripts/lib/test-programs.ts';
+import { needs } from '../../../tests/support/programs.ts';
 import { put, root, values } from './system.ts';
 
 function sha256(content: string): string {

@@ -10,7 +10,7 @@ import { expect, it } from 'vitest';
 import { Authority } from '../src/certs/authority.ts';
 import { issueNodeCertificate, openIssuer, requestedKey } from '../src/certs/node-certificate.ts';
 import { newKeyRequest } from './key-request.ts';
-import { needs } from '../../../scripts/lib/test-programs.ts';
+import { needs } from '../../../tests/support/programs.ts';
 
 const DAY_MS = 86_400_000;
 const START_MS = Math.floor(Date.now() / 1_000) * 1_000 - 60_000;

@@ -4,7 +4,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { needs } from '../../../scripts/lib/test-programs.ts';
+import { needs } from '../../../tests/support/programs.ts';
 import { readSource, readSourceAt } from '../src/import/read.ts';
 import { Omissions, type Source } from '../src/import/source.ts';
 

@@ -9,7 +9,7 @@ import {
   buildAptRepository,
   buildDnfRepository,
   type TestPackage,
-} from '../../../../scripts/lib/test-packages.ts';
+} from '../../../../tests/support/packages.ts';
 import type { Image } from '../node/image.ts';
 import { borrowPrograms, debianWith, inside } from './debian.ts';
 

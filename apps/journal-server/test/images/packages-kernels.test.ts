@@ -1,7 +1,7 @@
 /** Declared kernels, with real package managers and the real grub-editenv. A file stands for the running kernel, and a script for grubby. */
 import { readdirSync, rmSync } from 'node:fs';
 import { beforeEach, describe, expect, it, vi } from 'vitest';
-import type { TestPackage } from '../../../../scripts/lib/test-packages.ts';
+import type { TestPackage } from '../../../../tests/support/packages.ts';
 import { declaring } from '../node/declaring.ts';
 import { inside, installDebian } from './debian.ts';
 import { isOutsideCi, itOutsideCi, MANAGERS, managing, withZypperAndGrub } from './managers.ts';

@@ -4,7 +4,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { beforeEach, expect, it, onTestFinished } from 'vitest';
-import { needs } from '../../../../scripts/lib/test-programs.ts';
+import { needs } from '../../../../tests/support/programs.ts';
 
 const SCRIPT = new URL('../../../pact-node/deploy/dracut/configure-root.sh', import.meta.url);
 const ONE_RUN = 'NetworkManager --configure-and-quit=initrd --no-daemon';

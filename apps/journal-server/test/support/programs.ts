@@ -1,1 +1,1 @@
-export * from '../../../../scripts/lib/test-programs.ts';
+export * from '../../../../tests/support/programs.ts';

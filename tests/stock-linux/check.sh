@@ -1,12 +1,12 @@
 #!/usr/bin/env bash
-# `scripts/check-stock-linux.sh ROOT`: boots a Debian that gets its configuration only from the journal, as
+# `tests/stock-linux/check.sh ROOT`: boots a Debian that gets its configuration only from the journal, as
 # docs/guides/stock-linux.md describes for cloud-init. It then drifts, and pact-report corrects and reports that. At the end,
 # a capture of ROOT is compared with what was declared.
 #
 # ROOT is the folder of a Debian with cloud-init, curl and systemd-networkd, and is changed. Needs root, systemd-nspawn,
 # iproute2 and dnsmasq.
 set -euo pipefail
-cd "$(dirname "$0")/.."
+cd "$(dirname "$0")/../.."
 
 machine=$(realpath "$1")
 pact() { node apps/journal-server/bin/pact-journal.js --endpoint "unix:$scratch/journal/local/socket" "$@"; }
