@@ -81,6 +81,13 @@ onLinux('the server helps a worker that gets no processor time', async () => {
   process.kill(worker, 'SIGCONT');
 });
 
+it('the server serves a wave while its worker is slow to start', async () => {
+  const program = 'data:text/javascript,await new Promise(() => undefined)';
+  const { address, server } = await start({ workers: { ...IN_WORKER, program, patienceMs: 50 } });
+  expect(await statusOf(address)).toBe('0');
+  expect(server.workerStats()).toEqual({ running: 1, waiting: 0 });
+});
+
 onLinux('a dead worker ends its calls, and is replaced', async () => {
   const failures: string[] = [];
   const served = await start({ workers: { ...IN_WORKER, onFailure: (why) => failures.push(why) } });

@@ -1,7 +1,6 @@
 /** In a wave of connections, workers have the connections of a secured member. Its rules must still hold. */
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
-import { readFileSync } from 'node:fs';
 import { connect, type ClientHttp2Session } from 'node:http2';
 import { connect as connectTcp } from 'node:net';
 import { buffer, text } from 'node:stream/consumers';
@@ -16,6 +15,7 @@ import { runHere } from '../cli/run-cli.ts';
 import { newKeyRequest } from '../support/enrolling.ts';
 import { needs } from '../support/programs.ts';
 import { SecuredCluster } from '../support/secured-cluster.ts';
+import { startWorker, workerIds } from '../support/workers.ts';
 
 let cluster: SecuredCluster;
 let lastAddress = 0;
@@ -66,12 +66,6 @@ async function get(session: ClientHttp2Session, path: string): Promise<[number, 
   return [headers[':status'], await text(stream)];
 }
 
-const workerIds = (): number[] =>
-  readFileSync(`/proc/self/task/${process.pid}/children`, 'utf8')
-    .split(' ')
-    .filter((pid) => pid !== '' && readFileSync(`/proc/${pid}/cmdline`, 'utf8').includes('worker-main'))
-    .map(Number);
-
 /** Returns each kind of boot, without the time of day. */
 async function allBoots(session: ClientHttp2Session): Promise<unknown[]> {
   const ask = async (sent: object, body?: Buffer) => {
@@ -121,6 +115,7 @@ it('a worker builds the same boots as the member', async () => {
   const compress = vi.spyOn(loadZstd(), 'compress');
   const expected = await allBoots(calm);
   expect(compress).toHaveBeenCalled();
+  await startWorker(wave);
   const session = await inWave(identity);
   compress.mockClear();
   expect(await allBoots(session)).toEqual(expected);

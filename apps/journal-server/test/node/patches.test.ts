@@ -14,6 +14,7 @@ import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import { NodeView } from '../../src/server/boots/node-view.ts';
 import { runCli } from '../cli/run-cli.ts';
 import { SecuredCluster } from '../support/secured-cluster.ts';
+import { startWorker } from '../support/workers.ts';
 import { freePorts } from '../support/test-cluster.ts';
 import { admin, Image } from './image.ts';
 
@@ -234,6 +235,7 @@ it('the request of a node with many own values fits the lowest limit for headers
 });
 
 it('a worker sends patches too', async () => {
+  await startWorker(wave);
   const node = await watching('cpu002', { isInWave: true });
   await node.getsNode();
   await node.getsLine();

@@ -22,7 +22,7 @@ const RETRY_MS = 10_000;
 const FULL = { patienceMs: 5_000, checkMs: 10 };
 
 /**
- * Workers have a low priority, so other programs can starve them. If they take fewer connections and relay fewer calls than this
+ * Other programs can starve the workers, or delay their start. If they take fewer connections and relay fewer calls than this
  * within `patienceMs`, and the server is mostly idle, it serves up to `servedMax` itself. Workers that are only busy get no help,
  * because it would delay commits.
  */
@@ -144,13 +144,11 @@ export class WorkerPool implements Elsewhere {
     if (this.#watchesProgress || this.#room.size === 0) return;
     this.#watchesProgress = true;
     const [taken, calls, before] = [this.#taken, this.#calls, performance.eventLoopUtilization()];
-    // A worker starts with the usual priority.
-    const hasStarted = [...this.#workers].some(({ isReady }) => isReady);
     setTimeout(() => {
       this.#watchesProgress = false;
       const isIdle = performance.eventLoopUtilization(before).utilization < STARVED.busyShareMax;
       const isStarved = this.#taken - taken < STARVED.takenMin && this.#calls - calls < STARVED.callsMin;
-      if (hasStarted && isIdle && isStarved) this.#pass(STARVED.servedMax);
+      if (isIdle && isStarved) this.#pass(STARVED.servedMax);
       this.#watchProgress();
     }, this.#options.patienceMs ?? STARVED.patienceMs).unref();
   }
