@@ -38,7 +38,7 @@ export function registerDataProtection(
   );
   gauge(
     'pact_backup_failing',
-    '1 while the export of this member fails, or has not been confirmed for 60 seconds.',
+    '1 while the export of this member fails, or has not been confirmed in time.',
     () => (backup.status().failure === undefined ? 0 : 1),
   );
   gauge(
