@@ -32,7 +32,7 @@ export function builtRelease(name: string): string {
     ['--filter=@pact-journal/console', '--filter=@pact-journal/pact-node', 'run', 'build'],
     there,
   );
-  // Declaration files would take most of the time, and no test reads them.
+  // Declaration files and CommonJS would take most of the time, and no test reads them.
   command(
     'pnpm',
     [
@@ -41,6 +41,7 @@ export function builtRelease(name: string): string {
       'exec',
       'tsup',
       '--no-dts',
+      '--format=esm',
       '--silent',
     ],
     there,
