@@ -54,6 +54,13 @@ host_programs() {
 
 host_dependencies() { eval "$INSTALL"; }
 
+# The whole run has no time to lint the files that the newest release has too.
+verify_checkout() {
+  local options=(--changed)
+  [ -z "$cache" ] || options=()
+  npm run --silent verify -- "${options[@]}"
+}
+
 # Copies the binary that was compiled for the system tests. Compiles another one only if this host cannot load it.
 host_zstd() {
   if node --eval 'require(process.argv[1])' "$checkout/$ZSTD_BINARY" 2>/dev/null; then
@@ -100,7 +107,8 @@ test_programs() {
   if uses minio; then install_s3_server new || return; fi
   in_checkout "$INSTALL" || return
   if uses user-zstd; then
-    cached "user-zstd-$(zstd_key)" "$checkout/$ZSTD_BINARY" in_checkout 'node scripts/build-native.mjs'
+    # No test measures its speed, and the usual level takes much longer to compile.
+    cached "user-zstd-$(zstd_key)" "$checkout/$ZSTD_BINARY" in_checkout 'CFLAGS=-O1 node scripts/build-native.mjs'
   fi
 }
 

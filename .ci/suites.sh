@@ -25,7 +25,7 @@ shared_inputs "${everything[*]}" "${whole_server[*]}"
 packaging="scripts/release.mjs scripts/lib/release-tree.mjs */package.json */tsup.config.ts */bundle.ts $server/bin/"
 raft='packages/raft-core/src/ packages/raft-grpc/src/ packages/wal-storage/src/'
 
-suite verify run='npm run --silent verify' uses=workspace host=shellcheck inputs='*'
+suite verify run=verify_checkout uses=workspace host=shellcheck inputs='*'
 
 suite prerequisites run='missing_before_installation new' uses='debian user' \
   inputs='scripts/start.mjs scripts/require-node.cjs'

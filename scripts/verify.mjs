@@ -1,14 +1,21 @@
 /**
  * Runs every read-only check, cheapest first, and prints a summary. A failed check does not stop the others. The slowest
- * ones run at the same time.
+ * ones run at the same time. With `--changed`, only the files that differ from the newest release are linted and formatted.
  */
 import { ensureInstalled, run } from './lib/workspace.mjs';
 
 await ensureInstalled();
 
+const isPartial = process.argv[2] === '--changed';
+// Without a file, both programs would read something else.
+const files = isPartial
+  ? ['eslint.config.mjs', ...(await import('./lib/changed-files.ts')).changedFiles()]
+  : ['.'];
+const sources = files.filter((file) => /^\.$|\.(?:tsx?|[cm]?js)$/u.test(file));
+
 const node = (script, ...args) => ['node', [script, ...args]];
 const SLOWEST = {
-  lint: ['eslint', ['--max-warnings=0', '.']],
+  lint: ['eslint', ['--max-warnings=0', '--no-warn-ignored', ...sources]],
   'website of the documentation': node('scripts/docs.mjs'),
 };
 const OTHERS = {
@@ -16,7 +23,10 @@ const OTHERS = {
   'exact versions between the packages': node('scripts/check-dependencies.ts'),
   'languages of scripts, ShellCheck': node('scripts/check-scripts.ts'),
   'prose and commit subjects': node('scripts/prose.mjs'),
-  formatting: ['prettier', ['--check', '--log-level=warn', '.']],
+  formatting: [
+    'prettier',
+    ['--check', '--log-level=warn', '--ignore-unknown', '--no-error-on-unmatched-pattern', ...files],
+  ],
   'wire contract lint': ['buf', ['lint']],
   'wire contract formatting': ['buf', ['format', '--diff', '--exit-code']],
   'generated code is current': node('scripts/generate.mjs', '--check'),
@@ -32,7 +42,7 @@ const OTHERS = {
   'API reference is current': node('scripts/api.mjs', '--check'),
 };
 
-const only = process.argv[2];
+const only = process.argv[isPartial ? 3 : 2];
 const failed = [];
 let passed = 0;
 await Promise.all([SLOWEST, OTHERS].map(runAll));
