@@ -9,7 +9,7 @@ const conditions = ['@pact-journal/source', 'node', 'import', 'default'];
 /** The release is built once for all files. Each test restarts members many times. */
 const UPGRADE = { globalSetup: ['scripts/lib/release-setup.ts'], testTimeout: 300_000 };
 
-/** Node loads the sources itself, as in the product. That saves a quarter of the processor time, but leaves out mocks. */
+/** Node loads the sources itself, as in the product. That is faster, but ignores `vi.mock`. */
 const LOADED_BY_NODE = {
   server: { deps: { external: [/\/(?:packages|apps)\/(?!console\/)[^/]+\/(?:src|sim)\/.*\.ts$/u] } },
 };
