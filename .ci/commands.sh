@@ -54,7 +54,7 @@ host_programs() {
 
 host_dependencies() { eval "$INSTALL"; }
 
-# The whole run has no time to lint the files that the newest release has too.
+# To save time, the whole run lints only the files that have changed since the newest release.
 verify_checkout() {
   local options=(--changed)
   [ -z "$cache" ] || options=()
