@@ -62,7 +62,9 @@ verify_checkout() {
 }
 
 # Copies the binary that was compiled for the system tests. Compiles another one only if this host cannot load it.
+# A binary that the checkout already has stays, because benchmarks need its full speed.
 host_zstd() {
+  ! node --eval 'require(process.argv[1])' "$PWD/$ZSTD_BINARY" 2>/dev/null || return 0
   if node --eval 'require(process.argv[1])' "$checkout/$ZSTD_BINARY" 2>/dev/null; then
     install -D "$checkout/$ZSTD_BINARY" "$ZSTD_BINARY.new" && mv "$ZSTD_BINARY.new" "$ZSTD_BINARY"
   else
