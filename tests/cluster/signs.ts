@@ -118,10 +118,7 @@ export const SIGNS: Checks = {
     await addAdministrator(cluster);
     await admin.on(NODE, 'journalctl -qn0 --cursor-file=/run/cursor');
     const closed = { files: { '/etc/nologin': { content: 'closed\n' } } };
-    await assert.rejects(
-      admin.run(commit(NODE, closed, '--wait-timeout 5s')),
-      /login:ada: failed: ada could log in/u,
-    );
+    await assert.rejects(admin.run(commit(NODE, closed, '--wait')), /login:ada: failed: ada could log in/u);
     await eventually(async () =>
       assert.match(await admin.run('pact-journal node list'), /misses login:ada/u),
     );
