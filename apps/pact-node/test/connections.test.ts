@@ -1,7 +1,7 @@
 /** The requests of a node, against servers that fail in the ways of a network. */
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
-import { createSecureServer } from 'node:http2';
+import { createSecureServer, type IncomingHttpHeaders, type ServerHttp2Stream } from 'node:http2';
 import { createServer as createHttpsServer } from 'node:https';
 import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 import { initCerts } from '@pact-journal/journal-auth';
@@ -114,6 +114,26 @@ it.each(['h2', 'http/1.1'])(
     expect(await journal.waitForChange(PROGRESS, 0.1)).toBe('unchanged');
   },
 );
+
+it('a wait lasts while the member sends pings, and moves on without them', async () => {
+  const server = member();
+  const journal = journalAt(await listen(server));
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+  onTestFinished(() => void vi.useRealTimers());
+  const result = journal.waitForChange(PROGRESS, Infinity);
+  const [stream, headers] = (await once(server, 'stream')) as [ServerHttp2Stream, IncomingHttpHeaders];
+  expect(headers['pact-wait']).toBe('240');
+  const ping = () => new Promise((resolve) => stream.session?.ping(resolve));
+  for (let pings = 0; pings < 5; pings += 1) {
+    await vi.advanceTimersByTimeAsync(54_000);
+    expect(await ping()).toBeNull();
+  }
+  expect([stream.closed, sockets.length]).toEqual([false, 1]);
+  statuses = [412];
+  vi.advanceTimersByTime(55_000);
+  vi.useRealTimers();
+  expect([await result, sockets.length]).toEqual(['changed', 2]);
+});
 
 it('replaces a connection that has died silently', async () => {
   const port = await listen(member());

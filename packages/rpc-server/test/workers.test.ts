@@ -4,6 +4,7 @@ import { connect } from 'node:net';
 import { expect, it, vi } from 'vitest';
 import type { GetRequest } from '../src/index.ts';
 import { WaitingRoom } from '../src/workers/waiting-room.ts';
+import { Worker } from '../src/workers/worker.ts';
 import { cleanups, FOLLOW_PATH, IN_WORKER, start } from './support/server.ts';
 import { answerOf, framed, post, session } from './support/wire-client.ts';
 
@@ -119,6 +120,21 @@ onLinux('a worker that hangs without new connections is replaced', async () => {
   vi.useRealTimers();
   await expect.poll(() => [failures, opened.destroyed]).toEqual([['SIGKILL'], true]);
   expect(await statusOf(served.address)).toBe('0');
+});
+
+it('a worker that relays calls stays, although its answers to the checks are late', async () => {
+  const failures: string[] = [];
+  const { address } = await start({ workers: { ...IN_WORKER, onFailure: (why) => failures.push(why) } });
+  vi.useFakeTimers({ toFake: ['setInterval'] });
+  const opened = session(address);
+  await post(opened, REQUEST);
+  const tell = vi.spyOn(Worker.prototype, 'tell').mockReturnValue();
+  cleanups.push(() => tell.mockRestore(), vi.useRealTimers);
+  for (let checks = 0; checks < 10; checks += 1) {
+    vi.advanceTimersByTime(5_000);
+    expect((await post(opened, REQUEST)).trailers['grpc-status']).toBe('0');
+  }
+  expect([tell.mock.calls.length, failures]).toEqual([10, []]);
 });
 
 it('the server serves a wave itself if no worker can start', async () => {

@@ -22,8 +22,9 @@ import { bootId, type Host } from '../system/host.ts';
 /** `refused`: the node needs another certificate, which the next fetch gets. */
 export type WaitResult = 'changed' | 'unchanged' | 'refused';
 
-/** A member answers 204 if nothing happens for 45 s. */
+/** If nothing happens for 45 s, a member answers 204. A crowded one only sends pings, and answers within `CROWDED_SECONDS`. */
 const POLL_SECONDS = 55;
+const CROWDED_SECONDS = 240;
 const NODES_PER_QUESTION = 500;
 const LONG_WAIT_SECONDS = 5;
 /** For this long after an answer, the next request can skip the check of the connection. */
@@ -149,11 +150,18 @@ export class Journal {
     signal: AbortSignal,
   ): Promise<WaitResult> {
     const identity = await this.#loadIdentity();
-    const told = encodeProgress({ ...progress, level: NODE_LEVEL, boot: bootId(this.#host) ?? '0' });
+    const own = { level: NODE_LEVEL, boot: bootId(this.#host) ?? '0', waitSeconds: CROWDED_SECONDS };
+    const told = encodeProgress({ ...progress, ...own });
     const { header, wishes = {} } = this.#followed ?? {};
     const asks = isLong && header?.stamp === progress.stamp && header.sequence === progress.applied;
     const headers = (asks ? waitForBundle(told, wishes) : undefined) ?? told;
-    const request = { path: '/boot/self/changes', headers, silentSeconds: POLL_SECONDS, signal };
+    const request = {
+      path: '/boot/self/changes',
+      headers,
+      silentSeconds: POLL_SECONDS,
+      countsPings: true,
+      signal,
+    };
     for (let followsAnswer = this.#follows('report'); ; followsAnswer = true) {
       const began = this.#host.clock.uptime();
       const answer = await this.#members.send(url, { ...request, followsAnswer, pair: identity.current() });

@@ -17,6 +17,8 @@ export interface WebRequest {
   readonly silentSeconds?: number;
   /** Fewer bytes within that time do not count as progress. */
   readonly minBytes?: number;
+  /** Until the answer begins, a ping of the peer counts as progress. */
+  readonly countsPings?: boolean;
   readonly maxBytes?: number;
   readonly signal?: AbortSignal | undefined;
 }
@@ -142,12 +144,16 @@ export class WebConnection {
       return await new Promise<WebAnswer>((resolve, reject) => {
         const giveUp = (): void => reject(new SilenceError(`no answer for ${String(silentSeconds)} s`));
         const timer = setTimeout(giveUp, silentSeconds * 1_000 + body.length / UPLOAD_BYTES_PER_MS);
+        const onPing = (): void => void timer.refresh();
+        if (request.countsPings === true) this.#session?.on('ping', onPing);
         signal?.addEventListener('abort', giveUp);
         cleanups.push(() => {
           clearTimeout(timer);
+          this.#session?.off('ping', onPing);
           signal?.removeEventListener('abort', giveUp);
         });
         const onAnswer: Listener['onAnswer'] = (status, headers, stream) => {
+          this.#session?.off('ping', onPing);
           const chunks: Buffer[] = [];
           let [size, sizeAtProgress] = [0, 0];
           stream.on('error', reject).on('data', (chunk: Buffer) => {

@@ -13,6 +13,7 @@ export const HEADERS = {
   patches: 'pact-patches',
   pieces: 'pact-pieces',
   answer: 'pact-answer',
+  wait: 'pact-wait',
   node: 'pact-node',
   facts: 'pact-facts',
   uptime: 'pact-uptime',
@@ -56,6 +57,8 @@ export interface WaitProgress {
   readonly level?: number | undefined;
   /** Identifies its present boot. */
   readonly boot?: string | undefined;
+  /** How long the member may hold the request if it sends pings meanwhile. */
+  readonly waitSeconds?: number | undefined;
 }
 
 /** The members pass problems and checks to each other as texts. `reasonIn` and `decodeCheck` read them. */
@@ -137,6 +140,7 @@ export const encodeProgress = (progress: WaitProgress): SentHeaders => ({
   [HEADERS.rollout]: progress.check && encodeCheck(progress.check),
   [HEADERS.booted]: progress.booted,
   [HEADERS.boot]: progress.boot,
+  [HEADERS.wait]: progress.waitSeconds,
 });
 
 export const decodeProgress = (source: HeaderSource): ReceivedProgress => ({
@@ -146,6 +150,7 @@ export const decodeProgress = (source: HeaderSource): ReceivedProgress => ({
   problems: decodeProblems(source.header(HEADERS.problems)),
   check: (source.header(HEADERS.rollout) ?? '').slice(0, CHECK_LENGTH_MAX),
   booted: numberIn(source, HEADERS.booted),
+  waitSeconds: numberIn(source, HEADERS.wait),
   boot: /^[\da-f]{1,32}$/u.exec(source.header(HEADERS.boot) ?? '')?.[0] ?? '',
 });
 

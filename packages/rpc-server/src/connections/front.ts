@@ -40,6 +40,8 @@ export interface FrontListener {
   /** The connection is closed right afterwards. */
   onFlood(socket: Socket, reason: FloodReason | 'stalled'): void;
   onHandshakeFailure(error: Error, socket: Socket): void;
+  /** Returns true if the server may hang. Clients then get no pings, which they would take for a sign of its life. */
+  isSilent?(): boolean;
 }
 
 const MIB = 1024 * 1024;
@@ -64,7 +66,11 @@ export class Front {
     const { maxStreams, maxHeaderBytes, stallTimeoutMs, timings } = settings;
     this.#listener = listener;
     this.#acceptor = acceptor;
-    this.#keepAlive = new KeepAlive(timings, (session) => acceptor.drop(this.#sessions.get(session) ?? ''));
+    this.#keepAlive = new KeepAlive(
+      timings,
+      (session) => acceptor.drop(this.#sessions.get(session) ?? ''),
+      () => listener.isSilent?.() === true,
+    );
     // A client can cancel all of its open streams at once without being treated as a flood.
     const resets = { streamsMax: maxStreams, resetsBurst: maxStreams, resetsPerSecond: RESETS_PER_SECOND };
     this.#rapidResetGuard = new RapidResetGuard(resets, ({ socket }, why) => listener.onFlood(socket, why));

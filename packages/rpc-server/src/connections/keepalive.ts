@@ -34,10 +34,16 @@ export class KeepAlive {
   readonly #timings: KeepAliveTimings;
   readonly #drop: (session: ServerHttp2Session) => void;
   readonly #peers = new Map<ServerHttp2Session, Peer>();
+  readonly #isPaused: () => boolean;
   #timer: NodeJS.Timeout | undefined;
 
   /** `drop` ends the connection of a closed session. Otherwise node:http2 waits until the client closes its side. */
-  constructor(timings: KeepAliveTimings, drop: (session: ServerHttp2Session) => void) {
+  constructor(
+    timings: KeepAliveTimings,
+    drop: (session: ServerHttp2Session) => void,
+    isPaused: () => boolean,
+  ) {
+    this.#isPaused = isPaused;
     this.#timings = timings;
     this.#drop = drop;
   }
@@ -82,6 +88,7 @@ export class KeepAlive {
   }
 
   #sweep(): void {
+    if (this.#isPaused()) return;
     const nowMs = performance.now();
     for (const [session, peer] of this.#peers) {
       if (!peer.greeted && peer.greetingDueMs <= nowMs) session.destroy();

@@ -10,6 +10,9 @@ import type { TlsContext, TlsExtras } from '../options.ts';
 /** The descriptor of the `Channel` in a worker. Node's own channel stops while it passes a socket, so calls avoid it. */
 export const CHANNEL_FD = 4;
 
+/** How often the server sends `check`, in ms. */
+export const CHECK_MS = 5_000;
+
 /** How many bytes of a request a worker sends before it waits for `read`. */
 export const REQUEST_WINDOW_BYTES = 64 * 1024;
 

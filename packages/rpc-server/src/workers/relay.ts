@@ -12,7 +12,14 @@ import { systemCode } from '@pact-journal/utilities/internal/system';
 import type { TlsExtras } from '../options.ts';
 import { Channel, type Take } from './channel.ts';
 import { valueOf } from './cloning.ts';
-import type { Control, Notice, Order, StreamOrder, TaskOrder } from './messages.ts';
+import {
+  CHECK_MS,
+  type Control,
+  type Notice,
+  type Order,
+  type StreamOrder,
+  type TaskOrder,
+} from './messages.ts';
 import { ServedStream } from './served-stream.ts';
 import type { Tasks } from './tasks.ts';
 
@@ -45,6 +52,8 @@ export class Relay {
   readonly #gathered: Socket[] = [];
   #gathering: NodeJS.Timeout | undefined;
   #lastStream = 0;
+  /** When the server has last sent anything, as a time of performance.now. */
+  #heardMs = performance.now();
 
   constructor(settings: FrontSettings, pipe: Duplex, tasks: Tasks) {
     this.#tasks = tasks;
@@ -52,6 +61,7 @@ export class Relay {
     this.#channel = channel;
     // The channel's listener comes first, so this runs after each batch.
     pipe.on('data', () => {
+      this.#heardMs = performance.now();
       for (const served of this.#ordered) served.flush();
       this.#ordered.clear();
     });
@@ -64,6 +74,8 @@ export class Relay {
       handshakesPerTurn: GATHERING.connectionsMax,
     };
     this.#front = new Front({ ...settings, forgetsHeaders: true }, new ConnectionAcceptor(limits), {
+      // After a pause of this process, that also lets it read the answers to its pings before it drops anybody.
+      isSilent: () => performance.now() - this.#heardMs > 2 * CHECK_MS,
       onCall: (stream, headers) => this.#onCall(stream, headers),
       onFlood: (socket, reason) => channel.send({ type: 'flood', connection: idOf(socket), reason }),
       onHandshakeFailure: (error, socket) => {
@@ -75,6 +87,7 @@ export class Relay {
   }
 
   control(control: Exclude<Control, { readonly type: 'start' }>, socket: Socket | undefined): void {
+    this.#heardMs = performance.now();
     switch (control.type) {
       case 'accept':
         return this.#accept(control.connection, socket);

@@ -5,12 +5,19 @@ import { Duplex } from 'node:stream';
 import type { FrontListener, FrontSettings } from '../connections/front.ts';
 import { RelayedPeer } from '../connections/tls-peer.ts';
 import { Channel, type Take } from './channel.ts';
-import { CHANNEL_FD, type ConnectionNotice, type Control, type Notice, type Order } from './messages.ts';
+import {
+  CHANNEL_FD,
+  CHECK_MS,
+  type ConnectionNotice,
+  type Control,
+  type Notice,
+  type Order,
+} from './messages.ts';
 import { RelayedConnection, RelayedStream, type WorkerLink } from './relayed-stream.ts';
 import { StoredValues } from './stored-values.ts';
 
 /** A worker that is silent for this many checks is killed. A pause of this process counts as one check. */
-const WATCH = { intervalMs: 5_000, checksMax: 6 };
+const SILENT_CHECKS_MAX = 6;
 /** Node passes one socket at a time, and holds back the next one until the worker has confirmed it. */
 const PASSING_MAX = 2;
 /** A batch can have the calls of many nodes, and a commit waits for one slice in each of its turns. */
@@ -55,9 +62,9 @@ export class Worker {
     let stderr = '';
     child.stderr?.on('data', (data) => (stderr = `${stderr}${String(data)}`.slice(-STDERR_LENGTH_MAX)));
     const watchdog = setInterval(() => {
-      if ((this.#silentChecks += 1) > WATCH.checksMax) this.kill();
+      if ((this.#silentChecks += 1) > SILENT_CHECKS_MAX) this.kill();
       else this.tell({ type: 'check' });
-    }, WATCH.intervalMs).unref();
+    }, CHECK_MS).unref();
     this.exited = new Promise((resolve) => {
       child.once('close', (code, signal) => {
         clearInterval(watchdog);
@@ -101,9 +108,10 @@ export class Worker {
   }
 
   #receive(notice: Notice, take: Take): void {
+    // The answer to a check can be far behind other messages.
+    this.#silentChecks = 0;
     if (notice.type === 'ready') {
       this.isReady = true;
-      this.#silentChecks = 0;
       this.#listener.onRoom();
     } else if ('connection' in notice) {
       const connection = this.connections.get(notice.connection);

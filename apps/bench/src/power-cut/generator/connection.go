@@ -122,6 +122,8 @@ type request struct {
 	bodyFor func(*connection) ([]byte, error)
 	// Otherwise, the body of a successful response is only counted.
 	keepsBody bool
+	// How long the server may hold the request, in addition to the usual time.
+	held time.Duration
 }
 
 type response struct {
@@ -130,7 +132,7 @@ type response struct {
 }
 
 func (c *connection) send(parent context.Context, r request) (response, error) {
-	deadline, cancel := context.WithTimeout(parent, requestTimeout)
+	deadline, cancel := context.WithTimeout(parent, requestTimeout+r.held)
 	defer cancel()
 	method := http.MethodGet
 	if r.bodyFor != nil {

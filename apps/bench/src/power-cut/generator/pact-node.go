@@ -89,5 +89,6 @@ func waitRequest(stored bundle, headers http.Header) request {
 	headers.Set("Pact-Answer", "bundle")
 	headers.Set("Pact-Booted", stored.header["sequence"])
 	headers.Set("Pact-Boot", "0123456789ab")
-	return request{path: "/boot/self/changes", headers: stored.wishes(headers), keepsBody: true}
+	headers.Set("Pact-Wait", "240")
+	return request{path: "/boot/self/changes", headers: stored.wishes(headers), keepsBody: true, held: 240 * time.Second}
 }

@@ -12,8 +12,13 @@ export interface ChangeWaitsOptions {
   /** Returns why this member must not serve nodes, or undefined. */
   readonly refusal: () => string | undefined;
   readonly waitsMax: number;
-  /** How long a request stays open without a change, in ms. `pact-node` gives up after 55 s. */
-  readonly waitMs?: number;
+}
+
+export interface WaitWishes {
+  /** Answers with the next bundle instead of 412. */
+  readonly sendBundle: (() => void) | undefined;
+  /** True if the pings of this member reach the node. */
+  readonly getsPings: boolean;
 }
 
 /** A node that runs `pact-node watch`. */
@@ -66,7 +71,8 @@ interface Waiting extends Follower {
   connectedUntilMs: number;
 }
 
-const WAIT_MS = 45_000;
+/** How long a request stays open without a change. `pact-node` gives up after 55 s without an answer or a ping. */
+const WAIT_MS = { least: 45_000, perNode: 10, most: 240_000 };
 /** How long a node counts as connected after a response. It needs longer if it has fetched a bundle to apply. */
 const SILENT_MS_MAX = 15_000;
 const APPLYING_MS_MAX = 180_000;
@@ -75,6 +81,10 @@ const COMPARISONS_AT_ONCE = 32;
 const REST_MS_MAX = 1_000;
 
 const outputsIn = (stamp: string): string => stamp.split('.')[1] ?? '';
+
+/** Repeated requests would keep a crowded member busy, so they stay open as long as the node allows. */
+export const waitMsOf = (open: number, allowedSeconds = 0): number =>
+  Math.max(WAIT_MS.least, Math.min(open * WAIT_MS.perNode, allowedSeconds * 1_000, WAIT_MS.most));
 
 export class ChangeWaits {
   readonly #options: ChangeWaitsOptions;
@@ -91,9 +101,18 @@ export class ChangeWaits {
   }
 
   /** As soon as the stamp in `if-match` is outdated, calls `sendBundle` or answers 412. Else answers 204 after a while. Never rejects. */
-  async serve(exchange: HttpExchange, nodeId: string, sendBundle?: () => void): Promise<void> {
-    const { view, waitsMax, waitMs = WAIT_MS } = this.#options;
-    const { stamp, check, boot, applied = -1, problems, booted, level } = decodeProgress(exchange);
+  async serve(exchange: HttpExchange, nodeId: string, { sendBundle, getsPings }: WaitWishes): Promise<void> {
+    const { view, waitsMax } = this.#options;
+    const {
+      stamp,
+      check,
+      boot,
+      applied = -1,
+      problems,
+      booted,
+      level,
+      waitSeconds,
+    } = decodeProgress(exchange);
     const earlier = this.#nodes.get(nodeId);
     const refusal = this.#refusal();
     if (refusal !== undefined) return respondStatus(exchange, refusal);
@@ -132,6 +151,7 @@ export class ChangeWaits {
     this.#nodes.set(nodeId, waiting);
     this.#forgetSilent();
     this.#open += 1;
+    const waitMs = waitMsOf(this.#open, getsPings ? waitSeconds : 0);
     const timer = setTimeout(() => {
       const late = this.#refusal();
       if (late === undefined) exchange.respond(204, {}, []);

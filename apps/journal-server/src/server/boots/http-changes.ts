@@ -43,6 +43,10 @@ export function serveChanges(
   contacts.polled(nodeId);
   request.onceClosed(() => contacts.polled(nodeId));
   const wantsBundle = request.header(HEADERS.answer) === 'bundle';
-  void waits.serve(request, nodeId, wantsBundle ? () => sendBundle(request, nodeId) : undefined);
+  void waits.serve(request, nodeId, {
+    sendBundle: wantsBundle ? () => sendBundle(request, nodeId) : undefined,
+    // The node's certificate shows that no proxy ends its connection.
+    getsPings: identity?.kind === 'node' && request.connection?.isHttp1 !== true,
+  });
   return true;
 }

@@ -2,6 +2,7 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { limitsByMemory } from '../../../src/config/limit-settings.ts';
 import { Alarms } from '../../../src/server/alarms/alarms.ts';
+import { waitMsOf } from '../../../src/server/boots/change-waits.ts';
 import { lackOfRoom, takeoverWatch } from '../../../src/server/boots/takeover-watch.ts';
 
 const GIB = 2 ** 30;
@@ -24,6 +25,17 @@ it.each([
     expect(Object.values(limitsByMemory({ maxSubscribers, maxConnections }, bytes))).toEqual(all);
   },
 );
+
+it.each([
+  [4_500, 240, 45],
+  [10_000, 240, 100],
+  [10_000, 60, 60],
+  [50_000, 9_999, 240],
+  [50_000, 1, 45],
+  [50_000, undefined, 45],
+])('with %d waits, a node that allows %s s waits for %d s', (open, allowed, seconds) => {
+  expect(waitMsOf(open, allowed)).toBe(seconds * 1_000);
+});
 
 it('the largest member counts as failed, and an older or a single one raises no alarm', () => {
   expect(lackOfRoom([load(10, 10), load(10, 10), load(0, 50)])).toBeUndefined();
