@@ -9,6 +9,11 @@ import (
 	"time"
 )
 
+const longestPause = 15 * time.Second
+
+// pact-node never gives up, but a run must end.
+const longestMove = 30 * time.Minute
+
 type waitResult struct {
 	// When the last node had its answer, in milliseconds since 1970.
 	FetchedMs int64 `json:"fetchedMs"`
@@ -29,7 +34,7 @@ type waitOutcome struct {
 // wait answers twice: when all nodes wait for a change, and when all have downloaded it. The connections stay open.
 func wait(job job, nodes []*node) error {
 	if job.SavesMemory {
-		debug.SetGCPercent(30)
+		debug.SetGCPercent(15)
 	}
 	outcomes := make(chan waitOutcome, len(nodes))
 	err := forEach(nodes, job.Concurrency, func(n *node) error {
@@ -126,14 +131,15 @@ func (n *node) insist(traced context.Context, job *job, r request) (received res
 		}
 		if !hasMoved {
 			hasMoved, started = true, time.Now()
-		} else if time.Since(started) > patience {
+		} else if time.Since(started) > longestMove {
 			return received, true, err
 		}
 		n.watch = nil
-		n.moves = rand.Intn(len(job.Ports))
+		// Half of a member's nodes go through the list forward, and the others backward.
+		n.moves += 1 + n.number/len(job.Ports)%2*(len(job.Ports)-2)
 		time.Sleep(time.Duration(rand.Int63n(int64(pause))))
-		if pause < time.Minute {
-			pause *= 2
+		if pause *= 2; pause > longestPause {
+			pause = longestPause
 		}
 	}
 }
