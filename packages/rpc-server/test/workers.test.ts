@@ -48,6 +48,34 @@ onLinux('connections beyond the limit wait for a worker, and a preferred address
   expect(server.stats().connectionsRefused).toBe(0);
 });
 
+it('in a full port, new connections replace those that wait, and not those whose turn has come', async () => {
+  const { address, server } = await start({ workers: IN_WORKER, maxConnections: 16 });
+  const port = Number(address.split(':')[1]);
+  await post(session(address), REQUEST);
+  const room = vi.spyOn(Worker.prototype, 'room', 'get').mockReturnValue(0);
+  cleanups.push(() => room.mockRestore());
+  const arrive = async (at: number) => {
+    const count = () => server.workerStats().waiting + server.stats().connectionsRefused;
+    const before = count();
+    const socket = connect({ port, host: '127.0.0.1', localAddress: `127.0.1.${at}` }).on('error', () => {});
+    cleanups.push(() => socket.destroy());
+    await vi.waitUntil(() => count() > before, { interval: 2, timeout: 30_000 });
+    return socket.resume();
+  };
+  const first = await arrive(1);
+  for (let at = 2; at < 10; at += 1) await arrive(at);
+  // The worker takes the first one, which then needs a while for its request.
+  const take = vi.spyOn(Worker.prototype, 'take');
+  cleanups.push(() => take.mockRestore());
+  room.mockImplementation(() => (take.mock.calls.length === 0 ? 1 : 0));
+  connect({ port, host: '127.0.0.1', localAddress: '127.0.2.1' }).on('error', () => {});
+  await vi.waitUntil(() => take.mock.calls.length > 0, 30_000);
+  for (let at = 10; server.stats().connectionsRefused < 5; at += 1) await arrive(at);
+  expect(take.mock.calls.map(([{ destroyed, remotePort }]) => [destroyed, remotePort])).toEqual([
+    [false, first.localPort],
+  ]);
+});
+
 onLinux(
   'workers hold more connections than the server has places, and the server can still close them',
   async () => {
@@ -135,6 +163,22 @@ it('a worker that relays calls stays, although its answers to the checks are lat
     expect((await post(opened, REQUEST)).trailers['grpc-status']).toBe('0');
   }
   expect([tell.mock.calls.length, failures]).toEqual([10, []]);
+});
+
+it('a worker sends no pings while its server is silent', { timeout: 90_000 }, async () => {
+  const { address } = await start({ workers: IN_WORKER, keepAliveIntervalMs: 100 });
+  const opened = session(address);
+  await post(opened, REQUEST);
+  let pings = 0;
+  opened.on('ping', () => (pings += 1));
+  const tell = vi.spyOn(Worker.prototype, 'tell').mockReturnValue();
+  cleanups.push(() => tell.mockRestore());
+  await vi.waitUntil(() => pings > 0, 30_000);
+  const takePings = (): number => pings - (pings = 0);
+  await vi.waitUntil(() => takePings() === 0, { interval: 1_000, timeout: 60_000 });
+  tell.mockRestore();
+  await vi.waitUntil(() => pings > 0, 30_000);
+  expect((await post(opened, REQUEST)).trailers['grpc-status']).toBe('0');
 });
 
 it('the server serves a wave itself if no worker can start', async () => {

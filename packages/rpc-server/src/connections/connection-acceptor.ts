@@ -47,7 +47,7 @@ export interface Arrival {
   /** Returns true if `admit` would replace another connection, or refuse. */
   isFull(): boolean;
   isHalfFull(): boolean;
-  /** Counts the connection as open. Returns false if there is no room, and refuses it then. */
+  /** Counts the connection as open, or as new if it already counts. Returns false if there is no room, and refuses it then. */
   admit(socket: Socket): boolean;
   /** Returns true if the connection no longer takes a place. The caller must then close its file descriptor. */
   releases(socket: Socket, most: number): boolean;
@@ -119,6 +119,7 @@ export class ConnectionAcceptor {
       ? new AcceptQueue(new FairQueue({ ...HANDSHAKES, maxPerTurn }), handshakeTimeoutMs, (socket) => {
           // In a long queue, many clients have given up. Their handshakes would delay the others.
           if (hasLeft(socket)) return void socket.destroy();
+          this.#limiter.renew(socket);
           const end = this.#handshake(socket);
           accept(socket);
           return end;
@@ -204,6 +205,7 @@ export class ConnectionAcceptor {
     isHalfFull: () => this.#limiter.isHalfFull,
     releases: (socket, most) => this.#limiter.releases(socket, most),
     admit: (socket) => {
+      this.#limiter.renew(socket);
       if (this.#limiter.has(socket)) return true;
       const hasRoom = this.#options.isCountedElsewhere === true || this.#limiter.admits(socket);
       if (hasRoom) this.#register(socket);

@@ -24,7 +24,7 @@ interface Address {
 export class ConnectionLimiter {
   readonly #limits: ConnectionLimits;
   readonly #drop: (socket: Socket) => void;
-  /** Oldest first. */
+  /** Oldest first. The age starts again with `renew`. */
   readonly #unproven = new Set<Socket>();
   readonly #addresses = new Map<string, Address>();
   readonly #open = new Map<Socket, string>();
@@ -87,6 +87,13 @@ export class ConnectionLimiter {
     this.#open.set(socket, name);
     socket.on('close', () => this.#forget(socket));
     return true;
+  }
+
+  /** Call this when the wait of a connection ends. Otherwise, a long queue would lose each connection during its handshake. */
+  renew(socket: Socket): void {
+    if (this.#unproven.delete(socket)) this.#unproven.add(socket);
+    const ofAddress = this.#addresses.get(this.#open.get(socket) ?? '')?.unproven;
+    if (ofAddress?.delete(socket) === true) ofAddress.add(socket);
   }
 
   /** Marks the connection as proven, so that it is not replaced. */

@@ -28,17 +28,11 @@ const FULL = { patienceMs: 5_000, checkMs: 10 };
  */
 const STARVED = { patienceMs: 1_000, takenMin: 128, callsMin: 8, busyShareMax: 0.25, servedMax: 256 };
 
-interface Waiting {
-  readonly socket: Socket;
-  /** True if it already counts as open, because too many connections wait. */
-  readonly isAdmitted: boolean;
-}
-
 export class WorkerPool implements Elsewhere {
   readonly #options: WorkerOptions;
   readonly #listener: FrontListener;
   readonly #workers = new Set<Worker>();
-  readonly #room = new WaitingRoom<Waiting>();
+  readonly #room = new WaitingRoom<Socket>();
   readonly #calm: AddressRateLimiter;
   #settings: FrontSettings;
   #acceptor: Arrival | undefined;
@@ -84,12 +78,12 @@ export class WorkerPool implements Elsewhere {
   offer(socket: Socket, acceptor: Arrival): boolean {
     const address = socket.remoteAddress ?? '';
     if (!this.#isWave(address, acceptor)) return false;
+    // If too many connections wait, it already counts as open.
     const isAdmitted = this.#room.size >= this.#options.maxWaiting;
     if (isAdmitted && !acceptor.admit(socket)) return true;
     this.#acceptor = acceptor;
-    const waiting = { socket, isAdmitted };
-    this.#room.add(address, waiting);
-    if (isAdmitted) socket.once('close', () => this.#room.delete(address, waiting));
+    this.#room.add(address, socket);
+    if (isAdmitted) socket.once('close', () => this.#room.delete(address, socket));
     this.#pass();
     this.#watchProgress();
     return true;
@@ -118,7 +112,7 @@ export class WorkerPool implements Elsewhere {
   /** Drops the waiting connections, and lets the others end with their open calls. */
   close(): void {
     this.#isClosed = true;
-    while (this.#room.size > 0) this.#room.next()?.socket.destroy();
+    while (this.#room.size > 0) this.#room.next()?.destroy();
     for (const worker of this.#workers) worker.tell({ type: 'close' });
   }
 
@@ -166,10 +160,8 @@ export class WorkerPool implements Elsewhere {
         ((served += 1) > servedMax || this.#lacksFiles(acceptor))
       )
         return;
-      const next = this.#room.next();
-      if (next === undefined || next.socket.destroyed) continue;
-      const { socket, isAdmitted } = next;
-      if (!isAdmitted && !acceptor.admit(socket)) continue;
+      const socket = this.#room.next();
+      if (socket === undefined || socket.destroyed || !acceptor.admit(socket)) continue;
       if (worker === undefined) acceptor.serve(socket);
       else {
         this.#taken += 1;
