@@ -28,9 +28,12 @@ const NUMBERS: Readonly<Record<string, readonly (readonly [string, string, numbe
   [`${BACKUP}/store/object-store.ts`]: [['`timeout`, which is # seconds', 'REQUEST_TIMEOUT_MS', SECOND]],
   [`${SERVER}/alarms/conditions.ts`]: [['expired) within # days', 'CERTIFICATE_DAYS_MIN']],
   [`${SERVER}/alarms/space-guard.ts`]: [['free, but at most # MiB', 'RESERVE_BYTES_MAX', MIB]],
+  [`${SERVER}/boots/answer-pace.ts`]: [['pauses while # answers', 'ANSWERS_MAX']],
   [`${SERVER}/boots/change-waits.ts`]: [
-    ['small request every # seconds', 'WAIT_MS', SECOND],
-    ['204 after # seconds', 'WAIT_MS', SECOND],
+    ['small request every # seconds', 'WAIT_MS.least', SECOND],
+    ['204 after # seconds', 'WAIT_MS.least', SECOND],
+    ['for # ms per open wait', 'WAIT_MS.perNode'],
+    ['than usual, up to # seconds', 'WAIT_MS.most', SECOND],
   ],
   [`${SERVER}/nodes/http-commits.ts`]: [['The request can have # MiB', 'BODY_BYTES_MAX', MIB]],
   [`${SERVER}/data-protection/backup-export.ts`]: [

@@ -5,6 +5,7 @@ import { isBootFilesError } from '@pact-journal/boot-files';
 import { decodeProgress } from '@pact-journal/boot-files/internal/protocol';
 import { statusOf } from '@pact-journal/boot-stream';
 import { respondStatus, RpcError, type HttpExchange } from '@pact-journal/rpc-server';
+import { AnswerPace } from './answer-pace.ts';
 import type { NodeView } from './node-view.ts';
 
 export interface ChangeWaitsOptions {
@@ -90,6 +91,9 @@ export class ChangeWaits {
   readonly #options: ChangeWaitsOptions;
   /** In the order of their last requests. */
   readonly #nodes = new Map<string, Waiting>();
+  readonly #pace = new AnswerPace();
+  /** Not every reason for a refusal comes with an event. */
+  readonly #refusalWatch = setInterval(() => this.endRefused(), WAIT_MS.least).unref();
   #open = 0;
   #changes = 0;
   #forgetsAtMs = 0;
@@ -141,6 +145,7 @@ export class ChangeWaits {
       tell: () => {
         if (sendBundle === undefined) return exchange.respond(412, {}, []);
         end();
+        this.#pace.add(exchange);
         sendBundle();
       },
       connectedUntilMs: Infinity,
@@ -152,11 +157,7 @@ export class ChangeWaits {
     this.#forgetSilent();
     this.#open += 1;
     const waitMs = waitMsOf(this.#open, getsPings ? waitSeconds : 0);
-    const timer = setTimeout(() => {
-      const late = this.#refusal();
-      if (late === undefined) exchange.respond(204, {}, []);
-      else respondStatus(exchange, late);
-    }, waitMs);
+    const timer = setTimeout(() => exchange.respond(204, {}, []), waitMs);
     const end = (): void => {
       if (waiting.exchange === undefined) return;
       clearTimeout(timer);
@@ -242,6 +243,7 @@ export class ChangeWaits {
   /** Ends all waits, and refuses new ones. */
   close(): void {
     this.#isClosed = true;
+    clearInterval(this.#refusalWatch);
     this.endRefused();
   }
 
@@ -278,8 +280,9 @@ export class ChangeWaits {
         await new Promise((resolve) => process.nextTick(resolve));
         busyMs += performance.now() - startedMs;
         if (underWay.length >= COMPARISONS_AT_ONCE) await Promise.all(underWay.splice(0));
-        if (performance.now() - turnMs < TURN_MS) continue;
-        await nextTurn();
+        if (this.#pace.isFull) await this.#pace.untilRoom();
+        else if (performance.now() - turnMs >= TURN_MS) await nextTurn();
+        else continue;
         turnMs = performance.now();
       }
       await Promise.all(underWay);

@@ -2,7 +2,7 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { limitsByMemory } from '../../../src/config/limit-settings.ts';
 import { Alarms } from '../../../src/server/alarms/alarms.ts';
-import { waitMsOf } from '../../../src/server/boots/change-waits.ts';
+import { ChangeWaits, waitMsOf } from '../../../src/server/boots/change-waits.ts';
 import { lackOfRoom, takeoverWatch } from '../../../src/server/boots/takeover-watch.ts';
 
 const GIB = 2 ** 30;
@@ -66,4 +66,30 @@ it('the leader raises the alarm, and clears it when there is room or its leaders
   ]);
   job.stop?.();
   expect(await raised(6)).toEqual([]);
+});
+
+it('a member that begins to refuse nodes ends its long waits as early as the usual ones', async () => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const refusal = vi.fn<() => string | undefined>();
+  const view = { sequence: 1, prepareStamp: vi.fn(), stamp: () => '', confirm: vi.fn() };
+  const waits = new ChangeWaits({ view: view as never, refusal, waitsMax: 10_000 });
+  const statuses = new Map<number, number>();
+  for (let at = 0; at < 6_000; at += 1) {
+    let onClosed: () => void;
+    const exchange = {
+      header: (name: string) => (name === 'pact-wait' ? '240' : undefined),
+      onceClosed: (listener: () => void) => (onClosed = listener),
+      respond: (status: number) => {
+        statuses.set(status, (statuses.get(status) ?? 0) + 1);
+        onClosed();
+      },
+    };
+    await waits.serve(exchange as never, `n${at}`, { sendBundle: undefined, getsPings: true });
+  }
+  vi.advanceTimersByTime(44_000);
+  expect(statuses.size).toBe(0);
+  refusal.mockReturnValue('its state differs');
+  vi.advanceTimersByTime(1_000);
+  expect([statuses.get(503), waits.load.waits]).toEqual([6_000, 0]);
 });
