@@ -1,9 +1,10 @@
 import type { ServerHttp2Session } from 'node:http2';
 
 interface Peer {
-  /** When the next ping is due, or the answer to the last one, in milliseconds of performance.now. */
+  /** When the next ping is due, in milliseconds of performance.now. */
   dueMs: number;
-  awaitsAnswer: boolean;
+  /** How long the last ping has had no answer. Each sweep adds its interval, so a pause of this process does not count. */
+  unansweredMs: number | undefined;
   /** Whether the client has sent its first frames. */
   greeted: boolean;
   readonly greetingDueMs: number;
@@ -53,7 +54,7 @@ export class KeepAlive {
     const nowMs = performance.now();
     const peer: Peer = {
       dueMs: nowMs + intervalMs,
-      awaitsAnswer: false,
+      unansweredMs: undefined,
       greeted: false,
       greetingDueMs: nowMs + greetingMs,
       openStreams: 0,
@@ -65,7 +66,7 @@ export class KeepAlive {
       peer.greeted = true;
     });
     const sweepMs = Math.min(intervalMs, timeoutMs, greetingMs, idleMs) / 4;
-    this.#timer ??= setInterval(() => this.#sweep(), sweepMs).unref();
+    this.#timer ??= setInterval(() => this.#sweep(sweepMs), sweepMs).unref();
   }
 
   opened(session: ServerHttp2Session): void {
@@ -87,7 +88,7 @@ export class KeepAlive {
     this.#timer = undefined;
   }
 
-  #sweep(): void {
+  #sweep(sweepMs: number): void {
     if (this.#isPaused()) return;
     const nowMs = performance.now();
     for (const [session, peer] of this.#peers) {
@@ -95,8 +96,8 @@ export class KeepAlive {
       else if (peer.openStreams === 0 && peer.idleSinceMs + this.#timings.idleMs <= nowMs)
         this.#end(session, peer, nowMs);
       if (peer.dueMs > nowMs) continue;
-      if (peer.awaitsAnswer || session.destroyed) session.destroy();
-      else this.#ping(session, peer, nowMs);
+      if (peer.unansweredMs === undefined) this.#ping(session, peer);
+      else if ((peer.unansweredMs += sweepMs) >= this.#timings.timeoutMs) session.destroy();
     }
   }
 
@@ -107,11 +108,11 @@ export class KeepAlive {
     } else if (peer.dropMs <= nowMs) this.#drop(session);
   }
 
-  #ping(session: ServerHttp2Session, peer: Peer, nowMs: number): void {
-    peer.awaitsAnswer = true;
-    peer.dueMs = nowMs + this.#timings.timeoutMs;
+  #ping(session: ServerHttp2Session, peer: Peer): void {
+    if (session.destroyed) return;
+    peer.unansweredMs = 0;
     const sent = session.ping(() => {
-      peer.awaitsAnswer = false;
+      peer.unansweredMs = undefined;
       peer.dueMs = performance.now() + this.#timings.intervalMs;
     });
     if (!sent) session.destroy();

@@ -74,7 +74,6 @@ export class Relay {
       handshakesPerTurn: GATHERING.connectionsMax,
     };
     this.#front = new Front({ ...settings, forgetsHeaders: true }, new ConnectionAcceptor(limits), {
-      // After a pause of this process, that also lets it read the answers to its pings before it drops anybody.
       isSilent: () => performance.now() - this.#heardMs > 2 * CHECK_MS,
       onCall: (stream, headers) => this.#onCall(stream, headers),
       onFlood: (socket, reason) => channel.send({ type: 'flood', connection: idOf(socket), reason }),
