@@ -2,7 +2,7 @@
 import type { HttpExchange } from '@pact-journal/rpc-server';
 
 const ANSWERS_MAX = 1_024;
-/** An older answer no longer counts, so that nodes without power cannot hold up the others. */
+/** An older answer no longer counts, so that nodes without power only delay the others. */
 const PATIENCE_MS = 5_000;
 const CHECK_MS = 5;
 
