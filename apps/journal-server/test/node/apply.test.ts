@@ -222,25 +222,27 @@ it('a service that its socket enables follows its declaration, and the socket re
   expect([await applies(), await systemctl('is-enabled')]).toEqual(['', 'enabled']);
 });
 
-it('a sysctl that is declared by its name wins over a pattern, and both end in any order', async () => {
-  const paths = ['eth0', 'ib0'].map((link) => `/proc/sys/net/ipv4/conf/${link}/rp_filter`);
-  const [all, one] = ['net.ipv4.conf.*.rp_filter', 'net.ipv4.conf.ib0.rp_filter'];
-  const after = async (change: Promise<string>) => {
-    await change;
-    await applies();
-    return paths.map((path) => image.read(path)).join();
-  };
-  for (const path of paths) image.put(path, '0\n');
-  for (const [first, between, second] of [
-    [all, '0,2', one],
-    [one, '1,1', all],
-  ] as const) {
+it.each([
+  ['pattern', '0,2'],
+  ['name', '1,1'],
+])(
+  'a sysctl that is declared by its name wins over a pattern, and the %s ends first',
+  async (ending, between) => {
+    const paths = ['eth0', 'ib0'].map((link) => `/proc/sys/net/ipv4/conf/${link}/rp_filter`);
+    const [all, one] = ['net.ipv4.conf.*.rp_filter', 'net.ipv4.conf.ib0.rp_filter'];
+    const after = async (change: Promise<string>) => {
+      await change;
+      await applies();
+      return paths.map((path) => image.read(path)).join();
+    };
+    for (const path of paths) image.put(path, '0\n');
+    const [first, second] = ending === 'pattern' ? [all, one] : [one, all];
     expect(await after(set('kernel', all, '1'))).toBe('1,1');
     expect(await after(set('kernel', one, '2'))).toBe('1,2');
     expect(await after(unset('kernel', first))).toBe(between);
     expect(await after(unset('kernel', second))).toBe('0,0');
-  }
-});
+  },
+);
 
 it('damaged records are put aside with the former files, and newer ones are left alone', async () => {
   image.put('/etc/issue', 'former');
