@@ -33,7 +33,7 @@ const NUMBERS: Readonly<Record<string, readonly (readonly [string, string, numbe
     ['small request every # seconds', 'WAIT_MS.least', SECOND],
     ['204 after # seconds', 'WAIT_MS.least', SECOND],
     ['for # ms per open wait', 'WAIT_MS.perNode'],
-    ['than usual, up to # seconds', 'WAIT_MS.most', SECOND],
+    ['than usual, and lasts at most # seconds', 'WAIT_MS.most', SECOND],
   ],
   [`${SERVER}/nodes/http-commits.ts`]: [['The request can have # MiB', 'BODY_BYTES_MAX', MIB]],
   [`${SERVER}/data-protection/backup-export.ts`]: [

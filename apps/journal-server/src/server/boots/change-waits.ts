@@ -83,7 +83,7 @@ const REST_MS_MAX = 1_000;
 
 const outputsIn = (stamp: string): string => stamp.split('.')[1] ?? '';
 
-/** Repeated requests would keep a crowded member busy, so they stay open as long as the node allows. */
+/** Repeated requests would keep a crowded member busy, so each stays open longer, if the node allows it. */
 export const waitMsOf = (open: number, allowedSeconds = 0): number =>
   Math.max(WAIT_MS.least, Math.min(open * WAIT_MS.perNode, allowedSeconds * 1_000, WAIT_MS.most));
 
