@@ -226,17 +226,6 @@ describe('the listener', () => {
     expect(alive.destroyed).toBe(false);
   });
 
-  it('does not count its own pause against the answer to a ping', async () => {
-    const { address } = await start({ keepAliveIntervalMs: 100, keepAliveTimeoutMs: 1_000 });
-    const alive = session(address);
-    // The answer is sent after this listener, and so after the timeout.
-    alive.once('ping', () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1_500));
-    let pings = 0;
-    alive.on('ping', () => (pings += 1));
-    await expect.poll(() => pings > 1 || alive.destroyed, { timeout: 30_000 }).toBe(true);
-    expect(alive.destroyed).toBe(false);
-  });
-
   it('can be a Unix socket, and drops its idle connections one by one', async () => {
     const directory = await mkdtemp(join(tmpdir(), 'rpc-server-'));
     cleanups.push(() => rm(directory, { recursive: true }));

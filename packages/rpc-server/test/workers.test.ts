@@ -181,6 +181,24 @@ it('a worker sends no pings while its server is silent', { timeout: 90_000 }, as
   expect((await post(opened, REQUEST)).trailers['grpc-status']).toBe('0');
 });
 
+onLinux.each([
+  ['the server', {}],
+  ['a worker', { workers: IN_WORKER }],
+])('%s does not count its own pause against the answer to a ping', async (_, options) => {
+  const { address } = await start({ ...options, keepAliveIntervalMs: 100, keepAliveTimeoutMs: 2_000 });
+  const alive = session(address);
+  // The answer is sent after this listener, and so after the timeout. A worker that ran meanwhile would rightly drop the client.
+  alive.once('ping', () => {
+    for (const pid of children()) process.kill(pid, 'SIGSTOP');
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2_500);
+    for (const pid of children()) process.kill(pid, 'SIGCONT');
+  });
+  let pings = 0;
+  alive.on('ping', () => (pings += 1));
+  await expect.poll(() => pings > 1 || alive.destroyed).toBe(true);
+  expect(alive.destroyed).toBe(false);
+});
+
 it('the server serves a wave itself if no worker can start', async () => {
   vi.stubEnv('NODE_OPTIONS', '--no-such-option');
   cleanups.push(() => vi.unstubAllEnvs());
