@@ -120,7 +120,7 @@ export interface WorkerOptions {
   readonly maxWorkers: number;
   /** How many connections can wait for a worker without counting as open. Each needs a file descriptor. */
   readonly maxWaiting: number;
-  /** How many proven connections only a worker keeps open, if half of the places are taken. They then take no place. Default 0. */
+  /** How many proven connections only a worker keeps open. They take no place. Default 0. */
   readonly maxReleased?: number;
   /** If all workers have this many connections, another one starts, also beyond `maxWorkers`. Default: no limit. */
   readonly maxPerWorker?: number;

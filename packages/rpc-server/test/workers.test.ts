@@ -3,7 +3,6 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { expect, it, vi } from 'vitest';
 import type { GetRequest } from '../src/index.ts';
-import { WaitingRoom } from '../src/workers/waiting-room.ts';
 import { Worker } from '../src/workers/worker.ts';
 import { cleanups, FOLLOW_PATH, IN_WORKER, start } from './support/server.ts';
 import { answerOf, framed, post, session } from './support/wire-client.ts';
@@ -96,6 +95,21 @@ onLinux(
     expect(await statusOf(address)).toBe('0');
   },
 );
+
+it('the connections of workers leave all places to the next wave', async () => {
+  const { address, server } = await start({ workers: { ...IN_WORKER, maxReleased: 40 }, maxConnections: 15 });
+  for (let at = 0; at < 10; at += 1) await statusOf(address);
+  const room = vi.spyOn(Worker.prototype, 'room', 'get').mockReturnValue(0);
+  const wave = Array.from({ length: 15 }, () =>
+    connect(Number(address.split(':')[1]), '127.0.0.1').on('error', () => {}),
+  );
+  cleanups.push(
+    () => room.mockRestore(),
+    () => wave.forEach((socket) => socket.destroy()),
+  );
+  await expect.poll(() => server.workerStats().waiting).toBe(15);
+  expect(server.stats().connectionsRefused).toBe(0);
+});
 
 onLinux('the server helps a worker that gets no processor time', async () => {
   const { address, server } = await start({ workers: { ...IN_WORKER, maxWaiting: 1_000, patienceMs: 50 } });
@@ -222,13 +236,4 @@ it('a worker sends the pieces that the server names, although it has stored othe
     const { body } = await answerOf(opened.request({ ':path': `/${at}` }));
     expect(body.equals(pieceAt(at))).toBe(true);
   }
-});
-
-it('waiting addresses take turns', () => {
-  const room = new WaitingRoom<string>();
-  for (const item of ['a1', 'a2', 'a3', 'b1', 'c1', 'b2']) room.add(item.slice(0, 1), item);
-  room.delete('c', 'c1');
-  expect(Array.from({ length: 6 }, () => room.next())).toEqual(['a1', 'b1', 'a2', 'b2', 'a3', undefined]);
-  room.add('d', 'd1');
-  expect([room.size, room.next(), room.size]).toEqual([1, 'd1', 0]);
 });

@@ -60,9 +60,9 @@ export class ConnectionLimiter {
     return this.#open.size - this.#released.size;
   }
 
-  /** Frees the place of a proven connection if places get scarce, unless `most` have been freed. */
+  /** Frees the place of a proven connection, unless `most` have been freed. */
   releases(socket: Socket, most: number): boolean {
-    if (!this.isHalfFull || this.#released.size >= most || !this.#open.has(socket)) return false;
+    if (this.#released.size >= most || !this.#open.has(socket)) return false;
     this.#released.add(socket);
     return true;
   }

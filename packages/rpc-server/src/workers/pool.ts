@@ -89,7 +89,7 @@ export class WorkerPool implements Elsewhere {
     return true;
   }
 
-  /** Closes this process's file descriptor for a worker's connection, if it is needed for others. */
+  /** Closes this process's file descriptor for a worker's connection, so that the queue has room for a wave. */
   proven(connection: CallConnection): void {
     if (!(connection instanceof RelayedConnection)) return;
     const socket: Socket & { _handle?: { close(): void } | null } = connection.socket;
