@@ -135,6 +135,36 @@ it('a wait lasts while the member sends pings, and moves on without them', async
   expect([await result, sockets.length]).toEqual(['changed', 2]);
 });
 
+it('a wait gives a busy member more time for each handshake, and pauses longer, until it is served', async () => {
+  const serving = member();
+  const queue = createServer();
+  const journal = journalAt(await listen(queue));
+  const pauses: number[] = [];
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'Date'] });
+  onTestFinished(() => void vi.useRealTimers().restoreAllMocks());
+  vi.spyOn(Math, 'random').mockReturnValue(1);
+  vi.spyOn(SYSTEM_CLOCK, 'uptime').mockImplementation(() => Date.now() / 1_000);
+  vi.spyOn(SYSTEM_CLOCK, 'sleep').mockImplementation(
+    (seconds) => new Promise((resolve) => seconds < Infinity && pauses.push(seconds) && resolve()),
+  );
+  const patience = async () => {
+    const [socket] = (await once(queue, 'connection')) as [Socket];
+    await once(socket, 'data');
+    const beganMs = Date.now();
+    vi.advanceTimersToNextTimer();
+    return (Date.now() - beganMs) / 1_000;
+  };
+  const end = new AbortController();
+  const result = journal.waitForChange(PROGRESS, Infinity, end.signal);
+  for (const seconds of [3, 5, 9, 17, 31, 31]) expect(await patience()).toBe(seconds);
+  statuses = [503];
+  serving.emit('connection', (await once(queue, 'connection'))[0]);
+  expect(pauses).toEqual([2, 4, 8, 16, 30, 30]);
+  expect(await patience()).toBe(3);
+  end.abort();
+  expect(await result).toBe('unchanged');
+});
+
 it('replaces a connection that has died silently', async () => {
   const port = await listen(member());
   const relay = createServer((socket) =>

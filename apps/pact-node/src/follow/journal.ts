@@ -121,8 +121,9 @@ export class Journal {
           return await this.#poll(url, progress, seconds > POLL_SECONDS, end.signal);
         } catch (error) {
           if (end.signal.aborted) return 'unchanged';
-          // After a long wait, only this member has failed, and the node moves at once.
-          if (this.#host.clock.uptime() - began >= LONG_WAIT_SECONDS) pauses.shorten();
+          // After a long wait, only this member has failed, and the node moves at once. A wait in its queue does not count.
+          if (!this.#members.areBusy && this.#host.clock.uptime() - began >= LONG_WAIT_SECONDS)
+            pauses.shorten();
           this.#members.avoid(url);
           await this.#host.clock.sleep(pauses.after(messageOf(error)), end.signal);
         }

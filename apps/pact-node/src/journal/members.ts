@@ -64,6 +64,8 @@ export class MemberList {
   #kept: Kept | undefined;
   /** The time to connect includes the wait in a busy member's queue, so it grows like the pauses between attempts. */
   #attempt = 1;
+  /** How many connections in a row were accepted, but got no handshake. That time grows with them too. */
+  #unserved = 0;
 
   constructor(settings: NodeSettings) {
     this.reconfigure(settings);
@@ -71,6 +73,11 @@ export class MemberList {
 
   get preferred(): string {
     return this.#urls[0] ?? '';
+  }
+
+  /** True from a connection that a member has accepted but not served, until one is served. */
+  get areBusy(): boolean {
+    return this.#unserved > 0;
   }
 
   /** Throws ExitError, and changes nothing, if the settings lack the members or their authority. */
@@ -121,14 +128,17 @@ export class MemberList {
       } catch (error) {
         if (error instanceof SilenceError) throw error;
       }
-      const connectSeconds = 1 + 2 * doubled(this.#attempt, 1, PAUSE_SECONDS_MAX);
+      const connectSeconds =
+        1 + 2 * doubled(Math.max(this.#attempt, this.#unserved + 1), 1, PAUSE_SECONDS_MAX);
       const connection = await WebConnection.open(url, {
         ca: this.#ca,
         pair,
         source,
         signal,
         connectSeconds,
+        onAccepted: () => (this.#unserved += 1),
       });
+      this.#unserved = 0;
       const opened = { url, pair, connection, source };
       const answer = exchange(opened, request);
       this.#keep(opened);
@@ -150,6 +160,7 @@ export class MemberList {
     const { probeMembers } = await import('./probe.ts');
     const found = await probeMembers(this.#urls, { ca: this.#ca, pair }, seconds);
     if (typeof found === 'string') return found;
+    this.#unserved = 0;
     this.#prefer(found.url);
     this.#keep({ ...found, pair });
     return 'reached';
