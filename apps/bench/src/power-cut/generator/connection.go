@@ -46,9 +46,14 @@ type forgetful struct{}
 func (forgetful) Get(string) (*tls.ClientSessionState, bool) { return nil, false }
 func (forgetful) Put(string, *tls.ClientSessionState)        {}
 
+// unserved is the failure of a connection that the server has accepted.
+type unserved struct{ error }
+
+func (u unserved) Unwrap() error { return u.error }
+
 // connect completes the handshake. A node without a certificate wants to enroll, so it uses a privileged port.
-func (n *node) connect(job *job, certificate *tls.Certificate) (*connection, error) {
-	deadline, cancel := context.WithTimeout(context.Background(), requestTimeout)
+func (n *node) connect(job *job, certificate *tls.Certificate, patience time.Duration) (*connection, error) {
+	deadline, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
 	address := fmt.Sprintf("127.0.0.1:%d", job.Ports[(n.number+n.moves)%len(job.Ports)])
 	plain, err := dial(deadline, n.address(), address, certificate == nil && os.Getuid() == 0)
@@ -76,7 +81,7 @@ func (n *node) connect(job *job, certificate *tls.Certificate) (*connection, err
 	})
 	if err := secure.HandshakeContext(deadline); err != nil {
 		plain.Close()
-		return nil, err
+		return nil, unserved{err}
 	}
 	var isUsed atomic.Bool
 	return &connection{socket: socket, secure: secure, origin: "https://" + address, transport: &http.Transport{

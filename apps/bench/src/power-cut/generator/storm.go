@@ -102,7 +102,7 @@ func (b *boot) call(certificate *tls.Certificate, r request) (response, error) {
 		if b.open == nil {
 			started := time.Now()
 			var err error
-			if b.open, err = b.connect(b.job, certificate); err != nil {
+			if b.open, err = b.connect(b.job, certificate, requestTimeout); err != nil {
 				return response{}, err
 			}
 			b.handshakes = append(b.handshakes, time.Since(started))

@@ -2,9 +2,11 @@ package main
 
 import (
 	"context"
+	"errors"
 	"math/rand"
 	"net/http"
 	"net/http/httptrace"
+	"runtime"
 	"runtime/debug"
 	"time"
 )
@@ -34,7 +36,9 @@ type waitOutcome struct {
 // wait answers twice: when all nodes wait for a change, and when all have downloaded it. The connections stay open.
 func wait(job job, nodes []*node) error {
 	if job.SavesMemory {
-		debug.SetGCPercent(15)
+		debug.SetGCPercent(20)
+		// Otherwise, the collectors of several generators would each take all cores.
+		runtime.GOMAXPROCS(1)
 	}
 	outcomes := make(chan waitOutcome, len(nodes))
 	err := forEach(nodes, job.Concurrency, func(n *node) error {
@@ -114,12 +118,17 @@ func (n *node) follow(traced context.Context, job *job) waitOutcome {
 	}
 }
 
-// insist asks the next member after a failure, with growing pauses like pact-node.
+// insist asks the next member after a failure, with the growing pauses and time limits of pact-node.
 func (n *node) insist(traced context.Context, job *job, r request) (received response, hasMoved bool, err error) {
 	var started time.Time
-	for pause := 2 * time.Second; ; {
+	for pause, patience := time.Second, time.Second; ; pause = doubled(pause) {
 		if n.watch == nil {
-			n.watch, err = n.connect(job, n.certificate)
+			n.watch, err = n.connect(job, n.certificate, time.Second+2*patience)
+			if err == nil {
+				patience = time.Second
+			} else if errors.As(err, &unserved{}) {
+				patience = doubled(patience)
+			}
 		}
 		if open := n.watch; open != nil {
 			if received, err = open.send(traced, r); err == nil && received.StatusCode < 500 {
@@ -137,11 +146,15 @@ func (n *node) insist(traced context.Context, job *job, r request) (received res
 		n.watch = nil
 		// Half of a member's nodes go through the list forward, and the others backward.
 		n.moves += 1 + n.number/len(job.Ports)%2*(len(job.Ports)-2)
-		time.Sleep(time.Duration(rand.Int63n(int64(pause))))
-		if pause *= 2; pause > longestPause {
-			pause = longestPause
-		}
+		time.Sleep(time.Second + time.Duration(rand.Int63n(int64(2*pause-time.Second))))
 	}
+}
+
+func doubled(pause time.Duration) time.Duration {
+	if 2*pause > longestPause {
+		return longestPause
+	}
+	return 2 * pause
 }
 
 func (n *node) take(job *job, received response) (err error) {
