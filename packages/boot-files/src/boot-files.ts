@@ -1,4 +1,3 @@
-import { hash } from 'node:crypto';
 import type { ComputeNodeId } from '@pact-journal/journal-state';
 import { planArchive } from './archive/node-archive.ts';
 import { buildArchive, filesOfPlan, type ArchivePlan, type BootArchive } from './archive/own-parts.ts';
@@ -11,6 +10,7 @@ import { COMMAND_LINE_PATH, commandLineOf } from './command-line.ts';
 import { cachedSha256 } from './delivered.ts';
 import { declaredFiles } from './kinds/files.ts';
 import { parseInterface } from './network/interface.ts';
+import { sharedDigest } from './short-digest.ts';
 import { isLiquid, Slicer, type JournalWithFiles, type SlicedConfig } from './slices.ts';
 import type { SystemFile } from './system-file.ts';
 import { Preparer } from './templates/preparer.ts';
@@ -142,7 +142,7 @@ export class BootFiles {
     const config = this.#configOf(nodeId);
     const { journal } = config;
     const scopes = [journal.assignment(nodeId), journal.inventory?.groupsOf(nodeId)];
-    const entries = digestOf(JSON.stringify([journal.reports.configVersion(nodeId), scopes]));
+    const entries = sharedDigest(JSON.stringify([journal.reports.configVersion(nodeId), scopes]));
     return `${entries}.${(config.outputsDigest ??= outputsDigest(config))}`;
   }
 
@@ -184,8 +184,6 @@ export class BootFiles {
   }
 }
 
-const digestOf = (text: string): string => hash('sha256', text, 'base64url').slice(0, STAMP_PART);
-
 function outputsDigest(config: SlicedConfig): string {
   const { journal, nodeId, slices } = config;
   const outputsOf = ({
@@ -204,9 +202,7 @@ function outputsDigest(config: SlicedConfig): string {
       ? (config.kept('stamp') ?? config.keep('stamp', outputsOf(slice.own()).text))
       : '';
   });
-  return outputs.some(Boolean) ? digestOf(outputs.join('')) : '';
+  return outputs.some(Boolean) ? sharedDigest(outputs.join('')) : '';
 }
 
 const CACHE_BYTES_MAX = 128 * 1024 * 1024;
-/** Characters of each digest in a stamp: 132 bits. */
-const STAMP_PART = 22;

@@ -1,9 +1,9 @@
 /** Builds the end of a node's bundle from its plan. It reads no journal, so it can run in another process. */
-import { hash } from 'node:crypto';
 import { ArchivePart, joinParts, type PackedPart } from '../archive/part.ts';
 import { deliveredRecord } from '../delivered.ts';
 import { NO_FILES } from '../kinds/files.ts';
 import { fillSysctls, type SysctlTemplate } from '../kinds/kernel.ts';
+import { sharedDigest, shortDigest } from '../short-digest.ts';
 import type { ItemsByKey, SystemFile } from '../system-file.ts';
 import type { PartialConfig } from '../translate.ts';
 import { fileItems, generatedItem } from './file-items.ts';
@@ -21,9 +21,6 @@ import { makeOwnPatch } from './own-patch.ts';
 import { shortEnd } from './short-end.ts';
 import { sysctlItems } from './system-items.ts';
 import { ownValuesOf, versionFile, type SlicedPlan } from '../plan.ts';
-
-/** Characters of each digest in a tag: 132 bits. */
-const DIGEST_LENGTH = 22;
 
 export interface BundleRest {
   readonly items: readonly ManifestItem[];
@@ -59,9 +56,6 @@ export interface BuiltBundle {
   read(header: string): Promise<readonly Uint8Array[]>;
 }
 
-const digestOf = (bytes: Uint8Array | string): string =>
-  hash('sha256', bytes, 'base64url').slice(0, DIGEST_LENGTH);
-
 /** Returns the digest of the node's own items in a tag. Returns undefined for the tag of an older member, or without a version. */
 export const ownDigestIn = (tag: string): string | undefined => /^"[\w-]{22}([\w-]{22})\./u.exec(tag)?.[1];
 
@@ -72,13 +66,13 @@ const filesOf = ({ lists, contents }: Manifest): readonly SystemFile[] => [
 
 /** The lists contain the hashes of the contents. */
 const digestOfLists = ({ lists }: Manifest): string =>
-  digestOf(Buffer.concat(lists.map(({ content }) => content as Uint8Array)));
+  shortDigest(Buffer.concat(lists.map(({ content }) => content as Uint8Array)));
 
 export const ownDigestOf = (plan: OwnPlan): string => digestOfLists(manifestOf(ownItems(plan), 'node'));
 
 export function buildBundle(plan: NodeBundlePlan): BuiltBundle {
   const { keptDigest, partNames, patches = [], pieces, version } = plan.own;
-  const digest = digestOf(partNames + String(version));
+  const digest = sharedDigest(partNames + String(version));
   const versionFiles = (): readonly SystemFile[] =>
     filesOf(manifestOf(fileItems(new Map(), { files: versionFile(version), actions: [] }), 'version'));
   if (keptDigest !== undefined && version !== undefined)

@@ -123,7 +123,8 @@ export class GetRequest<Identity = unknown> implements HttpExchange {
     this.#stream.respond({ ':status': status, ...headers }, { endStream: !hasBody });
     this.#stream.resume(); // an unread body of the request would keep the stream open
     if (!hasBody) return;
-    if (this.#stream.isRelayed !== true) return sendPieces(pieces, this.#stream);
+    if (this.#stream.isRelayed !== true || sizeOf(pieces) < JOINED_BYTES_MAX)
+      return sendPieces(pieces, this.#stream);
     this.#stream.sharePieces?.();
     this.#stream.cork(); // until `end`, so that everything is one message to the worker
     for (const piece of pieces) this.#stream.write(piece);
@@ -145,11 +146,17 @@ export class GetRequest<Identity = unknown> implements HttpExchange {
 
 /** Returns the path of a URL without its query. */
 export function pathOf(url = '/'): string {
-  return url.split('?', 1)[0] ?? '/';
+  const query = url.indexOf('?');
+  return query < 0 ? url : url.slice(0, query);
 }
 
 /** Other work waits during a write, so a write must be small. */
 const WRITE_BYTES_MAX = 16 * 1024;
+/** A worker gets a shorter response as one piece, because each piece costs more than its copy. */
+const JOINED_BYTES_MAX = 4 * 1024;
+
+const sizeOf = (pieces: readonly Uint8Array[]): number =>
+  pieces.reduce((size, piece) => size + piece.byteLength, 0);
 
 /**
  * When clients read again, the event loop reports hundreds of them at once. The queue divides their writes between
@@ -159,8 +166,7 @@ const WRITES = new FairQueue();
 
 /** Writes the pieces as fast as the client reads, and ends the stream. */
 export function sendPieces(pieces: readonly Uint8Array[], to: Writable): void {
-  const sizeBytes = pieces.reduce((size, piece) => size + piece.byteLength, 0);
-  if (sizeBytes <= WRITE_BYTES_MAX) to.end(Buffer.concat(pieces));
+  if (sizeOf(pieces) <= WRITE_BYTES_MAX) to.end(Buffer.concat(pieces));
   else WRITES.run(to, () => sendNext(slicesOf(pieces), to));
 }
 
