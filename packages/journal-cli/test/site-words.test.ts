@@ -342,6 +342,7 @@ role_bindings = [{ role = "support", principals = ["ann"], allowed_actions = ["r
       'record_sessions: false -> true',
       'required_rollout: "" -> "1"',
     ]);
+    expect(stdout).toContain('with this policy, the nodes of new install and remove the declared packages');
   });
 
   test('starts its rules after the values of the same site, and then needs their approvals', async () => {

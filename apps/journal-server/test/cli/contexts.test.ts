@@ -82,8 +82,11 @@ test('a context contains the paths of files, and never a token', async () => {
 test('a context keeps its credentials if a member is replaced, but not for another journal', async () => {
   const token = join(folder, 'kept-token');
   writeFileSync(token, 'secret-token\n');
+  const dropped: unknown[] = [];
   const set = async (...args: string[]): Promise<string> => {
-    expect((await run(['context', 'set', 'room', '--endpoint', ...args], {})).code).toBe(0);
+    const { code, stderr } = await run(['context', 'set', 'room', '--endpoint', ...args], {});
+    expect(code).toBe(0);
+    dropped.push(/no longer has (.*):/u.exec(stderr)?.[1]);
     return readFileSync(join(folder, 'pact-journal', 'contexts.json'), 'utf8');
   };
   await set('127.0.0.1:1,127.0.0.1:3', '--token-file', token);
@@ -91,6 +94,7 @@ test('a context keeps its credentials if a member is replaced, but not for anoth
   expect(replaced).toContain(token);
   expect(replaced).not.toContain('"127.0.0.1:3"');
   expect(await set('127.0.0.1:5')).not.toContain(token);
+  expect(dropped).toEqual([undefined, undefined, '--token-file']);
 });
 
 test('doctor checks a running member, and leaves no file behind', async () => {

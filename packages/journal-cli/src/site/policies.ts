@@ -32,6 +32,10 @@ export async function changedPolicies(
     const notes = [
       `policy of ${vcluster}: ${changes.map(policyWords).join(', ')}`,
       ...(changes.some(({ field }) => field === 'record_sessions') ? recordingNotes(wanted) : []),
+      // The effect of the values is computed with the present policy.
+      ...(wanted.manage_packages === true && present.manage_packages !== true
+        ? [`with this policy, the nodes of ${vcluster} install and remove the declared packages`]
+        : []),
     ];
     if (changes.length > 0) changed.push({ present, wanted, notes });
   }

@@ -55,7 +55,12 @@ export function register(program: Command, context: CliContext): void {
       const contexts = new Contexts(context.env);
       const former = new Map(contexts.all).get(name);
       const isSameJournal = former?.endpoints.some((endpoint) => saved.endpoints.includes(endpoint)) === true;
-      contexts.set(name, isSameJournal && Object.keys(saved).length === 1 ? { ...former, ...saved } : saved);
+      const next = isSameJournal && Object.keys(saved).length === 1 ? { ...former, ...saved } : saved;
+      contexts.set(name, next);
+      const dropped = Object.keys(former ?? {}).filter((key) => !(key in next));
+      const flags = dropped.map((key) => `--${key.replace('_', '-')}`).join(', ');
+      if (flags !== '')
+        context.out.warn(`${name} no longer has ${flags}: repeat the command with what you still need`);
       const hint = contexts.current === name ? 'commands now use it' : `pact-journal context use ${name}`;
       context.out.note(`saved ${name} in ${contexts.path}; ${hint}`);
     });
