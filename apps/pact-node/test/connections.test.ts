@@ -160,6 +160,8 @@ it('a wait gives a busy member more time for each handshake, and pauses longer, 
   statuses = [503];
   serving.emit('connection', (await once(queue, 'connection'))[0]);
   expect(pauses).toEqual([2, 4, 8, 16, 30, 30]);
+  // A balancer without a member closes at once.
+  ((await once(queue, 'connection'))[0] as Socket).destroy();
   expect(await patience()).toBe(3);
   end.abort();
   expect(await result).toBe('unchanged');

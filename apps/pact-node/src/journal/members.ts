@@ -64,7 +64,7 @@ export class MemberList {
   #kept: Kept | undefined;
   /** The time to connect includes the wait in a busy member's queue, so it grows like the pauses between attempts. */
   #attempt = 1;
-  /** How many connections in a row were accepted, but got no handshake. That time grows with them too. */
+  /** How many handshakes have timed out since the last complete one. The time to connect grows with them too. */
   #unserved = 0;
 
   constructor(settings: NodeSettings) {
@@ -75,7 +75,7 @@ export class MemberList {
     return this.#urls[0] ?? '';
   }
 
-  /** True from a connection that a member has accepted but not served, until one is served. */
+  /** True after a handshake has timed out, until one is complete. */
   get areBusy(): boolean {
     return this.#unserved > 0;
   }
@@ -136,7 +136,7 @@ export class MemberList {
         source,
         signal,
         connectSeconds,
-        onAccepted: () => (this.#unserved += 1),
+        onUnserved: () => (this.#unserved += 1),
       });
       this.#unserved = 0;
       const opened = { url, pair, connection, source };

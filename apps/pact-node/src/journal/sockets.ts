@@ -21,6 +21,8 @@ export interface SocketOptions {
   readonly source?: LocalEnd | undefined;
   /** Includes the handshake. */
   readonly connectSeconds: number;
+  /** Called if that time ends during the handshake. */
+  readonly onUnserved?: () => void;
   readonly signal?: AbortSignal | undefined;
   /** Called when the peer has accepted the TCP connection. */
   readonly onAccepted?: () => void;
@@ -54,10 +56,15 @@ export async function openSocket(url: URL, options: SocketOptions): Promise<Sock
     await once(socket, 'connect');
     return socket.on('error', () => undefined);
   };
-  const timer = setTimeout(giveUp, connectSeconds * 1_000);
+  let isAccepted = false;
+  const timer = setTimeout(() => {
+    if (isAccepted) options.onUnserved?.();
+    giveUp();
+  }, connectSeconds * 1_000);
   signal?.addEventListener('abort', giveUp);
   try {
     const plain = await (source === undefined ? dial({}) : dialFrom(source, host, dial));
+    isAccepted = true;
     options.onAccepted?.();
     if (!isSecure) return plain;
     const secure = (socket = startTls(plain, name, options));

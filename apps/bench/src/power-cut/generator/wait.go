@@ -126,7 +126,7 @@ func (n *node) insist(traced context.Context, job *job, r request) (received res
 			n.watch, err = n.connect(job, n.certificate, time.Second+2*patience)
 			if err == nil {
 				patience = time.Second
-			} else if errors.As(err, &unserved{}) {
+			} else if errors.As(err, &unserved{}) && errors.Is(err, context.DeadlineExceeded) {
 				patience = doubled(patience)
 			}
 		}
