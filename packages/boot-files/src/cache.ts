@@ -10,9 +10,8 @@ const ENTRY_BYTES = 8 * 1024;
 /** Forgets the least recently used values. It measures them again before each build: lru-cache would not see them grow. */
 export class Cache {
   readonly #bytesMax: number;
-  /** Each boot uses many values, and a number is cheaper to change than their order. */
-  readonly #values = new Map<string, { readonly value: Sized; lastUse: number }>();
-  #uses = 0;
+  /** The least recently used one comes first. */
+  readonly #values = new Map<string, Sized>();
   builds = 0;
 
   constructor(bytesMax: number) {
@@ -21,18 +20,19 @@ export class Cache {
 
   /** The key must determine the type of the value. */
   get<Value extends Sized>(key: string, build: () => Value): Value {
-    let entry = this.#values.get(key);
-    if (entry === undefined) {
+    let value = this.#values.get(key) as Value | undefined;
+    if (value === undefined) {
       this.#forgetOldest();
-      this.#values.set(key, (entry = { value: build(), lastUse: 0 }));
+      value = build();
       this.builds += 1;
     }
-    entry.lastUse = this.#uses += 1;
-    return entry.value as Value;
+    this.#values.delete(key);
+    this.#values.set(key, value);
+    return value;
   }
 
   find(key: string): Sized | undefined {
-    return this.#values.get(key)?.value;
+    return this.#values.get(key);
   }
 
   clear(): void {
@@ -41,16 +41,14 @@ export class Cache {
 
   get sizeBytes(): number {
     let sizeBytes = 0;
-    for (const { value } of this.#values.values()) sizeBytes += value.sizeBytes;
+    for (const value of this.#values.values()) sizeBytes += value.sizeBytes;
     return sizeBytes;
   }
 
   #forgetOldest(): void {
     let sizeBytes = this.sizeBytes + this.#values.size * ENTRY_BYTES;
-    const hasRoom = (): boolean => sizeBytes <= this.#bytesMax && this.#values.size < ENTRIES_MAX;
-    if (hasRoom()) return;
-    for (const [key, { value }] of [...this.#values].sort((a, b) => a[1].lastUse - b[1].lastUse)) {
-      if (hasRoom()) return;
+    for (const [key, value] of this.#values) {
+      if (sizeBytes <= this.#bytesMax && this.#values.size < ENTRIES_MAX) return;
       sizeBytes -= value.sizeBytes + ENTRY_BYTES;
       this.#values.delete(key);
     }
