@@ -146,8 +146,7 @@ export class GetRequest<Identity = unknown> implements HttpExchange {
 
 /** Returns the path of a URL without its query. */
 export function pathOf(url = '/'): string {
-  const query = url.indexOf('?');
-  return query < 0 ? url : url.slice(0, query);
+  return url.split('?', 1)[0] ?? '/';
 }
 
 /** Other work waits during a write, so a write must be small. */
