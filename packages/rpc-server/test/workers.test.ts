@@ -199,12 +199,12 @@ onLinux.each([
   ['the server', {}],
   ['a worker', { workers: IN_WORKER }],
 ])('%s does not count its own pause against the answer to a ping', async (_, options) => {
-  const { address } = await start({ ...options, keepAliveIntervalMs: 100, keepAliveTimeoutMs: 2_000 });
+  const { address } = await start({ ...options, keepAliveIntervalMs: 100, keepAliveTimeoutMs: 1_000 });
   const alive = session(address);
   // The answer is sent after this listener, and so after the timeout. A worker that ran meanwhile would rightly drop the client.
   alive.once('ping', () => {
     for (const pid of children()) process.kill(pid, 'SIGSTOP');
-    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2_500);
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1_500);
     for (const pid of children()) process.kill(pid, 'SIGCONT');
   });
   let pings = 0;
