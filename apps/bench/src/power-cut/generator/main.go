@@ -32,7 +32,7 @@ type job struct {
 	IsHybrid bool
 	// If set, each body is stored in this folder under the path of its request.
 	RecordTo string
-	// Collects garbage more often.
+	// Collects garbage more often, and uses only one core.
 	SavesMemory bool
 }
 
