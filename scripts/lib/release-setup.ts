@@ -2,7 +2,7 @@
 import { builtRelease } from './built-release.ts';
 
 /** Replace it with the tag of each new release. */
-export const NEWEST_RELEASE = '582bcc79';
+export const NEWEST_RELEASE = '0f9e2ae6';
 
 export function setup(): void {
   process.env['PACT_RELEASE_DIRECTORY'] = builtRelease(process.env['PACT_RELEASE'] ?? NEWEST_RELEASE);

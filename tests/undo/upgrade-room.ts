@@ -54,6 +54,12 @@ const EVERY_KIND = {
   unix_groups: { lab: { gid: 10_000, members: ['daemon'] } },
 } as Edit;
 
+/** Releases before 0.15.0 refuse these. */
+const NEWER_FILES = {
+  '/srv/seeded': { content: 'first\n', initial: true },
+  '/srv/joined': { lines: ['c=3'], part: 'site' },
+};
+
 /** A restart gives a unit another ID, and a new version of a path has another time. */
 const TRACES = `systemctl show --property=Id,InvocationID '*.service' '*.mount' | paste - - - | grep -v pact-node | sort
   find /etc /srv /mnt -path /etc/pact/state -prune -o -printf '%p %i %C@\\n'`;
@@ -102,13 +108,19 @@ export class UpgradeRoom {
     await node.run('systemctl start systemd-logind');
     const first = await recordOf(node);
 
+    const hasNewerFiles =
+      isEveryKind && readFileSync(join(this.#release, 'CHANGELOG.md'), 'utf8').includes('\n## 0.15.0\n');
     const entries: number[] = [];
     for (const layer of change.layers) {
       const declaration = isEveryKind ? EVERY_KIND : merged(editsOf([layer]));
       const values = {
         ...declaration,
         quality: undefined,
-        files: { ...declaration.files, '/srv/mark': { content: `${entries.length}` } },
+        files: {
+          ...declaration.files,
+          ...(hasNewerFiles && NEWER_FILES),
+          '/srv/mark': { content: `${entries.length}` },
+        },
       };
       entries.push(await trial.commit(values, [scope, '--force']));
       await trial.settled(!isEveryKind);

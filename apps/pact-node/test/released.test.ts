@@ -11,16 +11,17 @@ import { hostAt } from '../src/system/host.ts';
 import { folderWith } from './scratch.ts';
 
 const RELEASED = join(import.meta.dirname, 'released');
-const UNRELEASED: readonly unknown[] = [protocol.INITIAL, protocol.PART];
-const FORMATS = Object.values(protocol).filter(
-  (each) => typeof each === 'object' && 'lineOf' in each && !UNRELEASED.includes(each),
-);
+const UNKNOWN_FORMATS: Readonly<Record<string, readonly unknown[]>> = {
+  d3ee08e0: [protocol.INITIAL, protocol.PART],
+};
+const FORMATS = Object.values(protocol).filter((each) => typeof each === 'object' && 'lineOf' in each);
 
 describe.each(readdirSync(RELEASED))('the bundle and the records of %s', (release) => {
   const bytes = readFileSync(join(RELEASED, release, 'bundle'));
   const bundle = readBundle(bytes);
+  const formats = FORMATS.filter((each) => UNKNOWN_FORMATS[release]?.includes(each) !== true);
 
-  it.each(FORMATS as protocol.ItemFormat<object>[])('have the same lines of the type $type', (format) => {
+  it.each(formats as protocol.ItemFormat<object>[])('have the same lines of the type $type', (format) => {
     const items = format.all(bundle.items);
     expect(items).not.toEqual([]);
     for (const item of items) expect(format.lineOf(item, item)).toBe(item.line);
