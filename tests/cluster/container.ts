@@ -35,6 +35,7 @@ export class Container implements Machine {
   readonly #options: readonly string[];
   #nspawn: ChildProcess | undefined;
   #boots = 0;
+  #environment: NodeJS.ProcessEnv = ENVIRONMENT;
 
   /** At the first start, `directory` must have the folder `image`. `options` are for systemd-nspawn. */
   constructor(name: string, mac: string, directory: string, options: readonly string[] = []) {
@@ -43,6 +44,12 @@ export class Container implements Machine {
     this.#mac = mac;
     this.#directory = directory;
     this.consoleLog = join(directory, `${name}.log`);
+  }
+
+  /** Turns off the seccomp filter of systemd-nspawn, which pretends that the kernel has no audit support. */
+  withKernelAudit(): this {
+    this.#environment = { ...ENVIRONMENT, SYSTEMD_SECCOMP: '0' };
+    return this;
   }
 
   /** The children of systemd-nspawn. Once the container boots, its systemd is the only one. */
@@ -66,7 +73,7 @@ export class Container implements Machine {
       ...this.#options,
       '--boot',
     ];
-    this.#nspawn = startLogged(this.consoleLog, 'sh', args, { env: ENVIRONMENT });
+    this.#nspawn = startLogged(this.consoleLog, 'sh', args, { env: this.#environment });
     this.#nspawn.once('exit', (status) => {
       if (status !== REBOOT_STATUS) return;
       ip(`link delete ${name}`);

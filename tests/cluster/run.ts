@@ -48,7 +48,8 @@ const cluster: Cluster = {
   admin: new Admin(directory),
   machines: {
     ctl1: container('ctl1'),
-    cpu001: container('cpu001'),
+    // The checks of the vital signs use this node.
+    cpu001: container('cpu001').withKernelAudit(),
     cpu002: vm ?? container('cpu002'),
     cpu003: container('cpu003'),
   },

@@ -113,6 +113,35 @@ export const SIGNS: Checks = {
     await admin.run(`pact-journal unset files ${Object.keys(files).join(' ')} --node ${NODE} --wait`);
   },
 
+  async 'signs: logins are checked on a kernel with audit, and a probe that fails before a change is reported'(
+    cluster,
+  ) {
+    const { admin } = cluster;
+    await assertOn(cluster, [NODE], 'grep ^Seccomp: /proc/1/status | cut -f2', '0');
+    // With a limit in its unit, the probe also opens a terminal, for which Debian's sshd writes an audit record.
+    const path = '/etc/systemd/system/ssh.service.d/private.conf';
+    await admin.run(
+      commit(
+        NODE,
+        { files: { [path]: { content: '[Service]\nPrivateTmp=yes\n', restart: 'ssh' } } },
+        '--wait',
+      ),
+    );
+    assert.match(await admin.on(NODE, 'pact-node signs'), /^login:root$/mu);
+
+    await admin.on(
+      NODE,
+      "printf '#!/bin/sh\\necho broken client; exit 1\\n' >/usr/local/bin/ssh; chmod +x /usr/local/bin/ssh",
+    );
+    const warning = /login:root is not checked: the test login fails: broken client/u;
+    assert.match(await admin.on(NODE, 'pact-node signs 2>&1'), warning);
+    assert.match(await admin.on(NODE, 'pact-node check || :'), warning);
+    const output = await admin.run(roll({ files: { '/etc/unchecked': { content: '' } } }));
+    assert.match(output.slice(output.indexOf(': complete')), warning);
+    await admin.on(NODE, 'rm /usr/local/bin/ssh');
+    await admin.run(`pact-journal unset files /etc/unchecked ${path} --node ${NODE} --wait`);
+  },
+
   async 'signs: a loss after a commit shows until it is accepted, and a probe leaves no trace'(cluster) {
     const { admin } = cluster;
     await addAdministrator(cluster);

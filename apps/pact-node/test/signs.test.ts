@@ -10,6 +10,7 @@ import { recordSigns, type ChangeAhead } from '../src/signs/before.ts';
 import { addressesIn, endsShells } from '../src/signs/logins.ts';
 import { copyOfStack } from '../src/signs/pam.ts';
 import {
+  CannotProbe,
   INTENDED,
   lost,
   NO_ANSWER,
@@ -186,6 +187,44 @@ describe('vital signs', () => {
     node.seconds = 200;
     expect(await node.look()).toEqual(['unit:a lost by 10']);
   });
+});
+
+test('a wave names the signs whose probe fails before the change, or cannot run after it', async () => {
+  const sign = {
+    stamp: () => '',
+    words: () => ['', ''] as const,
+    check: () => Promise.reject(new CannotProbe('no room')),
+  };
+  const subjects = new Map<string, unknown>([
+    ['ada', new CannotProbe('refused')],
+    ['ignored', new CannotProbe('refused')],
+    ['root', true],
+  ]);
+  const table: SignTable = {
+    sudo: { ...sign, record: () => Promise.resolve(subjects) },
+    login: { ...sign, record: () => Promise.reject(new CannotProbe('the node has no ssh')) },
+  };
+  const header = { ...WAVE, ignoredSigns: ['sudo:ignored'] } as unknown as BundleHeader;
+  const node = { host: new ModelNode().host, bundle: { header, items: [], contents: new Map() } };
+  await recordSigns(table, node, {
+    origin: { since: 11, rollout: 10 },
+    changed: [],
+    differing: [],
+    takenBack: [],
+    undoneRollout: undefined,
+  });
+  for (const look of ['first', 'second'])
+    expect(
+      await checkSigns(table, node, { canWrite: true, undoes: undefined, accepts: [] }),
+      look,
+    ).toMatchObject({
+      missing: [],
+      unchecked: [
+        'logins are not checked: the node has no ssh',
+        'sudo:ada is not checked: refused',
+        'sudo:root is not checked: no room',
+      ],
+    });
 });
 
 test('the copy of a PAM stack keeps its mistakes, and runs no module with effects', () => {

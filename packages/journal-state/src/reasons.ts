@@ -76,6 +76,16 @@ export const nameIn = (problem: string): string => problem.split(': ', 1).join()
 
 export const isAbout = (problem: string, name: string): boolean => problem.startsWith(`${name}: `);
 
+const UNCHECKED = String.raw`(?:logins are|[a-z]+(?::\S+)? is) not checked`;
+const UNCHECKED_LINES = new RegExp(`^${UNCHECKED}.*`, 'gmu');
+
+/** Returns the warning about a vital sign, or a whole kind of them, that a node cannot check. */
+export const uncheckedLine = (name: string, reason: string): string =>
+  `${name === 'login' ? 'logins are' : `${name} is`} not checked: ${reason.replaceAll(/\s+/gu, ' ')}`;
+
+/** Returns those warnings from the output of a node. */
+export const uncheckedLinesIn = (output: string): readonly string[] => output.match(UNCHECKED_LINES) ?? [];
+
 /** A pattern for the words of a code, up to its detail. If `details` match the beginning of that, they are included. */
 function wordsPattern(code: ReasonCode, ...details: readonly string[]): string {
   const [start = '', end = ''] = WORDS[code].split('%');
@@ -133,7 +143,7 @@ function summaryPattern(): RegExp {
     '.+? before (?:this|the undone) change, and now (?:cannot|does not|is not)',
   );
   return new RegExp(
-    String.raw`^(?:(?:${alone.join('|')})(?=\n|$)|(?:${NAME_KINDS.join('|')}) .+?(?=: )(?:: (?:${ofItem.join('|')}))?|[a-z]+:\S+: (?:${WORDS.starting}|${lost}))`,
+    String.raw`^(?:${UNCHECKED}|(?:${alone.join('|')})(?=\n|$)|(?:${NAME_KINDS.join('|')}) .+?(?=: )(?:: (?:${ofItem.join('|')}))?|[a-z]+:\S+: (?:${WORDS.starting}|${lost}))`,
     'u',
   );
 }

@@ -25,7 +25,7 @@ export interface RolloutFailure {
 export interface RolloutStep {
   /** For `wave` and `reboot`: the boot that each node must end, in the order of the nodes that are not off. */
   readonly boots?: readonly string[];
-  /** For `undo`. */
+  /** For `undo`: the nodes that have failed. For `complete`: those that have passed, but could not check a vital sign. */
   readonly failures?: readonly RolloutFailure[];
   /** The entry that has started the rollout. */
   readonly id: number;

@@ -14,6 +14,8 @@ export interface Difference {
 
 export interface RunOutcome {
   readonly differences: readonly Difference[];
+  /** One line for each vital sign that the node could not check in the current rollout. */
+  readonly uncheckedSigns?: readonly string[];
   /** Another run can soon have another result. */
   readonly isPending: boolean;
   /** A unit has started a moment ago. */

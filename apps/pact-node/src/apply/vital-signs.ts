@@ -130,6 +130,7 @@ export async function withSigns(
   return {
     ...outcome,
     differences: [...items.filter(isCause), ...signs, ...items.filter((each) => !isCause(each))],
+    uncheckedSigns: verdict.unchecked,
     isPending: outcome.isPending || missing.length > 0,
     rolloutUnits: { started: started.filter(isWatched), named: named.filter(isWatched) },
   };

@@ -1,8 +1,10 @@
 /** The command check: lists what will not work on this system. It needs no configuration, and changes nothing. */
 import { getFips } from 'node:crypto';
-import { accessSync, constants, existsSync } from 'node:fs';
+import { accessSync, constants, existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { decodeHeader, encodeHeader } from '@pact-journal/boot-files/internal/protocol';
 import { readGpus, readText } from '@pact-journal/host-capture/internal/readers';
+import { loadStored } from '../bundle/store.ts';
 import type { Invocation } from '../invocation.ts';
 import { KEYS_FOLDER } from '../kinds/accounts/logins.ts';
 import { hasSshd, readSshd, settingOf } from '../kinds/accounts/sshd.ts';
@@ -12,6 +14,9 @@ import { inside } from '../kinds/packages/manager.ts';
 import { managerOf } from '../kinds/packages/managers.ts';
 import { messageOf, print } from '../messages.ts';
 import { readSettings } from '../settings.ts';
+import { hasSigns, readSigns } from '../signs/before.ts';
+import { uncheckedLines } from '../signs/sign.ts';
+import { SIGNS } from '../signs/table.ts';
 import { statOf } from '../system/files.ts';
 import type { Host } from '../system/host.ts';
 import { isRunning, showUnits } from '../units/systemd.ts';
@@ -120,6 +125,23 @@ const CHECKS: Readonly<Record<string, (host: Host, invocation: Invocation) => Fi
           !settingOf(sshd.settings, 'authorizedkeysfile').includes(KEYS_FOLDER) &&
           `sshd does not read declared keys: add ${KEYS_FOLDER}/%u to AuthorizedKeysFile in ${first?.file ?? '/etc/ssh/sshd_config'}`,
       ];
+    },
+
+    async signs(host) {
+      if (!hasSigns(host)) return [];
+      const bundle = loadStored(host)?.bundle ?? {
+        header: decodeHeader(encodeHeader({})).header,
+        items: [],
+        contents: new Map(),
+      };
+      // Before the first run, the node has no folder for the files of a probe.
+      const run = mkdtempSync(`${host.run}-check-`);
+      try {
+        const { unchecked } = await readSigns(SIGNS, { host: { ...host, run }, bundle }, ['user root']);
+        return uncheckedLines(unchecked);
+      } finally {
+        rmSync(run, { recursive: true, force: true });
+      }
     },
 
     async packages(host) {

@@ -1,8 +1,9 @@
 /** The command signs. */
 import { loadStored } from '../bundle/store.ts';
 import type { Invocation } from '../invocation.ts';
-import { ExitError, print } from '../messages.ts';
+import { ExitError, print, say } from '../messages.ts';
 import { hasSigns, readSigns } from '../signs/before.ts';
+import { uncheckedLines } from '../signs/sign.ts';
 import { SIGNS } from '../signs/table.ts';
 
 export async function commandSigns({ host }: Invocation): Promise<number> {
@@ -10,6 +11,8 @@ export async function commandSigns({ host }: Invocation): Promise<number> {
   const bundle = loadStored(host)?.bundle;
   if (bundle === undefined) throw new ExitError(3, 'this node has no configuration yet: run pact-node apply');
   // As before a change of an account, the node tries all that it can.
-  print([...(await readSigns(SIGNS, { host, bundle }, ['user root'])).keys()].join('\n'));
+  const { working, unchecked } = await readSigns(SIGNS, { host, bundle }, ['user root']);
+  print([...working.keys()].join('\n'));
+  for (const line of uncheckedLines(unchecked)) say(line);
   return 0;
 }

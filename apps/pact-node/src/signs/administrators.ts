@@ -52,6 +52,8 @@ export const isLocked = (reading: SignReading, user: string, hadShell = true): b
 export interface SudoResult {
   /** A rule lets the user run any command. */
   readonly isAllowed: boolean;
+  /** sudo has failed or timed out before it applied its rules. */
+  readonly isUndecided: boolean;
   readonly loss: Loss | undefined;
 }
 
@@ -79,10 +81,12 @@ async function runSudo(reading: SignReading, user: string): Promise<SudoResult> 
     args,
   });
   const isAllowed = stdout.includes('pact-allowed');
-  if (status === 0 || status === TIMED_OUT) return { isAllowed, loss: status === 0 ? undefined : NO_ANSWER };
+  if (status === 0 || status === TIMED_OUT)
+    return { isAllowed, isUndecided: !isAllowed, loss: status === 0 ? undefined : NO_ANSWER };
   const message = /^sudo: (?!unable to (?:resolve|send))(.*)/mu.exec(output)?.[1];
   return {
     isAllowed,
+    isUndecided: !isAllowed && (message !== undefined || status > 1),
     loss: lost(missingModuleIn(log) ?? message ?? (isAllowed ? 'sudo fails' : 'no rule allows it')),
   };
 }
@@ -106,7 +110,10 @@ export const isAboutAccess = ({ changed }: SignReading): boolean =>
   );
 
 /** Those that the change names come first. */
-export const administrators = cached(async (reading: SignReading): Promise<readonly string[]> => {
+async function findAdministrators(
+  reading: SignReading,
+  includesUndecided: boolean,
+): Promise<readonly string[]> {
   if (!reading.host.programs.has('sudo')) return [];
   const isNamed = (user: string): number =>
     Number([...reading.changed].some((each) => each.endsWith(` ${user}`) || each.endsWith(`/${user}`)));
@@ -115,11 +122,18 @@ export const administrators = cached(async (reading: SignReading): Promise<reado
   const found: string[] = [];
   for (let next = 0; next < Math.min(candidates.length, CANDIDATES_MAX) && found.length < most;) {
     const asked = candidates.slice(next, (next += most - found.length));
-    const allowed = await answersFor(
-      asked,
-      async (user) => (await trySudo(reading, user)).isAllowed || undefined,
-    );
+    const allowed = await answersFor(asked, async (user) => {
+      const { isAllowed, isUndecided } = await trySudo(reading, user);
+      return isAllowed || (includesUndecided && isUndecided) || undefined;
+    });
     found.push(...allowed.keys());
   }
   return found;
-});
+}
+
+export const administrators = (reading: SignReading): Promise<readonly string[]> =>
+  findAdministrators(reading, false);
+
+/** Also returns the users about whom sudo could not decide, so that a failing probe does not hide them. */
+export const likelyAdministrators = (reading: SignReading): Promise<readonly string[]> =>
+  findAdministrators(reading, true);

@@ -8,9 +8,9 @@ import { bootId } from '../system/host.ts';
 import { loadSigns, saveSigns, type ExpectedSign, type SignMemory, type Wave } from './memory.ts';
 import {
   CannotProbe,
-  INTENDED,
   lost,
   STARTING,
+  uncheckedLines,
   type Loss,
   type SignReading,
   type SignTable,
@@ -25,6 +25,8 @@ export interface MissingSign {
 
 export interface SignVerdict {
   readonly missing: readonly MissingSign[];
+  /** One line for each sign that the node could not check in the current rollout. */
+  readonly unchecked: readonly string[];
   /** See `SignReading`. */
   readonly changed: readonly string[];
   /** During the healthy time of a wave: each other item that differs is a loss. */
@@ -69,7 +71,7 @@ async function findLosses(
   const failure = (error: unknown): Loss => {
     if (!(error instanceof CannotProbe)) return lost(messageOf(error));
     say(`cannot check a vital sign: ${error.message}`);
-    return INTENDED;
+    return { state: 'unchecked', cause: error.message };
   };
   return new Map(
     await Promise.all(due.map(async ([name, sign]) => [name, await check(sign).catch(failure)] as const)),
@@ -154,6 +156,7 @@ export async function checkSigns(
   );
   const losses = await confirmedLosses(table, node, memory, due);
   const signs = new Map(Object.entries(memory.signs));
+  const unchecked = { ...memory.unchecked };
   const missing: MissingSign[] = [];
   for (const [name, sign] of due) {
     const { kind, subject, state, origin } = sign;
@@ -165,7 +168,10 @@ export async function checkSigns(
     const isExcused = state === 'present' && loss?.state === 'elsewhere';
     if (loss === undefined) signs.set(name, { ...sign, state: 'present', origin: wave?.origin ?? origin });
     else if (loss.state === 'intended' || isExcused) signs.delete(name);
-    else {
+    else if (loss.state === 'unchecked') {
+      unchecked[name] = loss.cause;
+      signs.delete(name);
+    } else {
       const [before = '', after = ''] = table[kind]?.words(subject) ?? [];
       const change = origin.undoes === undefined || state === 'unread' ? 'this change' : 'the undone change';
       const sentence = isDown(loss)
@@ -179,6 +185,7 @@ export async function checkSigns(
   const next: SignMemory = {
     ...memory,
     signs: Object.fromEntries(signs),
+    unchecked,
     wave: wave && {
       ...wave,
       stamps,
@@ -189,6 +196,7 @@ export async function checkSigns(
   if (check.canWrite && !isDeepStrictEqual(JSON.parse(JSON.stringify(next)), stored)) saveSigns(host, next);
   return {
     missing,
+    unchecked: wave === undefined ? [] : uncheckedLines(unchecked),
     changed: memory.changed,
     // A node that has passed gets jobs, and their prologs can change files.
     wave: now < (wave?.ends ?? Infinity) - LOOK_SECONDS ? wave : undefined,

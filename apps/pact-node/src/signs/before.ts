@@ -5,7 +5,7 @@ import { messageOf, say } from '../messages.ts';
 import type { Origin } from '../state/records.ts';
 import { bootId, type Host } from '../system/host.ts';
 import { FORMAT, loadSigns, saveSigns, type ExpectedSign, type SignMemory } from './memory.ts';
-import type { SignReading, SignTable } from './sign.ts';
+import { CannotProbe, uncheckedLines, type SignReading, type SignTable } from './sign.ts';
 
 export interface ChangeAhead {
   readonly origin: Origin;
@@ -29,12 +29,15 @@ const TIMEOUT_MS = 10_000;
 /** An image has no signs, and the services of a boot wait for this program. */
 export const hasSigns = (host: Host): boolean => host.hasSystemd && host.isRoot && !host.isBooting;
 
-/** Returns what works now, by the names of the signs. */
+/** Returns what works now, and the reason for each sign that cannot be checked. The keys are the names of the signs. */
 export async function readSigns(
   table: SignTable,
   { host, bundle }: Pick<Scene, 'host' | 'bundle'>,
   changed: readonly string[] = [],
-): Promise<ReadonlyMap<string, Found>> {
+): Promise<{
+  readonly working: ReadonlyMap<string, Found>;
+  readonly unchecked: Readonly<Record<string, string>>;
+}> {
   const reading: SignReading = { host, bundle, changed: new Set(changed), timeoutMs: TIMEOUT_MS };
   const { ignoredSigns = [] } = bundle.header;
   const found = await Promise.all(
@@ -46,12 +49,17 @@ export async function readSigns(
           ([subject, facts]) => [signName(kind as SignKind, subject), { kind, subject, facts }] as const,
         );
       } catch (error) {
-        say(`cannot read the sign ${kind}: ${messageOf(error)}`);
-        return [];
+        return [[kind, { kind, subject: '', facts: new CannotProbe(messageOf(error)) }] as const];
       }
     }),
   );
-  return new Map(found.flat().filter(([name]) => !coversSign(ignoredSigns, name)));
+  const wanted = found.flat().filter(([name]) => !coversSign(ignoredSigns, name));
+  return {
+    working: new Map(wanted.filter(([, { facts }]) => !(facts instanceof CannotProbe))),
+    unchecked: Object.fromEntries(
+      wanted.flatMap(([name, { facts }]) => (facts instanceof CannotProbe ? [[name, facts.message]] : [])),
+    ),
+  };
 }
 
 /** Returns the signs of earlier changes that are missing. A change that takes back their cause must bring them back. */
@@ -98,7 +106,13 @@ export async function recordSigns(
     last && openSigns(last, change, isInWave && host.clock.uptime() < (last.wave.ends ?? Infinity)),
   );
   const keptChanges = signs.size > 0 || isInWave ? (last?.changed ?? []) : [];
-  for (const [name, found] of await readSigns(table, scene, change.changed)) {
+  const { working, unchecked: failing } = await readSigns(table, scene, change.changed);
+  // A sign that an earlier change has lost is still checked.
+  const unchecked = Object.fromEntries(
+    Object.entries(failing).filter(([name]) => !signs.has(name) && !acceptsLoss(bundle.header, name)),
+  );
+  for (const line of uncheckedLines(unchecked)) say(line);
+  for (const [name, found] of working) {
     const gainedAt = last && (name in last.signs ? last.signs[name]?.gainedAt : last.origin.since);
     // A way back can take away what its change has brought.
     if (gainedAt !== undefined && (takenBack.includes(gainedAt) || gainedAt >= undoneRollout))
@@ -111,6 +125,7 @@ export async function recordSigns(
     origin,
     changed: [...new Set([...keptChanges, ...change.changed])],
     signs: Object.fromEntries([...signs].filter(([name]) => !acceptsLoss(bundle.header, name))),
+    unchecked: { ...(isInWave && last.unchecked), ...unchecked },
     accepted: last?.accepted ?? {},
     boot: bootId(host),
     bootEnds: last?.boot === bootId(host) ? last?.bootEnds : undefined,

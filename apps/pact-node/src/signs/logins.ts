@@ -10,16 +10,16 @@ import { messageOf } from '../messages.ts';
 import { statOf } from '../system/files.ts';
 import { accessStamp, isMissing, readLocal } from './access-files.ts';
 import {
-  administrators,
+  likelyAdministrators,
   isAboutAccess,
   isLocked,
   isRedeclared,
   isRemoved,
   namedInSudoers,
 } from './administrators.ts';
-import { answersFor, INTENDED, lost, type Loss, type SignReading, type Sign } from './sign.ts';
-import { hasTraceOf, keyFilesOf, keysIn, readKeyFiles, runKeyCommand } from './ssh-keys.ts';
-import { offersKeyExchange, tryLogin } from './ssh-probe.ts';
+import { answersFor, CannotProbe, INTENDED, lost, type Loss, type SignReading, type Sign } from './sign.ts';
+import { hasTraceOf, keyFilesOf, keysIn, readKeyFiles, runKeyCommand, type KeyText } from './ssh-keys.ts';
+import { offersKeyExchange, tryLogin, type LoginResult } from './ssh-probe.ts';
 
 interface Login {
   readonly client: string;
@@ -125,15 +125,52 @@ function isClosed(reading: SignReading, user: string): boolean {
   );
 }
 
-const readKeys = async (
+async function readKeys(
   reading: SignReading,
   settings: SshdSettings,
   user: string,
   files: readonly string[],
-): Promise<string> =>
-  (await Promise.all([readKeyFiles(reading, user, files), runKeyCommand(reading, settings, user)])).join(
-    '\n',
-  );
+): Promise<KeyText> {
+  const sources = await Promise.all([
+    readKeyFiles(reading, user, files),
+    runKeyCommand(reading, settings, user),
+  ]);
+  return {
+    text: sources.map(({ text }) => text).join('\n'),
+    isIncomplete: sources.some(({ isIncomplete }) => isIncomplete),
+  };
+}
+
+/** Tries a user's login before a change. Returns undefined if neither a key nor a recent login shows that the user has access. */
+async function recordLogin(
+  reading: SignReading,
+  user: string,
+  clients: ReadonlyMap<string, string>,
+): Promise<Login | CannotProbe | undefined> {
+  const ofRoot = await askSshd(reading);
+  const settings = await (typeof ofRoot === 'string'
+    ? settingsFor(reading.host, user)
+    : settingsOf(reading, ofRoot, user));
+  const keyFiles = keyFilesOf(reading, settings, user);
+  const { text, isIncomplete } = await readKeys(reading, settings, user, keyFiles);
+  const keys = keysIn(text).slice(0, KEYS_MAX);
+  if (keys.length === 0 && !clients.has(user))
+    return isIncomplete ? new CannotProbe('the keys of the user cannot be read') : undefined;
+  if (typeof ofRoot === 'string') return new CannotProbe(ofRoot);
+  if (isForced(settings)) return new CannotProbe('sshd forces a command, which a probe must not run');
+  const known = clients.get(user) ?? clients.get('root');
+  const attempt = { user, client: known ?? ownAddress(), keys };
+  const works = ({ loss, acceptedKeys }: LoginResult): boolean =>
+    loss === undefined && (acceptedKeys.length > 0 || clients.has(user));
+  let result = await tryLogin(reading, settings, attempt);
+  // The second attempt collects the log of sshd, which names the cause.
+  if (!works(result) && result.loss?.state !== 'elsewhere')
+    result = await tryLogin({ ...reading, explains: true }, settings, attempt);
+  const { loss, complaint = 'sshd accepts none of the keys', acceptedKeys, programs = [] } = result;
+  return works(result)
+    ? { client: attempt.client, isGuessed: known === undefined, keyFiles, acceptedKeys, programs }
+    : new CannotProbe(`the test login fails: ${loss?.cause ?? complaint}`);
+}
 
 /** `text`: the files with the keys of the user. */
 async function compare(
@@ -162,31 +199,19 @@ export const loginSign: Sign<Login> = {
   words: (user) => [`${user} could log in`, 'cannot'],
   async record(reading) {
     if (!hasSshd(reading.host)) return new Map();
-    const [ofRoot, clients, others] = await Promise.all([
+    const [, clients, others] = await Promise.all([
       askSshd(reading),
       recentClients(reading),
-      isAboutAccess(reading) ? administrators(reading) : [],
+      isAboutAccess(reading) ? likelyAdministrators(reading) : [],
     ]);
-    if (typeof ofRoot === 'string') return new Map();
     const users = ['root', ...others];
     const affected = affectedUsers(reading, [...clients.keys()]).filter((user) => !users.includes(user));
-    const loginOf = async (user: string): Promise<Login | undefined> => {
-      const settings = await settingsOf(reading, ofRoot, user);
-      const keyFiles = keyFilesOf(reading, settings, user);
-      const keys = keysIn(await readKeys(reading, settings, user, keyFiles)).slice(0, KEYS_MAX);
-      // Without a key or a recent login, nothing shows that the user has a way in.
-      if ((keys.length === 0 && !clients.has(user)) || isForced(settings)) return undefined;
-      const known = clients.get(user) ?? clients.get('root');
-      const client = known ?? ownAddress();
-      const { loss, acceptedKeys, programs = [] } = await tryLogin(reading, settings, { user, client, keys });
-      const works = loss === undefined && (acceptedKeys.length > 0 || clients.has(user));
-      return works ? { client, isGuessed: known === undefined, keyFiles, acceptedKeys, programs } : undefined;
-    };
+    const loginOf = (user: string): ReturnType<typeof recordLogin> => recordLogin(reading, user, clients);
     const logins = await answersFor([...users, ...affected.slice(0, OTHER_USERS_MAX)], loginOf);
     // If root cannot log in, an administrator stands for all.
-    return logins.size > 0 || isAboutAccess(reading)
+    return [...logins.values()].some((login) => !(login instanceof CannotProbe)) || isAboutAccess(reading)
       ? logins
-      : answersFor(await administrators(reading), loginOf);
+      : new Map([...logins, ...(await answersFor(await likelyAdministrators(reading), loginOf))]);
   },
   async check(reading, user, before) {
     if (isClosed(reading, user)) return INTENDED;
@@ -194,7 +219,7 @@ export const loginSign: Sign<Login> = {
     if (typeof ofRoot === 'string') return lost(ofRoot);
     const settings = await settingsOf(reading, ofRoot, user);
     if (isForced(settings)) return lossIfForced(reading, user, before);
-    const text = await readKeys(reading, settings, user, [
+    const { text } = await readKeys(reading, settings, user, [
       ...new Set([...keyFilesOf(reading, settings, user), ...before.keyFiles]),
     ]);
     const loss = await compare(reading, settings, user, before, text);

@@ -8,10 +8,22 @@ import { cached } from '../scene.ts';
 import { accessStamp } from './access-files.ts';
 import { namedInSudoers } from './administrators.ts';
 import { mounted } from './mounts.ts';
-import { INTENDED, lost, NO_ANSWER, TIMED_OUT, type Loss, type SignReading, type Sign } from './sign.ts';
+import {
+  answersFor,
+  CannotProbe,
+  INTENDED,
+  lost,
+  NO_ANSWER,
+  TIMED_OUT,
+  type Loss,
+  type SignReading,
+  type Sign,
+} from './sign.ts';
 
 type Database = 'passwd' | 'group' | 'ahosts';
 
+/** The status of getent for an unknown name. */
+const NOT_FOUND = 2;
 const NAMES_MAX = 12;
 const SCANNED_BYTES_MAX = 65_536;
 const NOBODY = ['--reuid=65534', '--regid=65534', '--clear-groups'];
@@ -48,12 +60,14 @@ const lookupSign = (lookup: Lookup): Sign<{ readonly isLocal: boolean }> => ({
   words: (name) => [`the ${lookup.noun} ${name} was known`, 'is not'],
   async record(reading) {
     const names = [...new Set(await lookup.names(reading))].slice(0, NAMES_MAX);
-    const statuses = await Promise.all(names.map((name) => statusOf(reading, lookup.database, name, names)));
-    return new Map(
-      names
-        .filter((_, at) => statuses[at] === 0)
-        .map((name) => [name, { isLocal: lookup.isLocal(reading, name) }]),
-    );
+    return answersFor(names, async (name) => {
+      const status = await statusOf(reading, lookup.database, name, names);
+      if (status === 0) return { isLocal: lookup.isLocal(reading, name) };
+      if (status === NOT_FOUND) return undefined;
+      return new CannotProbe(
+        status === TIMED_OUT ? NO_ANSWER.cause : `getent has ended with status ${String(status)}`,
+      );
+    });
   },
   async check(reading, name, { isLocal }, all): Promise<Loss | undefined> {
     const status = await statusOf(reading, lookup.database, name, all);

@@ -24,6 +24,8 @@ export interface SignMemory {
   readonly changed: readonly string[];
   /** By their names. */
   readonly signs: Readonly<Record<string, ExpectedSign>>;
+  /** The reason for each sign or kind that the node could not check for this change. */
+  readonly unchecked?: Readonly<Record<string, string>> | undefined;
   /** The newest entry with which each loss was accepted. */
   readonly accepted: Readonly<Record<string, number>>;
   readonly boot: string | undefined;

@@ -5,6 +5,7 @@ import { cached } from '../scene.ts';
 import { readLines } from '../system/files.ts';
 import {
   answersFor,
+  CannotProbe,
   INTENDED,
   lastLineOf,
   lost,
@@ -51,7 +52,10 @@ export const mountSign: Sign<true> = {
   record: (reading) =>
     answersFor(
       wantedPoints(reading).filter((point) => mounted(reading).has(point)),
-      async (point) => (await ask(reading, point)) === undefined || undefined,
+      async (point) => {
+        const loss = await ask(reading, point);
+        return loss === undefined || new CannotProbe(loss.cause);
+      },
     ),
   async check(reading, point) {
     // The item of a changed mount reports its own problems.

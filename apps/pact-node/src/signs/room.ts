@@ -3,6 +3,7 @@
  */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { readText } from '@pact-journal/host-capture/internal/readers';
+import { withoutAudit } from './audit.ts';
 import { copyOfStack } from './pam.ts';
 import { limitsOfSessions } from './session-limits.ts';
 import { CannotProbe, lastLineOf, TIMED_OUT, type SignReading } from './sign.ts';
@@ -51,7 +52,7 @@ status=$?
 exit $status
 }`;
 
-/** Throws CannotProbe if the node cannot build the room. The scripts drop audit_write, so no audit record shows them. */
+/** Runs the script of a probe. Throws CannotProbe if the node cannot build the room. */
 export async function runInRoom(reading: SignReading, probe: RoomProbe): Promise<ProbeResult> {
   const { view } = await limitsOfSessions(reading);
   const [nsenter, ...options] = view;
@@ -68,10 +69,12 @@ export async function runInRoom(reading: SignReading, probe: RoomProbe): Promise
 }
 
 async function runWithView(
-  { host, timeoutMs, explains }: SignReading,
+  reading: SignReading,
   probe: RoomProbe,
   view: readonly string[],
 ): Promise<ProbeResult> {
+  const { host, timeoutMs, explains } = reading;
+  const prefix = (await limitsOfSessions(reading)).canAudit ? withoutAudit(host) : [];
   const missing = [...probe.programs, 'setpriv', 'systemd-socket-activate'].find(
     (name) => !host.programs.has(name),
   );
@@ -89,8 +92,18 @@ async function runWithView(
     for (const [name, text] of copyOfStack(host.root, probe.service))
       writeFileSync(`${folder}/pam/${name}`, text);
     const result = await host.programs.run(
-      'sh',
-      ['-c', ENTER, 'sh', folder, probe.hasOwnNetwork ? '--net' : '', view.join(' '), ...probe.args],
+      'env',
+      [
+        ...prefix,
+        'sh',
+        '-c',
+        ENTER,
+        'sh',
+        folder,
+        probe.hasOwnNetwork ? '--net' : '',
+        view.join(' '),
+        ...probe.args,
+      ],
       { timeoutMs },
     );
     if (result.status !== TIMED_OUT && !result.stdout.includes(ENTERED))

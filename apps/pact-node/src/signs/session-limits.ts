@@ -10,11 +10,14 @@ export interface SessionLimits {
   /** The command that enters the mounts of sshd. It is empty if they are ours. */
   readonly view: readonly string[];
   readonly gainsNoRights: boolean;
+  /** Without CAP_AUDIT_WRITE, real sessions can fail, and a probe must then fail too. */
+  readonly canAudit: boolean;
   /** Continues a list of capabilities for setpriv, as in `,-cap_0,-cap_1`. */
   readonly dropped: string;
 }
 
 const UNITS = ['ssh.service', 'sshd.service'];
+const CAP_AUDIT_WRITE = 29n;
 const CAPABILITIES = Array.from({ length: 64 }, (_, bit) => BigInt(bit));
 
 const statusOf = (pid: string): string => readText(`/proc/${pid}/status`) ?? '';
@@ -30,12 +33,13 @@ async function pidOfSshd(host: Host): Promise<string> {
 export const limitsOfSessions = cached(async ({ host }: SignReading): Promise<SessionLimits> => {
   const pid = await pidOfSshd(host);
   const [status, mounts] = [statusOf(pid), `/proc/${pid}/ns/mnt`];
-  if (status === '') return { view: [], gainsNoRights: false, dropped: '' };
+  if (status === '') return { view: [], gainsNoRights: false, canAudit: true, dropped: '' };
   const lacking = boundsIn(statusOf('self')) & ~boundsIn(status);
   return {
     view:
       targetOf(mounts) === targetOf('/proc/self/ns/mnt') ? [] : ['nsenter', `--mount=${mounts}`, '--wd=.'],
     gainsNoRights: /^NoNewPrivs:\s*1/mu.test(status),
+    canAudit: ((boundsIn(status) >> CAP_AUDIT_WRITE) & 1n) === 1n,
     dropped: CAPABILITIES.flatMap((bit) => ((lacking >> bit) & 1n ? `,-cap_${String(bit)}` : [])).join(''),
   };
 });

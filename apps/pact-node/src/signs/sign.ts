@@ -1,4 +1,5 @@
 /** A vital sign is something that works on a node. Its module asks the real programs, and knows nothing of rollouts or reports. */
+import { uncheckedLine } from '@pact-journal/boot-files/internal/protocol';
 import type { Bundle } from '../bundle/bundle.ts';
 import type { Host } from '../system/host.ts';
 
@@ -20,14 +21,15 @@ export interface Loss {
    * - `elsewhere`: it does not work, and the outage of another server can be the cause.
    * - `starting`: it can still come back by itself.
    * - `intended`: the change declares the loss, or it is normal.
+   * - `unchecked`: its probe can no longer run.
    */
-  readonly state: 'lost' | 'elsewhere' | 'starting' | 'intended';
+  readonly state: 'lost' | 'elsewhere' | 'starting' | 'intended' | 'unchecked';
   readonly cause: string;
   /** It also counts while the node waits for the reboot of a rollout. */
   readonly outlastsReboot?: boolean;
 }
 
-/** The node lacks what a probe needs, so the sign is unknown. */
+/** The state of a sign is unknown: its probe cannot run, or has already failed before the change. */
 export class CannotProbe extends Error {}
 
 export const lost = (cause: string): Loss => ({ state: 'lost', cause });
@@ -44,8 +46,8 @@ export interface Sign<Facts> {
   stamp(look: object): string | undefined;
   /** Returns the halves of "root could log in before this change, and now cannot". */
   words(subject: string): readonly [before: string, now: string];
-  /** Returns the subjects that work now. */
-  record(reading: SignReading): Promise<ReadonlyMap<string, Facts>>;
+  /** Returns the facts of each subject that works now, and the reason for each one that should work but fails its probe. */
+  record(reading: SignReading): Promise<ReadonlyMap<string, Facts | CannotProbe>>;
   /** Returns undefined if the subject still works. */
   check(
     reading: SignReading,
@@ -70,3 +72,10 @@ export async function answersFor<Answer>(
 }
 
 export const lastLineOf = (text: string): string => text.trim().split('\n').at(-1)?.trim() ?? '';
+
+/** Returns one line per unchecked sign. Logins come first, because a report can be truncated. */
+export const uncheckedLines = (reasons: Readonly<Record<string, string>> = {}): readonly string[] =>
+  Object.entries(reasons)
+    .map(([name, reason]) => uncheckedLine(name, reason))
+    .sort()
+    .sort((a, b) => Number(b.startsWith('login')) - Number(a.startsWith('login')));

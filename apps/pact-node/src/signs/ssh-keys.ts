@@ -4,8 +4,15 @@ import { dirname } from 'node:path';
 import { rowsOf } from '../kinds/accounts/database.ts';
 import { settingOf, type SshdSettings } from '../kinds/accounts/sshd.ts';
 import { avoids, mountPoints } from './access-files.ts';
-import type { SignReading } from './sign.ts';
+import { TIMED_OUT, type SignReading } from './sign.ts';
 
+export interface KeyText {
+  readonly text: string;
+  /** The source has timed out, or its program could not start, so keys can be missing. */
+  readonly isIncomplete: boolean;
+}
+
+const NO_KEYS: KeyText = { text: '', isIncomplete: false };
 const KEY = /(?:^|\s)((?:ssh|ecdsa|sk)-[\w@.-]+)[ \t]+(AAAA[\w+/]+=*)/gmu;
 
 function wordsFor({ host }: SignReading, user: string, setting: string): readonly string[] {
@@ -41,16 +48,19 @@ export async function runKeyCommand(
   reading: SignReading,
   settings: SshdSettings,
   user: string,
-): Promise<string> {
+): Promise<KeyText> {
   const command = settingOf(settings, 'authorizedkeyscommand');
   // Such a command needs the key of the client, or has words that only sshd can split.
-  if (!hasKeyCommand(settings) || /%[^%huU]|["'\\]/u.test(command)) return '';
+  if (!hasKeyCommand(settings) || /%[^%huU]|["'\\]/u.test(command)) return NO_KEYS;
   const words = wordsFor(reading, user, command.includes(' ') ? command : `${command} %u`);
   const runner = wordsFor(reading, user, settingOf(settings, 'authorizedkeyscommanduser')).join(' ');
   const [, , uid, gid = ''] = rowsOf(reading.host, 'passwd').get(runner) ?? [];
-  if (uid === undefined || !isOnlyRoots(words[0] ?? '')) return '';
+  if (uid === undefined || !isOnlyRoots(words[0] ?? '')) return NO_KEYS;
   const args = [`--reuid=${uid}`, `--regid=${gid}`, '--init-groups', '--', ...words];
-  return (await reading.host.programs.run('setpriv', args, { timeoutMs: reading.timeoutMs })).stdout;
+  const { status, stdout } = await reading.host.programs.run('setpriv', args, {
+    timeoutMs: reading.timeoutMs,
+  });
+  return { text: stdout, isIncomplete: status >= TIMED_OUT };
 }
 
 /** Returns the lines that are no comments. A home can hang, so another process reads them, with the rights of the user. */
@@ -58,13 +68,17 @@ export async function readKeyFiles(
   { host, timeoutMs }: SignReading,
   user: string,
   paths: readonly string[],
-): Promise<string> {
+): Promise<KeyText> {
   const [, , uid = '', gid = ''] = rowsOf(host, 'passwd').get(user) ?? [];
   const asUser = [`--reuid=${uid}`, `--regid=${gid}`, '--clear-groups'];
-  const { stdout } = await host.programs.run('setpriv', [...asUser, 'head', '-c', '100000', '--', ...paths], {
-    timeoutMs,
-  });
-  return stdout.replaceAll(/^[ \t]*#.*/gmu, '');
+  const { status, stdout } = await host.programs.run(
+    'setpriv',
+    [...asUser, 'head', '-c', '100000', '--', ...paths],
+    {
+      timeoutMs,
+    },
+  );
+  return { text: stdout.replaceAll(/^[ \t]*#.*/gmu, ''), isIncomplete: status >= TIMED_OUT };
 }
 
 /** Returns each key as its type and its data. */

@@ -44,7 +44,7 @@ const SCRIPT = [
   // The startup files in /etc run, and must not write to the disks.
   'while read -r point; do mount -n -c -o remount,bind,ro none "$point"; done <disks 2>/dev/null',
   '{ systemd-socket-activate --accept --inetd -l "$port" nsenter --net=/proc/1/fd/9 \\',
-  'setpriv --no-new-privs --bounding-set=-audit_write$dropped "$@" 2>&1 & } | {',
+  'setpriv --no-new-privs ${dropped:+--bounding-set=${dropped#,}} "$@" 2>&1 & } | {',
   'read -r _ || exit',
   'read -r command <command',
   'ssh -v $tty -F /dev/null -o BatchMode=yes -o IdentitiesOnly=yes -o IdentityAgent=none -o StrictHostKeyChecking=no \\',

@@ -7,10 +7,11 @@ import {
   isLocked,
   isRedeclared,
   isRemoved,
+  likelyAdministrators,
   namedInSudoers,
   trySudo,
 } from './administrators.ts';
-import { answersFor, INTENDED, lost, type Loss, type Sign, type SignReading } from './sign.ts';
+import { answersFor, CannotProbe, INTENDED, lost, type Loss, type Sign, type SignReading } from './sign.ts';
 
 /** One lost line of a site file can end the declarations of all administrators. `all` had the sign before the change. */
 async function declaredLoss(reading: SignReading, all: readonly string[]): Promise<Loss> {
@@ -25,11 +26,13 @@ export const sudoSign: Sign<boolean> = {
   words: (user) => [`${user} could use sudo`, 'cannot'],
   async record(reading) {
     if (!reading.host.programs.has('sudo')) return new Map();
-    const others = await administrators(reading);
+    const others = await likelyAdministrators(reading);
     const users = isAboutAccess(reading) || others.length === 0 ? ['root', ...others] : others;
-    return answersFor(users, async (user) =>
-      (await trySudo(reading, user)).loss === undefined ? hasShell(reading, user) : undefined,
-    );
+    return answersFor(users, async (user) => {
+      const { isAllowed, isUndecided, loss } = await trySudo(reading, user);
+      if (loss === undefined) return hasShell(reading, user);
+      return isAllowed || isUndecided ? new CannotProbe(`the test command fails: ${loss.cause}`) : undefined;
+    });
   },
   async check(reading, user, hadShell, all) {
     if (reading.changed.has('package sudo') && !reading.host.programs.has('sudo')) return INTENDED;

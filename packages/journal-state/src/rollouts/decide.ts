@@ -1,6 +1,5 @@
 /** Decides how far the nodes of a rollout are, and what its next step is. The leader calls this about once a second. */
 import { foldNames } from '../parse/fold-names.ts';
-import { textOf } from '../reasons.ts';
 import { toEnd, type Steps } from '../steps.ts';
 import { timestampToMs } from '../timestamp.ts';
 import type { ComputeNodeId, JournalCommand } from '../types.ts';
@@ -64,7 +63,7 @@ const BUSY_MS_MAX = 15_000;
 const UNSURE_SHARE = 0.01;
 
 /** The output of a subscriber. */
-export const CANNOT_TAKE_PART = textOf({ code: 'subscriber' });
+export const CANNOT_TAKE_PART = 'cannot take part without pact-node: needs reboot';
 export const NOT_REBOOTED = 'was not rebooted';
 const ONLY_SUBSCRIBERS =
   'no node can try the change without pact-node: commit it without --rollout, and remove required_rollout if the policy has it';
@@ -134,7 +133,10 @@ export function* decisionSteps(rollout: ActiveRollout, facts: RolloutFacts): Ste
     return take({ failures: late, reason, step: 'undo' });
   }
   if (isChecking || typeof next === 'string') return wait(waitsFor);
-  if (next === undefined) return take({ step: 'complete' });
+  if (next === undefined) {
+    const unchecked = failuresIn(nodes, ['passed']).filter(({ output }) => output !== '');
+    return take({ ...(unchecked.length > 0 && { failures: unchecked }), step: 'complete' });
+  }
   const [most = 1] = waveSizes(plan.waves, nodes.size);
   const ready = facts.trials
     ? yield* facts.trials.limit(next.connected, reached.keys(), most)

@@ -179,6 +179,8 @@ export class RolloutQueries {
         state: wasOff ? 'off' : 'passed',
         output: wasOff && start.plan.reboot ? NOT_REBOOTED : '',
       });
+    for (const { nodes: warned, output } of last?.step === 'complete' ? (last.failures ?? []) : [])
+      for (const nodeId of warned) ended.set(nodeId, { state: 'passed', output });
     const later = waveSizes(start.plan.waves, nodes.size).filter(
       (size) => size > (active?.reached.size ?? Infinity),
     );

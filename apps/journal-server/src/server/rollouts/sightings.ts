@@ -1,5 +1,5 @@
 /** Collects from all members when they have seen each node, and what it says about its rollout. */
-import { decodeCheck } from '@pact-journal/boot-files/internal/protocol';
+import { decodeCheck, uncheckedLinesIn } from '@pact-journal/boot-files/internal/protocol';
 import { journal } from '@pact-journal/journal-proto';
 import { OUTPUT_LENGTH_MAX, type Sighting } from '@pact-journal/journal-state/internal/rollouts';
 import type { ChangeWaits } from '../boots/change-waits.ts';
@@ -29,6 +29,16 @@ export function ownFollowers(
   return { groups: [...groups.values()], subscribers };
 }
 
+/** Carries the unchecked vital signs of a rollout forward, because a diskless node forgets them when it reboots. */
+function withEarlierWarnings(check: Sighting['check'], earlier: Sighting['check']): Sighting['check'] {
+  const warnings = uncheckedLinesIn(earlier?.output ?? '');
+  if (earlier === undefined || warnings.length === 0) return check;
+  const now = check ?? { rollout: earlier.rollout, state: 'checking', output: 'applies the change' };
+  if (now.rollout !== earlier.rollout || now.state === 'failed' || uncheckedLinesIn(now.output).length > 0)
+    return now;
+  return { ...now, output: [now.output, ...warnings].join('\n').trim().slice(0, OUTPUT_LENGTH_MAX) };
+}
+
 /** Adds the present contacts of all members to `known`, and returns the nodes that only subscribe. A member that does not answer adds none. */
 export async function updateSightings(
   known: Map<string, Sighting>,
@@ -54,7 +64,7 @@ export async function updateSightings(
       const seenMs = Math.max(atMs - unseenSeconds * 1000, earlier?.seenMs ?? -Infinity);
       known.set(nodeId, {
         seenMs,
-        check: hasFailed ? earlier.check : check,
+        check: hasFailed ? earlier.check : withEarlierWarnings(check, earlier?.check),
         boot: boots?.[at] ?? earlier?.boot,
       });
     }

@@ -127,7 +127,7 @@ export class FailureOutputs {
     const state = this.#options.journal();
     const end = state.rollouts.endOf(id);
     const last = end === undefined ? undefined : state.entry(entrySeq(end))?.rollout;
-    return last?.step === 'undo' ? (last.failures ?? []) : [];
+    return last?.step === 'undo' || last?.step === 'complete' ? (last.failures ?? []) : [];
   }
 
   /** Returns the outputs, or why they are missing. */

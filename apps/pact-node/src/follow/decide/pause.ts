@@ -44,7 +44,9 @@ export function pauseWith(turn: Turn, check: WaveCheck, untilIdle = false): Foll
   // An undo cannot be undone, so the node tries again.
   const triesAgain = check.state === 'failed' && rollout === undefined;
   const failure = { code: 'failed', detail: check.text.replaceAll('\n', ' ') } as const;
-  const { state: verdict, text: output } = triesAgain ? checking('') : check;
+  const { state: verdict, text } = triesAgain ? checking('') : check;
+  const warnings = verdict === 'failed' ? [] : (state.outcome?.uncheckedSigns ?? []);
+  const output = [text, ...warnings].filter((line) => line !== '').join('\n');
   const progress = {
     ...progressOf(turn, triesAgain ? [{ since: id, name: 'reboot', reason: failure }] : []),
     check: { rollout: id, state: verdict, output },
