@@ -9,8 +9,22 @@ import { fail, root, scriptArgs } from './lib/workspace.mjs';
 import { findProblems } from './surface/check.ts';
 import { collectSurface } from './surface/collect.ts';
 import { parseExceptions } from './surface/exceptions.ts';
-import { findDeprecatedImports, findInternalExports, parseInternalNames } from './surface/internal-names.ts';
-import { readReleases, withRelease, writeReleases, type Release, type Surface } from './surface/records.ts';
+import {
+  findDeprecatedImports,
+  findInternalBreaks,
+  findInternalExports,
+  parseInternalNames,
+} from './surface/internal-names.ts';
+import {
+  readLineRecords,
+  readReleases,
+  withRelease,
+  writeLineRecords,
+  writeReleases,
+  type Release,
+  type Surface,
+} from './surface/records.ts';
+import { internalLines } from './surface/types/exports.ts';
 
 const folder = join(root, 'surface');
 const [action, name = '', checkout, ...surplus] = scriptArgs();
@@ -22,6 +36,10 @@ process.once('exit', () => rmSync(scratch, { recursive: true, force: true }));
 
 const releases = readReleases(folder);
 const { sources, ...surface } = collectSurface(realpathSync(checkout ?? root), scratch);
+const internal = parseInternalNames(readFileSync(join(folder, 'internal-names.txt'), 'utf8'));
+const internalFolder = join(folder, 'internal');
+const internalRecords = readLineRecords(internalFolder);
+const internalToday = new Set(internalLines(sources, internal));
 if (action === undefined) {
   check(releases, surface);
   console.log(`the public surface of ${releases.map((each) => each.name).join(', ')} is unbroken`);
@@ -33,18 +51,22 @@ if (action === undefined) {
       surface,
     );
   writeReleases(folder, withRelease(releases, { name, ...surface }));
+  writeLineRecords(internalFolder, withRelease(internalRecords, { name, lines: internalToday }));
   console.log(`recorded ${name}: ${String(surface.lines.size)} lines and the proto files`);
 }
 
 function check(against: readonly Release[], today: Surface): void {
   const exceptions = parseExceptions(readFileSync(join(folder, 'exceptions.txt'), 'utf8'));
-  const internal = parseInternalNames(readFileSync(join(folder, 'internal-names.txt'), 'utf8'));
   const files = globSync('{apps,packages,scripts}/**/*.{ts,tsx,mjs,cjs}', {
     cwd: root,
     exclude: (path) => /(?:^|\/)(?:node_modules|dist)$/u.test(path),
   });
   const problems = [
     ...findProblems(against, today, exceptions),
+    ...findInternalBreaks(
+      internalRecords.filter((each) => each.name !== name),
+      internalToday,
+    ),
     ...findInternalExports(sources, internal),
     ...files.flatMap((file) => findDeprecatedImports(file, readFileSync(join(root, file), 'utf8'), internal)),
   ];

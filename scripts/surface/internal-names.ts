@@ -3,10 +3,18 @@ import { posix } from 'node:path';
 import ts from 'typescript';
 import { DEPRECATED_INTERNALS, specifiersIn } from '../lib/deprecated-internals.ts';
 import { hasFlag, isDeprecatedInternal, isInternal, original, type Sources } from './sources.ts';
+import type { LineRecord } from './records.ts';
+import { findBreaks } from './types/compare.ts';
 
 /** Returns the lines of `surface/internal-names.txt`, such as `utilities reasonOf`. */
 export const parseInternalNames = (text: string): ReadonlySet<string> =>
   new Set(text.split('\n').filter((line) => /^\w/u.test(line)));
+
+/** Returns one text for each recorded type or member of a deprecated internal name that today's lines break. */
+export const findInternalBreaks = (records: readonly LineRecord[], today: ReadonlySet<string>): string[] =>
+  records.flatMap(({ name, lines }) =>
+    findBreaks(lines, today).map(({ line, reason }) => `${name} ${line}\n    ${reason}`),
+  );
 
 export function findInternalExports(
   { program, entryPoints }: Sources,

@@ -17,8 +17,19 @@ export interface Release extends Surface {
 
 const DROPPED = '- ';
 
+export type LineRecord = Omit<Release, 'image'>;
+
+const stemOf = (folder: string, name: string, at: number): string =>
+  join(folder, `${String(at + 1).padStart(2, '0')}-${name}`);
+
 /** Returns the whole surface of each release, oldest first. */
-export function readReleases(folder: string): Release[] {
+export const readReleases = (folder: string): Release[] =>
+  readLineRecords(folder).map((record, at) => ({
+    ...record,
+    image: `${stemOf(folder, record.name, at)}.binpb`,
+  }));
+
+export function readLineRecords(folder: string): LineRecord[] {
   const files = readdirSync(folder).filter((file) => /^\d+-.+\.txt$/u.test(file));
   const lines = new Set<string>();
   return files.sort().map((file) => {
@@ -27,12 +38,12 @@ export function readReleases(folder: string): Release[] {
       else if (line !== '') lines.add(line);
     }
     const stem = file.replace(/\.txt$/u, '');
-    return { name: stem.replace(/^\d+-/u, ''), lines: new Set(lines), image: join(folder, `${stem}.binpb`) };
+    return { name: stem.replace(/^\d+-/u, ''), lines: new Set(lines) };
   });
 }
 
 /** Returns the releases with `release` in the place of its namesake, or at the end. */
-export function withRelease(releases: readonly Release[], release: Release): Release[] {
+export function withRelease<Each extends LineRecord>(releases: readonly Each[], release: Each): Each[] {
   const isKnown = releases.some(({ name }) => name === release.name);
   return isKnown
     ? releases.map((each) => (each.name === release.name ? release : each))
@@ -40,12 +51,19 @@ export function withRelease(releases: readonly Release[], release: Release): Rel
 }
 
 export function writeReleases(folder: string, releases: readonly Release[]): void {
-  releases.forEach(({ name, lines, image }, at) => {
+  writeLineRecords(folder, releases);
+  releases.forEach(({ name, image }, at) => {
+    const target = `${stemOf(folder, name, at)}.binpb`;
+    if (image !== target) copyFileSync(image, target);
+  });
+}
+
+export function writeLineRecords(folder: string, releases: readonly LineRecord[]): void {
+  releases.forEach(({ name, lines }, at) => {
     const previous = releases[at - 1]?.lines ?? new Set<string>();
     const added = [...lines].filter((line) => !previous.has(line));
     const dropped = [...previous].filter((line) => !lines.has(line)).map((line) => DROPPED + line);
-    const stem = join(folder, `${String(at + 1).padStart(2, '0')}-${name}`);
+    const stem = stemOf(folder, name, at);
     writeFileSync(`${stem}.txt`, [...added.sort(), ...dropped.sort()].map((line) => `${line}\n`).join(''));
-    if (image !== `${stem}.binpb`) copyFileSync(image, `${stem}.binpb`);
   });
 }

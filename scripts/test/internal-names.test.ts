@@ -3,23 +3,27 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import ts from 'typescript';
 import { expect, onTestFinished, test } from 'vitest';
-import { findDeprecatedImports, findInternalExports } from '../surface/internal-names.ts';
+import { findDeprecatedImports, findInternalBreaks, findInternalExports } from '../surface/internal-names.ts';
+import type { Sources } from '../surface/sources.ts';
+import { internalLines } from '../surface/types/exports.ts';
 
 const RECORDED = new Set(['a old']);
 
-function exportProblems(index: string, deprecated: string): string[] {
+function sourcesOf(index: string, deprecated: string, declarations: string): Sources {
   const folder = mkdtempSync(join(tmpdir(), 'pact-internal-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   mkdirSync(join(folder, 'src'));
   const entry = join(folder, 'src/index.ts');
   writeFileSync(entry, `export * from './deprecated-internals';\n${index}`);
   writeFileSync(join(folder, 'src/deprecated-internals.ts'), `export { ${deprecated} } from './b';`);
-  writeFileSync(
-    join(folder, 'src/b.ts'),
-    'export const old = 1, plain = 2;\n/** @internal */\nexport const tagged = 3;',
-  );
+  writeFileSync(join(folder, 'src/b.ts'), declarations);
   const program = ts.createProgram([entry], { noLib: true, types: [] });
-  const problems = findInternalExports({ program, entryPoints: new Map([['a', entry]]) }, RECORDED);
+  return { program, entryPoints: new Map([['a', entry]]) };
+}
+
+function exportProblems(index: string, deprecated: string): string[] {
+  const declarations = 'export const old = 1, plain = 2;\n/** @internal */\nexport const tagged = 3;';
+  const problems = findInternalExports(sourcesOf(index, deprecated, declarations), RECORDED);
   return problems.map((problem) => problem.split('\n')[0] ?? '');
 }
 
@@ -45,4 +49,19 @@ test.each([
   expect(findDeprecatedImports('packages/a/test/a.ts', `${start} '${target}';`, RECORDED)).toHaveLength(
     count,
   );
+});
+
+test.each([
+  ['interface old { a?: string; b?: string }', 'interface old { a?: string }', 1],
+  ["const old = 'text';", "const old: string = 'text';", 1],
+  [
+    'interface B { a: string }\nexport declare const old: B;',
+    'interface B { a: number }\nexport declare const old: B;',
+    1,
+  ],
+  ['interface old { a?: string }', 'interface old { a?: string; b?: string }', 0],
+])('a deprecated internal name keeps its type and members: %j to %j', (before, after, count) => {
+  const linesOf = (text: string) =>
+    new Set(internalLines(sourcesOf('', 'old', `/** @internal */\nexport ${text}`), RECORDED));
+  expect(findInternalBreaks([{ name: 'one', lines: linesOf(before) }], linesOf(after))).toHaveLength(count);
 });

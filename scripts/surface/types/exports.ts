@@ -7,28 +7,52 @@ interface Export {
   /** For example `raft-core/testing:MemoryLog`. */
   readonly name: string;
   readonly symbol: ts.Symbol;
+  readonly isPublic: boolean;
 }
 
-export function exportLines({ program, entryPoints }: Sources): string[] {
+function allExports({ program, entryPoints }: Sources): Export[] {
   const checker = program.getTypeChecker();
   const exportsOf = (module: ts.Symbol | undefined, prefix: string): Export[] =>
     (module === undefined ? [] : checker.getExportsOfModule(module)).flatMap((exported) => {
       const [name, symbol] = [prefix + exported.name, original(checker, exported)];
-      if (isInternal(checker, exported) || isDeprecatedInternal(exported)) return [];
-      return hasFlag(symbol, ts.SymbolFlags.Module) ? exportsOf(symbol, `${name}.`) : [{ name, symbol }];
+      const isPublic = !isInternal(checker, exported) && !isDeprecatedInternal(exported);
+      return isPublic && hasFlag(symbol, ts.SymbolFlags.Module)
+        ? exportsOf(symbol, `${name}.`)
+        : [{ name, symbol, isPublic }];
     });
   const all = [...entryPoints].flatMap(([entry, file]) => {
     const source = program.getSourceFile(file);
     if (source === undefined) throw new Error(`the entry point ${entry} has no source: ${file} is missing`);
     return exportsOf(checker.getSymbolAtLocation(source), `${entry}:`);
   });
-  all.sort((left, right) => rank(left) - rank(right) || (left.name < right.name ? -1 : 1));
+  return all.sort((left, right) => rank(left) - rank(right) || (left.name < right.name ? -1 : 1));
+}
 
-  const writer = new TypeWriter(checker);
+function linesOf(writer: TypeWriter, all: readonly Export[]): string[] {
   for (const { name, symbol } of all) if (hasFlag(symbol, ts.SymbolFlags.Type)) writer.addType(name, symbol);
   for (const { name, symbol } of all)
     if (hasFlag(symbol, ts.SymbolFlags.Value)) writer.addValue(name, symbol);
-  return [...[...entryPoints.keys()].map((entry) => `entry ${entry}`), ...writer.finish()];
+  return writer.finish();
+}
+
+export function exportLines(sources: Sources): string[] {
+  const lines = linesOf(
+    new TypeWriter(sources.program.getTypeChecker()),
+    allExports(sources).filter(({ isPublic }) => isPublic),
+  );
+  return [...[...sources.entryPoints.keys()].map((entry) => `entry ${entry}`), ...lines];
+}
+
+/** Describes the deprecated internal names with their members. `names` has the lines of `surface/internal-names.txt`. */
+export function internalLines(sources: Sources, names: ReadonlySet<string>): string[] {
+  const all = allExports(sources);
+  const writer = new TypeWriter(sources.program.getTypeChecker(), true);
+  for (const { name, symbol, isPublic } of all)
+    if (isPublic && hasFlag(symbol, ts.SymbolFlags.Type)) writer.addReference(name, symbol);
+  return linesOf(
+    writer,
+    all.filter(({ name }) => names.has(name.replace(':', ' '))),
+  );
 }
 
 /** A type can have several names. The name with the lowest rank gets the lines, and the others refer to it. */

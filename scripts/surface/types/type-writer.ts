@@ -22,7 +22,11 @@ export class TypeWriter {
   /** Lines are written last, when every export has its name. */
   readonly #pending: (() => void)[] = [];
 
-  constructor(checker: ts.TypeChecker) {
+  readonly #showsInternal: boolean;
+
+  /** With `showsInternal`, a type with the tag `@internal` gets its lines like any other. */
+  constructor(checker: ts.TypeChecker, showsInternal = false) {
+    this.#showsInternal = showsInternal;
     this.#checker = checker;
   }
 
@@ -36,6 +40,12 @@ export class TypeWriter {
     if (type.isUnion() && type.aliasTypeArguments === undefined)
       this.#unions.push({ name, members: type.types });
     this.#define(name, type);
+  }
+
+  /** Gives a type a name without lines, because another record describes it. */
+  addReference(name: string, symbol: ts.Symbol): void {
+    const type = this.#checker.getDeclaredTypeOfSymbol(symbol);
+    if (type.isClassOrInterface() && !this.#names.has(type)) this.#names.set(type, name);
   }
 
   addValue(name: string, symbol: ts.Symbol): void {
@@ -125,7 +135,7 @@ export class TypeWriter {
     const known = this.#names.get(type);
     if (known !== undefined) return shape(known);
     const symbol = type.aliasSymbol ?? type.getSymbol();
-    if (hasTag(symbol, 'internal')) return shape('internal');
+    if (!this.#showsInternal && hasTag(symbol, 'internal')) return shape('internal');
     const foreign = foreignName(type);
     const isOwnName =
       symbol !== undefined &&
