@@ -1,5 +1,6 @@
 /** Undoes one entry in all of its scopes. */
 import type { EntrySeq } from '@pact-journal/journal-state';
+import { rollbackReference } from '@pact-journal/journal-state/internal/rollouts';
 import { partsOf } from '@pact-journal/journal-state/internal/commands';
 import type { JournalClient } from '@pact-journal/journal-client';
 import type { CliContext } from '../context.ts';
@@ -28,7 +29,12 @@ export async function undo(
     rollout
       ? rolloutStep(
           journal,
-          { ...why, message: why.message ?? `undoes ${String(sequence)}`, change: earlier },
+          {
+            ...why,
+            message: why.message ?? `undoes ${String(sequence)}`,
+            change: earlier,
+            policyRef: rollbackReference(sequence - 1),
+          },
           rollout,
         )
       : changeStep(journal, change, why),

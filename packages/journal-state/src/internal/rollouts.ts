@@ -6,3 +6,4 @@ export { RolloutTrials } from '../rollouts/trials.ts';
 export { wayBackSteps } from '../rollouts/way-back.ts';
 export { journalOfWave, stagedJournal } from '../staged-journal.ts';
 export type { ActiveRollout } from '../tables/rollouts.ts';
+export { rollbackReference, rollbackTargetIn } from '../rollouts/rollback-reference.ts';

@@ -1,9 +1,44 @@
 /** Tells a declaration that was undone from one that a later change has replaced. */
 import { fileSpecOf, VARIABLES_FOLDER } from '@pact-journal/boot-files/internal/translation';
 import { entrySeq, type JournalState } from '@pact-journal/journal-state';
+import { rollbackTargetIn } from '@pact-journal/journal-state/internal/rollouts';
 import { isDeepStrictEqual } from 'node:util';
 
 const CHANGES_MAX = 200;
+
+/** Returns the entry to which a rollback in waves returns, given one of its waves or its commit. Returns undefined for other entries. */
+function stagedTargetOf(state: JournalState, sequence: number): number | undefined {
+  const mark = state.entry(entrySeq(sequence))?.rollout;
+  return mark?.step === 'wave' || mark?.step === 'complete'
+    ? rollbackTargetIn(state.entry(entrySeq(mark.id))?.policy_ref)
+    : undefined;
+}
+
+/** Returns true if a commit after the entry `since` has set a package of the node, and was not reverted up to the entry `applied`. */
+export function isPackageSet(
+  state: JournalState,
+  Node: string,
+  key: string,
+  since: number,
+  applied: number,
+): boolean {
+  const to_sequence = entrySeq(Math.min(applied, state.entryCount - 1));
+  const search = { kind: 'packages', key, scope: { Node }, to_sequence, limit: CHANGES_MAX } as const;
+  const changes = [...state.search.valueChanges(search)].filter((change) => change !== undefined).reverse();
+  let newest = applied;
+  for (const { sequence, after } of changes) {
+    if (sequence > newest) continue;
+    if (sequence <= since || (after?.set_by ?? -1) <= since) return false;
+    const { entry_type, expires, parent, rollout } = state.entry(sequence) ?? {};
+    const isRollback = entry_type === 'Rollback' && expires === undefined;
+    const target =
+      rollout?.step === 'undo' ? rollout.id : isRollback ? (parent ?? -1) : stagedTargetOf(state, sequence);
+    if (target === undefined) return true;
+    // A return to the middle of a rollout also reverts its waves.
+    newest = state.rollouts.stagedAt({ Node }, target)?.id ?? target;
+  }
+  return false;
+}
 
 /** Returns true if the declaration of a path that a node had at the entry `had` is undone, with all later changes of it. */
 export function isUndone(state: JournalState, Node: string, key: string, had: number): boolean {
@@ -28,8 +63,10 @@ export function isUndone(state: JournalState, Node: string, key: string, had: nu
     const isTakenBack = sequence > undo.to || hasExpired;
     if (sequence <= had) return isTakenBack;
     const start = rollout !== undefined && 'id' in rollout ? rollout.id : undefined;
-    if (entry_type === 'Rollback') {
-      if (!isTakenBack && expires === undefined) undo = { to: start ?? parent ?? -1, scope: before?.scope };
+    const target = stagedTargetOf(state, sequence);
+    if (entry_type === 'Rollback' || target !== undefined) {
+      if (!isTakenBack && expires === undefined)
+        undo = { to: target ?? start ?? parent ?? -1, scope: before?.scope };
     } else if (!isTakenBack) return false;
     // The rollback of a scope does not undo what was in effect before that scope.
     else if (isDeepStrictEqual(after?.scope, undo.scope) && !isDeepStrictEqual(before?.scope, undo.scope))

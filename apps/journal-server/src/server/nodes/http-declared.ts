@@ -1,6 +1,7 @@
 /**
  * `POST /boot/NODE/declared`: before a node restores a path on shared storage, it asks whether other nodes still declare it.
  * With the type `dropped N`, it asks whether the declaration that it had at that entry was replaced, and not undone.
+ * With the type `package-set N M`, it asks whether a commit after entry N, up to entry M, has set a package. `package-kept` asks the opposite.
  */
 import { status } from '@grpc/grpc-js';
 import { fileSpecOf } from '@pact-journal/boot-files/internal/translation';
@@ -14,7 +15,7 @@ import { z } from 'zod';
 import { answerAs, type HttpResponse } from '../rpc/http-response.ts';
 import { nodeOf } from '../boots/http-boots.ts';
 import type { ServerMember } from '../member.ts';
-import { isUndone } from './fate.ts';
+import { isPackageSet, isUndone } from './fate.ts';
 
 const BODY_BYTES_MAX = 512 * 1024;
 const NODES_MAX = 500;
@@ -48,6 +49,19 @@ function declares(state: JournalState, Node: string, path: string, type: string)
   return [...files].some(([key, each]) => key === `${path}#${fileSpecOf(each).part ?? '/'}`);
 }
 
+function isTrue(
+  state: JournalState,
+  nodeId: string,
+  { type, path, nodes }: z.infer<typeof Question>,
+): boolean {
+  const [, had] = /^dropped (\d+)$/u.exec(type) ?? [];
+  if (had !== undefined) return !isUndone(state, nodeId, path, Number(had));
+  const [, verb, since, applied] = /^package-(set|kept) (\d+) (\d+)$/u.exec(type) ?? [];
+  if (since !== undefined)
+    return isPackageSet(state, nodeId, path, Number(since), Number(applied)) === (verb === 'set');
+  return nodes.some((node) => declares(state, node, path, type));
+}
+
 async function answer(
   request: GetRequest<Caller>,
   nodeId: string,
@@ -57,14 +71,10 @@ async function answer(
   member.access.authorizeBoot({ method: 'StreamBootConfig', nodeId, vclusterId: '', identity, address });
   if (identity?.kind === 'user')
     throw new RpcError(status.PERMISSION_DENIED, 'only the node can ask this: use its certificate');
-  const { type, path, nodes } = parseQuestion(String(await request.body(BODY_BYTES_MAX)));
+  const question = parseQuestion(String(await request.body(BODY_BYTES_MAX)));
   // After an outdated yes, no node would restore the path.
   await member.lag.catchUp();
-  const [, had] = /^dropped (\d+)$/u.exec(type) ?? [];
-  const isDeclared =
-    had === undefined
-      ? nodes.some((node) => declares(member.journal(), node, path, type))
-      : !isUndone(member.journal(), nodeId, path, Number(had));
+  const isDeclared = isTrue(member.journal(), nodeId, question);
   return [200, { 'content-type': 'text/plain' }, [Buffer.from(isDeclared ? 'yes\n' : 'no\n')]];
 }
 

@@ -13,6 +13,7 @@ import { RULES_FOR_LONG_HISTORIES } from '@pact-journal/journal-state/internal/c
 import {
   CANNOT_TAKE_PART,
   parseRolloutPlan,
+  rollbackReference,
   rolloutName,
   type ActiveRollout,
   type RolloutStatus,
@@ -78,7 +79,7 @@ export function rolloutService(
         ? result.reason
         : await runWithPauses(state().config.stagedRollbackSteps(command.entry, command.rollout));
     if (typeof change === 'string') throw invalid(change);
-    return change;
+    return { ...change, policy_ref: rollbackReference(command.entry.parent ?? -1) };
   };
   const olderNodes = new OlderNodes(fleet);
   const withoutSigns = async (id: number, active: ActiveRollout | undefined): Promise<readonly string[]> => {
@@ -134,7 +135,11 @@ export function rolloutService(
         );
         if (status?.state === 'complete' && status.nodes.some((each) => each.state === 'off')) {
           const explain = explainOff(await fleet.byName(), rollouts.places(id));
-          status = await runWithPauses(rollouts.statusSteps(id, undefined, isShown, explain));
+          status = await runWithPauses(
+            rollouts.statusSteps(id, undefined, isShown, (nodeId, output) =>
+              explain(nodeId, outputOf(nodeId, output)),
+            ),
+          );
         }
         const undo = status?.state === 'undone' ? await undos.statusOf(id, isShown, filter) : undefined;
         const older = status?.state === 'undone' ? [] : (await withoutSigns(id, active)).filter(isShown);

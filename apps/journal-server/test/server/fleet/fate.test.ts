@@ -10,7 +10,7 @@ import {
   vcluster,
 } from '@pact-journal/journal-state/testing';
 import { expect, it } from 'vitest';
-import { isUndone } from '../../../src/server/nodes/fate.ts';
+import { isPackageSet, isUndone } from '../../../src/server/nodes/fate.ts';
 
 const PATH = '/etc/rights';
 const PLAN = { healthy_seconds: 30, silent_seconds: 90, timeout_seconds: 600, waves: '100%' };
@@ -70,8 +70,8 @@ class Site extends JournalFixture {
   }
 
   /** Returns the entry of its wave. */
-  rollOut(step: 'undo' | 'complete'): number {
-    const id = this.accepts({ type: 'AppendEntry', entry: this.#link(A), rollout: PLAN });
+  rollOut(step: 'undo' | 'complete' | 'pause', fields = {}): number {
+    const id = this.accepts({ type: 'AppendEntry', entry: { ...this.#link(A), ...fields }, rollout: PLAN });
     const command = { type: 'StepRollout', author: SYSTEM_IDENTITY } as const;
     const wave = this.accepts({ ...command, rollout: { id, step: 'wave' }, nodes: ['n1'] });
     this.accepts({ ...command, rollout: { id, step } });
@@ -83,6 +83,8 @@ class Site extends JournalFixture {
     this.expire();
   }
 }
+
+const backTo = (entry: number) => ({ policy_ref: `rollback:${String(entry)}` });
 
 /** The grant returns the entry at which the node had the right. */
 type Story = readonly [string, (site: Site) => number, (site: Site, had: number) => unknown];
@@ -106,6 +108,8 @@ it.each<Story>([
   ['two TTLs', (s) => s.set(OWN, 900), (s) => [s.set(OWN, 1800), s.endTtls()]],
   ['an undone rollout', (s) => s.rollOut('undo'), () => 0],
   ['an undo of a complete rollout', (s) => s.rollOut('complete'), (s) => s.undo(s.last)],
+  ['a wave of a rollback', (s) => s.set(A), (s, had) => s.rollOut('pause', backTo(had - 1))],
+  ['a complete rollback in waves', (s) => s.set(A), (s, had) => s.rollOut('complete', backTo(had - 1))],
   ['a restore of an older backup', (s) => s.last + 1, () => 0],
 ])('%s undoes a declaration', (...story) => expect(isUndoneIn(...story)).toBe(true));
 
@@ -117,6 +121,7 @@ it.each<Story>([
   ['a move and a rollback there', (s) => s.set(A), (s) => [s.move('n1', 'b'), s.back(B, s.first.b)]],
   ['an unset and a wider rollback', (s) => s.set(OWN), (s) => [s.unset(OWN), s.back(A, s.first.a)]],
   ['a rollback to the drop', (s) => s.set(A), (s, had) => [s.set(A), s.back(A, had), s.back(A, had + 1)]],
+  ['a rollback in waves to the drop', (s) => s.set(A), (s) => s.rollOut('complete', backTo(s.set(A)))],
   ['a commit after a rollback', (s) => s.set(A), (s, had) => [s.back(A, had - 1), s.set(A)]],
   ['a move before the end of the TTL', (s) => s.set(A, 900), (s) => [s.move('n1', 'b'), s.endTtls()]],
   ['a commit after a complete rollout', (s) => s.rollOut('complete'), (s) => s.set(A)],
@@ -152,4 +157,27 @@ it('leaving a group drops its declaration, and an undo of joining it undoes that
   const again = change(['n1', 'n2']);
   change(['n2']);
   expect(isUndone(site.journal, 'n1', PATH, again)).toBe(false);
+});
+
+const kernel = (version: string) => aCommit(A, { packages: { kernel: version } });
+
+it.each<readonly [string, boolean, (site: Site) => unknown]>([
+  ['an unrelated commit', false, (s) => s.set(A)],
+  ['a commit of the same version', true, (s) => s.append(kernel('1'))],
+  ['a wave with the same version', true, (s) => s.rollOut('pause', kernel('1'))],
+  ['a complete rollout of it', true, (s) => s.rollOut('complete', kernel('1'))],
+  ['an undone rollout', false, (s) => s.rollOut('undo', kernel('2'))],
+  ['a rollback', false, (s) => s.back(A, s.append(kernel('2')) - 1)],
+  ['an undo of a complete rollout', false, (s) => [s.rollOut('complete', kernel('2')), s.undo(s.last)]],
+  [
+    'a rollback in waves',
+    false,
+    (s) => s.rollOut('complete', { ...kernel('1'), ...backTo(s.append(kernel('2')) - 1) }),
+  ],
+  ['a rollback to a new commit', true, (s) => [s.append(kernel('1')), s.back(A, s.append(kernel('2')) - 1)]],
+])('after %s, a package counts as set again: %s', (_, expected, change) => {
+  const site = new Site();
+  const since = site.append(kernel('1'));
+  change(site);
+  expect(isPackageSet(site.journal, 'n1', 'kernel', since, site.last)).toBe(expected);
 });
