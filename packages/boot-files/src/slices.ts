@@ -238,9 +238,10 @@ export class SlicedConfig {
       if (found.length > 0) varying.set(kind, found);
       traits.push(kind, ...own.map((item) => (varies(kind, item) ? [item.key] : item)));
     }
-    // A rollback hides a package with the same item that forbids one.
-    if (nodeDelta.delta.packages.some(({ action }) => action === 'Remove'))
-      traits.push(inventory?.removedFiles({ Node: nodeId }, 'packages'));
+    // A rollback hides a file or a package with the same item that forbids one.
+    for (const kind of ['files', 'packages'] as const)
+      if (nodeDelta.delta[kind].some(({ action }) => action === 'Remove'))
+        traits.push(inventory?.removedFiles({ Node: nodeId }, kind));
     const vcluster = journal.effectiveConfig({ VCluster: vclusterId });
     return (this.#evaluated = { vcluster, nodeDelta, varying, classKey: JSON.stringify(traits) });
   }
@@ -274,6 +275,7 @@ export class SlicedConfig {
         item.spec,
         item.value,
         templatesOf(journal).revisionOf(item),
+        inventory?.isGlobalFile(this.nodeId, path),
       ]),
       paths.map((path) => [split.isFolder(path), split.isMasked(path)]),
     ];

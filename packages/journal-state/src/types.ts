@@ -163,6 +163,11 @@ export interface ConfigEntry extends NewConfigEntry {
    * of older versions do not have this field. They keep such values until the scope itself changes them.
    */
   readonly keeps_until_changed?: true;
+  /**
+   * For a Rollback: it also restores whether an inherited template is global, and whether an inherited `Remove` forbids a
+   * file or a package. Rollbacks of older versions do not have this field, and compare only values. @internal
+   */
+  readonly keeps_origins?: true;
   /** For a Commit that moves its nodes to another virtual cluster, and for its PendingApproval. */
   readonly assignment?: NodeMove;
   /** For an entry of the command CommitChange, and for its PendingApproval. The scope is then `Global`, and there is no delta. */

@@ -9,6 +9,7 @@ import type {
   DeltaKind,
   Enrollment,
   EnrollmentState,
+  EntryScope,
   EntrySeq,
   EntryType,
   Scope,
@@ -123,6 +124,7 @@ export interface JournalView {
   readonly review?: {
     readersOf(pending: EntrySeq): readonly VClusterId[];
     reach(change: Change): readonly Scope[];
+    revivesListing(scope: EntryScope, target: number, delta: StateDelta | null): boolean;
   };
   /** @internal */
   readonly nodeGroups?: {

@@ -19,7 +19,7 @@ import { proposalOf } from './approval.ts';
 import { NO_VCLUSTERS } from './outcome.ts';
 import type { StateChanges } from './outcome.ts';
 import { checkPending } from './quota.ts';
-import { RULES_FOR_LASTING_DRIFT } from '../parse/rules.ts';
+import { RULES_FOR_KEPT_ORIGINS, RULES_FOR_LASTING_DRIFT } from '../parse/rules.ts';
 
 /** The state of a node after an entry in its scope. Other entry types do not change it. */
 const STATE_AFTER: Partial<Readonly<Record<EntryType, ConfigState>>> = {
@@ -120,7 +120,11 @@ export function append(
   const position = known ?? added;
   const isRollback = entry.entry_type === 'Rollback' && entry.expires === undefined && tables.rules >= 2;
   const appended = isRollback
-    ? tables.entries.append(entry, tables.clock, position, { ...extras, keeps_until_changed: true })
+    ? tables.entries.append(entry, tables.clock, position, {
+        ...extras,
+        ...(tables.rules >= RULES_FOR_KEPT_ORIGINS && { keeps_origins: true }),
+        keeps_until_changed: true,
+      })
     : tables.entries.append(entry, tables.clock, position, extras);
   const layers = known === undefined ? tables.scopes.layersFor(entry.scope) : [known];
   tables.follow(appended, layers);

@@ -7,6 +7,7 @@ import { isNodeList, scopesIn } from '../parse/scope.ts';
 import type { Tables } from '../tables/tables.ts';
 import type { EntryType, NewConfigEntry, NodeList } from '../types.ts';
 import { sizeLimits } from '../parse/sizes.ts';
+import { RULES_FOR_KEPT_ORIGINS } from '../parse/rules.ts';
 
 /** The entry types that can have a list of nodes. The others report or begin something for one scope. */
 const LISTED_TYPES: readonly EntryType[] = ['Commit', 'Rollback', 'BootConfig', 'PendingApproval'];
@@ -32,6 +33,6 @@ export function countItems(tables: Tables, entry: NewConfigEntry, nodes: NodeLis
   const { entry_type, expires, parent, state_delta } = entry;
   // Only a Rollback changes more than its delta. The end of a TTL changes no more than the expired entry did.
   return entry_type === 'Rollback' && expires === undefined && parent !== null
-    ? tables.fold.rollbackSize(scopesIn(nodes), parent, state_delta)
+    ? tables.fold.rollbackSize(scopesIn(nodes), parent, state_delta, tables.rules >= RULES_FOR_KEPT_ORIGINS)
     : nodes.Nodes.length * (state_delta === null ? 0 : deltaSize(state_delta));
 }

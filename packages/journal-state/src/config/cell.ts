@@ -119,7 +119,7 @@ export class KeyCell implements Changing<CellState> {
 
   /** True if a `Remove` has removed the key. False if a rollback only hides the item of a wider scope. */
   get isForbidden(): boolean {
-    return this.#held === null && !this.isKept;
+    return this.#held === null && !(this.isKept && this.setBy === this.seq);
   }
 
   /** `isOfRollback`: the entry `setBy` is a rollback. It matters only for a removed key. */

@@ -32,11 +32,19 @@ import {
   VersionReader,
 } from './resolve.ts';
 import type { ScopeTable } from './scopes.ts';
+import { entryOfKept, lostBetween, sameLayers, type LostValue, type RollbackContext } from './lost-values.ts';
 
 /** The fields of an entry that affect the configuration. */
 export type FoldEntry = Pick<
   ConfigEntry,
-  'sequence' | 'entry_type' | 'scope' | 'state_delta' | 'parent' | 'expires' | 'keeps_until_changed'
+  | 'sequence'
+  | 'entry_type'
+  | 'scope'
+  | 'state_delta'
+  | 'parent'
+  | 'expires'
+  | 'keeps_origins'
+  | 'keeps_until_changed'
 >;
 
 /** A stored layer, or a draft that copies on write. */
@@ -65,35 +73,6 @@ export function afterKept(
   if (kept.isKept !== true || seq <= since) return undefined;
   const own = coveredBy(kept.setBy, cell);
   return [{ seq, setBy: own?.set_by ?? UNSET }, own];
-}
-
-/** A value that a scope had from a wider one, and that the wider scopes no longer give it. */
-interface LostValue {
-  readonly of: ConfigKey;
-  /** The old value. `null` and undefined both mean that the key was absent. */
-  readonly wanted: Declared;
-}
-
-const sameLayers = (a: readonly LayerView[], b: readonly LayerView[]): boolean =>
-  a.length === b.length && a.every((layer, at) => layer === b[at]);
-
-/** Returns the keys whose value in the layers `then` was another one right after `target` than it is in `now`. */
-function lostBetween(
-  then: readonly LayerView[],
-  now: readonly LayerView[],
-  target: number,
-  reader: VersionReader,
-): readonly LostValue[] {
-  const reassigned = !sameLayers(then, now);
-  const lost: LostValue[] = [];
-  for (const wider of new Set([...then, ...now])) {
-    for (const { of, seq } of wider.allCells()) {
-      if (seq <= target && !reassigned) continue;
-      const wanted = resolveKey(then, of, reader.at(target));
-      if (!sameDeclared(wanted, resolveKey(now, of))) lost.push({ of, wanted });
-    }
-  }
-  return lost;
 }
 
 export class ConfigFold {
@@ -128,7 +107,11 @@ export class ConfigFold {
       for (const layer of layers) this.#declare(entry.state_delta, entry.sequence, layer);
     else if (entry.expires !== undefined) this.#expire(entry, entry.expires, layers);
     else {
-      const write = this.#rollingBack(entry, entry.keeps_until_changed === true);
+      const write = this.#rollingBack(
+        entry,
+        entry.keeps_until_changed === true,
+        entry.keeps_origins === true,
+      );
       for (const layer of layers) write(layer, null, entry.sequence);
     }
     for (const layer of layers) layer.version = entry.sequence;
@@ -145,10 +128,13 @@ export class ConfigFold {
   }
 
   /** Returns the writer for an entry that is not in the log. @internal */
-  writerOf(entry: Pick<ConfigEntry, 'change' | 'entry_type' | 'parent' | 'state_delta'>): LayerWriter {
+  writerOf(
+    entry: Pick<ConfigEntry, 'change' | 'entry_type' | 'parent' | 'state_delta'>,
+    keepsOrigins: boolean,
+  ): LayerWriter {
     const { change, entry_type } = entry;
     return change === undefined && entry_type === 'Rollback'
-      ? this.#rollingBack(entry, true)
+      ? this.#rollingBack(entry, true, keepsOrigins)
       : this.#changing(change?.undoes);
   }
 
@@ -216,17 +202,27 @@ export class ConfigFold {
 
   // -- rollback -------------------------------------------------------------------------------------------------
 
-  #rollingBack(entry: Pick<FoldEntry, 'parent' | 'state_delta'>, isKept: boolean): LayerWriter {
+  #rollingBack(
+    entry: Pick<FoldEntry, 'parent' | 'state_delta'>,
+    isKept: boolean,
+    keepsOrigins: boolean,
+  ): LayerWriter {
     const target = entry.parent;
     assert(target !== null, 'a rollback names what to go back to');
-    const reader = new VersionReader(this.#entries);
+    const context = this.#contextOf(target, keepsOrigins);
+    const { reader } = context;
     const isRestored = this.#restoredBy(entry.state_delta);
-    const lost = this.#lostValues(target, reader, isRestored);
+    const lost = this.#lostValues(context, isRestored);
     return (layer, _, sequence) => {
       for (const cell of layer.allCells())
         if (cell.seq > target && isRestored(cell.of)) this.#restore(layer, cell, target, sequence, reader);
-      this.#keep(lost(layer.scope, sequence), sequence, isKept, layer, reader);
+      this.#keep(lost(layer.scope, sequence), sequence, isKept, layer, context);
     };
+  }
+
+  #contextOf(target: number, keepsOrigins: boolean): RollbackContext {
+    const entries = this.#entries;
+    return { entries, scopes: this.#scopes, reader: new VersionReader(entries), target, keepsOrigins };
   }
 
   #restore(layer: FoldLayer, cell: KeyCell, target: number, seq: number, reader: VersionReader): void {
@@ -250,17 +246,19 @@ export class ConfigFold {
     seq: EntrySeq,
     isKept: boolean,
     layer: FoldLayer,
-    reader: VersionReader,
+    context: RollbackContext,
   ): void {
-    for (const { of, wanted } of lost) {
+    for (const value of lost) {
+      const { of, wanted } = value;
       const own = layer.cell(of);
       if (own?.isUnset === false) {
-        if (isKept) this.#keepAttributes(own, wanted, seq, layer, reader);
+        if (isKept) this.#keepAttributes(own, wanted, seq, layer, context.reader);
         continue;
       }
-      const setBy = wanted?.set_by ?? seq;
+      const setBy = entryOfKept(context, layer, value) ?? seq;
       this.#set(layer, of, { seq, setBy, isKept }, wanted ?? null);
-      if (of.kind === 'network' || (setBy !== seq && this.#entries.isChange(setBy))) layer.rememberKept(of);
+      const isMissingInEntry = setBy === seq ? Boolean(wanted) : this.#entries.isChange(setBy);
+      if (of.kind === 'network' || isMissingInEntry) layer.rememberKept(of);
     }
   }
 
@@ -281,24 +279,22 @@ export class ConfigFold {
   }
 
   /**
-   * Returns a function for the values that a scope had from wider scopes right after `target`, and no longer gets from
+   * Returns a function for the values that a scope had from wider scopes right after the target, and no longer gets from
    * them. Nodes that moved in the same way share the result.
    */
   #lostValues(
-    target: number,
-    reader: VersionReader,
+    context: RollbackContext,
     isRestored: (of: ConfigKey) => boolean,
   ): (scope: LayerScope, sequence: number) => readonly LostValue[] {
     const known = new Map<string, readonly LostValue[]>();
     let last:
       { then: readonly LayerView[]; now: readonly LayerView[]; lost: readonly LostValue[] } | undefined;
     return (scope, sequence) => {
-      const then = this.#widerLayers(scope, target);
+      const then = this.#widerLayers(scope, context.target);
       const now = this.#presentWider(scope, sequence);
       if (last && sameLayers(last.then, then) && sameLayers(last.now, now)) return last.lost;
       const key = [then, now].map((layers) => layers.map(({ number }) => number).join()).join(' ');
-      const lost =
-        known.get(key) ?? lostBetween(then, now, target, reader).filter(({ of }) => isRestored(of));
+      const lost = known.get(key) ?? lostBetween(context, then, now).filter(({ of }) => isRestored(of));
       known.set(key, lost);
       last = { then, now, lost };
       return lost;
@@ -306,9 +302,14 @@ export class ConfigFold {
   }
 
   /** Returns an upper limit for the number of items that a rollback of these scopes changes. */
-  rollbackSize(scopes: readonly Scope[], target: number, delta: StateDelta | null): number {
+  rollbackSize(
+    scopes: readonly Scope[],
+    target: number,
+    delta: StateDelta | null,
+    keepsOrigins = false,
+  ): number {
     const isRestored = this.#restoredBy(delta);
-    const lost = this.#lostValues(target, new VersionReader(this.#entries), isRestored);
+    const lost = this.#lostValues(this.#contextOf(target, keepsOrigins), isRestored);
     let size = 0;
     for (const scope of scopes) {
       for (const { of, seq } of this.#scopes.find(scope)?.allCells() ?? [])

@@ -48,7 +48,15 @@ interface EntriesRow {
 /** Fields of an entry that only the journal sets. */
 export type EntryExtras = Pick<
   ConfigEntry,
-  'assignment' | 'change' | 'group' | 'policy' | 'proposal' | 'decision' | 'keeps_until_changed' | 'rollout'
+  | 'assignment'
+  | 'change'
+  | 'group'
+  | 'policy'
+  | 'proposal'
+  | 'decision'
+  | 'keeps_origins'
+  | 'keeps_until_changed'
+  | 'rollout'
 >;
 
 /** The position of an entry that changes several nodes. `linkNodes` stores the position for each node. */

@@ -12,6 +12,8 @@ import type { LayerScope } from '../parse/scope.ts';
 import type { Tables } from '../tables/tables.ts';
 import type { DeltaKind } from '../types.ts';
 import type { EffectiveItem } from '../view.ts';
+import { hasGlobalValue } from '../config/global-origin.ts';
+import { isLiquid } from '../policy/liquid.ts';
 
 /** `null`: the key is absent. `forbidden`: a `Remove` also deletes the file or package of the image. Undefined: nothing is declared. */
 type Statement = EffectiveItem | 'forbidden' | null | undefined;
@@ -110,6 +112,12 @@ export class MomentLayer implements FoldLayer {
       : cell?.declared;
   }
 
+  /** Returns true if the scope's file is a global one, even if only a rollback keeps it. */
+  hasGlobalFile(path: string): boolean {
+    const of = this.#source.keys.find('files', path);
+    return hasGlobalValue(this.#source.tables, of && this.cell(of));
+  }
+
   /** Returns the keys with this prefix that the scope has ever declared, sorted. */
   keys(kind: DeltaKind, prefix = ''): readonly string[] {
     const all = this.#sortedKeys(kind);
@@ -154,7 +162,11 @@ export class MomentLayer implements FoldLayer {
   /** Returns true if another scope declares the same for the key. */
   agrees(other: MomentLayer, kind: DeltaKind, key: string): boolean {
     const [a, b] = [this.get(kind, key), other.get(kind, key)];
-    return typeof a === 'object' && typeof b === 'object' ? sameDeclared(a, b) : a === b;
+    if (typeof a !== 'object' || typeof b !== 'object') return a === b;
+    return (
+      sameDeclared(a, b) &&
+      (!isLiquid({ declared: a }) || this.hasGlobalFile(key) === other.hasGlobalFile(key))
+    );
   }
 
   /** Returns the entry of the stored version without reading it. Returns undefined if a proposed entry may have replaced it. */

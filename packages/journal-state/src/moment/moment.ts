@@ -27,6 +27,7 @@ import type {
 } from '../types.ts';
 import { MomentLayer, type LayerSource } from './layer.ts';
 import { LayeredConfig } from './layered-config.ts';
+import { RULES_FOR_KEPT_ORIGINS } from '../parse/rules.ts';
 
 /** An entry that is proposed, or that waits for approval. Its type is the one after the approval. */
 export type Proposed = Pick<NewConfigEntry, 'entry_type' | 'parent' | 'scope' | 'state_delta'> &
@@ -153,7 +154,9 @@ export class Moment implements LayerSource {
   }
 
   protected writerOf(entry: Proposed): LayerWriter {
-    return new ConfigFold(this.tables.entries, this.tables, this.tables.endedTtls, this).writerOf(entry);
+    const { tables } = this;
+    const fold = new ConfigFold(tables.entries, tables, tables.endedTtls, this);
+    return fold.writerOf(entry, tables.featureLevel >= RULES_FOR_KEPT_ORIGINS);
   }
 
   /** Applies the proposed entry to a new draft. */

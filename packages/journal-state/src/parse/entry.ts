@@ -105,6 +105,7 @@ const ADDED_FIELDS: Readonly<Record<Exclude<keyof ConfigEntry, keyof NewConfigEn
   decision: true,
   group: true,
   hash: true,
+  keeps_origins: true,
   keeps_until_changed: true,
   policy: true,
   proposal: true,

@@ -29,8 +29,10 @@
  *   A policy can manage packages and record sessions. A rollout can reboot nodes. A change of the hardware can name several nodes.
  * - 11: a policy can turn vital signs off.
  * - 12: a command can wait for units, a content can be only the initial one, and an edit can be a named part.
+ * - 13: a rollback also restores whether an inherited template is global, and whether a file or a package is forbidden.
+ *   A global template that a rollback keeps counts for approvals and required rollouts.
  */
-export const RULES_NEWEST = 12;
+export const RULES_NEWEST = 13;
 
 /** Before this version, a command that changes several nodes or removes nodes is malformed. */
 export const RULES_FOR_SEVERAL_NODES = 3;
@@ -64,6 +66,9 @@ export const RULES_FOR_VITAL_SIGNS = 11;
 
 /** Version 12. From this level on, the leader also accepts passwords and exclusive Unix groups. @internal */
 export const RULES_FOR_TAKEOVERS = 12;
+
+/** Version 13. @internal */
+export const RULES_FOR_KEPT_ORIGINS = 13;
 
 /** Returns the feature level that a version of the rules belongs to. Every release that knows version 1 also knows 3. */
 export function levelOfRules(rules: number): number {

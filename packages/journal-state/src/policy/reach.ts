@@ -1,5 +1,5 @@
 /** Finds the nodes that a change reaches: through its scopes, and through templates. Approvals and rollouts both depend on it. */
-import { RULES_FOR_TEMPLATE_APPROVALS } from '../parse/rules.ts';
+import { RULES_FOR_KEPT_ORIGINS, RULES_FOR_TEMPLATE_APPROVALS } from '../parse/rules.ts';
 import { canListNodes, hasLiquid, isLiquid } from './liquid.ts';
 import { VARIABLES_FOLDER } from '../config/template.ts';
 import { Moment } from '../moment/moment.ts';
@@ -8,7 +8,8 @@ import { EMPTY_DELTA, restoredKeys } from '../parse/delta.ts';
 import { nodesIn, scopesIn, type LayerScope, scopeKey } from '../parse/scope.ts';
 import type { Tables } from '../tables/tables.ts';
 import { DELTA_KINDS } from '../types.ts';
-import type { Change, ComputeNodeId, ConfigEntry, StateDelta, VClusterId } from '../types.ts';
+import type { Change, ComputeNodeId, ConfigEntry, EntryScope, StateDelta, VClusterId } from '../types.ts';
+import { hasGlobalValue } from '../config/global-origin.ts';
 
 /** The scopes of a change with their nodes. */
 interface Footprint {
@@ -109,6 +110,60 @@ export function entryChangesInputs(tables: Tables, entry: Requested): boolean {
 export const reachesTemplates = (tables: Tables, change: Change): boolean =>
   changesInputs(tables, change) && hasLiquid(tables.scopes);
 
+/** Returns the virtual clusters in which a rollback keeps a global template that can list nodes. */
+function keepersOfListings(tables: Tables): ReadonlySet<VClusterId | null> {
+  const { contents, nodes, rules, scopes } = tables;
+  if (rules < RULES_FOR_KEPT_ORIGINS) return new Set();
+  const kept = scopes.global
+    .cells('files')
+    .flatMap(({ of }) => (of.kept === 0 ? [] : of.cells))
+    .filter((cell) => cell.isKept && isLiquid(cell) && hasGlobalValue(tables, cell))
+    .filter(({ declared }) => canListNodes(contents, declared?.value ?? ''));
+  return new Set(
+    kept.flatMap(({ scope }) =>
+      scope !== 'Global' && 'VCluster' in scope
+        ? scope.VCluster
+        : nodesIn(scope).map((id) => nodes.assignment(id)),
+    ),
+  );
+}
+
+/**
+ * Returns true if a rollback brings back a global template that can list nodes, at a path where its scope no longer gets one.
+ * That would show the present nodes of other virtual clusters again, after an administrator has withdrawn the template.
+ */
+export function revivesListing(
+  tables: Tables,
+  scope: EntryScope,
+  target: number,
+  delta: StateDelta | null,
+): boolean {
+  if (!Number.isInteger(target) || target < 0 || target >= tables.entries.length) return false;
+  const only = restoredKeys(delta)?.flatMap(({ kind, key }) =>
+    kind === 'files' ? canonicalKey(kind, key) : [],
+  );
+  const [now, then] = [new Moment(tables), new Moment(tables, target)];
+  const listsAll = (moment: Moment, each: LayerScope, path: string): boolean => {
+    const config = moment.config(each);
+    const declared = config.item('files', path);
+    return (
+      isLiquid({ declared }) &&
+      config.origin('files', path)?.hasGlobalFile(path) === true &&
+      canListNodes(tables.contents, declared?.value ?? '')
+    );
+  };
+  return tables.scopes.global
+    .cells('files')
+    .filter(
+      (cell) =>
+        isLiquid({ declared: then.reader.at(target)(cell) }) ||
+        cell.of.cells.some((each) => each.versionAt(target)?.isKept === true),
+    )
+    .map(({ of }) => of.key)
+    .filter((path) => (only?.includes(canonicalKey('files', path)) ?? true) && !listsAll(now, 'Global', path))
+    .some((path) => scopesIn(scope).some((each) => listsAll(then, each, path) && !listsAll(now, each, path)));
+}
+
 /** Returns a test whether a virtual cluster gets a template that can read all nodes. Only a global template can. */
 function readersOfAll(tables: Tables): ((vcluster: VClusterId | null) => boolean) | undefined {
   const { contents, rollouts, scopes } = tables;
@@ -123,8 +178,10 @@ function readersOfAll(tables: Tables): ((vcluster: VClusterId | null) => boolean
   ]
     .filter(({ value }) => canListNodes(contents, value ?? ''))
     .map(({ key }) => scopes.keys.find('files', key));
-  if (keys.length === 0) return undefined;
+  const keeping = keepersOfListings(tables);
+  if (keys.length + keeping.size === 0) return undefined;
   return (VCluster) => {
+    if (keeping.has(VCluster)) return true;
     const own = VCluster === null ? undefined : scopes.find({ VCluster });
     return keys.some((of) => {
       const override = of && own?.cell(of);

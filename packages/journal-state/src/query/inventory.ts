@@ -10,6 +10,7 @@ import { assignedTo } from '../tables/nodes.ts';
 import type { Tables } from '../tables/tables.ts';
 import type { ComputeNodeId, DeltaKind, Scope, VClusterId } from '../types.ts';
 import type { EffectiveItem } from '../view.ts';
+import { hasGlobalValue } from '../config/global-origin.ts';
 
 /** Returns the layers of a node, the widest first. */
 export let layersOfNode: (inventory: InventoryQueries, nodeId: ComputeNodeId) => readonly LayerView[];
@@ -136,9 +137,10 @@ export class InventoryQueries {
     };
   }
 
-  /** Returns true if the file of a node comes from the global scope. */
+  /** Returns true if the file of a node comes from the global scope, even if only a rollback keeps it. */
   isGlobalFile(nodeId: ComputeNodeId, path: string): boolean {
-    return this.origins({ Node: nodeId })('files', path) === 'global';
+    const of = (this.#wave ?? this.#tables.scopes).keys.find('files', path);
+    return hasGlobalValue(this.#tables, originOf(this.#layers({ Node: nodeId }), of));
   }
 
   /**

@@ -1,6 +1,6 @@
 /** What a change needs before its commit: checks, rights and approval. */
 import { reachOf, wantsApproval } from '../apply/change-reach.ts';
-import { entryChangesInputs, protectedReaders } from '../policy/reach.ts';
+import { entryChangesInputs, protectedReaders, revivesListing } from '../policy/reach.ts';
 import { checkSteps } from '../apply/check-steps.ts';
 import type { Steps } from '../steps.ts';
 import type { Tables } from '../tables/tables.ts';
@@ -8,9 +8,11 @@ import type {
   Change,
   CommandResult,
   ConfigEntry,
+  EntryScope,
   EntrySeq,
   JournalCommand,
   Scope,
+  StateDelta,
   VClusterId,
 } from '../types.ts';
 
@@ -32,6 +34,11 @@ export class ReviewQueries {
   /** See `reachOf`. */
   reach(change: Change): readonly Scope[] {
     return reachOf(this.#tables, change);
+  }
+
+  /** See `revivesListing`. @internal */
+  revivesListing(scope: EntryScope, target: number, delta: StateDelta | null): boolean {
+    return revivesListing(this.#tables, scope, target, delta);
   }
 
   wantsApproval(change: Change): boolean {

@@ -66,7 +66,8 @@ export class Side {
         nodes: (vcluster) =>
           (this.#nodes ?? []).filter((id) => vcluster === undefined || version.assignment(id) === vcluster),
         items: (Node, kind, prefix) => version.config({ Node }).items(kind, prefix),
-        isGlobalFile: (Node, path) => version.config({ Node }).origin('files', path)?.scope === 'Global',
+        isGlobalFile: (Node, path) =>
+          version.config({ Node }).origin('files', path)?.hasGlobalFile(path) === true,
       },
     };
   }

@@ -116,3 +116,15 @@ it('a log of feature level 7 keeps its results', () => {
   const sequence = site.journal.entryCount;
   expect(site.run(VALUES['an address'], 7)).toEqual({ type: 'EntryAppended', sequence });
 });
+
+it.each([vcluster('v'), node('n1')])(
+  'a global template that only a rollback of %o keeps needs approvals too',
+  (scope) => {
+    const site = new ProtectedSite({ policy: {} });
+    const target = site.journal.entryCount - 1;
+    site.append(aCommit('Global', { files: { '/f': site.store('plain') } }));
+    site.append(aRollback(scope, target));
+    site.setPolicy(aPolicy('v', { two_person_approval: true }));
+    expect(site.run(VALUES['an address'])).toMatchObject({ pending: true });
+  },
+);
