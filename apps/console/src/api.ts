@@ -111,3 +111,12 @@ export function useApi<Answer>(path: string, everyMs?: number): Reading<Answer> 
     everyMs,
   };
 }
+
+let knownHistory: string | undefined;
+
+/** Reads all data again after a restore of the journal, because an entry's number can then belong to another entry. */
+export function noteHistory(history: string | undefined): void {
+  if (history === undefined || history === knownHistory) return;
+  if (knownHistory !== undefined) void client.invalidateQueries();
+  knownHistory = history;
+}

@@ -1,8 +1,9 @@
 /** Shows above every view whether its member answers, and whether that member has the newest entries. */
 import type { ComponentChildren, JSX } from 'preact';
+import { useEffect } from 'preact/hooks';
 import { useIsOld } from './age.ts';
 import type { PulseAnswer } from './answers.ts';
-import { NoAnswerError, useApi } from './api.ts';
+import { NoAnswerError, noteHistory, useApi } from './api.ts';
 import { duration } from './format.ts';
 import { Time } from './parts.tsx';
 import { linkTo } from './route.ts';
@@ -13,6 +14,7 @@ const LAG_MS_MAX = 10_000;
 export function MemberState({ children }: { readonly children: ComponentChildren }): JSX.Element {
   const reading = useApi<PulseAnswer>('/api/pulse', EVERY_MS);
   const { data, error, arrivedMs } = reading;
+  useEffect(() => noteHistory(data?.history), [data?.history]);
   const isOld = useIsOld(reading);
   const member = data === undefined ? 'This member' : `Member ${String(data.member_id)}`;
   const last = arrivedMs !== undefined && <Time at={new Date(arrivedMs).toISOString()} />;

@@ -108,6 +108,11 @@ export class JournalClient extends PolicyCalls {
     this.#appender = new Appender(endpoints, resolved, () => this.#leaderAddress());
   }
 
+  /** For a caller that keeps entry numbers: returns a function that throws `refused` once a response shows a restore. @internal */
+  pinHistory(): () => void {
+    return this.#calls.position.pinHistory();
+  }
+
   /** Closes all connections. Pending calls fail, with `outcomeUnknown` if they were sent. */
   close(): void {
     this.#appender.close();
@@ -258,6 +263,7 @@ export class JournalClient extends PolicyCalls {
     const isRecent = ({ timestamp }: ConfigEntry): boolean =>
       filter.since === undefined || Date.parse(timestamp) >= Date.parse(filter.since);
     return resumed<ConfigEntry>(
+      this.#calls.position,
       { from: filter.from_sequence, limit: filter.limit },
       ({ sequence }) => sequence,
       ({ from: fromSequence, limit }) =>
@@ -449,6 +455,7 @@ export class JournalClient extends PolicyCalls {
     options: CallOptions = {},
   ): AsyncGenerator<AdminOperation, void> {
     return resumed<AdminOperation>(
+      this.#calls.position,
       { from: filter.from, limit: filter.limit },
       ({ audit_sequence }) => audit_sequence,
       (rest) =>

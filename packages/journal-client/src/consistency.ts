@@ -14,6 +14,29 @@ export class ClientPosition {
   entries = 0;
   /** A time of performance.now. */
   withoutMajorityUntilMs = 0;
+  #history: string | undefined;
+  #restores = 0;
+
+  /** Forgets the positions of another history, which a restored journal may never reach. Older servers name no history. */
+  sawHistory(history: string | undefined): void {
+    if (history === undefined || history === this.#history) return;
+    if (this.#history !== undefined) {
+      this.#restores += 1;
+      this.index = 0;
+      this.entries = 0;
+    }
+    this.#history = history;
+  }
+
+  /** Returns a function that throws `refused` once a later response has come from another history. */
+  pinHistory(): () => void {
+    const restores = this.#restores;
+    return () => {
+      if (this.#restores === restores) return;
+      const reason = 'the journal was restored or replaced, and can have lost entries: read the log again';
+      throw new JournalClientError('refused', reason, { grpcCode: status.ABORTED });
+    };
+  }
 
   saw({ index = 0, entries = 0 }: { readonly index?: number; readonly entries?: number }): void {
     this.index = Math.max(this.index, index);
@@ -66,6 +89,7 @@ export class CallConsistency {
         else if (index !== undefined) {
           const isFirst = !hasPosition;
           hasPosition = true;
+          this.#position.sawHistory(response.get(reads.HISTORY_KEY)[0]?.toString());
           this.#position.saw({ index });
           const isUnconfirmed = hasGivenUp || response.get(reads.NO_LEADER_KEY).length > 0;
           // An error of the listener must not interrupt grpc-js.

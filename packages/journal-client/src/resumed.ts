@@ -1,4 +1,5 @@
 /** Continues a list of the history after its connection has broken. A server closes it if the caller reads nothing for a while. */
+import type { ClientPosition } from './consistency.ts';
 import { isJournalClientError } from './errors.ts';
 
 /** The part of a list that is still missing. Without `from`, it is the whole list. */
@@ -7,22 +8,26 @@ interface Rest {
   readonly limit: number | undefined;
 }
 
-/** `list` must return its items in the order of their positions. Fails if a call fails before its first item. */
+/** `list` must return its items in the order of their positions. Fails if a call fails before its first item, or after a restore. */
 export async function* resumed<Item>(
+  client: ClientPosition,
   whole: Rest,
   positionOf: (item: Item) => number,
   list: (rest: Rest) => AsyncIterable<Item>,
 ): AsyncGenerator<Item, void> {
   let left = whole.limit ?? Infinity;
+  let checkHistory: (() => void) | undefined;
   for (let rest = whole; ;) {
     let next: number | undefined;
     try {
       for await (const item of list(rest)) {
+        (checkHistory ??= client.pinHistory())();
         next = positionOf(item) + 1;
         yield item;
         left -= 1;
         if (left === 0) return;
       }
+      checkHistory?.();
       return;
     } catch (error) {
       if (next === undefined || !isJournalClientError(error) || error.code === 'malformed') throw error;

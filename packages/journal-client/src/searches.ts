@@ -50,6 +50,7 @@ export class SearchCalls {
       onlyInherited: inherited === 'only',
     };
     return resumed<CountedEntry>(
+      this.#calls.position,
       { from: search.from_sequence, limit },
       ({ sequence }) => sequence,
       (rest) => {
@@ -95,6 +96,7 @@ export class SearchCalls {
       );
     };
     return resumed<AdminOperation>(
+      this.#calls.position,
       { from: search.from, limit: search.limit },
       ({ audit_sequence }) => audit_sequence,
       (rest) =>

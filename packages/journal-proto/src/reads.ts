@@ -10,6 +10,9 @@ export const SEEN_KEY = 'x-pact-seen';
 /** In the headers or trailers of a response: a log index that includes everything that was sent so far. */
 export const POSITION_KEY = 'x-pact-position';
 
+/** Next to the position: an ID that changes when the journal is restored. Positions and entry numbers are valid only with it. */
+export const HISTORY_KEY = 'x-pact-history';
+
 /** Next to the position: the member has no leader. */
 export const NO_LEADER_KEY = 'x-pact-no-leader';
 

@@ -1,12 +1,12 @@
 /** Takes a download as the configuration of this node. */
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
-import { VERSION_PATH } from '@pact-journal/boot-files/internal/protocol';
+import { historyIn, VERSION_PATH } from '@pact-journal/boot-files/internal/protocol';
 import { converge, type ConvergeOptions } from '../apply/converge.ts';
 import type { RunOutcome } from '../apply/outcome.ts';
 import type { Bundle } from '../bundle/bundle.ts';
 import type { Download } from '../bundle/read.ts';
 import { loadStored, storeBundle } from '../bundle/store.ts';
-import { say } from '../messages.ts';
+import { messageOf, say } from '../messages.ts';
 import { readLines } from '../system/files.ts';
 import type { Host } from '../system/host.ts';
 import { withLock } from '../system/lock.ts';
@@ -14,6 +14,7 @@ import { noteForBoot } from './boot-guard.ts';
 import { gpuDifferences } from './gpus.ts';
 import { saveNetwork } from './network/snapshot.ts';
 import { beginTrial, inForce, loadTrials, runsUnits, saveTrials, withheldDifferences } from './trial.ts';
+import { renumberEntries } from './renumber.ts';
 
 export interface ApplyOptions {
   readonly task: 'follow' | 'correct';
@@ -51,6 +52,18 @@ function noteRollout(host: Host, id: number | undefined): void {
   }
 }
 
+function noticeRestore(host: Host, before: Bundle, { header }: Bundle): void {
+  const [old, present] = [historyIn(before.header.stamp), historyIn(header.stamp)];
+  if (old === undefined || present === undefined || old === present) return;
+  say(`the journal was restored or replaced: continuing with its entry ${String(header.sequence)}`);
+  try {
+    renumberEntries(host, header.sequence, header.rollout?.id);
+  } catch (error) {
+    // A full or read-only disk must not keep the abandoned configuration in place.
+    say(`cannot update the stored entry numbers: ${messageOf(error)}`);
+  }
+}
+
 /** In an emergency, administrators repair the node by hand, so only a node that has no configuration at all is changed. */
 export function applyDownload(
   host: Host,
@@ -61,9 +74,10 @@ export function applyDownload(
   const { task, confirmSeconds: seconds, askJournal } = options;
   const isBoot = host.isBooting || host.isOffline;
   return withLock(host, 'lock', async () => {
-    const before = seconds === 0 ? bundle : (options.stored ?? loadStored(host))?.bundle;
+    const before = (options.stored ?? loadStored(host))?.bundle ?? bundle;
+    noticeRestore(host, before, bundle);
     const trials = loadTrials(host);
-    const begun = beginTrial(trials, before ?? bundle, bundle, {
+    const begun = beginTrial(trials, before, bundle, {
       seconds,
       isBoot,
       releases: task === 'correct' && !isBoot,

@@ -6,6 +6,7 @@ export * from '@pact-journal/journal-state/internal/reasons';
 export * from '@pact-journal/journal-state/internal/signs';
 export * as field from '../protocol/fields.ts';
 export * from '../protocol/header.ts';
+export * from '../protocol/history.ts';
 export * from '../protocol/http.ts';
 export * from '../protocol/items.ts';
 export * from '../protocol/lines.ts';

@@ -176,9 +176,10 @@ export async function followRollout(
 
 /** The rollout survives the leader, so the wait does too. */
 async function patientStatus(journal: JournalClient, sequence: number): Promise<RolloutStatus> {
+  const checkHistory = journal.pinHistory();
   for (const startedMs = performance.now(); ; await sleep(PAUSE_MS)) {
     try {
-      const [status] = await journal.changes.rollouts.list({ sequence });
+      const [status] = await journal.changes.rollouts.list({ sequence }).finally(checkHistory);
       if (status !== undefined) return status;
     } catch (error) {
       const isOutage = describeFailure(error).exitCode === EXIT_CODES.unreachable;

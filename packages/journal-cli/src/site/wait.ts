@@ -96,11 +96,12 @@ async function settled(
 ): Promise<Progress> {
   const startedMs = performance.now();
   let last = { text: '', sinceMs: startedMs };
+  const checkHistory = journal.pinHistory();
   let absentAtFirst: ReadonlySet<string> | undefined;
   let bar: ProgressBar | undefined;
   try {
     for (let pauseMs = 100; ; pauseMs = Math.min(1.5 * pauseMs, PAUSE_MS_MAX)) {
-      const groups = await journal.changes.progress(sequences);
+      const groups = await journal.changes.progress(sequences).finally(checkHistory);
       const progress = progressIn(groups);
       const { applied, total, isApplying, others } = progress;
       const [text, nowMs] = [JSON.stringify([...others]), performance.now()];

@@ -5,7 +5,11 @@ import { RpcError, type IncomingCall } from '@pact-journal/rpc-server';
 import type { LagGuard } from './lag-guard.ts';
 
 export interface ReadGateOptions {
-  readonly raft: () => { readonly appliedIndex: number; readonly leaderId: number };
+  readonly raft: () => {
+    readonly appliedIndex: number;
+    readonly leaderId: number;
+    readonly groupId?: string;
+  };
   readonly entryCount: () => number;
   readonly lag: LagGuard;
 }
@@ -28,9 +32,10 @@ export class ReadGate {
     const seen = seenBy(call);
     let isConfirmed = false;
     call.respondWith(() => {
-      const { appliedIndex, leaderId } = this.#options.raft();
+      const { appliedIndex, groupId = '', leaderId } = this.#options.raft();
       return {
         [reads.POSITION_KEY]: String(Math.max(appliedIndex, this.#forwarded.get(call) ?? 0)),
+        ...(groupId === '' ? {} : { [reads.HISTORY_KEY]: encodeURIComponent(groupId) }),
         ...(leaderId === 0 && !isConfirmed ? { [reads.NO_LEADER_KEY]: '1' } : {}),
       };
     });

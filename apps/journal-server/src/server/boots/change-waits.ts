@@ -2,7 +2,7 @@
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import { status } from '@grpc/grpc-js';
 import { isBootFilesError } from '@pact-journal/boot-files';
-import { decodeProgress } from '@pact-journal/boot-files/internal/protocol';
+import { decodeProgress, type ReceivedProgress } from '@pact-journal/boot-files/internal/protocol';
 import { statusOf } from '@pact-journal/boot-stream';
 import { respondStatus, RpcError, type HttpExchange } from '@pact-journal/rpc-server';
 import { AnswerPace } from './answer-pace.ts';
@@ -83,6 +83,15 @@ const REST_MS_MAX = 1_000;
 
 const outputsIn = (stamp: string): string => stamp.split('.')[1] ?? '';
 
+/** Entry numbers from another history say nothing about the entries that have these numbers now. */
+const withoutEntries = (progress: ReceivedProgress): ReceivedProgress => ({
+  ...progress,
+  applied: undefined,
+  booted: undefined,
+  check: '',
+  problems: progress.problems.map(({ text }) => ({ since: -1, text })),
+});
+
 /** Repeated requests would keep a crowded member busy, so each stays open longer, if the node allows it. */
 export const waitMsOf = (open: number, allowedSeconds = 0): number =>
   Math.max(WAIT_MS.least, Math.min(open * WAIT_MS.perNode, allowedSeconds * 1_000, WAIT_MS.most));
@@ -107,6 +116,7 @@ export class ChangeWaits {
   /** As soon as the stamp in `if-match` is outdated, calls `sendBundle` or answers 412. Else answers 204 after a while. Never rejects. */
   async serve(exchange: HttpExchange, nodeId: string, { sendBundle, getsPings }: WaitWishes): Promise<void> {
     const { view, waitsMax } = this.#options;
+    const sent = decodeProgress(exchange);
     const {
       stamp,
       check,
@@ -116,7 +126,7 @@ export class ChangeWaits {
       booted,
       level,
       waitSeconds,
-    } = decodeProgress(exchange);
+    } = view.isOfThisHistory(sent.stamp) ? sent : withoutEntries(sent);
     const earlier = this.#nodes.get(nodeId);
     const refusal = this.#refusal();
     if (refusal !== undefined) return respondStatus(exchange, refusal);
@@ -213,13 +223,15 @@ export class ChangeWaits {
     const waiting = this.#nodes.get(nodeId);
     if (waiting === undefined || waiting.connectedUntilMs < performance.now()) return undefined;
     const { applied, askedMs, booted, check, compared, current, level, problems, rendered } = waiting;
+    const newest = Math.max(applied, this.#options.view.sequence);
     return {
       applied,
       askedMs,
       check,
       booted,
       level,
-      problems,
+      // After a restore, an older pact-node still dates its problems by the lost entries.
+      problems: problems.map((each) => (each.since > newest ? { ...each, since: -1 } : each)),
       rendered,
       current: compared === this.#changes ? this.#options.view.sequence : current,
     };

@@ -51,6 +51,11 @@ export class Contacts {
     Object.assign(this.#contactOf(nodeId) ?? {}, { bootMs: performance.now(), bootRefusal: statusCode });
   }
 
+  /** Returns the number of entries when this member last sent the node its configuration, or 0. */
+  servedEntries(nodeId: string): number {
+    return this.#byName.get(nodeId)?.entryCount ?? 0;
+  }
+
   reported(nodeId: string): void {
     this.#heard(nodeId, { isLasting: this.#follows(nodeId) });
   }

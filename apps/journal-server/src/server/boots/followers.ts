@@ -25,7 +25,7 @@ export function followers({
   refusal,
 }: ServerMember): Feature & Followers {
   const files = new WaveFiles(journal);
-  const view = new NodeView({ files, journal, catchUp });
+  const view = new NodeView({ files, journal, catchUp, groupId: () => group.node.status().groupId });
   // Each waiting node has a connection, and booting nodes need some too.
   const waitsMax = Math.min(
     config.limits.maxSubscribers,

@@ -1,17 +1,19 @@
 /** What `pact-node` gets from this member: its bundle, and the stamp that tells when it needs another one. */
 import { hash } from 'node:crypto';
 import { status } from '@grpc/grpc-js';
-import { isBootFilesError, type ArchiveOptions } from '@pact-journal/boot-files';
+import { isBootFilesError, type ArchiveOptions, type BootFiles } from '@pact-journal/boot-files';
 import { ownDigestIn, Patcher, type PartHolder } from '@pact-journal/boot-files/internal/plans';
 import {
   decodeWishes,
   headerLines,
   HEADERS,
+  historyIn,
   numberIn,
+  withHistory,
   type BundleHeader,
 } from '@pact-journal/boot-files/internal/protocol';
 import type { EnforcementMode, JournalState } from '@pact-journal/journal-state';
-import { journalOfWave } from '@pact-journal/journal-state/internal/rollouts';
+import { journalOfWave, type ActiveRollout } from '@pact-journal/journal-state/internal/rollouts';
 import { RpcError, type HttpExchange } from '@pact-journal/rpc-server';
 import { AcceptedLosses } from './accepted-losses.ts';
 import type { WaveFiles } from './wave-files.ts';
@@ -22,9 +24,16 @@ export interface NodeViewOptions {
   readonly journal: () => JournalState;
   /** Resolves when this member has applied everything that was committed before the call. */
   readonly catchUp: () => Promise<unknown>;
+  /** Returns the ID of the Raft group. A restore gives it a new one, which is empty until the members have met. */
+  readonly groupId: () => string;
 }
 
 type Declared = Pick<BundleHeader, 'compared' | 'gpus'>;
+
+interface Offer extends Pick<BundleHeader, 'reboot' | 'stamp'> {
+  readonly files: BootFiles;
+  readonly rollout?: ActiveRollout | undefined;
+}
 
 /** Returns the entry that a node has applied, or -1. */
 export function appliedBy(exchange: HttpExchange): number {
@@ -36,15 +45,34 @@ function ignoreUnassigned(error: unknown): void {
 }
 
 export class NodeView {
+  /** The number of entries that a restore has kept. Only known during the member's first run after that restore. */
+  readonly restoredEntries: number | undefined;
   readonly #options: NodeViewOptions;
   /** A capture has hundreds of packages, so nodes with the same scopes share the result of `#declared`. */
   readonly #shared = new WeakMap<JournalState, { revision: string; byScopes: Map<string, Declared> }>();
   readonly #accepted = new AcceptedLosses();
+  readonly #rolloutMarks = new WeakMap<ActiveRollout, string>();
+  #knownHistory: string | undefined;
   #openedMs: number | undefined;
   #patches = { erasedCount: 0, patcher: new Patcher() };
 
   constructor(options: NodeViewOptions) {
     this.#options = options;
+    const { entryCount } = options.journal();
+    this.restoredEntries = options.groupId() === '' && entryCount > 0 ? entryCount : undefined;
+  }
+
+  get #history(): string {
+    if (this.#knownHistory !== undefined) return this.#knownHistory;
+    const groupId = this.#options.groupId();
+    const history = hash('sha256', groupId).slice(0, 16);
+    if (groupId !== '') this.#knownHistory = history;
+    return history;
+  }
+
+  /** Returns true if a stamp or a tag comes from this history, so that the entry numbers sent with it are valid. */
+  isOfThisHistory(stamp: string): boolean {
+    return historyIn(stamp) === this.#history;
   }
 
   /** Call this when the client port has opened. A node tells an outage from a lockout by the time since then. */
@@ -99,12 +127,43 @@ export class NodeView {
     const lines = Object.values(duties).some(Boolean) ? JSON.stringify(headerLines(duties)) : '';
     const reboot = this.#reboot(nodeId);
     const policy = this.#mode(nodeId) + (lines === '' ? '' : `-${hash('sha256', lines).slice(0, 16)}`);
-    return [
+    const parts = [
       files.of(nodeId).stamp(nodeId),
       policy,
-      ...(rollout ? [rollout.id] : []),
+      ...(rollout ? [this.#markOf(rollout)] : []),
       ...(reboot ? [reboot.id, reboot.phase, reboot.boot] : []),
-    ].join('.');
+    ];
+    return withHistory(parts.join('.'), this.#history);
+  }
+
+  /** Identifies a rollout across restores, by the number and the hash of its entry. */
+  #markOf(rollout: ActiveRollout): string {
+    const mark =
+      this.#rolloutMarks.get(rollout) ??
+      `r${String(rollout.id)}-${this.#options.journal().entry(rollout.id)?.hash.slice(-8) ?? ''}`;
+    this.#rolloutMarks.set(rollout, mark);
+    return mark;
+  }
+
+  /**
+   * Returns what a node with this tag gets. A node in a lost rollout would mistake a new one with the same number for it, and
+   * repeat its old verdict. So it first gets the committed configuration, with a stamp that ends its next wait at once.
+   */
+  #offer(nodeId: string, tag: string): Offer {
+    const { files, journal } = this.#options;
+    const [stamp, rollout] = [this.stamp(nodeId), journal().rollouts.of(nodeId)];
+    const isInLostRollout =
+      rollout !== undefined &&
+      tag.includes(`.r${String(rollout.id)}-`) &&
+      !tag.includes(this.#markOf(rollout));
+    return isInLostRollout
+      ? { files: files.committed, stamp: withHistory('undo.', this.#history) }
+      : { files: files.of(nodeId), stamp, rollout, reboot: this.#reboot(nodeId) };
+  }
+
+  /** Returns the newest entry that the node's bundle has in common with this history, as far as this member can tell. */
+  #commonEntry(tag: string, applied: number): number {
+    return this.isOfThisHistory(tag) ? applied : Math.min(applied, (this.restoredEntries ?? Infinity) - 1);
   }
 
   /** Reads the journal at once. Leaves out the parts that the request says the node has, or gets from a cache. */
@@ -113,10 +172,9 @@ export class NodeView {
     options: ArchiveOptions,
     exchange: HttpExchange,
   ): Promise<BundleRequest & { readonly onTag: (tag: string) => void }> {
-    const bundle = this.#options.files.of(nodeId).bundle(nodeId, options);
-    const stamp = this.stamp(nodeId);
-    const rollout = this.#options.journal().rollouts.of(nodeId);
-    const reboot = this.#reboot(nodeId);
+    const [storedTag, applied] = [exchange.header('if-none-match') ?? '', appliedBy(exchange)];
+    const { files, reboot, rollout, stamp } = this.#offer(nodeId, storedTag);
+    const bundle = files.bundle(nodeId, options);
     // A node that was off must not drain beyond the limit, so it takes the change like a commit.
     const isInWave = rollout !== undefined && (rollout.plan.reboot === undefined || reboot !== undefined);
     const [duties, { compared, gpus }] = [this.#duties(nodeId), this.#declared(nodeId)];
@@ -139,9 +197,13 @@ export class NodeView {
       reboot,
       gpus,
       compared: duties.managesPackages ? undefined : compared,
-      acceptedLosses: this.#accepted.of(this.#options.journal(), nodeId, appliedBy(exchange)),
+      acceptedLosses: this.#accepted.of(
+        this.#options.journal(),
+        nodeId,
+        this.#commonEntry(storedTag, applied),
+      ),
     };
-    const ifNoneMatch = appliedBy(exchange) <= this.sequence ? exchange.header('if-none-match') : undefined;
+    const ifNoneMatch = applied <= this.sequence ? exchange.header('if-none-match') : undefined;
     const { parts, hasCache, takesPatches, pieces } = decodeWishes(exchange);
     const known = new Set(parts);
     // Old parts can have secrets, and files that were public then.

@@ -93,6 +93,8 @@ export interface PulseAnswer {
   /** The age of the oldest entry that it lacks. */
   readonly lag_ms: number;
   readonly members: readonly Pick<MemberAnswer, 'id' | 'metrics'>[];
+  /** Changes when the journal is restored. Entry numbers are valid only within one history. */
+  readonly history: string;
   /** True if the compute nodes are simulated. */
   readonly is_demo: boolean;
 }

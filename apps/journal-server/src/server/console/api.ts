@@ -118,6 +118,7 @@ async function pulseAnswer(
     leader_id: leaderId,
     lag_ms: members.find(({ id }) => id === nodeId)?.lagMs ?? 0,
     members: members.map(({ id, metrics }) => ({ id, metrics })),
+    history: context.facts().groupId,
     is_demo: context.journal().nodeGroups.nodesOf(SIMULATED_GROUP).length > 0,
   };
 }

@@ -10,7 +10,7 @@ import { naturalKey, naturalOrder } from './natural-order.ts';
 
 export interface FleetOptions extends OtherMembersOptions {
   readonly journal: () => JournalState;
-  readonly contacts: Pick<Contacts, 'list'>;
+  readonly contacts: Pick<Contacts, 'list' | 'servedEntries'>;
 }
 
 export interface FleetFacts {
@@ -76,6 +76,15 @@ export class Fleet {
   async one(summary: NodeSummary): Promise<{ readonly facts: NodeFacts } & Omit<FleetFacts, 'nodes'>> {
     const { contacts, silentMembers } = await this.#contacts(summary.node_id);
     return { facts: factsOf(this.#options.journal(), summary, contacts), silentMembers };
+  }
+
+  /** Returns true if a running member has sent the node a configuration with this entry, or if the node follows one. */
+  async hasServed(nodeId: string, sequence: number): Promise<boolean> {
+    const { contacts } = this.#options;
+    if (contacts.servedEntries(nodeId) > sequence) return true;
+    const contact = (await this.#contacts(nodeId)).contacts.get(nodeId);
+    // The stamp of a following node shows its history, so its report need not.
+    return contact?.follows === true || (contact?.entryCount ?? 0) > sequence;
   }
 
   async #collect(): Promise<FleetFacts> {

@@ -1,6 +1,6 @@
 /** Reports of nodes without an agent over HTTP: `POST /boot/NODE/report`. */
 import { status } from '@grpc/grpc-js';
-import { HEADERS } from '@pact-journal/boot-files/internal/protocol';
+import { HEADERS, VERSION_PATH } from '@pact-journal/boot-files/internal/protocol';
 import { journal } from '@pact-journal/journal-proto';
 import {
   DELTA_KINDS,
@@ -18,12 +18,14 @@ import { nodeIn } from '../boots/http-boots.ts';
 import type { Hardware } from '../hardware/hardware.ts';
 import type { ReportQueue } from './report-queue.ts';
 import type { ServerMember } from '../member.ts';
+import { isAbandoned, type VersionSources } from './abandoned-versions.ts';
 
 /** The same rights are necessary as for this method. */
 const { path } = journal.NodeServiceDefinition.reportNodes;
 
 interface Receivers {
   readonly queue: ReportQueue;
+  readonly versions: VersionSources;
   readonly hardware: Pick<Hardware, 'report'>;
   readonly contacts: Pick<Contacts, 'reported'>;
 }
@@ -39,7 +41,7 @@ export function serveReport(request: GetRequest<Caller>, member: ServerMember, r
 async function store(
   request: GetRequest<Caller>,
   { access }: ServerMember,
-  { contacts, hardware, queue }: Receivers,
+  { contacts, hardware, queue, versions }: Receivers,
 ): Promise<HttpResponse> {
   const caller = access.callerOf(request.identity);
   const nodeId = nodeIn(request.path, '/report', caller.kind === 'node' ? caller.nodeId : undefined);
@@ -49,7 +51,10 @@ async function store(
   if (caller.kind === 'user')
     throw new RpcError(status.PERMISSION_DENIED, 'only the node can report: use its certificate');
   contacts.reported(nodeId);
-  const outcome = await queue.store(parseReport(nodeId, String(await request.body(BODY_BYTES_MAX))));
+  const report = parseReport(nodeId, String(await request.body(BODY_BYTES_MAX)));
+  const isLost =
+    report.booted_version !== null && (await isAbandoned(versions, nodeId, report.booted_version));
+  const outcome = await queue.store(isLost ? withLostVersion(report) : report);
   const facts = request.header(HEADERS.facts);
   if (facts !== undefined && !hardware.report(nodeId, facts))
     throw new RpcError(
@@ -58,6 +63,13 @@ async function store(
     );
   return [outcome === 'committed' ? 204 : 202, {}, []];
 }
+
+/** The node runs a configuration that this journal never had, so it has drifted even if it reports no differences. */
+const withLostVersion = (report: NodeReport): NodeReport => ({
+  ...report,
+  booted_version: null,
+  differences: report.differences ?? toDifferences([['files', VERSION_PATH]]),
+});
 
 /** Parses lines such as `version 120` and `files /etc/motd`. */
 function parseReport(node_id: string, text: string): NodeReport {

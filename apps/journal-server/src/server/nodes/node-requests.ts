@@ -25,7 +25,8 @@ export function nodeRequests(
     forward: (command, reason) =>
       member.leaderClient.tell(reason, service.reportNodes, reportToWire(command)),
   });
-  const reports = { contacts: nodes.contacts, hardware, queue };
+  const versions = { ...member, fleet, view: nodes.view };
+  const reports = { contacts: nodes.contacts, hardware, queue, versions };
   const getProgress = member.rpc.unary(service.getProgress, (request, { caller }) =>
     progressOf(request, caller, member, nodes, fleet),
   );

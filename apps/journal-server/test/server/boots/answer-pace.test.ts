@@ -9,7 +9,13 @@ it('a commit reaches all nodes with few answers under way, also if some nodes re
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
   let stamp = '';
-  const view = { sequence: 1, prepareStamp: () => {}, stamp: () => stamp, confirm: () => {} };
+  const view = {
+    sequence: 1,
+    isOfThisHistory: () => true,
+    prepareStamp: () => {},
+    stamp: () => stamp,
+    confirm: () => {},
+  };
   const waits = new ChangeWaits({ view: view as never, refusal: () => undefined, waitsMax: NODES });
   onTestFinished(() => waits.close());
   const begun: (() => void)[] = [];

@@ -72,7 +72,13 @@ it('a member that begins to refuse nodes ends its long waits as early as the usu
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
   const refusal = vi.fn<() => string | undefined>();
-  const view = { sequence: 1, prepareStamp: vi.fn(), stamp: () => '', confirm: vi.fn() };
+  const view = {
+    sequence: 1,
+    isOfThisHistory: () => true,
+    prepareStamp: vi.fn(),
+    stamp: () => '',
+    confirm: vi.fn(),
+  };
   const waits = new ChangeWaits({ view: view as never, refusal, waitsMax: 10_000 });
   const statuses = new Map<number, number>();
   for (let at = 0; at < 6_000; at += 1) {

@@ -19,8 +19,8 @@ export class ScriptedNode {
   }
 
   /** Fetches a bundle that has at least this entry. */
-  async fetch(sequence = 0): Promise<void> {
-    const { body } = await this.request('bundle', { 'pact-applied': String(sequence) });
+  async fetch(sequence = 0, fields: Fields = {}): Promise<void> {
+    const { body } = await this.request('bundle', { 'pact-applied': String(sequence), ...fields });
     const lines = /format 1\n[^\0]*/u.exec(gunzipSync(body).toString())?.[0].split('\n') ?? [];
     this.header = Object.fromEntries(
       lines.map((line) => [line.replace(/ .*/u, ''), line.replace(/^\S* /u, '')]),

@@ -118,6 +118,11 @@ function afterFetch(turn: Turn, { header, applied }: ResultOf<'fetch'>): FollowA
   const { state, facts } = turn;
   // A commit can also arrive between two waits.
   if (header.stamp !== state.header?.stamp) state.retrySeconds = FIRST_RETRY_SECONDS;
+  // After a restore, a later rollout can have the same number.
+  if (header.rollout === undefined && header.reboot === undefined) {
+    delete state.idleFor;
+    delete state.wayBack;
+  }
   state.header = header;
   state.applied = applied;
   if (state.task !== 'watch') return [{ type: 'apply', task: 'correct' }];

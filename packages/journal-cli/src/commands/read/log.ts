@@ -120,7 +120,9 @@ async function print(
   withChanges: boolean,
 ): Promise<number> {
   let last = -1;
+  const checkHistory = journal.pinHistory();
   for await (const entry of entriesOf(journal, filter, !globals.json)) {
+    checkHistory();
     last = entry.sequence;
     const effect = withChanges && hasEffect(entry) ? await effectOf(journal, { sequence: last }) : undefined;
     if (globals.json) out.json({ ...entry, effect });
@@ -130,6 +132,7 @@ async function print(
       if (effect !== undefined) await printEffect(out, await matchingPart(out, effect, filter), WHOLE, 4);
     }
   }
+  checkHistory();
   return last;
 }
 
