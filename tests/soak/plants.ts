@@ -44,6 +44,8 @@ export const PLANTS: Readonly<Record<string, readonly Edit[]>> = {
   ],
   // After a revocation, sound snapshots count as damaged.
   'revoked-verify': [['packages/journal-state/src/snapshot/replay.ts', 'names|revoked|usage', 'names|usage']],
+  // After a restore, a node keeps a lost entry if a new one gets its number.
+  'reused-number': [[`${SERVER}/boots/node-view.ts`, "hash('sha256', groupId)", "hash('sha256', '')"]],
   // A lagging member confirms a report and drops it.
   'dropped-report': [
     [`${SERVER}/nodes/report-queue.ts`, 'await lag.catchUp().catch(() => this.#hold());', ''],

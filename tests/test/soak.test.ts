@@ -78,7 +78,7 @@ test.each([
   ['reports to a lagging member', /\nlag \d\n(?:(?!heal).*\n)*report /u],
   ['a rollout that fails on a real node with a secret', /--secret.*\nfollow n1 failing/su],
   ['a restore point in a damaged store', /\ndamage-backup chunks all.*\nbackup/su],
-  ['a restore', /\nrestore /u],
+  ['a restore under running nodes', /\nrestore /u],
   ['a crash during a step', /\ncrash /u],
   ['a full disk', /\nfill-disk /u],
   ['a replacement of the only member with a key', /^start 1.*secret encrypt.*\nreplace /su],

@@ -10,6 +10,7 @@ import { bytesOf, filesIn } from '../promises/secrecy.ts';
 import { rowsOf } from '../site/site.ts';
 import { checkVerify, flipped, heal, stopAll } from './members.ts';
 import { itemAt, type Run, type Step } from './step.ts';
+import { RunningNodes } from './running-nodes.ts';
 
 interface Restored {
   readonly entries: number;
@@ -156,20 +157,15 @@ async function copyArchive({ site }: Run, from: string, to: string): Promise<voi
     if (parseInt(basename(path)) < end) cpSync(path, `${to}/archive/${basename(path)}`, { force: false });
 }
 
-/** `restore newest|directory|POINT`: all members are lost, and the site continues with a restored cluster and a new store. */
-export const restore: Step = async (run, [source]) => {
+/** Replaces all members by restored ones. `length`: keeps this many entries, instead of those of a restore point. */
+async function replaceCluster(run: Run, source: string | undefined, length?: number): Promise<void> {
   const { ledger, site } = run;
-  const { cluster, store } = site;
-  // The last release cannot always read what the present command line restores.
-  if (store === undefined || site.program.bundle !== site.programs.server) return 'skipped';
-  await heal(run);
-  putBack(ledger);
-  await observe(run);
+  const { cluster, store = '' } = site;
   await createPoint(run);
   await cluster.whole();
   const { witness } = site;
   await stopAll(site);
-  const point = itemAt((await pointsOf(run, store)).toReversed(), source);
+  const point = length ?? itemAt((await pointsOf(run, store)).toReversed(), source);
   const from = source === 'directory' ? site.path(`lost-${run.line}`) : store;
   if (source === 'directory') renameSync(cluster.dataOf(witness), from);
   const at = (id: number, port: number): string => `${cluster.network.hostOf(id)}:${port}`;
@@ -196,5 +192,33 @@ export const restore: Step = async (run, [source]) => {
   await createPoint(run);
   await copyArchive(run, store, fresh);
   await observe(run, witness);
+}
+
+/**
+ * `restore newest|directory|POINT`: all members are lost, and the site continues with a restored cluster and a new store.
+ * Two nodes keep running. Then a second restore loses a commit that they have, and another commit gets its number.
+ */
+export const restore: Step = async (run, [source]) => {
+  const { ledger, site } = run;
+  // The last release cannot always read what the present command line restores.
+  if (site.store === undefined || site.program.bundle !== site.programs.server) return 'skipped';
+  await heal(run);
+  putBack(ledger);
+  await observe(run);
+  const nodes = new RunningNodes(run);
+  try {
+    await nodes.expectCurrent();
+    await nodes.whilePaused(() => replaceCluster(run, source));
+    const lost = await nodes.commit('lost');
+    await nodes.expectCurrent();
+    if (lost === undefined) return 'done';
+    await nodes.whilePaused(async () => {
+      await replaceCluster(run, undefined, lost);
+      if ((await nodes.commit('repeated')) === lost) ledger.count('reused entry numbers');
+    });
+  } finally {
+    await nodes.stop();
+  }
+  await observe(run);
   return 'done';
 };

@@ -1,12 +1,12 @@
 /** Runs the real `pact-node --root` on one folder per node. */
-import { spawn } from 'node:child_process';
+import { spawn, type ChildProcess } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { FILES, NODES } from '../names.ts';
 import { demand } from '../promises/ledger.ts';
 import { observe, tagOf } from '../promises/observe.ts';
 import { bytesOf, checkPublic, filesIn } from '../promises/secrecy.ts';
-import { changedKeys } from '../promises/views.ts';
+import { changedKeys, type View } from '../promises/views.ts';
 import { NODE_FLAGS, type Result, type Site } from '../site/site.ts';
 import type { Step } from './step.ts';
 
@@ -17,12 +17,13 @@ export function put(site: Site, node: string, path: string, text: string, mode =
   writeFileSync(file, text, { mode });
 }
 
-/** `signal` kills the program. */
+/** `signal` kills the program. `onStart` gets its process. */
 export function pactNode(
   site: Site,
   node: string,
   args: readonly string[],
   signal = AbortSignal.timeout(120_000),
+  onStart?: (child: ChildProcess) => void,
 ): Promise<Result> {
   const root = site.path('images', node);
   if (!existsSync(join(root, 'etc/passwd'))) {
@@ -37,6 +38,7 @@ export function pactNode(
   const child = spawn(process.execPath, [...NODE_FLAGS, site.programs.pactNode, ...args, '--root', root], {
     env: { ...process.env, PACT_TOKEN: site.token('ann') },
   });
+  onStart?.(child);
   const kill = (): boolean => child.kill('SIGKILL');
   signal.addEventListener('abort', kill);
   process.once('exit', kill);
@@ -52,6 +54,17 @@ export function pactNode(
   });
 }
 
+/** Returns the declared files that are in a node's folder. */
+export function filesOn(site: Site, node: string): View {
+  const root = site.path('images', node);
+  return new Map(
+    filesIn(root + FILES).map((path) => [
+      `files ${path.slice(root.length)}`,
+      { text: String(bytesOf(path)), mode: (statSync(path, { throwIfNoEntry: false })?.mode ?? 0) & 0o777 },
+    ]),
+  );
+}
+
 /** `node-apply NODE`: the folder must then have the same files as a fresh boot. */
 export const nodeApply: Step = async (run, [node = '']) => {
   const { ledger, site } = run;
@@ -64,15 +77,8 @@ export const nodeApply: Step = async (run, [node = '']) => {
   if (code > 1) return 'unknown';
   const isQuiet = model.entries.slice(length).every(({ entry_type }) => entry_type === 'DriftDetected');
   if (!isQuiet || model.scopesOf(node).some((scope) => model.emergencies.has(scope))) return 'done';
-  const root = site.path('images', node);
-  const found = new Map(
-    filesIn(root + FILES).map((path) => [
-      `files ${path.slice(root.length)}`,
-      { text: String(bytesOf(path)), mode: statSync(path).mode & 0o777 },
-    ]),
-  );
   // The last output of a template stays if it can no longer be rendered.
-  const wrong = changedKeys(found, ledger.present.get(node)).filter(
+  const wrong = changedKeys(filesOn(site, node), ledger.present.get(node)).filter(
     (key) => key.startsWith('files ') && !output.includes(`${key} (left out`),
   );
   demand(wrong.length === 0, `pact-node leaves other files than a boot: ${node}: ${wrong.join(', ')}`);
