@@ -157,7 +157,7 @@ async function copyArchive({ site }: Run, from: string, to: string): Promise<voi
     if (parseInt(basename(path)) < end) cpSync(path, `${to}/archive/${basename(path)}`, { force: false });
 }
 
-/** Replaces all members by restored ones. `length`: keeps this many entries, instead of those of a restore point. */
+/** Replaces all members by restored ones. `length`: keeps this many entries, and ignores the restore points. */
 async function replaceCluster(run: Run, source: string | undefined, length?: number): Promise<void> {
   const { ledger, site } = run;
   const { cluster, store = '' } = site;

@@ -55,7 +55,7 @@ test.each(['--vcluster compute', '--node cpu1'])(
 test('after a restore, a node does not blame a new entry for the problem of a lost one with its number', async () => {
   const { cluster, image, pact } = await startSite();
   const { sequence } = JSON.parse(
-    await pact('set files /etc/owned --content a --owner nobody-here --global --json'),
+    await pact('set files /etc/owned --content a --owner missing-user --global --json'),
   ) as { sequence: number };
   await pact('set files /etc/motd --content bad --global');
   expect((await image.run('apply')).code).toBe(1);
