@@ -134,6 +134,6 @@ async function findAdministrators(
 export const administrators = (reading: SignReading): Promise<readonly string[]> =>
   findAdministrators(reading, false);
 
-/** Also returns the users about whom sudo could not decide, so that a failing probe does not hide them. */
+/** Also returns the users that sudo could not evaluate, so that a failing probe does not hide them. */
 export const likelyAdministrators = (reading: SignReading): Promise<readonly string[]> =>
   findAdministrators(reading, true);
