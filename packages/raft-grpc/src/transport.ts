@@ -16,6 +16,7 @@ import { isRaftGrpcError, RaftGrpcError } from './errors.ts';
 import { featuresOf } from './features.ts';
 import { Lane as WireLane } from './gen/raft/v1/raft.ts';
 import type { Hello } from './gen/raft/v1/raft.ts';
+import { OutsiderHellos } from './inbound/outsider-hellos.ts';
 import type { CallerRefusal } from './inbound/caller-refusal.ts';
 import { ConnectedCallers } from './inbound/connected-callers.ts';
 import { findVersionMismatch } from './inbound/version-rule.ts';
@@ -308,6 +309,7 @@ export class GrpcTransport implements Transport {
   #inboundHost(handler: TransportHandler): InboundHost {
     return {
       options: this.#options,
+      outsiders: new OutsiderHellos((peer) => this.#named.some(({ id }) => id === peer)),
       callers: new ConnectedCallers(),
       hello: () => ({ ...this.#hello(this.#options.id, WireLane.UNSPECIFIED), toNodeId: 0 }),
       receive: (from, messages) => {

@@ -58,6 +58,7 @@ export function explainMissingLeader(
   restores = false,
 ): string {
   const { waiting, recovering, bootstrapMismatch, otherGroup } = participation;
+  if (waiting === 'duplicate') return explainDuplicate(otherGroup);
   const refused = refusals.list().join('; ');
   const unresponsive = participation.unresponsive.filter((id) => !refused.includes(`to member ${id}:`));
   const isLost = waiting === 'dataLost';
@@ -79,6 +80,13 @@ export function explainMissingLeader(
   return ['there is no leader', ...reasons.filter(Boolean)].join('; ');
 }
 
-function list(ids: readonly NodeId[]): string {
+export function explainDuplicate(olderGroup: readonly NodeId[]): string {
+  return (
+    `this member has stopped serving: it is in a second group that began with an empty directory, and the older group of ${list(olderGroup)} still exists; ` +
+    'stop it, move its directory away, list all members in the option members, and start it again; the directory keeps the writes of the second group'
+  );
+}
+
+export function list(ids: readonly NodeId[]): string {
   return `member ${ids.join(' and member ')}`;
 }

@@ -49,9 +49,12 @@ export function encodeProposal(
   return typeof data === 'string' ? Buffer.from(header + data) : Buffer.concat([Buffer.from(header), data]);
 }
 
-/** Returns the entry that raises the version of the state machine. */
-export function encodeVersion(version: number): Uint8Array {
-  return encodeProposal({ sender: VERSION_SENDER, number: 0, answered: version }, '');
+/**
+ * Returns the entry that raises the version of the state machine. It records whether the release has `migrate`, so that a
+ * later release does not migrate at this entry when it replays the log.
+ */
+export function encodeVersion(version: number, migrates = false): Uint8Array {
+  return encodeProposal({ sender: VERSION_SENDER, number: 0, answered: version }, migrates ? 'migrate' : '');
 }
 
 /** Returns undefined for an entry without a number. */
@@ -77,22 +80,33 @@ async function* copies(records: AsyncIterable<Uint8Array>): AsyncIterable<Uint8A
 export class ProposalFilter<Result> implements AsyncStateMachine<Result | undefined> {
   readonly machineVersion: number;
   readonly stateDigest?: () => string;
+  readonly smallMachineHooks?: NonNullable<StateMachine<Result>['smallMachineHooks']>;
   readonly #machine: AsyncStateMachine<Result>;
   readonly #onApplied: (proposal: ProposalNumber, entry: Entry, result: Result) => void;
   readonly #onRestored: () => void;
   /** The process that was silent for the longest time is the first one. */
   readonly #senders = new Map<string, Sender>();
+  readonly #ownSender: string | undefined;
+  /** The entries of the current batch that other processes have proposed. */
+  readonly #foreign = new Set<number>();
 
   constructor(
     machine: AsyncStateMachine<Result>,
     onApplied: (proposal: ProposalNumber, entry: Entry, result: Result) => void,
     onRestored: () => void,
+    ownSender?: string,
   ) {
+    this.#ownSender = ownSender;
     this.#machine = machine;
     this.#onApplied = onApplied;
     this.#onRestored = onRestored;
     this.machineVersion = machine.machineVersion ?? 0;
     if (typeof machine.stateDigest === 'function') this.stateDigest = machine.stateDigest.bind(machine);
+    const hooks = machine.smallMachineHooks;
+    if (hooks === undefined) return;
+    // A caller can wait on a follower too, so the filter decides this instead of the node.
+    hooks.copyResultsIf(({ index }) => !this.#foreign.has(index));
+    this.smallMachineHooks = { ...hooks, copyResultsIf: () => undefined };
   }
 
   /** The version of the state machine that is in effect. */
@@ -142,6 +156,7 @@ export class ProposalFilter<Result> implements AsyncStateMachine<Result | undefi
     if (entries.length > 1 && proposals.some((proposal) => proposal?.sender === VERSION_SENDER))
       return this.#applyEach(entries.values(), []);
     const isNew = proposals.map((proposal) => proposal === undefined || this.#accept(proposal));
+    if (this.smallMachineHooks !== undefined) this.#prepareSmallMachine(entries, proposals);
     const passed = entries.flatMap((entry, at) =>
       isNew[at] === true ? [{ ...entry, data: proposals[at]?.data ?? entry.data }] : [],
     );
@@ -154,6 +169,19 @@ export class ProposalFilter<Result> implements AsyncStateMachine<Result | undefi
           this.#report(entries, proposals, isNew, passed.length, later),
         )
       : this.#report(entries, proposals, isNew, passed.length, results);
+  }
+
+  #prepareSmallMachine(
+    entries: readonly Entry[],
+    proposals: readonly ReturnType<typeof decodeProposal>[],
+  ): void {
+    this.#foreign.clear();
+    for (const [at, { index }] of entries.entries()) {
+      const proposal = proposals[at];
+      if (proposal?.sender === VERSION_SENDER)
+        this.smallMachineHooks?.setVersion(this.version, proposal.data.length > 0);
+      else if (proposal !== undefined && proposal.sender !== this.#ownSender) this.#foreign.add(index);
+    }
   }
 
   #applyEach(rest: Iterator<Entry>, done: Results<Result>[]): Results<Result> | PromiseLike<Results<Result>> {
@@ -206,6 +234,7 @@ export class ProposalFilter<Result> implements AsyncStateMachine<Result | undefi
   async restore(sections: Sections, snapshot?: StoredSnapshot): Promise<void> {
     this.#senders.clear();
     await this.#machine.restore(this.#withoutSenders(sections), snapshot);
+    this.smallMachineHooks?.setVersion(this.version, false);
     this.#onRestored();
   }
 

@@ -10,6 +10,7 @@ import { answerCall, askToJoin, askToLeave, forwardProposals } from './member-ca
 import { explainMissingLeader, Refusals } from './missing-leader.ts';
 import { checkOptions } from './options.ts';
 import type { MemberOptions } from './options.ts';
+import { reportOutdatedList, reportParticipation } from './participation-reports.ts';
 import { encodeVersion, ProposalFilter } from './proposal-filter.ts';
 import { RaftMember } from './raft-member.ts';
 import { raiseVersion } from './raise-version.ts';
@@ -62,6 +63,7 @@ export async function startMember<Result>(
     removed?: RemovedMembers;
   } = {};
   const refusals = new Refusals(warn, options);
+  const sender = globalThis.crypto.randomUUID();
   const filter = new ProposalFilter(
     options.stateMachine,
     (proposal, entry, result: Result) => {
@@ -69,6 +71,7 @@ export async function startMember<Result>(
       clients?.applied(proposal.sender);
     },
     () => started.queue?.restored(),
+    sender,
   );
   const { node, transport, log, snapshots } = await startNode(options, checked, {
     stateMachine: filter,
@@ -112,7 +115,7 @@ export async function startMember<Result>(
   };
   const queue = new ProposalQueue<Result>(
     { deliver, explain, hasApplied: (proposal) => filter.hasApplied(proposal) },
-    globalThis.crypto.randomUUID(),
+    sender,
     checked.maxQueuedBytes,
   );
   const removed = new RemovedMembers(node, filter);
@@ -128,6 +131,10 @@ export async function startMember<Result>(
     queue.repeat();
   });
   reportMembers(node, members, warn);
+  reportOutdatedList(node, members, warn);
+  reportParticipation(node, warn);
+  node.on('stateWarning', ({ message }) => warn(message));
+  for (const message of filter.smallMachineHooks?.takeWarnings() ?? []) warn(message);
   reportDifferences(node, filter.stateDigest !== undefined || clients !== undefined, warn);
   const membership = new GroupMembership({
     node: { id, status: () => node.status(), remove: removed.dismiss },
@@ -150,7 +157,8 @@ export async function startMember<Result>(
     close: () => clearInterval(timer),
     catchUp: (wait) => reads.catchUp(wait),
     backup: async (file, wait) => {
-      await reads.catchUp(wait);
+      // A duplicate has no leader, and a backup is the way to rescue its data.
+      if (node.status().participation.waiting !== 'duplicate') await reads.catchUp(wait);
       const stored = await node.snapshot();
       await writeBackup(file, stored.meta, snapshots.load(stored), wait.signal);
     },
@@ -171,7 +179,7 @@ export async function startMember<Result>(
     levelOf,
     current: () => filter.version,
     newest: filter.machineVersion,
-    propose: (version) => node.propose(encodeVersion(version)),
+    propose: (version) => node.propose(encodeVersion(version, filter.smallMachineHooks?.hasMigrate)),
     onWait: (names) =>
       warn(`machineVersion ${filter.machineVersion} is not in effect yet: upgrade, start or remove ${names}`),
   });

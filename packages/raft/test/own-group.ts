@@ -1,3 +1,4 @@
+import { rmSync } from 'node:fs';
 import { onTestFinished } from 'vitest';
 import * as present from '../src/index.ts';
 import type { Entry, SnapshotContent, StateMachine } from '../src/index.ts';
@@ -37,15 +38,20 @@ export async function ownGroup() {
     await Promise.all([...running.values()].map(({ member }) => member.stop()));
     await group.end();
   });
-  const start = async (id: number, stateMachine: Versions, library = present) => {
+  const start = async (id: number, stateMachine: Versions, library = present, list = members) => {
     await running.get(id)?.member.stop();
     const member = await library.startRaft({
-      ...{ id, members, stateMachine, directory: group.directoryOf(id) },
+      ...{ id, members: list, stateMachine, directory: group.directoryOf(id) },
       onWarning: (text) => void group.warnings.push(text),
       nodeOptions: { tickIntervalMs: 30 },
     });
     running.set(id, { member, stateMachine });
     return member;
+  };
+  /** Starts a stopped member with an empty directory and a list of one. */
+  const reinstallAlone = (id: number, stateMachine: Versions) => {
+    rmSync(group.directoryOf(id), { recursive: true });
+    return start(id, stateMachine, present, { [id]: members[id] ?? '' });
   };
   const states = () =>
     Promise.all(
@@ -53,5 +59,5 @@ export async function ownGroup() {
         member.catchUp().then(() => stateMachine.seen.join('')),
       ),
     );
-  return { start, states, warnings: () => group.warnings.join('\n') };
+  return { start, reinstallAlone, states, warnings: () => group.warnings.join('\n') };
 }

@@ -25,6 +25,11 @@ export interface RaftEvents {
    */
   stateDiffers: { readonly member: NodeId; readonly index: LogIndex };
   /**
+   * The state needs attention: a snapshot of it fails, or it lacks a field of a small machine's initial state. The node keeps
+   * running. Without a listener, the message becomes a warning of the process.
+   */
+  stateWarning: { readonly message: string };
+  /**
    * This instance has stopped because of an error. Emitted once, after the `roleChange` of a leader. Without a
    * listener, the error is thrown as an uncaught exception, which ends the process.
    */

@@ -37,6 +37,8 @@ export interface SnapshotMeta extends SnapshotMetadata {
   readonly replacedGroupId?: string;
   /** Members that replaced the group of this node. It then refuses to start. */
   readonly replacedBy?: readonly NodeId[];
+  /** Members of an older group that this node's group duplicates. The node then never participates again. */
+  readonly duplicateOf?: readonly NodeId[];
 }
 
 // ---------------------------------------------------------------------------------------------------------------
@@ -130,6 +132,8 @@ export interface SnapshotSection {
    * it verifies a snapshot at the start. @internal
    */
   readonly cold?: boolean;
+  /** The records that members compare, if not all. Members with different formats are not compared. @internal */
+  readonly compared?: { readonly format: string; records(): Iterable<Uint8Array> };
   /**
    * Returns the records lazily. Must give the same result if it is called again or long after `snapshot`. The next
    * record may reuse the memory of the previous one.
@@ -257,6 +261,18 @@ export interface StateMachine<Result> {
   ): Promise<void>;
   /** Called instead of `apply` for entries up to `appliedIndexOnDisk`, for such a wrapper. @internal */
   skipEntries?(entries: readonly Entry[]): void;
+  /** Connects a machine of `createStateMachine` to its node. @internal */
+  readonly smallMachineHooks?: {
+    readonly hasMigrate: boolean;
+    /** Sets the group's version: after a restore, and at the entry that raises it. */
+    setVersion(version: number, migrates: boolean): void;
+    /** Limits the copying of results to the entries that a caller in this process waits for. */
+    copyResultsIf(isAwaited: (entry: Entry) => boolean): void;
+    /** Throws if a snapshot would fail. Visits the whole state. */
+    checkState(): void;
+    /** Returns the warnings since the last call. */
+    takeWarnings(): readonly string[];
+  };
 }
 
 /**

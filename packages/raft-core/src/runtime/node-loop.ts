@@ -23,6 +23,8 @@ import { ApplyWorker } from './storage/apply-worker.ts';
 import { isRaftError, NotLeaderError, type RaftError } from './errors.ts';
 import { RaftEventEmitter } from './events.ts';
 import { StateComparison } from './comparison/state-comparison.ts';
+import { StateWarnings } from './comparison/state-warnings.ts';
+import { DuplicateGuard } from './handshake/duplicate-guard.ts';
 import { createCore } from './create-core.ts';
 import { applyConfChange, installSnapshot } from './membership/group-changes.ts';
 import { Inbox } from './peers/inbox.ts';
@@ -71,6 +73,8 @@ export class NodeLoop<Result> implements TransportHandler, NodeParts<Result> {
   readonly leadership: LeadershipView;
   readonly leaderTasks: LeaderTasks;
   readonly handshake: MemberHandshake;
+  readonly duplicates: DuplicateGuard;
+  readonly warnings: StateWarnings = new StateWarnings(this);
   readonly outbox: Outbox;
   /** Empty if this node belongs to no group. */
   groupId: string;
@@ -160,6 +164,7 @@ export class NodeLoop<Result> implements TransportHandler, NodeParts<Result> {
           confState: this.directory.confState,
           members: this.directory.list(),
           groupId: this.groupId,
+          ...this.duplicates.verdict,
         }),
         isReplaying: () => this.applyWorker.isReplaying,
         onSaved: (snapshot, durationMs) => {
@@ -185,6 +190,8 @@ export class NodeLoop<Result> implements TransportHandler, NodeParts<Result> {
       },
       onFailure: (error) => this.fail(storageFailed('writing to the log', error)),
     });
+    stateMachine.smallMachineHooks?.copyResultsIf(() => this.proposals.pendingCount > 0);
+    this.duplicates = new DuplicateGuard(this, recovered.duplicateOf);
     this.handshake = createHandshake(this, recovered);
     this.#comparison = new StateComparison(this);
   }
@@ -197,7 +204,7 @@ export class NodeLoop<Result> implements TransportHandler, NodeParts<Result> {
     this.#running = true;
     this.outbox.setMembers(this.directory.list());
     this.#ticker = new Ticker(this.options.clock, this.options.tickIntervalMs, () => this.wake());
-    if (this.handshake.participates) this.call(() => this.core.campaign());
+    if (this.handshake.participates) this.#campaignAlone();
     else this.call(() => this.handshake.tick());
     this.wake();
   }
@@ -226,7 +233,13 @@ export class NodeLoop<Result> implements TransportHandler, NodeParts<Result> {
     this.groupId = groupId;
     this.handshake.joined();
     // No other voter could answer.
-    if (this.directory.confState.voters.length === 1) this.call(() => this.core.campaign());
+    if (this.directory.confState.voters.length === 1) this.#campaignAlone();
+  }
+
+  #campaignAlone(): void {
+    this.call(() => {
+      if (!this.handshake.stopIfDuplicate()) this.core.campaign();
+    });
   }
 
   /** Runs a turn now. During a turn, schedules the next one. */
@@ -393,6 +406,7 @@ export class NodeLoop<Result> implements TransportHandler, NodeParts<Result> {
     this.appendWorker.flushHint();
     if (this.leadership.role === 'leader') this.leaderTasks.tick();
     this.#comparison.tick();
+    this.warnings.tick();
     this.repair.tick();
   }
 

@@ -1,6 +1,8 @@
 import type { RawNode } from '../core/rawnode.ts';
 import type { AppendWorker } from './storage/append-worker.ts';
 import type { ApplyWorker } from './storage/apply-worker.ts';
+import type { StateWarnings } from './comparison/state-warnings.ts';
+import type { DuplicateGuard } from './handshake/duplicate-guard.ts';
 import type { RaftError } from './errors.ts';
 import type { RaftEventEmitter } from './events.ts';
 import type { MemberHandshake } from './handshake/member-handshake.ts';
@@ -31,6 +33,8 @@ export interface NodeParts<Result> {
   readonly leadership: LeadershipView;
   readonly leaderTasks: LeaderTasks;
   readonly handshake: MemberHandshake;
+  readonly duplicates: DuplicateGuard;
+  readonly warnings: StateWarnings;
   readonly outbox: Outbox;
   /** Empty if this node belongs to no group. */
   readonly groupId: string;

@@ -152,6 +152,8 @@ export type ResolvedNodeOptions<Result> = Required<Defaulted> &
   Pick<GivenOptions<Result>, 'stateMachine' | Optional> & {
     /** Returns a new random id on each call. */
     readonly newId: () => string;
+    /** Returns the time of day. A seeded simulation gets the simulated time, so that it is repeatable. */
+    readonly timeOfDayMs: () => number;
   };
 
 const MINIMA = {
@@ -217,6 +219,10 @@ export function resolveOptions<Result>(options: GivenOptions<Result>): ResolvedN
     ...options,
     clock: options.clock ?? systemClock,
     randomSeed: options.randomSeed ?? entropySeed(),
+    timeOfDayMs: () =>
+      options.randomSeed === undefined || options.clock === undefined || options.clock === systemClock
+        ? Date.now()
+        : options.clock.now(),
     newId: options.randomSeed === undefined ? entropyId : seededIds(mixSeeds(options.randomSeed, options.id)),
     tickIntervalMs,
     electionTicks,

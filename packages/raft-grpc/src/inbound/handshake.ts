@@ -9,10 +9,12 @@ import type { CallerRefusal } from './caller-refusal.ts';
 import type { InboundHost } from './host.ts';
 import { findVersionMismatch } from './version-rule.ts';
 
-interface Refusal {
+export interface HandshakeRefusal {
   readonly kind: CallerRefusal;
   readonly code: status;
   readonly details: string;
+  /** The caller, if it has proved its identity and only its feature level is refused. */
+  readonly verified?: NodeId;
 }
 
 type AnyCall =
@@ -21,14 +23,18 @@ type AnyCall =
   | ServerWritableStream<unknown, unknown>;
 
 /** Returns the id of the caller, or reports and returns why it is rejected. */
-export function checkHello(call: AnyCall, hello: Hello | undefined, host: InboundHost): NodeId | Refusal {
+export function checkHello(
+  call: AnyCall,
+  hello: Hello | undefined,
+  host: InboundHost,
+): NodeId | HandshakeRefusal {
   const outcome = verify(call, hello, host);
   if (typeof outcome !== 'number')
     host.callerRefused(call.getPeer(), hello?.nodeId ?? 0, outcome.kind, outcome.details);
   return outcome;
 }
 
-function verify(call: AnyCall, hello: Hello | undefined, host: InboundHost): NodeId | Refusal {
+function verify(call: AnyCall, hello: Hello | undefined, host: InboundHost): NodeId | HandshakeRefusal {
   if (hello === undefined) {
     const details = 'the stream does not begin with a handshake';
     return { kind: 'handshake', code: status.INVALID_ARGUMENT, details };
@@ -41,7 +47,8 @@ function verify(call: AnyCall, hello: Hello | undefined, host: InboundHost): Nod
   // Tools that repair a member make single calls, and announce no level.
   const behind =
     hello.lane === Lane.UNSPECIFIED ? undefined : host.options.features?.refusal(nodeId, featuresOf(hello));
-  if (behind !== undefined) return { kind: 'version', code: status.FAILED_PRECONDITION, details: behind };
+  if (behind !== undefined)
+    return { kind: 'version', code: status.FAILED_PRECONDITION, details: behind, verified: nodeId };
   const other = host.callers.findOther(nodeId, hello.address);
   if (other !== undefined) {
     const details = `node ${nodeId} is connected from ${other}; stop that process, or give this one its own id`;
@@ -51,7 +58,7 @@ function verify(call: AnyCall, hello: Hello | undefined, host: InboundHost): Nod
   return nodeId;
 }
 
-function findMismatch(hello: Hello, own: Hello): Omit<Refusal, 'code'> | undefined {
+function findMismatch(hello: Hello, own: Hello): Omit<HandshakeRefusal, 'code'> | undefined {
   const { nodeId: id, clusterId } = own;
   if (hello.clusterId !== clusterId) {
     const details = `this is node ${id} of cluster "${clusterId}"; node ${hello.nodeId} belongs to cluster "${hello.clusterId.slice(0, 128)}"`;

@@ -4,11 +4,13 @@ import type { Hello } from '../gen/raft/v1/raft.ts';
 import type { ResolvedTransportOptions } from '../options.ts';
 import type { CallerRefusal } from './caller-refusal.ts';
 import type { ConnectedCallers } from './connected-callers.ts';
+import type { OutsiderHellos } from './outsider-hellos.ts';
 
 /** What the server needs from the transport. */
 export interface InboundHost {
   readonly options: ResolvedTransportOptions;
   readonly callers: ConnectedCallers;
+  readonly outsiders: OutsiderHellos;
   hello(): Hello;
   receive(from: NodeId, messages: readonly Message[]): void;
   /** Reports a handshake with the address and the version of a peer. */

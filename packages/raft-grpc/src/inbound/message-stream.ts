@@ -7,14 +7,21 @@ import { MalformedFrame } from '../codec/types.ts';
 import { Lane } from '../gen/raft/v1/raft.ts';
 import type { SendResponse } from '../gen/raft/v1/raft.ts';
 import { checkHello } from './handshake.ts';
+import type { HandshakeRefusal } from './handshake.ts';
 import type { InboundHost } from './host.ts';
+
+/** How long a refused outsider has to send its Raft hello. */
+const HELLO_TIMEOUT_MS = 5_000;
 
 /** Serves one stream of messages, which begins with a handshake. */
 export function serveMessages(host: InboundHost, call: ServerDuplexStream<Buffer, SendResponse>): void {
   let peer: NodeId | undefined;
   let over = false;
+  /** See `OutsiderHellos`. */
+  let deferred: HandshakeRefusal | undefined;
 
   const refuse = (code: status, details: string): void => {
+    if (over) return;
     over = true;
     call.emit('error', { code, details });
   };
@@ -22,8 +29,14 @@ export function serveMessages(host: InboundHost, call: ServerDuplexStream<Buffer
   const welcome = (frame: DecodedFrame): void => {
     const outcome = checkHello(call, frame.hello, host);
     if (typeof outcome !== 'number') {
-      refuse(outcome.code, outcome.details);
-      return;
+      const { code, details, verified } = outcome;
+      if (verified === undefined || frame.hello?.lane !== Lane.CONTROL || !host.outsiders.admit(verified))
+        return refuse(code, details);
+      [peer, deferred] = [verified, outcome];
+      const timer = setTimeout(() => refuse(code, details), HELLO_TIMEOUT_MS).unref();
+      call.once('close', () => clearTimeout(timer));
+      call.write({ hello: host.hello() });
+      return deliver(peer, frame);
     }
     if (frame.hello?.lane !== Lane.CONTROL && frame.hello?.lane !== Lane.BULK) {
       refuse(status.INVALID_ARGUMENT, 'the handshake does not name a lane: control or bulk');
@@ -47,7 +60,10 @@ export function serveMessages(host: InboundHost, call: ServerDuplexStream<Buffer
         return reason === undefined;
       });
     }
-    if (admitted.length > 0) host.receive(from, admitted);
+    if (deferred !== undefined) admitted = admitted.filter(({ type }) => type === 'MsgHello');
+    if (admitted.length === 0) return;
+    host.receive(from, admitted);
+    if (deferred !== undefined) refuse(deferred.code, deferred.details);
   };
 
   call.on('data', (bytes: Buffer) => {

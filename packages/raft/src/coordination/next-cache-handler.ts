@@ -104,7 +104,10 @@ export function createNextCacheHandler(
         data: serialize(value).toString('base64'),
         modifiedMs: Date.now(),
         tags: [...new Set([...(context.tags ?? []), ...tagsOf(value)])],
-        cacheControl: context.cacheControl,
+        // A map refuses Infinity, which a page can use as a lifetime.
+        cacheControl:
+          context.cacheControl &&
+          (JSON.parse(JSON.stringify(context.cacheControl)) as typeof context.cacheControl),
       };
       writing.set(storedKey, record);
       const done = (): boolean => writing.get(storedKey) === record && writing.delete(storedKey);

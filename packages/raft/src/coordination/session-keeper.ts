@@ -47,6 +47,12 @@ export class SessionKeeper {
     });
   }
 
+  /** Ends the session in this process only, so that its locks count as lost. @internal */
+  abandon(): void {
+    this.#current?.end();
+    this.#current = undefined;
+  }
+
   /** Ends the session, so that others get its locks at once. */
   async stop(): Promise<void> {
     const session = this.#current;

@@ -40,6 +40,10 @@ export async function startCoordination(options: StartCoordinationOptions): Prom
     isLeader = role === 'leader';
   });
   const { group, sessions } = builder.build(started, nameOf(options.directory), () => isLeader);
+  // The older group can grant the same locks, so they must not last until their lease expires.
+  member.node.on('participationChange', ({ waiting }) => {
+    if (waiting === 'duplicate') queueMicrotask(() => sessions.abandon());
+  });
   const guardClaim = claimGuard(group, () => void member.node.transferLeadership().catch(() => undefined));
   const commonLevel = (): number => {
     const others = member.node.status().members.filter(({ id }) => id !== member.node.id);

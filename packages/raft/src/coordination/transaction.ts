@@ -4,6 +4,7 @@ import { TIMEOUT_MS, waitFor } from '../calls/waiting.ts';
 import type { WaitingOptions } from '../calls/waiting.ts';
 import { checkInteger, checkNames, refuse } from '../checks.ts';
 import type { Group } from './group.ts';
+import { findJsonLoss } from './json-loss.ts';
 import { pause } from './leases.ts';
 import type { SessionKeeper } from './session-keeper.ts';
 import type { JsonValue, TransactCommand } from './state/commands.ts';
@@ -35,7 +36,13 @@ export function jsonOf(value: unknown): string {
   }
   if (json === undefined)
     refuse('value', 'it must be a value that JSON can express; use delete to remove the old one');
-  return isDeeperThan(json, DEPTH_MAX) ? refuse('value', TOO_DEEP) : json;
+  if (isDeeperThan(json, DEPTH_MAX)) refuse('value', TOO_DEEP);
+  const loss = findJsonLoss(value);
+  if (loss === undefined) return json;
+  return refuse(
+    'value',
+    `JSON cannot store the ${loss.what} at value${loss.path}; convert it to plain objects, arrays, strings or finite numbers`,
+  );
 }
 
 export function transactionOf(map: string, changes: readonly MapChange<unknown>[]): TransactCommand {

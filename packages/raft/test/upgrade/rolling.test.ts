@@ -3,8 +3,8 @@ import { existsSync, readdirSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { beforeEach, expect, it, onTestFinished } from 'vitest';
-import type * as present from '../../src/index.ts';
-import type { CoordinationClient } from '../../src/index.ts';
+import * as present from '../../src/index.ts';
+import type { CoordinationClient, RaftMember } from '../../src/index.ts';
 import { freeAddresses, LocalGroup } from '../local-group.ts';
 import { ownGroup, Versions } from '../own-group.ts';
 
@@ -166,4 +166,41 @@ it('a deep value of the release stops no upgraded member, and a client of the re
   expect(await client.map('m').get('before')).toBe(1);
   expect(upgraded.lock('any').group.state.maps.get('m', 'accepted')).toEqual(accepted);
   expect(await stateOf(client)).toEqual(await stateOf(upgraded));
+});
+
+it('small machines of both versions read and compare the snapshots of each other', async (context) => {
+  const [group, release, members] = [new LocalGroup(), await loadRelease(), await freeAddresses(3)];
+  context.skip(!('createStateMachine' in release), 'the release is older than the small machine');
+  const running = new Map<number, RaftMember<number>>();
+  onTestFinished(async () => {
+    await Promise.all([...running.values()].map((member) => member.stop()));
+    await group.end();
+  });
+  const start = async (id: number, library: typeof present) => {
+    await running.get(id)?.stop();
+    const stateMachine = library.createStateMachine({
+      state: Object.freeze({ items: new Map<number, object>() }),
+      apply: ({ items }, name) => items.set(items.size, Object.freeze({ name, at: [new Date(0)] })).size,
+    });
+    const member = await library.startRaft({
+      ...{ id, members, stateMachine, directory: group.directoryOf(id) },
+      onWarning: (text) => void group.warnings.push(text),
+      nodeOptions: { tickIntervalMs: 30 },
+    });
+    running.set(id, member);
+    const { result } = await member.propose('x');
+    await member.node.snapshot();
+    return { result, state: stateMachine.state };
+  };
+  const differences = () => group.warnings.filter((text) => text.includes('differs'));
+  const [, , third] = await Promise.all([1, 2, 3].map((id) => start(id, release)));
+  for (const [at, library] of [present, release, present].entries())
+    expect((await start(1, library)).result).toBe(4 + at);
+  // A planted difference on member 3 shows that the versions do compare their states.
+  third?.state.items.set(0, {});
+  await start(2, release);
+  await expect
+    .poll(() => differences().join(), { timeout: 60_000 })
+    .toMatch(/member 3 differs from member 1/u);
+  expect(differences().filter((text) => !text.includes('member 3'))).toEqual([]);
 });

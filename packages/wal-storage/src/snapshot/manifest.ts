@@ -58,6 +58,7 @@ export function headerDocument(clusterId: string, meta: SnapshotMeta): JsonObjec
     ...(meta.groupId === undefined ? {} : { group_id: meta.groupId }),
     ...(meta.replacedGroupId === undefined ? {} : { replaced_group_id: meta.replacedGroupId }),
     ...(meta.replacedBy === undefined ? {} : { replaced_by: meta.replacedBy }),
+    ...(meta.duplicateOf === undefined ? {} : { duplicate_of: meta.duplicateOf }),
     index: meta.index,
     term: meta.term,
     conf_state: {
@@ -95,6 +96,7 @@ export function parseHeader(document: JsonObject): Header | undefined {
   const groupId = stringField(document, 'group_id');
   const replacedGroupId = stringField(document, 'replaced_group_id');
   const replacedBy = parseEach(document['replaced_by'], parseId);
+  const duplicateOf = parseEach(document['duplicate_of'], parseId);
   const meta = {
     index: toLogIndex(index),
     term: toTerm(term),
@@ -103,6 +105,7 @@ export function parseHeader(document: JsonObject): Header | undefined {
     ...(groupId === undefined ? {} : { groupId }),
     ...(replacedGroupId === undefined ? {} : { replacedGroupId }),
     ...(replacedBy === undefined ? {} : { replacedBy }),
+    ...(duplicateOf === undefined ? {} : { duplicateOf }),
   };
   return { format, clusterId, meta };
 }

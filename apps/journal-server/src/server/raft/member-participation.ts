@@ -61,6 +61,8 @@ const messages: Partial<Readonly<Record<AlarmCode, Message>>> = {
     if (otherGroup.length === 0) return undefined;
     const help = section('A member has another journal');
     const they = `${list(otherGroup)} ${otherGroup.length === 1 ? 'has' : 'have'}`;
+    if (waiting === 'duplicate')
+      return `${they} an older journal, and this member is in a second cluster that began with an empty data directory. It has stopped serving, and keeps its data: see ${help}`;
     return waiting === 'replaced'
       ? `${they} a restored copy of this journal, which replaces it. So this member does not vote or boot compute nodes: see ${help}`
       : `${they} another journal with the same cluster.id, and this member ignores ${otherGroup.length === 1 ? 'it' : 'them'}. Before you delete anything, see ${help}`;
@@ -102,6 +104,26 @@ export function logDataLoss(node: Pick<RaftNode<CommandResult>, 'on' | 'status'>
   };
   node.on('participationChange', report);
   report(node.status().participation);
+}
+
+/** Logs once that the cluster has outgrown its configured founders, which could found a second cluster after a loss of data. */
+export function logOutdatedFounders(
+  node: Pick<RaftNode<CommandResult>, 'on' | 'status'>,
+  founders: readonly Member[],
+  log: Logger,
+): void {
+  let isLogged = false;
+  const check = ({ members }: { readonly members: readonly Member[] }): void => {
+    const missing = members.map(({ id }) => id).filter((id) => !founders.some((each) => each.id === id));
+    const isDangerous = founders.length === 1 ? missing.length > 0 : 2 * missing.length > members.length;
+    if (isLogged || !isDangerous) return;
+    isLogged = true;
+    log.warn(
+      `the configuration lacks ${list(missing)}: with an empty data directory, this member could found a second cluster. List all members in cluster.members, or replace that setting with cluster.join`,
+    );
+  };
+  node.on('membershipChange', check);
+  check(node.status());
 }
 
 /** Returns the id and the addresses of a member as arguments of `member add-learner`. */

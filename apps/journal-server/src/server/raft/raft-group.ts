@@ -41,7 +41,7 @@ import { refuseOtherMember } from '../lifecycle/other-member.ts';
 import { askForMembers, askToJoin } from './joining.ts';
 import type { Voters } from './leader-watch.ts';
 import type { Logger } from '../lifecycle/log.ts';
-import { logDataLoss } from './member-participation.ts';
+import { logDataLoss, logOutdatedFounders } from './member-participation.ts';
 import { founders, ownAddress, readdress, selfMember } from './members.ts';
 import { MembershipChanges } from './membership-changes.ts';
 import { portLimits, limitsOf } from '../rpc/port-limits.ts';
@@ -200,6 +200,7 @@ export class RaftGroup extends JournalGroup {
     });
     level.attach(node, (each) => (each === id ? level.levels.self : levelOfPeer(each, transport)));
     logDataLoss(node, log);
+    if (bootstrap !== undefined) logOutdatedFounders(node, bootstrap.members, log);
     if (isNew && bootstrap?.members.length === 1) await firstStart(node);
     const compareVoters = (): void => {
       clock.votersAre(node.status().confState.voters, id);
@@ -287,24 +288,36 @@ export class RaftGroup extends JournalGroup {
     if (this.#config.cluster.join.length > 0 && !isMember) await askToJoin(this.#joiner, this.#self);
   }
 
-  /** Returns true if this member has the only vote. */
+  /** Returns true if this member has the only vote, and may use it. */
   isSoleVoter(): boolean {
     const { confState, id } = this.node.status();
-    return confState.voters.length === 1 && confState.voters[0] === id;
+    return !this.#isDuplicate() && confState.voters.length === 1 && confState.voters[0] === id;
   }
 
-  /** Resolves when this member is the leader and has applied everything that was committed before. */
+  #isDuplicate(): boolean {
+    return this.node.status().participation.waiting === 'duplicate';
+  }
+
+  /**
+   * Resolves when this member is the leader and has applied everything that was committed before. Also resolves if its cluster
+   * turns out to duplicate an older one, because it will never lead then.
+   */
   async leads(): Promise<void> {
     await new Promise<void>((resolve) => {
       const check = (): void => {
-        if (this.node.status().role !== 'leader') return;
+        if (this.node.status().role !== 'leader' && !this.#isDuplicate()) return;
         this.node.off('roleChange', check);
+        this.node.off('participationChange', check);
         resolve();
       };
       this.node.on('roleChange', check);
+      this.node.on('participationChange', check);
       check();
     });
-    await this.node.linearizableRead();
+    if (this.#isDuplicate()) return;
+    await this.node.linearizableRead().catch((error: unknown) => {
+      if (!this.#isDuplicate()) throw error;
+    });
   }
 
   /** Does nothing if `to` is already the leader. */

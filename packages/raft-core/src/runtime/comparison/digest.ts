@@ -27,9 +27,11 @@ export async function summarize(
   if (isCertain) return { kind, isCertain, digest: hash(encoder.encode(own)).join() };
   return await usingSnapshot(source.snapshot(), async (content) => {
     let [low, high, bytes] = [0, 0, 0];
+    let formats = '';
     for (const section of content.sections) {
+      formats += section.compared?.format ?? '';
       const key = hash(encoder.encode(section.key));
-      for (const record of section.records()) {
+      for (const record of (section.compared ?? section).records()) {
         const [a, b] = hash(record, ...key);
         low = (low + a) | 0;
         high = (high + b) | 0;
@@ -38,7 +40,7 @@ export async function summarize(
         await pause?.();
       }
     }
-    return { kind, isCertain, digest: `${low},${high}` };
+    return { kind: kind + formats, isCertain, digest: `${low},${high}` };
   });
 }
 

@@ -76,14 +76,15 @@ export class StateComparison<Result> {
       this.#isSummarizing = true;
       try {
         const summary = await summarize(stateMachine, loop.applyWorker, pause);
+        loop.warnings.snapshotSucceeded();
         this.#intervalMs = Math.max(
           INTERVAL_ELECTIONS * this.#electionMs,
           IDLE_FACTOR * (clock.now() - startedAt),
         );
         loop.call(() => loop.directory.list().forEach(({ id }) => this.#send(id, { index, summary })));
       } catch (error) {
-        // The next save reports a snapshot that cannot be read.
         if (isRaftError(error, 'stateMachineFailed')) loop.fail(error);
+        else if (loop.running) loop.warnings.snapshotFailed(error);
       }
       this.#isSummarizing = false;
     });

@@ -15,12 +15,16 @@ export function createHandshake<Result>(loop: NodeParts<Result>, recovered: Reco
     {
       id,
       electionTicks,
+      duplicates: loop.duplicates,
       founders: (bootstrap?.members ?? []).map((member) => member.id).sort((a, b) => a - b),
       allowIncomplete: bootstrap?.allowIncomplete ?? false,
       run: newId(),
       localReport: () => {
         const last = loop.core.lastEntry();
+        const { ageMs, verdict } = loop.duplicates;
         return {
+          ...verdict,
+          ...(Number.isFinite(ageMs) ? { groupAgeMs: Math.floor(ageMs) } : {}),
           groupId: loop.groupId,
           term: loop.core.basicStatus().term,
           last,

@@ -1,6 +1,7 @@
 import type { EntryId, Message, NodeId, Term } from '../../core/types.ts';
 import type { InitialState } from '../comparison/initial-states.ts';
 import type { Member } from '../interfaces.ts';
+import type { DuplicateGuard } from './duplicate-guard.ts';
 import type { Hello } from './hello.ts';
 
 /** The part of a report that comes from the node itself. */
@@ -15,6 +16,7 @@ export interface HandshakeHost {
   readonly initial: InitialState | undefined;
   /** Joins a new group with the first snapshot of another member. */
   copyFirstSnapshot(from: NodeId): void;
+  readonly duplicates: DuplicateGuard;
   readonly id: NodeId;
   /** Ticks that a restarted node waits for answers. */
   readonly electionTicks: number;

@@ -40,6 +40,12 @@ export interface Hello {
   readonly requestsSkip?: boolean;
   /** The data that the sender brings into a new group. Older versions omit it. */
   readonly initial?: InitialState | undefined;
+  /** The age of the sender's group, if it is known. Older versions omit this and the next fields. */
+  readonly groupAgeMs?: number;
+  /** True if the sender leads, or has a leader that responds. */
+  readonly hasLeader?: boolean;
+  /** See `SnapshotMeta.duplicateOf`. */
+  readonly duplicateOf?: readonly NodeId[];
 }
 
 const encoder = new TextEncoder();
@@ -58,6 +64,22 @@ export function decodeHello(bytes: Uint8Array): Hello | undefined {
     return undefined;
   }
   return isHello(value) ? value : undefined;
+}
+
+/** How a group began. It is a part of the group id, which every release stores and passes on unchanged. */
+interface Founding {
+  readonly isRestored: boolean;
+  readonly timeMs: number;
+}
+
+export function foundingMark({ isRestored, timeMs }: Founding): string {
+  return `-${isRestored ? 'r' : 'n'}${Math.max(0, Math.floor(timeMs))}`;
+}
+
+/** Returns undefined for a group that an earlier release has founded. */
+export function foundingOf(groupId: string): Founding | undefined {
+  const mark = /^[^/]*-([nr])(\d+)(?:[@/]|$)/u.exec(groupId);
+  return mark === null ? undefined : { isRestored: mark[1] === 'r', timeMs: Number(mark[2]) };
 }
 
 /** Returns a group id that contains the ids of the groups that it replaces: `new/old/older`. */
@@ -90,7 +112,7 @@ type Unknowns<Type> = { readonly [Key in keyof Type]?: unknown };
 function isHello(value: unknown): value is Hello {
   if (!isObject<Hello>(value)) return false;
   const { groupId, founders, vouches, term, last, committed, required, appliedIndex, confState } = value;
-  const { members, seen, moved, contradicts, run, foundedWith } = value;
+  const { members, seen, moved, contradicts, run, foundedWith, groupAgeMs, duplicateOf } = value;
   return (
     typeof groupId === 'string' &&
     typeof run === 'string' &&
@@ -104,6 +126,8 @@ function isHello(value: unknown): value is Hello {
     members.every(isMember) &&
     (moved === undefined || isMember(moved)) &&
     (foundedWith === undefined || typeof foundedWith === 'string') &&
+    (groupAgeMs === undefined || typeof groupAgeMs === 'number') &&
+    (duplicateOf === undefined || isIds(duplicateOf)) &&
     isObject<Hello['seen']>(seen) &&
     isCount(seen.term) &&
     isEntryId(seen.last)

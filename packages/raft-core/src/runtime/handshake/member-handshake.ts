@@ -12,6 +12,7 @@
  * | none                            | belong to a group               | the node lost its data or is new: see below     |
  * | less than others have received  | belong to the same group        | the node lost data: see below                   |
  * | some                            | belong to a replacement         | the node waits                                  |
+ * | of a group that began empty     | an older group claims this node | the node stops serving: see `DuplicateGuard`    |
  * | some                            | answer, or a timeout passes     | the node participates                           |
  *
  * A node that lost data may participate again after `ceil(voters / 2)` other voters have answered. Every majority
@@ -84,6 +85,7 @@ export class MemberHandshake {
     this.#isRestored = groupId === '' && last.index > 0;
     const alone = confState.voters.length === 1 && confState.voters[0] === host.id;
     if (groupId === '') this.#waiting = host.founders.length > 0 ? 'bootstrapping' : 'dataLost';
+    else if (host.duplicates.duplicateOf.length > 0) this.#waiting = 'duplicate';
     else if (hasLostData) this.#waiting = 'dataLost';
     else if (replacedBy.length > 0) this.#waiting = 'replaced';
     else this.#waiting = alone && confState.votersOutgoing.length === 0 ? undefined : 'starting';
@@ -101,15 +103,16 @@ export class MemberHandshake {
       this.#waiting === 'bootstrapping' ? this.#host.founders : votersOf(confState),
     );
     const isNew = this.#host.localReport().groupId === '' && !votersOf(confState).includes(this.#host.id);
+    const remembered = [...this.#replacedBy, ...this.#host.duplicates.duplicateOf];
     return {
       waiting: isNew && this.#waiting !== 'bootstrapping' ? reasonWithoutData(newest) : this.#waiting,
       unresponsive: others.filter((id) => !this.#known.has(id)),
       recovering: others.filter((id) => {
         const other = this.#known.get(id);
-        return other !== undefined && !other.vouches && other.founders.length === 0;
+        return other?.vouches === false && other.founders.length === 0 && other.duplicateOf === undefined;
       }),
-      otherGroup: [...new Set([...this.#known.keys(), ...this.#replacedBy])].filter(
-        (id) => this.#replacedBy.has(id) || this.#isOtherGroup(id),
+      otherGroup: [...new Set([...this.#known.keys(), ...remembered])].filter(
+        (id) => remembered.includes(id) || this.#isOtherGroup(id),
       ),
       conflicting: [...this.#known.keys()].filter(
         (id) => this.#conflicts(id) || this.#known.get(id)?.contradicts === true,
@@ -121,6 +124,12 @@ export class MemberHandshake {
 
   acceptDataLoss(): void {
     this.#loss.accept();
+  }
+
+  /** Ends the participation for good if this group duplicates an older one. Returns true if it does. */
+  stopIfDuplicate(): boolean {
+    if (this.#host.duplicates.enforce()) this.#wait('duplicate');
+    return this.#waiting === 'duplicate';
   }
 
   /** Called when a connection breaks: a new process may answer next. */
@@ -140,6 +149,8 @@ export class MemberHandshake {
     const { electionTicks } = this.#host;
     // A reinstalled member must learn soon that its group exists.
     if (this.#ticks % Math.max(1, electionTicks >> 1) === 0) {
+      // A claim without a quorum can get one later, and its sender does not call again.
+      if (!this.stopIfDuplicate()) for (const id of this.#host.duplicates.claims().keys()) this.#ask(id);
       const moved = this.#host.ownAddressChange();
       if (moved !== undefined) this.#host.memberAddressChanged(moved);
       this.#sendHellos(
@@ -163,7 +174,10 @@ export class MemberHandshake {
   #sendHellos(to: 'all' | 'unanswered'): void {
     const { confState, members } = this.#host.localReport();
     const ids = new Set([...this.#host.founders, ...votersOf(confState), ...members.map(({ id }) => id)]);
-    for (const { confState: theirs } of this.#known.values()) for (const id of votersOf(theirs)) ids.add(id);
+    // The older group must not count a duplicate as a voter that responds.
+    for (const { confState: theirs } of this.#known.values())
+      for (const id of votersOf(theirs))
+        if (this.#waiting !== 'duplicate' || !this.#answered.has(id)) ids.add(id);
     for (const id of this.#others([...ids])) if (to === 'all' || !this.#answered.has(id)) this.#ask(id);
   }
 
@@ -177,7 +191,11 @@ export class MemberHandshake {
     if (this.#waiting === 'bootstrapping' && !this.#host.founders.includes(from) && this.#hasNoData())
       this.#enterDataLost();
     if (this.#joinsOlderMembers(message)) return true;
-    if (!this.#knows(from)) return false;
+    if (!this.#knows(from)) {
+      if (type === 'MsgHeartbeat') this.#host.duplicates.noteHeartbeat(from);
+      this.stopIfDuplicate();
+      return false;
+    }
     // This group still has a leader, so it was replaced by mistake.
     if (this.#waiting === 'replaced' && (type === 'MsgHeartbeat' || type === 'MsgApp')) this.#start();
     if (!this.participates) return false;
@@ -199,6 +217,8 @@ export class MemberHandshake {
     const isAnswer = type === 'MsgHelloResp';
     if (isAnswer && other.run !== this.#host.run) return;
     this.#known.set(from, other);
+    this.#host.duplicates.noteHello(from, other);
+    this.stopIfDuplicate();
     if (other.initial !== undefined) this.#initial.set(from, other.initial);
     if (isAnswer) this.#answered.add(from);
     if (other.groupId === '') this.#new.add(from);
@@ -451,7 +471,7 @@ export class MemberHandshake {
     if (theirs === '') return false;
     // Restored data must not return to the group that it was copied from.
     if (own.groupId === '') return this.#isRestored && !this.#invites(id);
-    return !sameGroup(theirs, own.groupId);
+    return !sameGroup(theirs, own.groupId) || this.#host.duplicates.isUnnamedOutsider(id);
   }
 
   #conflicts(id: NodeId): boolean {
@@ -462,7 +482,7 @@ export class MemberHandshake {
   }
 
   #wait(waiting: Participation['waiting']): void {
-    if (this.#waiting === waiting) return;
+    if (this.#waiting === waiting || this.#waiting === 'duplicate') return;
     this.#waiting = waiting;
     this.#ticks = 0;
     this.#sendHellos('all');
@@ -490,6 +510,7 @@ export class MemberHandshake {
       ...this.#loss.report,
       initial: this.#host.initial,
       founders: this.#waiting === 'bootstrapping' ? this.#host.founders : [],
+      hasLeader: this.#host.isLeader() || this.#host.hasLeader(),
       contradicts: this.#conflicts(to),
       vouches: this.#waiting === undefined || this.#waiting === 'starting',
       seen: { term: this.#seenTerms.get(to) ?? NOTHING.term, last: acknowledged },

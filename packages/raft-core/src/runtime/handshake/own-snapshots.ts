@@ -8,7 +8,7 @@ import type { SnapshotMeta, StoredSnapshot } from '../interfaces.ts';
 import type { NodeParts } from '../node-parts.ts';
 import { isTemporary } from '../refusal.ts';
 import { bootstrapMeta, FOUNDING } from '../storage/recovery.ts';
-import { replacingGroup } from './hello.ts';
+import { foundingMark, replacingGroup } from './hello.ts';
 
 /** A recovery skips this many if the clock is behind. */
 const SKIPPED = { indexes: 2 ** 32, terms: 2 ** 20 };
@@ -35,10 +35,11 @@ function positionIn(groupId: string): Pick<SnapshotMeta, 'index' | 'term'> | und
 
 /** Saves the first snapshot of a new group. */
 export function bootstrapGroup<Result>(loop: NodeParts<Result>, existingId: string | undefined): void {
-  const { bootstrap, snapshotStore, newId } = loop.options;
+  const { bootstrap, snapshotStore, newId, timeOfDayMs } = loop.options;
   const restored = snapshotStore.latest();
   const mark = restored !== undefined && bootstrap?.skipIndexes === true ? markAfter(restored.meta) : '';
-  const groupId = existingId ?? replacingGroup(newId() + mark, restored?.meta.replacedGroupId);
+  const founding = foundingMark({ isRestored: restored !== undefined, timeMs: timeOfDayMs() });
+  const groupId = existingId ?? replacingGroup(newId() + founding + mark, restored?.meta.replacedGroupId);
   const meta =
     restored === undefined
       ? bootstrap && bootstrapMeta(bootstrap, groupId)
@@ -50,8 +51,9 @@ export function bootstrapGroup<Result>(loop: NodeParts<Result>, existingId: stri
     return loop.fail(new RaftError('damaged', `starting a new group: ${reason}`));
   }
   save(loop, meta, (stored) => {
-    if (stored === undefined) loop.handshake.bootstrapFailed();
-    else if (restored?.meta.index !== meta.index) install(loop, stored);
+    if (stored === undefined) return loop.handshake.bootstrapFailed();
+    if (existingId === undefined) loop.duplicates.noteFounded();
+    if (restored?.meta.index !== meta.index) install(loop, stored);
     else loop.joined(groupId);
   });
 }

@@ -10,8 +10,10 @@ export interface Participation {
    * - `starting`: the node waits up to an election timeout for answers
    * - `joining`: the node has no data and is not a voter yet
    * - `replaced`: another group was restored from the data of this one, and replaces it
+   * - `duplicate`: this group was founded although an older one has this node as a voter; the node has stopped serving for good
    */
-  readonly waiting: 'bootstrapping' | 'dataLost' | 'starting' | 'joining' | 'replaced' | undefined;
+  readonly waiting:
+    'bootstrapping' | 'dataLost' | 'starting' | 'joining' | 'replaced' | 'duplicate' | undefined;
   /** Members that have not answered. */
   readonly unresponsive: readonly NodeId[];
   /** Members that have answered, but lost data and wait too. */

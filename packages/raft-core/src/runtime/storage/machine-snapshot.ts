@@ -46,7 +46,9 @@ export async function checkSnapshot(
   let taken: TakenSnapshot, content: Content;
   try {
     content = await (taken = machine.snapshot());
-  } catch {
+  } catch (error) {
+    // No command can repair the initial state of a small machine.
+    if (readsRecords && machine.smallMachineHooks !== undefined) throw error;
     // The error can be temporary. If not, the next save reports it.
     return;
   }

@@ -26,6 +26,8 @@ export interface Recovered {
   readonly hasLostData: boolean;
   /** See `SnapshotMeta.replacedBy`. */
   readonly replacedBy: readonly NodeId[];
+  /** See `SnapshotMeta.duplicateOf`. */
+  readonly duplicateOf: readonly NodeId[];
   /** The data that this node brings into a new group. Undefined if it has entries. */
   readonly initial?: InitialState;
 }
@@ -99,6 +101,7 @@ const NOTHING = {
   groupId: '',
   hasLostData: false,
   replacedBy: [],
+  duplicateOf: [],
 };
 
 /** Resets the log to the snapshot's position if a crash interrupted an installation. */
@@ -151,6 +154,7 @@ function startFrom(
     groupId: meta.groupId ?? UNNAMED_GROUP,
     hasLostData: required !== undefined && !reaches({ index, term: logStore.term(index) }, required),
     replacedBy: meta.replacedBy ?? [],
+    duplicateOf: meta.duplicateOf ?? [],
     hardState,
     confState: meta.confState,
     members: meta.members,

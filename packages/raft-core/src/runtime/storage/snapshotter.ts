@@ -11,7 +11,7 @@ type Source = Pick<ApplyWorker<unknown>, 'snapshot' | 'betweenBatches'>;
 const RETRY_MS = 10_000;
 
 /** Position and membership of a snapshot. */
-export interface SnapshotPoint extends SnapshotMetadata {
+export interface SnapshotPoint extends SnapshotMetadata, Pick<SnapshotMeta, 'duplicateOf'> {
   readonly members: readonly Member[];
   readonly groupId: string;
 }
@@ -100,14 +100,15 @@ export class Snapshotter {
     }
   }
 
-  /** Saves the state, even if the newest snapshot has its index. `isNeeded` is called just before. */
-  async saveIf(isNeeded: () => boolean): Promise<void> {
+  /** Saves the state, even if the newest snapshot has its index. `isNeeded` is called just before. Returns true if it has saved. */
+  async saveIf(isNeeded: () => boolean): Promise<boolean> {
     while (this.#busy !== undefined && isNeeded()) await this.#busy;
     const [latest, point] = [this.#store.latest()?.meta, this.#hooks.point()];
     // A newer snapshot is being installed, and the state may already be its own.
     if (!isNeeded() || this.#stopped || this.#hooks.isReplaying() || (latest?.index ?? 0) > point.index)
-      return;
-    await this.#save((now) => (latest?.index === now.index ? latest : now));
+      return false;
+    await this.#save((now) => (latest?.index === now.index && now.duplicateOf === undefined ? latest : now));
+    return true;
   }
 
   /** Runs `work` while no snapshot is being saved. */

@@ -89,7 +89,7 @@ export class StoreRepair {
   }
 
   /** The state machine of a failed node can be in the middle of an entry. */
-  #saveIf(isNeeded: () => boolean): Promise<void> {
+  #saveIf(isNeeded: () => boolean): Promise<boolean> {
     return this.#node.snapshotter.saveIf(() => (this.#node.running || this.#isFinishing) && isNeeded());
   }
 

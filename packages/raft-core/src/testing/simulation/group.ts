@@ -12,11 +12,14 @@ import { MemorySnapshotStore } from '../memory-snapshot-store.ts';
 import type { SimulationOptions } from './options.ts';
 import { quoted, Reference, stateOf } from './reference.ts';
 import type { ScriptAction } from './script.ts';
+import { beginUpgrade } from './upgrade.ts';
 import { closeMachine, WatchedMachine } from './watched-machine.ts';
 
 interface Host {
   readonly member: Member;
   readonly disk: string;
+  /** True while the host runs the previous release. */
+  isOld: boolean;
   logStore: MemoryLogStore;
   snapshotStore: MemorySnapshotStore;
   node?: RaftNode<unknown> | undefined;
@@ -67,19 +70,32 @@ export class SimulatedGroup<Machine extends AsyncStateMachine<unknown>> {
 
   async run(script: readonly ScriptAction[]): Promise<void> {
     const machine = await this.#options.create(newDisk());
+    let previous: AsyncStateMachine<unknown> | undefined;
     try {
       checkMethods({ stateMachine: machine }, ['stateMachine']);
       await checkSnapshot(machine, true);
-      const reference = new Reference(machine, await stateOf(machine), this.#options, this.#random(2 ** 31));
+      previous = await this.#options.previous?.(newDisk());
+      if (previous !== undefined) checkMethods({ stateMachine: previous }, ['stateMachine']);
+      const upgrade = previous && (await beginUpgrade(previous, machine));
+      const states = { state: await stateOf(machine), previousState: previous && (await stateOf(previous)) };
+      const reference = new Reference(machine, states, this.#options, this.#random(2 ** 31), upgrade);
       this.#founders.forEach(() => this.#addHost());
       await this.#recover(reference);
       for (const action of script) {
         this.position += 1;
         if (action.kind === 'command') this.#propose(action);
         else if (action.kind === 'fault') await this.#injectFault(randomOf(action.seed), reference);
+        else if (action.kind === 'upgrade') await this.#upgradeNext(reference);
         else await this.#step();
       }
       await this.#recover(reference);
+      // Even a short run completes the upgrade, and applies a command after it.
+      while (reference.at(Infinity).previousState !== undefined) {
+        await this.#upgradeNext(reference);
+        await this.#recover(reference);
+        this.#propose({ kind: 'command', seed: this.#random(2 ** 31) });
+        await this.#recover(reference);
+      }
       this.trace.push('restart all members');
       for (const host of this.#hosts) await host.crash?.();
       await this.#recover(reference);
@@ -87,7 +103,20 @@ export class SimulatedGroup<Machine extends AsyncStateMachine<unknown>> {
     } finally {
       for (const host of this.#hosts) await host.crash?.();
       await closeMachine(machine);
+      if (previous !== undefined) await closeMachine(previous);
     }
+  }
+
+  /** Restarts one member with the new release. */
+  async #upgradeNext(reference: Reference<Machine>): Promise<void> {
+    const host = this.#hosts.find(({ isOld }) => isOld);
+    if (host === undefined || reference.upgrade === undefined) return;
+    this.#count('upgrades');
+    this.trace.push(`upgrade member ${host.member.id}`);
+    await host.crash?.();
+    host.isOld = false;
+    await this.#start(host, reference);
+    reference.upgrade.isComplete = !this.#hosts.some(({ isOld }) => isOld);
   }
 
   async #step(): Promise<void> {
@@ -168,7 +197,8 @@ export class SimulatedGroup<Machine extends AsyncStateMachine<unknown>> {
     const member = memberOf(this.#hosts.length + 1);
     // Commands and crashes arrive while a snapshot is being saved.
     const snapshotStore = new MemorySnapshotStore({ beforeSync: () => this.#pause(this.#random(3)) });
-    this.#hosts.push({ member, disk: newDisk(), logStore: new MemoryLogStore(), snapshotStore });
+    const isOld = this.#options.previous !== undefined && this.#hosts.every((host) => host.isOld);
+    this.#hosts.push({ member, isOld, disk: newDisk(), logStore: new MemoryLogStore(), snapshotStore });
     return member;
   }
 
@@ -179,7 +209,12 @@ export class SimulatedGroup<Machine extends AsyncStateMachine<unknown>> {
       logStore,
       snapshotStore,
     } = host;
-    const stateMachine = new WatchedMachine(await this.#options.create(disk), {
+    // Only the invariants need the type, and they never get an old machine.
+    const machine = (await (host.isOld
+      ? this.#options.previous?.(disk)
+      : this.#options.create(disk))) as Machine;
+    if (host.isOld) reference.upgrade?.oldMachines.add(machine);
+    const stateMachine = new WatchedMachine(machine, {
       id,
       reference,
       batchSize: this.#batchSize,

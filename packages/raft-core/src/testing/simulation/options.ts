@@ -1,3 +1,5 @@
+import type { AsyncStateMachine } from '../../runtime/interfaces.ts';
+
 /** Options of {@link simulateStateMachine}. */
 export interface SimulationOptions<Machine> {
   /**
@@ -5,6 +7,11 @@ export interface SimulationOptions<Machine> {
    * gets the same name again. If the machine has a method `close`, it is called at each crash and at the end.
    */
   readonly create: (disk: string) => Machine | Promise<Machine>;
+  /**
+   * Returns a machine of your previous release, to test the upgrade. The group then begins with this machine, its members change
+   * to `create` one at a time, and the version rises after the last one. The invariants apply from then on.
+   */
+  readonly previous?: (disk: string) => AsyncStateMachine<unknown> | Promise<AsyncStateMachine<unknown>>;
   /** Returns the next command. `random(n)` returns an integer from 0 to `n - 1` that depends only on the seed. */
   readonly command: (random: (bound: number) => number) => string | Uint8Array;
   /** Checks of each member after each change, by name. One fails if it throws or returns false. It can be async. */

@@ -3,10 +3,12 @@ import { ownDigest } from '../../runtime/comparison/digest.ts';
 import { describeError } from '../../runtime/errors.ts';
 import type { AsyncStateMachine } from '../../runtime/interfaces.ts';
 import { mixSeeds } from '../../runtime/random.ts';
+import { COUNTED_VERSION_MAX } from '../../runtime/small-machine/versioned-state.ts';
 import { copyOf, usingSnapshot } from '../../runtime/storage/machine-snapshot.ts';
 import type { TakenSnapshot } from '../../runtime/storage/machine-snapshot.ts';
 import type { SimulationOptions } from './options.ts';
 import { withSurroundings } from './surroundings.ts';
+import type { Upgrade } from './upgrade.ts';
 
 interface Step {
   readonly index: number;
@@ -16,13 +18,13 @@ interface Step {
   readonly version: number | undefined;
   readonly result: string;
   readonly state: readonly string[];
+  /** The state of the previous release, until the upgrade is complete. */
+  readonly previousState: readonly string[] | undefined;
 }
 
 const SHOWN_CHARACTERS = 200;
 /** The version rises within this many commands. */
 const RISE_COMMANDS_MAX = 60;
-/** A larger version is probably a date, and the numbers below it were never used. */
-const COUNTED_VERSION_MAX = 100;
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
 /** Applies each command once to a machine without faults, and throws if a member differs from it. */
@@ -32,17 +34,22 @@ export class Reference<Machine extends AsyncStateMachine<unknown>> {
   readonly #seed: number;
   readonly #steps: [Step, ...Step[]];
 
-  /** `state` is the result of `stateOf` for the machine. */
+  readonly upgrade: Upgrade | undefined;
+
+  /** `states` has the results of `stateOf` for the machines. */
   constructor(
     machine: Machine,
-    state: readonly string[],
+    states: Pick<Step, 'state' | 'previousState'>,
     { invariants }: SimulationOptions<Machine>,
     seed: number,
+    upgrade: Upgrade | undefined,
   ) {
     this.#machine = machine;
     this.#invariants = invariants;
     this.#seed = seed;
-    this.#steps = [{ index: 0, when: 'before the first command', version: 0, result: '', state }];
+    this.upgrade = upgrade;
+    const version = upgrade?.previous.machineVersion ?? 0;
+    this.#steps = [{ index: 0, when: 'before the first command', version, result: '', ...states }];
   }
 
   get commands(): number {
@@ -77,15 +84,16 @@ export class Reference<Machine extends AsyncStateMachine<unknown>> {
       const { when, result } = this.at(index);
       ensureSame(results.slice(at, at + 1), [result], `${name} returns another result ${when}`);
     }
-    if (isSaving) await this.#checkInvariants(machine, `on ${name} ${last.when}`);
+    if (isSaving) await this.#checkInvariants(machine, last.index, `on ${name} ${last.when}`);
     else await this.check(machine, name, last.index);
   }
 
   /** Checks a machine that must contain exactly the entries up to `index`. */
   async check(machine: Machine, who: string, index: number): Promise<void> {
-    const { when, state } = this.at(index);
-    ensureSame(await stateOf(machine), state, `${who} has another state ${when}`);
-    await this.#checkInvariants(machine, `on ${who} ${when}`);
+    const { when, state, previousState = state } = this.at(index);
+    const expected = this.upgrade?.oldMachines.has(machine) === true ? previousState : state;
+    ensureSame(await stateOf(machine), expected, `${who} has another state ${when}`);
+    await this.#checkInvariants(machine, index, `on ${who} ${when}`);
   }
 
   async #extend(entry: Entry): Promise<void> {
@@ -96,33 +104,56 @@ export class Reference<Machine extends AsyncStateMachine<unknown>> {
     const [result = ''] = await explained(`apply failed ${when}`, () =>
       this.#results(this.#machine, 0, [entry], version),
     );
-    this.#steps.push({ index, when, version, result, state: await stateOf(this.#machine) });
-    await this.#checkInvariants(this.#machine, when);
+    const previous = this.upgrade?.isComplete === false ? this.upgrade.previous : undefined;
+    if (previous !== undefined) {
+      const expected = await explained(`the previous machine failed ${when}`, () =>
+        this.#results(previous, 0, [entry], version),
+      );
+      ensureSame([result], expected, `the machine returns another result than the previous one ${when}`);
+    }
+    const [warning] = this.#machine.smallMachineHooks?.takeWarnings() ?? [];
+    if (warning !== undefined) throw new Error(warning);
+    const state = await explained(`snapshot failed ${when}`, () => stateOf(this.#machine));
+    this.#steps.push({
+      index,
+      when,
+      version,
+      result,
+      state,
+      previousState: previous && (await stateOf(previous)),
+    });
+    await this.#checkInvariants(this.#machine, index, when);
   }
 
   /** A group begins with version 0. */
   #nextVersion(): number | undefined {
     const newest = this.#machine.machineVersion;
     if (newest === undefined) return undefined;
+    if (this.upgrade !== undefined) return this.upgrade.isComplete ? newest : this.#steps[0].version;
+    // The older rules are written for an older shape, which a new group never has.
+    if (this.#machine.smallMachineHooks?.hasMigrate === true) return newest;
     const share = Math.min(1, this.commands / (10 + (this.#seed % RISE_COMMANDS_MAX)));
     return newest > COUNTED_VERSION_MAX ? newest * Math.floor(share) : Math.floor(newest * share);
   }
 
   async #results(
-    machine: Machine,
+    machine: AsyncStateMachine<unknown>,
     id: number,
     entries: readonly Entry[],
     version: number | undefined,
   ): Promise<readonly string[]> {
     const seed = mixSeeds(this.#seed, id, entries[0]?.index ?? 0);
     const copies = entries.map((entry) => ({ ...entry, data: entry.data.slice() }));
-    const results = await withSurroundings(seed, () => machine.apply(copies, version));
+    const results = await withSurroundings(seed, () =>
+      machine.apply(copies, machine.machineVersion === undefined ? undefined : version),
+    );
     if (!Array.isArray(results) || results.length !== entries.length)
       throw new Error('apply must return an array with one result per entry');
     return results.map((result) => JSON.stringify(result, toJson) ?? 'undefined');
   }
 
-  async #checkInvariants(machine: Machine, where: string): Promise<void> {
+  async #checkInvariants(machine: Machine, index: number, where: string): Promise<void> {
+    if (this.at(index).previousState !== undefined) return;
     for (const [name, holds] of Object.entries(this.#invariants ?? {})) {
       await explained(`the invariant "${name}" fails ${where}`, async () => {
         if ((await holds(machine)) === false) throw new Error('it returned false');
@@ -161,7 +192,9 @@ export async function stateOf(machine: AsyncStateMachine<unknown>): Promise<read
   if (digest !== undefined) return [digest];
   if (machine.stateDigest !== undefined)
     throw new Error('stateDigest must return a string, and must not be async');
-  return await usingSnapshot(machine.snapshot(), ({ sections }) => linesOf(sections));
+  return await usingSnapshot(machine.snapshot(), ({ sections }) =>
+    linesOf(Array.from(sections, (each) => (each.compared ? { ...each, ...each.compared } : each))),
+  );
 }
 
 function textOf(bytes: Uint8Array): string {

@@ -16,7 +16,7 @@ const SHOWN_ACTIONS = 40;
  * the seed, the first command after which they differ, and a shortened run. Resolves with how often each event happened.
  *
  * During `apply`, the clocks, `Math.random`, the time zone, `process.env` and `process.pid` differ between members, and depend
- * only on the seed. The version begins at 0, and rises to the `machineVersion`.
+ * only on the seed. The version begins at 0, and rises to the `machineVersion`. To test `migrate`, pass `previous`.
  */
 export async function simulateStateMachine<Machine extends AsyncStateMachine<unknown>>(
   options: SimulationOptions<Machine>,
@@ -25,11 +25,19 @@ export async function simulateStateMachine<Machine extends AsyncStateMachine<unk
   const refuse = (problem: string): never => {
     throw new RaftError('invalidArgument', `simulateStateMachine: ${problem}`);
   };
-  const unknown = findUnknownOption(options, ['create', 'command', 'invariants', 'seed', 'seeds', 'steps']);
+  const unknown = findUnknownOption(options, [
+    'create',
+    'previous',
+    'command',
+    'invariants',
+    'seed',
+    'seeds',
+    'steps',
+  ]);
   if (unknown !== undefined) refuse(unknown);
-  const { create, command, invariants = {} } = options;
+  const { create, previous = create, command, invariants = {} } = options;
   if (typeof invariants !== 'object') refuse('invariants must be an object with a function per name');
-  for (const [name, value] of Object.entries({ ...invariants, create, command }))
+  for (const [name, value] of Object.entries({ ...invariants, create, previous, command }))
     if (typeof value !== 'function') refuse(`${name} must be a function`);
   if (!Number.isSafeInteger(first)) refuse('seed must be an integer');
   for (const [name, value] of Object.entries({ seeds, steps }))
@@ -37,7 +45,7 @@ export async function simulateStateMachine<Machine extends AsyncStateMachine<unk
 
   const counts: Record<string, number> = {};
   for (let seed = first; seed < first + seeds; seed += 1) {
-    const script = scriptOf(seed, steps);
+    const script = scriptOf(seed, steps, options.previous !== undefined);
     const run: Run = async (actions, batchSize) => {
       const group = new SimulatedGroup(options, seed, batchSize, counts);
       return await group.run(actions).then(

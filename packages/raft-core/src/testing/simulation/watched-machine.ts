@@ -98,6 +98,7 @@ export class WatchedMachine<
     return this.#call(async () => {
       this.#sealed.clear();
       await this.#machine.restore(withReusedMemory(sections), snapshot);
+      this.#machine.smallMachineHooks?.setVersion(reference.at(index).version ?? 0, false);
       if (index > 1) this.#who = `member ${id} (restored from the snapshot at entry ${index})`;
       await reference.check(this.#machine, this.#who, index);
     });

@@ -1,0 +1,62 @@
+/**
+ * Reports problems of the state machine long before the next snapshot is due.
+ *
+ * Checking a small machine visits its whole state. So the check runs on a tick instead of after each command, and then
+ * pauses in proportion to the time that it took.
+ */
+import { describeError } from '../errors.ts';
+import type { NodeParts } from '../node-parts.ts';
+
+type Node = Pick<NodeParts<unknown>, 'options' | 'events'> & {
+  readonly applyWorker: { readonly appliedIndex: number };
+};
+
+const IDLE_FACTOR = 50;
+
+export class StateWarnings {
+  readonly #loop: Node;
+  #checkedIndex = 0;
+  #checkAt = -Infinity;
+  #isFailing = false;
+
+  constructor(loop: Node) {
+    this.#loop = loop;
+  }
+
+  tick(): void {
+    const { options, applyWorker } = this.#loop;
+    const hooks = options.stateMachine.smallMachineHooks;
+    if (hooks === undefined) return;
+    for (const message of hooks.takeWarnings()) this.#warn(message);
+    const startedAt = options.clock.now();
+    if (applyWorker.appliedIndex === this.#checkedIndex || startedAt < this.#checkAt) return;
+    this.#checkedIndex = applyWorker.appliedIndex;
+    try {
+      hooks.checkState();
+      this.snapshotSucceeded();
+    } catch (error) {
+      this.snapshotFailed(error);
+    }
+    this.#checkAt = startedAt + IDLE_FACTOR * (options.clock.now() - startedAt);
+  }
+
+  snapshotSucceeded(): void {
+    this.#isFailing = false;
+  }
+
+  /** Reports the first failure of a series. */
+  snapshotFailed(error: unknown): void {
+    if (this.#isFailing) return;
+    this.#isFailing = true;
+    this.#warn(
+      `the state cannot be saved or compared at entry ${this.#loop.applyWorker.appliedIndex}: ${describeError(error)}`,
+    );
+  }
+
+  #warn(message: string): void {
+    const { events } = this.#loop;
+    if (events.has('stateWarning')) return events.emit('stateWarning', { message });
+    const runtime = globalThis as { process?: { emitWarning?(message: string, type: string): void } };
+    runtime.process?.emitWarning?.(message, 'RaftWarning');
+  }
+}
