@@ -1,6 +1,7 @@
 /** Real `pact-node watch` processes that keep running while the journal is restored. */
 import type { ChildProcess } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { journal } from '../../../packages/journal-proto/src/index.ts';
 import { FILES } from '../names.ts';
 import { demand } from '../promises/ledger.ts';
 import { observe, tagOf } from '../promises/observe.ts';
@@ -48,12 +49,15 @@ export class RunningNodes {
     await this.expectCurrent();
   }
 
-  /** Waits until each node has the same files as a fresh boot. */
+  /** Waits until each node has the same files as a fresh boot, and waits for the next change. */
   async expectCurrent(): Promise<void> {
     for (const endMs = performance.now() + PATIENCE_MS; ; await sleep(200)) {
       await observe(this.#run);
-      const wrong = RUNNING.flatMap((node) => this.#wrongFiles(node));
-      if (wrong.length === 0) return;
+      const settled = await this.#settledNodes();
+      const nodes = RUNNING.filter((node) => this.#getsChanges(node));
+      const wrong = nodes.flatMap((node) => this.#wrongFiles(node));
+      if (wrong.length === 0 && nodes.every((node) => settled.includes(node))) return;
+      demand(wrong.length > 0 || performance.now() < endMs, 'a running node does not become current');
       demand(performance.now() < endMs, `a running node keeps other files than a boot: ${wrong.join(', ')}`);
     }
   }
@@ -63,14 +67,33 @@ export class RunningNodes {
     await this.#ended;
   }
 
+  /** Returns the nodes that have finished their run, as `--wait` sees them. A node paused earlier would fetch again anyway. */
+  async #settledNodes(): Promise<readonly string[]> {
+    const { site } = this.#run;
+    const { APPLIED, PROBLEM } = journal.NodeProgress;
+    const groups = await site
+      .journal(site.witness)
+      .changes.progress([])
+      .catch(() => []);
+    return groups.flatMap(({ nodeIds, progress }) =>
+      progress === APPLIED || progress === PROBLEM ? nodeIds : [],
+    );
+  }
+
+  #getsChanges(node: string): boolean {
+    const { model, present } = this.#run.ledger;
+    return (
+      (present.get(node)?.size ?? 0) > 0 &&
+      !model.scopesOf(node).some((scope) => model.emergencies.has(scope))
+    );
+  }
+
   #wrongFiles(node: string): readonly string[] {
     const { ledger, site } = this.#run;
-    const { model, present } = ledger;
-    const booted = present.get(node);
-    if (!booted?.size || model.scopesOf(node).some((scope) => model.emergencies.has(scope))) return [];
+    const booted = ledger.present.get(node);
     // A file that a boot leaves out can stay, such as a template that can no longer be rendered.
     return changedKeys(filesOn(site, node), booted)
-      .filter((key) => key.startsWith('files ') && (booted.has(key) || key.endsWith('/restored')))
+      .filter((key) => key.startsWith('files ') && (booted?.has(key) === true || key.endsWith('/restored')))
       .map((key) => `${node}: ${key}`);
   }
 }
