@@ -1,7 +1,10 @@
 /** A restore loses entry 3, and another entry gets its number. Nothing may mistake one for the other. */
+import { once } from 'node:events';
 import { mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, test, vi } from 'vitest';
+import { credentials } from '@grpc/grpc-js';
+import { stream } from '@pact-journal/journal-proto';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { runHere, type CliResult } from '../cli/run-cli.ts';
 import { ScriptedNode } from '../server/rollouts/scripted-node.ts';
 import { usePlaces, WAIT } from './exporting-cluster.ts';
@@ -121,4 +124,18 @@ test('log --follow and --wait fail when they move to a restored cluster', async 
   await cluster.stop();
   for (const { code, stderr } of await Promise.all(commands))
     expect([code, stderr]).toEqual([4, expect.stringContaining('the journal was restored')]);
+});
+
+test('a Rust agent that resumes after a lost entry gets the policy with that number', async () => {
+  const { cluster, done, restore } = await startSite();
+  await done(motd('bad'));
+  await restore();
+  await done('policy set a --set enforcement_mode=enforce');
+  const agent = new stream.BootConfigServiceClient(cluster.address(1), credentials.createInsecure(), {
+    'grpc.primary_user_agent': 'tonic/0.12.3',
+  });
+  onTestFinished(() => agent.close());
+  const updates = agent.subscribeConfigUpdates({ nodeId: 'n1', vclusterId: 'a', fromSequence: 4 });
+  expect(await once(updates, 'data')).toMatchObject([{ sequence: 3, update: { $case: 'policyChange' } }]);
+  updates.on('error', () => undefined).cancel();
 });

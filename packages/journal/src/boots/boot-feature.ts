@@ -16,6 +16,8 @@ export interface BootObservers extends Pick<
   BootMethodsOptions<Caller>,
   'onBootRefused' | 'onCallEnd' | 'onSubscribe'
 > {
+  /** The number of entries that a recent restore has kept. */
+  readonly restoredEntries?: number | undefined;
   readonly onAllowed?: (call: BootCall<Caller>) => void;
 }
 
