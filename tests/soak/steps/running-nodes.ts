@@ -11,6 +11,7 @@ import { filesOn, pactNode, put } from './images.ts';
 import type { Run } from './step.ts';
 
 const RUNNING = ['n1', 'n3'];
+const SYSCTLS = ['vm/swappiness', 'vm/nr_hugepages', 'fs/file-max'];
 /** A node that misses a restore would notice it only at its hourly comparison. */
 const PATIENCE_MS = 90_000;
 
@@ -24,6 +25,8 @@ export class RunningNodes {
     this.#run = run;
     this.#ended = Promise.all(
       RUNNING.map((node) => {
+        // A node that cannot set a sysctl keeps fetching its bundle, which would hide a missed restore.
+        for (const path of SYSCTLS) put(run.site, node, `proc/sys/${path}`, '0\n');
         put(run.site, node, 'etc/pact/hooks/health', '#!/bin/sh\n', 0o755);
         return pactNode(run.site, node, ['watch'], this.#end.signal, (child) => this.#processes.push(child));
       }),
