@@ -165,7 +165,7 @@ export interface ConfigEntry extends NewConfigEntry {
   readonly keeps_until_changed?: true;
   /**
    * For a Rollback: it also restores whether an inherited template is global, and whether an inherited `Remove` forbids a
-   * file or a package. Rollbacks of older versions do not have this field, and compare only values. @internal
+   * file or a package. Rollbacks of older versions do not have this field, and compare only values.
    */
   readonly keeps_origins?: true;
   /** For a Commit that moves its nodes to another virtual cluster, and for its PendingApproval. */

@@ -9,7 +9,6 @@ import type {
   DeltaKind,
   Enrollment,
   EnrollmentState,
-  EntryScope,
   EntrySeq,
   EntryType,
   Scope,
@@ -124,7 +123,6 @@ export interface JournalView {
   readonly review?: {
     readersOf(pending: EntrySeq): readonly VClusterId[];
     reach(change: Change): readonly Scope[];
-    revivesListing(scope: EntryScope, target: number, delta: StateDelta | null): boolean;
   };
   /** @internal */
   readonly nodeGroups?: {

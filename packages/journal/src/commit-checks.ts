@@ -6,6 +6,7 @@ import { checkContents } from './writes/content-check.ts';
 import { checkMounts, checkNodes } from './writes/node-names.ts';
 import { OverlayLimit } from './writes/overlay-limit.ts';
 import { precheckOf } from './writes/precheck.ts';
+import { checkWithdrawnTemplates } from './writes/withdrawn-templates.ts';
 import type { CommitCheck } from './writes/writer.ts';
 
 type Checked = Pick<
@@ -20,6 +21,7 @@ export function commitChecks(member: Checked, compressor: OverlayCompressor): re
   return [
     { ofCallers: (command) => checkNodes(command, (name) => journal().nodeState(name) !== undefined) },
     { ofCallers: checkMounts },
+    { ofCallers: (command) => (leads() ? checkWithdrawnTemplates(command, journal) : undefined) },
     { first: (command) => (leads() || featureLevel() > FIRST_LEVEL ? levelWait.before(command) : undefined) },
     { first: (command) => (leads() ? overlayLimit.check(command) : undefined) },
     { inOrder: (command) => (leads() ? checkContents(journal, command, featureLevel()) : undefined) },

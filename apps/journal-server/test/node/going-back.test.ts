@@ -2,6 +2,7 @@
 import { renameSync } from 'node:fs';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { runHere } from '../cli/run-cli.ts';
+import { People } from '../support/people.ts';
 import { CLUSTER_ID, SecuredCluster } from '../support/secured-cluster.ts';
 import { admin, Image } from './image.ts';
 
@@ -51,6 +52,20 @@ test.each(['--vcluster compute', '--node cpu1'])(
     expect(await applied()).toEqual(before);
   },
 );
+
+test('an operator can restore a changed global template, but not a withdrawn one', async () => {
+  const { cluster, pact } = await startSite();
+  const people = await People.of(cluster, { operator: ['pact-ops-compute'] });
+  const { sequence } = JSON.parse(await pact(`${HOSTS} --json`)) as { sequence: number };
+  const rollback = ['rollback', '--vcluster', 'compute', '--to', String(sequence)];
+  await pact(`${HOSTS},nas1`);
+  await people.done('operator', ...rollback);
+  expect(await pact('file get /etc/hosts --node cpu1')).toBe('cpu1 ctl1\n');
+  await pact('unset files /etc/hosts --global');
+  expect(await people.refused('operator', ...rollback)).toContain('withdrawn global template');
+  await pact(rollback.join(' '));
+  expect(await pact('log --type Rollback')).toContain('Rollback');
+});
 
 test('after a restore, a node does not blame a new entry for the problem of a lost one with its number', async () => {
   const { cluster, image, pact } = await startSite();
