@@ -1,53 +1,67 @@
-import { renameSync, rmSync } from 'node:fs';
+import { mkdtempSync, renameSync, rmSync } from 'node:fs';
 import { connect } from 'node:http2';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
+import { pino } from 'pino';
 import { expect, onTestFinished, test } from 'vitest';
+import { freePlaces, type NodePlace } from '../../../../../tests/launcher/flags.ts';
+import { startHere } from '../../../../../tests/launcher/in-process.ts';
+import type { RunningServer } from '../../../src/server/server.ts';
 import { runHere } from '../../cli/run-cli.ts';
-import { TestCluster, TestNode } from '../../support/test-cluster.ts';
 
-const PATIENT = { timeout: 60_000 };
-const on = ({ place }: TestNode, ...args: string[]) => runHere(['--endpoint', place.grpc, ...args]);
-const readiness = async (node: TestNode) => (await node.http('/ready')).status;
-const statusOf = async (node: TestNode) => (await on(node, 'status', '--json')).stdout;
+const PATIENT = { timeout: 60_000, interval: 250 };
+const on = ({ grpc }: NodePlace, ...args: string[]) => runHere(['--endpoint', grpc, ...args]);
+const readiness = async ({ metrics }: NodePlace) => (await fetch(`http://${metrics}/ready`)).status;
+const statusOf = async (place: NodePlace) => (await on(place, 'status', '--json')).stdout;
 
 test('an emptied founder stops serving when its cluster returns, until it is repaired', async () => {
-  const cluster = await TestCluster.prepare({ nodes: 1 });
-  onTestFinished(() => cluster.stop());
-  await cluster.startNode(1).ready();
-  const { place } = cluster.node(1);
-  const join = async (at: typeof place, to = place) => {
-    const node = new TestNode(at, ['--join', to.grpc]);
-    await node.ready();
-    return node;
+  const directory = mkdtempSync(join(tmpdir(), 'pact-second-'));
+  const [one, two, three] = (await freePlaces(directory, 3)) as [NodePlace, NodePlace, NodePlace];
+  const servers = new Map<NodePlace, RunningServer>();
+  const lines: string[] = [];
+  const log = pino({}, { write: (line) => void lines.push(line) });
+  const start = async (place: NodePlace, known?: NodePlace) => {
+    const server = await startHere(place, known ? { join: [known.grpc] } : {}, log);
+    servers.set(place, server);
+    await server.ready();
   };
-  const [two, three] = await Promise.all([cluster.newPlace(2).then(join), cluster.newPlace(3).then(join)]);
-  for (const id of ['2', '3'])
-    expect(await on(cluster.node(1), 'member', 'promote', id, '--wait', '60s')).toMatchObject({ code: 0 });
-  for (const node of [two, three]) await expect.poll(() => readiness(node), PATIENT).toBe(200);
-  expect(cluster.node(1).log).toContain('could found a second cluster');
-  await Promise.all([cluster.node(1), two, three].map((node) => node.kill('SIGTERM')));
-  rmSync(place.dataDir, { recursive: true });
-  await cluster.startNode(1).ready();
+  const stopAll = () => Promise.all([...servers.values()].map((server) => server.stop()));
+  onTestFinished(async () => {
+    await stopAll();
+    rmSync(directory, { recursive: true, force: true });
+  });
 
-  const others = await Promise.all([join(two.place), join(three.place)]);
-  await expect.poll(() => statusOf(cluster.node(1)), PATIENT).toContain('has stopped serving');
-  expect(await readiness(cluster.node(1))).toBe(503);
-  for (const node of others) {
-    await expect.poll(() => readiness(node), PATIENT).toBe(200);
-    await expect.poll(() => statusOf(node), PATIENT).toContain('otherJournal');
+  await start(one);
+  for (const place of [two, three]) {
+    await start(place, one);
+    expect(await on(one, 'member', 'promote', String(place.id), '--wait', '60s')).toMatchObject({ code: 0 });
+  }
+  for (const place of [two, three]) await expect.poll(() => readiness(place), PATIENT).toBe(200);
+  expect(lines.join('')).toContain('could found a second cluster');
+  await stopAll();
+  rmSync(one.dataDir, { recursive: true });
+  await start(one);
+
+  await Promise.all([start(two, one), start(three, one)]);
+  await expect.poll(() => statusOf(one), PATIENT).toContain('has stopped serving');
+  expect(await readiness(one)).toBe(503);
+  for (const place of [two, three]) {
+    await expect.poll(() => readiness(place), PATIENT).toBe(200);
+    await expect.poll(() => statusOf(place), PATIENT).toContain('otherJournal');
   }
 
-  await cluster.node(1).kill('SIGTERM');
-  const restarted = cluster.startNode(1);
-  await restarted.ready();
-  expect(await readiness(restarted)).toBe(503);
-  const session = connect(`http://${place.grpc}`);
+  await servers.get(one)?.stop();
+  await start(one);
+  expect(await readiness(one)).toBe(503);
+  const session = connect(`http://${one.grpc}`);
   const boot = await text(session.request({ ':path': '/boot/n1.tar' })).finally(() => session.close());
   expect(boot).toContain('a different journal');
 
-  await restarted.kill('SIGTERM');
-  renameSync(place.dataDir, `${place.dataDir}.old`);
-  const repaired = await join(place, two.place);
-  await expect.poll(() => readiness(repaired), PATIENT).toBe(200);
-  for (const node of others) await expect.poll(() => statusOf(node), PATIENT).not.toContain('otherJournal');
+  await servers.get(one)?.stop();
+  renameSync(one.dataDir, `${one.dataDir}.old`);
+  await start(one, two);
+  await expect.poll(() => readiness(one), PATIENT).toBe(200);
+  for (const place of [two, three])
+    await expect.poll(() => statusOf(place), PATIENT).not.toContain('otherJournal');
 }, 300_000);
