@@ -73,17 +73,20 @@ test.each(KINDS)('a rollback of %s restores its files, and changes no others', (
   const text = fc.constantFrom(...TEMPLATES, 'plain');
   const parts = fc.uniqueArray(fc.tuple(fc.constantFrom(...scopes), text), {
     minLength: 1,
+    maxLength: 2,
     selector: ([each]) => each,
   });
   const step = fc.oneof(
+    // Narrower values hide global ones, so global changes must be the most frequent.
+    { weight: 3, arbitrary: fc.record({ at: fc.constant<Scope>('Global'), path, text }) },
     fc.record({ at: plain, path, text }),
     fc.record({ at: plain, path, action: fc.constantFrom('Remove', 'Unset', 'Unset') }),
     fc.record({ path, parts }),
     fc.record({ at: plain, to: fc.nat() }),
-    fc.record({ to: fc.nat(), only: fc.option(path, { freq: 2 }) }),
+    { weight: 3, arbitrary: fc.record({ to: fc.nat(), only: fc.option(path, { freq: 2 }) }) },
   );
   let restored = 0;
-  const property = fc.property(fc.array(step, { minLength: 40, maxLength: 40 }), (steps) => {
+  const property = fc.property(fc.array(step, { minLength: 25, maxLength: 25 }), (steps) => {
     const site = new RenderedSite();
     const first = site.newest;
     const recorded = new Map<number, Record<string, unknown>>();
@@ -116,7 +119,7 @@ test.each(KINDS)('a rollback of %s restores its files, and changes no others', (
       }
     }
   });
-  fc.assert(property, { numRuns: 8 });
+  fc.assert(property, { numRuns: 12, unbiased: true });
   expect(restored).toBeGreaterThan(8);
 });
 
