@@ -7,19 +7,28 @@
 mounts=$(sed -En 's#^/etc/systemd/system/([^/]*\.(mount|automount|swap))$#\1#p' /etc/pact/generated* 2>/dev/null || true)
 # On a disk, there are still the generated files of the last boot.
 sed -n '/^\//p' /etc/pact/generated* 2>/dev/null | while read -r file; do rm -f "$file"; done
-unpacked=$(mktemp)
-base64 -d <<'END' | tar -x -v -z -C / >"$unpacked"
+unpacked=$(mktemp) skipped=$(mktemp)
+archive() {
+base64 -d <<'END' | tar -z "$@"
 <archive>
 END
+}
+# tar follows a link that a user has left on the disk, so the paths below such a link are skipped. No user runs this early in a boot.
+archive -t --quoting-style=literal | sed -n 's#/[^/]*$##p' | sort -u | while IFS= read -r folder; do
+  ! namei -l "/$folder" 2>/dev/null | grep '^l' | grep -qv '^[^ ]* root ' || printf '%s\n' "$folder"
+done >"$skipped"
+sed 's#.*#pact: skipping /&, because the way there has a symbolic link of a user#' "$skipped" >&2
+archive -x -v --anchored --no-wildcards -X "$skipped" -C / >"$unpacked"
 # tar gives a new file the SELinux label of its folder, and a new folder can need another one.
 [ ! -e /sys/fs/selinux/enforce ] || while IFS= read -r path; do
   while [ -n "$path" ]; do printf '/%s\n' "$path"; case $path in */*) path=${path%/*} ;; *) path= ;; esac; done
 done <"$unpacked" | sort -u | restorecon -iF -f -
-rm -f "$unpacked"
+rm -f "$unpacked" "$skipped"
 
 ## DELETE_ABSENT
 # pact-absent.service has this line too, in single quotes. `read` removes spaces at the end, so each path gets a dot until then.
-sed -n "s/^absent - //p" /etc/pact/actions* 2>/dev/null | sed "s/$/./" | while read -r path; do rm -f "${path%.}" || true; done
+# A user's link on the way is printed instead of followed.
+sed -n "s/^absent - //p" /etc/pact/actions* 2>/dev/null | sed "s/$/./" | while read -r path; do namei -l "${path%/*}/" | grep "^l" | grep -v "^[^ ]* root " || rm -f "${path%.}" || true; done
 
 ## APPLY_NETWORK
 # The network is up already, because the configuration came through it. Some versions never ask for `network-config`.

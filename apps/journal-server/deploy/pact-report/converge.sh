@@ -22,6 +22,7 @@ converge() {
   : >"$work/restored"
   cat "$bundle"/manifest/* 2>/dev/null >"$work/items"
   find_boot_state
+  find_remote_mounts
   verify_labels
   find_unmounted
   read_archives
@@ -54,6 +55,8 @@ for_each_item() {
     id=$1 type=$2 name=$3 jobs=$4 record=$state/items/$1 reason=''
     shift 4
     "$visit" "$@"
+    end_replacement
+    unpin_all
   done 7<"$items"
 }
 
@@ -65,6 +68,7 @@ converge_item() {
     differs 'its file system is not mounted'
     return
   fi
+  is_reachable "$1" || { differs "$reason" && return; }
   applied=''
   [ ! -e "$record/applied" ] || IFS= read -r applied <"$record/applied"
   if "${type}_same" "$@"; then
@@ -132,7 +136,7 @@ end_item() {
   fi
   if is_hidden "$1" && is_mount_declared "$1"; then
     differs 'its file system is not mounted'
-  elif is_hidden "$1" || { queue_jobs "$jobs" && "${type}_restore" "$@"; }; then
+  elif is_hidden "$1" || { is_reachable "$1" && queue_jobs "$jobs" && "${type}_restore" "$@"; }; then
     rm -rf "$state/old-record" && mv -T "$record" "$state/old-record" && rm -rf "$state/old-record"
     printf '%s\n' "$1" >>"$work/restored"
     [ -z "$name" ] || printf 'corrected: %s\n' "$name"

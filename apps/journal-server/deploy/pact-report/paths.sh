@@ -31,7 +31,10 @@ set_attributes() {
   fi
 }
 
-# Creates the missing folders above a path, and notes them in the record
+# Like set_attributes, for the path of a directory
+set_directory_attributes() { resolve_folder "${1%/*}" && pin 3 "$real/${1##*/}" && set_attributes "$pinned/." "$2" "$3"; }
+
+# Creates the missing folders above a path, notes them in the record, and pins the last one
 make_parents() {
   parent=${1%/*}
   # A link in an image must not lead to this machine
@@ -41,25 +44,32 @@ make_parents() {
     touched "$parent"
     parent=${parent%/*}
   done
-  # shellcheck disable=SC2016
-  [ -d "$root${1%/*}/" ] || try sh -c 'umask 022 && mkdir -p "$1"' sh "$root${1%/*}"
+  while [ "$parent" != "${1%/*}" ]; do
+    below=${1#"$parent"/}
+    parent=$parent/${below%%/*}
+    pin_parent "$parent" || return
+    # shellcheck disable=SC2016
+    try sh -c 'umask 022 && mkdir "$1" || [ -d "$1" ]' sh "$place" || return
+  done
+  pin_parent "$1"
 }
 
 # A folder that this program has created goes with the last item in it
 remove_parents() {
+  end_replacement
   [ ! -e "$record/parents" ] || cat "$record/parents" >>"$state/parents"
   [ -e "$state/parents" ] || return 0
   sort -ru "$state/parents" | while IFS= read -r parent; do
-    grep '^directory-' "$work/items" | grep -Fq -e "$SEPARATOR$parent$SEPARATOR" || rmdir "$root$parent" 2>/dev/null ||
-      [ ! -d "$root$parent" ] || printf '%s\n' "$parent"
+    grep '^directory-' "$work/items" | grep -Fq -e "$SEPARATOR$parent$SEPARATOR" || { pin_parent "$parent" && rmdir "$place" 2>/dev/null; } ||
+      { resolve_folder "$parent" && [ ! -d "$real" ]; } || printf '%s\n' "$parent"
   done >"$state/parents.new"
   mv -f "$state/parents.new" "$state/parents"
 }
 
 # Sets $stored to a folder for the original of a path, next to it. Succeeds if that has one. A user can make such a folder too
 has_stored_original() {
-  stored=$root${1%/*}/.pact-original-${id#*-}
-  [ -d "$stored" ] && [ "$(stat -c %u "$stored")" = "$(id -u)" ] && exists "$stored/former"
+  stored_name=.pact-original-${id#*-}
+  resolve_folder "${1%/*}" && [ -d "$real/$stored_name" ] && pin_private 3 "$real/$stored_name" && stored=$pinned && exists "$stored/former"
 }
 
 # Another file system can outlast the state folder, so it keeps the original too
@@ -67,8 +77,8 @@ keep_on_storage() {
   exists "$record/former" && [ "$(stat -L -c %d "$root${1%/*}/")" != "$(stat -c %d "$state")" ] || return 0
   case $(stat -f -c %T "$root${1%/*}/") in tmpfs | ramfs) return 0 ;; esac
   ! has_stored_original "$1" || [ "$(fingerprint "$stored/former")" != "$(fingerprint "$record/former")" ] || return 0
-  exists "$stored" || try mkdir -m 700 "$stored" || return
-  [ "$(stat -c %u "$stored")" = "$(id -u)" ] || because "failed: $stored belongs to another user" || return
+  exists "$real/$stored_name" || try mkdir -m 700 "${place%/*}/$stored_name" || return
+  pin_private 3 "$real/$stored_name" && stored=$pinned || return
   try cp -aT --backup=numbered "$record/former" "$stored/former" && try sync -f "$stored"
 }
 
@@ -77,15 +87,31 @@ is_directory() { [ -d "$root$1" ] && [ ! -L "$root$1" ]; }
 # Sets $temporary to a free name beside a path. Programs that read whole folders skip names with a dot
 begin_replacement() {
   ! is_directory "$1" || because 'failed: the path is a directory' || return
-  temporary=$root${1%/*}/.pact-new-$(printf %s "$node" | tr -c 'A-Za-z0-9' - | cut -c -200)
-  make_parents "$1" && try rm -f "$temporary"
+  temporary_name=.pact-new-$(printf %s "$node" | tr -c 'A-Za-z0-9' - | cut -c -200)
+  make_parents "$1" || return
+  temporary=${place%/*}/$temporary_name
+  # cp and chown would follow a link that a user puts in the place of the new file
+  case $(stat -L -c '%u %a' "${place%/*}/") in
+    "$own_uid "*[0145][0145]) ;;
+    *)
+      staging=${place%/*}/.pact-stage-$temporary_name
+      { exists "$staging" || try mkdir -m 700 "$staging"; } && pin_private 4 "$real/${staging##*/}" || return
+      temporary=$pinned/new
+      ;;
+  esac
+  try rm -f "$temporary"
+}
+
+end_replacement() {
+  [ -z "${staging-}" ] || rmdir "$staging" 2>/dev/null
+  staging=''
 }
 
 # No program ever reads half of a file
 finish_replacement() {
   touched "$1"
   label_as "$temporary" "$1"
-  { [ -L "$temporary" ] || try sync "$temporary"; } && try mv -fT "$temporary" "$root$1" && return
+  { [ -L "$temporary" ] || try sync "$temporary"; } && try mv -fT "$temporary" "$place" && return
   rm -f "$temporary"
   return 1
 }

@@ -4,10 +4,11 @@ import { UNIT_FOLDER } from './services.ts';
 
 /**
  * Sets owners that are names. systemd-tmpfiles cannot do that in a directory that belongs to another user, such as
- * `/etc/munge`. `read` removes spaces at the end of a line, so each path gets a dot until then.
+ * `/etc/munge`. `read` removes spaces at the end of a line, so each path gets a dot until then. A user's link on the way is printed
+ * instead of followed.
  */
 const SCRIPT =
-  'sed -n "/^[0-7]/s/$/./p" /etc/pact/owners* | while read -r mode owner path; do path=${path%.}; chown -h "$owner" "$path" && chmod "$mode" "$path"; done';
+  'sed -n "/^[0-7]/s/$/./p" /etc/pact/owners* | while read -r mode owner path; do path=${path%.}; namei -l "$path" | grep "^l" | grep -v "^[^ ]* root " || { chown -h "$owner" "$path" && chmod "$mode" "$path"; }; done';
 
 function service(name: string, target: string, order: readonly string[]): readonly SystemFile[] {
   return [

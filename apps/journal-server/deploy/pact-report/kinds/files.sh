@@ -21,7 +21,7 @@ file_put() {
 keep_manual_change() {
   [ -f "$root$1" ] && [ ! -L "$root$1" ] || return 0
   case $2 in '' | *"${SEPARATOR}secret" | *"$(fingerprint "$root$1")"*) return 0 ;; esac
-  try mkdir -p "$state/manual" && try cp "$root$1" "$state/manual/$id" &&
+  try mkdir -p "$state/manual" && pin_parent "$1" && try cp -P --remove-destination "$place" "$state/manual/$id" &&
     say "$1 was changed by hand: that version is now $state/manual/$id"
 }
 
@@ -41,7 +41,8 @@ file_save() {
     [ "${5-}" != secret ] && ! is_addition "$1" || return 0
     true >"$record/unknown"
   fi
-  try cp -a "$root$1" "$record/former"
+  pin_parent "$1" && try cp -a "$place" "$record/former" || return
+  [ -L "$record/former" ] || [ ! -d "$record/former" ] || because 'failed: the path is a directory'
 }
 
 is_committed_here() { has_line "$1" "$state/committed" && "${type}_same" "$@"; }
@@ -65,9 +66,9 @@ file_restore() {
   if exists "$record/former"; then
     begin_replacement "$1" && try cp -a "$record/former" "$temporary" && try touch -h "$temporary" && finish_replacement "$1" || return
     has_stored_original "$1" && [ "$(fingerprint "$stored/former")" = "$(fingerprint "$record/former")" ] || return 0
-    try rm -f "$stored/former" && { rmdir "$stored" 2>/dev/null || :; }
+    try rm -f "$stored/former" && { rmdir "${place%/*}/$stored_name" 2>/dev/null || :; }
   else
-    is_directory "$1" || [ ! -d "$root${1%/*}/" ] || { begin_replacement "$1" && try rm -f "$root$1"; } || return
+    is_directory "$1" || [ ! -d "$root${1%/*}/" ] || { begin_replacement "$1" && try rm -f "$place"; } || return
     remove_parents
   fi
 }
@@ -84,7 +85,7 @@ link_restore() { file_restore "$@"; }
 # Argument: path
 absent_same() { ! exists "$root$1"; }
 
-absent_put() { begin_replacement "$1" && keep_on_storage "$1" && try rm -f "$root$1"; }
+absent_put() { begin_replacement "$1" && keep_on_storage "$1" && try rm -f "$place"; }
 
 absent_save() { file_save "$@"; }
 
@@ -97,7 +98,7 @@ directory_same() { is_directory "$1" && has_attributes "$@"; }
 directory_put() {
   is_directory "$1" || ! exists "$root$1" || because 'failed: the path is not a directory' || return
   touched "$1"
-  make_parents "$1" && try mkdir -p "$root$1" && set_attributes "$root$1" "$2" "$3" && find_ids "$3"
+  make_parents "$1" && { [ -d "$place" ] || try mkdir "$place"; } && set_directory_attributes "$1" "$2" "$3" && find_ids "$3"
 }
 
 directory_save() {
@@ -108,7 +109,7 @@ directory_save() {
 directory_restore() {
   [ -e "$record/attributes" ] || { remove_parents && return; }
   read -r former_mode former_owner <"$record/attributes"
-  ! is_directory "$1" || set_attributes "$root$1" "$former_mode" "$former_owner"
+  ! is_directory "$1" || set_directory_attributes "$1" "$former_mode" "$former_owner"
 }
 
 # A declaration that the journal cannot deliver. Argument: the reason

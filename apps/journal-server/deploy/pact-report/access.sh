@@ -1,0 +1,86 @@
+# shellcheck shell=sh disable=SC2034,SC2154
+# Keeps users from redirecting a path. Only root's own links are followed, and each directory that is changed is pinned: it stays
+# open, and commands reach it through /proc/self/fd. Descriptor 5 is the item's directory, 4 the staging directory, and 3 any other.
+
+LINKS_MAX=40
+ANSWER_SECONDS=10
+
+# Lists the mounts that can hang
+find_remote_mounts() {
+  own_uid=$(id -u) answering=$NEWLINE hanging=$NEWLINE
+  remote_mounts=$NEWLINE$(grep -Ev '^\S+ \S+ (ext.|xfs|btrfs|zfs|f2fs|vfat|overlay|squashfs|erofs|\w*tmpfs|ramfs) ' /proc/self/mounts 2>/dev/null |
+    cut -d ' ' -f 2 | sed 's/\\040/ /g')$NEWLINE
+}
+
+# Fails if the path is a mount point whose server does not answer. Each one is asked once per run
+answers() {
+  case $remote_mounts in *"$NEWLINE$1$NEWLINE"*) ;; *) return 0 ;; esac
+  case $answering$hanging in
+    *"$NEWLINE$1$NEWLINE"*) ;;
+    *)
+      timeout --foreground -s KILL "$ANSWER_SECONDS" stat -f -- "$1" >/dev/null 2>&1 9>&-
+      if [ $? -lt 124 ]; then answering=$answering$1$NEWLINE; else hanging=$hanging$1$NEWLINE; fi
+      ;;
+  esac
+  case $hanging in *"$NEWLINE$1$NEWLINE"*) because "failed: the file system at $1 does not answer" ;; esac
+}
+
+# Succeeds if no user can have made, replaced or moved this link
+is_trusted_link() {
+  while [ -n "$1" ] && [ "$1" != "$root" ]; do
+    facts=$(stat -c '%u %g %A' -- "$1") || return
+    case $facts in "0 "* | "$own_uid "*) ;; *) return 1 ;; esac
+    case $facts in *' l'* | *[tT] | *' d????-??-'? | *" $own_uid d???????-"?) ;; *) return 1 ;; esac
+    set -- "${1%/*}"
+  done
+}
+
+# Sets $real to the path of a directory without links. It need not exist
+resolve_folder() {
+  real=$root unresolved=${1#/}/ link_count=0
+  while [ -n "$unresolved" ]; do
+    component=${unresolved%%/*} unresolved=${unresolved#*/}
+    case $component in '' | .) continue ;; ..) real=${real%/*} && continue ;; esac
+    answers "$real/$component" || return
+    if [ -L "$real/$component" ]; then
+      is_trusted_link "$real/$component" && [ $((link_count += 1)) -le "$LINKS_MAX" ] ||
+        because "failed: ${real#"$root"}/$component is a symbolic link that a user controls: remove it, or declare the real path" || return
+      unresolved=$(readlink -- "$real/$component")/$unresolved
+      case $unresolved in /*) real='' ;; esac
+    else
+      real=$real/$component
+    fi
+  done
+}
+
+# Succeeds if the item's path can be seen, or is known not to exist
+is_reachable() {
+  case $type in file | link | directory | absent) ;; *) return 0 ;; esac
+  resolve_folder "${1%/*}" && answers "$real/${1##*/}" || return
+  exists "$root$1" || try stat -- "$root$1" ||
+    case $reason in *'No such file or directory' | *'Not a directory') reason='' ;; *) return 1 ;; esac
+}
+
+# Opens a directory, and sets $pinned to a path that always leads to it. Arguments: a descriptor, and a path without links
+pin() {
+  pinned=$2
+  [ -d /proc/self/fd ] || return 0
+  pinned=/proc/self/fd/$1
+  { eval "command exec $1<\"\$2/.\""; } 2>/dev/null || because "failed: cannot open $2" || return
+  [ "$(readlink "$pinned")" = "${2:-/}" ] || because "failed: $2 was replaced while the node worked on it"
+}
+
+# Like pin, for a directory that must be closed to users. With root_squash, it belongs to the user 65534
+pin_private() {
+  pin "$@" || return
+  case $(stat -L -c '%u %a' "$pinned") in
+    "$own_uid "*[0145][0145] | '65534 '*700) ;;
+    *) because "failed: $2 belongs to another user" ;;
+  esac
+}
+
+# Pins the directory above a path. Sets $place to the path for commands that follow no link at its end, and $real to that directory
+pin_parent() { resolve_folder "${1%/*}" && pin 5 "$real" && place=$pinned/${1##*/}; }
+
+# An open directory would keep its mount busy
+unpin_all() { exec 3<&- 4<&- 5<&-; }
