@@ -84,7 +84,7 @@ suite undo run=undo_judge uses='debian workspace' host=iproute2 \
 # Only the vital signs catch the wrong mode of the folder of keys, and the mistake in PAM.
 suite campaign run='npm run --silent test:campaign -- --seed 2,3 --harmful 3 --good 2 --nodes 2' uses='debian workspace' host='iproute2 openssh-client' \
   inputs='tests/campaign/ tests/cluster/ tests/undo/member.ts apps/pact-node/ apps/examples/slurm-site/'
-suite images run='npm run --silent test:images' uses='debian workspace' host='createrepo-c curl dnf dnf-plugins-core iproute2 mmdebstrap rpm' \
+suite images run='npm run --silent test:images' uses='debian workspace' host='bindfs createrepo-c curl dnf dnf-plugins-core iproute2 mmdebstrap rpm' \
   tests="$tests/images/" inputs="apps/pact-node/ packages/boot-files/src/ tests/support/packages.ts"
 
 suite release run=build_release uses=workspace host=rpm inputs="$packaging scripts/packaging/"

@@ -1,6 +1,7 @@
 /** Keeps a compute node as pact-journal declares it. Each command loads only its own modules. */
 import { parseArguments, USAGE, type Subcommand, type Invocation } from './invocation.ts';
 import { ExitError, messageOf, print, say } from './messages.ts';
+import { beginFileAccess } from './system/access/lookup.ts';
 import { endPrograms } from './system/programs.ts';
 
 const COMMANDS: Record<Subcommand, () => Promise<(invocation: Invocation) => Promise<number>>> = {
@@ -27,6 +28,7 @@ async function run(): Promise<number> {
   const [command, invocation] = parsed;
   if (invocation.host.root === '' && !invocation.host.isRoot)
     throw new ExitError(2, 'only root can read the configuration of this node: use sudo');
+  beginFileAccess(invocation.host);
   return (await COMMANDS[command]())(invocation);
 }
 

@@ -1,6 +1,7 @@
 /** Declared SSH keys, judged by real logins. */
 import { beforeEach, expect, it } from 'vitest';
 import { declaring } from '../node/declaring.ts';
+import { PACT_NODE, run } from '../node/image.ts';
 import { debianWith, inside, installDebian } from './debian.ts';
 
 const { applies, commit, ends, image, name, pact } = declaring();
@@ -137,4 +138,18 @@ it("a dropped key is reported while it is in the user's own file, but not after 
   await ends('apply', 1);
   await applies({ files: { [own]: { absent: true } } });
   expect(working()).toBe('');
+});
+
+it('a dropped key is found in a home that root cannot read, and an unreadable file is reported', async () => {
+  await applies({ users: { ada: declared().root } });
+  on('install -D -m 600 /declared.pub ~ada/.ssh/authorized_keys; chown -R ada ~ada');
+  await commit({ users: { ada: {} } });
+  // Without these capabilities, root has the same permissions as with root_squash.
+  const squashed = ['--bounding-set=-dac_override,-dac_read_search', 'sh', PACT_NODE];
+  const apply = () => run('setpriv', [...squashed, 'apply', '--root', image().root]);
+  expect((await apply()).output).toContain('still logs in: remove it from /home/ada/.ssh/authorized_keys');
+  on('chmod 0 ~ada/.ssh');
+  expect((await apply()).output).toMatch(/cannot check if the dropped key .*Permission denied/u);
+  on('rm -r ~ada/.ssh');
+  expect((await apply()).code).toBe(0);
 });

@@ -5,6 +5,7 @@ import type { Bundle } from '../bundle/bundle.ts';
 import { withDerived } from '../bundle/derived.ts';
 import { isUsersJob, waits } from '../jobs/commands.ts';
 import { STAGES } from '../kinds/kind.ts';
+import { declaredDirectories } from '../kinds/paths/directory.ts';
 import { kindOf, KINDS_BY_STAGE, ownsPath } from '../kinds/table.ts';
 import { ExitError, messageOf, print } from '../messages.ts';
 import type { AskJournal, Scene } from '../scene.ts';
@@ -12,6 +13,7 @@ import { noteDrift, noteRepairs } from '../sessions/drift.ts';
 import { readFirstFormat } from '../state/first-format.ts';
 import { InEffect } from '../state/in-effect.ts';
 import { isCommand, loadRecords, type Job, type Origin } from '../state/records.ts';
+import { beginFileAccess } from '../system/access/lookup.ts';
 import type { Host } from '../system/host.ts';
 import { isOwnUnit, UnitMemory } from '../units/memory.ts';
 import { startSkipped } from '../units/skipped.ts';
@@ -340,6 +342,7 @@ class Run {
 export async function converge(host: Host, declared: Bundle, options: ConvergeOptions): Promise<RunOutcome> {
   const canWrite = options.task !== 'look';
   const state = loadRecords(host, canWrite);
+  beginFileAccess(host, () => declaredDirectories(declared, state));
   const takeOver = readFirstFormat(host, state);
   try {
     if (canWrite) takeOver();

@@ -9,7 +9,7 @@ import { kindOf, ownsPath } from '../kinds/table.ts';
 import { failedWith, messageOf } from '../messages.ts';
 import { groupedBy, type Scene } from '../scene.ts';
 import { addJob, removeUnusedCopies, saveRecords, type ItemRecord, type Job } from '../state/records.ts';
-import { statOf } from '../system/files.ts';
+import { bestEffort, statOf } from '../system/files.ts';
 import type { ItemFinding } from './observe.ts';
 import type { PlannedStep } from './plan.ts';
 
@@ -60,14 +60,18 @@ export class Executor {
     for (const step of steps) {
       const { item, sight, difference } = step.finding;
       const kind = kindOf(item);
-      for (const [subject, present] of step.inverse.originals) {
-        const original =
-          kind.keep === undefined || present === null
-            ? present
-            : await kind.keep(sight, present, difference === undefined);
-        if (kind.keepTogether !== undefined && original !== null) kept.set(subject, [step, original]);
-        else state.originals.set(subject, original);
-        this.#isUnsaved = true;
+      try {
+        for (const [subject, present] of step.inverse.originals) {
+          const original =
+            kind.keep === undefined || present === null
+              ? present
+              : await kind.keep(sight, present, difference === undefined);
+          if (kind.keepTogether !== undefined && original !== null) kept.set(subject, [step, original]);
+          else state.originals.set(subject, original);
+          this.#isUnsaved = true;
+        }
+      } catch (error) {
+        this.#fail(step, failedWith(messageOf(error)));
       }
     }
     const byKeeper = groupedBy([...kept], ([, [{ finding }]]) => kindOf(finding.item).keepTogether);
@@ -197,7 +201,7 @@ export class Executor {
         ({ coveredBy, line }) => coveredBy !== undefined && parseItem(line).key.startsWith(folder),
       );
     for (const folder of state.folders)
-      if (statOf(host.root + folder)?.isDirectory() !== true && !isCovered(folder))
+      if (bestEffort(() => statOf(host.root + folder)?.isDirectory() !== true) === true && !isCovered(folder))
         state.folders.delete(folder);
     try {
       saveRecords(host, state);

@@ -1,13 +1,15 @@
 /** The command commit. The journal decides what becomes of each path. */
 import { randomBytes } from 'node:crypto';
-import { appendFileSync, lstatSync, readFileSync, readlinkSync, type Stats } from 'node:fs';
+import type { Stats } from 'node:fs';
 import { loadStored } from '../bundle/store.ts';
 import { findToken } from '../identity/token.ts';
 import type { Invocation } from '../invocation.ts';
 import { MemberList } from '../journal/members.ts';
+import { declaredDirectories } from '../kinds/paths/directory.ts';
 import { ExitError, messageOf, say } from '../messages.ts';
 import { readSettings } from '../settings.ts';
-import { isReadableByAll } from '../system/files.ts';
+import { beginFileAccess } from '../system/access/lookup.ts';
+import { isReadableByAll, readBytes, readLink, statOf, writeFile } from '../system/files.ts';
 import type { Host } from '../system/host.ts';
 
 const FILE_BYTES_MAX = 16 * 1024 ** 2;
@@ -24,14 +26,16 @@ export async function commandCommit(invocation: Invocation): Promise<number> {
     );
   if (message === undefined) throw new ExitError(2, 'missing reason: pass -m WHY');
   const members = new MemberList(settings);
-  const node = loadStored(host)?.bundle.header.node;
-  if (node === undefined) throw new ExitError(3, 'this node has no configuration yet: run pact-node apply');
+  const bundle = loadStored(host)?.bundle;
+  if (bundle === undefined) throw new ExitError(3, 'this node has no configuration yet: run pact-node apply');
+  const { node } = bundle.header;
+  beginFileAccess(host, () => declaredDirectories(bundle));
   let body = `commit ${access} ${base64(message)}\n`;
   for (const path of paths) body += `${await describe(host, path)}\n`;
   const token = await findToken(tokenFile, members);
   try {
     // The applier must not take these versions for the state before the commit.
-    appendFileSync(`${host.state}/committed`, `${paths.join('\n')}\n`);
+    writeFile(`${host.state}/committed`, `${paths.join('\n')}\n`, { appends: true });
   } catch (error) {
     say(messageOf(error));
   }
@@ -45,18 +49,17 @@ async function describe(host: Host, path: string): Promise<string> {
   if (path.includes('\n')) throw new ExitError(2, `${JSON.stringify(path)} has a line break`);
   const file = host.root + path;
   try {
-    const stats = lstatSync(file);
+    const stats = statOf(file);
+    if (stats === undefined) return `absent ${base64(path)} 0 0:0 `;
     const fields = `${base64(path)} ${(stats.mode & 0o7777).toString(8)} ${await ownerOf(host, stats)}`;
-    if (stats.isSymbolicLink()) return `link ${fields} ${readlinkSync(file, 'base64')}`;
+    if (stats.isSymbolicLink()) return `link ${fields} ${readLink(file).toString('base64')}`;
     if (stats.isDirectory()) return `directory ${fields} `;
     if (!stats.isFile()) throw new ExitError(2, `${path} is neither a file, a link nor a directory`);
     if (stats.size > FILE_BYTES_MAX)
       throw new ExitError(2, `${path} has more than 16 MiB: put it into the image`);
-    return `file ${fields} ${readFileSync(file, 'base64')}${isReadableByAll(host, path) ? '' : ' private'}`;
+    return `file ${fields} ${readBytes(file, stats, FILE_BYTES_MAX).toString('base64')}${isReadableByAll(host, path) ? '' : ' private'}`;
   } catch (error) {
-    const { code } = error as NodeJS.ErrnoException;
-    if (code === 'ENOENT' || code === 'ENOTDIR') return `absent ${base64(path)} 0 0:0 `;
-    throw error instanceof ExitError ? error : new ExitError(2, `cannot read ${path}`);
+    throw error instanceof ExitError ? error : new ExitError(2, `cannot read ${path}: ${messageOf(error)}`);
   }
 }
 

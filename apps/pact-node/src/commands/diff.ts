@@ -1,6 +1,5 @@
 /** The command diff. */
 import { isUtf8 } from 'node:buffer';
-import { existsSync, readFileSync } from 'node:fs';
 import { FILE, keyIn, type ItemOf } from '@pact-journal/boot-files/internal/protocol';
 import { differenceLines, type Difference } from '../apply/outcome.ts';
 import type { Bundle } from '../bundle/bundle.ts';
@@ -10,7 +9,7 @@ import type { Invocation } from '../invocation.ts';
 import { settingOf } from '../kinds/sysctl-files.ts';
 import { ExitError, print } from '../messages.ts';
 import { readSettings } from '../settings.ts';
-import { isReadableByAll, statOf } from '../system/files.ts';
+import { bestEffort, exists, isReadableByAll, readBytes, statOf } from '../system/files.ts';
 import type { Host } from '../system/host.ts';
 import { withLock } from '../system/lock.ts';
 
@@ -52,11 +51,18 @@ async function printChangedLines(
   { path, sha256, mode, isSecret }: ItemOf<typeof FILE>,
   { contents }: Bundle,
 ): Promise<void> {
-  const [declared, stat] = [contents.get(sha256), statOf(host.root + path)];
-  const isOpen = (mode & 0o004) !== 0 && !isSecret && isReadableByAll(host, path);
-  if (declared === undefined || stat?.isFile() !== true || !isOpen || stat.size > SHOWN_BYTES_MAX) return;
-  const present = readFileSync(host.root + path);
-  if (present.equals(declared)) return;
+  const declared = contents.get(sha256);
+  // The list of differences already says why a file cannot be read.
+  const present = bestEffort(() => {
+    const stat = statOf(host.root + path);
+    const isOpen =
+      (mode & (stat?.mode ?? 0) & 0o004) !== 0 &&
+      !isSecret &&
+      stat?.isFile() === true &&
+      isReadableByAll(host, path);
+    return isOpen ? readBytes(host.root + path, stat, SHOWN_BYTES_MAX) : undefined;
+  });
+  if (declared === undefined || present === undefined || present.equals(declared)) return;
   if (present.includes(0) || declared.includes(0))
     return print(`Binary files ${path} (declared) and ${path} differ`);
   const { structuredPatch } = await import('diff');
@@ -79,7 +85,7 @@ async function printChangedLines(
 export async function commandDiff(invocation: Invocation): Promise<number> {
   const { host, paths } = invocation;
   await readSettings(invocation);
-  if (!existsSync(storedBundlePath(host)))
+  if (!exists(storedBundlePath(host)))
     throw new ExitError(3, 'this node has no configuration yet: run pact-node apply');
   const [bundle, outcome] = await withLock(host, 'lock', async () => {
     const stored = loadStored(host)?.bundle;

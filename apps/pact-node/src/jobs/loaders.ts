@@ -1,7 +1,6 @@
 /** The programs that put a changed file into effect. */
-import { existsSync } from 'node:fs';
 import { LOADED_PATHS } from '@pact-journal/boot-files/internal/translation';
-import { statOf } from '../system/files.ts';
+import { exists, statOf } from '../system/files.ts';
 import type { Host } from '../system/host.ts';
 
 /** Returns the command after a change of this path, or undefined if there is nothing to do. */
@@ -10,12 +9,12 @@ type Loader = (host: Host, path: string) => readonly string[] | undefined;
 const LOADERS: readonly (readonly [RegExp, Loader])[] = [
   [
     LOADED_PATHS.tmpfiles,
-    ({ root }, path) => (existsSync(root + path) ? ['systemd-tmpfiles', '--create', path] : undefined),
+    ({ root }, path) => (exists(root + path) ? ['systemd-tmpfiles', '--create', path] : undefined),
   ],
   [
     LOADED_PATHS.udev,
     ({ root }) =>
-      existsSync(`${root}/run/udev/control`)
+      exists(`${root}/run/udev/control`)
         ? ['sh', '-ec', 'udevadm control --reload; udevadm trigger; udevadm settle']
         : undefined,
   ],

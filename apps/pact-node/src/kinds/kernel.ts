@@ -1,7 +1,6 @@
 /** The hostname and the kernel command line. */
-import { writeFileSync } from 'node:fs';
 import { COMMAND_LINE, HOSTNAME, type ItemOf } from '@pact-journal/boot-files/internal/protocol';
-import { readText } from '@pact-journal/host-capture/internal/readers';
+import { readText, writeFile } from '../system/files.ts';
 import { mustRun } from '../system/programs.ts';
 import { NEEDS_REBOOT, NotApplied, STAGES, unless, type ItemKind } from './kind.ts';
 
@@ -21,7 +20,7 @@ export const hostnameKind: ItemKind<{ readonly name: string }, string, never, It
     if (!host.isBooting) throw new NotApplied(NEEDS_REBOOT);
     // In a container, /proc/sys is read-only.
     if (host.programs.has('hostname')) await mustRun(host, 'hostname', ['--', name]);
-    else writeFileSync(host.root + SETTING, `${name}\n`);
+    else writeFile(host.root + SETTING, `${name}\n`);
   },
 };
 

@@ -1,9 +1,9 @@
 /** Sysctls. */
-import { existsSync, globSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { globSync } from 'node:fs';
 import { SYSCTL, type ItemOf } from '@pact-journal/boot-files/internal/protocol';
 import type { Bundle } from '../bundle/bundle.ts';
 import { cached, type Scene } from '../scene.ts';
-import { statOf } from '../system/files.ts';
+import { exists, readBytes, removeFile, statOf, writeFile } from '../system/files.ts';
 import type { Host } from '../system/host.ts';
 import { LATER, NEEDS_REBOOT, NotApplied, STAGES, unless, type ItemKind } from './kind.ts';
 import { committedPaths } from './paths/archives.ts';
@@ -48,7 +48,8 @@ const declaredSettings = cached(
 /** Returns undefined if the setting is missing, or can only be written. */
 function valueOf({ root }: Host, setting: string): string | undefined {
   try {
-    return readFileSync(`${root}/proc/sys/${setting}`, 'utf8')
+    return readBytes(`${root}/proc/sys/${setting}`)
+      .toString()
       .replace(/\n+$/u, '')
       .replaceAll(/[ \t\n]+/gu, ' ');
   } catch {
@@ -72,7 +73,7 @@ function valuesOf({ host, bundle }: Scene, { pattern, value }: Sysctl): Values {
 /** Returns false if the kernel refuses the value. */
 function write({ root }: Host, setting: string, value: string): boolean {
   try {
-    writeFileSync(`${root}/proc/sys/${setting}`, `${value}\n`);
+    writeFile(`${root}/proc/sys/${setting}`, `${value}\n`);
     return true;
   } catch {
     return false;
@@ -96,10 +97,7 @@ export const sysctlKind: ItemKind<
     const prefixes = jobs.flatMap(({ verb, target }) => (verb === 'sysctl' ? `--prefix=/${target}` : []));
     const program = '/lib/systemd/systemd-sysctl';
     if (host.hasSystemd && prefixes.length > 0)
-      await host.programs.run(
-        existsSync(`${host.root}/usr${program}`) ? `/usr${program}` : program,
-        prefixes,
-      );
+      await host.programs.run(exists(`${host.root}/usr${program}`) ? `/usr${program}` : program, prefixes);
   },
   declare: ({ pattern, value = '' }) => ({ pattern, value }),
   observer:
@@ -124,7 +122,7 @@ export const sysctlKind: ItemKind<
   keep({ item, scene }, present, isAsDeclared) {
     const { setting } = present;
     const isUnknown = isAsDeclared && committedPaths(scene).has(`/proc/sys/${setting}`);
-    if (isUnknown) writeFileSync(`${scene.host.run}/unknown-${item.id}`, '');
+    if (isUnknown) writeFile(`${scene.host.run}/unknown-${item.id}`, '');
     const coupled = COUPLED.filter(([cause]) => cause.test(setting)).flatMap(([cause, ...others]) =>
       others.flatMap((other) => valuesOf(scene, { pattern: setting.replace(cause, other), value: '' })),
     );
@@ -142,11 +140,11 @@ export const sysctlKind: ItemKind<
     // Only a boot or another manual change brings back what was there before a manual change.
     const mark = `${host.run}/unknown-${item.id}`;
     if (
-      existsSync(mark) &&
+      exists(mark) &&
       originals.some(({ setting, value }) => [value, item.value].includes(valueOf(host, setting)))
     )
       throw new NotApplied(NEEDS_REBOOT);
-    rmSync(mark, { force: true });
+    removeFile(mark);
     const known = originals.filter(({ isUnknown }) => isUnknown !== true);
     for (const { setting, value, coupled = [] } of known) {
       if (differs(setting, value)) write(host, setting, value);

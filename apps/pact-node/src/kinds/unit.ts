@@ -1,9 +1,16 @@
 /** Units that are enabled, disabled or masked.  */
-import { existsSync, symlinkSync, unlinkSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { UNIT, type ItemOf } from '@pact-journal/boot-files/internal/protocol';
 import { cached, type Scene } from '../scene.ts';
-import { makeOpenFolder, statOf } from '../system/files.ts';
+import {
+  bestEffort,
+  exists,
+  makeLink,
+  makeOpenFolder,
+  removeFile,
+  removeIfEmpty,
+  statOf,
+} from '../system/files.ts';
 import { mustRun } from '../system/programs.ts';
 import { hasMasked } from '../units/memory.ts';
 import {
@@ -30,7 +37,6 @@ import {
 import { NotApplied, STAGES, unless, type ItemKind } from './kind.ts';
 import { isGenerated } from './paths/archives.ts';
 import { touch } from './paths/labels.ts';
-import { removeIfEmpty } from './paths/places.ts';
 
 interface DeclaredUnit {
   readonly unit: string;
@@ -123,7 +129,7 @@ async function setState({ host }: Scene, unit: string, wanted: string, isIndirec
   touch(host, '/etc/systemd/system/');
   if (wanted === 'masked') return void (await control('mask'));
   for (const link of links())
-    if (link[1] === '/dev/null' && (wanted === 'enabled' || !isWant(link))) unlinkSync(host.root + link[0]);
+    if (link[1] === '/dev/null' && (wanted === 'enabled' || !isWant(link))) removeFile(host.root + link[0]);
   if ((await look()) === 'missing') {
     if (wanted === 'enabled') throw new NotApplied({ code: 'noSuchUnit' });
   } else if (wanted === 'enabled') {
@@ -141,7 +147,7 @@ function setLinks(scene: Scene, unit: string, wanted: readonly UnitLink[]): void
   touch(host, '/etc/systemd/system/');
   for (const link of linksOf(unit, readUnitLinks(host))) {
     if (declaredKeys(scene).has(link[0]) || wanted.some((each) => each.join() === link.join())) continue;
-    unlinkSync(host.root + link[0]);
+    removeFile(host.root + link[0]);
     if (isWant(link)) removeIfEmpty(host.root + dirname(link[0]));
   }
   addLinks(
@@ -153,7 +159,7 @@ function setLinks(scene: Scene, unit: string, wanted: readonly UnitLink[]): void
 function addLinks({ host: { root } }: Scene, links: readonly UnitLink[]): void {
   for (const [path, target] of links) {
     makeOpenFolder(root + dirname(path));
-    if (statOf(root + path) === undefined) symlinkSync(target, root + path);
+    if (statOf(root + path) === undefined) makeLink(target, root + path);
   }
 }
 
@@ -181,8 +187,11 @@ export const unitKind: ItemKind<DeclaredUnit, Family, UnitOriginal, ItemOf<typeo
   }),
   async observer(scene, all) {
     const { host } = scene;
+    const readCompanions = ({ unit, state }: DeclaredUnit): readonly string[] =>
+      state === 'masked' ? [] : companionsOf(host, unit);
+    // A unit file can be a link to a file server that does not answer. That must fail only its own item.
     const companions = new Map(
-      all.map(({ unit, state }) => [unit, state === 'masked' ? [] : companionsOf(host, unit)]),
+      all.flatMap((each) => bestEffort(() => [[each.unit, readCompanions(each)] as const]) ?? []),
     );
     const units = [...companions].flat(2);
     const [states, facts] = await Promise.all([
@@ -200,7 +209,7 @@ export const unitKind: ItemKind<DeclaredUnit, Family, UnitOriginal, ItemOf<typeo
       };
     };
     return ({ unit, state: wanted }, { id }) => {
-      const [named, others = []] = [member(unit), companions.get(unit)];
+      const [named, others] = [member(unit), companions.get(unit) ?? readCompanions({ unit, state: wanted })];
       const isIndirect = named.state === 'indirect' && others.length > 0;
       const hasOwnMask = named.state === 'masked' && hasMasked(scene.state.records.get(id));
       return {
@@ -247,10 +256,7 @@ export const unitKind: ItemKind<DeclaredUnit, Family, UnitOriginal, ItemOf<typeo
   },
   async restore({ scene }, originals) {
     for (const { unit, state, links } of originals) {
-      if (
-        links === undefined ||
-        existsSync(`${scene.host.root}/etc/init.d/${unit.replace(/\.service$/u, '')}`)
-      ) {
+      if (links === undefined || exists(`${scene.host.root}/etc/init.d/${unit.replace(/\.service$/u, '')}`)) {
         const present = (await readFileStates(scene.host, [unit])).get(unit);
         if (present !== 'missing' && present !== state) await setState(scene, unit, state, false);
       }

@@ -1,8 +1,7 @@
 /** The files that call the script, each with its line. No line does harm without the script, or with an older one. */
-import { realpathSync } from 'node:fs';
 import { basename } from 'node:path';
-import { ifReadable, readText } from '@pact-journal/host-capture/internal/readers';
-import { textOfUser } from '../system/files.ts';
+import { bestEffort, readText, realPath } from '../system/files.ts';
+import { USER_FILE_BYTES_MAX } from '../system/user-files.ts';
 import { SCRIPT_PATH } from './script.ts';
 
 const CALL = `/bin/bash -p ${SCRIPT_PATH}`;
@@ -42,14 +41,15 @@ export const CALLER_LINES: ReadonlyMap<string, string> = new Map(
 
 /** Returns the files of which this login shell reads one before a command. `csh` can be a link to tcsh. */
 export function startupFilesOf(shell: string): readonly string[] {
-  const name = basename(shell.endsWith('/csh') ? (ifReadable(() => realpathSync(shell)) ?? '') : shell);
+  const name = basename(shell.endsWith('/csh') ? (bestEffort(() => realPath(shell)) ?? '') : shell);
   return CALLERS.find(({ program }) => program === name)?.paths ?? [];
 }
 
 /** RHEL's bash reads `/etc/bashrc` only through the user's own file, which can return before that. */
 export const readsBashrc = (home: string): boolean =>
-  /\breturn\b|\/etc\/bashrc/u.exec(textOfUser(`${home}/.bashrc`).replaceAll(/^\s*#.*/gmu, ''))?.[0] ===
-  '/etc/bashrc';
+  /\breturn\b|\/etc\/bashrc/u.exec(
+    (bestEffort(() => readText(`${home}/.bashrc`, USER_FILE_BYTES_MAX)) ?? '').replaceAll(/^\s*#.*/gmu, ''),
+  )?.[0] === '/etc/bashrc';
 
 export const recordsCommands = (shell: string, home: string): boolean =>
   startupFilesOf(shell).some(

@@ -1,9 +1,8 @@
 /** Records manual changes with their time, and their repair. */
-import { writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { textOf, type BundleItem, type Reason } from '@pact-journal/boot-files/internal/protocol';
 import type { Scene } from '../scene.ts';
-import { readLines, statOf } from '../system/files.ts';
+import { bestEffort, readLines, statOf, writeFile } from '../system/files.ts';
 import type { Host } from '../system/host.ts';
 import { note } from './script.ts';
 
@@ -41,9 +40,10 @@ export async function noteDrift(
   for (const { item, difference = '' } of manual.slice(0, FILES_MAX)) {
     const path = pathIn(item.name);
     if (path === undefined) continue;
-    const key = `${item.id} ${String(statOf(host.root + path)?.ctimeMs)}`;
-    const changedMs =
-      (statOf(host.root + path) ?? statOf(host.root + dirname(path)))?.ctimeMs ?? host.clock.nowMs();
+    const changeOf = (file: string): number | undefined =>
+      bestEffort(() => statOf(host.root + file))?.ctimeMs;
+    const key = `${item.id} ${String(changeOf(path))}`;
+    const changedMs = changeOf(path) ?? changeOf(dirname(path)) ?? host.clock.nowMs();
     if (!noted.includes(key))
       await note(
         host,
@@ -54,7 +54,7 @@ export async function noteDrift(
     present.push(key);
   }
   try {
-    if (present.join() !== noted.join()) writeFileSync(`${host.run}/drift`, present.join('\n'));
+    if (present.join() !== noted.join()) writeFile(`${host.run}/drift`, present.join('\n'));
   } catch {
     // The next run records these changes again.
   }

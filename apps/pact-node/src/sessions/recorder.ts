@@ -6,7 +6,7 @@ import { doubled } from '@pact-journal/utilities/internal/timing';
 import type { Bundle } from '../bundle/bundle.ts';
 import { refusalIn } from '../journal/members.ts';
 import { messageOf, say } from '../messages.ts';
-import { statOf } from '../system/files.ts';
+import { bestEffort, statOf } from '../system/files.ts';
 import type { Host } from '../system/host.ts';
 import { pathIn } from './drift.ts';
 import { RecordOutbox } from './outbox.ts';
@@ -212,7 +212,10 @@ export class Recorder {
 
   /** Finds the drift of a session now, and not at the hourly comparison. */
   async #compareFiles(): Promise<void> {
-    const times = this.#paths.reduce((sum, path) => (sum + (statOf(path)?.ctimeMs ?? 0)) % 2 ** 40, 0);
+    const times = this.#paths.reduce(
+      (sum, path) => (sum + (bestEffort(() => statOf(path))?.ctimeMs ?? 0)) % 2 ** 40,
+      0,
+    );
     if (times === this.#comparedTimes) return;
     if (await this.#compare()) this.#comparedTimes = times;
     else this.#schedule(false);

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { listFolder, readText, unescapeOctal } from '@pact-journal/host-capture/internal/readers';
 import { cached } from '../scene.ts';
-import { readLines, statOf, targetOf } from '../system/files.ts';
+import { bestEffort, readLines, statOf, targetOf } from '../system/files.ts';
 
 /** A folder stands for the files in it. */
 export const ACCESS_PATHS = [
@@ -32,7 +32,7 @@ export function avoids(points: readonly string[], path: string): boolean {
   for (let [at, links] = ['/', 0]; names.length > 0;) {
     const next = resolve(at, names.shift() ?? '');
     if (points.includes(next) || links > LINKS_MAX) return false;
-    const target = targetOf(next);
+    const target = bestEffort(() => targetOf(next));
     if (target === undefined) at = next;
     else {
       [at, links] = [target.startsWith('/') ? '/' : at, links + 1];

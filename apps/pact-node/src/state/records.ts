@@ -1,10 +1,20 @@
 /** What the node has applied, and how to take it back. docs/internals/node-protocol.md describes the folder. */
-import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { digestOf } from '@pact-journal/boot-files/internal/protocol';
-import { listFolder } from '@pact-journal/host-capture/internal/readers';
 import { ExitError, say } from '../messages.ts';
-import { writeDurably } from '../system/files.ts';
+import {
+  exists,
+  listFolder,
+  makeDirectory,
+  makePrivateFolder,
+  readBytes,
+  removeFile,
+  rename,
+  statOf,
+  writeDurably,
+  writeFile,
+} from '../system/files.ts';
 import type { Host } from '../system/host.ts';
+import { removeTree } from '../system/trees.ts';
 
 const FORMAT = 4;
 /** Begins the subject of an item whose original is in a store. It takes format 4, and its value is the mount point. */
@@ -130,8 +140,8 @@ export function addJob(
 /** Damaged records must not keep a node from booting, so a run that can write puts them aside. */
 export function loadRecords({ state, clock }: Host, canWrite: boolean): NodeRecords {
   const path = `${state}/records.json`;
-  if (!existsSync(path)) return recordsOf({});
-  const text = readFileSync(path, 'utf8');
+  if (statOf(path) === undefined) return recordsOf({});
+  const text = readBytes(path).toString();
   try {
     const stored = JSON.parse(text) as StoredRecords;
     if (stored.format > FORMAT)
@@ -142,9 +152,9 @@ export function loadRecords({ state, clock }: Host, canWrite: boolean): NodeReco
   }
   if (!canWrite) throw new ExitError(3, `${path} is damaged: run pact-node apply`);
   const aside = `${state}/damaged-${String(clock.nowMs())}`;
-  mkdirSync(aside);
+  makeDirectory(aside);
   for (const name of ['originals', 'records.json'])
-    if (existsSync(`${state}/${name}`)) renameSync(`${state}/${name}`, `${aside}/${name}`);
+    if (exists(`${state}/${name}`)) rename(`${state}/${name}`, `${aside}/${name}`);
   say(`${path} is damaged, so earlier changes cannot be undone. The former files are now in ${aside}`);
   return recordsOf({});
 }
@@ -171,14 +181,14 @@ export function saveRecords(
   // The dracut module of every version looks for such a name.
   const marker = `${state}/items/interface-declared`;
   if (stored.records.some(([id]) => id.startsWith('interface-'))) {
-    mkdirSync(`${state}/items`, { recursive: true });
-    writeFileSync(marker, '');
-  } else rmSync(marker, { force: true });
+    makePrivateFolder(`${state}/items`);
+    writeFile(marker, '');
+  } else removeFile(marker);
 }
 
 /** Call this after the records are saved. */
 export function removeUnusedCopies(host: Host, { originals }: NodeRecords): void {
   const unused = new Set(listFolder(`${host.state}/originals`));
   for (const [subject, original] of originals) if (original !== null) unused.delete(digestOf(subject));
-  for (const name of unused) rmSync(`${host.state}/originals/${name}`, { recursive: true });
+  for (const name of unused) removeTree(`${host.state}/originals/${name}`);
 }

@@ -2,6 +2,9 @@
 import { spawn, type ChildProcess, type SpawnOptions } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { constants } from 'node:os';
+import { forgetPaths } from './access/lookup.ts';
+import { remoteMounts } from './access/mounts.ts';
+import { bestEffort, exists } from './files.ts';
 
 export interface ProgramResult {
   /** As in a shell: 124 after the time limit or an abort, 126 or 127 if it cannot start, and 128 plus a signal. */
@@ -55,7 +58,23 @@ export function endPrograms(): void {
 }
 
 const hasProgram = (name: string): boolean =>
-  (process.env['PATH'] ?? '').split(':').some((folder) => existsSync(`${folder}/${name}`));
+  (process.env['PATH'] ?? '').split(':').some((folder) => bestEffort(() => exists(`${folder}/${name}`)));
+
+/** Drops the directories that do not answer from PATH. This process would wait while a child searches one of them for its program. */
+function withReachablePath(env: NodeJS.ProcessEnv, program: string): NodeJS.ProcessEnv {
+  if (remoteMounts().size === 0) return env;
+  const answers = (folder: string): boolean => bestEffort(() => exists(`${folder}/${program}`)) !== undefined;
+  return { ...env, PATH: env['PATH']?.split(':').filter(answers).join(':') };
+}
+
+function startProgram(program: string, args: readonly string[], options: SpawnOptions): ChildProcess {
+  // This throws if the program itself is on a mount that does not answer.
+  if (program.startsWith('/')) exists(program);
+  const env = withReachablePath(options.env ?? process.env, program);
+  // The program can change any path, or unmount one.
+  forgetPaths();
+  return spawn(program, args, { ...options, env }).on('exit', forgetPaths);
+}
 
 /** Node reads output from sockets. SELinux confines some programs, and lets them write only to pipes. */
 const needsPipe = (program: string, isForSystem: boolean): boolean =>
@@ -90,7 +109,7 @@ function runProgram(
 ): Promise<ProgramResult> {
   return new Promise<ProgramResult>((resolve) => {
     const mark = needsPipe(program, isForSystem) ? `end${Math.random().toString(36).slice(2)}_` : undefined;
-    const child = spawn(...commandLineOf(program, args, isForSystem, mark), {
+    const child = startProgram(...commandLineOf(program, args, isForSystem, mark), {
       detached: true,
       stdio: [
         input === undefined ? 'ignore' : 'pipe',
@@ -150,7 +169,7 @@ function runProgram(
   }));
 }
 
-export const SYSTEM_PROGRAMS: Programs = { has: hasProgram, run: runProgram, start: spawn };
+export const SYSTEM_PROGRAMS: Programs = { has: hasProgram, run: runProgram, start: startProgram };
 
 /** Returns what the program has printed. If it fails, throws the first line of its output. */
 export async function mustRun(

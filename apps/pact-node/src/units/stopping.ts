@@ -1,8 +1,8 @@
 /** Before any file changes: notes which units must run afterward, and stops those that need their old files for it. */
-import { existsSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import type { Scene } from '../scene.ts';
 import { isSystemJob, type Job, type Origin } from '../state/records.ts';
+import { bestEffort, exists } from '../system/files.ts';
 import type { Host } from '../system/host.ts';
 import { isDeclaredOff, isOwnUnit, type UnitMemory } from './memory.ts';
 import {
@@ -68,7 +68,7 @@ async function noteRunning(host: Host, memory: UnitMemory, { since }: Origin): P
 /** Returns the units whose only unit file goes away. */
 function leavingUnits({ root }: Host, { paths }: ComingChange, units: readonly string[]): readonly string[] {
   const stays = (path: string): boolean =>
-    paths.has(path) ? paths.get(path) === false : existsSync(root + path);
+    paths.has(path) ? paths.get(path) === false : bestEffort(() => exists(root + path)) !== false;
   const gone = [...paths].flatMap(([path, goes]) =>
     goes && UNIT_FOLDERS.includes(dirname(path)) ? basename(path) : [],
   );

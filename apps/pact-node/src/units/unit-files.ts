@@ -1,7 +1,7 @@
 /** Reads unit files, and the links that enable and mask units. It needs no running systemd. */
 import { basename } from 'node:path';
-import { listFolder, parseUnitFile, readText } from '@pact-journal/host-capture/internal/readers';
-import { statOf, targetOf } from '../system/files.ts';
+import { parseUnitFile } from '@pact-journal/host-capture/internal/readers';
+import { listFolder, readText, statOfTarget, targetOf } from '../system/files.ts';
 import type { Host } from '../system/host.ts';
 import { inBatches } from '../system/programs.ts';
 import { templateOf } from './systemd.ts';
@@ -30,7 +30,7 @@ function fileOf({ root }: Host, unit: string): string | undefined {
   return [unit, templateOf(unit)]
     .flatMap((name) => UNIT_FOLDERS.map((folder) => `${root}${folder}/${name}`))
     .map((file) => (targetOf(file)?.startsWith('/') === true ? root + String(targetOf(file)) : file))
-    .find((file) => statOf(file)?.isFile());
+    .find((file) => statOfTarget(file)?.isFile());
 }
 
 /** Returns the other units that `systemctl enable` and `disable` change with this one. */

@@ -22,7 +22,8 @@ const IMAGE = {
   '/usr/lib/systemd/system/user.service': `Requires=base.service\n${UNIT}`,
 };
 const SCRATCH = fs.existsSync('/dev/shm') ? '/dev/shm' : tmpdir();
-const WRITES = 'chmod copyFile fchmod fchown lchown link mkdir rename rm rmdir symlink unlink writeFile';
+const WRITES =
+  'chmod chown copyFile fchmod fchown lchown link mkdir rename rm rmdir symlink unlink writeFile';
 
 /** The steps until the kill. After it, each further one fails too, so the process changes nothing more. */
 let stepsLeft = Infinity;

@@ -1,9 +1,8 @@
 /** Reads the local accounts, and runs the tools that change them. */
-import { chmodSync, existsSync, writeFileSync } from 'node:fs';
 import { FILE } from '@pact-journal/boot-files/internal/protocol';
 import { failedWith } from '../../messages.ts';
 import { cached, type Scene } from '../../scene.ts';
-import { readLines, statOf } from '../../system/files.ts';
+import { createFile, exists, readLines, statOf } from '../../system/files.ts';
 import type { Host } from '../../system/host.ts';
 import { failureOf, inBatches } from '../../system/programs.ts';
 import { touch } from '../paths/labels.ts';
@@ -42,7 +41,7 @@ export async function remoteRows(
 /** The service does not answer early in a boot, and a new local account would then hide one of its accounts. */
 export function refuseIfItCanBeRemote({ host, bundle }: Scene, field: 'uid' | 'gid'): void {
   const isUsed = (path: string): boolean =>
-    existsSync(host.root + path) || bundle.items.some(({ type, key }) => type === FILE.type && key === path);
+    exists(host.root + path) || bundle.items.some(({ type, key }) => type === FILE.type && key === path);
   if (['/etc/sssd/sssd.conf', '/etc/nslcd.conf', '/etc/yp.conf'].some(isUsed))
     throw new Error(`the directory service does not know this account: a local one needs a ${field}`);
 }
@@ -72,8 +71,9 @@ export async function accountTool(host: Host, tool: string, args: readonly strin
   // A root can be an empty folder.
   for (const file of ['passwd', 'group', 'shadow'].map((name) => `${host.root}/etc/${name}`)) {
     if (host.root === '' || statOf(file) !== undefined) continue;
-    writeFileSync(file, '');
-    if (!file.endsWith('shadow')) chmodSync(file, 0o644);
+    createFile(file, (calls, descriptor) =>
+      calls.fchmod(descriptor, file.endsWith('shadow') ? 0o600 : 0o644),
+    );
   }
   const result = await host.programs.run(
     tool,

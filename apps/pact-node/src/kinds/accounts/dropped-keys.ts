@@ -1,12 +1,12 @@
 /** Reports a key that a declaration has dropped, while a file of its user still has it. The node changes no such file. */
 import { parseItem, type BundleItem } from '@pact-journal/boot-files/internal/protocol';
-import { readText } from '@pact-journal/host-capture/internal/readers';
 import { contentOf } from '../../bundle/bundle.ts';
 import { derivedFile, type DerivedItem } from '../../bundle/derived.ts';
-import { failedWith } from '../../messages.ts';
+import { failedWith, messageOf } from '../../messages.ts';
 import { cached, type Scene } from '../../scene.ts';
-import { textOfUser } from '../../system/files.ts';
+import { readText } from '../../system/files.ts';
 import type { Host } from '../../system/host.ts';
+import { readUserFile } from '../../system/user-files.ts';
 import { PROBLEM } from '../reports.ts';
 import { remoteRows, rowsOf } from './database.ts';
 import { USER } from './items.ts';
@@ -21,16 +21,17 @@ const idOf = (user: string, key = ''): string => `dropped-key ${user} ${key}`;
 /** The keys that each user loses in the run, with those that are still reported. */
 const formerKeys = cached<Scene['state'], Map<string, readonly string[]>>(() => new Map());
 
-async function filesOf(host: Host, user: string): Promise<readonly string[]> {
-  const row = rowsOf(host, 'passwd').get(user) ?? (await remoteRows(host, 'passwd', [user])).get(user);
+/** `row`: the user's line in passwd. */
+async function filesOf(host: Host, user: string, row: readonly string[]): Promise<readonly string[]> {
   const tokens: Readonly<Record<string, string | undefined>> = {
-    h: row?.[5],
+    h: row[5],
     u: user,
-    U: row?.[2],
+    U: row[2],
     '%': '%',
   };
-  const settings = await settingsFor(host, user).catch(() => new Map<string, string[]>());
-  return (row === undefined ? [] : settingOf(settings, 'authorizedkeysfile').split(' '))
+  const settings = await settingsFor(host, user);
+  return settingOf(settings, 'authorizedkeysfile')
+    .split(' ')
     .map((path) =>
       (/^(?:\/|%h)/u.test(path) ? path : `%h/${path}`).replaceAll(
         /%(.)/gu,
@@ -38,6 +39,28 @@ async function filesOf(host: Host, user: string): Promise<readonly string[]> {
       ),
     )
     .filter((path) => !path.startsWith(KEYS_FOLDER));
+}
+
+/** Returns a message for each of the keys that still logs in, or of which that is unknown. */
+async function problemsOf(
+  host: Host,
+  user: string,
+  keys: readonly string[],
+): Promise<ReadonlyMap<string, string>> {
+  const problems = new Map<string, string>();
+  const named = (key: string): string => `the dropped key that ends with ${key.slice(-12)}`;
+  try {
+    const row = rowsOf(host, 'passwd').get(user) ?? (await remoteRows(host, 'passwd', [user])).get(user);
+    if (row === undefined) return problems;
+    for (const path of await filesOf(host, user, row))
+      for (const key of keysIn(await readUserFile(host, { uid: Number(row[2]), gid: Number(row[3]) }, path)))
+        if (keys.includes(key)) problems.set(key, `${named(key)} still logs in: remove it from ${path}`);
+  } catch (error) {
+    for (const key of keys)
+      if (!problems.has(key))
+        problems.set(key, `cannot check if ${named(key)} still logs in: ${messageOf(error)}`);
+  }
+  return problems;
 }
 
 export async function droppedKeys(scene: Scene): Promise<readonly DerivedItem[]> {
@@ -72,13 +95,8 @@ export async function droppedKeys(scene: Scene): Promise<readonly DerivedItem[]>
       ]);
     }
     const dropped = formerKeys(state).get(user)?.filter(isGone) ?? [];
-    for (const path of dropped.length === 0 ? [] : await filesOf(host, user))
-      for (const key of keysIn(textOfUser(host.root + path)).filter((each) => dropped.includes(each))) {
-        const reason = failedWith(
-          `the dropped key that ends with ${key.slice(-12)} still logs in: remove it from ${path}`,
-        );
-        found.push(PROBLEM.make({ id: idOf(user, key), name, jobs: [] }, { reason }));
-      }
+    for (const [key, detail] of dropped.length === 0 ? [] : await problemsOf(host, user, dropped))
+      found.push(PROBLEM.make({ id: idOf(user, key), name, jobs: [] }, { reason: failedWith(detail) }));
   }
   return found;
 }

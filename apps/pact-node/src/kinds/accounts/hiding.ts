@@ -1,5 +1,5 @@
 /** Finds the node's own accounts that hide one of a directory service. The service can have started after they were created. */
-import { readText } from '@pact-journal/host-capture/internal/readers';
+import { readText } from '../../system/files.ts';
 import type { Host } from '../../system/host.ts';
 import { inBatches } from '../../system/programs.ts';
 import type { Circumstances } from '../kind.ts';

@@ -1,11 +1,11 @@
 /** Creates a missing home directory once its file system is mounted. Nothing deletes it.  */
-import { chmodSync, existsSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
+import { randomUUID } from 'node:crypto';
 import { dirname } from 'node:path';
 import type { ItemOf } from '@pact-journal/boot-files/internal/protocol';
 import type { Bundle } from '../../bundle/bundle.ts';
 import { cached } from '../../scene.ts';
-import { statOf } from '../../system/files.ts';
-import { mustRun } from '../../system/programs.ts';
+import { exists, rename, statOf } from '../../system/files.ts';
+import { buildPath, removeTree, runOn } from '../../system/trees.ts';
 import { LATER, STAGES, unless, type ItemKind } from '../kind.ts';
 import { touch } from '../paths/labels.ts';
 import { circumstancesOf, prepareFolder } from '../paths/places.ts';
@@ -50,16 +50,21 @@ export const homeKind: ItemKind<
     if (observed === undefined) return;
     const [home, skeleton] = [scene.host.root + observed.path, `${scene.host.root}/etc/skel`];
     prepareFolder(scene, observed.path);
-    const folder = mkdtempSync(`${dirname(home)}/.pact-home-`);
+    const { host } = scene;
+    const folder = `${dirname(home)}/.pact-home-${randomUUID()}`;
     try {
-      if (existsSync(skeleton))
-        await mustRun(scene.host, 'cp', ['-dR', '--preserve=mode', `${skeleton}/.`, folder]);
-      chmodSync(folder, 0o700);
-      await mustRun(scene.host, 'chown', ['-hR', observed.owner, folder]);
-      touch(scene.host, `${observed.path}/`);
-      renameSync(folder, home);
+      await buildPath(folder, async (entry) => {
+        const { calls, handle } = entry;
+        calls.mkdir(handle, 0o700);
+        if (exists(skeleton))
+          await runOn(host, [entry], 'cp', ['-dR', '--preserve=mode', `${skeleton}/.`, handle]);
+        calls.chmod(handle, 0o700);
+        await runOn(host, [entry], 'chown', ['-hR', observed.owner, handle]);
+      });
+      touch(host, `${observed.path}/`);
+      rename(folder, home);
     } catch (error) {
-      rmSync(folder, { recursive: true, force: true });
+      removeTree(folder);
       // All nodes can share the file system.
       if (statOf(home) === undefined) throw error;
     }

@@ -1,11 +1,10 @@
 /** Derives the drop-in that adds the declared keys to the files that sshd reads without it. */
-import { existsSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import { FILE, withHead } from '@pact-journal/boot-files/internal/protocol';
-import { readText } from '@pact-journal/host-capture/internal/readers';
 import { derivedFile, derivedItem, type DerivedItem } from '../../bundle/derived.ts';
 import { failedWith, messageOf } from '../../messages.ts';
 import type { Scene } from '../../scene.ts';
+import { exists, readText } from '../../system/files.ts';
 import type { Host } from '../../system/host.ts';
 import { leftOut, PROBLEM } from '../reports.ts';
 import { KEYS_FOLDER, problemOfLogin } from './logins.ts';
@@ -30,7 +29,7 @@ async function dropInFor(host: Host, sshd: SshdConfiguration): Promise<DerivedIt
   const file = derivedFile(NAME, DROP_IN, [
     `AuthorizedKeysFile ${KEYS_FOLDER}/%u ${others === 'none' ? '' : others}`,
   ]);
-  const unit = existsSync(`${host.root}/lib/systemd/system/ssh.service`) ? 'ssh' : 'sshd';
+  const unit = exists(`${host.root}/lib/systemd/system/ssh.service`) ? 'ssh' : 'sshd';
   return withHead(file, { jobs: [`reload/${unit}.service`] });
 }
 

@@ -1,6 +1,6 @@
 /** Finds out why sshd would refuse the declared keys of a user. */
-import { statSync } from 'node:fs';
 import { digestOf } from '@pact-journal/boot-files/internal/protocol';
+import { statOfTarget } from '../../system/files.ts';
 import type { Host } from '../../system/host.ts';
 import { askDirectory } from './directory.ts';
 import { settingOf, settingsFor, type SshdConfiguration, type SshdSettings } from './sshd.ts';
@@ -83,9 +83,7 @@ export async function problemOfLogin(
   const stamp = digestOf(
     JSON.stringify([
       [...sshd.settings],
-      [...sshd.files, '/etc/passwd', '/etc/group'].map(
-        (file) => statSync(host.root + file, { throwIfNoEntry: false })?.ctimeMs,
-      ),
+      [...sshd.files, '/etc/passwd', '/etc/group'].map((file) => statOfTarget(host.root + file)?.ctimeMs),
     ]),
   );
   if (admitted.get(user) === stamp) return undefined;

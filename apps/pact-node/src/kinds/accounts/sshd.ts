@@ -1,8 +1,6 @@
 /** Asks sshd for its configuration. Each function throws if sshd fails, or if its answer is not understood. */
 import { generateKeyPairSync } from 'node:crypto';
-import { existsSync, writeFileSync } from 'node:fs';
-import { readText } from '@pact-journal/host-capture/internal/readers';
-import { makeOpenFolder } from '../../system/files.ts';
+import { exists, makeOpenFolder, readText, writeFile } from '../../system/files.ts';
 import type { Host } from '../../system/host.ts';
 import { failureOf } from '../../system/programs.ts';
 
@@ -33,7 +31,7 @@ const VENDOR_CONFIGURATION = '/usr/etc/ssh/sshd_config';
 
 const programOn = ({ root }: Host): string | undefined =>
   ['/usr/local/sbin/sshd', '/usr/sbin/sshd', '/sbin/sshd', '/usr/bin/sshd'].find((path) =>
-    existsSync(root + path),
+    exists(root + path),
   );
 
 export const hasSshd = (host: Host): boolean => host.isRoot && programOn(host) !== undefined;
@@ -46,7 +44,7 @@ function optionsOn({ root, isLive }: Host): readonly string[] {
     .split(/ (?=-[a-z])/iu)
     .flatMap((option) => /^-[46Deq]*([fo])\s*(.*\S)/u.exec(option)?.slice(1) ?? [])
     .map((word, at) => (at % 2 === 0 ? `-${word}` : word));
-  const isOfVendor = !existsSync(`${root}/etc/ssh/sshd_config`) && existsSync(root + VENDOR_CONFIGURATION);
+  const isOfVendor = !exists(`${root}/etc/ssh/sshd_config`) && exists(root + VENDOR_CONFIGURATION);
   return [...(isOfVendor ? ['-f', VENDOR_CONFIGURATION] : []), ...options];
 }
 
@@ -58,7 +56,7 @@ export const commandOfSshd = (host: Host): readonly string[] => [
 /** Creates the folder that a test of sshd has missed, if any. Debian's unit removes it when sshd stops. */
 export function makeFolderOfSshd(root: string, output: string): boolean {
   const folder = /Missing privilege separation directory: (\/run\/\w+)(?:\s|$)/u.exec(output)?.[1];
-  if (folder === undefined || existsSync(root + folder)) return false;
+  if (folder === undefined || exists(root + folder)) return false;
   makeOpenFolder(root + folder);
   return true;
 }
@@ -79,9 +77,7 @@ async function test(host: Host, args: readonly string[]): Promise<string> {
     if (makeFolderOfSshd(root, output)) continue;
     if (output.includes('no hostkeys available') && key.length === 0) {
       const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
-      writeFileSync(`${run}/sshd-test.key`, privateKey.export({ type: 'sec1', format: 'pem' }), {
-        mode: 0o600,
-      });
+      writeFile(`${run}/sshd-test.key`, privateKey.export({ type: 'sec1', format: 'pem' }));
       key.push('-h', `${run.slice(root.length)}/sshd-test.key`);
     } else
       throw new Error(

@@ -3,22 +3,10 @@
  * scripts of the image that delete crontabs.
  */
 import { once } from 'node:events';
-import {
-  chmodSync,
-  chownSync,
-  existsSync,
-  readFileSync,
-  realpathSync,
-  rmSync,
-  statSync,
-  writeFileSync,
-} from 'node:fs';
-import { dirname } from 'node:path';
-import { listFolder } from '@pact-journal/host-capture/internal/readers';
 import type { Scene } from '../../scene.ts';
-import { syncPath } from '../../system/files.ts';
+import { exists, listFolder, removeFile } from '../../system/files.ts';
 import type { Host } from '../../system/host.ts';
-import { replacePath } from '../paths/places.ts';
+import { readSystemFile, rewriteSystemFile } from '../paths/places.ts';
 import { forgetRows } from './database.ts';
 
 /** They are written in this order. So an interrupted edit leaves the account as it was in `passwd` or `group`, and is repeated. */
@@ -56,7 +44,7 @@ async function withAccountsLocked(
       });
       closed.then(() => reject(new Error('vipw cannot lock the accounts')), reject);
     });
-    for (const name of stale) rmSync(`${root}/etc/${name}`, { force: true });
+    for (const name of stale) removeFile(`${root}/etc/${name}`);
     await work();
   } finally {
     vipw.stdin?.end();
@@ -72,10 +60,10 @@ export async function editTables(scene: Scene, edit: (tables: AccountTables) => 
   const { root, isLive, programs } = scene.host;
   const fileOf = (table: TableName): string => `${root}/etc/${table}`;
   await withAccountsLocked(scene.host, async () => {
-    const present = TABLES.filter((table) => existsSync(fileOf(table)));
+    const present = TABLES.filter((table) => exists(fileOf(table)));
     const tables = tablesFrom((table) =>
       present.includes(table)
-        ? (readFileSync(fileOf(table), 'latin1').match(/[^\n]*\n|[^\n]+/gu) ?? []).map((line) =>
+        ? (readSystemFile(scene.host, `/etc/${table}`)?.match(/[^\n]*\n|[^\n]+/gu) ?? []).map((line) =>
             line.replace('\n', '').split(':'),
           )
         : [],
@@ -83,15 +71,7 @@ export async function editTables(scene: Scene, edit: (tables: AccountTables) => 
     const before = new Map(present.map((table) => [table, textOf(tables[table])]));
     edit(tables);
     for (const table of present.filter((each) => textOf(tables[each]) !== before.get(each))) {
-      const real = realpathSync(fileOf(table));
-      if (!real.startsWith(`${root}/`)) throw new Error(`/etc/${table} is a link that leaves the image`);
-      const { mode, uid, gid } = statSync(real);
-      await replacePath(scene, real.slice(root.length), (temporary) => {
-        writeFileSync(temporary, textOf(tables[table]), { encoding: 'latin1', mode: 0o600, flush: true });
-        chownSync(temporary, uid, gid);
-        chmodSync(temporary, mode);
-      });
-      syncPath(dirname(real));
+      await rewriteSystemFile(scene, `/etc/${table}`, textOf(tables[table]));
       forgetRows(scene.host);
     }
   });

@@ -1,10 +1,8 @@
 /** Reads and sets the fields of a user. No change touches the user's files. */
-import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { UnixUser } from '@pact-journal/boot-files/internal/translation';
-import { listFolder } from '@pact-journal/host-capture/internal/readers';
 import type { Scene } from '../../scene.ts';
-import { statOf } from '../../system/files.ts';
+import { exists, listFolder, statOf } from '../../system/files.ts';
 import type { Host } from '../../system/host.ts';
 import { accountTool, remoteRows, rowsOf } from './database.ts';
 import { USER } from './items.ts';
@@ -34,7 +32,7 @@ export const differing = (wanted: UserFields, present: UserFields = {}): readonl
   OPTIONS.filter((option) => wanted[option] !== undefined && wanted[option] !== present[option]);
 
 export function defaultsOf(host: Host, { name, system }: NamedUser): UserFields {
-  const nologin = existsSync(`${host.root}/usr/sbin/nologin`) ? '/usr/sbin/nologin' : '/sbin/nologin';
+  const nologin = exists(`${host.root}/usr/sbin/nologin`) ? '/usr/sbin/nologin' : '/sbin/nologin';
   const login =
     system === true ? { home: '/', shell: nologin } : { home: `/home/${name}`, shell: '/bin/bash' };
   return { ...login, gid: rowsOf(host, 'group').get(name)?.[2] ?? name, comment: '', expiredate: '' };

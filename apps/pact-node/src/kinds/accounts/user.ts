@@ -1,9 +1,9 @@
 /** Users. An account of the image keeps its ID and its undeclared fields. */
-import { existsSync } from 'node:fs';
 import { parseItem, type BundleItem, type ItemOf } from '@pact-journal/boot-files/internal/protocol';
 import { say } from '../../messages.ts';
 import type { Scene } from '../../scene.ts';
 import { saveRecords } from '../../state/records.ts';
+import { bestEffort, exists } from '../../system/files.ts';
 import type { Host } from '../../system/host.ts';
 import { formerFields, NotApplied, presentFields, STAGES, unless, type ItemKind } from '../kind.ts';
 import {
@@ -68,7 +68,7 @@ interface UserFacts {
   readonly wanted: UserFields;
   readonly isRemote: boolean;
   readonly hiding: Hiding | undefined;
-  readonly hasShell: boolean;
+  readonly hasShell: boolean | undefined;
   /** The removed account to which the declaration belongs. */
   readonly removed: RemovedAccount | undefined;
 }
@@ -232,7 +232,8 @@ export const userKind: ItemKind<
         wanted: Object.fromEntries(OPTIONS.map((option) => [option, declared[option] ?? others[option]])),
         isRemote: remote.has(name),
         hiding: hiding.get(name),
-        hasShell: !host.isLive || shell === undefined || existsSync(shell),
+        // A shell on a file server that does not answer must not delay the other fields, such as a lock.
+        hasShell: !host.isLive || shell === undefined || bestEffort(() => exists(shell)),
       };
     };
   },
@@ -249,7 +250,11 @@ export const userKind: ItemKind<
       const [option] = differing(wanted, present);
       if (option === 'expiredate')
         return `the user ${name} is ${wanted.expiredate === '1' ? 'not ' : ''}locked`;
-      if (option === undefined) return unless(hasShell, `the node has no shell ${String(shell)}`);
+      if (option === undefined)
+        return unless(
+          hasShell === true,
+          `the node ${hasShell === false ? 'has no' : 'cannot check the'} shell ${String(shell)}`,
+        );
       return `the user ${name} has the ${option} ${JSON.stringify(present[option])}`;
     },
   },

@@ -1,5 +1,4 @@
 /** The check and the command of a path. */
-import { existsSync } from 'node:fs';
 import {
   COMMANDS,
   DIRECTORY,
@@ -13,6 +12,7 @@ import type { Bundle } from '../../bundle/bundle.ts';
 import { checkJob, checkOf, isCheck, loadJob, runCommand, runJob } from '../../jobs/commands.ts';
 import { loaderOf } from '../../jobs/loaders.ts';
 import { groupedBy, type Scene } from '../../scene.ts';
+import { exists } from '../../system/files.ts';
 import type { Host } from '../../system/host.ts';
 import { NotApplied } from '../kind.ts';
 import { makeFolderOfSshd } from '../accounts/sshd.ts';
@@ -48,7 +48,7 @@ export async function checkCandidate(
 
 async function runCheck(host: Host, check: string, candidate: string, isSecret: boolean): Promise<void> {
   const { root, isRoot } = host;
-  const isInside = root !== '' && isRoot && existsSync(`${root}/bin/sh`);
+  const isInside = root !== '' && isRoot && exists(`${root}/bin/sh`);
   const [seconds, ...words] = checkOf(check, isInside ? candidate.slice(root.length) : candidate);
   let printed = '';
   // The output can quote the file. The name of the candidate differs between nodes, and reports group equal texts.

@@ -1,18 +1,27 @@
 /** What files in tmpfiles.d and modules-load.d do to the running system. systemd never takes that back. */
-import { chmodSync, existsSync, lchownSync, unlinkSync, writeFileSync, type Stats } from 'node:fs';
+import type { Stats } from 'node:fs';
 import { dirname } from 'node:path';
 import { field, itemFormat, type ItemOf } from '@pact-journal/boot-files/internal/protocol';
 import { columnsOf, LOADED_PATHS } from '@pact-journal/boot-files/internal/translation';
-import { readText } from '@pact-journal/host-capture/internal/readers';
 import { contentOf, type Bundle } from '../../bundle/bundle.ts';
 import { derivedItem, withDerived } from '../../bundle/derived.ts';
 import { loadJob } from '../../jobs/commands.ts';
 import type { Scene } from '../../scene.ts';
-import { statOf } from '../../system/files.ts';
+import {
+  bestEffort,
+  changeAttributes,
+  exists,
+  readText,
+  realPath,
+  removeFile,
+  removeIfEmpty,
+  statOf,
+  writeFile,
+} from '../../system/files.ts';
 import type { Host } from '../../system/host.ts';
 import { mustRun } from '../../system/programs.ts';
 import { NEEDS_REBOOT, NotApplied, STAGES, unless, type ItemKind } from '../kind.ts';
-import { folderAt, removeIfEmpty } from '../paths/places.ts';
+import { folderAt } from '../paths/places.ts';
 
 const { modules: MODULES, tmpfiles: TMPFILES } = LOADED_PATHS;
 
@@ -72,8 +81,11 @@ export const tmpfileKind: ItemKind<
     made: (path, stat) => unless(path === undefined || stat !== undefined, `${String(path)} is missing`),
   },
   circumstances({ item: { path, letter, file }, observed: stat, scene }) {
+    // Some settings of the kernel can only be written.
     const text =
-      letter === 'w' && /^\/(?:proc|sys)\//u.test(path) ? readText(scene.host.root + path) : undefined;
+      letter === 'w' && /^\/(?:proc|sys)\//u.test(path)
+        ? bestEffort(() => readText(scene.host.root + path))
+        : undefined;
     // A setting with choices shows the present one in brackets.
     const value = /\[(.*?)\]/u.exec(text ?? '')?.[1] ?? text;
     return {
@@ -91,21 +103,21 @@ export const tmpfileKind: ItemKind<
   restore({ item, declared: { made }, observed: stat, scene }, [original]) {
     const path = scene.host.root + item.path;
     if (!scene.host.isLive || stat === undefined || original === undefined) return;
-    if (original?.value !== undefined) writeFileSync(path, original.value);
+    if (original?.value !== undefined) writeFile(realPath(path) ?? path, original.value);
     else if (original !== null) {
-      if (stat.uid !== original.uid || stat.gid !== original.gid)
-        lchownSync(path, original.uid, original.gid);
-      if (stat.mode !== original.mode && !stat.isSymbolicLink()) chmodSync(path, original.mode & 0o7777);
+      const hasOwner = stat.uid === original.uid && stat.gid === original.gid;
+      if (!hasOwner || stat.mode !== original.mode)
+        changeAttributes(path, stat, hasOwner ? undefined : original, original.mode & 0o7777);
     } else if (made === undefined) return;
     // What programs have written stays.
     else if (stat.isDirectory()) removeIfEmpty(path);
-    else if (!stat.isFile() || stat.size === item.sizeBytes) unlinkSync(path);
+    else if (!stat.isFile() || stat.size === item.sizeBytes) removeFile(path);
   },
 };
 
 /** modprobe also knows aliases and built-in modules. SELinux can swallow its output, so only its status counts. */
 async function isLoaded(host: Host, name: string): Promise<boolean> {
-  if (existsSync(`${host.root}/sys/module/${name}`)) return true;
+  if (exists(`${host.root}/sys/module/${name}`)) return true;
   const succeeds = async (...options: readonly string[]): Promise<boolean> =>
     (await host.programs.run('modprobe', ['--dry-run', ...options, name])).status === 0;
   return !(await succeeds('--first-time')) && succeeds();

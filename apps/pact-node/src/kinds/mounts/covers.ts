@@ -1,12 +1,11 @@
 /** A new mount can cover a path that is already applied. The path then exists twice, and each has its own record and original. */
-import { mkdirSync, renameSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { isPath, MOUNT, withHead, type BundleItem } from '@pact-journal/boot-files/internal/protocol';
 import type { Bundle } from '../../bundle/bundle.ts';
 import { say } from '../../messages.ts';
 import type { Scene } from '../../scene.ts';
 import { copyPath } from '../../state/records.ts';
-import { statOf } from '../../system/files.ts';
+import { makePrivateFolder, rename, statOf } from '../../system/files.ts';
 import { unmountedPoints } from './mount-table.ts';
 
 const UPPER = '-upper';
@@ -53,8 +52,8 @@ export function forgetOriginalsBelow({ host, state }: Scene, point: string): voi
       if (!subject.startsWith(`${point}/`) || !state.originals.delete(subject)) continue;
       const [copy, kept] = [copyPath(host, subject), `${host.state}/manual/${id}-unmounted`];
       if (statOf(copy) === undefined) continue;
-      mkdirSync(dirname(kept), { recursive: true });
-      renameSync(copy, kept);
+      makePrivateFolder(dirname(kept));
+      rename(copy, kept);
       say(`${subject} has replaced a file of the former mount ${point}: that file is now ${kept}`);
     }
 }

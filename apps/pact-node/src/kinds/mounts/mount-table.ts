@@ -1,14 +1,8 @@
 /** What the kernel has mounted. */
-import { realpathSync } from 'node:fs';
 import { MOUNT } from '@pact-journal/boot-files/internal/protocol';
-import {
-  fstabFields,
-  ifReadable,
-  readText,
-  unescapeOctal,
-} from '@pact-journal/host-capture/internal/readers';
+import { fstabFields, unescapeOctal } from '@pact-journal/host-capture/internal/readers';
 import { cached, type Scene } from '../../scene.ts';
-import { readLines } from '../../system/files.ts';
+import { bestEffort, readLines, readText, realPath } from '../../system/files.ts';
 
 export interface Mounted {
   readonly source: string;
@@ -34,7 +28,7 @@ export const mountTable = cached(({ host }: Scene): ReadonlyMap<string, Mounted>
 });
 
 export const resolved = ({ host }: Scene, path: string): string =>
-  (host.root === '' ? ifReadable(() => realpathSync(path)) : undefined) ?? path;
+  (host.root === '' ? realPath(path) : undefined) ?? path;
 
 /** On some systems, /home is a link. */
 export const mountAt = (scene: Scene, point: string): Mounted | undefined =>
@@ -55,6 +49,6 @@ export const unmountedPoints = cached(
         .filter(({ unit }) => unit?.endsWith('.swap') !== true)
         .map(({ id, where }) => ({ point: where, id })),
       ...fstabPoints(scene).map((point) => ({ point, id: '' })),
-    ].filter(({ point }) => mountAt(scene, point) === undefined);
+    ].filter(({ point }) => bestEffort(() => mountAt(scene, point)) === undefined);
   },
 );

@@ -1,12 +1,11 @@
 /** Mounts and swap. Their unit files are separate items. Programs can use a mount, so a changed one needs a reboot. */
-import { statSync } from 'node:fs';
 import { digestOf, keyIn, MOUNT, type ItemOf, type Reason } from '@pact-journal/boot-files/internal/protocol';
 import { FstabLine } from '@pact-journal/boot-files/internal/translation';
-import { fstabFields, ifReadable } from '@pact-journal/host-capture/internal/readers';
+import { fstabFields } from '@pact-journal/host-capture/internal/readers';
 import type { MountSpec } from '@pact-journal/journal-state';
 import { failedWith } from '../../messages.ts';
 import type { Scene } from '../../scene.ts';
-import { readLines, writeDurably } from '../../system/files.ts';
+import { readLines, statOfTarget, writeDurably } from '../../system/files.ts';
 import type { Host } from '../../system/host.ts';
 import { mustRun } from '../../system/programs.ts';
 import { showUnits, systemctl } from '../../units/systemd.ts';
@@ -76,7 +75,7 @@ function hasSource(
   mounted: Mounted,
 ): boolean {
   const identity = (path: string): string | undefined => {
-    const stat = ifReadable(() => statSync(scene.host.root + path));
+    const stat = statOfTarget(scene.host.root + path);
     return stat && [stat.dev, stat.ino].join();
   };
   if (/(?:^|,)r?bind(?:,|$)/u.test(options))

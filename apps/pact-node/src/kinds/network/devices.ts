@@ -1,7 +1,6 @@
 /** Reads the interfaces, routes and name servers of the running system. */
 import { isIPv6 } from 'node:net';
-import { readText } from '@pact-journal/host-capture/internal/readers';
-import { readLines } from '../../system/files.ts';
+import { readLines, readText } from '../../system/files.ts';
 import type { Host } from '../../system/host.ts';
 
 /** As `ip -json -details address` prints it. */

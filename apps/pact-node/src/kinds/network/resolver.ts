@@ -1,11 +1,10 @@
 /** systemd-networkd passes name servers only to systemd-resolved. An image without a resolver gets a plain /etc/resolv.conf. */
-import { existsSync } from 'node:fs';
 import { FILE, isOfKind } from '@pact-journal/boot-files/internal/protocol';
 import { parseUnitFile } from '@pact-journal/host-capture/internal/readers';
 import { contentOf, type Bundle } from '../../bundle/bundle.ts';
 import { openFile } from '../../bundle/derived.ts';
 import type { Scene } from '../../scene.ts';
-import { statOf } from '../../system/files.ts';
+import { exists, statOf } from '../../system/files.ts';
 
 const PATH = '/etc/resolv.conf';
 const ID = 'file-resolver';
@@ -15,7 +14,7 @@ export function withResolver({ host, bundle, state: { records } }: Scene): Bundl
   const isMissing =
     host.hasSystemd &&
     statOf(host.root + PATH) === undefined &&
-    !existsSync(`${host.root}/run/NetworkManager/resolv.conf`);
+    !exists(`${host.root}/run/NetworkManager/resolv.conf`);
   if (!(isMissing || records.has(ID)) || bundle.items.some(({ key }) => key === PATH)) return bundle;
   const links = bundle.items
     .filter(({ name, key }) => isOfKind(name, 'network') && key.endsWith('.network'))

@@ -1,7 +1,7 @@
 /** Packages with dpkg and apt. */
 import { ANY_VERSION, NOT_INSTALLED } from '@pact-journal/boot-files/internal/translation';
-import { listFolder } from '@pact-journal/host-capture/internal/readers';
 import { derivedFile } from '../../bundle/derived.ts';
+import { listFolder } from '../../system/files.ts';
 import type { Host } from '../../system/host.ts';
 import { mustRun, type ProgramResult } from '../../system/programs.ts';
 import {

@@ -1,6 +1,5 @@
 /** Selects the kernel of the next boot, with grubby or in the environment of GRUB. A kernel is named by its `uname -r`. */
-import { existsSync } from 'node:fs';
-import { readText } from '@pact-journal/host-capture/internal/readers';
+import { exists, readText } from '../../system/files.ts';
 import type { Host } from '../../system/host.ts';
 import { mustRun } from '../../system/programs.ts';
 import { inside } from './manager.ts';
@@ -63,7 +62,7 @@ function readGrub(host: Host, grub: string, menu: string): BootLoader {
 
 /** Returns undefined for any other boot loader, as on a node that boots from the network. */
 export async function readBootLoader(host: Host): Promise<BootLoader | undefined> {
-  if (existsSync(host.root + GRUBBY)) {
+  if (exists(host.root + GRUBBY)) {
     const next = IMAGE.exec(await run(host, GRUBBY, '--default-kernel').catch(() => ''))?.[1];
     if (next !== undefined)
       return { next, select: (release) => run(host, GRUBBY, `--set-default=/boot/vmlinuz-${release}`) };

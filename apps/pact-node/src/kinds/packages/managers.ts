@@ -1,9 +1,8 @@
 /** Selects the package manager of a system. */
-import { existsSync } from 'node:fs';
 import { PACKAGE } from '@pact-journal/boot-files/internal/protocol';
 import { NOT_INSTALLED } from '@pact-journal/boot-files/internal/translation';
 import type { Bundle } from '../../bundle/bundle.ts';
-import { statOf } from '../../system/files.ts';
+import { exists, statOf } from '../../system/files.ts';
 import type { Host } from '../../system/host.ts';
 import { apt } from './apt.ts';
 import { dnf } from './dnf.ts';
@@ -12,7 +11,7 @@ import { zypper } from './zypper.ts';
 
 export function managerOf({ root }: Host): PackageManager {
   if ((statOf(`${root}/var/lib/dpkg/status`)?.size ?? 0) > 0) return apt;
-  return existsSync(`${root}/etc/zypp`) && !existsSync(`${root}/usr/bin/dnf`) ? zypper : dnf;
+  return exists(`${root}/etc/zypp`) && !exists(`${root}/usr/bin/dnf`) ? zypper : dnf;
 }
 
 /**

@@ -1,5 +1,5 @@
 /** What dnf and zypper leave to rpm. */
-import { existsSync } from 'node:fs';
+import { exists } from '../../system/files.ts';
 import type { Host } from '../../system/host.ts';
 import { mustRun } from '../../system/programs.ts';
 import type { InstalledPackage, PackageManager } from './manager.ts';
@@ -18,7 +18,7 @@ export const rpm: Pick<PackageManager, 'installed' | 'kernels' | 'files'> = {
     if (
       !host.programs.has('rpm') ||
       !['/var/lib/rpm', '/usr/lib/sysimage/rpm', '/var/lib/dnf', '/var/lib/zypp'].some((path) =>
-        existsSync(host.root + path),
+        exists(host.root + path),
       )
     )
       return found;

@@ -1,9 +1,8 @@
 /** Finds what came from the journal in another way than through this program: by an archive, or by a commit on the node. */
 import { basename } from 'node:path';
 import { bareItem, digestOf, FILE, UNIT, type BundleItem } from '@pact-journal/boot-files/internal/protocol';
-import { listFolder, readText } from '@pact-journal/host-capture/internal/readers';
 import { cached, type Scene } from '../../scene.ts';
-import { readLines, statOf, targetOf } from '../../system/files.ts';
+import { bestEffort, listFolder, readLines, readText, statOf, targetOf } from '../../system/files.ts';
 import { fingerprintOf } from './places.ts';
 
 export const committedPaths = cached(({ host }: Scene) => new Set(readLines(`${host.state}/committed`)));
@@ -60,12 +59,24 @@ export function leftByArchives(scene: Scene): readonly BundleItem[] {
   const declared = new Set(
     scene.bundle.items.flatMap((item) => ((UNIT.read(item)?.state ?? 'masked') === 'masked' ? item.key : [])),
   );
-  return [...listed]
-    .filter(
-      (path) => !declared.has(path) && !declared.has(basename(path)) && !scene.state.originals.has(path),
-    )
-    .filter((path) => isGenerated(scene, path) || isDelivered(scene, path) || isSecretOfArchive(scene, path))
-    .map((path) =>
-      bareItem({ id: `file-${digestOf(path)}`, name: nameOf(path), jobs: ['system/units'] }, FILE.type, path),
-    );
+  return (
+    [...listed]
+      .filter(
+        (path) => !declared.has(path) && !declared.has(basename(path)) && !scene.state.originals.has(path),
+      )
+      // A path that cannot be read now stays in the lists of the archive, for a later run.
+      .filter(
+        (path) =>
+          bestEffort(
+            () => isGenerated(scene, path) || isDelivered(scene, path) || isSecretOfArchive(scene, path),
+          ) === true,
+      )
+      .map((path) =>
+        bareItem(
+          { id: `file-${digestOf(path)}`, name: nameOf(path), jobs: ['system/units'] },
+          FILE.type,
+          path,
+        ),
+      )
+  );
 }

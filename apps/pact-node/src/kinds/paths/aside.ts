@@ -1,12 +1,12 @@
 /** Moves paths out of the way, and back. Nothing is deleted. */
-import { mkdirSync, realpathSync, renameSync, rmSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { say } from '../../messages.ts';
 import type { Scene } from '../../scene.ts';
-import { statOf, syncPath } from '../../system/files.ts';
+import { isWithin } from '../../system/access/mounts.ts';
+import { makePrivateFolder, realDirectory, rename, statOf, syncPath } from '../../system/files.ts';
 import { stateFolderIn } from '../../system/host.ts';
-import { mustRun } from '../../system/programs.ts';
-import { isWithin, readFileSystems } from '../storage/file-systems.ts';
+import { copy, removeTree } from '../../system/trees.ts';
+import { readFileSystems } from '../storage/file-systems.ts';
 
 /** Returns where a directory stays while a link takes its place. That is on the same file system. */
 export const formerDirectory = (file: string): string =>
@@ -14,7 +14,7 @@ export const formerDirectory = (file: string): string =>
 
 /** `to` appears whole or not at all. If it exists, the path gets another name next to it. */
 export async function movePath(scene: Scene, from: string, to: string): Promise<void> {
-  const real = join(realpathSync.native(dirname(from)), basename(from));
+  const real = join(realDirectory(dirname(from)) ?? dirname(from), basename(from));
   const fixed = [
     ...readFileSystems(scene.host).map(({ point }) => point),
     stateFolderIn(scene.host.root),
@@ -23,23 +23,18 @@ export async function movePath(scene: Scene, from: string, to: string): Promise<
   if (fixed.some((point) => isWithin(point, real)))
     throw new Error(`${from} contains a mount point or the state of pact-node`);
   const target = statOf(to) === undefined ? to : `${formerDirectory(to)}-${String(scene.host.clock.nowMs())}`;
-  mkdirSync(dirname(target), { recursive: true });
+  makePrivateFolder(dirname(target));
   try {
-    renameSync(from, target);
+    rename(from, target);
   } catch (error) {
     // An overlay file system cannot rename the directories of its image either.
     if ((error as NodeJS.ErrnoException).code !== 'EXDEV') throw error;
-    const copy = join(dirname(target), '.pact-moving');
-    rmSync(copy, { recursive: true, force: true });
-    await mustRun(
-      scene.host,
-      'sh',
-      ['-c', 'cp -a "$1" "$2" && sync -f "${2%/*}/" || { rm -rf "$2"; exit 1; }', 'sh', from, copy],
-      { timeoutMs: Infinity },
-    );
-    renameSync(copy, target);
+    const moving = join(dirname(target), '.pact-moving');
+    removeTree(moving);
+    if ((await copy(scene.host, from, moving)).isFile()) syncPath(moving);
+    rename(moving, target);
     syncPath(dirname(target));
-    rmSync(from, { recursive: true });
+    removeTree(from);
   }
   say(`moved ${from} to ${target}`);
 }

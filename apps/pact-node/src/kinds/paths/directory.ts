@@ -1,25 +1,23 @@
 /** Directories. */
-import { closeSync, constants, mkdirSync, openSync } from 'node:fs';
-import { DIRECTORY, type ItemOf } from '@pact-journal/boot-files/internal/protocol';
-import { statOf } from '../../system/files.ts';
+import { DIRECTORY, parseItem, type ItemOf } from '@pact-journal/boot-files/internal/protocol';
+import type { Bundle } from '../../bundle/bundle.ts';
+import type { NodeRecords } from '../../state/records.ts';
+import { changeAttributes, makeDirectory, statOf } from '../../system/files.ts';
 import { NotApplied, unless, type ItemKind } from '../kind.ts';
 import { subjectOf } from '../mounts/covers.ts';
 import { ATTRIBUTE_FIELDS, CHANGED, pathObserver, type OwnedPath, type PathFacts } from './attributes.ts';
 import { touch } from './labels.ts';
-import { setAttributes, unknownOwner, type OwnerIds } from './owners.ts';
+import { modeFor, unknownOwner, type OwnerIds } from './owners.ts';
 import { circumstancesOf, prepareFolder } from './places.ts';
 import { PATH_RULES } from './rules.ts';
 
 /** Null if there was no directory. The new one then goes with the other new folders, unless programs have filled it. */
 export type DirectoryOriginal = (OwnerIds & { readonly mode: number }) | null;
 
-function change(folder: string, mode: number, ids: OwnerIds | undefined): void {
-  const descriptor = openSync(folder, constants.O_DIRECTORY | constants.O_NOFOLLOW);
-  try {
-    setAttributes(descriptor, mode, ids);
-  } finally {
-    closeSync(descriptor);
-  }
+/** Returns the paths that are declared as directories, including those whose declaration is about to be reverted. */
+export function declaredDirectories({ items }: Bundle, state?: NodeRecords): readonly string[] {
+  const recorded = Array.from(state?.records.values() ?? [], ({ line }) => parseItem(line));
+  return DIRECTORY.all([...items, ...recorded]).map(({ path }) => path);
 }
 
 export const directoryKind: ItemKind<OwnedPath, PathFacts, DirectoryOriginal, ItemOf<typeof DIRECTORY>> = {
@@ -40,16 +38,18 @@ export const directoryKind: ItemKind<OwnedPath, PathFacts, DirectoryOriginal, It
   },
   put({ declared: { path, mode, owner }, observed: { ids }, scene }) {
     const folder = scene.host.root + path;
-    if (statOf(folder)?.isDirectory() === false) throw new Error('the path is not a directory');
     prepareFolder(scene, path);
     touch(scene.host, path);
-    mkdirSync(folder, { recursive: true });
-    change(folder, mode, ids);
+    if (statOf(folder) === undefined) makeDirectory(folder);
+    const stat = statOf(folder);
+    if (stat?.isDirectory() !== true) throw new Error('the path is not a directory');
+    changeAttributes(folder, stat, ids, modeFor(mode, ids));
     if (ids === undefined) throw new NotApplied(unknownOwner(owner));
   },
   restore({ declared: { path }, scene }, [original]) {
-    if (!original || statOf(scene.host.root + path)?.isDirectory() !== true) return;
+    const stat = statOf(scene.host.root + path);
+    if (!original || stat?.isDirectory() !== true) return;
     prepareFolder(scene, path);
-    change(scene.host.root + path, original.mode, original);
+    changeAttributes(scene.host.root + path, stat, original, original.mode);
   },
 };

@@ -1,30 +1,32 @@
 /** Changes a part of a path that the image owns: its mode, its owner, some lines or a block. */
-import {
-  chmodSync,
-  closeSync,
-  constants,
-  fsyncSync,
-  lchownSync,
-  mkdirSync,
-  openSync,
-  readFileSync,
-  rmSync,
-  statSync,
-  writeFileSync,
-  type Stats,
-} from 'node:fs';
+import type { Stats } from 'node:fs';
 import { dirname } from 'node:path';
 import { runInNewContext } from 'node:vm';
 import { EDIT, type BundleItem, type ItemOf } from '@pact-journal/boot-files/internal/protocol';
-import { readJson, statOf, syncPath, writeDurably } from '../../system/files.ts';
+import { replacedError } from '../../system/access/errors.ts';
+import type { FileWork } from '../../system/access/open-file.ts';
+import {
+  changeAttributes,
+  createFile,
+  ignoring,
+  makePrivateFolder,
+  readBytes,
+  readJson,
+  refillFile,
+  removeFile,
+  statOf,
+  syncPath,
+  writeDurably,
+} from '../../system/files.ts';
 import type { Host } from '../../system/host.ts';
 import { mustRun } from '../../system/programs.ts';
+import { canUsersReplace, copy } from '../../system/trees.ts';
 import { checkCandidate } from '../commands/declared.ts';
 import { formerFields, NotApplied, presentFields, unless, type ItemKind, type Sight } from '../kind.ts';
 import { subjectOf } from '../mounts/covers.ts';
+import { NOT_OUR_STORE } from '../storage/store.ts';
 import { CHANGED } from './attributes.ts';
 import { edited, unedited, type EditedText } from './lines.ts';
-import { copy } from './originals.ts';
 import { findOwners, setAttributes, unknownOwner } from './owners.ts';
 import { circumstancesOf, prepareFolder, removeTemporary, replacePath } from './places.ts';
 import { isSecret, PATH_RULES } from './rules.ts';
@@ -69,19 +71,21 @@ function obstacleOf({ edit, mode }: DeclaredEdit, stat: Stats | undefined): stri
   );
 }
 
-function setOn(file: string, stat: Stats, wanted: Attributes): void {
+/** Returns true if a user's program would then run with the permissions of another user or group. */
+function gainsSetId(stat: Stats, wanted: Attributes): boolean {
   const { mode, uid, gid } = { ...attributesOf(stat), ...wanted };
-  const ids = uid === stat.uid && gid === stat.gid ? 'same' : { uid, gid };
-  if (stat.isFile() || stat.isDirectory()) {
-    const descriptor = openSync(file, constants.O_NOFOLLOW | constants.O_NONBLOCK);
-    try {
-      return setAttributes(descriptor, mode, ids);
-    } finally {
-      closeSync(descriptor);
-    }
-  }
-  lchownSync(file, uid, gid);
-  chmodSync(file, mode);
+  const changed = (uid === stat.uid ? 0 : 0o4000) | (gid === stat.gid ? 0 : 0o2000);
+  return stat.isFile() && stat.uid !== 0 && (mode & changed) !== 0;
+}
+
+/** Changes only the owner and the mode. */
+async function setOn(host: Host, file: string, stat: Stats, wanted: Attributes): Promise<void> {
+  const { mode, uid, gid } = { ...attributesOf(stat), ...wanted };
+  // A change of the owner removes the capabilities of a program. A user who can replace the program must not get them.
+  const keepsCapabilities = stat.isFile() && host.programs.has('getcap') && !canUsersReplace(file);
+  const printed = keepsCapabilities ? (await host.programs.run('getcap', [file])).stdout : '';
+  changeAttributes(file, stat, uid === stat.uid && gid === stat.gid ? undefined : { uid, gid }, mode);
+  if (printed.startsWith(file)) await mustRun(host, 'setcap', [printed.slice(file.length).trim(), file]);
 }
 
 async function write(
@@ -97,28 +101,30 @@ async function write(
   } = sight;
   const [{ host }, file] = [scene, scene.host.root + path];
   prepareFolder(scene, path);
-  if (stat !== undefined && text === present) {
-    // A change of the owner removes the capabilities of a program.
-    const printed =
-      stat.isFile() && host.programs.has('getcap') ? (await host.programs.run('getcap', [file])).stdout : '';
-    setOn(file, stat, wanted);
-    if (printed.startsWith(file)) await mustRun(host, 'setcap', [printed.slice(file.length).trim(), file]);
-    return;
-  }
-  await replacePath(scene, path, async (temporary) => {
-    if (stat !== undefined) await copy(host, file, temporary);
-    if (stat !== undefined && !scene.host.isRoot) chmodSync(temporary, 0o600);
-    const descriptor = openSync(
-      temporary,
-      constants.O_WRONLY | constants.O_CREAT | constants.O_TRUNC | constants.O_NOFOLLOW,
+  if (stat !== undefined && host.isRoot && gainsSetId(stat, wanted) && canUsersReplace(file))
+    throw new Error('a user controls this file, so it cannot become setuid or setgid for another owner');
+  if (stat !== undefined && text === present) return setOn(host, file, stat, wanted);
+  const fill: FileWork<void> = (calls, descriptor) => {
+    const made = calls.fstat(descriptor);
+    const { mode, uid, gid } = { ...attributesOf(stat ?? made), ...wanted };
+    calls.write(descriptor, Buffer.from(text, 'latin1'));
+    setAttributes(
+      calls,
+      descriptor,
+      mode,
+      !host.isRoot || (uid === made.uid && gid === made.gid) ? 'same' : { uid, gid },
     );
-    try {
-      writeFileSync(descriptor, text, 'latin1');
-      fsyncSync(descriptor);
-    } finally {
-      closeSync(descriptor);
+    calls.fsync(descriptor);
+  };
+  await replacePath(scene, path, async (temporary) => {
+    if (stat === undefined) createFile(temporary, fill);
+    else {
+      // The copy brings the extended attributes.
+      const copied = await copy(host, file, temporary);
+      if (!copied.isFile() || (host.isRoot && copied.uid !== stat.uid)) throw replacedError(path);
+      if (!host.isRoot) changeAttributes(temporary, copied, undefined, 0o600);
+      refillFile(temporary, copied, fill);
     }
-    setOn(temporary, stat ?? statSync(temporary), wanted);
     await beforeRename?.(temporary);
   });
   syncPath(dirname(file));
@@ -152,7 +158,10 @@ export const editKind: ItemKind<DeclaredEdit, EditFacts, Attributes | null, Item
     );
     return ({ path, mode, owner, edit }, item) => {
       const [file, ids, [user, group]] = [scene.host.root + path, owners.get(owner), owner.split(':')];
-      const [stat, edits] = [statOf(file), (readJson(storeOf({ scene, item })) ?? []) as StoredEdit[]];
+      const [stat, edits] = [
+        statOf(file),
+        (ignoring(NOT_OUR_STORE, () => readJson(storeOf({ scene, item }))) ?? []) as StoredEdit[],
+      ];
       const wanted = ids && {
         ...formerFields<Attributes>(scene, item),
         ...(mode !== undefined && { mode }),
@@ -165,7 +174,7 @@ export const editKind: ItemKind<DeclaredEdit, EditFacts, Attributes | null, Item
         stat,
         wanted,
         edits,
-        text: isRead ? readFileSync(file, 'latin1') : '',
+        text: isRead ? readBytes(file, stat, FILE_BYTES_MAX).toString('latin1') : '',
         version: [item.sha256, JSON.stringify(item.rules)].join(),
       };
     };
@@ -213,7 +222,7 @@ export const editKind: ItemKind<DeclaredEdit, EditFacts, Attributes | null, Item
       version,
       isNew: edits[0]?.isNew ?? stat === undefined,
     };
-    mkdirSync(dirname(storeOf(sight)), { recursive: true });
+    makePrivateFolder(dirname(storeOf(sight)));
     await write(sight, next.result, wanted, async (candidate) => {
       await checkCandidate(scene.host, item, candidate);
       writeDurably(
@@ -235,9 +244,9 @@ export const editKind: ItemKind<DeclaredEdit, EditFacts, Attributes | null, Item
     if (stat?.isSymbolicLink() === false) {
       const isRead = stat.isFile() && text.length === stat.size;
       const base = isRead ? unedited(text, edits) : text;
-      if (isRead && base === '' && edits[0]?.isNew === true) rmSync(scene.host.root + path);
+      if (isRead && base === '' && edits[0]?.isNew === true) removeFile(scene.host.root + path);
       else await write(sight, base, formerFields<Attributes>(scene, item));
     }
-    for (const ending of ['.new', '']) rmSync(storeOf(sight) + ending, { force: true });
+    for (const ending of ['.new', '']) removeFile(storeOf(sight) + ending);
   },
 };

@@ -1,18 +1,16 @@
 /** Files, links, and paths that must not exist. */
-import {
-  closeSync,
-  fstatSync,
-  fsyncSync,
-  lchownSync,
-  openSync,
-  symlinkSync,
-  unlinkSync,
-  writeFileSync,
-  type Stats,
-} from 'node:fs';
+import type { Stats } from 'node:fs';
 import { ABSENT, FILE, LINK, type ItemOf } from '@pact-journal/boot-files/internal/protocol';
 import { cached, type Scene } from '../../scene.ts';
-import { statOf, targetOf } from '../../system/files.ts';
+import {
+  bestEffort,
+  changeAttributes,
+  createFile,
+  makeLink,
+  removeFile,
+  statOf,
+  targetOf,
+} from '../../system/files.ts';
 import { checkCandidate, withCommands } from '../commands/declared.ts';
 import { NotApplied, unless, type Circumstances, type ItemKind, type Sight } from '../kind.ts';
 import { subjectOf } from '../mounts/covers.ts';
@@ -107,7 +105,8 @@ export const fileKind: ItemKind<
   },
   isAsSeen({ declared: { path, owner }, observed: { stat }, scene: { host } }) {
     // Other files decide about the ID of a name, and about a label.
-    const now = /^\d+:\d+$/u.test(owner) && !hasSelinux(host) ? statOf(host.root + path) : undefined;
+    const now =
+      /^\d+:\d+$/u.test(owner) && !hasSelinux(host) ? bestEffort(() => statOf(host.root + path)) : undefined;
     return (
       now !== undefined && now.ino === stat?.ino && now.size === stat.size && now.ctimeMs === stat.ctimeMs
     );
@@ -123,18 +122,15 @@ export const fileKind: ItemKind<
     if (ids === undefined && isEqual) throw new NotApplied(unknownOwner(owner));
     if (stat !== undefined) keepManualVersion(sight);
     await replacePath(scene, path, async (temporary) => {
-      const descriptor = openSync(temporary, 'wx', 0o600);
-      try {
-        writeFileSync(descriptor, content);
-        const { ino, mtimeMs, uid, gid } = fstatSync(descriptor);
-        setAttributes(descriptor, mode, ids?.uid === uid && ids.gid === gid ? 'same' : ids);
+      createFile(temporary, (calls, descriptor) => {
+        calls.write(descriptor, content);
+        const { ino, mtimeMs, uid, gid } = calls.fstat(descriptor);
+        setAttributes(calls, descriptor, mode, ids?.uid === uid && ids.gid === gid ? 'same' : ids);
         // A job can write within the same tick of the clock.
         if (sight.item.jobs.length === 0) written(scene.state).set(sight.item.line, { ino, mtimeMs });
         // A boot can need a file that the image has. It repairs a new one by itself.
-        if (stat !== undefined) fsyncSync(descriptor);
-      } finally {
-        closeSync(descriptor);
-      }
+        if (stat !== undefined) calls.fsync(descriptor);
+      });
       await checkCandidate(scene.host, sight.item, temporary);
     });
     if (ids === undefined) throw new NotApplied(unknownOwner(owner), true);
@@ -167,9 +163,11 @@ export const linkKind: ItemKind<
     await replacePath(scene, path, async (temporary) => {
       const file = scene.host.root + path;
       if (statOf(file)?.isDirectory() === true) await movePath(scene, file, formerDirectory(file));
-      symlinkSync(target, temporary);
+      makeLink(target, temporary);
+      const made = statOf(temporary);
       // A folder can pass its group on.
-      if (scene.host.isRoot) lchownSync(temporary, 0, 0);
+      if (made?.uid === 0 && made.gid !== 0 && made.isSymbolicLink())
+        changeAttributes(temporary, made, { uid: 0, gid: 0 });
     });
   },
 };
@@ -193,7 +191,7 @@ export const absentKind: ItemKind<Place, Found, PathOriginal> = {
     if (stat?.isDirectory() === true) throw new Error(IS_DIRECTORY);
     keepManualVersion(sight);
     prepareFolder(scene, path);
-    unlinkSync(scene.host.root + path);
+    removeFile(scene.host.root + path);
   },
   async restore(sight, originals) {
     const wasApplied = sight.scene.state.records.get(sight.item.id)?.replaces !== undefined;

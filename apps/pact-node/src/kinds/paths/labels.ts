@@ -1,18 +1,26 @@
 /** SELinux labels. matchpathcon and chcon also work before the policy is loaded, and unlike setfiles, they do not recurse. */
-import { appendFileSync, existsSync, readdirSync, rmSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { readText } from '@pact-journal/host-capture/internal/readers';
 import { say } from '../../messages.ts';
 import { cached, type Scene } from '../../scene.ts';
-import { readLines, statOf } from '../../system/files.ts';
+import {
+  bestEffort,
+  exists,
+  readLines,
+  readText,
+  realPath,
+  removeFile,
+  statOf,
+  writeFile,
+} from '../../system/files.ts';
 import { stateFolderIn, type Host } from '../../system/host.ts';
 import { inBatches } from '../../system/programs.ts';
+import { listTree, withHandles } from '../../system/trees.ts';
 import { mountTable } from '../mounts/mount-table.ts';
 
 export const hasSelinux = cached(
   ({ isLive, root, programs }: Host) =>
     (isLive
-      ? existsSync(`${root}/sys/fs/selinux/enforce`)
+      ? exists(`${root}/sys/fs/selinux/enforce`)
       : root === '' &&
         /^SELINUX=(?:enforcing|permissive)/mu.test(readText(`${root}/etc/selinux/config`) ?? '')) &&
     programs.has('matchpathcon'),
@@ -45,7 +53,7 @@ async function labelsOf(
 
 /** Notes a path that changes. A slash at the end includes the contents of a directory. */
 export function touch(host: Host, path: string): void {
-  if (hasSelinux(host)) appendFileSync(`${stateFolderIn(host.root)}/unlabeled`, `${path}\n`);
+  if (hasSelinux(host)) writeFile(`${stateFolderIn(host.root)}/unlabeled`, `${path}\n`, { appends: true });
 }
 
 /** Gives a temporary file the label of the path that it is about to get. */
@@ -56,7 +64,7 @@ export async function labelAs(host: Host, temporary: string, path: string): Prom
     ['-n', '-m', statOf(temporary)?.isSymbolicLink() === true ? 'lnk_file' : 'file'],
     [path],
   );
-  await host.programs.run('chcon', ['-h', label, temporary]);
+  await withHandles([temporary], (handles) => host.programs.run('chcon', ['-h', label, ...handles]));
 }
 
 export async function findMislabeled(
@@ -71,7 +79,7 @@ export async function findMislabeled(
     (path !== '/' && canBeLabeled(dirname(path)));
   const paths = all
     .map(({ path }) => path)
-    .filter((path) => existsSync(host.root + path) && canBeLabeled(path));
+    .filter((path) => canBeLabeled(path) && bestEffort(() => realPath(host.root + path)) !== undefined);
   const verdicts = new Set(await matchLines(host, ['-V'], paths));
   const labels = await labelsOf(
     host,
@@ -88,20 +96,17 @@ export async function labelTouched(host: Host): Promise<void> {
     if (status !== 0 && !host.isLive) say(`chcon failed: ${output.split('\n', 1).join()}`);
   };
   if (hasSelinux(host)) {
-    const paths = [...new Set([...readLines(list), ...(host.isOffline ? [dirname(host.state)] : [])])]
-      .filter((path) => statOf(path) !== undefined)
-      .flatMap((path) =>
-        path.endsWith('/')
-          ? [
-              path.slice(0, -1),
-              ...readdirSync(path, { recursive: true, encoding: 'utf8' }).map((name) => path + name),
-            ]
-          : path,
-      );
+    const paths = [
+      ...new Set([...readLines(list), ...(host.isOffline ? [dirname(host.state)] : [])]),
+    ].flatMap(
+      (path) =>
+        bestEffort(() => statOf(path) && (path.endsWith('/') ? listTree(path.slice(0, -1)) : path)) ?? [],
+    );
     for (const [label, labeled] of await labelsOf(host, paths))
-      for (const batch of inBatches(labeled)) await chcon('-h', label, ...batch);
+      for (const batch of inBatches(labeled))
+        await withHandles(batch, (handles) => chcon('-h', label, ...handles));
     if (!host.isLive)
       for (const label of (await labelsOf(host, [host.state])).keys()) await chcon('-hR', label, host.state);
   }
-  if (existsSync(list)) rmSync(list);
+  removeFile(list);
 }

@@ -1,17 +1,4 @@
 /** Keeps and restores what a file, a link or an absent file has replaced. */
-import {
-  chmodSync,
-  copyFileSync,
-  lchownSync,
-  lstatSync,
-  lutimesSync,
-  mkdirSync,
-  readlinkSync,
-  renameSync,
-  rmSync,
-  symlinkSync,
-  unlinkSync,
-} from 'node:fs';
 import { basename, dirname } from 'node:path';
 import {
   digestOf,
@@ -23,9 +10,20 @@ import {
 import { messageOf, say } from '../../messages.ts';
 import type { Scene } from '../../scene.ts';
 import { copyPath } from '../../state/records.ts';
-import { statOf, syncPath, targetOf } from '../../system/files.ts';
+import {
+  createFile,
+  makePrivateFolder,
+  readPieces,
+  removeFile,
+  rename,
+  setTimes,
+  statOf,
+  syncPath,
+  targetOf,
+} from '../../system/files.ts';
 import { stateFolderIn, type Host } from '../../system/host.ts';
-import { inBatches, mustRun } from '../../system/programs.ts';
+import { inBatches } from '../../system/programs.ts';
+import { copy, isPlainPath, removeTree } from '../../system/trees.ts';
 import { hasMasked } from '../../units/memory.ts';
 import { formerRecords } from '../accounts/removed.ts';
 import { NotApplied, type Sight } from '../kind.ts';
@@ -40,18 +38,8 @@ export type PathOriginal = { readonly isUnknown: boolean } | null;
 
 type PathSight = Sight<{ readonly path: string }, unknown>;
 
-/** Node cannot read extended attributes, so only cp keeps ACLs and capabilities. */
-export async function copy(host: Host, from: string, to: string): Promise<void> {
-  if (host.programs.has('cp')) return void (await mustRun(host, 'cp', ['-a', '--', from, to]));
-  const stat = lstatSync(from);
-  if (stat.isSymbolicLink()) symlinkSync(readlinkSync(from), to);
-  else copyFileSync(from, to);
-  lchownSync(to, stat.uid, stat.gid);
-  if (stat.isFile()) chmodSync(to, stat.mode);
-}
-
 export function syncFile(file: string): void {
-  if (lstatSync(file).isFile()) syncPath(file);
+  if (statOf(file)?.isFile() === true) syncPath(file);
 }
 
 /** Copies the subjects that are paths. The copies are durable when this returns. Returns the error for each one that it could not copy. */
@@ -62,19 +50,25 @@ export async function copyOriginals(
   const failures = new Map<string, string>();
   const folder = `${host.state}/originals/new`;
   for (const batch of inBatches(subjects.filter((subject) => subject.startsWith('/')))) {
-    rmSync(folder, { recursive: true, force: true });
-    mkdirSync(folder, { recursive: true });
-    // One process copies all that have different names.
-    const together = new Map(batch.map((path) => [basename(path), host.root + path]));
-    if ((await host.programs.run('cp', ['-a', '--', ...together.values(), folder])).status !== 0)
+    removeTree(folder);
+    makePrivateFolder(folder);
+    // One process copies all that have different names, and need no protection from users or a file server.
+    const files = batch
+      .map((path) => host.root + path)
+      .filter((file) => [file, folder].every((each) => isPlainPath(each)));
+    const together = new Map(files.map((file) => [basename(file), file]));
+    if (
+      files.length > 0 &&
+      (await host.programs.run('cp', ['-a', '--', ...together.values(), folder])).status !== 0
+    )
       together.clear();
     for (const path of batch) {
       const kept = copyPath(host, path);
       try {
-        if (statOf(kept) !== undefined) unlinkSync(kept);
-        if (together.get(basename(path)) === host.root + path)
-          renameSync(`${folder}/${basename(path)}`, kept);
-        else await copy(host, host.root + path, kept);
+        removeTree(kept);
+        if (together.get(basename(path)) === host.root + path) rename(`${folder}/${basename(path)}`, kept);
+        else if ((await copy(host, host.root + path, kept)).isDirectory())
+          throw new Error('the path is a directory');
         syncFile(kept);
       } catch (error) {
         failures.set(path, messageOf(error));
@@ -140,9 +134,14 @@ export function keepManualVersion({ item, declared: { path }, scene }: PathSight
   const present = fingerprintOf(file);
   if ([...versions, fingerprintOf(copyPath(host, subjectOf(item)))].includes(present)) return;
   const kept = `${host.state}/manual/${item.id}${isStore ? `-${String(present).slice(0, 12)}` : ''}`;
-  mkdirSync(dirname(kept), { recursive: true });
-  copyFileSync(file, kept);
-  chmodSync(kept, 0o600);
+  makePrivateFolder(dirname(kept));
+  removeFile(kept);
+  createFile(kept, (calls, descriptor) =>
+    readPieces(file, (piece) => {
+      calls.write(descriptor, piece);
+      return true;
+    }),
+  );
   if (isStore) for (const each of [kept, dirname(kept)]) syncPath(each);
   say(`${path} was changed by hand: that version is now ${kept}`);
 }
@@ -169,16 +168,15 @@ export async function restorePath(sight: PathSight, [original]: readonly PathOri
     if (statOf(file)?.isDirectory() === true) removeEmptyFolders(scene, path);
     await replacePath(scene, path, async (temporary) => {
       await copy(scene.host, kept, temporary);
-      const now = new Date(scene.host.clock.nowMs());
-      lutimesSync(temporary, now, now);
+      setTimes(temporary, scene.host.clock.nowMs());
       syncFile(temporary);
     });
   } else if (original !== undefined && statOf(file)?.isDirectory() === false) {
     prepareFolder(scene, path);
-    unlinkSync(file);
+    removeFile(file);
   }
   if (original === null && statOf(file) === undefined && statOf(formerDirectory(file)) !== undefined)
-    renameSync(formerDirectory(file), file);
+    rename(formerDirectory(file), file);
   // The copy goes next, so a power cut must not take this back.
   if (original !== undefined && statOf(dirname(file)) !== undefined) syncPath(dirname(file));
 }

@@ -1,8 +1,8 @@
 /** Owners such as `munge:munge`. */
-import { existsSync, fchmodSync, fchownSync } from 'node:fs';
 import type { Reason } from '@pact-journal/boot-files/internal/protocol';
 import { failedWith } from '../../messages.ts';
-import { readLines } from '../../system/files.ts';
+import type { SystemCalls } from '../../system/access/calls.ts';
+import { exists, readLines } from '../../system/files.ts';
 import type { Host } from '../../system/host.ts';
 
 export interface OwnerIds {
@@ -24,7 +24,7 @@ async function idsIn(
   };
   const named = names.filter((name) => !ids.has(name));
   if (named.length === 0) return ids;
-  if (root !== '' && existsSync(`${root}/etc/${database}`)) read(readLines(`${root}/etc/${database}`));
+  if (root !== '' && exists(`${root}/etc/${database}`)) read(readLines(`${root}/etc/${database}`));
   else read((await programs.run('getent', [database, '--', ...named])).stdout.split('\n'));
   return ids;
 }
@@ -57,7 +57,15 @@ export const unknownOwner = (owner: string): Reason =>
   failedWith(`the node does not know the owner ${owner}`);
 
 /** An owner from a directory service is unknown early in a boot. Until a later run, such a file belongs to root, and is not setuid. */
-export function setAttributes(descriptor: number, mode: number, ids: OwnerIds | 'same' | undefined): void {
-  if (typeof ids === 'object') fchownSync(descriptor, ids.uid, ids.gid);
-  fchmodSync(descriptor, ids === undefined ? mode & 0o1777 : mode);
+export const modeFor = (mode: number, ids: OwnerIds | 'same' | undefined): number =>
+  ids === undefined ? mode & 0o1777 : mode;
+
+export function setAttributes(
+  calls: SystemCalls,
+  descriptor: number,
+  mode: number,
+  ids: OwnerIds | 'same' | undefined,
+): void {
+  if (typeof ids === 'object') calls.fchown(descriptor, ids.uid, ids.gid);
+  calls.fchmod(descriptor, modeFor(mode, ids));
 }

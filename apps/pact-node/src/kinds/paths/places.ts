@@ -1,55 +1,42 @@
 /** Changes paths of the node safely. Paths are absolute, without the root of an image. */
 import { createHash } from 'node:crypto';
-import {
-  closeSync,
-  constants,
-  lchownSync,
-  openSync,
-  readSync,
-  realpathSync,
-  renameSync,
-  rmdirSync,
-  unlinkSync,
-} from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { DIRECTORY, PURGE, type Reason } from '@pact-journal/boot-files/internal/protocol';
-import { ifReadable } from '@pact-journal/host-capture/internal/readers';
 import type { Bundle } from '../../bundle/bundle.ts';
 import { cached, type Scene } from '../../scene.ts';
-import { makeOpenFolder, readLines, statOf, targetOf } from '../../system/files.ts';
+import {
+  bestEffort,
+  createFile,
+  makeOpenFolder,
+  readBytes,
+  readLines,
+  readPieces,
+  realDirectory,
+  realPath,
+  removeFile,
+  removeIfEmpty,
+  rename,
+  statOf,
+  syncPath,
+  targetOf,
+} from '../../system/files.ts';
 import type { Host } from '../../system/host.ts';
+import { removeStaging } from '../../system/trees.ts';
 import type { Circumstances } from '../kind.ts';
 import { unmountedPoints } from '../mounts/mount-table.ts';
 import { labelAs, touch } from './labels.ts';
-import type { OwnerIds } from './owners.ts';
+import { setAttributes, type OwnerIds } from './owners.ts';
 
 export const NOT_MOUNTED: Reason = { code: 'awaitsMount' };
-
-const chunk = Buffer.allocUnsafeSlow(65_536);
-
-/** Reads each piece of a file into `chunk`, until `take` returns false. Returns undefined if the file cannot be read. */
-function readPieces(file: string, take: (length: number) => boolean): true | undefined {
-  return ifReadable(() => {
-    const descriptor = openSync(file, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
-    try {
-      for (;;) {
-        const length = readSync(descriptor, chunk, 0, chunk.length, null);
-        if (length === 0 || !take(length)) return true;
-      }
-    } finally {
-      closeSync(descriptor);
-    }
-  });
-}
 
 /** The file must have the size of the content. */
 export function hasContent(file: string, content: Buffer): boolean {
   let equal = 0;
   readPieces(
     file,
-    (length) =>
-      chunk.compare(content, equal, Math.min(equal + length, content.length), 0, length) === 0 &&
-      (equal += length) < content.length,
+    (piece) =>
+      piece.compare(content, equal, Math.min(equal + piece.length, content.length)) === 0 &&
+      (equal += piece.length) < content.length,
   );
   return equal === content.length;
 }
@@ -58,7 +45,8 @@ export function hasContent(file: string, content: Buffer): boolean {
 export function fingerprintOf(file: string): string | undefined {
   if (statOf(file)?.isFile() !== true) return targetOf(file);
   const sum = createHash('sha256');
-  return readPieces(file, (length) => sum.update(chunk.subarray(0, length)) === sum) && sum.digest('hex');
+  readPieces(file, (piece) => sum.update(piece) === sum);
+  return sum.digest('hex');
 }
 
 interface Folder {
@@ -77,7 +65,7 @@ let readyFolders = noFolders();
 function readFolder(root: string, path: string): Folder {
   if (path === '/') return { missing: [], isOutside: false, real: root || '/' };
   const leaves = (real: string): boolean => !`${real}/`.startsWith(`${root}/`);
-  const real = ifReadable(() => realpathSync.native(`${root}${path}/.`));
+  const real = realDirectory(root + path);
   if (real !== undefined) return { missing: [], isOutside: leaves(real), real };
   const above = readFolder(root, dirname(path));
   const target = targetOf(root + path);
@@ -118,7 +106,9 @@ const temporaryFor = (scene: Scene, path: string): string =>
 /** Deletes what a killed run has left next to a path. */
 export function removeTemporary(scene: Scene, path: string): void {
   const temporary = temporaryFor(scene, path);
-  if (statOf(temporary) !== undefined && !folderAt(scene, dirname(path)).isOutside) unlinkSync(temporary);
+  if (folderAt(scene, dirname(path)).isOutside) return;
+  removeFile(temporary);
+  removeStaging(temporary);
 }
 
 /** Returns the owner of a real folder, if it is in that user's home directory. */
@@ -126,7 +116,7 @@ function homeAround({ root }: Host, real: string): OwnerIds | undefined {
   const uid = statOf(real)?.uid ?? 0;
   for (const [, , id, gid, , home = ''] of readLines(`${root}/etc/passwd`).map((line) => line.split(':'))) {
     const isOwner = uid > 0 && id === String(uid);
-    if (isOwner && `${real}/`.startsWith(`${ifReadable(() => realpathSync.native(root + home)) ?? 'none'}/`))
+    if (isOwner && `${real}/`.startsWith(`${bestEffort(() => realDirectory(root + home)) ?? 'none'}/`))
       return { uid, gid: Number(gid) };
   }
   return undefined;
@@ -139,9 +129,7 @@ export function prepareFolder(scene: Scene, path: string): void {
   const { missing, isOutside, real } = readFolder(host.root, folder);
   if (isOutside) throw new Error('a link leads out of the root');
   for (const each of missing) touch(host, each);
-  makeOpenFolder(host.root + folder);
-  const owner = missing.length > 0 && host.isRoot ? homeAround(host, real) : undefined;
-  if (owner !== undefined) for (const each of missing) lchownSync(host.root + each, owner.uid, owner.gid);
+  makeOpenFolder(host.root + folder, missing.length > 0 && host.isRoot ? homeAround(host, real) : undefined);
   removeTemporary(scene, path);
   readyFolders(scene).add(folder);
 }
@@ -165,20 +153,35 @@ export async function replacePath(
     await create(temporary);
     touch(host, path);
     await labelAs(host, temporary, path);
-    renameSync(temporary, host.root + path);
+    rename(temporary, host.root + path);
   } catch (error) {
-    removeTemporary(scene, path);
+    bestEffort(() => removeTemporary(scene, path));
     const cause = CAUSES[(error as NodeJS.ErrnoException).code ?? ''];
     throw cause === undefined ? error : new Error(cause);
   }
 }
 
-export function removeIfEmpty(folder: string): void {
-  try {
-    rmdirSync(folder);
-  } catch {
-    // It has contents, or is a mount point.
-  }
+/** Gives a file of the system a new text in Latin-1, with the same owner and mode. If the path is a link, its target changes. */
+export async function rewriteSystemFile(scene: Scene, path: string, text: string): Promise<void> {
+  const { root } = scene.host;
+  const real = realPath(root + path) ?? root + path;
+  if (!real.startsWith(`${root}/`)) throw new Error(`${path} is a link that leaves the image`);
+  const stat = statOf(real);
+  if (stat?.isFile() !== true) throw new Error(`${path} is not a regular file`);
+  await replacePath(scene, real.slice(root.length), (temporary) =>
+    createFile(temporary, (calls, descriptor) => {
+      calls.write(descriptor, Buffer.from(text, 'latin1'));
+      setAttributes(calls, descriptor, stat.mode, stat);
+      calls.fsync(descriptor);
+    }),
+  );
+  syncPath(dirname(real));
+}
+
+/** Returns the text for `rewriteSystemFile`, or undefined if the file is missing. */
+export function readSystemFile({ root }: Host, path: string): string | undefined {
+  const real = realPath(root + path);
+  return real && readBytes(real, statOf(real)).toString('latin1');
 }
 
 /** A folder that this program has created goes with the last item in it. */
@@ -188,7 +191,11 @@ export function removeEmptyFolders(scene: Scene, below = ''): void {
     bundle.items.flatMap(({ type, key }) => (type === DIRECTORY.type || type === PURGE.type ? key : [])),
   );
   for (const folder of [...state.folders].sort().reverse())
-    if (folder.startsWith(below) && !declared.has(folder) && !readFolder(host.root, folder).isOutside)
+    if (
+      folder.startsWith(below) &&
+      !declared.has(folder) &&
+      bestEffort(() => readFolder(host.root, folder))?.isOutside === false
+    )
       removeIfEmpty(host.root + folder);
   // Each observation has its own scene, and the steps that are still to come use these.
   readyFolders = noFolders();

@@ -1,20 +1,18 @@
 /** A directory without undeclared files.   */
-import { rmSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { digestOf, OMITTED, PURGE } from '@pact-journal/boot-files/internal/protocol';
 import { foldersOf } from '@pact-journal/boot-files/internal/translation';
-import { listFolder } from '@pact-journal/host-capture/internal/readers';
 import { say } from '../../messages.ts';
 import { cached, type Scene } from '../../scene.ts';
 import { copyPath, saveRecords } from '../../state/records.ts';
-import { statOf } from '../../system/files.ts';
+import { listFolder, removeFile, removeIfEmpty, statOf } from '../../system/files.ts';
 import type { Host } from '../../system/host.ts';
 import { LATER, unless, type ItemKind } from '../kind.ts';
 import { locator } from '../storage/locate.ts';
 import { movePath } from './aside.ts';
 import { touch } from './labels.ts';
 import type { PathOriginal } from './originals.ts';
-import { circumstancesOf, folderAt, prepareFolder, removeIfEmpty } from './places.ts';
+import { circumstancesOf, folderAt, prepareFolder } from './places.ts';
 import { PATH_RULES } from './rules.ts';
 
 /** A file that is left out, such as a broken template, is still declared. */
@@ -48,7 +46,7 @@ async function bringBack(scene: Scene, kept: string, path: string): Promise<void
     statOf(kept)?.isDirectory() === false
   ) {
     // The file returns when the declaration of its path ends.
-    rmSync(copyPath(host, path), { force: true });
+    removeFile(copyPath(host, path));
     await movePath(scene, kept, copyPath(host, path));
     state.originals.set(path, { isUnknown: false } satisfies PathOriginal);
     saveRecords(host, state);

@@ -1,5 +1,4 @@
 /** The configuration that recording needs: the script, and one line in each file that calls it. */
-import { chmodSync, chownSync, readFileSync, realpathSync, statSync, writeFileSync } from 'node:fs';
 import {
   EDIT,
   field,
@@ -11,21 +10,16 @@ import {
   type FieldsOf,
   type ItemOf,
 } from '@pact-journal/boot-files/internal/protocol';
-import { ifReadable } from '@pact-journal/host-capture/internal/readers';
 import type { Bundle } from '../../bundle/bundle.ts';
 import { openFile } from '../../bundle/derived.ts';
 import type { Scene } from '../../scene.ts';
 import { CALLER_LINES } from '../../sessions/callers.ts';
 import { SCRIPT_PATH, scriptFor } from '../../sessions/script.ts';
-import type { Host } from '../../system/host.ts';
 import { STAGES, unless, type ItemKind } from '../kind.ts';
-import { replacePath } from '../paths/places.ts';
+import { readSystemFile, rewriteSystemFile } from '../paths/places.ts';
 import { missingOn } from './needs.ts';
 
 const NAME = 'services pact-node.service: recording';
-
-const bytesOf = ({ root }: Host, path: string): string | undefined =>
-  ifReadable(() => readFileSync(root + path, 'latin1'));
 
 /** The line comes first, before any `return` or jump. On RHEL, `sudo-i` includes `sudo`, and needs none. */
 function edited(path: string, text: string, isWanted: boolean): string {
@@ -35,17 +29,9 @@ function edited(path: string, text: string, isWanted: boolean): string {
 }
 
 async function edit(scene: Scene, path: string, isWanted: boolean): Promise<void> {
-  const { root } = scene.host;
-  const text = bytesOf(scene.host, path);
+  const text = readSystemFile(scene.host, path);
   if (text === undefined || edited(path, text, isWanted) === text) return;
-  const real = realpathSync(root + path);
-  if (!real.startsWith(`${root}/`)) throw new Error(`${path} is a link that leaves the image`);
-  const { mode, uid, gid } = statSync(real);
-  await replacePath(scene, real.slice(root.length), (temporary) => {
-    writeFileSync(temporary, edited(path, text, isWanted), { encoding: 'latin1', flush: true });
-    chownSync(temporary, uid, gid);
-    chmodSync(temporary, mode);
-  });
+  await rewriteSystemFile(scene, path, edited(path, text, isWanted));
 }
 
 const RECORDER = itemFormat('recorder', { path: field.text, isOn: field.flag('on', 'off') });
@@ -59,7 +45,7 @@ export const recorderKind: ItemKind<{ readonly path: string }, boolean, never, I
   observer:
     ({ host }) =>
     ({ path }, { isOn }) => {
-      const text = bytesOf(host, path);
+      const text = readSystemFile(host, path);
       return text === undefined || edited(path, text, isOn) === text;
     },
   fields: { path: (path, isRight) => unless(isRight, `its line in ${path} has changed`) },

@@ -1,7 +1,6 @@
 /** What recording needs from other programs. Each of them reads its own configuration. */
-import { existsSync } from 'node:fs';
-import { readText } from '@pact-journal/host-capture/internal/readers';
 import { readsBashrc, startupFilesOf } from '../../sessions/callers.ts';
+import { exists, readText } from '../../system/files.ts';
 import type { Host } from '../../system/host.ts';
 import { hasSshd, settingOf, settingsFor } from '../accounts/sshd.ts';
 
@@ -21,7 +20,7 @@ const sshdLogsLogins = (host: Host): Promise<boolean> =>
 
 /** sudo-rs has neither cvtsudoers nor this setting. */
 async function sudoOpensSessions(host: Host): Promise<boolean> {
-  const file = ['/etc/sudoers', '/usr/etc/sudoers'].find((path) => existsSync(host.root + path));
+  const file = ['/etc/sudoers', '/usr/etc/sudoers'].find((path) => exists(host.root + path));
   if (file === undefined || !host.programs.has('cvtsudoers')) return true;
   const { status, stdout } = await host.programs.run('cvtsudoers', ['--output-format=sudoers', '--', file]);
   const lines = stdout.replaceAll('\\\n', '').matchAll(/^(Defaults\S*)(?: .*)?[\s,](!?)pam_session\b/gmu);
@@ -35,14 +34,14 @@ export async function missingOn(host: Host): Promise<readonly string[]> {
     /^root:.*:(.*):(.*)$/mu.exec(readText(`${host.root}/etc/passwd`) ?? '') ?? [];
   const needs = {
     journald: host.hasSystemd && (await journaldStores(host)),
-    '/usr/bin/logger': existsSync(`${host.root}/usr/bin/logger`),
+    '/usr/bin/logger': exists(`${host.root}/usr/bin/logger`),
     'bash, zsh, tcsh or fish as the shell of root': startupFilesOf(shell).length > 0,
     'a bashrc in /etc that root reads':
-      !shell.endsWith('/bash') || existsSync(`${host.root}/etc/bash.bashrc`) || readsBashrc(host.root + home),
+      !shell.endsWith('/bash') || exists(`${host.root}/etc/bash.bashrc`) || readsBashrc(host.root + home),
     'the LogLevel INFO of sshd': !hasSshd(host) || (await sshdLogsLogins(host)),
     'PAM sessions in sudo':
-      !existsSync(`${host.root}/usr/bin/sudo`) ||
-      (existsSync(`${host.root}/etc/pam.d/sudo`) && (await sudoOpensSessions(host))),
+      !exists(`${host.root}/usr/bin/sudo`) ||
+      (exists(`${host.root}/etc/pam.d/sudo`) && (await sudoOpensSessions(host))),
   };
   return Object.entries(needs).flatMap(([need, isMet]) => (isMet ? [] : need));
 }

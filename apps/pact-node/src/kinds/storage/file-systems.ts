@@ -1,20 +1,7 @@
 /** Tells the file systems that end with the node's state folder from those that can outlast it, or that other nodes can share. */
-import { ifReadable, readText, unescapeOctal } from '@pact-journal/host-capture/internal/readers';
-import { realpathSync } from 'node:fs';
+import { isWithin, readMounts, type MountEntry } from '../../system/access/mounts.ts';
+import { realDirectory } from '../../system/files.ts';
 import type { Host } from '../../system/host.ts';
-
-export interface MountEntry {
-  /** The kernel can give it to a later mount. */
-  readonly id: string;
-  readonly device: string;
-  /** The folder of the device that is mounted. */
-  readonly folder: string;
-  /** With the root of an image. */
-  readonly point: string;
-  readonly type: string;
-  readonly source: string;
-  readonly options: readonly string[];
-}
 
 const MEMORY = /^(?:tmpfs|ramfs|rootfs)$/u;
 const DISK = /^(?:ext[234]|xfs|btrfs|f2fs|vfat|zfs)$/u;
@@ -24,18 +11,8 @@ const KERNEL_FOLDERS = /^\/(?:dev|proc|sys)(?:\/|$)/u;
 const SYSTEM_FOLDERS =
   /^\/(?:boot(?:\/efi)?|efi|etc|opt|tmp|usr(?:\/local)?|var(?:\/(?:log(?:\/audit)?|tmp))?)?$/u;
 
-export const isWithin = (path: string, folder: string): boolean =>
-  `${path}/`.startsWith(folder === '/' ? folder : `${folder}/`);
-
 /** Returns the mounts of this process, and none if the kernel does not tell. */
-export const readFileSystems = ({ kernel }: Host): readonly MountEntry[] =>
-  (readText(`${kernel.proc}/self/mountinfo`) ?? '').split('\n').flatMap((line) => {
-    const [own = [], shared] = line.split(' - ').map((part) => part.split(' ').map(unescapeOctal));
-    if (shared === undefined) return [];
-    const [id = '', , device = '', folder = '', point = '', options = ''] = own;
-    const [type = '', source = '', more = ''] = shared;
-    return { id, device, folder, point, type, source, options: `${options},${more}`.split(',') };
-  });
+export const readFileSystems = ({ kernel }: Host): readonly MountEntry[] => readMounts(kernel.proc);
 
 /** `real`: a path without links. */
 export const fileSystemAt = (all: readonly MountEntry[], real: string): MountEntry | undefined =>
@@ -50,7 +27,7 @@ export const isOwnDisk = ({ type, source }: MountEntry): boolean =>
 
 /** Returns those mounts of the node whose originals must not go to the state folder. */
 export function lastingAmong({ root, state }: Host, all: readonly MountEntry[]): readonly MountEntry[] {
-  const own = fileSystemAt(all, ifReadable(() => realpathSync.native(state)) ?? state);
+  const own = fileSystemAt(all, realDirectory(state) ?? state);
   return all.filter((mount) => {
     const path = mount.point.slice(root.length).replace(/^$/u, '/');
     if (mount === own || mount.type === 'autofs' || !isWithin(mount.point, root) || KERNEL_FOLDERS.test(path))

@@ -1,13 +1,14 @@
 /** A boot from a clean image forgets all records. The stores tell which items the node still holds, so that they can end. */
-import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { isPath, parseItem, withHead } from '@pact-journal/boot-files/internal/protocol';
 import type { Scene } from '../../scene.ts';
 import { saveRecords, STORED } from '../../state/records.ts';
-import { readJson } from '../../system/files.ts';
+import type { MountEntry } from '../../system/access/mounts.ts';
+import { STORE_NAME } from '../../system/access/resolver.ts';
+import { bestEffort, readJson, writeFile } from '../../system/files.ts';
 import { inBatches } from '../../system/programs.ts';
-import { isOwnDisk, lastingAmong, readFileSystems, type MountEntry } from './file-systems.ts';
-import { isOwnStore, locator, STORE_NAME } from './locate.ts';
+import { isOwnDisk, lastingAmong, readFileSystems } from './file-systems.ts';
+import { isOwnStore, locator } from './locate.ts';
 import { holds, recordsIn } from './store.ts';
 
 /** A file server that is off must not delay each run. */
@@ -59,19 +60,20 @@ export async function recallHeldItems(scene: Scene): Promise<boolean> {
   for (const batch of inBatches(unread))
     await Promise.all(
       batch.map(async (mount) => {
-        // A call to a mount that hangs would block this process.
+        // This asks all mounts at once, including those on which nothing is declared.
         const { status } = isOwnDisk(mount)
           ? { status: 0 }
           : await host.programs.run('stat', ['-f', '--', mount.point], {
               timeoutMs: ANSWER_MS,
             });
-        due.set(keyOf(mount), status === 0 ? NEVER : host.clock.uptime() + RETRY_SECONDS);
-        if (status === 0 && addHeld(scene, mount)) hasAdded = true;
+        const hasHeld = status === 0 ? bestEffort(() => addHeld(scene, mount)) : undefined;
+        due.set(keyOf(mount), hasHeld === undefined ? host.clock.uptime() + RETRY_SECONDS : NEVER);
+        if (hasHeld === true) hasAdded = true;
       }),
     );
   try {
     if (hasAdded) saveRecords(host, state);
-    writeFileSync(path, JSON.stringify([...due]));
+    writeFile(path, JSON.stringify([...due]));
   } catch {
     // The run reports that it cannot write.
   }

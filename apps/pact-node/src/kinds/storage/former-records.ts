@@ -1,5 +1,4 @@
 /** Moves an original from the node's state folder to the store of its path. Versions up to 0.11 have kept all originals on the node. */
-import { mkdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import {
@@ -11,23 +10,33 @@ import {
   parseItem,
   PURGE,
 } from '@pact-journal/boot-files/internal/protocol';
-import { listFolder } from '@pact-journal/host-capture/internal/readers';
 import { say } from '../../messages.ts';
 import type { Scene } from '../../scene.ts';
 import { copyPath, type ItemRecord } from '../../state/records.ts';
-import { statOf, syncPath, writeDurably } from '../../system/files.ts';
+import { isWithin } from '../../system/access/mounts.ts';
+import {
+  listFolder,
+  makePrivateFolder,
+  readBytes,
+  removeFile,
+  removeIfEmpty,
+  rename,
+  statOf,
+  syncPath,
+  writeDurably,
+} from '../../system/files.ts';
 import type { Host } from '../../system/host.ts';
+import { copy, removeTree } from '../../system/trees.ts';
 import { formerFields } from '../kind.ts';
 import { subjectOf, withoutCover } from '../mounts/covers.ts';
 import { movePath } from '../paths/aside.ts';
 import type { DirectoryOriginal } from '../paths/directory.ts';
 import { editsPath } from '../paths/edit.ts';
-import { copy, syncFile } from '../paths/originals.ts';
+import { syncFile } from '../paths/originals.ts';
 import { findOwners } from '../paths/owners.ts';
-import { fingerprintOf, removeIfEmpty } from '../paths/places.ts';
+import { fingerprintOf } from '../paths/places.ts';
 import { purgedPath } from '../paths/purge.ts';
 import { declaredFingerprint } from '../paths/rules.ts';
-import { isWithin } from './file-systems.ts';
 import { lookAgain, type StoredPath } from './shared-steps.ts';
 import { isReadOnly, withStoreLock } from './store-lock.ts';
 import { saveHeld } from './store.ts';
@@ -66,11 +75,11 @@ async function wasAsDeclared(scene: Scene, { line, progress }: ItemRecord): Prom
 /** The copy is durable when this returns. */
 async function copyInto(host: Host, from: string, to: string): Promise<void> {
   const temporary = `${host.state}/originals/new`;
-  for (const file of [temporary, to]) mkdirSync(dirname(file), { recursive: true });
-  rmSync(temporary, { recursive: true, force: true });
+  for (const file of [temporary, to]) makePrivateFolder(dirname(file));
+  removeTree(temporary);
   await copy(host, from, temporary);
   syncFile(temporary);
-  renameSync(temporary, to);
+  rename(temporary, to);
   syncPath(dirname(to));
 }
 
@@ -130,8 +139,8 @@ export async function moveToStore(stored: StoredPath, record: ItemRecord): Promi
     if (isOldest) {
       if (hasCopy) await copyInto(host, kept, copyPath(host, path));
       if (hasEdits) {
-        mkdirSync(`${host.state}/edits`, { recursive: true });
-        writeDurably(editsPath(host, shared), readFileSync(editsPath(own.host, item)));
+        makePrivateFolder(`${host.state}/edits`);
+        writeDurably(editsPath(host, shared), readBytes(editsPath(own.host, item)));
       }
       for (const subject of subjects) state.originals.set(inStore(subject), own.state.originals.get(subject));
       const { origin, began, progress, replaces } = record;
@@ -154,7 +163,7 @@ export async function moveToStore(stored: StoredPath, record: ItemRecord): Promi
       removeIfEmpty(`${purged}/${folder}`);
     }
     removeIfEmpty(purged);
-    rmSync(editsPath(own.host, item), { force: true });
+    removeFile(editsPath(own.host, item));
   }
   await withStoreLock(own, store, { isNeeded: () => true, work }).catch((error: unknown) => {
     // A node that can only read there has changed nothing.

@@ -1,13 +1,11 @@
 /** Finds the store that keeps the original of a path. */
-import { accessSync, constants, realpathSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { ifReadable } from '@pact-journal/host-capture/internal/readers';
 import type { Scene } from '../../scene.ts';
-import { statOf } from '../../system/files.ts';
+import type { MountEntry } from '../../system/access/mounts.ts';
+import { STORE_NAME } from '../../system/access/resolver.ts';
+import { bestEffort, ignoring, isWritable, realDirectory, statOf } from '../../system/files.ts';
 import { folderAt } from '../paths/places.ts';
-import { fileSystemAt, lastingAmong, readFileSystems, type MountEntry } from './file-systems.ts';
-
-export const STORE_NAME = '.pact-state';
+import { fileSystemAt, lastingAmong, readFileSystems } from './file-systems.ts';
 
 export interface PathStorage {
   /** The mount point on the node. */
@@ -20,18 +18,8 @@ export interface PathStorage {
 
 /** A user can make a folder with this name too. */
 export function isOwnStore(store: string): boolean {
-  const stat = statOf(store);
+  const stat = ignoring(['EACCES'], () => statOf(store));
   return stat?.isDirectory() === true && stat.uid === process.getuid?.();
-}
-
-/** With `root_squash`, root can write only to some folders. */
-function isWritable(folder: string): boolean {
-  try {
-    accessSync(folder, constants.W_OK);
-    return true;
-  } catch {
-    return false;
-  }
 }
 
 /** Returns a real folder and those above it, up to the mount point. */
@@ -42,14 +30,16 @@ const foldersUpTo = (point: string, folder: string): readonly string[] =>
 function storeFor(folder: string, point: string, isLasting: boolean): string | undefined {
   const folders = foldersUpTo(point, folder);
   const found = folders.map((each) => join(each, STORE_NAME)).findLast(isOwnStore);
-  return found ?? (isLasting ? join(folders.findLast(isWritable) ?? point, STORE_NAME) : undefined);
+  return (
+    found ?? (isLasting ? join(folders.findLast((each) => isWritable(each)) ?? point, STORE_NAME) : undefined)
+  );
 }
 
 /** Returns the storage of each of these paths, and of other paths whose folders are mounted already. */
 export function locator(scene: Scene, paths: readonly string[]): (path: string) => PathStorage {
   const { host } = scene;
   // A look into a folder can mount it.
-  for (const path of paths) folderAt(scene, dirname(path));
+  for (const folder of new Set(paths.map(dirname))) bestEffort(() => folderAt(scene, folder));
   let all = readFileSystems(host);
   let lasting = new Set<MountEntry | undefined>(lastingAmong(host, all));
   const points = new Set(all.map(({ point }) => point));
@@ -73,7 +63,7 @@ export function locator(scene: Scene, paths: readonly string[]): (path: string) 
     const canBeMounted = points.has(own) || above[1]?.type === 'autofs';
     if (!canBeMounted || statOf(own)?.isSymbolicLink() === true) return above[0];
     // The path itself is a mount point, unless it is a file.
-    if (ifReadable(() => realpathSync.native(`${own}/.`)) === undefined) return above[0];
+    if (realDirectory(own) === undefined) return above[0];
     all = readFileSystems(host);
     lasting = new Set(lastingAmong(host, all));
     return within(own)[0];

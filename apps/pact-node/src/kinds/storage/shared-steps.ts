@@ -1,11 +1,11 @@
 /** Changes and restores a path whose original is in a store. Other nodes can do the same at the same time. */
-import { closeSync, openSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { EDIT, parseItem, type BundleItem } from '@pact-journal/boot-files/internal/protocol';
-import { ifReadable } from '@pact-journal/host-capture/internal/readers';
 import { failedWith, messageOf, say } from '../../messages.ts';
 import type { Scene } from '../../scene.ts';
 import type { ItemRecord } from '../../state/records.ts';
+import { forgetPaths } from '../../system/access/lookup.ts';
+import { bestEffort, listFolder } from '../../system/files.ts';
 import { differenceOf, NotApplied, type ItemKind, type Sight } from '../kind.ts';
 import { withoutCover } from '../mounts/covers.ts';
 import { copyOriginals } from '../paths/originals.ts';
@@ -36,8 +36,9 @@ export async function lookAgain(
   isLocked: boolean,
 ): Promise<StoreSight> {
   const [item, { host }] = [withoutCover(own.item), own.scene];
+  forgetPaths();
   // NFS drops what it has cached of a folder when it is opened.
-  ifReadable(() => closeSync(openSync(`${host.root}${dirname(declared.path)}/.`, 'r')));
+  bestEffort(() => listFolder(host.root + dirname(declared.path), 0));
   const scene = sceneOf(own.scene, store, recordsIn(host, store, isLocked), item.id);
   return { item, declared, scene, observed: (await kind.observer(scene, [declared]))(declared, item) };
 }

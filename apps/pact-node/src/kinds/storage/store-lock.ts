@@ -3,14 +3,26 @@
  * lock is a folder with one file, which names its holder. So a node that breaks a lock cannot break the next one.
  */
 import { randomUUID } from 'node:crypto';
-import { mkdirSync, renameSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { digestOf, parseItem } from '@pact-journal/boot-files/internal/protocol';
-import { ifReadable, listFolder, readText } from '@pact-journal/host-capture/internal/readers';
 import { doubled } from '@pact-journal/utilities/internal/timing';
 import type { Scene } from '../../scene.ts';
-import { statOf } from '../../system/files.ts';
-import { removeIfEmpty, removeTemporary } from '../paths/places.ts';
-import { recordsIn } from './store.ts';
+import {
+  bestEffort,
+  hasCode,
+  ignoring,
+  listFolder,
+  makeDirectory,
+  readText,
+  removeFile,
+  removeIfEmpty,
+  rename,
+  setTimes,
+  statOf,
+  writeFile,
+} from '../../system/files.ts';
+import { removeTree } from '../../system/trees.ts';
+import { removeTemporary } from '../paths/places.ts';
+import { NOT_OUR_STORE, recordsIn } from './store.ts';
 
 const SIGN_SECONDS = 2;
 /** A holder that has shown no sign for this long has lost its power. */
@@ -25,28 +37,22 @@ export interface LockedWork {
   readonly work: (confirm: () => void) => Promise<void>;
 }
 
-const codeOf = (error: unknown): string => String((error as NodeJS.ErrnoException).code);
-
-export const isReadOnly = (error: unknown): boolean => codeOf(error) === 'EROFS';
+export const isReadOnly = (error: unknown): boolean => hasCode(error, 'EROFS');
 
 /** Returns false if another node has the lock, or has just removed the store or this request. */
 function take(store: string, node: string, token: string): boolean {
   const own = `${store}/lock-${digestOf(node)}`;
   if (statOf(store)?.isDirectory() === false) throw new Error(`${store} is not a directory`);
   try {
-    rmSync(own, { recursive: true, force: true });
-    // A default ACL would override the umask.
-    if (statOf(store) === undefined) mkdirSync(store, { mode: 0o700 });
-    mkdirSync(own);
-    const [folder, made] = [statOf(store), statOf(own)];
-    // The server can map root to another user.
-    if (folder && made && folder.uid !== made.uid) throw new Error(`${store} belongs to another user`);
-    writeFileSync(`${own}/${token}`, node);
-    renameSync(own, `${store}/lock`);
+    removeTree(own);
+    if (statOf(store) === undefined) makeDirectory(store);
+    makeDirectory(own);
+    writeFile(`${own}/${token}`, node);
+    rename(own, `${store}/lock`);
     return true;
   } catch (error) {
-    ifReadable(() => rmSync(own, { recursive: true, force: true }));
-    if (['ENOTEMPTY', 'EEXIST', 'ENOENT', 'ESTALE'].includes(codeOf(error))) return false;
+    bestEffort(() => removeTree(own));
+    if (hasCode(error, 'ENOTEMPTY', 'EEXIST', 'ENOENT', 'ESTALE')) return false;
     throw error;
   }
 }
@@ -55,8 +61,8 @@ function take(store: string, node: string, token: string): boolean {
 function breakLock(scene: Scene, store: string, file: string): void {
   const bundle = { ...scene.bundle, header: { ...scene.bundle.header, node: readText(file) ?? '' } };
   for (const { line } of recordsIn(scene.host, store).records.values())
-    ifReadable(() => removeTemporary({ ...scene, bundle }, parseItem(line).key));
-  rmSync(file, { force: true });
+    bestEffort(() => removeTemporary({ ...scene, bundle }, parseItem(line).key));
+  removeFile(file);
 }
 
 /** Creates the store if it is missing, and removes it afterward if it is empty. */
@@ -70,8 +76,10 @@ export async function withStoreLock(
   let seen = { sign: '', since: began };
   for (let attempt = 1; ; attempt += 1) {
     // A node has only one run at a time, so its own lock is from a killed one.
-    const leftOver = listFolder(lock).find((name) => name.startsWith(digestOf(node)));
-    if (leftOver !== undefined) rmSync(`${lock}/${leftOver}`, { force: true });
+    const leftOver = ignoring(NOT_OUR_STORE, () => listFolder(lock))?.find((name) =>
+      name.startsWith(digestOf(node)),
+    );
+    if (leftOver !== undefined) removeFile(`${lock}/${leftOver}`);
     else if (!(await isNeeded())) return;
     if (take(store, node, token)) break;
     const [holder = token] = listFolder(lock);
@@ -84,9 +92,9 @@ export async function withStoreLock(
   }
   const confirm = (): void => {
     try {
-      utimesSync(`${lock}/${token}`, clock.nowMs() / 1_000, clock.nowMs() / 1_000);
-    } catch {
-      throw new Error(`another node has taken ${lock}`);
+      setTimes(`${lock}/${token}`, clock.nowMs());
+    } catch (error) {
+      throw hasCode(error, 'ETIMEDOUT') ? error : new Error(`another node has taken ${lock}`);
     }
   };
   const stopSigns = clock.every(SIGN_SECONDS, () =>
@@ -98,7 +106,7 @@ export async function withStoreLock(
     if (await isNeeded()) await work(confirm);
   } finally {
     stopSigns();
-    rmSync(`${lock}/${token}`, { force: true });
+    removeFile(`${lock}/${token}`);
     removeIfEmpty(lock);
     removeIfEmpty(store);
   }

@@ -61,15 +61,30 @@ export function withStores<Declared extends DeclaredPath, Observed, Original, It
         scene,
         all.map(({ path }) => path),
       );
+      const scenes = new Map<string | undefined, Scene>([[undefined, scene]]);
       const storages = new Map<Declared, PathStorage>();
-      for (const declared of all) storages.set(declared, locate(declared.path));
+      // A path that cannot be reached must fail alone.
+      const errors = new Map<Declared, unknown>();
+      for (const declared of all)
+        try {
+          const storage = locate(declared.path);
+          const { store } = storage;
+          if (store !== undefined && !scenes.has(store))
+            scenes.set(store, sceneOf(scene, store, recordsIn(scene.host, store)));
+          storages.set(declared, storage);
+        } catch (error) {
+          errors.set(declared, error);
+        }
       const readers = new Map<string | undefined, (declared: Declared, item: Item) => Observed>();
-      for (const [store, some] of groupedBy(all, (declared) => storages.get(declared)?.store)) {
-        const within = store === undefined ? scene : sceneOf(scene, store, recordsIn(scene.host, store));
-        readers.set(store, await kind.observer(within, some));
-      }
+      for (const [store, some] of groupedBy(
+        [...storages.keys()],
+        (declared) => storages.get(declared)?.store,
+      ))
+        readers.set(store, await kind.observer(scenes.get(store) ?? scene, some));
       return (declared, item) => {
-        const { point, store, isOwn } = storages.get(declared) ?? locate(declared.path);
+        const storage = storages.get(declared);
+        if (storage === undefined) throw errors.get(declared);
+        const { point, store, isOwn } = storage;
         const found = readers.get(store)?.(declared, store === undefined ? item : withoutCover(item));
         return { point, store, isOwn, found: found as Observed };
       };

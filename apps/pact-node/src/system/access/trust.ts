@@ -1,0 +1,50 @@
+/** Decides from owners and modes which users can redirect a path. Root and the user that runs this program are trusted. */
+import type { Stats } from 'node:fs';
+
+/** The untrusted users that can change something: none, one with this UID, or several. */
+export type Controller = undefined | number | 'several';
+
+const [OWN_UID, OWN_GID] = [process.getuid?.() ?? 0, process.getgid?.() ?? 0];
+const [STICKY, GROUP_WRITE, OTHERS_WRITE] = [0o1000, 0o020, 0o002];
+/** NFS shows these owners for a squashed root, and for names that it cannot map. */
+const ANONYMOUS_UIDS = [99, 65_534, 2 ** 32 - 2];
+
+export const isTrusted = ({ uid }: Stats): boolean => uid === 0 || uid === OWN_UID;
+
+const ownerOf = (stat: Stats): Controller => (isTrusted(stat) ? undefined : stat.uid);
+
+export const combined = (a: Controller, b: Controller): Controller =>
+  a === undefined || a === b ? b : b === undefined ? a : 'several';
+
+/** Returns true if a user can add entries to the directory. A POSIX ACL that allows this shows as the group's permission. */
+export const isShared = (directory: Stats): boolean =>
+  !isTrusted(directory) || (directory.mode & (GROUP_WRITE | OTHERS_WRITE)) !== 0;
+
+/** Returns the users that could have put this entry into a shared directory. */
+export function controllerOf(directory: Stats, entry: Stats): Controller {
+  const { mode, uid, gid } = directory;
+  // With the umask 002, most directories are writable for a group that has only their owner.
+  const hasOwnGroup = gid === uid || gid === OWN_GID;
+  const isOpen = (mode & OTHERS_WRITE) !== 0 || ((mode & GROUP_WRITE) !== 0 && !hasOwnGroup);
+  return isOpen && (mode & STICKY) === 0 ? 'several' : combined(ownerOf(directory), ownerOf(entry));
+}
+
+/** Returns true if the user can certainly pass through the directory. Groups are not looked up. */
+export const canEnter = (user: Controller, directory: Stats): boolean =>
+  directory.uid === user || (directory.mode & 0o011) === 0o011;
+
+/** Returns true if the owner of `parent` cannot enter `directory`, but can rename it to a declared name. */
+export const isClosedToOwnerOf = (parent: Stats, directory: Stats): boolean =>
+  !isTrusted(parent) &&
+  !ANONYMOUS_UIDS.includes(parent.uid) &&
+  directory.dev === parent.dev &&
+  directory.uid !== parent.uid &&
+  (directory.mode & 0o011) === 0;
+
+/** Returns true if an entry of a shared directory can be a hard link to another user's file. */
+export const isForeignHardLink = (directory: Stats, entry: Stats): boolean =>
+  !entry.isDirectory() && entry.nlink > 1 && (isTrusted(entry) || entry.uid !== directory.uid);
+
+/** The kernel reuses inode numbers, so this also compares the owner and the type. */
+export const isSameFile = (a: Stats, b: Stats): boolean =>
+  a.dev === b.dev && a.ino === b.ino && a.uid === b.uid && a.mode >> 12 === b.mode >> 12;
