@@ -2,6 +2,10 @@
 # The commands in `user-data`. `pnpm generate` copies each section to gen/cloud-init.ts, without comments and empty lines.
 # All but the last one form a `bootcmd`, which runs on every boot and before packages are installed.
 
+## USER_LINK
+# Succeeds, and prints a warning, if an absolute path leads through a link that a user owns. Units have this line too, in single quotes.
+user_link() { up=$1; while [ -n "$up" ] && { [ ! -L "$up" ] || [ "$(stat -c %u "$up")" = 0 ]; }; do up=${up%/*}; done; [ -n "$up" ] && echo "skipping $1, because a user owns the link $up" >&2; }
+
 ## UNPACK
 # The boot has already planned to mount what the last configuration had. Without its file, the unit is no longer loaded.
 mounts=$(sed -En 's#^/etc/systemd/system/([^/]*\.(mount|automount|swap))$#\1#p' /etc/pact/generated* 2>/dev/null || true)
@@ -15,9 +19,8 @@ END
 }
 # tar follows a link that a user has left on the disk, so the paths below such a link are skipped. No user runs this early in a boot.
 archive -t --quoting-style=literal | sed -n 's#/[^/]*$##p' | sort -u | while IFS= read -r folder; do
-  ! namei -l "/$folder" 2>/dev/null | grep '^l' | grep -qv '^[^ ]* root ' || printf '%s\n' "$folder"
+  ! user_link "/$folder" || printf '%s\n' "$folder"
 done >"$skipped"
-sed 's#.*#pact: skipping /&, because the way there has a symbolic link of a user#' "$skipped" >&2
 archive -x -v --anchored --no-wildcards -X "$skipped" -C / >"$unpacked"
 # tar gives a new file the SELinux label of its folder, and a new folder can need another one.
 [ ! -e /sys/fs/selinux/enforce ] || while IFS= read -r path; do
@@ -27,8 +30,7 @@ rm -f "$unpacked" "$skipped"
 
 ## DELETE_ABSENT
 # pact-absent.service has this line too, in single quotes. `read` removes spaces at the end, so each path gets a dot until then.
-# A user's link on the way is printed instead of followed.
-sed -n "s/^absent - //p" /etc/pact/actions* 2>/dev/null | sed "s/$/./" | while read -r path; do namei -l "${path%/*}/" | grep "^l" | grep -v "^[^ ]* root " || rm -f "${path%.}" || true; done
+sed -n "s/^absent - //p" /etc/pact/actions* 2>/dev/null | sed "s/$/./" | while read -r path; do user_link "${path%/*}" || rm -f "${path%.}" || true; done
 
 ## APPLY_NETWORK
 # The network is up already, because the configuration came through it. Some versions never ask for `network-config`.

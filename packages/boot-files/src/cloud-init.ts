@@ -1,5 +1,5 @@
 import { base64Lines } from './archive/base64.ts';
-import { AFTER_PACKAGES, APPLY, APPLY_NETWORK, DELETE_ABSENT, UNPACK } from './gen/cloud-init.ts';
+import { AFTER_PACKAGES, APPLY, APPLY_NETWORK, DELETE_ABSENT, UNPACK, USER_LINK } from './gen/cloud-init.ts';
 import { ANY_VERSION } from './kinds/packages.ts';
 import { networkOf } from './network/links.ts';
 import { networkConfig } from './network/netplan.ts';
@@ -34,7 +34,7 @@ export function cloudInit({ nodeId, packages, network }: CloudInitInput): CloudI
   const user = {
     // The archive contains it. cloud-init would replace a declared name, and cut a long one at its first dot.
     preserve_hostname: true,
-    bootcmd: [script([UNPACK, DELETE_ABSENT, ...apply])],
+    bootcmd: [script([USER_LINK, UNPACK, DELETE_ABSENT, ...apply])],
     ...(packages.size === 0
       ? {}
       : {

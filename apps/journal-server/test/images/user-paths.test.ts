@@ -177,7 +177,7 @@ it("a boot with cloud-init skips the paths below a user's link", async () => {
   expect(inside(image(), unpacking)).toContain('skipping /home/bob/tool');
   const [, owners = ''] =
     /-c '(.*)'$/mu.exec(image().read('/etc/systemd/system/pact-owners.service') ?? '') ?? [];
-  expect(inside(image(), owners.replaceAll(/([$%])\1/gu, '$1'))).toContain('tool -> /srv/private/tool');
+  expect(inside(image(), owners.replaceAll(/([$%])\1/gu, '$1'))).toContain('skipping /home/bob/tool/mode');
   expect([outside(), image().read('/etc/motd')]).toEqual([before, name()]);
 });
 

@@ -1,7 +1,7 @@
 /** What an archive cannot express: absent files, which links, directories and secrets are declared, and the units that follow a file. */
 import { linkTo, textFile, type SystemFile } from '../system-file.ts';
 import { UNIT_FOLDER } from './services.ts';
-import { DELETE_ABSENT } from '../gen/cloud-init.ts';
+import { DELETE_ABSENT, USER_LINK } from '../gen/cloud-init.ts';
 
 /** Each part of an archive has such a list. Its lines are `VERB UNIT PATH`, with `-` if the verb has no unit. */
 export const ACTIONS_PATH = '/etc/pact/actions';
@@ -23,7 +23,7 @@ const ABSENT_SERVICE: readonly SystemFile[] = [
     'Before=sysinit.target systemd-sysctl.service systemd-sysusers.service systemd-tmpfiles-setup.service',
     '[Service]',
     'Type=oneshot',
-    `ExecStart=/bin/sh -c '${DELETE_ABSENT.replaceAll('$', '$$$$').replaceAll('%', '%%')}'`,
+    `ExecStart=/bin/sh -c '${[USER_LINK, DELETE_ABSENT].join('; ').replaceAll('$', '$$$$').replaceAll('%', '%%')}'`,
   ]),
   linkTo(`../${NAME}`, `${UNIT_FOLDER}/sysinit.target.wants/${NAME}`),
 ];

@@ -1,14 +1,14 @@
+import { USER_LINK } from '../gen/cloud-init.ts';
 import { linkTo, textFile } from '../system-file.ts';
 import type { SystemFile } from '../system-file.ts';
 import { UNIT_FOLDER } from './services.ts';
 
 /**
  * Sets owners that are names. systemd-tmpfiles cannot do that in a directory that belongs to another user, such as
- * `/etc/munge`. `read` removes spaces at the end of a line, so each path gets a dot until then. A user's link on the way is printed
- * instead of followed.
+ * `/etc/munge`. `read` removes spaces at the end of a line, so each path gets a dot until then.
  */
 const SCRIPT =
-  'sed -n "/^[0-7]/s/$/./p" /etc/pact/owners* | while read -r mode owner path; do path=${path%.}; namei -l "$path" | grep "^l" | grep -v "^[^ ]* root " || { chown -h "$owner" "$path" && chmod "$mode" "$path"; }; done';
+  'sed -n "/^[0-7]/s/$/./p" /etc/pact/owners* | while read -r mode owner path; do path=${path%.}; user_link "$path" || { chown -h "$owner" "$path" && chmod "$mode" "$path"; }; done';
 
 function service(name: string, target: string, order: readonly string[]): readonly SystemFile[] {
   return [
@@ -18,7 +18,7 @@ function service(name: string, target: string, order: readonly string[]): readon
       ...order,
       '[Service]',
       'Type=oneshot',
-      `ExecStart=/bin/sh -c '${SCRIPT.replaceAll('$', '$$$$').replaceAll('%', '%%')}'`,
+      `ExecStart=/bin/sh -c '${[USER_LINK, SCRIPT].join('; ').replaceAll('$', '$$$$').replaceAll('%', '%%')}'`,
     ]),
     linkTo(`../${name}`, `${UNIT_FOLDER}/${target}.wants/${name}`),
   ];
