@@ -3,8 +3,9 @@ import { execFileSync } from 'node:child_process';
 import { beforeEach, expect, it } from 'vitest';
 import { declaring } from '../node/declaring.ts';
 import { inside, installDebian } from './debian.ts';
+import { asFromEarlierRelease } from './earlier-release.ts';
 
-const { applies, attempt, commit, ends, image, name, pact } = declaring();
+const { applies, attempt, commit, ends, image, name, pact } = declaring(35);
 const on = (script: string) => inside(image(), script);
 const accounts = () => on('cd /etc; sort passwd group gshadow subuid; cut -d: -f1,2,8 shadow | sort');
 const sysusers = (content: string, template = false) => ({
@@ -305,6 +306,35 @@ it('unset restores the memberships that the node had', async () => {
   await unset('users', 'dave');
   await unset('unix_groups', 'adm');
   expect(accounts()).toBe(before);
+});
+
+it.each(['--to', '--change'])('a rollback %s in waves keeps a former membership', async (flag) => {
+  const scope = `--vcluster=${name()}`;
+  on('useradd --groups sudo kim');
+  await applies({ users: { kim: {} } });
+  image().watch();
+  const entry = Number(
+    /committed (\d+)/u.exec(await pact('set', 'users', 'kim', '--groups=sudo,audio', scope, '--wait'))?.[1],
+  );
+  expect(on('id -Gn kim')).toBe('kim sudo audio');
+  const target = flag === '--to' ? [String(entry - 1), scope] : [String(entry)];
+  await pact('rollback', flag, ...target, '-m', 'a mistake', '--rollout=1', '--healthy-for=1s', '--wait');
+  expect(on('id -Gn kim')).toBe('kim sudo');
+});
+
+it('an upgrade reports the password aging of a user until a commit changes that user', async () => {
+  on('sed -i "s/^PASS_MAX_DAYS.*/PASS_MAX_DAYS 60/" /etc/login.defs');
+  const days = () => on('grep guest /etc/shadow | cut -d: -f5');
+  await applies({ users: { guest: {} } });
+  asFromEarlierRelease(image(), /^(?:shadow-|aging )/u);
+  on('chage --maxdays 60 guest');
+  await applies({ files: { '/etc/motd': { content: 'unrelated' } } });
+  expect(await ends('diff', 1)).toContain('another password aging; unchanged by the upgrade');
+  expect(days()).toBe('60');
+  const undo = await applies({ users: { guest: { shell: '/bin/dash' } } });
+  expect(days()).toBe('');
+  await undo();
+  expect(days()).toBe('60');
 });
 
 it('a node that has missed the end of a rollout takes a later drop for no undo', async () => {

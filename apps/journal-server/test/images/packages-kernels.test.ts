@@ -1,12 +1,14 @@
 /** Declared kernels, with real package managers and the real grub-editenv. A file stands for the running kernel, and a script for grubby. */
-import { readdirSync, rmSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { beforeEach, describe, expect, it, vi } from 'vitest';
 import type { TestPackage } from '../../../../tests/support/packages.ts';
 import { declaring } from '../node/declaring.ts';
 import { inside, installDebian } from './debian.ts';
+import { asFromEarlierRelease } from './earlier-release.ts';
 import { isOutsideCi, itOutsideCi, MANAGERS, managing, withZypperAndGrub } from './managers.ts';
 
-const { applies, commit, ends, image, name, pact } = declaring(6);
+const { applies, commit, ends, image, name, pact } = declaring(12);
 const release = (number: number) => `6.1.${String(number)}-hpc`;
 
 /** The packages as Debian, RHEL and SLES divide them. The last one is declared. */
@@ -113,6 +115,46 @@ describe.each(MANAGERS.filter((each) => each !== 'apt' || isOutsideCi))(
           '1',
           manager === 'dnf' ? `/boot/vmlinuz-${release(1)}` : 'saved_entry=',
         ]);
+      },
+    );
+
+    itWith('zypper')(
+      'a boot without a disk only reports another kernel, because it can be an upgrade',
+      async () => {
+        const state = image().at('/etc/pact/state');
+        await commit(declared(1));
+        image().put(`/boot/vmlinuz-${release(2)}`, '');
+        setMenu(2, 1);
+        const before = choice();
+        mkdirSync(state, { recursive: true });
+        execFileSync('mount', ['-t', 'tmpfs', '-o', 'mode=700', 'tmpfs', state]);
+        try {
+          await ends('boot', 0);
+          expect(await ends('apply', 0)).toContain(`the boot loader starts the kernel ${release(2)}`);
+          expect(choice()).toBe(before);
+        } finally {
+          execFileSync('umount', [state]);
+        }
+      },
+    );
+
+    itWith('zypper')(
+      'an upgrade only reports another kernel, until a commit names the declared one',
+      async () => {
+        await applies(declared(1));
+        asFromEarlierRelease(image(), /^kernel/u);
+        image().put(`/boot/vmlinuz-${release(2)}`, '');
+        setMenu(2, 1);
+        running(2);
+        const before = choice();
+        await ends('apply', 0);
+        await applies({ files: { '/etc/motd': { content: 'unrelated' } } });
+        expect(await ends('diff', 1)).toContain(`starts the kernel ${release(2)}; unchanged by the upgrade`);
+        expect(choice()).toBe(before);
+
+        await commit(declared(1));
+        await needsReboot();
+        expect(choice()).toContain(release(1));
       },
     );
 

@@ -26,6 +26,7 @@ import { observe, type ItemFinding } from './observe.ts';
 import type { RunOutcome } from './outcome.ts';
 import { plan, type PlannedStep } from './plan.ts';
 import { runSystemJobs } from './system-jobs.ts';
+import { deferredDifferences, isFrozen, updateDeferrals, withoutDeferred } from './upgrade.ts';
 import { outcomeOf } from './verdict.ts';
 import { beforeSteps, withSigns } from './vital-signs.ts';
 
@@ -77,7 +78,8 @@ class Run {
     const omitted = new Set(leftOutOf(bundle).map(({ name }) => name));
     const ended: BundleItem[] = [];
     state.records.forEach(({ line, coveredBy }, id) => {
-      if (!this.#declaredIds.has(id) && coveredBy === undefined) ended.push(parseItem(line));
+      if (!this.#declaredIds.has(id) && coveredBy === undefined && !isFrozen(scene, id))
+        ended.push(parseItem(line));
     });
     // A partial bundle lacks the secrets, which must stay.
     this.#ended = bundle.header.isPartial
@@ -360,12 +362,14 @@ export async function converge(host: Host, declared: Bundle, options: ConvergeOp
     askJournal: options.askJournal,
   };
   const recall = async (): Promise<boolean> => canWrite && recallRecords({ ...scene, bundle: declared });
+  await updateDeferrals({ ...scene, bundle: declared }, canWrite);
   await recall();
   // A service must not load a derived file that the run has outdated.
   for (let round = 1; ; round += 1) {
     const derived = await derive({ ...scene, bundle: declared });
     const late = await deriveFromResult({ ...scene, bundle: derived });
-    const bundle = arrange({ ...scene, bundle: withDerived(derived, late) });
+    const whole = { ...scene, bundle: withDerived(derived, late) };
+    const bundle = arrange({ ...scene, bundle: withoutDeferred(whole) });
     const answers: boolean[] = [];
     const askAgain = async (): Promise<boolean> => {
       answers.push(
@@ -385,10 +389,15 @@ export async function converge(host: Host, declared: Bundle, options: ConvergeOp
     const hasLacked = lacked > 0 && leftOutOf(await derive({ ...scene, bundle: declared })).length < lacked;
     const hasMore = round === 1 && ((await recall()) || hasUncovered || hasLacked);
     if (canWrite && (isOutdated || hasMore)) continue;
-    return withSigns({ host, bundle }, outcome, {
-      canWrite,
-      undoes: options.undoes,
-      accepts: options.accepts ?? [],
-    });
+    const differences = [...outcome.differences, ...(await deferredDifferences(whole))];
+    return withSigns(
+      { host, bundle },
+      { ...outcome, differences },
+      {
+        canWrite,
+        undoes: options.undoes,
+        accepts: options.accepts ?? [],
+      },
+    );
   }
 }

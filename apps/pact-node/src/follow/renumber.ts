@@ -69,5 +69,6 @@ export function renumberEntries(host: Host, sequence: number, presentRollout: nu
     harmedBy: record.harmedBy && lowerOrigin(record.harmedBy),
     earlier: record.earlier?.map((version) => ({ ...version, replacedAt: lower(version.replacedAt) })),
   }));
+  state.deferrals &&= mapValues(state.deferrals, (each) => ({ ...each, since: lower(each.since) }));
   saveRecords(host, { ...state, withoutStoresUntil: lower(state.withoutStoresUntil) });
 }

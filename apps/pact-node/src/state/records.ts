@@ -80,6 +80,19 @@ export const isCommand = ({ verb }: Job): boolean => verb === 'run' || verb === 
 /** It concerns no single unit. */
 export const isSystemJob = ({ verb }: Job): boolean => verb === 'system' || verb === 'sysctl';
 
+/** A derived item that an upgrade of this program must not apply. See apply/upgrade.ts. */
+interface Deferral {
+  /** A digest of the declaration that the earlier version applied. */
+  readonly source: string;
+  /** The newest entry at the time of the upgrade. */
+  readonly since: number;
+  /** False while a later commit of the declaration is in effect. */
+  readonly isActive: boolean;
+}
+
+export const isDeferred = ({ deferrals }: NodeRecords, id: string): boolean =>
+  deferrals?.[id]?.isActive === true;
+
 export interface NodeRecords {
   /** By the IDs of the items, in the order of their arrival. */
   readonly records: Map<string, ItemRecord>;
@@ -90,6 +103,8 @@ export interface NodeRecords {
   readonly folders: Set<string>;
   /** The records that began up to this entry are from a program that knows no stores. */
   withoutStoresUntil: number;
+  /** By the IDs of the items. Undefined if an earlier version has written the records. */
+  deferrals?: Record<string, Deferral> | undefined;
 }
 
 interface StoredRecords {
@@ -99,6 +114,7 @@ interface StoredRecords {
   readonly jobs: readonly [string, Job][];
   readonly folders: readonly string[];
   readonly withoutStoresUntil: number;
+  readonly deferrals: NodeRecords['deferrals'];
 }
 
 const recordsOf = (stored: Partial<StoredRecords>): NodeRecords => ({
@@ -106,6 +122,7 @@ const recordsOf = (stored: Partial<StoredRecords>): NodeRecords => ({
   originals: new Map(stored.originals),
   jobs: new Map(stored.jobs),
   folders: new Set(stored.folders),
+  deferrals: stored.deferrals,
   withoutStoresUntil:
     stored.withoutStoresUntil ??
     (stored.records ?? []).reduce((newest, [, { began }]) => Math.max(newest, began), -1),
@@ -162,7 +179,7 @@ export function loadRecords({ state, clock }: Host, canWrite: boolean): NodeReco
 /** The records are durable when this returns. */
 export function saveRecords(
   { state }: Host,
-  { records, originals, jobs, folders, withoutStoresUntil }: NodeRecords,
+  { records, originals, jobs, folders, withoutStoresUntil, deferrals }: NodeRecords,
 ): void {
   const has = (isWanted: (subject: string) => boolean): boolean => [...originals.keys()].some(isWanted);
   const stored: StoredRecords = {
@@ -176,6 +193,7 @@ export function saveRecords(
     jobs: [...jobs],
     folders: [...folders],
     withoutStoresUntil,
+    deferrals,
   };
   writeDurably(`${state}/records.json`, JSON.stringify(stored));
   // The dracut module of every version looks for such a name.

@@ -63,11 +63,11 @@ const withKernelParts = (versions: PackageWishes): PackageWishes =>
 export const dnf: PackageManager = {
   ...rpm,
 
-  pins: (_, versions) => [
+  pins: (_, versions, locksKernelParts) => [
     derivedFile(
       '',
       '/etc/dnf/plugins/versionlock.list',
-      [...withKernelParts(versions)].flatMap((wish) => specsOf(...wish)),
+      [...(locksKernelParts ? withKernelParts(versions) : versions)].flatMap((wish) => specsOf(...wish)),
       true,
     ),
   ],

@@ -3,6 +3,7 @@ import {
   field,
   itemFormat,
   PACKAGE,
+  parseItem,
   type BundleItem,
   type ItemOf,
 } from '@pact-journal/boot-files/internal/protocol';
@@ -12,6 +13,7 @@ import { derivedItem } from '../../bundle/derived.ts';
 import type { Scene } from '../../scene.ts';
 import type { Host } from '../../system/host.ts';
 import { LATER, NEEDS_REBOOT, NotApplied, STAGES, unless, type ItemKind } from '../kind.ts';
+import { NOTE } from '../reports.ts';
 import { readBootLoader, type BootLoader } from './boot-loader.ts';
 import type { PastTransaction, VersionChange } from './history.ts';
 import {
@@ -28,7 +30,7 @@ import { managerOf } from './managers.ts';
 import { historyOf, saveHistory } from './transaction.ts';
 
 /** `wishes`: `NAME=VERSION` for each declared kernel. Any of them may boot. */
-const KERNEL = itemFormat('kernel', { wishes: field.words });
+export const KERNEL = itemFormat('kernel', { wishes: field.words });
 
 interface Kernels {
   /** Releases, as in `uname -r`. The newest comes first. */
@@ -49,6 +51,31 @@ export function kernelItems(pinned: readonly ItemOf<typeof PACKAGE>[]): readonly
   const kernels = pinned.filter(({ packageName }) => isKernel(packageName));
   const wishes = kernels.map(({ packageName, version }) => `${withoutArchitecture(packageName)}=${version}`);
   return kernels.slice(-1).map(({ name }) => derivedItem(KERNEL, name, 'kernel', { wishes }));
+}
+
+const kernelPins = ({ bundle }: Scene): readonly ItemOf<typeof PACKAGE>[] =>
+  PACKAGE.all(bundle.items).filter(({ packageName, role }) => role === 'version' && isKernel(packageName));
+
+/** Returns false if the records show that a declared kernel version is new. Records from a release without packages cannot show that. */
+export function hasOldKernelPins(scene: Scene): boolean {
+  const { records } = scene.state;
+  return (
+    kernelPins(scene).every(({ id, line }) => records.get(id)?.line === line) ||
+    ![...records.values()].some(({ line }) => NOTE.read(parseItem(line))?.topic === 'packages')
+  );
+}
+
+/** Asks the journal whether a commit after the entry `since` has set a declared kernel. Returns `wasNamed` if no member can tell. */
+export async function isKernelNamedAfter(scene: Scene, since: number, wasNamed: boolean): Promise<boolean> {
+  const { node, sequence } = scene.bundle.header;
+  if (sequence <= since) return false;
+  // Older members answer no to both questions, so only a yes may change the decision.
+  const type = `package-${wasNamed ? 'kept' : 'set'} ${String(since)} ${String(sequence)}`;
+  for (const pin of kernelPins(scene)) {
+    const isYes = (await scene.askJournal?.({ ...pin, type }, [node]).catch(() => false)) === true;
+    if (isYes !== wasNamed) return true;
+  }
+  return false;
 }
 
 const hasBrought = ([name, from, to]: VersionChange, other: string, version: string): boolean =>
@@ -135,24 +162,21 @@ export const kernelKind: ItemKind<
   endsInStage: true,
   declare: ({ wishes }) => ({ wishes: new Map(wishes.map((wish) => wish.split('=') as [string, string])) }),
   async observer(scene) {
-    const { host, bundle } = scene;
+    const { host } = scene;
+    // A version can still be declared when the item ends, because an upgrade has deferred it.
+    const pins = new Map(kernelPins(scene).map((pin) => [withoutArchitecture(pin.packageName), pin.version]));
     const installed = await managerOf(host).installed(host);
     const [kernels, loader] = [await kernelsOn(host, managerOf(host), installed), await readBootLoader(host)];
     const changes = historyOf(host).flatMap(changesIn);
     const releases = (isWanted: (kernel: InstalledKernel) => boolean): readonly string[] =>
       kernels.filter(isWanted).map(({ release }) => release);
-    return ({ wishes }, { id }) => ({
+    return ({ wishes }) => ({
       all: releases(() => true),
       wanted: releases(({ name, version }) => isAmong(wishes.get(name) ?? NOT_INSTALLED, version)),
       own: releases(({ name, version }) => changes.some((change) => hasBrought(change, name, version))),
       running: readText(`${host.root}/proc/sys/kernel/osrelease`)?.trim(),
       loader,
-      surplus: surplusOf(
-        scene,
-        bundle.items.some((each) => each.id === id) ? wishes : undefined,
-        kernels,
-        installed,
-      ),
+      surplus: surplusOf(scene, pins.size > 0 ? pins : undefined, kernels, installed),
     });
   },
   fields: {
@@ -195,3 +219,10 @@ export const kernelKind: ItemKind<
     if (isNew && isOther([boots, runs], observed.running)) throw new NotApplied(NEEDS_REBOOT);
   },
 };
+
+/** Returns true if a declared kernel is already installed, and the boot loader starts another one. */
+export async function bootsOtherKernel(scene: Scene, item: ItemOf<typeof KERNEL>): Promise<boolean> {
+  const declared = kernelKind.declare(item, scene);
+  const { wanted, loader } = (await kernelKind.observer(scene, [declared]))(declared, item);
+  return wanted.length > 0 && isOther(wanted, loader?.next);
+}

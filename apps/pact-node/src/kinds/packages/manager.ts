@@ -36,7 +36,7 @@ export type PackageWishes = ReadonlyMap<string, string>;
 export interface PackageManager {
   installed(host: Host): Promise<InstalledPackages>;
   /** Returns the files that keep these versions in a manual upgrade. */
-  pins(host: Host, versions: PackageWishes): readonly DerivedItem[];
+  pins(host: Host, versions: PackageWishes, locksKernelParts: boolean): readonly DerivedItem[];
   /** Downloads the lists of the repositories if they have changed. */
   refresh(host: Host): Promise<ProgramResult>;
   /** Returns all that a transaction would change, and a function that runs it and returns its errors. Throws if it is impossible. */

@@ -12,6 +12,7 @@ import type { Bundle } from '../../bundle/bundle.ts';
 import { derivedItem, withDerived } from '../../bundle/derived.ts';
 import { failedWith, say } from '../../messages.ts';
 import { cached, groupedBy, type Scene } from '../../scene.ts';
+import { isDeferred } from '../../state/records.ts';
 import { addJob } from '../../state/records.ts';
 import { failureOf } from '../../system/programs.ts';
 import { isDeclaredOff, isOwnUnit } from '../../units/memory.ts';
@@ -39,7 +40,8 @@ type PackageSight = Sight<
 >;
 
 /** A managed version is a second item, so that the former version returns when only the pin ends. */
-function withPackages({ host, bundle, state: { records } }: Scene): Bundle {
+function withPackages({ host, bundle, state }: Scene): Bundle {
+  const { records } = state;
   const { managesPackages, peers, sequence, rollout } = bundle.header;
   const packages = PACKAGE.all(bundle.items);
   // Only a member that sends packages names the peers.
@@ -82,12 +84,14 @@ function withPackages({ host, bundle, state: { records } }: Scene): Bundle {
     ];
   });
   const pinned = packages.filter(({ packageName }) => pins.has(packageName));
+  const kernels = kernelItems(pinned);
+  const locksKernelParts = !kernels.some(({ id }) => isDeferred(state, id));
   const rest = { ...bundle, items: bundle.items.filter(({ type }) => type !== PACKAGE.type) };
   return withDerived(rest, [
     note,
     ...items,
-    ...kernelItems(pinned),
-    ...(pins.size === 0 ? [] : managerOf(host).pins(host, pins)),
+    ...kernels,
+    ...(pins.size === 0 ? [] : managerOf(host).pins(host, pins, locksKernelParts)),
   ]);
 }
 
