@@ -83,7 +83,7 @@ it('the start names a missing field, and a later migration adds it at its own en
 it('a shared map refuses a value that JSON would lose, with its path', async () => {
   const group = new LocalGroup();
   onTestFinished(() => group.end());
-  const map = (await group.start(1, { members: await freeAddresses(1) })).map<unknown>('m');
+  const map = (await group.start(1, { members: await freeAddresses(1) })).map('m');
   const lossy: Record<string, unknown> = {
     'Map at value': new Map([[1, 2]]),
     'Set at value.tags': { tags: new Set() },
@@ -92,9 +92,9 @@ it('a shared map refuses a value that JSON would lose, with its path', async () 
     'inherited property at value.limit': Object.create({ limit: 2 }),
   };
   for (const [expected, value] of Object.entries(lossy)) {
-    await expect(map.set('k', value)).rejects.toThrow(expected);
-    await expect(map.transact([{ key: 'k', value }])).rejects.toThrow(expected);
+    await expect(map.set('k', value as never)).rejects.toThrow(expected);
+    await expect(map.transact([{ key: 'k', value: value as never }])).rejects.toThrow(expected);
   }
-  await map.set('k', { at: new Date(0), absent: undefined });
+  await map.set('k', { at: new Date(0), absent: undefined } as never);
   expect(await map.get('k')).toStrictEqual({ at: '1970-01-01T00:00:00.000Z' });
 });

@@ -211,12 +211,12 @@ describe('a simulated upgrade', () => {
 
   it.each([
     ['state.nextId is missing', {}],
-    ['state.nextId is missing', { migrate: () => undefined }],
+    ['state.nextId is missing', { migrate: (): void => undefined }],
     [
       'another result than the previous one',
-      { apply: () => 0, migrate: (state: State) => (state.nextId = 1) },
+      { apply: (): number => 0, migrate: (state: State): number => (state.nextId = 1) },
     ],
-    ['returns another result', { migrate: (state: State) => (state.nextId = Date.now()) }],
+    ['returns another result', { migrate: (state: State): number => (state.nextId = Date.now()) }],
   ])('fails with: %s', async (expected, options) => {
     await expect(simulate(options)).rejects.toThrow(expected);
   });
