@@ -164,7 +164,7 @@ it('pact-report --apply changes a home, but follows no link of its user', async 
 
 it("a boot with cloud-init skips the paths below a user's link", async () => {
   await commit({
-    files: { ...WITHOUT_AGENT, '/home/bob/tool/mode': { content: 'new', owner: 'nobody:nogroup' } },
+    files: { ...WITHOUT_AGENT, '/home/bob/tool/mode': { content: 'new', owner: 'daemon:daemon' } },
   });
   const userData = await asClient(`curl -sf "$@" https://$MEMBERS/boot/self/user-data`);
   const [script] = (JSON.parse(userData.replace(/^#.*/u, '')) as { bootcmd: [string] }).bootcmd;

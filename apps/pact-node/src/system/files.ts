@@ -265,7 +265,7 @@ export function makeDirectory(path: string, mode = 0o700): boolean {
   }
 }
 
-/** Creates a directory and its missing parents, for this program alone. */
+/** Creates a directory and its missing parents, which only this program can enter. */
 export function makePrivateFolder(path: string): void {
   if (realDirectory(path) !== undefined) return;
   makePrivateFolder(dirname(path));
