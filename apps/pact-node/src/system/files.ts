@@ -100,12 +100,17 @@ export function isReadableByAll({ root }: Host, path: string): boolean {
   return true;
 }
 
-/** Passes each piece of a file to `take`, until that returns false. A piece is valid only during the call. */
-export function readPieces(path: string, take: (piece: Buffer) => boolean): void {
+/** Returns true if the file has this content. It must have the same size. */
+export const hasContent = (path: string, content: Buffer): boolean =>
+  atEntry(path, (entry) =>
+    opened(entry, O_RDONLY, (calls, descriptor) => calls.continuesWith(descriptor, content)),
+  );
+
+/** Passes each piece of a file to `take`. A piece is valid only during the call. */
+export function readPieces(path: string, take: (piece: Buffer) => unknown): void {
   atEntry(path, (entry) =>
     opened(entry, O_RDONLY, (calls, descriptor) => {
-      let piece = calls.read(descriptor);
-      while (piece.length > 0 && take(piece)) piece = calls.read(descriptor);
+      for (let piece = calls.read(descriptor); piece.length > 0; piece = calls.read(descriptor)) take(piece);
     }),
   );
 }

@@ -6,6 +6,7 @@ import {
   bestEffort,
   changeAttributes,
   createFile,
+  hasContent,
   makeLink,
   removeFile,
   statOf,
@@ -22,7 +23,6 @@ import { copyOriginals, keepManualVersion, keepPath, restorePath, type PathOrigi
 import { setAttributes, unknownOwner } from './owners.ts';
 import {
   circumstancesOf,
-  hasContent,
   prepareFolder,
   removeEmptyFolders,
   removeTemporary,

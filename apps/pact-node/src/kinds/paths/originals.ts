@@ -136,12 +136,7 @@ export function keepManualVersion({ item, declared: { path }, scene }: PathSight
   const kept = `${host.state}/manual/${item.id}${isStore ? `-${String(present).slice(0, 12)}` : ''}`;
   makePrivateFolder(dirname(kept));
   removeFile(kept);
-  createFile(kept, (calls, descriptor) =>
-    readPieces(file, (piece) => {
-      calls.write(descriptor, piece);
-      return true;
-    }),
-  );
+  createFile(kept, (calls, descriptor) => readPieces(file, (piece) => calls.write(descriptor, piece)));
   if (isStore) for (const each of [kept, dirname(kept)]) syncPath(each);
   say(`${path} was changed by hand: that version is now ${kept}`);
 }

@@ -29,23 +29,11 @@ import { setAttributes, type OwnerIds } from './owners.ts';
 
 export const NOT_MOUNTED: Reason = { code: 'awaitsMount' };
 
-/** The file must have the size of the content. */
-export function hasContent(file: string, content: Buffer): boolean {
-  let equal = 0;
-  readPieces(
-    file,
-    (piece) =>
-      piece.compare(content, equal, Math.min(equal + piece.length, content.length)) === 0 &&
-      (equal += piece.length) < content.length,
-  );
-  return equal === content.length;
-}
-
 /** Returns the SHA-256 of a file or the target of a link, and undefined for anything else. */
 export function fingerprintOf(file: string): string | undefined {
   if (statOf(file)?.isFile() !== true) return targetOf(file);
   const sum = createHash('sha256');
-  readPieces(file, (piece) => sum.update(piece) === sum);
+  readPieces(file, (piece) => sum.update(piece));
   return sum.digest('hex');
 }
 

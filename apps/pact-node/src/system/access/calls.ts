@@ -20,6 +20,8 @@ export interface SystemCalls {
   close(descriptor: number): void;
   /** Returns the next bytes, and none at the end. The next call overwrites them. */
   read(descriptor: number): Buffer;
+  /** Returns true if the next bytes are these. */
+  continuesWith(descriptor: number, content: Uint8Array): boolean;
   write(descriptor: number, content: string | Uint8Array): void;
   truncate(descriptor: number): void;
   fsync(descriptor: number): void;
@@ -65,6 +67,19 @@ export function systemCalls(files: typeof fs): SystemCalls {
     open: (path, flags, mode) => files.openSync(path, flags, mode),
     close: (descriptor) => files.closeSync(descriptor),
     read: (descriptor) => chunk.subarray(0, files.readSync(descriptor, chunk, 0, chunk.length, null)),
+    continuesWith(descriptor, content) {
+      for (let at = 0; at < content.length;) {
+        const length = files.readSync(
+          descriptor,
+          chunk,
+          0,
+          Math.min(chunk.length, content.length - at),
+          null,
+        );
+        if (length === 0 || chunk.compare(content, at, (at += length), 0, length) !== 0) return false;
+      }
+      return true;
+    },
     write: (descriptor, content) => files.writeFileSync(descriptor, content),
     truncate: (descriptor) => files.ftruncateSync(descriptor),
     fsync: (descriptor) => files.fsyncSync(descriptor),

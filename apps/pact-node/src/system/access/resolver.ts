@@ -154,8 +154,13 @@ export class Resolver {
   /** Resolves an absolute path, except for its last component. */
   entry(path: string): ResolvedEntry | DeadEnd {
     const slash = lastSlashOf(path);
-    const directory = this.directory(path.slice(0, slash));
-    return 'code' in directory ? directory : this.#entryIn(directory, path.slice(slash + 1));
+    const above = path.slice(0, slash);
+    const directory = this.directory(above);
+    if ('code' in directory) return directory;
+    // Most paths are their own handle. Reusing the string saves building it again for each call.
+    if (directory.handle === above && !(this.#mounts.size > 0 && this.#mountAt(directory, path)))
+      return { directory, real: path, handle: path, remote: directory.remote, calls: directory.calls };
+    return this.#entryIn(directory, path.slice(slash + 1));
   }
 
   /** Like `entry`, but continues as long as the entry is a link. */
