@@ -1,7 +1,7 @@
 /** Packages with rpm and dnf 4. */
-import { writeFileSync } from 'node:fs';
 import { ANY_VERSION, NOT_INSTALLED } from '@pact-journal/boot-files/internal/translation';
 import { derivedFile } from '../../bundle/derived.ts';
+import { writeFile } from '../../system/files.ts';
 import type { Host } from '../../system/host.ts';
 import type { ProgramResult } from '../../system/programs.ts';
 import {
@@ -93,7 +93,7 @@ export const dnf: PackageManager = {
         : `install ${specsOf(name, version, architectureOf(name)).join(' ')}\n`,
     );
     const script = (): string => {
-      writeFileSync(file, `${lines.toSorted().join('')}run\n`);
+      writeFile(file, `${lines.toSorted().join('')}run\n`);
       return file;
     };
     const { stdout, output } = await ask(host, ['--verbose', '--assumeno', 'shell', script()]);

@@ -8,9 +8,9 @@ import {
   type ItemOf,
 } from '@pact-journal/boot-files/internal/protocol';
 import { ANY_VERSION, NOT_INSTALLED } from '@pact-journal/boot-files/internal/translation';
-import { readText } from '@pact-journal/host-capture/internal/readers';
 import { derivedItem } from '../../bundle/derived.ts';
 import type { Scene } from '../../scene.ts';
+import { readText } from '../../system/files.ts';
 import type { Host } from '../../system/host.ts';
 import { LATER, NEEDS_REBOOT, NotApplied, STAGES, unless, type ItemKind } from '../kind.ts';
 import { NOTE } from '../reports.ts';

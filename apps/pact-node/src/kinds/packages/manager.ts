@@ -1,9 +1,8 @@
 /** What apt, dnf and zypper have in common. */
-import { existsSync } from 'node:fs';
 import { NOT_INSTALLED } from '@pact-journal/boot-files/internal/translation';
-import { readText } from '@pact-journal/host-capture/internal/readers';
 import type { DerivedItem } from '../../bundle/derived.ts';
 import type { Scene } from '../../scene.ts';
+import { exists, readText } from '../../system/files.ts';
 import type { Host } from '../../system/host.ts';
 import type { ProgramResult } from '../../system/programs.ts';
 import { unless } from '../kind.ts';
@@ -173,6 +172,6 @@ export async function runToTheEnd(host: Host, command: readonly string[]): Promi
 
 /** Waits for the transaction of a killed run. */
 export async function awaitTransaction({ run, programs }: Host): Promise<void> {
-  if (existsSync(`${run}/packages.log`))
+  if (exists(`${run}/packages.log`))
     await programs.run('flock', [`${run}/packages.log`, 'true'], { timeoutMs: Infinity });
 }
