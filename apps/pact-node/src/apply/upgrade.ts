@@ -5,7 +5,6 @@
  * package. No plan, approval or wave has covered that effect. So the first run on the records of an earlier version defers those items:
  * the node reports them, and applies them only when a commit names their declaration. Reverting that commit defers them again.
  */
-import { statfsSync } from 'node:fs';
 import {
   digestOf,
   parseItem,
@@ -20,9 +19,11 @@ import { GROUP, MEMBER, SHADOW, USER } from '../kinds/accounts/items.ts';
 import { agingItems } from '../kinds/accounts/shadow.ts';
 import { LATER } from '../kinds/kind.ts';
 import { bootsOtherKernel, hasOldKernelPins, isKernelNamedAfter, KERNEL } from '../kinds/packages/kernels.ts';
+import { fileSystemAt, readFileSystems } from '../kinds/storage/file-systems.ts';
 import { messageOf, say } from '../messages.ts';
 import { cached, groupedBy, type Scene } from '../scene.ts';
 import { isDeferred, saveRecords } from '../state/records.ts';
+import { realDirectory } from '../system/files.ts';
 import { derive } from './derive.ts';
 import { observe } from './observe.ts';
 import type { Difference } from './outcome.ts';
@@ -78,15 +79,16 @@ async function findNewEffects(scene: Scene, declared: Bundle): Promise<readonly 
   ];
 }
 
-/** The magic numbers of tmpfs, ramfs and overlayfs. */
-const VOLATILE_FILE_SYSTEMS = [0x01021994, 0x858458f6, 0x794c7630];
+const VOLATILE_FILE_SYSTEMS = ['tmpfs', 'ramfs', 'rootfs', 'overlay'];
 
 /** A diskless node forgets its records, so each boot outside a rollout could be an upgrade. Its boot loader can outlast the boot. */
 const mayBeDisklessUpgrade = ({ host, bundle: { header } }: Scene): boolean =>
   (host.isBooting || host.isOffline) &&
   header.managesPackages &&
   header.rollout === undefined &&
-  VOLATILE_FILE_SYSTEMS.includes(statfsSync(host.state).type);
+  VOLATILE_FILE_SYSTEMS.includes(
+    fileSystemAt(readFileSystems(host), realDirectory(host.state) ?? host.state)?.type ?? '',
+  );
 
 async function findKernelSwitch(scene: Scene): Promise<readonly BundleItem[]> {
   const [item] = KERNEL.all(scene.bundle.items);
