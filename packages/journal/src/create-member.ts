@@ -13,6 +13,7 @@ import { ClientForms } from './rpc/client-forms.ts';
 import { LagGuard } from './rpc/lag-guard.ts';
 import { LeaderClient } from './rpc/leader-client.ts';
 import { LeaderHold } from './rpc/leader-hold.ts';
+import { watchDuplicate } from './member/duplicate.ts';
 import { ReadGate } from './rpc/read-gate.ts';
 import { RpcHost } from './rpc/rpc.ts';
 import { withoutPasswords } from './writes/mask.ts';
@@ -121,7 +122,12 @@ function createCalls(
   });
   const lag = new LagGuard(node);
   const parts = { access, lag, leaderClient, leaderHold: new LeaderHold({ ...base, node }) };
-  const readGate = new ReadGate({ raft: () => node.status(), entryCount: () => journal().entryCount, lag });
+  const readGate = new ReadGate({
+    raft: () => node.status(),
+    entryCount: () => journal().entryCount,
+    lag,
+    refusal: watchDuplicate(node),
+  });
   const rpc = new RpcHost({ ...base, ...parts, readGate, requestSizeBytesMax: maxMessageBytes });
   return { ...parts, rpc, forms: new ClientForms(base.plainMounts) };
 }

@@ -15,6 +15,7 @@ import { orAfter } from '@pact-journal/utilities/internal/timing';
 import { bootFeature } from './boots/boot-feature.ts';
 import { JournalGroup } from './cluster/group.ts';
 import { JournalClock } from './cluster/journal-clock.ts';
+import { watchDuplicate } from './member/duplicate.ts';
 import { createMember } from './create-member.ts';
 import { journalFeature } from './journal-feature.ts';
 import { SECOND_LEVEL } from './levels/feature-levels.ts';
@@ -175,6 +176,7 @@ function hostOf(options: JournalOptions, machine: JournalMachine, isStopping: ()
   const ignore = (): undefined => undefined;
   const warn = (fields: object, message: string): void =>
     onWarning(message, 'err' in fields ? fields.err : undefined);
+  const [removal, duplicate] = [watchRemoval(node), watchDuplicate(node)];
   const lacksKeys = new RpcError(
     status.FAILED_PRECONDITION,
     'this journal encrypts its secret files: use the server',
@@ -194,7 +196,7 @@ function hostOf(options: JournalOptions, machine: JournalMachine, isStopping: ()
     rebuildDelayMs: REBUILD_DELAY_MS,
     isStopping,
     // A member that was removed gets no more commits.
-    refusal: watchRemoval(node),
+    refusal: () => removal() ?? duplicate(),
     rendererFor: ignore,
     observer: ignore,
     onOverlay: (event) => {

@@ -59,8 +59,10 @@ export async function reportCluster(context: CliContext, journal: JournalClient)
   const alarms: AlarmStatus[] = answers.flatMap(({ status }) => status?.alarms ?? []);
   // A removed member is not in the list, but its alarms matter too.
   if (!first.members.some(({ id }) => id === first.node_id)) alarms.push(...first.alarms);
+  // Such a member can refuse all reads, and their retries would delay the alarm.
+  const isIsolated = first.leader_id === 0 && first.alarms.some(({ code }) => code === 'otherJournal');
   const [nodes, emergencies, listed, rollouts] = await Promise.all([
-    reportNodes(journal),
+    isIsolated ? undefined : reportNodes(journal),
     journal.emergencies(undefined, { deadlineMs: MEMBER_TIMEOUT_MS }).catch(() => []),
     journal.approvals(undefined, { deadlineMs: MEMBER_TIMEOUT_MS }).catch(() => []),
     first.leader_id === 0

@@ -3,6 +3,7 @@ import { status } from '@grpc/grpc-js';
 import { reads } from '@pact-journal/journal-proto/internal/formats';
 import { RpcError, type IncomingCall } from '@pact-journal/rpc-server';
 import type { LagGuard } from './lag-guard.ts';
+import { answersFromJournal } from './refusals.ts';
 
 export interface ReadGateOptions {
   readonly raft: () => {
@@ -12,6 +13,8 @@ export interface ReadGateOptions {
   };
   readonly entryCount: () => number;
   readonly lag: LagGuard;
+  /** Returns why this member must not answer a call from its journal, or undefined. */
+  readonly refusal: (call: IncomingCall) => string | undefined;
 }
 
 export class ReadGate {
@@ -25,6 +28,9 @@ export class ReadGate {
 
   /** Returns undefined if the call can be answered at once. Otherwise the promise can reject with `UNAVAILABLE`. */
   enter(call: IncomingCall): Promise<void> | undefined {
+    const refusal = this.#options.refusal(call);
+    if (refusal !== undefined && answersFromJournal(call.path))
+      throw new RpcError(status.UNAVAILABLE, `${refusal}: use another member`, { [reads.REFUSED_KEY]: '1' });
     const mode = call.header(reads.MODE_KEY);
     if (mode === undefined) return undefined;
     if (mode !== 'local' && mode !== 'linearizable')

@@ -3,6 +3,8 @@ import { connect } from 'node:http2';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
+import { JournalClient } from '@pact-journal/journal-client';
+import { localSocketPath } from '@pact-journal/utilities/internal/system';
 import { pino } from 'pino';
 import { expect, onTestFinished, test } from 'vitest';
 import { freePlaces, type NodePlace } from '../../../../../tests/launcher/flags.ts';
@@ -57,6 +59,11 @@ test('an emptied founder stops serving when its cluster returns, until it is rep
   const session = connect(`http://${one.grpc}`);
   const boot = await text(session.request({ ':path': '/boot/n1.tar' })).finally(() => session.close());
   expect(boot).toContain('a different journal');
+  const socket = { ...one, grpc: `unix:${localSocketPath(one.dataDir)}` };
+  expect(await on(socket, 'log')).toMatchObject({ code: 0 });
+  const client = new JournalClient({ endpoints: [one.grpc], deadlineMs: 2_000 });
+  onTestFinished(() => client.close());
+  await expect(client.emergencies()).rejects.toThrow('has stopped serving');
 
   await servers.get(one)?.stop();
   renameSync(one.dataDir, `${one.dataDir}.old`);
