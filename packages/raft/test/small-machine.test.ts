@@ -13,10 +13,10 @@ async function groupOf(count: number) {
     await Promise.all([...running.values()].map((member) => member.stop()));
     await group.end();
   });
-  const start = async (id: number, stateMachine: StateMachine<unknown>) => {
+  const start = async (id: number, stateMachine: StateMachine<unknown>, disk = id) => {
     await running.get(id)?.stop();
     const member = await startRaft({
-      ...{ id, members, stateMachine, directory: group.directoryOf(id) },
+      ...{ id, members, stateMachine, directory: group.directoryOf(disk) },
       onWarning: (text) => void group.warnings.push(text),
       nodeOptions: { tickIntervalMs: 30 },
     });
@@ -78,6 +78,22 @@ it('the start names a missing field, and a later migration adds it at its own en
   const machine = migrating(2);
   await start(1, machine);
   await expect.poll(() => machine.state.steps, PATIENT).toBe('2 at 1;');
+});
+
+it('a hidden tag in the initial state is reported, and the group starts', async () => {
+  const { start, warnings } = await groupOf(1);
+  const state = Object.defineProperty({}, Symbol('tag'), { value: 1 });
+  await start(1, createStateMachine({ state, apply: () => 0 }));
+  expect(warnings()).toContain('state[Symbol(tag)]');
+});
+
+it('an emptied member with a getter in its initial state rejoins its group', async () => {
+  const { start, warnings } = await groupOf(3);
+  await Promise.all([1, 2, 3].map((id) => start(id, counter())));
+  const state = Object.defineProperty({ total: 0 }, 'full', { get: () => false, enumerable: true });
+  const member = await start(3, createStateMachine({ state, apply: (own) => ++own.total }), 4);
+  expect(await member.propose('+')).toMatchObject({ result: 1 });
+  expect(warnings()).toContain('state.full');
 });
 
 it('a shared map refuses a value that JSON would lose, with its path', async () => {

@@ -39,6 +39,7 @@ describe('a result', () => {
   type Ticket = { number: number };
   class Reply {
     readonly ticket: Ticket;
+    readonly is_private = false;
     constructor(ticket: Ticket) {
       this.ticket = ticket;
     }
@@ -56,6 +57,17 @@ describe('a result', () => {
       apply: (ticket) => ((ticket.number += 1), wrap(ticket)),
     });
     expect(machine.apply(entries('a', 'b'))).toStrictEqual([wrap({ number: 1 }), wrap({ number: 2 })]);
+  });
+
+  it('keeps an inherited getter', () => {
+    const defaults = {
+      number: 0,
+      get double() {
+        return 2 * this.number;
+      },
+    };
+    const apply = () => Object.assign(Object.create(defaults) as typeof defaults, { number: 2 });
+    expect(createStateMachine({ state: {}, apply }).apply(entries('a'))[0]?.double).toBe(4);
   });
 
   it('cannot change the state', () => {

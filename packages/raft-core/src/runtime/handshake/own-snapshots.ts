@@ -7,6 +7,7 @@ import { RaftError } from '../errors.ts';
 import type { SnapshotMeta, StoredSnapshot } from '../interfaces.ts';
 import type { NodeParts } from '../node-parts.ts';
 import { isTemporary } from '../refusal.ts';
+import { UnstorableError } from '../small-machine/object-graph.ts';
 import { bootstrapMeta, FOUNDING } from '../storage/recovery.ts';
 import { foundingMark, replacingGroup } from './hello.ts';
 
@@ -102,7 +103,8 @@ function save<Result>(
 ): void {
   loop.appendWorker.enqueueJob(async () => {
     const stored = await loop.snapshotter.saveAs(meta).catch((error: unknown) => {
-      if (!isTemporary(error)) throw error;
+      // No command can remove an unstorable value before this snapshot exists, so a retry would not help.
+      if (!isTemporary(error) || error instanceof UnstorableError) throw error;
       return undefined;
     });
     loop.call(() => onEnd(stored));

@@ -2,10 +2,10 @@
 import { BINARY_KINDS, binaryOf, bytesOf, classOf, isObject, kindOf, prototypeOf } from './value-kinds.ts';
 
 /** Matches the source of a class with private fields, also after a compiler has replaced them. */
-const PRIVATE_FIELDS = /\.#|_(?:class)?private|\.get\(this\)/iu;
+const PRIVATE_FIELDS = /\.#|\b_+private|_class_?private|\.get\(this\)/iu;
 const ITERATORS = new Set(['Array Iterator', 'Map Iterator', 'Set Iterator']);
 
-/** Returns a writable copy of an initial state. */
+/** Returns a writable copy of an initial state, without the hidden tags and methods that some parsers attach to their results. */
 export const copyState = <Value>(state: Value): Value => deepCopy(state, false);
 
 /**
@@ -17,6 +17,8 @@ export const copyResult = <Value>(result: Value): Value =>
 
 function deepCopy<Value>(root: Value, isResult: boolean): Value {
   const copies = new Map<object, object>();
+  // An inherited getter must run on the object that inherits it.
+  const prototypes = new Set<object>();
   const copy = (value: unknown): unknown => {
     if (!isObject(value)) return value;
     if (copies.has(value)) return copies.get(value);
@@ -34,7 +36,8 @@ function deepCopy<Value>(root: Value, isResult: boolean): Value {
     else if (target instanceof Set) for (const value of source as Set<unknown>) target.add(copy(value));
     for (const key of ArrayBuffer.isView(source) ? [] : Reflect.ownKeys(source)) {
       if (key === 'length' && Array.isArray(source)) continue;
-      const property = propertyOf(source, key, isResult);
+      const property = propertyOf(source, key, isResult && !prototypes.has(source));
+      if (!isResult && isHiddenHelper(key, property)) continue;
       if ('value' in property) Object.assign(property, { value: copy(property.value), writable: true });
       if (property.writable === true && property.enumerable === true && !(key in target))
         (target as Record<PropertyKey, unknown>)[key] = property.value;
@@ -43,9 +46,15 @@ function deepCopy<Value>(root: Value, isResult: boolean): Value {
     const prototype = prototypeOf(source);
     if (prototype === prototypeOf(target)) continue;
     const isData = prototype !== null && classOf(prototype) === undefined;
+    if (isData) prototypes.add(prototype);
     Object.setPrototypeOf(target, isData ? (copy(prototype) as object) : prototype);
   }
   return result;
+}
+
+function isHiddenHelper(key: PropertyKey, property: PropertyDescriptor): boolean {
+  const isUniqueSymbol = typeof key === 'symbol' && Symbol.keyFor(key) === undefined;
+  return property.enumerable !== true && (isUniqueSymbol || typeof property.value === 'function');
 }
 
 function propertyOf(source: object, key: PropertyKey, evaluates: boolean): PropertyDescriptor {

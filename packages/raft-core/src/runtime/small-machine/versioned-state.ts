@@ -37,7 +37,7 @@ export class VersionedState<State extends object> {
     try {
       graph.addDetails();
     } catch (error) {
-      // Earlier releases accepted this state, so an existing group must start. A new one fails at its first snapshot.
+      // Earlier releases accepted this state, so an existing group must start. A new one fails if the copy still has the value.
       this.#warnings.push(`correct the initial state: ${describeError(error)}`);
     }
     this.#initial = copyState(initial);

@@ -7,6 +7,7 @@ import { RaftError } from '../errors.ts';
 import type { LogStore, LogStoreState, Member, SnapshotMeta, StoredSnapshot } from '../interfaces.ts';
 import { reaches, UNNAMED_GROUP } from '../handshake/hello.ts';
 import type { Bootstrap, ResolvedNodeOptions } from '../options.ts';
+import { UnstorableError } from '../small-machine/object-graph.ts';
 import { checkSnapshot } from './machine-snapshot.ts';
 import { canResume, readIndexOnDisk } from './resume.ts';
 
@@ -66,10 +67,16 @@ export async function recover<Result>(options: ResolvedNodeOptions<Result>): Pro
   const recovered = await openStores(options);
   const { bootstrap, logStore, stateMachine } = options;
   const hasEntries = Math.max(logStore.lastIndex(), recovered.indexOnDisk) > FOUNDING.index;
-  // The machine of a node that joins may have no state before its first restore.
-  if (hasEntries || bootstrap !== undefined) await checkSnapshot(stateMachine, !hasEntries);
-  if (hasEntries || (bootstrap?.members.length ?? 0) < 2) return recovered;
-  return { ...recovered, initial: await readInitialState(stateMachine) };
+  const asksOthers = !hasEntries && (bootstrap?.members.length ?? 0) > 1;
+  try {
+    // The machine of a node that joins may have no state before its first restore.
+    if (hasEntries || bootstrap !== undefined) await checkSnapshot(stateMachine, !hasEntries);
+    return asksOthers ? { ...recovered, initial: await readInitialState(stateMachine) } : recovered;
+  } catch (error) {
+    // If the others already have a group, its snapshot replaces this state. Otherwise, founding one fails with the same error.
+    if (asksOthers && error instanceof UnstorableError) return recovered;
+    throw error;
+  }
 }
 
 async function openStores<Result>(options: ResolvedNodeOptions<Result>): Promise<Recovered> {
