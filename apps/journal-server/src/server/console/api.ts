@@ -102,8 +102,9 @@ async function clusterAnswer(
         member_id: nodeId,
       })),
     ),
-    ...(await waitingForPeople(calls)),
-    nodes: await readableSummaries(calls, sources),
+    ...(sources.group.isDuplicate()
+      ? { emergencies: [], approvals: [], nodes: [] }
+      : { ...(await waitingForPeople(calls)), nodes: await readableSummaries(calls, sources) }),
   };
 }
 

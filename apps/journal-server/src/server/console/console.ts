@@ -17,6 +17,8 @@ import { pageAnswer } from './page.ts';
 type ConsoleOptions = ServiceCallsOptions & Omit<ApiSources, 'summaries'>;
 
 const LOGIN_PATH = '/api/login';
+/** A member of a duplicate cluster answers only these, so that the page can show its alarm. */
+const STATUS_PATHS = new Set(['/api/cluster', '/api/pulse', '/api/boots']);
 const BODY_BYTES_MAX = 8 * 1024;
 /** Counting the nodes reads all of them, so requests share the result for this time, in milliseconds. */
 const SUMMARIES_MS = 5_000;
@@ -74,6 +76,8 @@ export class Console {
     const route = API_ROUTES.get(pathname);
     const sources = { ...this.#options, summaries: () => this.#summaries() };
     if (route === undefined) return json(404, { error: `${pathname} does not exist` });
+    if (sources.group.isDuplicate() && !STATUS_PATHS.has(pathname))
+      return json(503, { error: 'this member has stopped serving: use another member' });
     const body = await route(new ServiceCalls(this.#options, request), searchParams, sources);
     return Buffer.isBuffer(body) ? { status: 200, contentType: 'application/json', body } : json(200, body);
   }

@@ -261,7 +261,13 @@ export class RaftGroup extends JournalGroup {
       const { address = '', lastError } = this.#transport.stats(id) ?? {};
       return id === self || lastError === undefined ? [] : [{ id, address }];
     });
-    return { leaderId, voters: confState.voters, missing, ownAddress: this.#self.address };
+    return {
+      leaderId,
+      voters: confState.voters,
+      missing,
+      ownAddress: this.#self.address,
+      isDuplicate: this.isDuplicate(),
+    };
   }
 
   /** On the leader, returns the members that do not respond now. */
@@ -291,10 +297,11 @@ export class RaftGroup extends JournalGroup {
   /** Returns true if this member has the only vote, and may use it. */
   isSoleVoter(): boolean {
     const { confState, id } = this.node.status();
-    return !this.#isDuplicate() && confState.voters.length === 1 && confState.voters[0] === id;
+    return !this.isDuplicate() && confState.voters.length === 1 && confState.voters[0] === id;
   }
 
-  #isDuplicate(): boolean {
+  /** Returns true if this member has stopped serving, because its cluster duplicates an older one. */
+  isDuplicate(): boolean {
     return this.node.status().participation.waiting === 'duplicate';
   }
 
@@ -305,7 +312,7 @@ export class RaftGroup extends JournalGroup {
   async leads(): Promise<void> {
     await new Promise<void>((resolve) => {
       const check = (): void => {
-        if (this.node.status().role !== 'leader' && !this.#isDuplicate()) return;
+        if (this.node.status().role !== 'leader' && !this.isDuplicate()) return;
         this.node.off('roleChange', check);
         this.node.off('participationChange', check);
         resolve();
@@ -314,9 +321,9 @@ export class RaftGroup extends JournalGroup {
       this.node.on('participationChange', check);
       check();
     });
-    if (this.#isDuplicate()) return;
+    if (this.isDuplicate()) return;
     await this.node.linearizableRead().catch((error: unknown) => {
-      if (!this.#isDuplicate()) throw error;
+      if (!this.isDuplicate()) throw error;
     });
   }
 

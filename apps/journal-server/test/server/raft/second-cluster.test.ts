@@ -48,6 +48,8 @@ test('an emptied founder stops serving when its cluster returns, until it is rep
   await Promise.all([start(two, one), start(three, one)]);
   await expect.poll(() => statusOf(one), PATIENT).toContain('has stopped serving');
   expect(await readiness(one)).toBe(503);
+  expect(await (await fetch(`http://${one.metrics}/api/cluster`)).text()).toContain('otherJournal');
+  expect((await fetch(`http://${one.metrics}/api/fleet`)).status).toBe(503);
   for (const place of [two, three]) {
     await expect.poll(() => readiness(place), PATIENT).toBe(200);
     await expect.poll(() => statusOf(place), PATIENT).toContain('otherJournal');
