@@ -67,6 +67,27 @@ test('an operator can restore a changed global template, but not a withdrawn one
   expect(await pact('log --type Rollback')).toContain('Rollback');
 });
 
+test('an undo neither narrows a kept global template in a rollout, nor lets an operator revive it', async () => {
+  const { cluster, pact } = await startSite();
+  const people = await People.of(cluster, { operator: ['pact-ops-compute'] });
+  const commit = async (line: string): Promise<string> =>
+    String((JSON.parse(await pact(`${line} --json`)) as { sequence: number }).sequence);
+  const override = 'set files /etc/hosts --vcluster compute --content own';
+  const target = await commit(HOSTS);
+  await pact(`${HOSTS},nas1`);
+  const overInherited = await commit(override);
+  await pact(`rollback --vcluster compute --to ${target}`);
+  const undo = ['rollback', '--change', await commit(override)];
+  const inWaves = await runHere([...undo, '--rollout', '1', '--plan', '--endpoint', cluster.localSocket(1)]);
+  expect.soft(inWaves.stderr).toContain('roll back without --rollout');
+  await people.done('operator', ...undo);
+  expect(await pact('file get /etc/hosts --node cpu1')).toBe('cpu1 ctl1\n');
+  await pact('unset files /etc/hosts --global');
+  await pact(override);
+  expect(await people.refused('operator', ...undo)).toContain('withdrawn global template');
+  await people.done('operator', 'rollback', '--change', overInherited);
+});
+
 test('after a restore, a node does not blame a new entry for the problem of a lost one with its number', async () => {
   const { cluster, image, pact } = await startSite();
   const { sequence } = JSON.parse(

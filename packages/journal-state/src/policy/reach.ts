@@ -4,6 +4,7 @@ import { canListNodes, hasLiquid, isLiquid } from './liquid.ts';
 import { VARIABLES_FOLDER } from '../config/template.ts';
 import { Moment } from '../moment/moment.ts';
 import { canonicalKey } from '../parse/canonical-key.ts';
+import { partsOf } from '../parse/change-parts.ts';
 import { EMPTY_DELTA, restoredKeys } from '../parse/delta.ts';
 import { nodesIn, scopesIn, type LayerScope, scopeKey } from '../parse/scope.ts';
 import type { Tables } from '../tables/tables.ts';
@@ -128,6 +129,40 @@ function keepersOfListings(tables: Tables): ReadonlySet<VClusterId | null> {
   );
 }
 
+/** Returns true if the scope gets a global template at this path that can list nodes. */
+function listsAll(moment: Moment, scope: LayerScope, path: string): boolean {
+  const config = moment.config(scope);
+  const declared = config.item('files', path);
+  return (
+    isLiquid({ declared }) &&
+    config.origin('files', path)?.hasGlobalFile(path) === true &&
+    canListNodes(moment.tables.contents, declared?.value ?? '')
+  );
+}
+
+export interface KeptListing {
+  readonly path: string;
+  /** True if neither its scope nor the global scope has such a template now. */
+  readonly isWithdrawn: boolean;
+}
+
+/** Returns the files of an undo that a rollback had kept at the entry `target`, if they are global templates that can list nodes. */
+export function keptListings(tables: Tables, change: Change, target: number): readonly KeptListing[] {
+  if (!Number.isInteger(target) || target < 0 || target >= tables.entries.length) return [];
+  const [now, then] = [new Moment(tables), new Moment(tables, target)];
+  const found: KeptListing[] = [];
+  for (const { scope, delta } of partsOf(change))
+    for (const { key } of delta.files) {
+      const of = tables.scopes.keys.find('files', key);
+      const cell = of && tables.scopes.find(scope)?.cell(of);
+      if (cell?.versionAt(target)?.isKept !== true) continue;
+      const path = cell.of.key;
+      if (listsAll(then, scope, path))
+        found.push({ path, isWithdrawn: !listsAll(now, 'Global', path) && !listsAll(now, scope, path) });
+    }
+  return found;
+}
+
 /**
  * Returns true if a rollback brings back a global template that can list nodes, at a path where its scope no longer gets one.
  * That would show the present nodes of other virtual clusters again, after an administrator has withdrawn the template.
@@ -143,15 +178,6 @@ export function revivesListing(
     kind === 'files' ? canonicalKey(kind, key) : [],
   );
   const [now, then] = [new Moment(tables), new Moment(tables, target)];
-  const listsAll = (moment: Moment, each: LayerScope, path: string): boolean => {
-    const config = moment.config(each);
-    const declared = config.item('files', path);
-    return (
-      isLiquid({ declared }) &&
-      config.origin('files', path)?.hasGlobalFile(path) === true &&
-      canListNodes(tables.contents, declared?.value ?? '')
-    );
-  };
   return tables.scopes.global
     .cells('files')
     .filter(

@@ -1,6 +1,12 @@
 /** What a change needs before its commit: checks, rights and approval. */
 import { reachOf, wantsApproval } from '../apply/change-reach.ts';
-import { entryChangesInputs, protectedReaders, revivesListing } from '../policy/reach.ts';
+import {
+  entryChangesInputs,
+  keptListings,
+  protectedReaders,
+  revivesListing,
+  type KeptListing,
+} from '../policy/reach.ts';
 import { checkSteps } from '../apply/check-steps.ts';
 import type { Steps } from '../steps.ts';
 import type { Tables } from '../tables/tables.ts';
@@ -39,6 +45,11 @@ export class ReviewQueries {
   /** See `revivesListing`. @internal */
   revivesListing(scope: EntryScope, target: number, delta: StateDelta | null): boolean {
     return revivesListing(this.#tables, scope, target, delta);
+  }
+
+  /** See `keptListings`. @internal */
+  keptListings(change: Change, target: number): readonly KeptListing[] {
+    return keptListings(this.#tables, change, target);
   }
 
   wantsApproval(change: Change): boolean {

@@ -14,6 +14,7 @@ import {
   CANNOT_TAKE_PART,
   parseRolloutPlan,
   rollbackReference,
+  rollbackTargetIn,
   rolloutName,
   type ActiveRollout,
   type RolloutStatus,
@@ -71,8 +72,15 @@ export function rolloutService(
     return { receipt: { index, term }, sequence, pendingApproval };
   };
   const staged = async (command: ReturnType<typeof startOf>): Promise<typeof command> => {
-    if (command.type !== 'AppendEntry' || command.entry.entry_type !== 'Rollback' || !command.rollout)
-      return command;
+    if (command.type === 'CommitChange') {
+      const target = rollbackTargetIn(command.policy_ref);
+      const [kept] = target === undefined ? [] : state().review.keptListings(command.change, target);
+      if (kept === undefined) return command;
+      throw invalid(
+        `files ${kept.path} was a kept global template, and would no longer see all nodes if a rollout declared it: roll back without --rollout`,
+      );
+    }
+    if (command.entry.entry_type !== 'Rollback' || !command.rollout) return command;
     const result = state().check(appendChecked(command.entry));
     const change =
       result?.type === 'ValidationError'
