@@ -125,6 +125,11 @@ function noLeader({ members, alarms }: ClusterReport): CliError {
   const silent = voters.filter(({ reachable }) => !reachable).map(({ id }) => `member ${String(id)}`);
   const needed = Math.floor(voters.length / 2) + 1;
   const answering = voters.length - silent.length;
+  if (answering >= needed && alarms.some(({ code }) => code === 'otherJournal'))
+    return new CliError(
+      'unreachable',
+      'there is no leader, and the members have different journals: see the alarms',
+    );
   const counts = `there is no leader: ${String(answering)} of ${String(voters.length)} voters respond, but ${String(needed)} are needed`;
   const advice =
     answering >= needed
