@@ -13,27 +13,15 @@ import {
   type BundleItem,
 } from '@pact-journal/boot-files/internal/protocol';
 import type { Bundle } from '../bundle/bundle.ts';
-import { withDerived } from '../bundle/derived.ts';
 import { loadJob } from '../jobs/commands.ts';
-import { GROUP, MEMBER, SHADOW, USER } from '../kinds/accounts/items.ts';
-import { agingItems } from '../kinds/accounts/shadow.ts';
 import { LATER } from '../kinds/kind.ts';
-import { bootsOtherKernel, hasOldKernelPins, isKernelNamedAfter, KERNEL } from '../kinds/packages/kernels.ts';
-import { fileSystemAt, readFileSystems } from '../kinds/storage/file-systems.ts';
+import { laterEffects } from '../kinds/table.ts';
 import { messageOf, say } from '../messages.ts';
 import { cached, groupedBy, type Scene } from '../scene.ts';
 import { isDeferred, saveRecords } from '../state/records.ts';
-import { realDirectory } from '../system/files.ts';
 import { derive } from './derive.ts';
 import { observe } from './observe.ts';
 import type { Difference } from './outcome.ts';
-
-/** Returns true if some release accepted the item's declaration without deriving the item. The kernel has its own rule. */
-const isLaterAddition = (item: BundleItem): boolean =>
-  ['module', 'tmpfile'].includes(item.type) ||
-  item.id === 'file-resolver' ||
-  SHADOW.read(item)?.column === 'aging' ||
-  (USER.read(item) ?? GROUP.read(item) ?? MEMBER.read(item))?.sysusersFile !== undefined;
 
 const itemsByName = cached(({ items }: Bundle) => groupedBy(items, ({ name }) => name));
 
@@ -66,52 +54,36 @@ async function findNewEffects(scene: Scene, declared: Bundle): Promise<readonly 
   const hasOldDeclaration = ({ name }: BundleItem): boolean =>
     (itemsByName(bundle).get(name) ?? []).every((each) => !declaredIds.has(each.id) || isRecorded(each));
   const added = bundle.items.filter(
-    (item) => !records.has(item.id) && isLaterAddition(item) && hasOldDeclaration(item),
+    (item) => !records.has(item.id) && laterEffects.isLaterAddition(item) && hasOldDeclaration(item),
   );
-  // An account is overdue if it hides one of a directory service. Earlier releases kept such accounts.
-  const accounts = [...USER.all(bundle.items), ...GROUP.all(bundle.items)].filter(isRecorded);
+  const accounts = laterEffects.accountsIn(bundle).filter(isRecorded);
   const findings = await observe(scene, [...added, ...accounts]);
   return [
-    ...KERNEL.all(bundle.items).filter(({ id }) => !records.has(id) && hasOldKernelPins(scene)),
+    ...laterEffects.unselectedKernels(scene),
     ...findings.flatMap(({ item, difference, isOverdue }) =>
       (isRecorded(item) ? isOverdue === true : difference !== undefined) ? item : [],
     ),
   ];
 }
 
-const VOLATILE_FILE_SYSTEMS = ['tmpfs', 'ramfs', 'rootfs', 'overlay'];
-
-/** A diskless node forgets its records, so each boot outside a rollout could be an upgrade. Its boot loader can outlast the boot. */
-const mayBeDisklessUpgrade = ({ host, bundle: { header } }: Scene): boolean =>
-  (host.isBooting || host.isOffline) &&
-  header.managesPackages &&
-  header.rollout === undefined &&
-  VOLATILE_FILE_SYSTEMS.includes(
-    fileSystemAt(readFileSystems(host), realDirectory(host.state) ?? host.state)?.type ?? '',
-  );
-
-async function findKernelSwitch(scene: Scene): Promise<readonly BundleItem[]> {
-  const [item] = KERNEL.all(scene.bundle.items);
-  // If the kernels cannot be read, the report of the deferred item names the error.
-  return item !== undefined && (await bootsOtherKernel(scene, item).catch(() => true)) ? [item] : [];
-}
-
 /** Decides which items this run defers. Call it with the declared bundle, before the run derives anything. */
 export async function updateDeferrals(start: Scene, canWrite: boolean): Promise<void> {
   const { host, state, bundle: declared } = start;
   const isClean = state.records.size === 0;
-  if (isClean && !(canWrite && mayBeDisklessUpgrade(start))) state.deferrals ??= {};
+  if (isClean && !(canWrite && laterEffects.mayBeDisklessUpgrade(start))) state.deferrals ??= {};
   const before = JSON.stringify(state.deferrals);
   if (before === '{}') return;
   const derived = await derive(start);
-  const scene = { ...start, bundle: withDerived(derived, agingItems({ ...start, bundle: derived })) };
+  const scene = { ...start, bundle: laterEffects.withLateItems({ ...start, bundle: derived }) };
   if (state.deferrals === undefined) {
     adoptLoadJobs(scene);
     state.deferrals = Object.fromEntries(
-      (await (isClean ? findKernelSwitch(scene) : findNewEffects(scene, declared))).map((item) => [
-        item.id,
-        { source: sourceOf(declared, item), since: declared.header.sequence, isActive: true },
-      ]),
+      (await (isClean ? laterEffects.findKernelSwitch(scene) : findNewEffects(scene, declared))).map(
+        (item) => [
+          item.id,
+          { source: sourceOf(declared, item), since: declared.header.sequence, isActive: true },
+        ],
+      ),
     );
   }
   const items = new Map(scene.bundle.items.map((item) => [item.id, item]));
@@ -120,9 +92,10 @@ export async function updateDeferrals(start: Scene, canWrite: boolean): Promise<
     const item = items.get(id);
     let isActive = item !== undefined && sourceOf(declared, item) === deferral.source;
     // A commit that names the same kernel again does not show in the bundle.
-    if (isActive && item?.type === KERNEL.type) {
+    const isNamedAfter = item && laterEffects.renewalCheckOf(item);
+    if (isActive && item !== undefined && isNamedAfter !== undefined) {
       const wasNamed = !deferral.isActive && state.records.get(id)?.line === item.line;
-      isActive = !(await isKernelNamedAfter(scene, deferral.since, wasNamed));
+      isActive = !(await isNamedAfter(scene, deferral.since, wasNamed));
     }
     deferrals[id] = { ...deferral, isActive };
   }

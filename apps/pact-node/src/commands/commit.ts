@@ -5,7 +5,7 @@ import { loadStored } from '../bundle/store.ts';
 import { findToken } from '../identity/token.ts';
 import type { Invocation } from '../invocation.ts';
 import { MemberList } from '../journal/members.ts';
-import { declaredDirectories } from '../kinds/paths/directory.ts';
+import { declaredDirectories } from '../kinds/table.ts';
 import { ExitError, messageOf, say } from '../messages.ts';
 import { readSettings } from '../settings.ts';
 import { beginFileAccess } from '../system/access/lookup.ts';

@@ -1,5 +1,7 @@
 /** All kinds of items. */
-import type { BundleItem } from '@pact-journal/boot-files/internal/protocol';
+import { parseItem, type BundleItem } from '@pact-journal/boot-files/internal/protocol';
+import type { Bundle } from '../bundle/bundle.ts';
+import type { NodeRecords } from '../state/records.ts';
 import { groupKind } from './accounts/groups.ts';
 import { homeKind } from './accounts/home.ts';
 import { exclusiveKind, memberKind } from './accounts/members.ts';
@@ -24,6 +26,8 @@ import { recallHeldItems } from './storage/forgotten.ts';
 import { withStores } from './storage/stored-kind.ts';
 import { sysctlKind } from './sysctl.ts';
 import { unitKind } from './unit.ts';
+
+export * as laterEffects from './later-effects.ts';
 
 export type AnyKind = ItemKind<object, unknown, unknown>;
 
@@ -63,6 +67,12 @@ const BY_TYPE = new Map(KINDS.map((kind) => [kind.format.type, kind]));
 export const kindOf = ({ type }: BundleItem): AnyKind => BY_TYPE.get(type) ?? (unknownKind as AnyKind);
 
 export const ownsPath = (item: BundleItem): boolean => kindOf(item).stage === STAGES.paths;
+
+/** Returns the paths that are declared as directories, including those whose declaration is about to be reverted. */
+export function declaredDirectories({ items }: Bundle, state?: NodeRecords): readonly string[] {
+  const recorded = Array.from(state?.records.values() ?? [], ({ line }) => parseItem(line));
+  return [...items, ...recorded].flatMap((item) => (kindOf(item).owns === 'folder' ? item.key : []));
+}
 
 export const endRankOf = (item: BundleItem): number =>
   BY_TYPE.has(item.type) ? KINDS.indexOf(kindOf(item)) : KINDS.length;

@@ -14,7 +14,6 @@ import { AccessError, hasCode, ifPresent, ignoring } from './access/errors.ts';
 import { atEntry, noteChange, reached, resolving, type LinkPolicy } from './access/lookup.ts';
 import { opened, readAll, setEntryAttributes, verifyOpened, type FileWork } from './access/open-file.ts';
 import type { ResolvedEntry } from './access/resolver.ts';
-import type { Host } from './host.ts';
 
 export { bestEffort, hasCode, ignoring } from './access/errors.ts';
 
@@ -92,7 +91,7 @@ export const isWritable = (directory: string): boolean =>
   ) ?? false;
 
 /** Returns true if every user can read a file of the node, and enter all folders above it. */
-export function isReadableByAll({ root }: Host, path: string): boolean {
+export function isReadableByAll({ root }: { readonly root: string }, path: string): boolean {
   const real = realPath(root + path);
   if (real === undefined || ((statOf(real)?.mode ?? 0) & 0o004) === 0) return false;
   for (let step = dirname(real); step.length > Math.max(root.length, 1); step = dirname(step))

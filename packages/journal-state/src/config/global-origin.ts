@@ -5,6 +5,7 @@
  * global. It is recognized by its entry, which declared the same value in the global scope.
  */
 import type { EntryLog } from '../log/entry-log.ts';
+import type { EffectiveItem } from '../view.ts';
 import type { ConfigKey, Declared, KeyCell, KeyVersion } from './cell.ts';
 import { sameDeclared, VersionReader } from './resolve.ts';
 import type { ScopeTable } from './scopes.ts';
@@ -13,6 +14,12 @@ interface OriginTables {
   readonly entries: EntryLog;
   readonly scopes: ScopeTable;
 }
+
+export const isLiquid = ({
+  declared,
+}: {
+  readonly declared: Pick<EffectiveItem, 'spec'> | null | undefined;
+}): boolean => declared?.spec !== undefined && 'syntax' in declared.spec && declared.spec.syntax === 'liquid';
 
 /** Entries never change and can be on disk, so each value is read only once. */
 const cache = new WeakMap<KeyCell, Map<number, Declared>>();

@@ -1,8 +1,7 @@
 /** Finds the inherited values that a rollback must keep in its own scope, because wider scopes have changed since its target. */
 import type { EntryLog } from '../log/entry-log.ts';
-import { isLiquid } from '../policy/liquid.ts';
 import { UNSET, type ConfigKey, type Declared } from './cell.ts';
-import { globalValueIn, hasGlobalValue } from './global-origin.ts';
+import { globalValueIn, hasGlobalValue, isLiquid } from './global-origin.ts';
 import type { LayerView } from './layer.ts';
 import { resolveKey, sameDeclared, type VersionReader } from './resolve.ts';
 import type { ScopeTable } from './scopes.ts';

@@ -12,8 +12,7 @@ import type { LayerScope } from '../parse/scope.ts';
 import type { Tables } from '../tables/tables.ts';
 import type { DeltaKind } from '../types.ts';
 import type { EffectiveItem } from '../view.ts';
-import { hasGlobalValue } from '../config/global-origin.ts';
-import { isLiquid } from '../policy/liquid.ts';
+import { hasGlobalValue, isLiquid } from '../config/global-origin.ts';
 
 /** `null`: the key is absent. `forbidden`: a `Remove` also deletes the file or package of the image. Undefined: nothing is declared. */
 type Statement = EffectiveItem | 'forbidden' | null | undefined;

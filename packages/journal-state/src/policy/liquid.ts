@@ -1,13 +1,7 @@
 import { decodeUtf8 } from '../canonical.ts';
 import type { ContentTable } from '../tables/contents.ts';
-import type { EffectiveItem } from '../view.ts';
+import { isLiquid } from '../config/global-origin.ts';
 import type { ScopeTable } from '../config/scopes.ts';
-
-export const isLiquid = ({
-  declared,
-}: {
-  readonly declared: Pick<EffectiveItem, 'spec'> | null | undefined;
-}): boolean => declared?.spec !== undefined && 'syntax' in declared.spec && declared.spec.syntax === 'liquid';
 
 /** Returns true if a scope declares a Liquid template. Such a template can read other nodes, and their groups. */
 export const hasLiquid = (scopes: ScopeTable): boolean =>

@@ -1,6 +1,6 @@
 /** Finds the nodes that a change reaches: through its scopes, and through templates. Approvals and rollouts both depend on it. */
 import { RULES_FOR_KEPT_ORIGINS, RULES_FOR_TEMPLATE_APPROVALS } from '../parse/rules.ts';
-import { canListNodes, hasLiquid, isLiquid } from './liquid.ts';
+import { canListNodes, hasLiquid } from './liquid.ts';
 import { VARIABLES_FOLDER } from '../config/template.ts';
 import { Moment } from '../moment/moment.ts';
 import { canonicalKey } from '../parse/canonical-key.ts';
@@ -10,7 +10,7 @@ import { nodesIn, scopesIn, type LayerScope, scopeKey } from '../parse/scope.ts'
 import type { Tables } from '../tables/tables.ts';
 import { DELTA_KINDS } from '../types.ts';
 import type { Change, ComputeNodeId, ConfigEntry, EntryScope, StateDelta, VClusterId } from '../types.ts';
-import { hasGlobalValue } from '../config/global-origin.ts';
+import { hasGlobalValue, isLiquid } from '../config/global-origin.ts';
 
 /** The scopes of a change with their nodes. */
 interface Footprint {

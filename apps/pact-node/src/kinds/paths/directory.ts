@@ -1,7 +1,5 @@
 /** Directories. */
-import { DIRECTORY, parseItem, type ItemOf } from '@pact-journal/boot-files/internal/protocol';
-import type { Bundle } from '../../bundle/bundle.ts';
-import type { NodeRecords } from '../../state/records.ts';
+import { DIRECTORY, type ItemOf } from '@pact-journal/boot-files/internal/protocol';
 import { changeAttributes, makeDirectory, statOf } from '../../system/files.ts';
 import { NotApplied, unless, type ItemKind } from '../kind.ts';
 import { subjectOf } from '../mounts/covers.ts';
@@ -13,12 +11,6 @@ import { PATH_RULES } from './rules.ts';
 
 /** Null if there was no directory. The new one then goes with the other new folders, unless programs have filled it. */
 export type DirectoryOriginal = (OwnerIds & { readonly mode: number }) | null;
-
-/** Returns the paths that are declared as directories, including those whose declaration is about to be reverted. */
-export function declaredDirectories({ items }: Bundle, state?: NodeRecords): readonly string[] {
-  const recorded = Array.from(state?.records.values() ?? [], ({ line }) => parseItem(line));
-  return DIRECTORY.all([...items, ...recorded]).map(({ path }) => path);
-}
 
 export const directoryKind: ItemKind<OwnedPath, PathFacts, DirectoryOriginal, ItemOf<typeof DIRECTORY>> = {
   ...PATH_RULES,

@@ -5,11 +5,14 @@
  * pauses in proportion to the time that it took.
  */
 import { describeError } from '../errors.ts';
-import type { NodeParts } from '../node-parts.ts';
+import type { RaftEventEmitter } from '../events.ts';
+import type { ResolvedNodeOptions } from '../options.ts';
 
-type Node = Pick<NodeParts<unknown>, 'options' | 'events'> & {
+interface Node {
+  readonly options: ResolvedNodeOptions<unknown>;
+  readonly events: RaftEventEmitter;
   readonly applyWorker: { readonly appliedIndex: number };
-};
+}
 
 const IDLE_FACTOR = 50;
 

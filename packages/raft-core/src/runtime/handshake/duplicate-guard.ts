@@ -11,15 +11,22 @@
  * The verdict is final. The node stores it in its snapshots, and the other members of the duplicate adopt it.
  */
 import { NO_INDEX, nextTerm } from '../../core/ids.ts';
+import type { RawNode } from '../../core/rawnode.ts';
 import type { NodeId } from '../../core/types.ts';
-import type { NodeParts } from '../node-parts.ts';
+import type { MemberDirectory } from '../membership/member-directory.ts';
+import type { ResolvedNodeOptions } from '../options.ts';
+import type { Snapshotter } from '../storage/snapshotter.ts';
 import { foundingOf, UNNAMED_GROUP } from './hello.ts';
 import type { Hello } from './hello.ts';
 
-type Node = Pick<
-  NodeParts<unknown>,
-  'options' | 'core' | 'directory' | 'snapshotter' | 'groupId' | 'running'
->;
+interface Node {
+  readonly options: ResolvedNodeOptions<unknown>;
+  readonly core: RawNode;
+  readonly directory: MemberDirectory;
+  readonly snapshotter: Snapshotter;
+  readonly groupId: string;
+  readonly running: boolean;
+}
 
 interface Report {
   readonly hello: Hello;
