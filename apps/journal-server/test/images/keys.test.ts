@@ -148,6 +148,9 @@ it('a dropped key is found in a home that root cannot read, and an unreadable fi
   const squashed = ['--bounding-set=-dac_override,-dac_read_search', 'sh', PACT_NODE];
   const apply = () => run('setpriv', [...squashed, 'apply', '--root', image().root]);
   expect((await apply()).output).toContain('still logs in: remove it from /home/ada/.ssh/authorized_keys');
+  await applies({ users: { ada: { locked: true } } });
+  await commit({ users: { ada: { locked: false } } });
+  expect((await apply()).output).toContain('still logs in');
   on('chmod 0 ~ada/.ssh');
   expect((await apply()).output).toMatch(/cannot check if the dropped key .*Permission denied/u);
   on('rm -r ~ada/.ssh');

@@ -48,6 +48,31 @@ it("reports a user's link, and neither writes nor deletes through it", async () 
   expect(image().read(SETTINGS)).toBe('mine');
 });
 
+it('gives up a refused path only if its loss is accepted by name', async () => {
+  await applies(settings('first'));
+  const before = outside();
+  asBob('mv home/bob/tool home/bob/aside; ln -s ../../srv/private/tool home/bob/tool');
+  await pact('unset', 'files', SETTINGS, `--vcluster=${name()}`);
+  expect((await image().run('apply', ['--accept-loss', 'item'])).code).toBe(1);
+  expect((await image().run('apply', ['--accept-loss', `item:${SETTINGS}`])).code).toBe(0);
+  await ends('diff', 0);
+  expect([outside(), image().read('/home/bob/aside/file')]).toEqual([before, 'first']);
+});
+
+it("restores the other paths on shared storage after a diskless boot, despite a user's link", async () => {
+  const [storage, home] = [mkdtempSync('/dev/shm/pact-home-'), image().at('/home')];
+  onTestFinished(() => rmSync(storage, { recursive: true }));
+  shell(`cp -a home/. ${storage}; mount --bind ${storage} home`);
+  onTestFinished(() => void execFileSync('umount', ['--lazy', home]));
+  await applies({ files: { ...settings('new').files, '/home/other': { content: 'new' } } });
+  await pact('unset', 'files', SETTINGS, '/home/other', `--vcluster=${name()}`);
+  asBob('mv home/bob/tool home/bob/aside; ln -s /srv home/bob/tool');
+  shell('rm -r etc/pact/state run/*');
+  const { output } = await image().run('apply');
+  expect(shell('ls home')).toBe('bob\n');
+  expect(output).toContain(`cannot restore ${SETTINGS}`);
+});
+
 it.each([
   ['a link of root that the user has renamed', 'ln -s ../../srv/private/tool home/bob/x', 'mv x tool'],
   [

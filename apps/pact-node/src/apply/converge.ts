@@ -117,6 +117,7 @@ class Run {
       header: bundle.header,
       undoes: this.#options.undoes,
       repairsFrom: this.#origin.undoes,
+      acceptedLosses: [...(bundle.header.acceptedLosses ?? []), ...(this.#options.accepts ?? [])],
       corrects: this.#options.task === 'correct',
       declared,
       ended: this.#findingsOf(this.#ended),

@@ -1,5 +1,5 @@
 /** Turns the observed and the declared state into ordered steps, each with its inverse. Pure. */
-import { parseItem, type BundleItem } from '@pact-journal/boot-files/internal/protocol';
+import { parseItem, signName, type BundleItem } from '@pact-journal/boot-files/internal/protocol';
 import { checkOf, isCheck, isCommandJob, runJob } from '../jobs/commands.ts';
 import { LATER, STAGES } from '../kinds/kind.ts';
 import { endRankOf, kindOf, ownsPath } from '../kinds/table.ts';
@@ -12,6 +12,8 @@ export interface Situation extends BundleArrival {
   readonly corrects: boolean;
   /** The run takes back the entries from this one on, so it repairs the items that they have harmed. */
   readonly repairsFrom: number | undefined;
+  /** The losses that the administrator accepts in this run. */
+  readonly acceptedLosses: readonly string[];
   readonly declared: readonly ItemFinding[];
   /** In the order of their arrival. */
   readonly ended: readonly ItemFinding[];
@@ -75,8 +77,16 @@ function planEndings(situation: Situation): readonly PlannedStep[] {
       const kind = kindOf(item);
       const step = { stage: kind.endsInStage === true ? kind.stage : STAGES.endings, finding, inverse };
       const { subjects } = inverse.record;
-      if (obstacle !== undefined && obstacle !== LATER)
-        return { ...step, action: subjects.length > 0 ? 'wait' : 'accept', jobs: [], released: [] };
+      if (obstacle !== undefined && obstacle !== LATER) {
+        // A path can stay out of reach forever. Giving it up discards its original, so only its exact name counts.
+        const isGivenUp = ownsPath(item) && situation.acceptedLosses.includes(signName('item', item.key));
+        return {
+          ...step,
+          action: subjects.length > 0 && !isGivenUp ? 'wait' : 'accept',
+          jobs: [],
+          released: [],
+        };
+      }
       const released = subjects.filter((subject) => !needed.has(subject));
       const own =
         kind.restoreJobs?.(

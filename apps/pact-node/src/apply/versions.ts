@@ -7,6 +7,7 @@ import {
 } from '@pact-journal/boot-files/internal/protocol';
 import { withoutPart } from '../bundle/bundle.ts';
 import { isCommandJob } from '../jobs/commands.ts';
+import { PROBLEM } from '../kinds/reports.ts';
 import { cached } from '../scene.ts';
 import type { ItemRecord, Origin } from '../state/records.ts';
 
@@ -47,6 +48,10 @@ export function recordOfDeclaration(
       : record;
   const origin = originOf(item, arrival);
   if (record === undefined) return { line, origin, began: origin.since, progress: 'intended', subjects: [] };
+  const last = parseItem(record.line);
+  // A known problem can get another message, as during an outage of a file server. The newest entry has not caused it.
+  if (item.type === PROBLEM.type && last.type === item.type && record.isEnded !== true)
+    return { ...record, line };
 
   const { began, subjects, earlier = [], inheritedJobs = [] } = record;
   const next = {
@@ -57,7 +62,6 @@ export function recordOfDeclaration(
     progress: 'intended',
     replaces: appliedLine(record),
   } as const;
-  const last = parseItem(record.line);
   const lastJobs = [...last.jobs, ...inheritedJobs];
   if (versionOf(last) === versionOf(item)) return { ...next, origin, earlier, inheritedJobs: lastJobs };
   const back = earlier.findIndex(({ digest }) => digest === versionOf(item));

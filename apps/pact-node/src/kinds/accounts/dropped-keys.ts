@@ -7,7 +7,7 @@ import { cached, type Scene } from '../../scene.ts';
 import { readText } from '../../system/files.ts';
 import type { Host } from '../../system/host.ts';
 import { readUserFile } from '../../system/user-files.ts';
-import { PROBLEM } from '../reports.ts';
+import { NOTE, PROBLEM } from '../reports.ts';
 import { remoteRows, rowsOf } from './database.ts';
 import { USER } from './items.ts';
 import { KEYS_FOLDER } from './logins.ts';
@@ -65,9 +65,7 @@ async function problemsOf(
 
 export async function droppedKeys(scene: Scene): Promise<readonly DerivedItem[]> {
   const { host, bundle, state } = scene;
-  const users = USER.all(hasSshd(host) ? bundle.items : []).filter(
-    ({ fields }) => fields.absent !== true && fields.locked !== true,
-  );
+  const users = USER.all(hasSshd(host) ? bundle.items : []).filter(({ fields }) => fields.absent !== true);
   const reported = [...state.records.keys()].filter((id) => id.startsWith('dropped-key '));
   const files = new Map(
     bundle.items.flatMap((item): [string, BundleItem][] =>
@@ -75,7 +73,7 @@ export async function droppedKeys(scene: Scene): Promise<readonly DerivedItem[]>
     ),
   );
   const found: DerivedItem[] = [];
-  for (const { name, account: user } of users) {
+  for (const { name, account: user, fields } of users) {
     const [keyFile, declaration = parseItem('')] = [`${KEYS_FOLDER}/${user}`, files.get(name)];
     const declared = [declaration, files.get(`files ${keyFile}`)].map(
       (each) => each && contentOf(bundle, each),
@@ -95,6 +93,12 @@ export async function droppedKeys(scene: Scene): Promise<readonly DerivedItem[]>
       ]);
     }
     const dropped = formerKeys(state).get(user)?.filter(isGone) ?? [];
+    if (fields.locked === true) {
+      // No key logs in now. The notes make the node check these keys again when the user is unlocked.
+      for (const key of dropped)
+        found.push(NOTE.make({ id: idOf(user, key), name: '', jobs: [] }, { topic: undefined }));
+      continue;
+    }
     for (const [key, detail] of dropped.length === 0 ? [] : await problemsOf(host, user, dropped))
       found.push(PROBLEM.make({ id: idOf(user, key), name, jobs: [] }, { reason: failedWith(detail) }));
   }

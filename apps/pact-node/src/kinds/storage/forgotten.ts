@@ -1,6 +1,7 @@
 /** A boot from a clean image forgets all records. The stores tell which items the node still holds, so that they can end. */
 import { join } from 'node:path';
 import { isPath, parseItem, withHead } from '@pact-journal/boot-files/internal/protocol';
+import { messageOf, say } from '../../messages.ts';
 import type { Scene } from '../../scene.ts';
 import { saveRecords, STORED } from '../../state/records.ts';
 import type { MountEntry } from '../../system/access/mounts.ts';
@@ -20,18 +21,27 @@ const keyOf = ({ id, device, point }: MountEntry): string => `${id} ${device} ${
 const canHaveStore = ({ type, options }: MountEntry): boolean =>
   type !== 'nsfs' && !options.some((option) => option === 'ro' || /^user_id=[1-9]/u.test(option));
 
-/** Only the store at the top of a mount can be found without a path. */
+/** Only the store at the top of a mount can be found without a path. Returns false if a held path is out of reach. */
 function addHeld(scene: Scene, { point }: MountEntry): boolean {
   const { host, bundle, state } = scene;
   const [store, since] = [join(point, STORE_NAME), bundle.header.sequence];
-  if (!isOwnStore(store)) return false;
+  if (!isOwnStore(store)) return true;
   const declared = new Set(bundle.items.map(({ id }) => id));
   const isKnown = (id: string): boolean => declared.has(id) || state.records.has(id);
   const held = Array.from(recordsIn(host, store).records.values(), ({ line }) => parseItem(line)).filter(
     (item) => isPath(item) && !isKnown(item.id) && holds(store, item, bundle.header.node),
   );
   const locate = locator(scene, []);
-  const ended = held.filter(({ key }) => locate(key).store === store);
+  let isComplete = true;
+  const ended = held.filter(({ key }) => {
+    try {
+      return locate(key).store === store;
+    } catch (error) {
+      say(`cannot restore ${key}: ${messageOf(error)}`);
+      isComplete = false;
+      return false;
+    }
+  });
   for (const item of ended) {
     // Another node can have written the line, so it must not bring a command.
     const { line } = withHead(item, { jobs: item.jobs.filter((job) => /^re(?:load|start)\//u.test(job)) });
@@ -44,7 +54,7 @@ function addHeld(scene: Scene, { point }: MountEntry): boolean {
     });
     state.originals.set(STORED + item.id, point.slice(host.root.length) || '/');
   }
-  return ended.length > 0;
+  return isComplete;
 }
 
 /** Adds a record for each held item that is no longer declared, and returns true if there is one. It reads each mount once. */
@@ -56,7 +66,7 @@ export async function recallHeldItems(scene: Scene): Promise<boolean> {
   const due = new Map(mounts.map((mount) => [keyOf(mount), before.get(keyOf(mount)) ?? 0]));
   const unread = mounts.filter((mount) => (due.get(keyOf(mount)) ?? 0) <= host.clock.uptime());
   if (unread.length === 0 && due.size === before.size) return false;
-  let hasAdded = false;
+  const recordCount = state.records.size;
   for (const batch of inBatches(unread))
     await Promise.all(
       batch.map(async (mount) => {
@@ -66,11 +76,11 @@ export async function recallHeldItems(scene: Scene): Promise<boolean> {
           : await host.programs.run('stat', ['-f', '--', mount.point], {
               timeoutMs: ANSWER_MS,
             });
-        const hasHeld = status === 0 ? bestEffort(() => addHeld(scene, mount)) : undefined;
-        due.set(keyOf(mount), hasHeld === undefined ? host.clock.uptime() + RETRY_SECONDS : NEVER);
-        if (hasHeld === true) hasAdded = true;
+        const isRead = status === 0 && bestEffort(() => addHeld(scene, mount)) === true;
+        due.set(keyOf(mount), isRead ? NEVER : host.clock.uptime() + RETRY_SECONDS);
       }),
     );
+  const hasAdded = state.records.size > recordCount;
   try {
     if (hasAdded) saveRecords(host, state);
     writeFile(path, JSON.stringify([...due]));
