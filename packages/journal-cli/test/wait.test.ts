@@ -18,7 +18,7 @@ test.each([
   };
   const lines: string[] = [];
   const context = { globals: {}, out: { line: (line: string) => lines.push(line) } } as unknown as CliContext;
-  const journal = { changes: { progress } } as unknown as JournalClient;
+  const journal = { changes: { progress }, pinHistory: () => () => undefined } as unknown as JournalClient;
   await waitForNodes(context, journal, [{ sequence: 1 }], { wait: true }).catch(() => undefined);
   expect(lines[0]).toBe(result);
 });
@@ -31,7 +31,7 @@ test.each([
   const progress = (): unknown => [{ ...states.shift(), nodeIds: ['n1'] }];
   const lines: string[] = [];
   const context = { globals: {}, out: { line: (line: string) => lines.push(line) } } as unknown as CliContext;
-  const journal = { changes: { progress } } as unknown as JournalClient;
+  const journal = { changes: { progress }, pinHistory: () => () => undefined } as unknown as JournalClient;
   await waitForNodes(context, journal, [{ sequence: 1 }], flags).catch(() => undefined);
   expect(lines[0]).toBe(result);
 });
