@@ -7,7 +7,7 @@ import {
 } from '@pact-journal/boot-files/internal/protocol';
 import { withoutPart } from '../bundle/bundle.ts';
 import { isCommandJob } from '../jobs/commands.ts';
-import { PROBLEM } from '../kinds/reports.ts';
+import { kindOf } from '../kinds/table.ts';
 import { cached } from '../scene.ts';
 import type { ItemRecord, Origin } from '../state/records.ts';
 
@@ -50,7 +50,7 @@ export function recordOfDeclaration(
   if (record === undefined) return { line, origin, began: origin.since, progress: 'intended', subjects: [] };
   const last = parseItem(record.line);
   // A known problem can get another message, as during an outage of a file server. The newest entry has not caused it.
-  if (item.type === PROBLEM.type && last.type === item.type && record.isEnded !== true)
+  if (kindOf(item).isProblem === true && last.type === item.type && record.isEnded !== true)
     return { ...record, line };
 
   const { began, subjects, earlier = [], inheritedJobs = [] } = record;

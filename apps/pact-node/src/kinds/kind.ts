@@ -139,6 +139,8 @@ export interface KindRules<Item extends BundleItem = BundleItem> {
   readonly redirects?: readonly ('put' | 'restore')[];
   /** How it owns its path, unless it replaces the path as a whole. */
   readonly owns?: 'folder' | 'part' | 'absence';
+  /** Its item only reports a problem. A new message is no new version of the item. */
+  readonly isProblem?: boolean;
   /** Its item says that the declaration with the same name has no usable value. */
   readonly leavesOut?: boolean;
   /** Returns true if the item stays while its declaration is left out. The last output of a broken template is better than none. */

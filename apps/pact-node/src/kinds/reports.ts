@@ -42,7 +42,7 @@ const impossible = <Item extends BundleItem>(
   },
 });
 
-export const problemKind = impossible(PROBLEM, ({ reason }) => reason);
+export const problemKind = { ...impossible(PROBLEM, ({ reason }) => reason), isProblem: true };
 
 export const omittedKind = {
   ...impossible(OMITTED, ({ reason }) => ({ code: 'leftOut', detail: reason })),
