@@ -108,10 +108,12 @@ export async function updateDeferrals(start: Scene, canWrite: boolean): Promise<
   }
 }
 
-export const withoutDeferred = ({ bundle, state }: Scene): Bundle => ({
-  ...bundle,
-  items: bundle.items.filter(({ id }) => !isDeferred(state, id)),
-});
+const hasDeferrals = ({ deferrals = {} }: Scene['state']): boolean => Object.keys(deferrals).length > 0;
+
+export const withoutDeferred = ({ bundle, state }: Scene): Bundle =>
+  hasDeferrals(state)
+    ? { ...bundle, items: bundle.items.filter(({ id }) => !isDeferred(state, id)) }
+    : bundle;
 
 /** Returns true for an item that was applied before the upgrade deferred it. It must not end, although the run omits it. */
 export const isFrozen = ({ state }: Scene, id: string): boolean =>
@@ -119,6 +121,7 @@ export const isFrozen = ({ state }: Scene, id: string): boolean =>
 
 /** Compares the deferred items with the node. No change has caused these differences, so they fail neither `apply` nor a rollout. */
 export async function deferredDifferences(scene: Scene): Promise<readonly Difference[]> {
+  if (!hasDeferrals(scene.state)) return [];
   const deferred = scene.bundle.items.filter(({ id }) => isDeferred(scene.state, id));
   return (await observe(scene, deferred)).flatMap(({ item: { name }, difference }): Difference[] => {
     if (difference === undefined || difference === LATER) return [];

@@ -66,6 +66,7 @@ async function problemsOf(
 export async function droppedKeys(scene: Scene): Promise<readonly DerivedItem[]> {
   const { host, bundle, state } = scene;
   const users = USER.all(hasSshd(host) ? bundle.items : []).filter(({ fields }) => fields.absent !== true);
+  if (users.length === 0) return [];
   const reported = [...state.records.keys()].filter((id) => id.startsWith('dropped-key '));
   const files = new Map(
     bundle.items.flatMap((item): [string, BundleItem][] =>

@@ -112,6 +112,7 @@ export class Resolver {
   readonly #walked = new Set<string>();
   readonly #pins: { descriptor: number; handle: string; entry: ResolvedEntry }[] = [];
   #linksLeft = LINKS_MAX;
+  #lastAbove = '';
 
   constructor(settings: ResolverSettings) {
     this.#settings = settings;
@@ -153,14 +154,17 @@ export class Resolver {
 
   /** Resolves an absolute path, except for its last component. */
   entry(path: string): ResolvedEntry | DeadEnd {
-    const slash = lastSlashOf(path);
-    const above = path.slice(0, slash);
+    // Consecutive paths usually share their directory, and a string that was looked up before is found faster.
+    const { length } = this.#lastAbove;
+    if (path[length] !== '/' || path.includes('/', length + 1) || !path.startsWith(this.#lastAbove))
+      this.#lastAbove = path.slice(0, lastSlashOf(path));
+    const above = this.#lastAbove;
     const directory = this.directory(above);
     if ('code' in directory) return directory;
     // Most paths are their own handle. Reusing the string saves building it again for each call.
     if (directory.handle === above && !(this.#mounts.size > 0 && this.#mountAt(directory, path)))
       return { directory, real: path, handle: path, remote: directory.remote, calls: directory.calls };
-    return this.#entryIn(directory, path.slice(slash + 1));
+    return this.#entryIn(directory, path.slice(above.length + 1));
   }
 
   /** Like `entry`, but continues as long as the entry is a link. */
