@@ -12,7 +12,7 @@ test.each([
 ])('--wait for a node that %s, and returns after a minute', async (_what, states, result) => {
   vi.useFakeTimers({ toFake: ['performance'] });
   onTestFinished(() => void vi.useRealTimers());
-  const progress = (): unknown => {
+  const progress = async () => {
     vi.advanceTimersByTime(30_000);
     return [{ progress: states.shift(), nodeIds: ['n1'] }];
   };
@@ -28,7 +28,7 @@ test.each([
   [{ waitTimeout: 600 }, 'applied on 1 of 1'],
 ])('%j for a node that has been off for long, and then returns', async (flags, result) => {
   const states = [{ progress: NOT_CONNECTED, isOff: true }, { progress: APPLIED }];
-  const progress = (): unknown => [{ ...states.shift(), nodeIds: ['n1'] }];
+  const progress = async () => [{ ...states.shift(), nodeIds: ['n1'] }];
   const lines: string[] = [];
   const context = { globals: {}, out: { line: (line: string) => lines.push(line) } } as unknown as CliContext;
   const journal = { changes: { progress }, pinHistory: () => () => undefined } as unknown as JournalClient;
