@@ -151,6 +151,14 @@ it('does not believe the records in a store that a user has forged', async () =>
   expect(shell('ls srv')).toContain('empty');
 });
 
+it('builds no copy in a staging directory that the user can look into', async () => {
+  shell('mkdir -p home/bob/tool/open/kept');
+  asBob(`cd home/bob/tool; mv open .pact-stage-.pact-new-${name()}`);
+  await commit({ files: { [SETTINGS]: { lines: ['added'] } } });
+  expect(await ends('apply', 1)).toContain('was replaced');
+  expect(image().read(SETTINGS)).toBe('mine');
+});
+
 it('works in an image whose directories belong to a user', async () => {
   shell(`chown ${BOB} . etc etc/pact run`);
   const undo = await applies(settings('new'));

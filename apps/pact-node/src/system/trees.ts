@@ -135,6 +135,10 @@ export function buildPath(
     const staging = target.directory.isShared ? reached(resolver.entry(stagingOf(path))) : undefined;
     if (staging !== undefined) ignoring(['EEXIST'], () => calls.mkdir(staging.handle, 0o700));
     const entry = staging === undefined ? target : reached(resolver.entry(`${stagingOf(path)}/new`));
+    // A user can rename an open directory of root to that name, and read the result before it is checked.
+    const { stat: around } = entry.directory;
+    if (staging !== undefined && !isShared(around) && (around.mode & 0o077) !== 0)
+      throw replacedError(staging.real);
     try {
       removeEntry(entry);
       await build(entry, resolver);
