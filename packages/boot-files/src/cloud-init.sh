@@ -11,22 +11,23 @@ user_link() { up=$1; while [ -n "$up" ] && { [ ! -L "$up" ] || [ "$(stat -c %u "
 mounts=$(sed -En 's#^/etc/systemd/system/([^/]*\.(mount|automount|swap))$#\1#p' /etc/pact/generated* 2>/dev/null || true)
 # On a disk, there are still the generated files of the last boot.
 sed -n '/^\//p' /etc/pact/generated* 2>/dev/null | while read -r file; do rm -f "$file"; done
-unpacked=$(mktemp) skipped=$(mktemp)
-archive() {
-base64 -d <<'END' | tar -z "$@"
+unpacked=$(mktemp) archive=$(mktemp) skipped=$(mktemp)
+# tar follows a link that a user has left on the disk, so the paths below such a link are skipped. No user runs this early in a boot.
+unpack() {
+  cat >"$archive"
+  tar -t -z -f "$archive" --quoting-style=literal | sed -n 's#/[^/]*$##p' | sort -u | while IFS= read -r folder; do
+    ! user_link "/$folder" || printf '%s\n' "$folder"
+  done >"$skipped"
+  tar -x -v -z -f "$archive" --anchored --no-wildcards -X "$skipped" -C /
+}
+base64 -d <<'END' | unpack >"$unpacked"
 <archive>
 END
-}
-# tar follows a link that a user has left on the disk, so the paths below such a link are skipped. No user runs this early in a boot.
-archive -t --quoting-style=literal | sed -n 's#/[^/]*$##p' | sort -u | while IFS= read -r folder; do
-  ! user_link "/$folder" || printf '%s\n' "$folder"
-done >"$skipped"
-archive -x -v --anchored --no-wildcards -X "$skipped" -C / >"$unpacked"
 # tar gives a new file the SELinux label of its folder, and a new folder can need another one.
 [ ! -e /sys/fs/selinux/enforce ] || while IFS= read -r path; do
   while [ -n "$path" ]; do printf '/%s\n' "$path"; case $path in */*) path=${path%/*} ;; *) path= ;; esac; done
 done <"$unpacked" | sort -u | restorecon -iF -f -
-rm -f "$unpacked" "$skipped"
+rm -f "$unpacked" "$archive" "$skipped"
 
 ## DELETE_ABSENT
 # pact-absent.service has this line too, in single quotes. `read` removes spaces at the end, so each path gets a dot until then.
