@@ -90,9 +90,10 @@ test('an undo neither narrows a kept global template in a rollout, nor lets an o
 
 test('after a restore, a node does not blame a new entry for the problem of a lost one with its number', async () => {
   const { cluster, image, pact } = await startSite();
-  const { sequence } = JSON.parse(
-    await pact('set files /etc/owned --content a --owner missing-user --global --json'),
-  ) as { sequence: number };
+  image.put('/etc/blocked/file', 'keeps a directory in the way');
+  const { sequence } = JSON.parse(await pact('set files /etc/blocked --content a --global --json')) as {
+    sequence: number;
+  };
   await pact('set files /etc/motd --content bad --global');
   expect((await image.run('apply')).code).toBe(1);
   const [dataDir, { grpc, metrics, raft, server }] = [cluster.dataDir(1), cluster.only];
