@@ -12,6 +12,7 @@ import { debianWith } from './debian.ts';
 const debian = debianWith('firewalld', 'iptables');
 const ENTER = `mkdir upper work root; mount -t overlay -o "lowerdir=$0,upperdir=upper,workdir=work" overlay root
   mkdir -p "root$PWD"; mount --bind . "root$PWD"; mount --bind /dev root/dev; mount -t proc proc root/proc
+  touch root/etc/firewalld/firewalld.conf
   exec chroot root sh -c 'ip link set lo up; echo ready; exec cat'`;
 const DROP = 'INPUT -p tcp --dport 9443 -j DROP';
 const RECENT = 'INPUT -p tcp --dport 22 -m recent --set';
@@ -32,7 +33,8 @@ beforeEach(async () => {
   });
   await once(child.stdout, 'data');
   const of = `/proc/${String(child.pid)}`;
-  const root = `${of}/root${cwd}/root`;
+  // The root must be a real path. ENTER copies the one file that the rescue reads into this layer.
+  const root = `${cwd}/upper`;
   const inside = [
     `--net=${of}/ns/net`,
     `--mount=${of}/ns/mnt`,
