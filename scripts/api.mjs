@@ -8,7 +8,7 @@ import { apiPage, indexPage } from './lib/api-page.mjs';
 import { ensureBuilt, ensureInstalled, root, scriptArgs } from './lib/workspace.mjs';
 
 await ensureInstalled();
-await ensureBuilt('./packages/*');
+await ensureBuilt('//#build:declarations');
 
 const packages = readdirSync(join(root, 'packages'))
   .map((name) => join(root, 'packages', name))

@@ -35,7 +35,9 @@ for (const [file, { names, text }] of files) {
     .filter(({ reportsDeprecated }) => reportsDeprecated !== undefined)
     .map(({ start, length }) => text.slice(start, start + length));
   for (const name of names.filter((each) => !offered.includes(each) || !struck.includes(each))) {
-    console.error(`${file}: an editor does not show ${name} as deprecated: see scripts/finish-types.mjs`);
+    console.error(
+      `${file}: an editor does not show ${name} as deprecated: see scripts/build/declarations.ts`,
+    );
     process.exitCode = 1;
   }
 }

@@ -89,12 +89,11 @@ async function prepare() {
   await buildTree(tree);
 }
 
-/** Leaves out the type declarations, which take most of the time of a build. */
+/** Leaves out the type declarations, which a server does not need. */
 async function buildTree(tree) {
   requireLinux();
   await ensureInstalled({ nativeZstd: false });
-  command('pnpm', ['--filter=@pact-journal/console', '--filter=@pact-journal/pact-node', 'run', 'build']);
-  command('pnpm', ['--filter=@pact-journal/journal-server...', 'exec', 'tsup', '--no-dts']);
+  command('pnpm', ['run', 'build:without-types']);
   writeTree(tree);
 }
 

@@ -37,7 +37,7 @@ const FORBIDDEN_CODE = [
     pattern: /@ts-(ig[n]ore|no[c]heck|expect-err[o]r)|eslint-dis[a]ble/,
     what: 'an escape from the checks',
     // It writes such a comment into the published declarations, for an optional dependency.
-    allowed: /^scripts\/finish-types\.mjs$/,
+    allowed: /^scripts\/build\/finish-types\.ts$/,
   },
 ];
 

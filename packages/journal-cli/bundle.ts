@@ -37,6 +37,7 @@ const withoutGrpcServer: Plugin = {
 /** Writes `quick.cjs` and the licenses of the packages in it to `folder`. Returns the paths of its modules. */
 export async function buildBundle(folder: string, packageFolder = '.'): Promise<readonly string[]> {
   const { metafile } = await build({
+    absWorkingDir: process.cwd(),
     stdin: { contents: "import { main } from './src/main.ts'; main({});", resolveDir: packageFolder },
     outfile: join(folder, 'quick.cjs'),
     bundle: true,

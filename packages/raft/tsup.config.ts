@@ -1,5 +1,5 @@
 import { build, defineConfig } from 'tsup';
-import { libraryOptions } from '../../tsup.base.ts';
+import { inCurrentDirectory, libraryOptions } from '../../tsup.base.ts';
 
 /** Node.js or the user's bundler resolves these: see `imports` in package.json. */
 const external = ['#node-cron', './node-cron-module.js'];
@@ -9,7 +9,13 @@ export default defineConfig({
   external,
   // Separate builds, because the user's bundler must see plain calls of `require`.
   onSuccess: async () => {
-    const plain = { config: false, external, splitting: false, silent: true };
+    const plain = {
+      config: false,
+      external,
+      splitting: false,
+      silent: true,
+      esbuildOptions: inCurrentDirectory,
+    };
     await build({ ...plain, entry: ['src/bundlers/node-cron.ts'], format: 'cjs' });
     await build({
       ...plain,

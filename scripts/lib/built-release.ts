@@ -1,7 +1,8 @@
 /** Builds an earlier release from the git history, once per commit. */
-import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
+import { withFileLock } from './file-lock.ts';
 import { capture, command, fail, workspaceEnv } from './workspace.mjs';
 
 const CACHE =
@@ -17,7 +18,17 @@ export function builtRelease(name: string): string {
   const directory = join(CACHE, commit);
   const stamp = join(directory, '.built');
   if (existsSync(stamp)) return directory;
-  process.stderr.write(`building ${name} in ${directory} (once, takes about a minute) ...\n`);
+  withFileLock(`${directory}.lock`, () => {
+    // Another process may have built it while this one waited.
+    if (existsSync(stamp)) return;
+    process.stderr.write(`building ${name} in ${directory} (once, takes about a minute) ...\n`);
+    build(commit, directory);
+    writeFileSync(stamp, '');
+  });
+  return directory;
+}
+
+function build(commit: string, directory: string): void {
   rmSync(directory, { recursive: true, force: true });
   mkdirSync(directory, { recursive: true });
   const archive = join(directory, 'sources.tar');
@@ -27,6 +38,11 @@ export function builtRelease(name: string): string {
   // A release with the zstd package also runs on the zstd in Node, which saves compiling one.
   const scripts = existsSync(join(directory, 'packages', 'zstd')) ? ['--ignore-scripts'] : [];
   command('pnpm', ['install', '--frozen-lockfile', ...scripts], there);
+  if (readFileSync(join(directory, 'package.json'), 'utf8').includes('"build:without-types"')) {
+    command('pnpm', ['run', 'build:without-types'], there);
+    return;
+  }
+  // Releases up to 0.16.0 do not have that script.
   command(
     'pnpm',
     ['--filter=@pact-journal/console', '--filter=@pact-journal/pact-node', 'run', 'build'],
@@ -46,6 +62,4 @@ export function builtRelease(name: string): string {
     ],
     there,
   );
-  writeFileSync(stamp, '');
-  return directory;
 }

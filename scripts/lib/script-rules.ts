@@ -17,3 +17,12 @@ export function escapesTypeCheck(file: string, text: string): boolean {
 export function isShell(file: string, text: string): boolean {
   return /\.(?:ba)?sh$/u.test(file) || /^#!.*\b(?:ba|da|k)?sh\b/u.test(text);
 }
+
+export function isPython(file: string, text: string): boolean {
+  return file.endsWith('.py') || /^#!.*\bpython/u.test(text);
+}
+
+/** Returns true if `file` is one of the paths or is below one. All are relative to the root, which is `.`. */
+export function isWithin(paths: readonly string[], file: string): boolean {
+  return paths.some((path) => path === '.' || `${file}/`.startsWith(`${path}/`));
+}

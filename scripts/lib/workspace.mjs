@@ -204,7 +204,7 @@ function failInstallation(output) {
   fail('the dependencies could not be installed; the reason is above.');
 }
 
-/** Builds all changed packages, or only those that match the turbo filter. */
-export async function ensureBuilt(filter = '*') {
-  command('turbo', ['run', 'build', `--filter=${filter}`, '--output-logs=errors-only']);
+/** Builds what has changed for a turbo task. The default is the server's build, which depends on all others. */
+export async function ensureBuilt(task = '@pact-journal/journal-server#build') {
+  command('turbo', ['run', task, '--output-logs=errors-only']);
 }

@@ -1,0 +1,36 @@
+/** The checks of `pnpm verify`. scripts/verify.mjs installs the workspace first, and describes the options. */
+import { runChecks, type Checks } from './lib/checks.ts';
+import { lintChecks, selectPaths } from './lib/lint-checks.ts';
+import { scriptArgs } from './lib/workspace.mjs';
+
+const TYPES_AND_BUILD: Checks = {
+  types: ['tsc', '-p', 'tsconfig.json'],
+  'types of the console': ['tsc', '-p', 'apps/console'],
+  build: ['pnpm', '--silent', 'build', '--output-logs=errors-only'],
+};
+const REST: Checks = {
+  'house rules': ['node', 'scripts/tidy.mjs'],
+  'exact versions between the packages': ['node', 'scripts/check-dependencies.ts'],
+  'prose and commit subjects': ['node', 'scripts/prose.mjs'],
+  'wire contract lint': ['buf', 'lint'],
+  'wire contract formatting': ['buf', 'format', '--diff', '--exit-code'],
+  'generated code is current': ['node', 'scripts/generate.mjs', '--check'],
+  'editors show internal names as deprecated': ['node', 'scripts/check-deprecations.ts'],
+  'API reference is current': ['node', 'scripts/api.mjs', '--check'],
+  'public surface and wire contract unbroken': ['node', 'scripts/surface.ts'],
+  'import directions': [
+    'depcruise',
+    '--config=.dependency-cruiser.mjs',
+    '--output-type=err',
+    'packages',
+    'apps',
+  ],
+  'website of the documentation': ['node', 'scripts/docs.mjs'],
+};
+
+const args = scriptArgs();
+const only = args.find((arg) => arg !== '--changed' && arg !== '--rest');
+const lanes = args.includes('--rest')
+  ? [REST]
+  : [lintChecks(selectPaths(args.filter((arg) => arg === '--changed'))), { ...TYPES_AND_BUILD, ...REST }];
+await runChecks(lanes, only);
