@@ -1,4 +1,4 @@
-# Sourced by .ci/run, after .ci/machine.sh.
+# Sourced after .ci/machine.sh.
 #
 # Takes the prerequisites of `npm start` away one after the other, for real, in ~/pact-journal on a machine. Each time
 # the user must get one line that says what to do.
@@ -8,7 +8,7 @@ missing_before_installation() {
   local machine=$1 passed=0 failed=0
   machine_options=(--private-network)
   expect 'no network' 'the npm registry cannot be reached: check the network' 'npm start'
-  machine_options=(--read-only)
+  machine_options=(--bind-ro="$machine/home/pact-journal:/home/user/pact-journal")
   expect 'a read-only folder' 'cannot write to /home/user/pact-journal (EROFS)' 'npm start'
   machine_options=(--tmpfs=/small:size=100m,mode=1777)
   expect 'a small disk' 'MiB free; installing needs 1500 MiB' \
@@ -29,7 +29,7 @@ missing_after_installation() {
   local machine=$1 passed=0 failed=0
   expect 'a port that is taken' 'port 9443 for grpc of member 1 is in use by' \
     'node -e "require(\"net\").createServer().listen(9443, \"127.0.0.1\")" & sleep 1; npm start'
-  machine_options=(--read-only)
+  machine_options=(--bind-ro="$machine/home/pact-journal:/home/user/pact-journal")
   expect 'a read-only folder, installed' 'choose another folder with --data-dir' 'npm start'
   machine_options=()
   echo "$passed passed, $failed failed"
@@ -39,7 +39,7 @@ missing_after_installation() {
 # expect TITLE TEXT COMMAND: the command fails with one line, which has the text. npm's own lines do not count.
 expect() {
   local title=$1 text=$2 output lines status
-  output=$(machine_run "$machine" user timeout 100 bash -c "cd pact-journal && { $3; }" 2>&1)
+  output=$(machine_run "$machine" timeout 100 bash -c "cd pact-journal && { $3; }" 2>&1)
   status=$?
   lines=$(grep -vE '^$|^> |^npm (notice|warn|error)|^installing|^Attempted to remove disk' <<<"$output")
   if [ $status != 0 ] && [ "$(wc -l <<<"$lines")" = 1 ] && grep -qF -- "$text" <<<"$lines"; then

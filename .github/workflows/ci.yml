@@ -4,9 +4,25 @@ on:
   push:
     branches: [main]
   pull_request:
+  # For the release and the scheduled workflow.
+  workflow_call:
+    inputs:
+      selection:
+        description: The arguments of .ci/run
+        type: string
+        default: ''
 
 permissions:
   contents: read
+
+env:
+  # Outside the checkout, where no linter reads it.
+  PACT_RAFT_SCRIPTS: ${{ github.workspace }}/etcd-raft
+
+defaults:
+  run:
+    # An explicit bash also fails if the first command of a pipeline does.
+    shell: bash
 
 jobs:
   list:
@@ -14,9 +30,26 @@ jobs:
     outputs:
       suites: ${{ steps.list.outputs.suites }}
     steps:
-      - uses: actions/checkout@v6
+      - &project
+        uses: actions/checkout@v6
+        with:
+          path: project
+          # The upgrade tests and the check of commit subjects need the history.
+          fetch-depth: 0
+      - &raft-scripts
+        uses: actions/checkout@v6
+        with:
+          repository: etcd-io/raft
+          ref: cdfbeed3149e6dd1c7881853d8ed5993ffcd6be2
+          path: etcd-raft
+      - &node
+        uses: actions/setup-node@v6
+        with:
+          node-version-file: project/.nvmrc
       - id: list
-        run: echo "suites=$(.ci/run --list | jq -Rnc '[inputs]')" >>"$GITHUB_OUTPUT"
+        run: |
+          suites=$(project/.ci/run --list ${{ inputs.selection }} | jq -Rnc '[inputs]')
+          echo "suites=$suites" >>"$GITHUB_OUTPUT"
 
   suite:
     name: ${{ matrix.suite }}
@@ -27,15 +60,11 @@ jobs:
         suite: ${{ fromJSON(needs.list.outputs.suites) }}
     runs-on: ubuntu-24.04
     steps:
-      - uses: actions/checkout@v6
-        with:
-          # The check of commit subjects needs the history.
-          fetch-depth: 0
-      - uses: actions/setup-node@v6
-        with:
-          node-version-file: .nvmrc
+      - *project
+      - *raft-scripts
+      - *node
       - uses: mamba-org/setup-micromamba@v2
-      - run: sudo env "PATH=$PATH" .ci/run ${{ matrix.suite }}
+      - run: sudo --preserve-env=PACT_RAFT_SCRIPTS env "PATH=$PATH" project/.ci/run ${{ matrix.suite }}
 
   # The one check that a branch rule must require.
   run:

@@ -12,7 +12,13 @@ permissions:
   id-token: write
 
 jobs:
+  ci:
+    uses: ./.github/workflows/ci.yml
+    permissions:
+      contents: read
+
   publish:
+    needs: ci
     runs-on: ubuntu-24.04
     steps:
       - uses: actions/checkout@v6
@@ -21,7 +27,6 @@ jobs:
           node-version-file: .nvmrc
       - run: test "$GITHUB_REF_NAME" = "v$(node -p 'require("./apps/journal-server/package.json").version')"
       - run: sudo apt-get install --yes rpm
-      - run: npm run release -- --dry-run
       - run: npm run release
       - run: npm run release -- --publish
         env:

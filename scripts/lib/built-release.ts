@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { withFileLock } from './file-lock.ts';
 import { capture, command, fail, workspaceEnv } from './workspace.mjs';
 
-const CACHE =
+export const BUILT_RELEASES =
   process.env['PACT_BUILT_RELEASES'] ??
   join(process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache'), 'pact-journal', 'releases');
 
@@ -15,7 +15,7 @@ export function builtRelease(name: string): string {
   if (found.code !== 0)
     fail(`${name} is no commit of this repository: name a release, or run git fetch --unshallow`);
   const commit = found.stdout.trim();
-  const directory = join(CACHE, commit);
+  const directory = join(BUILT_RELEASES, commit);
   const stamp = join(directory, '.built');
   if (existsSync(stamp)) return directory;
   withFileLock(`${directory}.lock`, () => {

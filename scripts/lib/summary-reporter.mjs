@@ -1,7 +1,9 @@
 import { stripVTControlCharacters } from 'node:util';
+import { cpuOfFile, EXPENSIVE_FILES, fileTime } from '../testing/file-times.ts';
 
 /**
- * Ends a test run with a line for each test that was skipped or failed, with the reason, and then `N passed, N failed`.
+ * Ends a test run with its most expensive files, a line for each test that was skipped or failed, with the reason, and
+ * then `N passed, N failed`.
  */
 export default class SummaryReporter {
   onTestRunEnd(modules, unhandledErrors) {
@@ -10,7 +12,7 @@ export default class SummaryReporter {
     const skipped = [];
     for (const module of modules) {
       // A file that does not load, or whose set-up fails, is a failure even if none of its tests ran.
-      for (const error of module.errors())
+      for (const error of [module, ...module.children.allSuites()].flatMap((suite) => suite.errors()))
         failures.push(`failed: ${module.relativeModuleId}: ${firstLine(error)}`);
       for (const test of module.children.allTests()) {
         const { state, note, errors } = test.result();
@@ -26,13 +28,23 @@ export default class SummaryReporter {
           );
       }
     }
+    const times =
+      modules.length > 1 ? modules.flatMap(timeOf).sort((a, b) => cpuOfFile(b) - cpuOfFile(a)) : [];
     // After what other reporters print.
     process.once('exit', () => {
-      for (const line of [...skipped, ...failures]) console.log(line);
+      for (const line of [...times.slice(0, EXPENSIVE_FILES), ...skipped, ...failures]) console.log(line);
       console.log(`${passed} passed, ${failures.length} failed`);
       if (failures.length > 0) process.exitCode ||= 1;
     });
   }
+}
+
+function timeOf(module) {
+  const { cpuSeconds } = module.meta();
+  const { collectDuration, duration } = module.diagnostic();
+  return cpuSeconds === undefined
+    ? []
+    : [fileTime(module.relativeModuleId, cpuSeconds, (collectDuration + duration) / 1000)];
 }
 
 function firstLine(error) {

@@ -3,17 +3,7 @@
  * only Node's own modules. Everything after the installation runs on the Node 24 that the workspace pins.
  */
 import { spawn, spawnSync } from 'node:child_process';
-import { createHash } from 'node:crypto';
-import {
-  accessSync,
-  constants,
-  existsSync,
-  mkdirSync,
-  readFileSync,
-  readdirSync,
-  statfsSync,
-  writeFileSync,
-} from 'node:fs';
+import { accessSync, constants, existsSync, mkdirSync, readFileSync, statfsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
@@ -26,7 +16,8 @@ export const compileCache = join(root, 'node_modules', '.cache', 'compiled');
 /** Size of node_modules and of the package manager's copy of it. */
 const INSTALLED_MIB = 1500;
 const DISK_FULL = `no space left on the disk while installing: free ${INSTALLED_MIB} MiB, then run this again.`;
-const installStamp = join(root, 'node_modules', '.workspace-installed');
+/** pnpm writes this copy of the lockfile at the end of each installation, whoever has started it. */
+const installedLockfile = join(root, 'node_modules', '.pnpm', 'lock.yaml');
 
 /** Prints one line to stderr and ends the command. */
 export function fail(message, code = 1) {
@@ -118,9 +109,7 @@ export function scriptArgs() {
  * minute that compiling zstd-napi can take.
  */
 export async function ensureInstalled({ nativeZstd = true } = {}) {
-  const fingerprint = installFingerprint();
-  const isStamped = existsSync(installStamp) && readFileSync(installStamp, 'utf8') === fingerprint;
-  if (isStamped && existsSync(pinnedNode())) return;
+  if (isInstalled()) return;
   requireWritableFolder();
   process.stderr.write('installing dependencies (once, takes about a minute) ...\n');
   const { packageManager } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
@@ -138,21 +127,11 @@ export async function ensureInstalled({ nativeZstd = true } = {}) {
   if (error) fail(`npx could not be started: ${error.message}`);
   if (code !== 0) failInstallation(output);
   if (nativeZstd) command(process.execPath, [join(root, 'scripts', 'build-native.mjs')]);
-  writeFileSync(installStamp, fingerprint);
 }
 
-/** Changes when any manifest or the lockfile changes. */
-function installFingerprint() {
-  const files = ['package.json', 'pnpm-lock.yaml', 'pnpm-workspace.yaml'];
-  for (const group of ['packages', 'apps']) {
-    for (const name of readdirSync(join(root, group))) {
-      const manifest = join(group, name, 'package.json');
-      if (existsSync(join(root, manifest))) files.push(manifest);
-    }
-  }
-  const hash = createHash('sha256');
-  for (const file of files) hash.update(file).update(readFileSync(join(root, file)));
-  return hash.digest('hex');
+function isInstalled() {
+  if (!existsSync(installedLockfile) || !existsSync(pinnedNode())) return false;
+  return readFileSync(installedLockfile).equals(readFileSync(join(root, 'pnpm-lock.yaml')));
 }
 
 function requireWritableFolder() {
@@ -166,7 +145,7 @@ function requireWritableFolder() {
   }
   const { bavail, bsize } = statfsSync(modules);
   const freeMib = Math.floor((bavail * bsize) / 1024 ** 2);
-  if (!existsSync(installStamp) && freeMib < INSTALLED_MIB)
+  if (!existsSync(installedLockfile) && freeMib < INSTALLED_MIB)
     fail(`the disk of ${root} has ${freeMib} MiB free; installing needs ${INSTALLED_MIB} MiB.`);
 }
 

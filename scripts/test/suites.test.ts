@@ -1,65 +1,99 @@
+/** Tests `.ci/run` in a copy of this checkout, with the real turbo. */
 import { execFileSync, spawnSync } from 'node:child_process';
-import { globSync, readFileSync } from 'node:fs';
+import {
+  appendFileSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expect, it } from 'vitest';
-import { PACKAGES } from '../../tests/support/programs.ts';
-import { TIERS } from '../lib/test-tiers.ts';
+import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
+import { SUITES } from '../../tests/ci/suites.ts';
 import { root } from '../lib/workspace.mjs';
+import { SYSTEM_SUITES } from '../testing/suite-files.ts';
 
-const wordsOf = (command: string, input?: string): string[] =>
-  execFileSync('bash', ['--norc', '-uc', `. .ci/selection.sh; ${command}`], {
-    cwd: root,
-    input,
-    encoding: 'utf8',
-  })
-    .split(/\s+/u)
-    .filter((word) => word !== '');
-const read = (file: string): string => readFileSync(join(root, file), 'utf8');
-const names = wordsOf('.ci/run --list');
-const system = names.filter((name) => name.startsWith('system-'));
+const scratch = mkdtempSync(join(tmpdir(), 'pact-suites-'));
+const copy = join(scratch, 'copy');
+const raftScripts = join(scratch, 'quorum');
+const shell = (script: string) =>
+  execFileSync('bash', ['-euo', 'pipefail', '-c', script, 'bash', root], { cwd: copy });
 
-it.each(TIERS)(
-  'each $name test is in a suite of .ci/suites.sh that installs its programs',
-  ({ name, include, exclude }) => {
-    const suites = wordsOf(`selected ${name}`).map((suite) => ({
-      tests: wordsOf(`wanted tests ${suite}`),
-      packages: ['dpkg', ...wordsOf(`wanted machine ${suite}`)],
-    }));
-    const findings = globSync(include, { cwd: root, exclude }).flatMap((file) => {
-      const suite = suites.find(({ tests }) => tests.some((path) => file.startsWith(path)));
-      if (suite === undefined) return [`${file} is in no suite`];
-      const calls = String(read(file).match(/\bneeds\([^)]*/gu));
-      return Object.entries(PACKAGES)
-        .filter(([program, from]) => calls.includes(`'${program}'`) && !suite.packages.includes(from))
-        .map(([, from]) => `${file} needs ${from}`);
-    });
-    expect(findings).toEqual([]);
-  },
-);
+function ci(args: string[], PACT_RAFT_SCRIPTS = raftScripts) {
+  const env = { ...process.env, PACT_RAFT_SCRIPTS };
+  const { status, stdout, stderr } = spawnSync('.ci/run', args, { cwd: copy, env, encoding: 'utf8' });
+  return { status, stdout, stderr, lines: stdout.split('\n').filter((line) => line !== '') };
+}
 
-it('the whole run starts each suite once', () => {
-  const lists = [...read('.ci/run').matchAll(/\brun_suites ([a-z -]+)/gu)];
-  expect([...lists.flatMap(([, list = '']) => list.split(' ')), ...system].sort()).toEqual([...names].sort());
+function selectedBy(file: string) {
+  appendFileSync(join(copy, file), '\n');
+  const { status, stderr, lines } = ci(['--list', '--changed', 'HEAD']);
+  expect(status, stderr).toBe(0);
+  return lines;
+}
+
+beforeAll(() => {
+  for (const directory of [copy, raftScripts]) mkdirSync(directory);
+  shell(`git -C "$1" ls-files -z --cached --others --exclude-standard | tar -C "$1" --null --ignore-failed-read -T - -c | tar -x
+    git init --quiet && echo node_modules >>.git/info/exclude && git add --all
+    git -c user.name=test -c user.email=test@localhost commit --quiet -m copy`);
+  symlinkSync(join(root, 'node_modules'), join(copy, 'node_modules'));
 });
+afterEach(() => void shell('git reset --quiet --hard && git clean --quiet --force'));
+afterAll(() => rmSync(scratch, { recursive: true }));
 
-it('each path of a suite exists', () => {
-  const paths = wordsOf('wanted tests; wanted inputs').filter((path) => !path.includes('*'));
-  expect(paths.filter((path) => globSync(`${path}*`, { cwd: root }).length === 0)).toEqual([]);
+it('each suite has a script, and runs either for each change or on schedule', () => {
+  const manifest = readFileSync(join(root, 'tests/package.json'), 'utf8');
+  const scripts = [...manifest.matchAll(/"ci:(.*)": "node ci\/task\.ts \1"/gu)].map(([, name]) => name);
+  expect(scripts.sort()).toEqual(Object.keys(SUITES).sort());
+  const listed = new Set([...ci(['--list']).lines, ...ci(['--list', '--scheduled']).lines]);
+  expect(listed).toEqual(new Set(Object.keys(SUITES).filter((name) => SUITES[name]?.kind !== 'preparation')));
 });
 
 it.each([
-  ['LICENSE', ['verify']],
-  ['packages/journal-backup/src/verify.ts', ['verify', 'quick', 'system-backup']],
-  ['apps/journal-server/src/server/a-new-part/part.ts', ['verify', 'quick', ...system]],
-  ['pnpm-lock.yaml', names],
-])('a change of %s selects the suites that depend on it', (file, expected) => {
-  expect(wordsOf('suites_for_files', `${file}\n`).sort()).toEqual([...expected].sort());
+  ['packages/journal/src/writes/secrecy-guard.ts', [...SYSTEM_SUITES, 'quick', 'cluster'], ['simulator']],
+  [
+    'packages/raft-core/src/new-file.ts',
+    ['simulator', 'conformance', 'chaos', 'system-auth'],
+    ['prerequisites'],
+  ],
+  ['apps/pact-node/deploy/pact-node', ['undo', 'images', 'packages'], ['conformance']],
+  ['docs/getting-started/first-cluster.md', ['verify', 'cluster'], ['chaos', 'undo']],
+  ['packages/zstd/test/load.test.ts', ['lint', 'types', 'quick'], ['cluster', 'published']],
+  ['scripts/lib/workspace.mjs', ['prerequisites', 'simulator', 'install-git'], ['takeover']],
+])('a change of %s selects the suites that depend on it', (file, wanted, unwanted) => {
+  const selected = selectedBy(file);
+  expect(selected).toEqual(expect.arrayContaining(wanted));
+  expect(selected.filter((name) => unwanted.includes(name))).toEqual([]);
 });
 
 it('a suite brings the one whose files it needs, and an unknown name is refused', () => {
-  expect(wordsOf('.ci/run --list packages')).toEqual(['release', 'packages']);
-  expect(spawnSync('.ci/run', ['--list', 'quik'], { cwd: root, encoding: 'utf8' })).toMatchObject({
-    status: 2,
-    stderr: expect.stringContaining('unknown suite quik') as string,
-  });
+  expect(ci(['--list', 'packages']).lines.sort()).toEqual(['packages', 'release']);
+  const { status, stderr } = ci(['--list', 'quik']);
+  expect([status, stderr]).toEqual([2, expect.stringContaining('unknown suite quik')]);
+});
+
+it('a named suite fails if it cannot run', () => {
+  const { status, stderr } = ci(['conformance'], join(scratch, 'missing'));
+  expect([status, stderr]).toEqual([1, expect.stringContaining('the suite conformance cannot run')]);
+});
+
+it('--changed reuses a passed result, but a named suite always runs', () => {
+  const expectVote = (result: string) =>
+    writeFileSync(join(raftScripts, 'vote.txt'), `vote cfg=(1) votes=(y)\n----\n${result}\n`);
+  expectVote('VoteWon');
+  expect(selectedBy('packages/raft-core/src/index.ts')).toContain('conformance');
+  const passed = ci(['conformance']);
+  expect([passed.status, passed.lines.at(-1)], passed.stdout).toEqual([0, '1 passed, 0 failed']);
+  expect(passed.stdout).toMatch(/^ +\d+ s +\d+ s {2}conformance$/mu);
+  expect(passed.lines).toContain('skipped suite cluster: it was not named');
+  expect(ci(['--list', '--changed', 'HEAD']).lines).not.toContain('conformance');
+
+  expectVote('VoteLost');
+  const failed = ci(['conformance']);
+  expect([failed.status, failed.lines.at(-1)]).toEqual([1, '0 passed, 1 failed']);
+  expect(selectedBy('packages/raft-core/src/index.ts')).toContain('conformance');
 });

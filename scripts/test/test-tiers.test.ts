@@ -1,22 +1,40 @@
-import { globSync } from 'node:fs';
+import { globSync, readFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { expect, it } from 'vitest';
-import { TIERS } from '../lib/test-tiers.ts';
 import { root } from '../lib/workspace.mjs';
+import { filesOfPackage, filesOfWorkspace } from '../testing/suite-files.ts';
 
-const [quick = [], ...others] = TIERS.map(({ include, exclude }) =>
-  globSync(include, { cwd: root, exclude }),
-);
+const files = await filesOfWorkspace();
 
-it('every test file is in exactly one tier', () => {
-  const all = globSync('{apps,packages,scripts,tests}/**/*.test.ts', {
-    cwd: root,
-    exclude: ['**/node_modules'],
-  });
-  expect([...quick, ...others.flat()].sort()).toEqual(all.sort());
+it('every test file is in a suite', () => {
+  // The cluster test has its own configuration.
+  const exclude = ['**/node_modules', 'tests/cluster'];
+  const all = globSync('{apps,packages,scripts,tests}/**/*.test.ts', { cwd: root, exclude });
+  expect([...files.keys()].sort()).toEqual(all.sort());
 });
 
-it('every package has quick tests', () => {
-  const manifests = globSync('packages/*/package.json', { cwd: root });
-  const folders = [...manifests.map((path) => path.replace('package.json', '')), 'apps/journal-server/'];
-  expect(folders.filter((folder) => !quick.some((file) => file.startsWith(folder)))).toEqual([]);
+it.each(globSync(['{apps,packages}/*/package.json', 'tests/package.json'], { cwd: root }).map(dirname))(
+  '%s has quick tests, and the usual scripts',
+  (directory) => {
+    const suites = [...files].filter(([file]) => file.startsWith(`${directory}/`)).map(([, suite]) => suite);
+    expect(suites).toContain('quick');
+    const { scripts } = JSON.parse(readFileSync(join(root, directory, 'package.json'), 'utf8')) as {
+      scripts: object;
+    };
+    expect(Object.keys(scripts)).toEqual(
+      expect.arrayContaining(['build', 'test', 'lint', 'typecheck', 'format']),
+    );
+    expect('test:system' in scripts).toBe(suites.some((suite) => suite.startsWith('system-')));
+  },
+);
+
+it('the first matching rule decides, and a rule without a file is an error', () => {
+  const scripts = join(root, 'scripts');
+  const assigned = filesOfPackage(scripts, { images: ['tour'], upgrade: ['t*'] });
+  expect(['tour', 'test-tiers', 'fuzz'].map((name) => assigned.get(`scripts/test/${name}.test.ts`))).toEqual([
+    'images',
+    'upgrade',
+    'quick',
+  ]);
+  expect(() => filesOfPackage(scripts, { images: ['renamed'] })).toThrow('no test file matches renamed');
 });

@@ -1,30 +1,59 @@
-/** Finds free ports on loopback. */
+/**
+ * Finds free ports on loopback.
+ *
+ * A port that is free now can still belong to a member that another test has killed and will restart. So each process
+ * takes its ports from blocks that it has claimed, by listening on the first port of the block.
+ */
 import { once } from 'node:events';
-import { createServer, type AddressInfo } from 'node:net';
+import { createServer, type AddressInfo, type Server } from 'node:net';
 
 /** These ports are below 32768, because Linux uses higher ones for outgoing connections. */
-const ALL_PORTS = { first: 10_000, parts: 4, perPart: 5_400 } as const;
-/** Files that run at the same time get different parts. Otherwise one could take the port of a node that another has killed. */
-const firstPort =
-  ALL_PORTS.first + (Number(process.env['VITEST_POOL_ID'] ?? 0) % ALL_PORTS.parts) * ALL_PORTS.perPart;
-const PORTS = { first: firstPort, last: firstPort + ALL_PORTS.perPart - 100 } as const;
-let nextPort = PORTS.first + (process.pid % 170) * 30;
+const BLOCKS = { first: 10_000, size: 250, count: 88 } as const;
+/** A process that needs more blocks gives up its oldest one. */
+const CLAIMS_MAX = 8;
+
+const claims: Server[] = [];
+let block = process.pid % BLOCKS.count;
+let unused = { next: 0, end: 0 };
+let claiming: Promise<void> | undefined;
+
+/** Returns undefined if the port is in use. */
+async function listen(port: number): Promise<Server | undefined> {
+  const server = createServer().listen(port, '127.0.0.1');
+  return (await once(server, 'listening').catch(() => false)) ? server : undefined;
+}
 
 /** Returns the port that it has listened on for a moment, or undefined if that is in use. */
 async function tryPort(wanted: number): Promise<number | undefined> {
-  const server = createServer().listen(wanted, '127.0.0.1');
-  if (!(await once(server, 'listening').catch(() => false))) return undefined;
+  const server = await listen(wanted);
+  if (server === undefined) return undefined;
   const { port } = server.address() as AddressInfo;
   await new Promise((resolve) => server.close(resolve));
   return port;
 }
 
+async function claimBlock(): Promise<void> {
+  for (let tried = 0; tried < BLOCKS.count; tried += 1) {
+    block = (block + 1) % BLOCKS.count;
+    const first = BLOCKS.first + block * BLOCKS.size;
+    const claim = await listen(first);
+    if (claim === undefined) continue;
+    if (claims.push(claim.unref()) > CLAIMS_MAX) claims.shift()?.close();
+    unused = { next: first + 1, end: first + BLOCKS.size };
+    return;
+  }
+  throw new Error('other processes have claimed all ports for tests: run fewer tests at the same time');
+}
+
 /** Returns the first of `count` consecutive free ports. Later calls in this process return other ports. */
 export async function freePorts(count: number): Promise<number> {
+  if (count >= BLOCKS.size)
+    throw new RangeError(`a test can have at most ${BLOCKS.size - 1} consecutive ports`);
   for (;;) {
-    const first = nextPort;
-    nextPort += count;
-    if (nextPort > PORTS.last) nextPort = PORTS.first;
+    while (unused.next + count > unused.end)
+      await (claiming ??= claimBlock().finally(() => (claiming = undefined)));
+    const first = unused.next;
+    unused.next += count;
     const free = await Promise.all(Array.from({ length: count }, (_, index) => tryPort(first + index)));
     if (free.every(Boolean)) return first;
   }

@@ -85,7 +85,7 @@ test.each([
   ['an upgrade', /\nupgrade /u],
 ])('the seeds of CI contain %s', (_what, steps) => {
   const [, seeds = '', length] =
-    /soak -- --seed (\S+) --steps (\d+)/u.exec(textsIn('.ci', 'suites.sh')) ?? [];
+    /soak -- --seed (\S+) --steps (\d+)/u.exec(textsIn('tests/ci', 'suites.ts')) ?? [];
   expect(seeds.split(',').some((seed) => steps.test(scriptOf(Number(seed), Number(length)).join('\n')))).toBe(
     true,
   );

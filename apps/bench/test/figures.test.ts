@@ -1,0 +1,20 @@
+import { expect, it } from 'vitest';
+import { readOptions } from '../src/options.ts';
+import { median, percentile, round } from '../src/report.ts';
+
+it('sorts samples by value to find a percentile', () => {
+  const samples = [100, 9, 20, 3, 1000];
+  expect([median(samples), percentile(samples, 0), percentile(samples, 1)]).toEqual([20, 3, 1000]);
+  expect(samples).toEqual([100, 9, 20, 3, 1000]);
+});
+
+it('rounds to significant digits', () => {
+  expect([round(123_456), round(0.001_234_5, 2), round(Infinity)]).toEqual([123_000, 0.0012, Infinity]);
+});
+
+it('reads each option with the type of its default, and refuses other input', () => {
+  const defaults = { rounds: 3, peer: 'etcd', json: false };
+  expect(readOptions(['--rounds', '5', '--json'], defaults)).toEqual({ rounds: 5, peer: 'etcd', json: true });
+  expect(() => readOptions(['--rounds', 'five'], defaults)).toThrow('--rounds five: pass a number');
+  expect(() => readOptions(['--round', '5'], defaults)).toThrow('--round');
+});

@@ -1,0 +1,33 @@
+import { packageConfig, type SuiteRules } from '../../vitest.base.ts';
+
+/** Most tests of the server start several processes, so only the listed ones are quick. */
+export const suites: SuiteRules = {
+  quick: [
+    'auth/{certificates,programs,without-provider}',
+    'backup/config-check',
+    'cli/{bundles,documented-commands,launcher}',
+    'config/*',
+    'server/leader-loss',
+    'server/alarms/{alarm-log,conditions,disk-usage,space-guard}',
+    'server/boots/{boot-memory,early-rendering}',
+    'server/enrollment/*',
+    'server/fleet/!(refused-boots)',
+    'server/queries/query-service',
+    'server/raft/removal',
+    'server/rpc/documented-limits',
+    'server/services/{first-release,services}',
+    'telemetry/{event-loop-delay,span-queue}',
+  ],
+  images: ['images/*'],
+  upgrade: ['upgrade/*'],
+  'system-auth': ['auth/*', 'server/secrets/*'],
+  'system-backup': ['{backup,rust-journal}/*', 'server/{data-protection,history}/*'],
+  'system-boots': ['node/*', 'server/{boots,fleet,rollouts}/*', 'server/manual-changes'],
+  'system-cli': ['{cli,dev}/*', 'server/effect/*'],
+  'system-console': ['console/*'],
+  'system-deploy': ['deploy/*'],
+  'system-monitoring': ['{loki,telemetry}/*', 'server/alarms/*'],
+  'system-members': ['**/*'],
+};
+
+export default packageConfig(import.meta.dirname, suites);

@@ -1,0 +1,10 @@
+import { packageConfig, type SuiteRules } from '../../vitest.base.ts';
+
+/** All other tests are quick. */
+export const suites: SuiteRules = {
+  'system-auth': ['clock'],
+  'system-boots': ['connections'],
+  'system-simulations': ['engine/shared'],
+};
+
+export default packageConfig(import.meta.dirname, suites);

@@ -1,0 +1,13 @@
+import { packageConfig, type SuiteRules } from '../../vitest.base.ts';
+
+/** All other tests are quick. */
+export const suites: SuiteRules = {
+  'system-simulations': [
+    'core/determinism',
+    'runtime/{handshake,readme}',
+    'runtime/peers/flow-control',
+    'sim/{mutants,own-machine}',
+  ],
+};
+
+export default packageConfig(import.meta.dirname, suites);

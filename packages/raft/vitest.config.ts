@@ -1,0 +1,12 @@
+import { packageConfig, type SuiteRules } from '../../vitest.base.ts';
+
+/** All other tests are quick. */
+export const suites: SuiteRules = {
+  upgrade: ['upgrade/*'],
+  'system-libraries': [
+    '{any-proposal,backups,coordination,damaged-files,data-loss,deployments,equal-members}',
+    '{fenced-writes,lasting,readme,second-group,shared-entries,start-raft}',
+  ],
+};
+
+export default packageConfig(import.meta.dirname, suites);

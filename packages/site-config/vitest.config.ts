@@ -1,0 +1,9 @@
+import { packageConfig, type SuiteRules } from '../../vitest.base.ts';
+
+/** All other tests are quick. */
+export const suites: SuiteRules = {
+  'system-cli': ['ansible-inventory', 'nodeset'],
+  'system-simulations': ['random-sites'],
+};
+
+export default packageConfig(import.meta.dirname, suites);

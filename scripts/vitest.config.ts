@@ -1,0 +1,8 @@
+import { packageConfig, type SuiteRules } from '../vitest.base.ts';
+
+/** All other tests are quick. */
+export const suites: SuiteRules = {
+  'system-libraries': ['bootstrap', 'contributing', 'fuzz', 'prose', 'suites', 'surface'],
+};
+
+export default packageConfig(import.meta.dirname, suites);

@@ -1,0 +1,174 @@
+/**
+ * The suites of CI, and the tasks that prepare them. Each is the turbo task `ci:NAME` of this package, and
+ * tests/turbo.jsonc has their dependencies. Within a lane, the one that is listed first goes first, so list long suites early.
+ */
+import { existsSync } from 'node:fs';
+import { builtRelease } from '../../scripts/lib/built-release.ts';
+import { NEWEST_RELEASE } from '../../scripts/lib/release-setup.ts';
+import { capture, quoted, root } from '../../scripts/lib/workspace.mjs';
+import { SYSTEM_SUITES } from '../../scripts/testing/suite-files.ts';
+import { installPackages } from '../cluster/debian.ts';
+import { debianRoot, debianWith, ROOT_TOOLS } from '../support/debian-root.ts';
+import type { Lane } from './lanes.ts';
+import { asUser, copyOf, home, machine, offline } from './machines.ts';
+import { inRun, setting } from './run-directory.ts';
+import { compileZstd, installPrograms, onTestMachine } from './test-machine.ts';
+
+export interface Suite {
+  readonly lane: Lane;
+  /** Prepares what the suite needs, and returns its shell command. */
+  readonly command: () => string;
+  /** The Debian packages that it needs on this host. */
+  readonly packages?: readonly string[];
+  /** A `preparation` runs only for another suite. A `scheduled` suite runs only by name, and every week on GitHub. */
+  readonly kind?: 'preparation' | 'scheduled';
+  /** Returns the reason why it cannot run on this host, if there is one. */
+  readonly obstacle?: () => string | undefined;
+}
+
+const npm = (script: string) => (): string => `npm run --silent ${script}`;
+const pristine = (user: string): string => machine(debianRoot(), home(user));
+const withSystemd = (): string => debianWith(['systemd', 'systemd-sysv', 'dbus']);
+const PREREQUISITES = '. .ci/machine.sh && . .ci/missing-prerequisites.sh';
+
+/** Two suites run side by side in the lane `members`. */
+const WORKERS = '--maxWorkers=2';
+const IMAGE_TOOLS = ['bindfs', 'createrepo-c', 'curl', 'dnf', 'dnf-plugins-core', 'rpm'];
+const CLUSTER_TOOLS = ['clustershell', 'dnsmasq-base', 'rsync'];
+
+/** The test scripts of etcd-io/raft are not a part of this repository. */
+const RAFT_SCRIPTS = process.env['PACT_RAFT_SCRIPTS'] ?? '';
+
+const conformance = (options: string): Suite => ({
+  lane: 'background',
+  command: npm(`conformance -- --dir ${quoted(RAFT_SCRIPTS)} ${options}`),
+  obstacle: () =>
+    existsSync(RAFT_SCRIPTS) ? undefined : 'PACT_RAFT_SCRIPTS must name a checkout of etcd-io/raft',
+});
+
+/** The temporary files stay in memory, because a disk takes long to delete many small files. */
+const publishDryRun = (): string =>
+  `TMPDIR=$(mktemp -d -p ${quoted(inRun())}) unshare --mount sh -c \
+    'mount -t tmpfs tmpfs "$TMPDIR" && npm run --silent release -- --dry-run'`;
+
+const systemTests = (name: string): Suite => ({
+  lane: name === 'system-simulations' ? 'background' : 'members',
+  command: () => onTestMachine(`npm run test:system -- --suite=${name} ${WORKERS}`),
+});
+
+/** Installs what these suites need on this host. */
+export function installFor(names: readonly string[]): void {
+  const packages = new Set(names.flatMap((name) => SUITES[name]?.packages ?? []));
+  if (capture('go', ['version']).code === 0) packages.delete('golang-go');
+  if (packages.size > 0) installPackages([...packages]);
+}
+
+export const SUITES: Readonly<Record<string, Suite>> = {
+  lint: { lane: 'setup', command: npm('lint -- --changed'), packages: ['golang-go', 'shellcheck'] },
+  types: { lane: 'setup', command: npm('typecheck') },
+  debian: {
+    lane: 'setup',
+    kind: 'preparation',
+    packages: [...ROOT_TOOLS, 'iproute2', 'systemd-container'],
+    command: () => {
+      installFor(setting('SUITES').split(' '));
+      return `echo ${quoted(debianRoot())}`;
+    },
+  },
+  'first-start': { lane: 'setup', command: () => asUser(pristine('user'), '.ci/first-start.sh .') },
+  'test-programs': { lane: 'setup', kind: 'preparation', command: installPrograms },
+  zstd: { lane: 'setup', kind: 'preparation', command: compileZstd },
+  'failed-starts': {
+    lane: 'setup',
+    command: () => offline(`${PREREQUISITES} && missing_after_installation ${pristine('user')}`),
+  },
+
+  quick: { lane: 'members', command: () => offline(asUser(pristine('user'), 'npm test')) },
+  upgrade: { lane: 'members', command: () => onTestMachine(`npm run test:upgrade -- ${WORKERS}`) },
+  ...Object.fromEntries(SYSTEM_SUITES.map((name) => [name, systemTests(name)])),
+  // Six of these seeds each find one of the injected bugs. tests/test/soak.test.ts names what else they must contain.
+  soak: {
+    lane: 'members',
+    command: () =>
+      onTestMachine(
+        'npm run --silent soak -- --seed 703,1726,623,558,34,36,241,253,374,2444 --steps 40 --shorten 60',
+      ),
+  },
+  prerequisites: {
+    lane: 'members',
+    command: () => `${PREREQUISITES} && missing_before_installation ${pristine('prerequisites')}`,
+  },
+
+  cluster: { lane: 'containers', command: npm('test:cluster'), packages: CLUSTER_TOOLS },
+  images: { lane: 'containers', command: npm('test:images'), packages: IMAGE_TOOLS },
+  undo: { lane: 'containers', command: npm('test:undo -- --changes 32') },
+  // One fault of each kind, with the server's usual election timeout, because the host is busy.
+  chaos: { lane: 'containers', command: npm('chaos -- --faults 11 --tick-ms 160'), packages: ['golang-go'] },
+  // Only the vital signs catch the wrong mode of the directory of keys, and the mistake in PAM.
+  campaign: {
+    lane: 'containers',
+    command: npm('test:campaign -- --seed 2,3 --harmful 3 --good 2 --nodes 2'),
+    packages: ['openssh-client'],
+  },
+  packages: {
+    lane: 'containers',
+    command: () => `scripts/check-release.sh ${copyOf(withSystemd(), 'managed')}`,
+  },
+  'stock-linux': {
+    lane: 'containers',
+    packages: ['dnsmasq-base'],
+    command: () => {
+      const stock = copyOf(debianWith(['cloud-init', 'curl', 'iproute2', 'procps'], withSystemd()), 'stock');
+      return `systemctl --quiet --root=${stock} enable systemd-networkd && tests/stock-linux/check.sh ${stock}`;
+    },
+  },
+
+  'earlier-release': {
+    lane: 'background',
+    kind: 'preparation',
+    command: () => `echo ${quoted(builtRelease(NEWEST_RELEASE))}`,
+  },
+  build: { lane: 'background', kind: 'preparation', command: npm('build -- --output-logs=errors-only') },
+  release: {
+    lane: 'background',
+    command: () => `npm run --silent release | tee ${quoted(inRun('printed'))}`,
+    packages: ['rpm'],
+  },
+  verify: { lane: 'background', command: npm('verify -- --rest') },
+  published: { lane: 'members', command: publishDryRun },
+  'install-git': {
+    lane: 'background',
+    command: () => asUser(machine(debianWith(['git']), home('install-git')), '.ci/installs.sh git .'),
+  },
+  'install-tarballs': {
+    lane: 'background',
+    command: () =>
+      asUser(pristine('install-tarballs'), '.ci/installs.sh tarballs /printed', [
+        `--bind-ro=${root}/release`,
+        `--bind-ro=${inRun('printed')}:/printed`,
+      ]),
+  },
+  simulator: { lane: 'background', command: npm('sim -- --seeds 200') },
+  conformance: conformance(''),
+  'conformance-exact': conformance('--exact'),
+
+  linux: { lane: 'containers', kind: 'scheduled', command: npm('test:linux'), packages: IMAGE_TOOLS },
+  takeover: { lane: 'containers', kind: 'scheduled', command: npm('test:takeover') },
+  'slow-images': {
+    lane: 'containers',
+    kind: 'scheduled',
+    command: () => 'PACT_TEST_SLOW=1 npm run --silent test:images',
+    packages: IMAGE_TOOLS,
+  },
+  'slow-cluster': {
+    lane: 'containers',
+    kind: 'scheduled',
+    command: () => 'PACT_TEST_SLOW=1 npm run --silent test:cluster',
+    packages: CLUSTER_TOOLS,
+  },
+  'newest-tools': {
+    lane: 'members',
+    kind: 'scheduled',
+    command: () => `PACT_NEWEST_TOOLS=1 ${publishDryRun()}`,
+  },
+};

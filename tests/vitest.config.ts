@@ -1,0 +1,6 @@
+import { packageConfig, type SuiteRules } from '../vitest.base.ts';
+
+/** All other tests are quick. */
+export const suites: SuiteRules = { 'system-libraries': ['readers'] };
+
+export default packageConfig(import.meta.dirname, suites);

@@ -1,0 +1,85 @@
+/** The vitest settings of the workspace and of each package. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { ViteUserConfig } from 'vitest/config';
+import { filesOfPackage, type SuiteFiles, type SuiteRules } from './scripts/testing/suite-files.ts';
+
+export type { SuiteRules };
+
+const root = import.meta.dirname;
+
+/** Tests run on the sources: every workspace package exports them under the `@pact-journal/source` condition. */
+const conditions = ['@pact-journal/source', 'node', 'import', 'default'];
+
+/** Node loads the sources itself, as in the product. That is faster, but ignores `vi.mock`. */
+const LOADED_BY_NODE = {
+  server: {
+    deps: {
+      external: [/\/(?:packages|apps)\/(?!console\/)[^/]+\/(?:src|sim)\/.*\.ts$/u, /\/tests\/launcher\//u],
+    },
+  },
+};
+
+/** The ways to run a test file. Most files share their processes, because loading the server takes over a second. */
+const PROJECTS = {
+  shared: { ...LOADED_BY_NODE, isolate: false },
+  isolated: LOADED_BY_NODE,
+  mocks: {},
+  // The release is built once for all files. Each test restarts members many times.
+  upgrade: { ...LOADED_BY_NODE, globalSetup: ['scripts/lib/release-setup.ts'], testTimeout: 600_000 },
+};
+
+/** A file gets its own process if it measures that process or changes it for good, or if a comment says `@isolated`. */
+const NEEDS_OWN_PROCESS =
+  /@isolated\b|\b(?:memoryUsage|getHeapStatistics|getActiveResourcesInfo|setFlagsFromString|syncBuiltinESMExports)\b/u;
+
+function projectOf(file: string, suite: string): keyof typeof PROJECTS {
+  if (suite === 'upgrade') return 'upgrade';
+  const text = readFileSync(join(root, file), 'utf8');
+  if (/\bvi\.(?:mock|doMock)\(/u.test(text)) return 'mocks';
+  return suite === 'images' || NEEDS_OWN_PROCESS.test(text) ? 'isolated' : 'shared';
+}
+
+/** Returns the configuration for the files whose suite begins with `prefix`. */
+export function testConfig(files: SuiteFiles, prefix: string): ViteUserConfig {
+  const selected = [...files]
+    .filter(([, suite]) => suite.startsWith(prefix))
+    .map(([file, suite]) => ({ file, project: projectOf(file, suite) }));
+  const projects = Object.entries(PROJECTS).flatMap(([name, settings]) => {
+    const include = selected.filter(({ project }) => project === name).map(({ file }) => file);
+    return include.length === 0
+      ? []
+      : [{ extends: true as const, test: { name, root, include, ...settings } }];
+  });
+  if (projects.length === 0) throw new Error(`no test file belongs to the suite ${prefix}`);
+  return {
+    root,
+    resolve: { conditions },
+    ssr: { resolve: { conditions, externalConditions: conditions } },
+    test: {
+      projects,
+      // Projects that share a server also share its choice of who loads a module.
+      sharedViteServer: false,
+      setupFiles: [
+        'scripts/testing/measure-file.ts',
+        'scripts/testing/reset-worker.ts',
+        'scripts/lib/property-seed.ts',
+      ],
+      // A test ends with its condition. These limits only end a test that hangs, even on a busy host.
+      testTimeout: 180_000,
+      hookTimeout: 180_000,
+      expect: { poll: { timeout: 60_000 } },
+      // Servers in the tests often wait, so two processors are enough for three files.
+      maxWorkers: 3,
+      // Worker threads that the code under test starts load the sources too, because they inherit the conditions.
+      execArgv: ['--conditions=@pact-journal/source'],
+      passWithNoTests: false,
+    },
+  };
+}
+
+/** Returns the configuration with which `vitest` runs the quick tests of the package in `directory`. */
+export const packageConfig =
+  (directory: string, rules: SuiteRules = {}) =>
+  (): ViteUserConfig =>
+    testConfig(filesOfPackage(directory, rules), 'quick');
