@@ -14,7 +14,7 @@ import { queryService } from './queries/query-service.ts';
 import { byPath } from './rpc/rpc.ts';
 import { auditService } from './services/audit-service.ts';
 import { identityService } from './services/identity-service.ts';
-import { nodeService } from './services/node-service.ts';
+import { nodeService, type ReportCheck } from './services/node-service.ts';
 import { policyService } from './services/policy-service.ts';
 import { Expirer } from './writes/expirer.ts';
 
@@ -23,6 +23,7 @@ export function journalFeature(
   member: JournalMember,
   contacts: () => Promise<NodeContacts>,
   hasProvider: boolean,
+  checkReports?: ReportCheck,
 ): Required<Omit<JournalFeature, 'stop'>> & { readonly raiser: LevelRaiser } {
   const { level } = member.group;
   const appends = new AppendService(member);
@@ -40,7 +41,7 @@ export function journalFeature(
       ...byPath(journal.JournalAppendServiceDefinition, appends),
       ...byPath(journal.ConfigServiceDefinition, configService(member)),
       ...byPath(journal.ChangeServiceDefinition, changeService(member, contacts)),
-      ...byPath(journal.NodeServiceDefinition, nodeService(member)),
+      ...byPath(journal.NodeServiceDefinition, nodeService(member, checkReports)),
       ...byPath(policy.PolicyServiceDefinition, policyService(member, hasProvider)),
       ...byPath(journal.AuditServiceDefinition, auditService(member)),
       ...byPath(journal.FileServiceDefinition, fileService(member)),

@@ -56,12 +56,13 @@ open_bundle() {
   bundle=$work/bundle
   rm -rf "$bundle" && mkdir -p "$bundle/manifest" || return
   try tar -xzmf "$1" --no-same-owner -C "$bundle" || fail 3 "cannot unpack $1: $reason"
-  format='' node='' sequence='' mode='' partial=''
+  format='' node='' sequence='' mode='' partial='' stamp=''
   while read -r field value; do
     case $field in
       format) format=$value ;;
       node) node=$value ;;
       sequence) sequence=$value ;;
+      stamp) stamp=$value ;;
       mode) mode=$value ;;
       partial) partial=$value ;;
     esac

@@ -2,7 +2,7 @@
 
 print_version() { sed -n 's/^[0-9][0-9]*$/version &/p' "$root/etc/pact/version" 2>/dev/null; }
 
-post_report() { request_as_node "$work/answer" "/boot/${node_path:-self}/report" --data-binary "@$1"; }
+post_report() { request_as_node "$work/answer" "/boot/${node_path:-self}/report" --header "pact-compared: $stamp" --data-binary "@$1"; }
 
 send_report() {
   [ ! -e "$run/fallback" ] || { post_report "$run/fallback" && rm -f "$run/fallback"; } || return

@@ -12,6 +12,7 @@ import type { HttpRoute } from './health/http.ts';
 import { lokiExport } from './loki-export/loki-job.ts';
 import type { Feature, ServerMember } from './member.ts';
 import { members } from './members/members.ts';
+import { checkReports } from './nodes/abandoned-versions.ts';
 import { nodeRequests } from './nodes/node-requests.ts';
 import { rollouts } from './rollouts/rollouts.ts';
 import { secretsFeature } from './secrets/secret-service.ts';
@@ -41,7 +42,12 @@ export function createFeatures(member: ServerMember): Features {
   const nodes = add(followers(member));
   const { fleet } = add(fleetFeature(member, nodes.contacts));
   const { raiser, drain } = add(
-    journalFeature(member, () => fleet.byName(), member.config.auth.issuer !== ''),
+    journalFeature(
+      member,
+      () => fleet.byName(),
+      member.config.auth.issuer !== '',
+      (command) => checkReports({ ...member, fleet, view: nodes.view }, command),
+    ),
   );
   const enrolled = add(enrollment(member, (nodeId) => nodes.files.addressesWithPrefixes(nodeId)));
   const booting = add(boots(member, nodes, enrolled.sessions));

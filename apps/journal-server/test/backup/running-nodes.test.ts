@@ -1,9 +1,10 @@
 /** A restore loses entry 3, and another entry gets its number. Nothing may mistake one for the other. */
 import { once } from 'node:events';
 import { mkdtempSync } from 'node:fs';
+import { connect } from 'node:http2';
 import { join } from 'node:path';
 import { credentials } from '@grpc/grpc-js';
-import { stream } from '@pact-journal/journal-proto';
+import { journal, stream } from '@pact-journal/journal-proto';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { runHere, type CliResult } from '../cli/run-cli.ts';
 import { ScriptedNode } from '../server/rollouts/scripted-node.ts';
@@ -20,6 +21,7 @@ interface Site {
   readonly run: (line: string) => Promise<CliResult>;
   readonly done: (line: string) => Promise<string>;
   readonly restore: () => Promise<void>;
+  readonly restart: () => Promise<void>;
 }
 
 async function startSite(store = ''): Promise<Site> {
@@ -38,10 +40,15 @@ async function startSite(store = ''): Promise<Site> {
   const restore = async (): Promise<void> => {
     node.switchOff();
     await cluster.stop();
-    await done(`restore --from ${old} --data-dir ${restored} --to-sequence 2`);
+    await done(`restore --from ${store || old} --data-dir ${restored} --to-sequence 2`);
     await cluster.startMember(1, { 'data-dir': restored });
   };
-  return { cluster, node, run, done, restore };
+  const restart = async (): Promise<void> => {
+    node.switchOff();
+    await cluster.stop();
+    await cluster.startMember(1, { 'data-dir': restored });
+  };
+  return { cluster, node, run, done, restore, restart };
 }
 
 const stored = ({ header }: ScriptedNode): Record<string, string> => ({
@@ -81,6 +88,45 @@ test.each([
   await node.fetch();
   await node.report(command === 'log' ? 2 : 3);
   await vi.waitFor(async () => expect(await done('node status')).toContain('1 current'), WAIT);
+});
+
+test('after a restart, a reused number counts only with a stamp, or if it was accepted before', async () => {
+  const { cluster, node, run, done, restore, restart } = await startSite(newPlace());
+  await done(motd('bad'));
+  await node.fetch();
+  await restore();
+  await done(motd('fixed'));
+  const statusAfterReport = async (stamp = '') => {
+    await restart();
+    const session = connect(`http://${cluster.address(1)}`);
+    const request = session.request({
+      ':method': 'POST',
+      ':path': '/boot/n1/report',
+      'pact-compared': stamp,
+    });
+    await once(request.end('version 3\n').resume(), 'close');
+    session.close();
+    return (await run('node status')).stdout;
+  };
+  expect(await statusAfterReport(node.header['stamp'])).toContain('/etc/pact/version differs');
+  await node.fetch();
+  expect(await statusAfterReport(node.header['stamp'])).toContain('1 current');
+  expect(await statusAfterReport()).toContain('1 current');
+});
+
+test('ReportNodes accepts a reused number only from the nodes that have got the new entry', async () => {
+  const { cluster, node, done, restore, restart } = await startSite();
+  await done(motd('bad'));
+  await restore();
+  await done('node assign n2 a --create');
+  await restart();
+  await node.fetch();
+  const client = new journal.NodeServiceClient(cluster.address(1), credentials.createInsecure());
+  onTestFinished(() => client.close());
+  const nodes = ['n1', 'n2'].map((nodeId) => ({ nodeId, bootedVersion: 3 }));
+  expect(await new Promise((resolve) => client.reportNodes({ nodes, differences: [] }, resolve))).toBeNull();
+  expect(await done('node show n1')).toMatch(/applied entry\W+3/u);
+  expect(await done('node show n2')).toContain('/etc/pact/version');
 });
 
 test('a node leaves a lost rollout before it joins a new one with the same number', async () => {
@@ -127,10 +173,11 @@ test('log --follow and --wait fail when they move to a restored cluster', async 
 });
 
 test('a Rust agent that resumes after a lost entry gets the policy with that number', async () => {
-  const { cluster, done, restore } = await startSite();
+  const { cluster, done, restore, restart } = await startSite();
   await done(motd('bad'));
   await restore();
   await done('policy set a --set enforcement_mode=enforce');
+  await restart();
   const agent = new stream.BootConfigServiceClient(cluster.address(1), credentials.createInsecure(), {
     'grpc.primary_user_agent': 'tonic/0.12.3',
   });

@@ -39,6 +39,8 @@ export class Journal {
   #identity: OwnCertificate | undefined;
   /** The last answered report or wait. The node does not change its network right after either. */
   #last: { readonly kind: 'report' | 'wait'; readonly uptime: number } | undefined;
+  /** The stamp of the last download. It tells a member which history a report belongs to. */
+  #stamp: string | undefined;
   /** The newest bundle, and the headers with which a wait asks for the next one. */
   #followed: { readonly header: BundleHeader; readonly wishes: SentHeaders } | undefined;
   /** The answer to the last wait, if it has the bundle that follows the one with this tag. */
@@ -68,7 +70,9 @@ export class Journal {
       this.memberUptimeSeconds = Number.isFinite(uptime) ? uptime : undefined;
       return answer;
     };
-    return download(ask, stored, this.#caches).catch(throwJournalError);
+    const fetched = await download(ask, stored, this.#caches).catch(throwJournalError);
+    this.#stamp = fetched.bundle.header.stamp;
+    return fetched;
   }
 
   /** Lets the waits with the stamp of this bundle ask for the next bundle as their answer. */
@@ -79,9 +83,11 @@ export class Journal {
   }
 
   async report(text: string, facts?: string): Promise<void> {
-    await this.#request({ path: '/boot/self/report', body: text, headers: { [HEADERS.facts]: facts } }).catch(
-      throwJournalError,
-    );
+    await this.#request({
+      path: '/boot/self/report',
+      body: text,
+      headers: { [HEADERS.facts]: facts, [HEADERS.compared]: this.#stamp },
+    }).catch(throwJournalError);
     this.#last = { kind: 'report', uptime: this.#host.clock.uptime() };
   }
 

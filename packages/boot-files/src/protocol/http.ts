@@ -16,6 +16,7 @@ export const HEADERS = {
   wait: 'pact-wait',
   node: 'pact-node',
   facts: 'pact-facts',
+  compared: 'pact-compared',
   uptime: 'pact-uptime',
   bound: 'pact-bound',
   emergency: 'pact-emergency',

@@ -42,8 +42,8 @@ export interface BootMethodsOptions<Identity = unknown> {
     call: Pick<BootCall<Identity>, 'nodeId' | 'identity'>,
     statusCode: number,
   ) => void;
-  /** The number of entries that a recent restore has kept. Later numbers can also belong to lost entries. @internal */
-  readonly restoredEntries?: number | undefined;
+  /** Returns the first entry number that a restore can have reused. @internal */
+  readonly ambiguousFrom?: () => number;
   /** Called for every new subscription. Must not throw. */
   readonly onSubscribe?: (call: BootCall<Identity>, response: Pick<ResponseStream, 'onceClosed'>) => void;
   /** Called for every boot and subscription that has ended. Must not throw. */
@@ -107,7 +107,7 @@ export function bootMethods<Identity = unknown>(options: BootMethodsOptions<Iden
     onSubscribe?.({ method: 'SubscribeConfigUpdates', ...request, identity, address }, response);
     const follows = call.header(FOLLOWS_KEY);
     // The Rust agent resumes by number alone. If that can be a lost entry, it starts over with the present policy.
-    const mayBeLost = follows === undefined && fromSequence > (options.restoredEntries ?? Infinity);
+    const mayBeLost = follows === undefined && fromSequence > (options.ambiguousFrom?.() ?? Infinity);
     const skipsHistory =
       (fromSequence === 0 || mayBeLost) && request.nodeId !== '' && isRustAgent(call.header('user-agent'));
     bootServer.subscribe(response, skipsHistory ? { ...request, fromSequence: 0 } : request, {

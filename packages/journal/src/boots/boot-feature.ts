@@ -16,8 +16,8 @@ export interface BootObservers extends Pick<
   BootMethodsOptions<Caller>,
   'onBootRefused' | 'onCallEnd' | 'onSubscribe'
 > {
-  /** The number of entries that a recent restore has kept. */
-  readonly restoredEntries?: number | undefined;
+  /** Returns the first entry number that a restore can have reused. */
+  readonly ambiguousFrom?: () => number;
   readonly onAllowed?: (call: BootCall<Caller>) => void;
 }
 

@@ -27,7 +27,14 @@ const NODES_PER_MESSAGE = 1_000;
 /** The author for older clients that send none, without authentication. */
 const UNNAMED: Identity = { principal: 'unknown', principal_type: 'Human', role: 'unknown' };
 
-export function nodeService(context: JournalMember): Omit<ServiceMethods<typeof methods>, 'getProgress'> {
+type Reports = ReturnType<typeof reportFromWire>;
+/** Returns the commands to store instead of a client's reports. */
+export type ReportCheck = (reports: Reports) => Promise<readonly [Reports, Reports?]>;
+
+export function nodeService(
+  context: JournalMember,
+  checkReports?: ReportCheck,
+): Omit<ServiceMethods<typeof methods>, 'getProgress'> {
   const { rpc, writer, journal: state } = context;
   const withEnrollment = (node: NodeSummary): NodeSummary => {
     const enrollment = state().registry.get(node.node_id);
@@ -43,8 +50,13 @@ export function nodeService(context: JournalMember): Omit<ServiceMethods<typeof 
       } as const;
       return { receipt: await writer.submit(command, requestId, author?.principal) };
     }),
-    reportNodes: rpc.write(methods.reportNodes, async (request) => {
-      const { index, term } = await writer.submit(reportFromWire(request), undefined);
+    reportNodes: rpc.write(methods.reportNodes, async (request, { caller }) => {
+      const reports = reportFromWire(request);
+      // A member has already checked the reports that it forwards.
+      const [first, second] =
+        checkReports === undefined || caller.kind === 'member' ? [reports] : await checkReports(reports);
+      const receipt = await writer.submit(first, undefined);
+      const { index, term } = second === undefined ? receipt : await writer.submit(second, undefined);
       return { receipt: { index, term } };
     }),
     assignNode: rpc.write(methods.assignNode, async (request, { requestId, author }) => {

@@ -47,7 +47,7 @@ export function boots(
     member,
     { bootStreamsMax, subscribersMax },
     {
-      restoredEntries: view.restoredEntries,
+      ambiguousFrom: () => view.ambiguousFrom,
       onAllowed: ({ identity, method, nodeId }) => {
         if (method === 'StreamBootConfig' && identity?.kind !== 'user') contacts.booted(nodeId);
       },

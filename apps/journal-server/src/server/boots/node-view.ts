@@ -46,7 +46,7 @@ function ignoreUnassigned(error: unknown): void {
 
 export class NodeView {
   /** The number of entries that a restore has kept. Only known during the member's first run after that restore. */
-  readonly restoredEntries: number | undefined;
+  readonly #restoredEntries: number | undefined;
   readonly #options: NodeViewOptions;
   /** A capture has hundreds of packages, so nodes with the same scopes share the result of `#declared`. */
   readonly #shared = new WeakMap<JournalState, { revision: string; byScopes: Map<string, Declared> }>();
@@ -59,7 +59,7 @@ export class NodeView {
   constructor(options: NodeViewOptions) {
     this.#options = options;
     const { entryCount } = options.journal();
-    this.restoredEntries = options.groupId() === '' && entryCount > 0 ? entryCount : undefined;
+    this.#restoredEntries = options.groupId() === '' && entryCount > 0 ? entryCount : undefined;
   }
 
   get #history(): string {
@@ -68,6 +68,16 @@ export class NodeView {
     const history = hash('sha256', groupId).slice(0, 16);
     if (groupId !== '') this.#knownHistory = history;
     return history;
+  }
+
+  /**
+   * The first entry number that a lost entry can have had too, or Infinity without a restore. The group's ID lists the groups that
+   * it has replaced, so every member knows about a restore. If it does not know how many entries were kept, all numbers are ambiguous.
+   */
+  get ambiguousFrom(): number {
+    const restoreCount = this.#options.groupId().split('/').length - 1;
+    if (restoreCount > 1) return 0;
+    return this.#restoredEntries ?? (restoreCount === 0 ? Infinity : 0);
   }
 
   /** Returns true if a stamp or a tag comes from this history, so that the entry numbers sent with it are valid. */
@@ -163,7 +173,7 @@ export class NodeView {
 
   /** Returns the newest entry that the node's bundle has in common with this history, as far as this member can tell. */
   #commonEntry(tag: string, applied: number): number {
-    return this.isOfThisHistory(tag) ? applied : Math.min(applied, (this.restoredEntries ?? Infinity) - 1);
+    return this.isOfThisHistory(tag) ? applied : Math.min(applied, (this.#restoredEntries ?? Infinity) - 1);
   }
 
   /** Reads the journal at once. Leaves out the parts that the request says the node has, or gets from a cache. */

@@ -1,6 +1,6 @@
 /** Combines the journal's nodes with what all members have heard from them. */
 import { journal } from '@pact-journal/journal-proto';
-import type { JournalState, NodeSummary } from '@pact-journal/journal-state';
+import type { BootedNode, JournalState, NodeSummary } from '@pact-journal/journal-state';
 import { bisect } from '@pact-journal/journal-state/internal/history';
 import { READ_TURNS, runWithPauses } from '@pact-journal/journal/internal/member';
 import type { OtherMembersOptions } from '../rpc/other-members.ts';
@@ -78,13 +78,20 @@ export class Fleet {
     return { facts: factsOf(this.#options.journal(), summary, contacts), silentMembers };
   }
 
-  /** Returns true if a running member has sent the node a configuration with this entry, or if the node follows one. */
-  async hasServed(nodeId: string, sequence: number): Promise<boolean> {
-    const { contacts } = this.#options;
-    if (contacts.servedEntries(nodeId) > sequence) return true;
-    const contact = (await this.#contacts(nodeId)).contacts.get(nodeId);
-    // The stamp of a following node shows its history, so its report need not.
-    return contact?.follows === true || (contact?.entryCount ?? 0) > sequence;
+  /** Returns the nodes that follow no member, and to which no running member has sent the entry that they report. */
+  async unserved(reports: readonly BootedNode[]): Promise<readonly BootedNode[]> {
+    const unknown = reports.filter(
+      ({ node_id, booted_version }) =>
+        this.#options.contacts.servedEntries(node_id) <= (booted_version ?? -1),
+    );
+    const [first] = unknown;
+    if (first === undefined) return [];
+    const { contacts } = await this.#contacts(unknown.length === 1 ? first.node_id : '');
+    return unknown.filter(({ node_id, booted_version }) => {
+      const contact = contacts.get(node_id);
+      // The stamp of a following node shows its history, so its report need not.
+      return contact?.follows !== true && (contact?.entryCount ?? 0) <= (booted_version ?? -1);
+    });
   }
 
   async #collect(): Promise<FleetFacts> {

@@ -1,6 +1,6 @@
 /** Reports of nodes without an agent over HTTP: `POST /boot/NODE/report`. */
 import { status } from '@grpc/grpc-js';
-import { HEADERS, VERSION_PATH } from '@pact-journal/boot-files/internal/protocol';
+import { HEADERS } from '@pact-journal/boot-files/internal/protocol';
 import { journal } from '@pact-journal/journal-proto';
 import {
   DELTA_KINDS,
@@ -18,7 +18,7 @@ import { nodeIn } from '../boots/http-boots.ts';
 import type { Hardware } from '../hardware/hardware.ts';
 import type { ReportQueue } from './report-queue.ts';
 import type { ServerMember } from '../member.ts';
-import { isAbandoned, type VersionSources } from './abandoned-versions.ts';
+import { checkReport, type VersionSources } from './abandoned-versions.ts';
 
 /** The same rights are necessary as for this method. */
 const { path } = journal.NodeServiceDefinition.reportNodes;
@@ -52,9 +52,9 @@ async function store(
     throw new RpcError(status.PERMISSION_DENIED, 'only the node can report: use its certificate');
   contacts.reported(nodeId);
   const report = parseReport(nodeId, String(await request.body(BODY_BYTES_MAX)));
-  const isLost =
-    report.booted_version !== null && (await isAbandoned(versions, nodeId, report.booted_version));
-  const outcome = await queue.store(isLost ? withLostVersion(report) : report);
+  const outcome = await queue.store(
+    await checkReport(versions, report, request.header(HEADERS.compared) ?? ''),
+  );
   const facts = request.header(HEADERS.facts);
   if (facts !== undefined && !hardware.report(nodeId, facts))
     throw new RpcError(
@@ -63,13 +63,6 @@ async function store(
     );
   return [outcome === 'committed' ? 204 : 202, {}, []];
 }
-
-/** The node runs a configuration that this journal never had, so it has drifted even if it reports no differences. */
-const withLostVersion = (report: NodeReport): NodeReport => ({
-  ...report,
-  booted_version: null,
-  differences: report.differences ?? toDifferences([['files', VERSION_PATH]]),
-});
 
 /** Parses lines such as `version 120` and `files /etc/motd`. */
 function parseReport(node_id: string, text: string): NodeReport {
