@@ -4,25 +4,72 @@
 
 LINKS_MAX=40
 ANSWER_SECONDS=10
+WATCH_SECONDS=1
 
 # Lists the mounts that can hang
 find_remote_mounts() {
-  own_uid=$(id -u) answering=$NEWLINE hanging=$NEWLINE
+  own_uid=$(id -u) answering=$NEWLINE
+  : >"$work/hanging"
   remote_mounts=$NEWLINE$(grep -Ev '^\S+ \S+ (ext.|xfs|btrfs|zfs|f2fs|vfat|overlay|squashfs|erofs|\w*tmpfs|ramfs) ' /proc/self/mounts 2>/dev/null |
     cut -d ' ' -f 2 | sed 's/\\040/ /g')$NEWLINE
 }
 
-# Fails if the path is a mount point whose server does not answer. Each one is asked once per run
+# Fails if the mount has timed out in this run
+is_responsive() {
+  [ ! -s "$work/hanging" ] || ! has_line "$1" "$work/hanging" || because "failed: the file system at $1 does not answer"
+}
+
+probe_mount() {
+  is_responsive "$1" || return
+  timeout --foreground -s KILL "$ANSWER_SECONDS" stat -f -- "$1" >/dev/null 2>&1 9>&-
+  [ $? -lt 124 ] || printf '%s\n' "$1" >>"$work/hanging"
+  is_responsive "$1"
+}
+
+# Fails if the path is a mount point whose server does not answer. After the first request, watch_mounts notices an outage
 answers() {
   case $remote_mounts in *"$NEWLINE$1$NEWLINE"*) ;; *) return 0 ;; esac
-  case $answering$hanging in
-    *"$NEWLINE$1$NEWLINE"*) ;;
-    *)
-      timeout --foreground -s KILL "$ANSWER_SECONDS" stat -f -- "$1" >/dev/null 2>&1 9>&-
-      if [ $? -lt 124 ]; then answering=$answering$1$NEWLINE; else hanging=$hanging$1$NEWLINE; fi
-      ;;
-  esac
-  case $hanging in *"$NEWLINE$1$NEWLINE"*) because "failed: the file system at $1 does not answer" ;; esac
+  case $answering in
+    *"$NEWLINE$1$NEWLINE"*) is_responsive "$1" ;;
+    *) probe_mount "$1" && answering=$answering$1$NEWLINE ;;
+  esac || return
+  [ "$1" = "${mount_point-}" ] || printf '%s\n' "$1" >>"$work/used"
+}
+
+# Succeeds if the item's path leads to a remote mount, and sets $mount_point. It does not touch that mount
+is_remote() {
+  mount_point=''
+  case $type in file | link | directory | absent) ;; *) return 1 ;; esac
+  ! resolve_folder "${1%/*}" is_local || is_local "$real/${1##*/}"
+  reason=''
+  [ -n "$mount_point" ]
+}
+
+is_local() { case $remote_mounts in *"$NEWLINE$1$NEWLINE"*) mount_point=$1 && return 1 ;; esac }
+
+# Runs a command in a subshell, and kills that if a mount that it uses stops answering. A large copy can take any time.
+# A program that still waits for the mount must keep neither the lock nor the caller's pipes open
+while_answering() {
+  answers "$mount_point" || return
+  printf '%s\n' "$mount_point" >"$work/used"
+  "$@" 2>"$work/errors" 9>&- &
+  worker=$!
+  watch_mounts "$worker" >/dev/null 2>&1 9>&- &
+  wait "$worker" 2>/dev/null
+  worker_status=$? worker=''
+  kill "$!" 2>/dev/null
+  wait "$!" 2>/dev/null
+  [ ! -s "$work/errors" ] || cat "$work/errors" >&2
+  [ "$worker_status" -gt 128 ] || return 0
+  while IFS= read -r point; do is_responsive "$point" || return; done <"$work/used"
+  because 'failed: the step was killed'
+}
+
+# Argument: the process to kill during an outage
+watch_mounts() {
+  while sleep "$WATCH_SECONDS" && kill -0 "$1"; do
+    while IFS= read -r point; do probe_mount "$point" || { kill -KILL "$1"; return; }; done <"$work/used"
+  done
 }
 
 # Succeeds if no user can have made, replaced or moved this link
@@ -35,13 +82,13 @@ is_trusted_link() {
   done
 }
 
-# Sets $real to the path of a directory without links. It need not exist
+# Sets $real to the path of a directory without links. It need not exist. The second argument replaces the check of each component
 resolve_folder() {
   real=$root unresolved=${1#/}/ link_count=0
   while [ -n "$unresolved" ]; do
     component=${unresolved%%/*} unresolved=${unresolved#*/}
     case $component in '' | .) continue ;; ..) real=${real%/*} && continue ;; esac
-    answers "$real/$component" || return
+    "${2:-answers}" "$real/$component" || return
     if [ -L "$real/$component" ]; then
       is_trusted_link "$real/$component" && [ $((link_count += 1)) -le "$LINKS_MAX" ] ||
         because "failed: ${real#"$root"}/$component is a symbolic link that a user controls: remove it, or declare the real path" || return

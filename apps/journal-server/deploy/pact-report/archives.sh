@@ -16,7 +16,7 @@ adopt_archives() {
   { cat "$work/generated" "$work/secrets" && cut -d ' ' -f 2- "$work/delivered"; } | while IFS= read -r path; do
     ! grep -Fq -e "$SEPARATOR$path$SEPARATOR" -e "$SEPARATOR${path##*/}${SEPARATOR}masked" "$work/items" || continue
     each=file-$(printf %s "$path" | sha256sum | cut -c -24)
-    if [ -d "$state/items/$each" ] || ! { is_generated "$path" || is_delivered "$path" || is_secret_of_archive "$path"; }; then continue; fi
+    [ ! -d "$state/items/$each" ] || continue
     case $path in
       /etc/pact/* | */pact-absent.service | */pact-owners*.service | /etc/sysctl.d/??-pact.conf | */00-pact.preset) name='' ;;
       /etc/systemd/network/??-pact-* | /etc/NetworkManager/*/pact-*) name=${path#*pact-} && name="network ${name%.*}" ;;
@@ -27,7 +27,12 @@ adopt_archives() {
   for_each_item "$work/adopted" adopt_item
 }
 
-adopt_item() { if only_looks; then differs 'no longer declared'; else keep_record "$@"; fi; }
+adopt_item() {
+  is_reachable "$1" || { differs "$reason" && return; }
+  [ ! -f "$root$1" ] || [ -r "$root$1" ] || { differs 'failed: permission denied' && return; }
+  is_generated "$1" || is_delivered "$1" || is_secret_of_archive "$1" || return 0
+  if only_looks; then differs 'no longer declared'; else keep_record "$@"; fi
+}
 
 is_secret_of_archive() { has_line "$1" "$work/secrets" && [ -f "$root$1" ]; }
 

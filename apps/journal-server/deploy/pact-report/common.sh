@@ -57,7 +57,8 @@ prepare() {
     [ -d "/proc/${owner%.*}" ] || rm -rf "$work" 2>/dev/null
   done
   work=$(mktemp -d "$memory/pact-node.$$.XXXXXX") || fail 3 "cannot create a directory in $memory"
-  trap 'rm -rf "$work"' EXIT
+  worker=''
+  trap '[ -z "$worker" ] || kill "$worker" 2>/dev/null; rm -rf "$work"' EXIT
   trap 'exit 143' HUP INT TERM
 }
 

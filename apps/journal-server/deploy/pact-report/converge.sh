@@ -54,10 +54,14 @@ for_each_item() {
     unset IFS
     id=$1 type=$2 name=$3 jobs=$4 record=$state/items/$1 reason=''
     shift 4
-    "$visit" "$@"
-    end_replacement
-    unpin_all
+    if is_remote "${1-}"; then while_answering visit_item "$@" || differs "$reason"; else visit_item "$@"; fi
   done 7<"$items"
+}
+
+visit_item() {
+  "$visit" "$@"
+  end_replacement
+  unpin_all
 }
 
 converge_item() {

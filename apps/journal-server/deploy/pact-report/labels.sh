@@ -12,11 +12,12 @@ label_as() {
   chcon -h "$label" "$1" 2>/dev/null || :
 }
 
-# Checks all declared paths at once, because matchpathcon takes long to start
+# Checks all declared paths at once, because matchpathcon takes long to start. After a timeout, each item checks its own label
 verify_labels() {
   verified=''
   has_selinux || return 0
-  verified=$NEWLINE$(cut -d "$SEPARATOR" -f 5 "$work/items" | grep '^/' | xargs -r -d '\n' matchpathcon -V 2>/dev/null)$NEWLINE
+  verified=$NEWLINE$(cut -d "$SEPARATOR" -f 5 "$work/items" | grep '^/' |
+    xargs -r -d '\n' timeout -s KILL "$ANSWER_SECONDS" matchpathcon -V 2>/dev/null)$NEWLINE
 }
 
 # A file system such as NFS has one label for all files
@@ -32,13 +33,15 @@ has_right_label() {
 label_touched() {
   if has_selinux; then
     sort -u "$state/unlabeled" 2>/dev/null | while IFS= read -r each; do
+      [ ! -s "$work/hanging" ] || resolve_folder "${each%/*}" || continue
+      [ ! -s "$work/hanging" ] || answers "$real/${each##*/}" || continue
       case $each in */) find "${each%/}" ;; *) ! exists "$each" || printf '%s\n' "$each" ;; esac
     done | xargs -r -d '\n' matchpathcon | while IFS= read -r each; do
       label=${each##*"$TAB"}
       [ "$label" = '<<none>>' ] || try chcon -h "$label" "${each%"$TAB"*}"
     done
   fi
-  rm -f "$state/unlabeled"
+  [ -s "$work/hanging" ] || rm -f "$state/unlabeled"
 }
 
 TAB=$(printf '\t')

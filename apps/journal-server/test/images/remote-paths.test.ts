@@ -1,6 +1,7 @@
 /** Paths on a file server. bindfs is the server, and SIGSTOP is its outage. */
 import { execFileSync, spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { declaring } from '../node/declaring.ts';
 import { PACT_NODE, run } from '../node/image.ts';
@@ -75,6 +76,23 @@ it('reports the items on a mount that hangs, applies all others, and catches up 
     .poll(() => ['a', 'b', 'removed'].map((file) => image().read(`/export/home/ada/${file}`)), POLL)
     .toEqual(['third', 'third', 'old']);
 }, 240_000);
+
+it('pact-report continues when a mount stops answering in the middle of a step', async () => {
+  const home = await serve('home');
+  const paths = ['/home/a', '/home/b', '/home/c', '/srv/d'];
+  await commit({ files: Object.fromEntries(paths.map((path) => [path, { content: 'new' }])) });
+  const outage = `case $* in */b) kill -STOP ${String(home.pid)} ;; esac`;
+  image().put('/programs/mv', `#!/bin/sh\n${outage}\nexec /bin/mv "$@"\n`, 0o755);
+  const { code, output } = await run('sh', [
+    '-c',
+    `cd "$0"; . etc/pact/node.conf; PATH=$0/programs:$PATH sh "$1" --apply --root . --cacert etc/pact/server-ca.pem \\
+      --cert etc/pact/node.pem --key etc/pact/node.key https://$MEMBERS`,
+    image().root,
+    join(import.meta.dirname, '../../deploy/pact-report.sh'),
+  ]);
+  expect([code, output.match(/(?<=differs: files ).*/gu)], output).toEqual([1, ['/home/b', '/home/c']]);
+  expect([image().read('/export/home/a'), image().read('/srv/d')]).toEqual(['new', 'new']);
+});
 
 it('takes no path that root cannot read for absent or empty', async () => {
   shell('mkdir -p home/ada; touch home/ada/keys; chown -R 4321 home/ada; chmod 700 home/ada');
