@@ -9,4 +9,7 @@ const stored = existsSync(compiled) ? readFileSync(compiled) : Buffer.alloc(0);
 const cachedData = stored.subarray(4);
 const isIntact = checksumOf(source, cachedData).equals(stored.subarray(0, 4));
 const script = new Script(wrapped(source), { filename, ...(isIntact && { cachedData }) });
-(script.runInThisContext() as (load: NodeJS.Require) => void)(require);
+const loadFile: (name: string) => unknown = require;
+// The bundled modules ask for the same few built-in ones over a hundred times, and `require` resolves each name again.
+const load = (name: string): unknown => process.getBuiltinModule(name) ?? loadFile(name);
+(script.runInThisContext() as (loadModule: typeof load) => void)(load);

@@ -17,6 +17,13 @@ export function makeOwnFolders({ state, run }: Host): void {
   }
 }
 
+/** Every command takes a lock, so only a second attempt reads the error message. */
+async function takeLock(host: Host, descriptor: number): Promise<void> {
+  const options = { descriptor, timeoutMs: Infinity };
+  const { status } = await host.programs.run('flock', ['3'], { ...options, onlyStatus: true });
+  if (status !== 0) await mustRun(host, 'flock', ['3'], options);
+}
+
 /** Locks are not reentrant. */
 export async function withLock<Result>(
   host: Host,
@@ -27,7 +34,7 @@ export async function withLock<Result>(
   const descriptor = openSync(`${host.run}/${name}`, 'a');
   try {
     // The lock belongs to the open file, so it outlives the program that takes it.
-    if (host.programs.has('flock')) await mustRun(host, 'flock', ['3'], { descriptor, timeoutMs: Infinity });
+    if (host.programs.has('flock')) await takeLock(host, descriptor);
     return await work();
   } finally {
     closeSync(descriptor);

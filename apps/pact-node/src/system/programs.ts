@@ -22,6 +22,8 @@ export interface ProgramOptions {
   readonly descriptor?: number;
   /** For a program that can print without end: `stdout` stays empty. */
   readonly onlyTail?: boolean;
+  /** Discards the output, which saves setting up two sockets. */
+  readonly onlyStatus?: boolean;
   readonly input?: string | undefined;
   /** Replaces the whole environment. */
   readonly env?: NodeJS.ProcessEnv;
@@ -102,6 +104,7 @@ function runProgram(
     signal,
     descriptor,
     onlyTail = false,
+    onlyStatus = false,
     input,
     env = { ...process.env, LC_ALL: 'C', LANGUAGE: 'C', SYSTEMD_COLORS: '0' },
     isForSystem = false,
@@ -113,8 +116,8 @@ function runProgram(
       detached: true,
       stdio: [
         input === undefined ? 'ignore' : 'pipe',
-        'pipe',
-        'pipe',
+        onlyStatus ? 'ignore' : 'pipe',
+        onlyStatus ? 'ignore' : 'pipe',
         ...(descriptor === undefined ? [] : [descriptor]),
       ],
       env,

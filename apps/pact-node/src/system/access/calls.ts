@@ -1,5 +1,9 @@
 /** The system calls behind all file access. They run in this process for local paths, and in a helper process for remote ones. */
-import fs, { type Stats } from 'node:fs';
+import type * as NodeFs from 'node:fs';
+import type { Stats } from 'node:fs';
+
+// A default import would make the bundle copy every export at each start.
+const fs = process.getBuiltinModule('node:fs');
 
 /** A file name need not be valid UTF-8. */
 export type RawPath = string | Buffer;
@@ -41,7 +45,7 @@ export interface SystemCalls {
 }
 
 /** The helper process gets this function as source code, so it can use only its parameter and globals. */
-export function systemCalls(files: typeof fs): SystemCalls {
+export function systemCalls(files: typeof NodeFs): SystemCalls {
   const chunk = Buffer.allocUnsafeSlow(65_536);
   let pid: string | undefined;
   return {

@@ -5,10 +5,11 @@
  * Requests and responses are serialized by V8, and each is preceded by its length in four bytes.
  */
 import { spawn, type ChildProcess } from 'node:child_process';
-import fs from 'node:fs';
 import type * as V8 from 'node:v8';
 import { systemCalls, type SystemCalls } from './calls.ts';
 import { AccessError, hasCode } from './errors.ts';
+
+const fs = process.getBuiltinModule('node:fs');
 
 interface HelperResponse {
   readonly value?: unknown;
