@@ -8,7 +8,7 @@ import { declaring } from '../node/declaring.ts';
 import { PACT_NODE, run } from '../node/image.ts';
 import { inside, installDebian } from './debian.ts';
 
-const { applies, commit, ends, image, name, pact } = declaring();
+const { applies, commit, ends, image, name, pact } = declaring(35);
 const BOB = 4321;
 const SETTINGS = '/home/bob/tool/file';
 const SWAPPER = join(import.meta.dirname, 'swapper.ts');
@@ -68,9 +68,48 @@ it("restores the other paths on shared storage after a diskless boot, despite a 
   await pact('unset', 'files', SETTINGS, '/home/other', `--vcluster=${name()}`);
   asBob('mv home/bob/tool home/bob/aside; ln -s /srv home/bob/tool');
   shell('rm -r etc/pact/state run/*');
-  const { output } = await image().run('apply');
+  for (const command of ['apply', 'diff'])
+    expect(await ends(command, 1)).toContain(`differs: files ${SETTINGS} (failed: cannot restore it`);
   expect(shell('ls home')).toBe('bob\n');
-  expect(output).toContain(`cannot restore ${SETTINGS}`);
+  asBob('rm home/bob/tool; mv home/bob/aside home/bob/tool');
+  await ends('apply', 0);
+  expect(image().read(SETTINGS)).toBe('mine');
+});
+
+it("reports an archive's leftover secret until it can delete it", async () => {
+  image().put('/etc/pact/actions', `secret - ${SETTINGS}\n`);
+  asBob('mv home/bob/tool home/bob/aside; ln -s /srv home/bob/tool');
+  expect(await ends('apply', 1)).toContain(`differs: files ${SETTINGS}`);
+  shell('rm -f etc/pact/actions');
+  expect(await ends('diff', 1)).toContain(`differs: files ${SETTINGS}`);
+  asBob('rm home/bob/tool; mv home/bob/aside home/bob/tool');
+  await ends('apply', 0);
+  expect(image().read(SETTINGS)).toBeUndefined();
+});
+
+it.each([
+  ['in a home', 'true', settings('new')],
+  [
+    'in the directory of a group',
+    'chown 0 home/bob; chmod 775 home/bob; chown -R 99 home/bob/x',
+    settings('new'),
+  ],
+  ['in the place of another one of root', 'chown 0 home/bob/tool', settings('new')],
+  [
+    'onto a declared directory',
+    'chmod 700 home/bob/x',
+    { files: { '/home/bob/tool': { directory: true, owner: 'bob:bob' } } },
+  ],
+])("refuses another owner's directory that a user has renamed %s", async (_, byRoot, values) => {
+  shell(`cp -r srv/private/tool home/bob/x; ${byRoot}`);
+  await applies(values);
+  asBob('cd home/bob; mv tool aside; mv x tool');
+  const listing = () => shell("find home/bob/tool -printf '%p %m %U %i %C@\\n'");
+  const before = listing();
+  expect(await ends('apply', 1)).toContain('/home/bob/tool is another directory than before');
+  expect(listing()).toBe(before);
+  expect(await image().run('apply', ['--accept-loss', 'item:/home/bob/tool'])).toMatchObject({ code: 0 });
+  await ends('diff', 0);
 });
 
 it.each([

@@ -9,6 +9,7 @@ import { declaredDirectories, kindOf, KINDS_BY_STAGE, ownsPath } from '../kinds/
 import { ExitError, messageOf, print } from '../messages.ts';
 import type { AskJournal, Scene } from '../scene.ts';
 import { noteDrift, noteRepairs } from '../sessions/drift.ts';
+import { loadDirectories, saveDirectories } from '../state/directories.ts';
 import { readFirstFormat } from '../state/first-format.ts';
 import { InEffect } from '../state/in-effect.ts';
 import { isCommand, loadRecords, type Job, type Origin } from '../state/records.ts';
@@ -83,9 +84,10 @@ class Run {
     // A partial bundle lacks the secrets, which must stay.
     this.#ended = bundle.header.isPartial
       ? []
-      : [...ended, ...KINDS_BY_STAGE.flatMap((kind) => kind.leftOver?.(scene) ?? [])].filter(
-          (item) => !omitted.has(item.name) || kindOf(item).staysIfLeftOut?.(item) !== true,
-        );
+      : [
+          ...ended,
+          ...KINDS_BY_STAGE.flatMap((kind) => kind.leftOver?.(scene, options.task !== 'look') ?? []),
+        ].filter((item) => !omitted.has(item.name) || kindOf(item).staysIfLeftOut?.(item) !== true);
   }
 
   async #observe(isWanted: (item: BundleItem) => boolean): Promise<void> {
@@ -344,7 +346,11 @@ class Run {
 export async function converge(host: Host, declared: Bundle, options: ConvergeOptions): Promise<RunOutcome> {
   const canWrite = options.task !== 'look';
   const state = loadRecords(host, canWrite);
-  beginFileAccess(host, () => declaredDirectories(declared, state));
+  const moves = loadDirectories(host, [
+    ...(declared.header.acceptedLosses ?? []),
+    ...(options.accepts ?? []),
+  ]);
+  beginFileAccess(host, () => declaredDirectories(declared, state), moves);
   const takeOver = readFirstFormat(host, state);
   try {
     if (canWrite) takeOver();
@@ -389,6 +395,7 @@ export async function converge(host: Host, declared: Bundle, options: ConvergeOp
     const hasLacked = lacked > 0 && leftOutOf(await derive({ ...scene, bundle: declared })).length < lacked;
     const hasMore = round === 1 && ((await recall()) || hasUncovered || hasLacked);
     if (canWrite && (isOutdated || hasMore)) continue;
+    if (canWrite) saveDirectories(host, state, moves);
     const differences = [...outcome.differences, ...(await deferredDifferences(whole))];
     return withSigns(
       { host, bundle },

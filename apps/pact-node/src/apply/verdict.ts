@@ -1,7 +1,7 @@
 /** Turns the last observation of a run into its outcome. */
 import { reasonIn, type Reason, type ReasonCode } from '@pact-journal/boot-files/internal/protocol';
 import { LATER } from '../kinds/kind.ts';
-import { kindOf } from '../kinds/table.ts';
+import { kindOf, KINDS_BY_STAGE } from '../kinds/table.ts';
 import type { Scene } from '../scene.ts';
 import { isCommand, type Origin } from '../state/records.ts';
 import { findUnitProblems } from '../units/health.ts';
@@ -45,7 +45,10 @@ export async function outcomeOf(
   const units = scene.host.hasSystemd
     ? await findUnitProblems(scene, memory)
     : { problems: [], isSettling: false };
-  const differences: Difference[] = [...units.problems];
+  const unchecked = scene.bundle.header.isPartial
+    ? []
+    : KINDS_BY_STAGE.flatMap((kind) => kind.unchecked?.(scene) ?? []);
+  const differences: Difference[] = [...units.problems, ...unchecked];
   const note = ({ item, obstacle }: ItemFinding, found: ItemFinding['difference']): void => {
     if (found === undefined || found === LATER) return;
     const [record, compared] = [
@@ -69,7 +72,11 @@ export async function outcomeOf(
     origin !== undefined && !LASTING.includes(reason.code);
   return {
     differences: differences.filter(({ name }) => name !== ''),
-    isPending: units.isSettling || differences.some(canHeal) || declared.some(({ isSettling }) => isSettling),
+    isPending:
+      units.isSettling ||
+      unchecked.length > 0 ||
+      differences.some(canHeal) ||
+      declared.some(({ isSettling }) => isSettling),
     isSettling: units.isSettling,
     rolloutUnits: rolloutUnitsOf(scene, memory),
     hasOwnJobs: [...jobs.values()].some(({ target }) => isOwnUnit(target)),

@@ -164,7 +164,9 @@ export interface KindHooks {
   /** Gets the complete bundle, and returns the items of the run. */
   arrange?(scene: Scene): Bundle;
   /** Returns the items that must end, although they have no record. */
-  leftOver?(scene: Scene): readonly BundleItem[];
+  leftOver?(scene: Scene, canWrite: boolean): readonly BundleItem[];
+  /** Returns the items that `recall` or `leftOver` has skipped, because it could not check them. */
+  unchecked?(scene: Scene): readonly UncheckedItem[];
   /** Runs before a wave, and changes no item. Returns a text for each thing that an undo of the next bundle could not restore. */
   findLosses?(host: Host, stored: Bundle, next: Bundle): Promise<readonly string[]>;
   afterEndings?(scene: Scene): void;
@@ -209,4 +211,9 @@ export interface ItemKind<Declared, Observed, Original = never, Item extends Bun
   restore?(sight: Sight<Declared, Observed, Item>, originals: readonly Original[]): Eventually<void>;
   /** Returns the jobs of `restore`. It reads nothing. */
   restoreJobs?(sight: Sight<Declared, Observed, Item>, originals: readonly Original[]): readonly string[];
+}
+
+export interface UncheckedItem {
+  readonly name: string;
+  readonly reason: Reason;
 }

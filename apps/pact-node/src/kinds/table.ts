@@ -14,6 +14,7 @@ import { mountKind } from './mounts/mount.ts';
 import { interfaceKind } from './network/interface.ts';
 import { kernelKind } from './packages/kernels.ts';
 import { packageKind } from './packages/package.ts';
+import { unreadableOfArchives } from './paths/archives.ts';
 import { directoryKind } from './paths/directory.ts';
 import { editKind } from './paths/edit.ts';
 import { absentKind, fileKind, linkKind } from './paths/file.ts';
@@ -22,7 +23,7 @@ import { withParts } from './paths/parts.ts';
 import { purgeKind } from './paths/purge.ts';
 import { recorderKind } from './recording/items.ts';
 import { noteKind, omittedKind, problemKind, unknownKind } from './reports.ts';
-import { recallHeldItems } from './storage/forgotten.ts';
+import { recallHeldItems, unreachableHeldItems } from './storage/forgotten.ts';
 import { withStores } from './storage/stored-kind.ts';
 import { sysctlKind } from './sysctl.ts';
 import { unitKind } from './unit.ts';
@@ -45,7 +46,11 @@ const KINDS = [
   withStores(absentKind),
   withStores(linkKind),
   withStores(initialKind),
-  withStores({ ...fileKind, recall: recallHeldItems }),
+  withStores({
+    ...fileKind,
+    recall: recallHeldItems,
+    unchecked: (scene) => [...unreadableOfArchives(scene), ...unreachableHeldItems(scene)],
+  }),
   withStores(directoryKind),
   mountKind,
   moduleKind,

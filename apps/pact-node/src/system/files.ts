@@ -13,7 +13,7 @@ import { CAN_PIN } from './access/calls.ts';
 import { AccessError, hasCode, ifPresent, ignoring } from './access/errors.ts';
 import { atEntry, noteChange, reached, resolving, type LinkPolicy } from './access/lookup.ts';
 import { opened, readAll, setEntryAttributes, verifyOpened, type FileWork } from './access/open-file.ts';
-import type { ResolvedEntry } from './access/resolver.ts';
+import type { ResolvedEntry, ResolvedTarget } from './access/resolver.ts';
 
 export { bestEffort, hasCode, ignoring } from './access/errors.ts';
 
@@ -27,7 +27,7 @@ type FileOwner = Pick<Stats, 'uid' | 'gid'>;
 const atTarget = <Result>(
   links: LinkPolicy,
   path: string,
-  work: (entry: ResolvedEntry) => Result,
+  work: (entry: ResolvedTarget) => Result,
 ): Result | undefined =>
   ifPresent(() =>
     resolving(links, (resolver) => {
@@ -53,8 +53,7 @@ export const targetOf = (path: string): string | undefined =>
   statOf(path)?.isSymbolicLink() === true ? readLink(path).toString() : undefined;
 
 /** Like `statOf`, but follows all links, including those that users control. */
-export const statOfTarget = (path: string): Stats | undefined =>
-  atTarget('any', path, ({ calls, handle }) => calls.lstat(handle));
+export const statOfTarget = (path: string): Stats | undefined => atTarget('any', path, ({ stat }) => stat);
 
 /** Returns true if the path leads to something, after all links. */
 export const exists = (path: string): boolean => statOfTarget(path) !== undefined;
@@ -70,7 +69,7 @@ export const realDirectory = (path: string): string | undefined =>
 
 /** Returns the path without links, or undefined if it leads to nothing. */
 export const realPath = (path: string): string | undefined =>
-  realDirectory(path) ?? atTarget('checked', path, ({ calls, handle, real }) => calls.lstat(handle) && real);
+  realDirectory(path) ?? atTarget('checked', path, ({ real }) => real);
 
 /** Returns up to `count` names in a directory, and none if it is missing. */
 export const listFolder = (path: string, count = Infinity): readonly string[] =>

@@ -1,26 +1,48 @@
 /** Finds what came from the journal in another way than through this program: by an archive, or by a commit on the node. */
 import { basename } from 'node:path';
 import { bareItem, digestOf, FILE, UNIT, type BundleItem } from '@pact-journal/boot-files/internal/protocol';
+import { failedWith, messageOf } from '../../messages.ts';
 import { cached, type Scene } from '../../scene.ts';
-import { bestEffort, listFolder, readLines, readText, statOf, targetOf } from '../../system/files.ts';
+import {
+  bestEffort,
+  listFolder,
+  readJson,
+  readLines,
+  readText,
+  removeFile,
+  statOf,
+  targetOf,
+  writeDurably,
+} from '../../system/files.ts';
+import type { UncheckedItem } from '../kind.ts';
 import { fingerprintOf } from './places.ts';
 
 export const committedPaths = cached(({ host }: Scene) => new Set(readLines(`${host.state}/committed`)));
 
+const UNREADABLE_FILE = 'unreadable.json';
+type PathList = readonly (readonly [path: string, sha256: string])[];
+type ArchiveLists = Partial<Record<'generated' | 'secrets' | 'delivered', PathList>>;
+
 /** An archive keeps no former state, but it lists its files. */
-const listsOf = cached(({ host: { root } }: Scene) => {
-  const matches = (prefix: string, pattern: RegExp): readonly (readonly [string, string])[] =>
+const listsOf = cached(({ host: { root, state } }: Scene) => {
+  const matches = (prefix: string, pattern: RegExp): PathList =>
     listFolder(`${root}/etc/pact`)
       .filter((name) => name.startsWith(prefix))
       .flatMap((name) => [...(readText(`${root}/etc/pact/${name}`) ?? '').matchAll(pattern)])
       .map(([, path = '', sha256 = '']) => [path, sha256]);
-  const generated = new Map(matches('generated', /^(\/.*)/gmu));
+  const generated = matches('generated', /^(\/.*)/gmu);
   // This program writes the same list, but only of files that have a record.
   const delivered =
-    generated.size === 0
+    generated.length === 0
       ? []
       : matches('delivered', /^\{"path":"([^"\\]*)","sha256":"(\w*)","kind":"files"/gmu);
-  return { generated, secrets: new Map(matches('actions', /^secret - (.*)/gmu)), delivered };
+  const kept = readJson(`${state}/${UNREADABLE_FILE}`) as ArchiveLists | undefined;
+  return {
+    generated: new Map([...generated, ...(kept?.generated ?? [])]),
+    secrets: new Map([...matches('actions', /^secret - (.*)/gmu), ...(kept?.secrets ?? [])]),
+    delivered: [...delivered, ...(kept?.delivered ?? [])],
+    kept,
+  };
 });
 
 export function isGenerated(scene: Scene, path: string): boolean {
@@ -51,32 +73,51 @@ function nameOf(path: string): string {
   return link === undefined ? `files ${path}` : `network ${link}`;
 }
 
-/** Returns an item for each file of an archive that is no longer declared, so that it ends like other items. */
-export function leftByArchives(scene: Scene): readonly BundleItem[] {
+const leftoversOf = cached((scene: Scene) => {
   const { generated, secrets, delivered } = listsOf(scene);
   const listed = new Set([...generated, ...secrets, ...delivered].map(([path]) => path));
-  if (listed.size === 0) return [];
+  const [items, unreadable]: [BundleItem[], UncheckedItem[]] = [[], []];
+  if (listed.size === 0) return { items, unreadable };
   const declared = new Set(
     scene.bundle.items.flatMap((item) => ((UNIT.read(item)?.state ?? 'masked') === 'masked' ? item.key : [])),
   );
-  return (
-    [...listed]
-      .filter(
-        (path) => !declared.has(path) && !declared.has(basename(path)) && !scene.state.originals.has(path),
-      )
-      // A path that cannot be read now stays in the lists of the archive, for a later run.
-      .filter(
-        (path) =>
-          bestEffort(
-            () => isGenerated(scene, path) || isDelivered(scene, path) || isSecretOfArchive(scene, path),
-          ) === true,
-      )
-      .map((path) =>
-        bareItem(
-          { id: `file-${digestOf(path)}`, name: nameOf(path), jobs: ['system/units'] },
-          FILE.type,
-          path,
-        ),
-      )
-  );
+  for (const path of listed) {
+    if (declared.has(path) || declared.has(basename(path)) || scene.state.originals.has(path)) continue;
+    const head = { id: `file-${digestOf(path)}`, name: nameOf(path), jobs: ['system/units'] };
+    try {
+      if (isGenerated(scene, path) || isDelivered(scene, path) || isSecretOfArchive(scene, path))
+        items.push(bareItem(head, FILE.type, path));
+    } catch (error) {
+      unreadable.push({ name: `files ${path}`, reason: failedWith(messageOf(error)) });
+    }
+  }
+  return { items, unreadable };
+});
+
+/** A run replaces the archive's lists, so this keeps their entries for the paths that a later run must check. */
+function keepUnreadable(scene: Scene): void {
+  const { generated, secrets, delivered, kept } = listsOf(scene);
+  const { items, unreadable } = leftoversOf(scene);
+  // This run still needs the entries of the paths that have become readable.
+  const ending = kept === undefined ? [] : items.map(({ key }) => `files ${key}`);
+  const names = new Set([...unreadable.map(({ name }) => name), ...ending]);
+  const file = `${scene.host.state}/${UNREADABLE_FILE}`;
+  if (names.size === 0) return kept && removeFile(file);
+  const among = (list: Iterable<PathList[number]>): PathList =>
+    [...new Map(list)].filter(([path]) => names.has(`files ${path}`));
+  const text = JSON.stringify({
+    generated: among(generated),
+    secrets: among(secrets),
+    delivered: among(delivered),
+  });
+  if (text !== JSON.stringify(kept)) writeDurably(file, text);
 }
+
+/** Returns an item for each file of an archive that is no longer declared, so that it ends like other items. */
+export function leftByArchives(scene: Scene, canWrite: boolean): readonly BundleItem[] {
+  // The run must continue, because it may free a full disk.
+  if (canWrite) bestEffort(() => keepUnreadable(scene));
+  return leftoversOf(scene).items;
+}
+
+export const unreadableOfArchives = (scene: Scene): readonly UncheckedItem[] => leftoversOf(scene).unreadable;

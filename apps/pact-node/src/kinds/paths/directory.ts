@@ -1,6 +1,7 @@
 /** Directories. */
 import { DIRECTORY, type ItemOf } from '@pact-journal/boot-files/internal/protocol';
-import { changeAttributes, makeDirectory, statOf } from '../../system/files.ts';
+import { changeAttributes, makeDirectory, realDirectory, statOf } from '../../system/files.ts';
+import { canUsersReplace } from '../../system/trees.ts';
 import { NotApplied, unless, type ItemKind } from '../kind.ts';
 import { subjectOf } from '../mounts/covers.ts';
 import { ATTRIBUTE_FIELDS, CHANGED, pathObserver, type OwnedPath, type PathFacts } from './attributes.ts';
@@ -21,6 +22,9 @@ export const directoryKind: ItemKind<OwnedPath, PathFacts, DirectoryOriginal, It
   observer: pathObserver,
   fields: { path: (_, { stat }) => unless(stat?.isDirectory() === true, CHANGED), ...ATTRIBUTE_FIELDS },
   circumstances({ item, declared: { path }, observed: { stat }, scene }) {
+    // Entering the directory makes the node remember it, or refuse one that a user has moved here.
+    if (stat?.isDirectory() === true && canUsersReplace(scene.host.root + path))
+      realDirectory(scene.host.root + path);
     const present =
       stat?.isDirectory() === true ? { mode: stat.mode & 0o7777, uid: stat.uid, gid: stat.gid } : null;
     const found = circumstancesOf(scene, path, `directory ${subjectOf(item)}`, present);

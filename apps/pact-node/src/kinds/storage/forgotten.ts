@@ -1,13 +1,14 @@
 /** A boot from a clean image forgets all records. The stores tell which items the node still holds, so that they can end. */
 import { join } from 'node:path';
 import { isPath, parseItem, withHead } from '@pact-journal/boot-files/internal/protocol';
-import { messageOf, say } from '../../messages.ts';
+import { failedWith, messageOf } from '../../messages.ts';
 import type { Scene } from '../../scene.ts';
 import { saveRecords, STORED } from '../../state/records.ts';
 import type { MountEntry } from '../../system/access/mounts.ts';
 import { STORE_NAME } from '../../system/access/resolver.ts';
-import { bestEffort, readJson, writeFile } from '../../system/files.ts';
+import { bestEffort, readJson, removeFile, writeFile } from '../../system/files.ts';
 import { inBatches } from '../../system/programs.ts';
+import type { UncheckedItem } from '../kind.ts';
 import { isOwnDisk, lastingAmong, readFileSystems } from './file-systems.ts';
 import { isOwnStore, locator } from './locate.ts';
 import { holds, recordsIn } from './store.ts';
@@ -21,24 +22,26 @@ const keyOf = ({ id, device, point }: MountEntry): string => `${id} ${device} ${
 const canHaveStore = ({ type, options }: MountEntry): boolean =>
   type !== 'nsfs' && !options.some((option) => option === 'ro' || /^user_id=[1-9]/u.test(option));
 
-/** Only the store at the top of a mount can be found without a path. Returns false if a held path is out of reach. */
-function addHeld(scene: Scene, { point }: MountEntry): boolean {
+/** Only the store at the top of a mount can be found without a path. Returns the held items that are out of reach. */
+function addHeld(scene: Scene, { point }: MountEntry): readonly UncheckedItem[] {
   const { host, bundle, state } = scene;
   const [store, since] = [join(point, STORE_NAME), bundle.header.sequence];
-  if (!isOwnStore(store)) return true;
+  if (!isOwnStore(store)) return [];
   const declared = new Set(bundle.items.map(({ id }) => id));
   const isKnown = (id: string): boolean => declared.has(id) || state.records.has(id);
   const held = Array.from(recordsIn(host, store).records.values(), ({ line }) => parseItem(line)).filter(
     (item) => isPath(item) && !isKnown(item.id) && holds(store, item, bundle.header.node),
   );
   const locate = locator(scene, []);
-  let isComplete = true;
+  const unreachable: UncheckedItem[] = [];
   const ended = held.filter(({ key }) => {
     try {
       return locate(key).store === store;
     } catch (error) {
-      say(`cannot restore ${key}: ${messageOf(error)}`);
-      isComplete = false;
+      unreachable.push({
+        name: `files ${key}`,
+        reason: failedWith(`cannot restore it: ${messageOf(error)}`),
+      });
       return false;
     }
   });
@@ -54,8 +57,14 @@ function addHeld(scene: Scene, { point }: MountEntry): boolean {
     });
     state.originals.set(STORED + item.id, point.slice(host.root.length) || '/');
   }
-  return isComplete;
+  return unreachable;
 }
+
+const unreachablePath = ({ host }: Scene): string => `${host.run}/unreachable.json`;
+
+/** Returns the held items that the last `recallHeldItems` could not reach. */
+export const unreachableHeldItems = (scene: Scene): readonly UncheckedItem[] =>
+  (readJson(unreachablePath(scene)) as UncheckedItem[] | undefined) ?? [];
 
 /** Adds a record for each held item that is no longer declared, and returns true if there is one. It reads each mount once. */
 export async function recallHeldItems(scene: Scene): Promise<boolean> {
@@ -67,6 +76,7 @@ export async function recallHeldItems(scene: Scene): Promise<boolean> {
   const unread = mounts.filter((mount) => (due.get(keyOf(mount)) ?? 0) <= host.clock.uptime());
   if (unread.length === 0 && due.size === before.size) return false;
   const recordCount = state.records.size;
+  const unreachable: UncheckedItem[] = [];
   for (const batch of inBatches(unread))
     await Promise.all(
       batch.map(async (mount) => {
@@ -76,13 +86,17 @@ export async function recallHeldItems(scene: Scene): Promise<boolean> {
           : await host.programs.run('stat', ['-f', '--', mount.point], {
               timeoutMs: ANSWER_MS,
             });
-        const isRead = status === 0 && bestEffort(() => addHeld(scene, mount)) === true;
-        due.set(keyOf(mount), isRead ? NEVER : host.clock.uptime() + RETRY_SECONDS);
+        const missed = status === 0 ? bestEffort(() => addHeld(scene, mount)) : undefined;
+        unreachable.push(...(missed ?? []));
+        if (missed === undefined) due.set(keyOf(mount), host.clock.uptime() + RETRY_SECONDS);
+        else if (missed.length === 0) due.set(keyOf(mount), NEVER);
       }),
     );
   const hasAdded = state.records.size > recordCount;
   try {
     if (hasAdded) saveRecords(host, state);
+    if (unreachable.length === 0) removeFile(unreachablePath(scene));
+    else writeFile(unreachablePath(scene), JSON.stringify(unreachable));
     writeFile(path, JSON.stringify([...due]));
   } catch {
     // The run reports that it cannot write.

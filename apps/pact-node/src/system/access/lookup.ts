@@ -4,6 +4,7 @@
  */
 import { basename } from 'node:path';
 import { AccessError, bestEffort, hasCode } from './errors.ts';
+import type { MoveGuard } from './moves.ts';
 import { retryMounts } from './remote.ts';
 import { Resolver, type DeadEnd, type ResolvedEntry, type ResolverSettings } from './resolver.ts';
 
@@ -21,6 +22,7 @@ let isOutdated = false;
 export function beginFileAccess(
   { root, state, run }: Readonly<Record<'root' | 'state' | 'run', string>>,
   declaredDirectories: () => readonly string[] = () => [],
+  moves?: MoveGuard,
 ): void {
   const realOf = (path: string): string | undefined =>
     bestEffort(() => resolving('any', (resolver) => reached(resolver.entry(path)).real));
@@ -29,10 +31,13 @@ export function beginFileAccess(
     [state, run, ...declaredDirectories().map((path) => root + path)].some(
       (path) => basename(path) === basename(real) && realOf(path) === real,
     );
-  settings = { root, isDeclaredDirectory };
+  settings = { root, isDeclaredDirectory, moves };
   forgetPaths();
   retryMounts();
 }
+
+/** Throws if a user can have moved this open directory to its path. The resolver does the same for those that it enters. */
+export const refuseMoved: MoveGuard['check'] = (...args) => settings.moves?.check(...args);
 
 /** Drops all resolved paths, and closes their descriptors, which would keep a mount busy. */
 export function forgetPaths(): void {

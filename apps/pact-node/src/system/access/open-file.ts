@@ -2,6 +2,7 @@
 import { constants, type Stats } from 'node:fs';
 import { CAN_PIN, PIN, type SystemCalls } from './calls.ts';
 import { AccessError, replacedError } from './errors.ts';
+import { refuseMoved } from './lookup.ts';
 import type { ResolvedEntry } from './resolver.ts';
 import { isForeignHardLink, isSameFile } from './trust.ts';
 
@@ -57,7 +58,11 @@ export function setEntryAttributes(
   if (!CAN_PIN) return change(handle, 'lchown', calls.lstat(handle));
   opened(entry, seen.isDirectory() ? PIN | constants.O_DIRECTORY : PIN, (_, descriptor) => {
     verifyOpened(entry, descriptor, seen);
-    change(calls.pathOf(descriptor), 'chown', calls.fstat(descriptor));
+    const [pinned, stat] = [calls.pathOf(descriptor), calls.fstat(descriptor)];
+    if (stat.isDirectory()) refuseMoved(entry, pinned, stat);
+    change(pinned, 'chown', stat);
+    // This records the new owner.
+    if (stat.isDirectory()) refuseMoved(entry, pinned, calls.fstat(descriptor));
   });
 }
 

@@ -11,6 +11,7 @@ import { constants, lstatSync, type Stats } from 'node:fs';
 import { CAN_PIN, LOCAL_CALLS, PIN_DIRECTORY, type SystemCalls } from './calls.ts';
 import { AccessError, bestEffort, ignoring, replacedError } from './errors.ts';
 import { isWithin, remoteMounts, type MountEntry } from './mounts.ts';
+import type { MoveGuard } from './moves.ts';
 import { RemoteSession } from './remote.ts';
 import {
   canEnter,
@@ -47,6 +48,10 @@ export interface ResolvedEntry extends Place {
   readonly directory: ResolvedDirectory;
 }
 
+export interface ResolvedTarget extends ResolvedEntry {
+  readonly stat: Stats;
+}
+
 /** The component at which a path ends early, because it is missing or is not a directory. */
 export interface DeadEnd {
   readonly code: 'ENOENT' | 'ENOTDIR';
@@ -57,6 +62,7 @@ export interface ResolverSettings {
   /** The root of an image. The administrator has chosen it, so the way there is trusted. */
   readonly root: string;
   readonly isDeclaredDirectory: (real: string) => boolean;
+  readonly moves?: MoveGuard | undefined;
   /** Follows the links of users too. Nothing may be changed or disclosed through such a resolver. */
   readonly followsAllLinks?: boolean;
 }
@@ -167,12 +173,13 @@ export class Resolver {
     return this.#entryIn(directory, path.slice(above.length + 1));
   }
 
-  /** Like `entry`, but continues as long as the entry is a link. */
-  target(path: string): ResolvedEntry | DeadEnd {
+  /** Like `entry`, but continues as long as the entry is a link. A missing entry is a dead end. */
+  target(path: string): ResolvedTarget | DeadEnd {
     let found = this.entry(path);
     for (this.#linksLeft = LINKS_MAX; !('code' in found);) {
       const stat = found.calls.lstat(found.handle);
-      if (stat?.isSymbolicLink() !== true) break;
+      if (stat === undefined) return { code: 'ENOENT', at: found };
+      if (!stat.isSymbolicLink()) return { ...found, stat };
       const [start, names] = this.#readLink(found, stat);
       const last = names.at(-1) === '..' ? '' : (names.pop() ?? '');
       const directory = this.#walk(start, names);
@@ -271,6 +278,7 @@ export class Resolver {
         'UNSAFE',
         `${real} is private, and the owner of ${parent.real} could have moved it there: declare it as a directory`,
       );
+    if (!followsAllLinks) this.#settings.moves?.check(entry, handle, stat);
     return directory;
   }
 

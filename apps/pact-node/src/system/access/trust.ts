@@ -29,6 +29,10 @@ export function controllerOf(directory: Stats, entry: Stats): Controller {
   return isOpen && (mode & STICKY) === 0 ? 'several' : combined(ownerOf(directory), ownerOf(entry));
 }
 
+/** Returns true if a user other than its owner can rename this entry. A mount point cannot be renamed. */
+export const canOthersMove = (directory: Stats, entry: Stats): boolean =>
+  entry.dev === directory.dev && (controllerOf(directory, entry) ?? entry.uid) !== entry.uid;
+
 /** Returns true if the user can certainly pass through the directory. Groups are not looked up. */
 export const canEnter = (user: Controller, directory: Stats): boolean =>
   directory.uid === user || (directory.mode & 0o011) === 0o011;

@@ -1,0 +1,69 @@
+/**
+ * Notices that a user has renamed another owner's directory onto a declared path.
+ *
+ * A user can rename every entry of a directory that the user can write to, and the result looks like a layout that root has made.
+ * So the node remembers which directory it has found at each such path. It refuses a different one with contents, if that has another
+ * owner or already existed elsewhere. An empty one is harmless, because the user could have deleted it.
+ */
+import type { Stats } from 'node:fs';
+import { AccessError } from './errors.ts';
+import { isWithin } from './mounts.ts';
+import type { ResolvedEntry } from './resolver.ts';
+import { canOthersMove } from './trust.ts';
+
+/** `bornMs` is 0 if the file system does not store it. `sinceMs` is when the node first found the directory here. */
+export type Sighting = readonly [ino: number, uid: number, bornMs: number, sinceMs: number];
+
+/** The kernel takes the times of files from a clock that can lag by one tick. */
+const TICK_MS = 10;
+
+function wasMoved([ino, uid, bornMs, sinceMs]: Sighting, stat: Stats): boolean {
+  if (stat.ino === ino) return false;
+  return (
+    stat.uid !== uid ||
+    (stat.birthtimeMs !== bornMs && stat.birthtimeMs > 0 && stat.birthtimeMs < sinceMs - TICK_MS)
+  );
+}
+
+export class MoveGuard {
+  /** The keys are real paths without the root of an image. */
+  readonly sightings: Map<string, Sighting>;
+  readonly visited: Set<string> = new Set();
+  readonly #root: string;
+  readonly #ownFolders: readonly string[];
+
+  constructor(
+    { root, state, run }: Readonly<Record<'root' | 'state' | 'run', string>>,
+    sightings: Iterable<readonly [string, Sighting]> = [],
+  ) {
+    this.#root = root;
+    this.#ownFolders = [state, run];
+    this.sightings = new Map(sightings);
+  }
+
+  /** Throws if a user can have moved this directory here. `pinned` leads to the open directory that `stat` describes. */
+  check({ calls, directory: parent, real }: ResolvedEntry, pinned: string, stat: Stats): void {
+    if (!parent.isShared || !real.startsWith(`${this.#root}/`)) return;
+    // A user can own the directories of an image, and the node must still reach its own.
+    if (this.#ownFolders.some((own) => isWithin(own, real))) return;
+    const path = real.slice(this.#root.length);
+    const known = this.sightings.get(path);
+    this.visited.add(path);
+    if (
+      known !== undefined &&
+      canOthersMove(parent.stat, stat) &&
+      wasMoved(known, stat) &&
+      calls.list(`${pinned}/`, 1).length > 0
+    )
+      throw new AccessError(
+        'UNSAFE',
+        `${path} is another directory than before, and a user could have moved it there: move it away, or pass --accept-loss item:${path}`,
+      );
+    this.sightings.set(path, [
+      stat.ino,
+      stat.uid,
+      stat.birthtimeMs,
+      known?.[0] === stat.ino ? known[3] : Date.now(),
+    ]);
+  }
+}
