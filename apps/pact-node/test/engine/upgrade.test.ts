@@ -1,5 +1,8 @@
 /** An upgrade defers the effects that an earlier release did not derive from its declarations. */
+import type { ChildProcess } from 'node:child_process';
+import { EventEmitter } from 'node:events';
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { PassThrough } from 'node:stream';
 import { beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import { withHead } from '@pact-journal/boot-files/internal/protocol';
 import { converge } from '../../src/apply/converge.ts';
@@ -21,6 +24,16 @@ beforeAll(() => {
   for (const stream of [process.stdout, process.stderr]) vi.spyOn(stream, 'write').mockReturnValue(true);
 });
 
+/** Stands for vipw, which locks the accounts until its input ends. */
+function start(): ChildProcess {
+  const child = new EventEmitter();
+  const stdin = new PassThrough().on('finish', () => child.emit('close'));
+  return Object.assign(child, {
+    stdin,
+    stdout: new PassThrough().end('is-locked\n'),
+  }) as unknown as ChildProcess;
+}
+
 async function startNode() {
   const machine = new Machine();
   onTestFinished(() => machine.remove());
@@ -40,7 +53,7 @@ async function startNode() {
         return { status: 0, stdout: '', output: '' };
       };
       const has = (program: string) => /^(?:user|group)/u.test(program);
-      return converge({ ...host, isRoot: true, programs: { ...host.programs, has, run } }, bundle, {
+      return converge({ ...host, isRoot: true, programs: { ...host.programs, has, run, start } }, bundle, {
         task: 'correct',
       });
     });
