@@ -1,14 +1,14 @@
 /** Stores which directories the node has found in places where users can rename them. See `system/access/moves.ts`. */
 import { basename } from 'node:path';
 import { parseItem } from '@pact-journal/boot-files/internal/protocol';
-import { MoveGuard, type Sighting } from '../system/access/moves.ts';
+import { MoveGuard, type KnownDir } from '../system/access/moves.ts';
 import { bestEffort, readJson, removeFile, writeDurably } from '../system/files.ts';
 import type { Host } from '../system/host.ts';
 import type { NodeRecords } from './records.ts';
 
 const pathOf = ({ state }: Host): string => `${state}/directories.json`;
-const readSightings = (host: Host): readonly [string, Sighting][] =>
-  (readJson(pathOf(host)) as [string, Sighting][] | undefined) ?? [];
+const readSightings = (host: Host): readonly [string, KnownDir][] =>
+  (readJson(pathOf(host)) as [string, KnownDir][] | undefined) ?? [];
 
 /** Forgets each directory whose loss the administrator has accepted by name. */
 export const loadDirectories = (host: Host, acceptedLosses: readonly string[]): MoveGuard =>

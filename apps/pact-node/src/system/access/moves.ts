@@ -12,12 +12,12 @@ import type { ResolvedEntry } from './resolver.ts';
 import { canOthersMove } from './trust.ts';
 
 /** `bornMs` is 0 if the file system does not store it. `sinceMs` is when the node first found the directory here. */
-export type Sighting = readonly [ino: number, uid: number, bornMs: number, sinceMs: number];
+export type KnownDir = readonly [ino: number, uid: number, bornMs: number, sinceMs: number];
 
 /** The kernel takes the times of files from a clock that can lag by one tick. */
 const TICK_MS = 10;
 
-function wasMoved([ino, uid, bornMs, sinceMs]: Sighting, stat: Stats): boolean {
+function wasMoved([ino, uid, bornMs, sinceMs]: KnownDir, stat: Stats): boolean {
   if (stat.ino === ino) return false;
   return (
     stat.uid !== uid ||
@@ -27,14 +27,14 @@ function wasMoved([ino, uid, bornMs, sinceMs]: Sighting, stat: Stats): boolean {
 
 export class MoveGuard {
   /** The keys are real paths without the root of an image. */
-  readonly sightings: Map<string, Sighting>;
+  readonly sightings: Map<string, KnownDir>;
   readonly visited: Set<string> = new Set();
   readonly #root: string;
   readonly #ownFolders: readonly string[];
 
   constructor(
     { root, state, run }: Readonly<Record<'root' | 'state' | 'run', string>>,
-    sightings: Iterable<readonly [string, Sighting]> = [],
+    sightings: Iterable<readonly [string, KnownDir]> = [],
   ) {
     this.#root = root;
     this.#ownFolders = [state, run];
