@@ -41,7 +41,7 @@ function readOptions(): { readonly systems: readonly string[]; readonly only: re
 }
 
 function runPart(system: string, part: string): Promise<number> {
-  const options = { env: workspaceEnv({ PACT_TEST_SYSTEM: system }) };
+  const options = { env: workspaceEnv({ PACT_TEST_SYSTEM: system, PACT_TEST_SLOW: '1' }) };
   if (part === 'takeover') return run(pinnedNode(), ['scripts/test.mjs', part], options);
   const undo = UNDO[part];
   if (undo !== undefined)

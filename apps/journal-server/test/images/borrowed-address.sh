@@ -1,9 +1,9 @@
 #!/bin/bash
-# `borrowed-address.sh FOLDER NODE PACT_NODE`: a node fetches from a member while it has another address than its declared one.
+# `borrowed-address.sh FOLDER NODE PACT_NODE PACT_JOURNAL`: a node fetches from a member while it has another address than its declared one.
 # Run it in new namespaces for networks, mounts and processes.
 set -euo pipefail
 folder=$1 pact_node=$3
-journal=("$2" "$(dirname "$0")/../../bin/pact-journal.js")
+journal=("$2" --conditions=@pact-journal/source "$4")
 pact() { "${journal[@]}" --endpoint "unix:$folder/data/local/socket" "$@" >&2; }
 accepted() { grep '^Tcp: [0-9]' /proc/net/snmp | cut -d ' ' -f 7; }
 addresses() { ip -n node -4 -brief address show dev eth0 | grep -o '10\..*[0-9]'; }

@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
+import { MAIN } from '../../../../tests/launcher/program.ts';
 import { PACT_NODE, run } from '../node/image.ts';
 
 it('a node fetches on the connection from its borrowed address, and then returns the address', async () => {
@@ -17,6 +18,7 @@ it('a node fetches on the connection from its borrowed address, and then returns
     folder,
     process.execPath,
     PACT_NODE,
+    MAIN,
   ]);
   expect(code, output).toBe(0);
   expect(output).toContain('enrolled as n1');

@@ -3,22 +3,37 @@ import { execFileSync } from 'node:child_process';
 import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, it } from 'vitest';
+import { afterAll, beforeAll, beforeEach, it } from 'vitest';
 import { RELEASE } from '../../../../tests/cluster/systems.ts';
 import {
   buildAptRepository,
   buildDnfRepository,
   type TestPackage,
 } from '../../../../tests/support/packages.ts';
+import { skipUnlessScheduled } from '../../../../tests/support/scheduled.ts';
 import type { Image } from '../node/image.ts';
 import { borrowPrograms, debianWith, inside } from './debian.ts';
 
 export const MANAGERS = RELEASE === 'bullseye' ? ['apt'] : ['apt', 'dnf', 'zypper'];
-export const isOutsideCi = process.env['PACT_TEST_SYSTEM'] !== undefined;
-/** For a test that only `npm run test:linux` has the time for. */
+
+declare module 'vitest' {
+  interface TaskMeta {
+    isScheduled?: boolean;
+  }
+}
+
+/** Registers a test that only the scheduled workflow and `npm run test:linux` have the time for. */
 export const itOutsideCi = (title: string, test: () => Promise<void>): void => {
-  if (isOutsideCi) it(title, test);
+  it(title, { meta: { isScheduled: true } }, test);
 };
+
+/** Call this before a file's other hooks, so that they prepare no image for a skipped test. */
+export function skipScheduledTests(): void {
+  beforeEach((context) => {
+    if (context.task.meta.isScheduled === true) skipUnlessScheduled(context);
+  });
+}
+
 /** Debian 12 cannot have both zypper and the plugins of dnf, so zypper comes from here. */
 export const withZypperAndGrub = debianWith('grub-common', ...(RELEASE === 'bullseye' ? [] : ['zypper']));
 

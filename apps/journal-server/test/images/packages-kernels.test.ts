@@ -6,8 +6,9 @@ import type { TestPackage } from '../../../../tests/support/packages.ts';
 import { declaring } from '../node/declaring.ts';
 import { inside, installDebian } from './debian.ts';
 import { asFromEarlierRelease } from './earlier-release.ts';
-import { isOutsideCi, itOutsideCi, MANAGERS, managing, withZypperAndGrub } from './managers.ts';
+import { itOutsideCi, MANAGERS, managing, skipScheduledTests, withZypperAndGrub } from './managers.ts';
 
+skipScheduledTests();
 const { applies, commit, ends, image, name, pact } = declaring(12);
 const release = (number: number) => `6.1.${String(number)}-hpc`;
 
@@ -55,132 +56,125 @@ const kernels = () =>
     .join();
 const running = (number: number) => image().put('/proc/sys/kernel/osrelease', `${release(number)}\n`);
 
-describe.each(MANAGERS.filter((each) => each !== 'apt' || isOutsideCi))(
-  '%s',
-  { timeout: 240_000 },
-  (manager) => {
-    const { offer, byHand } = managing(
-      manager,
-      image,
-      [1, 2, 3].flatMap((number) => packagesOf(manager, number)),
-    );
-    const kernel = packagesOf(manager, 1).at(-1)?.name ?? '';
-    const declared = (number: number) => ({ packages: { [kernel]: `6.1.${String(number)}-1` } });
-    const setMenu = (...numbers: readonly number[]) =>
-      image().put('/boot/grub/grub.cfg', menu('${saved_entry}', ...numbers));
-    const choice = () =>
-      inside(image(), manager === 'dnf' ? 'grubby --default-kernel' : 'grub-editenv list 2>/dev/null');
-    const needsReboot = async () =>
-      expect(await ends('apply', 1)).toContain(`packages ${kernel} (needs reboot)`);
-    const unset = () => pact('unset', 'packages', kernel, '--vcluster', name());
+describe.each(MANAGERS)('%s', { timeout: 240_000 }, (manager) => {
+  const { offer, byHand } = managing(
+    manager,
+    image,
+    [1, 2, 3].flatMap((number) => packagesOf(manager, number)),
+  );
+  const kernel = packagesOf(manager, 1).at(-1)?.name ?? '';
+  const declared = (number: number) => ({ packages: { [kernel]: `6.1.${String(number)}-1` } });
+  const setMenu = (...numbers: readonly number[]) =>
+    image().put('/boot/grub/grub.cfg', menu('${saved_entry}', ...numbers));
+  const choice = () =>
+    inside(image(), manager === 'dnf' ? 'grubby --default-kernel' : 'grub-editenv list 2>/dev/null');
+  const needsReboot = async () =>
+    expect(await ends('apply', 1)).toContain(`packages ${kernel} (needs reboot)`);
+  const unset = () => pact('unset', 'packages', kernel, '--vcluster', name());
 
-    beforeEach(async () => {
-      installDebian(image(), withZypperAndGrub);
-      inside(image(), 'rm -rf /etc/dnf /usr/bin/dnf /etc/zypp/systemCheck');
-      if (manager !== 'apt') image().put('/var/lib/dpkg/status', '');
-      if (manager === 'dnf') {
-        rmSync(image().at('/etc/zypp'), { recursive: true });
-        image().put('/usr/sbin/grubby', GRUBBY, 0o755);
-      } else setMenu(1);
-      if (manager === 'zypper') {
-        image().put('/run/zypp.conf', '[main]\nmultiversion = provides:multiversion(kernel)\n');
-        vi.stubEnv('ZYPP_CONF', image().at('/run/zypp.conf'));
-      }
-      offer();
-      byHand(`install ${kernel}=6.1.1-1`);
-      running(1);
-      await pact('policy', 'set', name(), '--set', 'manage_packages=true');
-    });
+  beforeEach(async () => {
+    installDebian(image(), withZypperAndGrub);
+    inside(image(), 'rm -rf /etc/dnf /usr/bin/dnf /etc/zypp/systemCheck');
+    if (manager !== 'apt') image().put('/var/lib/dpkg/status', '');
+    if (manager === 'dnf') {
+      rmSync(image().at('/etc/zypp'), { recursive: true });
+      image().put('/usr/sbin/grubby', GRUBBY, 0o755);
+    } else setMenu(1);
+    if (manager === 'zypper') {
+      image().put('/run/zypp.conf', '[main]\nmultiversion = provides:multiversion(kernel)\n');
+      vi.stubEnv('ZYPP_CONF', image().at('/run/zypp.conf'));
+    }
+    offer();
+    byHand(`install ${kernel}=6.1.1-1`);
+    running(1);
+    await pact('policy', 'set', name(), '--set', 'manage_packages=true');
+  });
 
-    const itWith = (one: string) => (manager === one ? it : itOutsideCi);
-    itWith('dnf')(
-      'needs a reboot for a new kernel, and one more for its undo, which removes it',
-      async () => {
-        await commit(declared(2));
-        setMenu(2, 1);
-        await needsReboot();
-        running(2);
-        await ends('apply', 0);
-        if (manager !== 'apt') byHand(manager === 'dnf' ? 'upgrade' : 'update');
-        expect(kernels()).toBe('1,2');
+  const itWith = (one: string) => (manager === one ? it : itOutsideCi);
+  itWith('dnf')('needs a reboot for a new kernel, and one more for its undo, which removes it', async () => {
+    await commit(declared(2));
+    setMenu(2, 1);
+    await needsReboot();
+    running(2);
+    await ends('apply', 0);
+    if (manager !== 'apt') byHand(manager === 'dnf' ? 'upgrade' : 'update');
+    expect(kernels()).toBe('1,2');
 
-        await unset();
-        await needsReboot();
-        expect(choice()).toContain(release(1));
-        expect(kernels()).toBe(manager === 'apt' ? '1' : '1,2');
-        running(1);
-        setMenu(1);
-        expect(await ends('apply', 0)).toContain(`restored: packages ${kernel}`);
-        expect([kernels(), choice()]).toEqual([
-          '1',
-          manager === 'dnf' ? `/boot/vmlinuz-${release(1)}` : 'saved_entry=',
-        ]);
-      },
-    );
+    await unset();
+    await needsReboot();
+    expect(choice()).toContain(release(1));
+    expect(kernels()).toBe(manager === 'apt' ? '1' : '1,2');
+    running(1);
+    setMenu(1);
+    expect(await ends('apply', 0)).toContain(`restored: packages ${kernel}`);
+    expect([kernels(), choice()]).toEqual([
+      '1',
+      manager === 'dnf' ? `/boot/vmlinuz-${release(1)}` : 'saved_entry=',
+    ]);
+  });
 
-    itWith('zypper')(
-      'a boot without a disk only reports another kernel, because it can be an upgrade',
-      async () => {
-        const state = image().at('/etc/pact/state');
-        await commit(declared(1));
-        image().put(`/boot/vmlinuz-${release(2)}`, '');
-        setMenu(2, 1);
-        const before = choice();
-        mkdirSync(state, { recursive: true });
-        execFileSync('mount', ['-t', 'tmpfs', '-o', 'mode=700', 'tmpfs', state]);
-        try {
-          await ends('boot', 0);
-          expect(await ends('apply', 0)).toContain(`the boot loader starts the kernel ${release(2)}`);
-          expect(choice()).toBe(before);
-        } finally {
-          execFileSync('umount', [state]);
-        }
-      },
-    );
-
-    itWith('zypper')(
-      'an upgrade only reports another kernel, until a commit names the declared one',
-      async () => {
-        await applies(declared(1));
-        asFromEarlierRelease(image(), /^kernel/u);
-        image().put(`/boot/vmlinuz-${release(2)}`, '');
-        setMenu(2, 1);
-        running(2);
-        const before = choice();
-        await ends('apply', 0);
-        await applies({ files: { '/etc/motd': { content: 'unrelated' } } });
-        expect(await ends('diff', 1)).toContain(`starts the kernel ${release(2)}; unchanged by the upgrade`);
+  itWith('zypper')(
+    'a boot without a disk only reports another kernel, because it can be an upgrade',
+    async () => {
+      const state = image().at('/etc/pact/state');
+      await commit(declared(1));
+      image().put(`/boot/vmlinuz-${release(2)}`, '');
+      setMenu(2, 1);
+      const before = choice();
+      mkdirSync(state, { recursive: true });
+      execFileSync('mount', ['-t', 'tmpfs', '-o', 'mode=700', 'tmpfs', state]);
+      try {
+        await ends('boot', 0);
+        expect(await ends('apply', 0)).toContain(`the boot loader starts the kernel ${release(2)}`);
         expect(choice()).toBe(before);
+      } finally {
+        execFileSync('umount', [state]);
+      }
+    },
+  );
 
-        await commit(declared(1));
-        await needsReboot();
-        expect(choice()).toContain(release(1));
-      },
-    );
+  itWith('zypper')(
+    'an upgrade only reports another kernel, until a commit names the declared one',
+    async () => {
+      await applies(declared(1));
+      asFromEarlierRelease(image(), /^kernel/u);
+      image().put(`/boot/vmlinuz-${release(2)}`, '');
+      setMenu(2, 1);
+      running(2);
+      const before = choice();
+      await ends('apply', 0);
+      await applies({ files: { '/etc/motd': { content: 'unrelated' } } });
+      expect(await ends('diff', 1)).toContain(`starts the kernel ${release(2)}; unchanged by the upgrade`);
+      expect(choice()).toBe(before);
 
-    itWith('zypper')(
-      'goes back to an earlier declaration, and boots it although a newer kernel is there',
-      async () => {
-        await applies(declared(1));
-        const undo = await commit(declared(2));
-        setMenu(2, 1);
-        await needsReboot();
-        await undo();
-        expect(kernels()).toBe('1');
+      await commit(declared(1));
+      await needsReboot();
+      expect(choice()).toContain(release(1));
+    },
+  );
 
-        image().put(`/boot/vmlinuz-${release(3)}`, '');
-        rmSync(image().at('/boot/default'), { force: true });
-        image().put('/boot/grub/grub.cfg', menu('0', 3, 1));
-        expect(await ends('diff', 1)).toContain(`the boot loader starts the kernel ${release(3)}`);
-        if (manager !== 'dnf') expect(await ends('apply', 1)).toContain('set GRUB_DEFAULT=saved');
-        setMenu(3, 1);
-        await ends('apply', 0);
-        expect(choice()).toBe(
-          manager === 'dnf'
-            ? `/boot/vmlinuz-${release(1)}`
-            : `saved_entry=gnulinux-advanced-1f2e>gnulinux-${release(1)}-advanced-1f2e`,
-        );
-      },
-    );
-  },
-);
+  itWith('zypper')(
+    'goes back to an earlier declaration, and boots it although a newer kernel is there',
+    async () => {
+      await applies(declared(1));
+      const undo = await commit(declared(2));
+      setMenu(2, 1);
+      await needsReboot();
+      await undo();
+      expect(kernels()).toBe('1');
+
+      image().put(`/boot/vmlinuz-${release(3)}`, '');
+      rmSync(image().at('/boot/default'), { force: true });
+      image().put('/boot/grub/grub.cfg', menu('0', 3, 1));
+      expect(await ends('diff', 1)).toContain(`the boot loader starts the kernel ${release(3)}`);
+      if (manager !== 'dnf') expect(await ends('apply', 1)).toContain('set GRUB_DEFAULT=saved');
+      setMenu(3, 1);
+      await ends('apply', 0);
+      expect(choice()).toBe(
+        manager === 'dnf'
+          ? `/boot/vmlinuz-${release(1)}`
+          : `saved_entry=gnulinux-advanced-1f2e>gnulinux-${release(1)}-advanced-1f2e`,
+      );
+    },
+  );
+});

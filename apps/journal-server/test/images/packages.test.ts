@@ -5,8 +5,9 @@ import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { declaring } from '../node/declaring.ts';
 import { inside, installDebian } from './debian.ts';
-import { itOutsideCi, MANAGERS, managing } from './managers.ts';
+import { itOutsideCi, MANAGERS, managing, skipScheduledTests } from './managers.ts';
 
+skipScheduledTests();
 const { applies, attempt, commit, ends, image, name, pact } = declaring(46);
 const PACKAGES = [
   ...['1-1', '2-1'].flatMap((version) => [
