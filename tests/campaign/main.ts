@@ -4,11 +4,11 @@
  */
 import { join } from 'node:path';
 import { baseImage } from '../cluster/debian.ts';
+import { precompileServer } from '../cluster/members.ts';
+import { writeNodeDeb } from '../cluster/node-deb.ts';
 import { createSandbox, runInSandbox } from '../cluster/sandbox.ts';
 import { buildAptRepository } from '../support/packages.ts';
 import { command, pinnedNode, scriptArgs, sourceArgs } from '../../scripts/lib/workspace.mjs';
-import { writeDeb } from '../../scripts/packaging/deb.ts';
-import { stageNode } from '../../scripts/packaging/node-package.ts';
 import { readOptions } from './options.ts';
 import { PACKAGES } from './site.ts';
 
@@ -16,8 +16,9 @@ readOptions(scriptArgs());
 const directory = createSandbox('pact-campaign-', ['openssh-client']);
 const image = join(directory, 'image');
 command(pinnedNode(), sourceArgs('scripts/lib/bundle-program.ts', join(directory, 'pact-journal.mjs')));
+precompileServer([join(directory, 'pact-journal.mjs')]);
 command('cp', ['-a', baseImage(), image]);
-command('cp', [writeDeb(stageNode(join(directory, 'package'), '0.0.0'), directory), `${image}/tmp/node.deb`]);
+command('cp', [writeNodeDeb(directory), `${image}/tmp/node.deb`]);
 buildAptRepository(join(image, 'srv/repository'), PACKAGES);
 command('chroot', [
   image,

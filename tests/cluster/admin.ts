@@ -3,10 +3,10 @@ import { execFile } from 'node:child_process';
 import { appendFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { command, pinnedNode, quoted, run } from '../../scripts/lib/workspace.mjs';
-import { BASE_IMAGE, BLOCK_NAMES, guideBlock, type BlockName } from './guide.ts';
+import { BASE_IMAGE, BLOCK_NAMES, guideBlock, NODE_IMAGE, type BlockName } from './guide.ts';
 import { MEMBERS, PROGRAM } from './members.ts';
 import { NODES, type NodeName } from './network.ts';
-import { PATIENCE_MS } from './processes.ts';
+import { OWN_CPU_SHARE, PATIENCE_MS } from './processes.ts';
 
 export interface ShellResult {
   readonly succeeded: boolean;
@@ -15,17 +15,19 @@ export interface ShellResult {
   readonly output: string;
 }
 
+/** These algorithms make a login cheaper than the default ones. */
 const SSH_CONFIG = `BatchMode yes
 ConnectTimeout 20
 StrictHostKeyChecking no
 UserKnownHostsFile /dev/null
 LogLevel error
-KexAlgorithms curve25519-sha256
+KexAlgorithms ecdh-sha2-nistp256
+HostKeyAlgorithms ecdsa-sha2-nistp256
 `;
 
 export class Admin {
-  /** The blocks of the guide that have not run. main.ts has run the first one. */
-  readonly unusedBlocks = new Set(BLOCK_NAMES.filter((name) => name !== BASE_IMAGE));
+  /** The blocks of the guide that have not run. main.ts has built the image. */
+  readonly unusedBlocks = new Set(BLOCK_NAMES.filter((name) => name !== BASE_IMAGE && name !== NODE_IMAGE));
   readonly directory: string;
   readonly #options: { readonly cwd: string; readonly env: NodeJS.ProcessEnv };
 
@@ -67,7 +69,7 @@ export class Admin {
   try(script: string): Promise<ShellResult> {
     const args = [String((2 * PATIENCE_MS) / 1000), 'bash', '--norc', '-euo', 'pipefail', '-c', script];
     return new Promise((resolve) => {
-      const child = execFile('timeout', args, this.#options, (error, stdout, stderr) => {
+      const child = execFile(OWN_CPU_SHARE, ['timeout', ...args], this.#options, (error, stdout, stderr) => {
         appendFileSync(join(this.#options.cwd, 'admin.log'), `$ ${script}\n${stdout}${stderr}`);
         resolve({ succeeded: error === null, stdout: stdout.trim(), output: `${stdout}${stderr}` });
       });

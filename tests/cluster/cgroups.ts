@@ -1,6 +1,7 @@
 /** Gives each container its own cgroup. Otherwise their systemds would manage each other's processes. */
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmdirSync } from 'node:fs';
-import { basename, join } from 'node:path';
+import { tmpdir } from 'node:os';
+import { join, relative } from 'node:path';
 
 /** The cgroups of this process in which systemd tracks processes. A hybrid system has two such hierarchies. */
 const PARENTS = readFileSync('/proc/self/cgroup', 'utf8')
@@ -14,9 +15,12 @@ const PARENTS = readFileSync('/proc/self/cgroup', 'utf8')
   })
   .filter((group) => existsSync(join(group, 'cgroup.procs')));
 
+/** The cgroups nest like the temporary directories, so removing those of a test also removes those of its groups. */
+const pathOf = (directory: string): string => relative(tmpdir(), directory);
+
 /** Returns arguments with which `sh` runs a command in a new cgroup. `directory` identifies this test. */
 export function inNewCgroup(directory: string, name: string): string[] {
-  const groups = PARENTS.map((parent) => join(parent, basename(directory), name));
+  const groups = PARENTS.map((parent) => join(parent, pathOf(directory), name));
   for (const group of groups) mkdirSync(group, { recursive: true });
   const moves = groups.map((group) => `echo 0 >${group}/cgroup.procs; `).join('');
   return ['-ec', `${moves}exec "$@"`, 'sh'];
@@ -24,7 +28,7 @@ export function inNewCgroup(directory: string, name: string): string[] {
 
 /** Returns the CPU time of all processes of a container's first boot, in seconds. */
 export function cpuSecondsOf(directory: string, name: string): number {
-  const path = PARENTS.map((parent) => join(parent, basename(directory), `${name}-1`, 'cpu.stat')).find(
+  const path = PARENTS.map((parent) => join(parent, pathOf(directory), `${name}-1`, 'cpu.stat')).find(
     existsSync,
   );
   if (path === undefined) throw new Error('this machine has no cgroup2 that counts the CPU time');
@@ -33,7 +37,7 @@ export function cpuSecondsOf(directory: string, name: string): number {
 
 /** Removes all cgroups of this test. Their processes must have ended. */
 export function removeCgroups(directory: string): void {
-  for (const parent of PARENTS) remove(join(parent, basename(directory)));
+  for (const parent of PARENTS) remove(join(parent, pathOf(directory)));
 }
 
 function remove(group: string): void {

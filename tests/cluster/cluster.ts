@@ -15,7 +15,7 @@ export interface Cluster {
   readonly machines: Readonly<Record<NodeName, Machine>>;
 }
 
-/** Checks by their titles. They run in this order, and each one builds on those before it. */
+/** Checks by their titles. They run in this order. */
 export type Checks = Readonly<Record<string, (cluster: Cluster) => Promise<void>>>;
 
 export const COMPUTE_NODES = ['cpu001', 'cpu002', 'cpu003'] as const;
@@ -47,8 +47,8 @@ export async function awaitBoot({ admin, machines }: Cluster, nodes: readonly No
   for (const node of nodes) {
     const units = `pact-node munge ${node === 'ctl1' ? 'slurmctld' : 'slurmd'}`;
     await eventually(async () => {
-      assert.equal(await admin.on(node, `systemctl is-active ${units}`), 'active\nactive\nactive');
-      await admin.on(node, 'ss -Htn state established dport = 9443 | grep .');
+      const script = `systemctl is-active ${units}; ss -Htn state established dport = 9443 | grep -q .`;
+      assert.equal(await admin.on(node, script), 'active\nactive\nactive');
     }, machines[node].bootPatienceMs);
   }
 }

@@ -1,50 +1,62 @@
 /** Gets what the test needs from Debian's mirror. */
-import { createHash } from 'node:crypto';
-import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
-import { homedir } from 'node:os';
-import { join } from 'node:path';
 import { capture, command, fail } from '../../scripts/lib/workspace.mjs';
-import { BASE_IMAGE, guideBlock } from './guide.ts';
+import { cachedImage, debianRoot, debianWith } from '../support/debian-root.ts';
+import { RUNS_SLOW_TESTS } from '../support/scheduled.ts';
+import { BASE_IMAGE, guideBlock, guideSystem } from './guide.ts';
 
-export const CACHE = join(
-  process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache'),
-  'pact-journal',
-  'cluster',
-);
+const SYSTEMD = ['systemd', 'systemd-sysv', 'dbus'];
+const NODE_TOOLS = ['curl', 'openssl', 'iproute2', 'procps', 'nftables'];
+/** Each layer builds on those before it. Several images begin with them, so their packages are installed only once. */
+const SHARED_LAYERS = [SYSTEMD, NODE_TOOLS, ['openssh-server', 'openssh-client']];
+export const NODE_PACKAGES: readonly string[] = [...SYSTEMD, ...NODE_TOOLS];
+/** The checks use these packages, which the guide does not name. */
+const FOR_CHECKS = [
+  'systemd',
+  'openssh-client',
+  'nftables',
+  'ca-certificates',
+  'rsync',
+  'zsh',
+  'tcsh',
+  'fish',
+];
 
 /** Installs the packages that this machine lacks. */
 export function installPackages(packages: readonly string[]): void {
-  if (capture('apt-get', ['--version']).code !== 0)
-    fail('the cluster test installs Debian packages: run it on Debian');
   const { code, stdout } = capture('dpkg-query', [
     '--show',
     '--showformat=${db:Status-Status}\n',
     ...packages,
   ]);
   if (code === 0 && /^(?:installed\n)+$/u.test(stdout)) return;
+  if (capture('apt-get', ['--version']).code !== 0)
+    fail('the cluster test installs Debian packages: run it on Debian');
   console.log(`installing ${packages.join(', ')} ...`);
   const env = { ...process.env, DEBIAN_FRONTEND: 'noninteractive' };
-  command('apt-get', ['update', '-qq'], { env });
-  command('apt-get', ['install', '--yes', '-qq', '--no-install-recommends', ...packages], { env });
+  // Another suite can start at the same time, and apt fails instead of waiting for it.
+  for (const args of [['update'], ['install', '--yes', '--no-install-recommends', ...packages]])
+    command('flock', ['/var/lib/apt', 'apt-get', '-qq', ...args], { env });
 }
 
-/** Returns the folder with the guide's Debian and some more packages, before it gets pact-node. */
+/** Returns a Debian with these packages. It starts from the shared layers that contain no other package. */
+export function layeredImage(release: string, packages: readonly string[]): string {
+  let [image, missing] = [debianRoot(release), packages];
+  for (const layer of SHARED_LAYERS) {
+    if (!layer.every((each) => packages.includes(each))) break;
+    image = debianWith(layer, image);
+    missing = missing.filter((each) => !layer.includes(each));
+  }
+  return debianWith(missing, image);
+}
+
+/** Returns the result of the guide's first command, which bootstraps a Debian of its own. */
+export function literalGuideImage(): string {
+  return cachedImage("the guide's image", guideBlock(BASE_IMAGE));
+}
+
+/** Returns the folder with the guide's packages and some more, before it gets pact-node. */
 export function baseImage(): string {
-  return cachedImage(
-    guideBlock(BASE_IMAGE).replace('--include=', '--include=nftables,ca-certificates,rsync,zsh,tcsh,fish,'),
-  );
-}
-
-/** Returns the folder `image` that the script builds. It is built once, so do not change it. */
-export function cachedImage(script: string): string {
-  const image = join(CACHE, createHash('sha256').update(script).digest('hex').slice(0, 16));
-  if (existsSync(image)) return image;
-  console.log(`building the image in ${image} (once, takes about a minute) ...`);
-  mkdirSync(CACHE, { recursive: true });
-  const scratch = mkdtempSync(join(CACHE, 'build-'));
-  // With a mount namespace, an interrupted build leaves no mount behind.
-  command('unshare', ['--mount', 'bash', '-euc', script], { cwd: scratch });
-  if (!existsSync(image)) renameSync(join(scratch, 'image'), image);
-  rmSync(scratch, { recursive: true });
-  return image;
+  if (RUNS_SLOW_TESTS) return debianWith(FOR_CHECKS, literalGuideImage());
+  const { release, packages } = guideSystem();
+  return layeredImage(release, [...packages, ...FOR_CHECKS]);
 }

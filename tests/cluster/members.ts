@@ -1,11 +1,11 @@
-/** Three secured members and their OpenID provider. Each member has its own address on the bridge. */
+/** The secured members and their OpenID provider. Each member has its own address on the bridge. */
 import { join } from 'node:path';
 import { command, pinnedNode, sourceArgs } from '../../scripts/lib/workspace.mjs';
 import { argsOf, groupFlags, placeOn, protection, type NodePlace } from '../launcher/flags.ts';
 import { MemberProcess } from '../launcher/processes.ts';
 import { MAIN } from '../launcher/program.ts';
 import { BRIDGE, ip, PREFIX_LENGTH } from './network.ts';
-import { eventually, startLogged } from './processes.ts';
+import { eventually, OWN_CPU_SHARE, startLogged } from './processes.ts';
 
 /** The arguments with which Node runs `pact-journal`. */
 export const PROGRAM = ['--conditions=@pact-journal/source', MAIN];
@@ -13,22 +13,35 @@ export const MEMBERS = ['10.0.3.1', '10.0.3.2', '10.0.3.3'] as const;
 const PLACES = MEMBERS.map((address, at) => placeOn(at + 1, `member-${at + 1}`, address));
 const ISSUER = 'http://127.0.0.1:9080';
 const ROLE = 'pact-platform-admin';
+/** With slower heartbeats, idle members use less CPU time, and a busy host causes fewer elections. */
+const TIMING = { 'heartbeat-interval': '400ms', 'election-timeout': '2s' };
+
+/** A bundle saves its compiled code when it exits, but the tests kill their members. This run saves it for them. */
+export function precompileServer(program: readonly string[] = PROGRAM): void {
+  command(pinnedNode(), [...program, 'serve', '--help']);
+}
+
+/** Writes the folder `certs`. */
+export function writeCertificates(directory: string): void {
+  const hosts = MEMBERS.map((address) => `--host=${address}`);
+  const init = ['certs', 'init', '--dir=certs', '--cluster-id=room', '--members=3', ...hosts];
+  command(pinnedNode(), [...PROGRAM, ...init], { cwd: directory });
+}
 
 export class Members {
   readonly #directory: string;
+  readonly #places: readonly NodePlace[];
   readonly #servers = new Map<string, MemberProcess>();
 
-  /** Writes the folder `certs`, and starts only the provider. */
-  constructor(directory: string) {
+  /** Starts only the provider. `directory` must have the folder `certs`. A single member listens on all three addresses. */
+  constructor(directory: string, count: 1 | 3) {
+    this.#places = PLACES.slice(0, count);
     this.#directory = directory;
     startLogged(
       join(directory, 'provider.log'),
       pinnedNode(),
       sourceArgs('apps/examples/src/openid-provider.ts'),
     );
-    const hosts = MEMBERS.map((address) => `--host=${address}`);
-    const init = ['certs', 'init', '--dir=certs', '--cluster-id=room', '--members=3', ...hosts];
-    command(pinnedNode(), [...PROGRAM, ...init], { cwd: directory });
   }
 
   /** Returns the token of an administrator. */
@@ -46,15 +59,19 @@ export class Members {
   start(address: string): void {
     ip(`address replace ${address}/${PREFIX_LENGTH} dev ${BRIDGE}`);
     const id = MEMBERS.findIndex((each) => each === address) + 1;
+    const place = this.#places[id - 1];
+    if (place === undefined) return;
+    const grpc = this.#places.length === 1 ? '0.0.0.0:9443' : place.grpc;
     const flags = {
       'cluster-id': 'room',
       'auth-issuer': ISSUER,
-      ...groupFlags(PLACES),
+      ...TIMING,
+      ...groupFlags(this.#places),
       ...protection('certs', id),
     };
     const logFile = join(this.#directory, `member-${id}.log`);
-    const options = { cwd: this.#directory, logFile };
-    this.#servers.set(address, new MemberProcess(PLACES[id - 1] as NodePlace, argsOf(flags), options));
+    const options = { cwd: this.#directory, logFile, wrapper: [OWN_CPU_SHARE] };
+    this.#servers.set(address, new MemberProcess({ ...place, grpc }, argsOf(flags), options));
   }
 
   /** Kills the server. Its machine still refuses connections. */

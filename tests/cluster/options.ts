@@ -1,6 +1,7 @@
 /** The options of `npm run test:cluster`. */
 import { parseArgs } from 'node:util';
 import { fail } from '../../scripts/lib/workspace.mjs';
+import { GROUPS, type Selection } from './groups.ts';
 
 const OPTIONS = {
   shell: { type: 'boolean', default: false },
@@ -10,19 +11,18 @@ const OPTIONS = {
   only: { type: 'string', default: '' },
 } as const;
 
-export function readOptions(args: string[]): {
-  readonly shell: boolean;
-  readonly vm: boolean;
-  readonly 'login-cost': boolean;
-  readonly 'signs-cost': boolean;
-  readonly only: RegExp;
-} {
+export function readOptions(args: string[]): Selection & { readonly shell: boolean } {
+  const names = GROUPS.map(({ name }) => name);
   try {
-    const { values } = parseArgs({ args, options: OPTIONS });
-    return { ...values, only: new RegExp(values.only, 'u') };
-  } catch {
+    const { values, positionals } = parseArgs({ args, options: OPTIONS, allowPositionals: true });
+    const unknown = positionals.find((each) => !names.includes(each));
+    if (unknown !== undefined) throw new Error(`unknown group "${unknown}"`);
+    return { ...values, groups: positionals, only: new RegExp(values.only, 'u') };
+  } catch (error) {
     return fail(
-      'usage: npm run test:cluster -- [--shell] [--vm] [--login-cost] [--signs-cost] [--only REGEXP]',
+      `${error instanceof Error ? error.message : String(error)}
+usage: npm run test:cluster -- [GROUP]... [--shell] [--vm] [--login-cost] [--signs-cost] [--only REGEXP]
+  groups: ${names.join(', ')}`,
       2,
     );
   }

@@ -8,6 +8,12 @@ import { setTimeout as sleep } from 'node:timers/promises';
 export const PATIENCE_MS = 180_000;
 const PAUSE_MS_MAX = 10_000;
 
+/**
+ * Runs a command in a session of its own. Linux can share the CPU equally between sessions (autogroups), and each service
+ * of a container has one. In the test's session, all members together would get the share of one service, and lose their leader.
+ */
+export const OWN_CPU_SHARE = 'setsid';
+
 /** Starts a program whose output replaces the file `log`. */
 export function startLogged(
   log: string,
@@ -16,7 +22,7 @@ export function startLogged(
   options: SpawnOptions = {},
 ): ChildProcess {
   const file = openSync(log, 'w');
-  const child = spawn(name, args, { ...options, stdio: ['ignore', file, file] });
+  const child = spawn(OWN_CPU_SHARE, [name, ...args], { ...options, stdio: ['ignore', file, file] });
   closeSync(file);
   return child;
 }
@@ -35,14 +41,14 @@ export async function kill(child: ChildProcess | undefined): Promise<void> {
 /** Calls `attempt` until it does not throw. When the time is over, throws its last error. */
 export async function eventually<T>(attempt: () => T | Promise<T>, patienceMs = PATIENCE_MS): Promise<T> {
   const deadline = performance.now() + patienceMs;
-  for (;;) {
+  for (let factor = 3; ; factor += 1) {
     const started = performance.now();
     try {
       return await attempt();
     } catch (error) {
       if (performance.now() > deadline) throw error;
     }
-    // Each login takes a slow machine seconds, which it needs for the awaited work.
-    await sleep(Math.min(Math.max(500, 3 * (performance.now() - started)), PAUSE_MS_MAX));
+    // Most attempts start a process. The pauses grow with their cost and number, which leaves the CPU to the awaited work.
+    await sleep(Math.min(Math.max(500, factor * (performance.now() - started)), PAUSE_MS_MAX));
   }
 }

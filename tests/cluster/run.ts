@@ -1,47 +1,35 @@
-/** Sets up the cluster in the namespaces that main.ts has created, and runs all checks. */
+/** Sets up the cluster of one group in its own namespaces, and runs the checks that running-group.ts requests. */
+import assert from 'node:assert/strict';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { command } from '../../scripts/lib/workspace.mjs';
+import { RUNS_SLOW_TESTS } from '../support/scheduled.ts';
 import { Admin } from './admin.ts';
-import { badBootAfterCommit, badBootInRollout } from './bad-boots.ts';
 import type { Cluster } from './cluster.ts';
 import { Container } from './container.ts';
-import { HARDWARE, REBOOTS } from './hardware.ts';
+import { selectGroups } from './groups.ts';
 import { Members } from './members.ts';
 import { NODE_NAMES, NODES, startDhcp, startNetwork, type NodeName } from './network.ts';
 import { readOptions } from './options.ts';
-import { ROLLOUTS } from './rollouts.ts';
-import { RUNNING_NODES } from './running-nodes.ts';
+import type { Request, Response } from './running-group.ts';
 import { enterSandbox } from './sandbox.ts';
-import { CHANGES, FIRST_START, POWER_CUT } from './scenarios.ts';
-import { LOGIN_COST, SESSIONS } from './sessions.ts';
-import { SIGNS, SIGNS_COST } from './signs.ts';
-import { SITE_LIFE } from './site-life.ts';
-import { VERDICTS } from './verdicts.ts';
-import { VM_LEASE, VM_NODE, vmChecks } from './vm-checks.ts';
+import { VM_LEASE, VM_NODE } from './vm-checks.ts';
 import { VirtualMachine } from './vm.ts';
-import { WAYS_BACK } from './ways-back.ts';
+
+/** Takes what main.ts has built for all groups. */
+const SHARE_FILES = 'mkdir image; mount --bind ../image image; cp -a ../certs .; ln ../pact-node_*.deb .';
 
 const { directory, args } = enterSandbox();
-const options = readOptions(args);
+const options = readOptions(args.slice(1));
+const group = selectGroups(options).find(({ name }) => name === args[0]) ?? assert.fail('unknown group');
 const container = (name: NodeName): Container => new Container(name, NODES[name].mac, directory);
 
 const vm = options.vm ? new VirtualMachine(VM_NODE, directory) : undefined;
-const costs = { ...(options['login-cost'] && LOGIN_COST), ...(options['signs-cost'] && SIGNS_COST) };
-const CHECKS = Object.entries({
-  ...FIRST_START,
-  ...CHANGES,
-  // Without KVM, each commit takes the virtual machine a minute.
-  ...(vm ? {} : { ...WAYS_BACK, ...VERDICTS, ...SIGNS, ...SITE_LIFE, ...ROLLOUTS, ...RUNNING_NODES }),
-  ...HARDWARE,
-  ...(vm ? {} : { ...REBOOTS, ...SESSIONS, ...badBootInRollout('cpu003') }),
-  ...POWER_CUT,
-  ...(vm && { ...vmChecks(vm), ...badBootInRollout(VM_NODE), ...badBootAfterCommit(VM_NODE) }),
-}).filter(([title]) => title in FIRST_START || (Object.keys(costs).length === 0 && options.only.test(title)));
-CHECKS.push(...Object.entries(costs));
 
+command('sh', ['-ec', SHARE_FILES], { cwd: directory });
 startNetwork();
 const dhcp = startDhcp(directory, vm ? VM_LEASE : {});
-const members = new Members(directory);
+const members = new Members(directory, RUNS_SLOW_TESTS ? 3 : group.members);
 const cluster: Cluster = {
   dhcp,
   members,
@@ -55,36 +43,41 @@ const cluster: Cluster = {
   },
 };
 
-let passed = 0;
-for (const [title, check] of CHECKS) {
-  const started = performance.now();
+process.on('disconnect', () => process.exit(0));
+process.on(
+  'message',
+  (request: Request) => void respond(request).then((response) => process.send?.(response)),
+);
+
+async function respond(request: Request): Promise<Response> {
   try {
     cluster.admin.logIn(await members.token());
-    await check(cluster);
+    if (request === 'shell') await cluster.admin.openShell();
+    else
+      await (group.setup[request.title] ?? group.checks[request.title] ?? assert.fail('unknown check'))(
+        cluster,
+      );
+    return {};
   } catch (error) {
-    await printLogs(directory);
-    console.log(`FAIL  ${title}: ${error instanceof Error ? error.message : String(error)}`);
-    break;
+    // The summary has only the first line.
+    const reason = (error instanceof Error ? error.message : String(error)).replace(/:\n+/u, ': ');
+    return { failure: `${reason}\n${await lastLogLines(directory)}` };
   }
-  console.log(`ok    ${title} (${((performance.now() - started) / 1000).toFixed(1)} s)`);
-  passed += 1;
 }
-for (const [title] of CHECKS.slice(passed + 1)) console.log(`not run: ${title}`);
-if (options.shell) await cluster.admin.openShell();
-console.log(`${passed} passed, ${CHECKS.length - passed} failed`);
-process.exit(passed === CHECKS.length ? 0 : 1);
 
-async function printLogs(folder: string): Promise<void> {
-  const print = (title: string, text: string): void =>
-    console.log(`--- ${title}\n${text.trimEnd().split('\n').slice(-15).join('\n')}`);
+async function lastLogLines(folder: string): Promise<string> {
+  const lines: string[] = [];
+  const add = (title: string, text: string): void =>
+    void lines.push(`--- ${title}`, ...text.trimEnd().split('\n').slice(-15));
   for (const name of ['member-1', 'member-2', 'member-3', 'admin'].filter((each) =>
     existsSync(join(folder, `${each}.log`)),
   ))
-    print(name, readFileSync(join(folder, `${name}.log`), 'utf8'));
+    add(name, readFileSync(join(folder, `${name}.log`), 'utf8'));
   for (const node of NODE_NAMES.filter((each) => existsSync(cluster.machines[each].consoleLog))) {
     const journal = await cluster.admin.try(
       `ssh root@${node} "journalctl -u 'pact-node*' -u munge -u 'slurm*'"`,
     );
-    print(node, journal.succeeded ? journal.stdout : readFileSync(cluster.machines[node].consoleLog, 'utf8'));
+    add(node, journal.succeeded ? journal.stdout : readFileSync(cluster.machines[node].consoleLog, 'utf8'));
   }
+  return lines.join('\n');
 }

@@ -106,6 +106,7 @@ export const RUNNING_NODES: Checks = {
   async 'in the mode warn, a manual change stays, and is logged as a warning'(cluster) {
     const { admin } = cluster;
     const warnings = 'journalctl --unit=pact-node --priority=warning --output=cat | grep ^differs || :';
+    await admin.run('pact-journal set files /etc/issue --content late --node cpu002 --wait');
     await admin.on('cpu002', 'echo manual >/etc/issue');
     await admin.run('pact-journal set files /etc/issue.net --content x --node cpu002 --wait');
     await assertOn(cluster, ['cpu002'], warnings, '');
@@ -126,7 +127,9 @@ export const RUNNING_NODES: Checks = {
       await admin.run('cat image/etc/pact/node.conf'),
     );
   },
+};
 
+export const MEMBER_LOSS: Checks = {
   async 'a commit reaches the nodes after their member is killed'(cluster) {
     const { admin, members } = cluster;
     const member = await eventually(async () => {

@@ -1,14 +1,23 @@
 /** Gives a test with containers its own folder, network, mounts and processes. So several can run on one machine. */
+import { spawn, type ChildProcess } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { command, fail, pinnedNode, run, scriptArgs, sourceArgs } from '../../scripts/lib/workspace.mjs';
+import { ROOT_TOOLS } from '../support/debian-root.ts';
 import { removeCgroups } from './cgroups.ts';
 import { installPackages } from './debian.ts';
 
-const HOST_PACKAGES = ['debian-archive-keyring', 'iproute2', 'mmdebstrap', 'systemd-container'];
+const HOST_PACKAGES = [...ROOT_TOOLS, 'iproute2', 'systemd-container'];
 /** When the first process of these namespaces ends, the kernel ends all others, and removes their mounts and networks. */
-const NAMESPACES = ['--net', '--mount', '--pid', '--fork', '--kill-child', '--mount-proc'];
+export const OWN_PROCESSES: readonly string[] = [
+  '--mount',
+  '--pid',
+  '--fork',
+  '--kill-child',
+  '--mount-proc',
+];
+const NAMESPACES = ['--net', ...OWN_PROCESSES];
 
 /** Installs Debian packages, and returns a folder that lasts as long as this process. */
 export function createSandbox(prefix: string, packages: readonly string[] = []): string {
@@ -30,7 +39,14 @@ export function runInSandbox(script: string, directory: string): Promise<number>
   return run('unshare', [...NAMESPACES, pinnedNode(), ...sourceArgs(script, directory, ...scriptArgs())]);
 }
 
-/** The script of `runInSandbox` calls this first. */
+/** Starts a script with a channel for messages. */
+export function startInSandbox(script: string, directory: string, args: readonly string[]): ChildProcess {
+  return spawn('unshare', [...NAMESPACES, pinnedNode(), ...sourceArgs(script, directory, ...args)], {
+    stdio: ['inherit', 'inherit', 'inherit', 'ipc'],
+  });
+}
+
+/** The script of `runInSandbox` or `startInSandbox` calls this first. */
 export function enterSandbox(): { readonly directory: string; readonly args: string[] } {
   const [directory, ...args] = scriptArgs();
   if (directory === undefined || process.pid !== 1)

@@ -10,8 +10,9 @@ import {
   powerOn,
   type Checks,
 } from './cluster.ts';
+import { guideBlock } from './guide.ts';
 import { MEMBERS } from './members.ts';
-import { NODE_NAMES } from './network.ts';
+import { NODE_NAMES, type NodeName } from './network.ts';
 import { eventually } from './processes.ts';
 
 const FIRST_NODES = ['ctl1', 'cpu001', 'cpu002'] as const;
@@ -22,7 +23,6 @@ export const FIRST_START: Checks = {
   async 'a controller and two compute nodes start from one image, and run a job'(cluster) {
     const { admin, members } = cluster;
     for (const address of MEMBERS) members.start(address);
-    await admin.follow('Build the image #2');
     await awaitMembers(cluster);
     await admin.follow('Describe the site #1');
     await admin.follow('Start the nodes #1');
@@ -53,6 +53,22 @@ export const FIRST_START: Checks = {
     assertRanOn(output, COMPUTE_NODES);
   },
 };
+
+/** Reaches the same site as `FIRST_START` with less work: it declares all nodes first, and then boots only these. */
+export const quickStart = (nodes: readonly NodeName[]): Checks => ({
+  async 'the cluster starts'(cluster) {
+    const { admin, members } = cluster;
+    for (const address of MEMBERS) members.start(address);
+    await awaitMembers(cluster);
+    await admin.follow('Describe the site #1');
+    await admin.follow('Start the nodes #1');
+    await admin.run(guideBlock('Add a node #1').replace(' --wait', ''));
+    await powerOn(cluster, nodes);
+    await awaitBoot(cluster, nodes);
+    const workers = nodes.filter((node) => node !== 'ctl1');
+    assertRanOn(await admin.on('ctl1', `srun -N${workers.length} -w ${workers.join()} hostname`), workers);
+  },
+});
 
 export const CHANGES: Checks = {
   async 'jobs run with a new munge key, and the old one is refused'(cluster) {

@@ -32,7 +32,8 @@ async function setRecording({ admin }: Cluster, groups: readonly string[]): Prom
     await eventually(() => admin.on(node, `${isSet} && flock /run/pact-node/lock true`));
 }
 
-export const SESSIONS: Checks = {
+/** This check also creates the keys and accounts that the others use. */
+export const FIRST_SESSIONS: Checks = {
   async 'sessions: two keys log in as root, and the drift of a file names the owner of one'(cluster) {
     const { admin } = cluster;
     const keys = await admin.run(`mkdir keys; grep -v IdentityFile .ssh/config >.ssh/plain
@@ -70,7 +71,9 @@ export const SESSIONS: Checks = {
     await awaitTimeline(cluster, /AutoConverge .* repaired files \S+90-hpc.conf/u);
     await admin.run('pact-journal policy set compute --set enforcement_mode=observe');
   },
+};
 
+export const SESSIONS: Checks = {
   async 'sessions: records name the person, stay text, and leave out ordinary users'(cluster) {
     const { admin } = cluster;
     await admin.run(String.raw`${sshWith('alice', 'erin')} 'bash -s private' <<'EOF'
@@ -310,10 +313,10 @@ export const LOGIN_COST: Checks = {
   async 'the cost of recording for ssh NODE true'(cluster) {
     const clients = {
       'default key exchange': '/usr/bin/ssh -F .ssh/default',
-      curve25519: '/usr/bin/ssh -F .ssh/config',
+      curve25519: '/usr/bin/ssh -F .ssh/default -o KexAlgorithms=curve25519-sha256',
     };
     const times = new Map<string, readonly number[]>();
-    await cluster.admin.run('grep -v Kex .ssh/config >.ssh/default');
+    await cluster.admin.run('grep -v Algorithms .ssh/config >.ssh/default');
     for (const isOn of [true, false, false, true, true, false]) {
       await setRecording(cluster, isOn ? ['root'] : []);
       for (const [name, ssh] of Object.entries(clients)) {

@@ -63,9 +63,11 @@ async function withMirror(
       .pipe(response);
   }).listen(80, ADMIN_ADDRESS);
   await admin.run('pact-journal policy set compute --set manage_packages=true');
-  await check(requests).finally(() => rmSync(folder, { recursive: true }));
+  await check(requests).finally(() => {
+    server.close();
+    rmSync(folder, { recursive: true });
+  });
   await admin.run('pact-journal policy set compute --set manage_packages=false');
-  server.close();
 }
 
 const entryBefore = (output: string): number => Number(/committed (\d+)/u.exec(output)?.[1]) - 1;

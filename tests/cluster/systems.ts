@@ -1,8 +1,8 @@
 /** The systems on which the tests of a compute node can run. `PACT_TEST_SYSTEM` selects one, and CI uses only the default. */
-import { fail } from '../../scripts/lib/workspace.mjs';
-import { cachedImage } from './debian.ts';
+import { fail, quoted } from '../../scripts/lib/workspace.mjs';
+import { cachedImage, debianWith as withPackages } from '../support/debian-root.ts';
+import { layeredImage, NODE_PACKAGES } from './debian.ts';
 
-const BASE = 'systemd-sysv,dbus,curl,openssl,iproute2,procps,nftables';
 const ACCESS = ['libcap2-bin', 'openssh-server'];
 
 /** These have one root for all tests. `setup` runs inside it. */
@@ -36,22 +36,21 @@ export const RPM_SETTINGS = '%_dbpath /var/lib/rpm\n%_pkgverify_level digest';
 /** The lists of sid expire after a week, and a mirror can be a snapshot. Their signatures still count. */
 const OLD_LISTS = "; echo 'Acquire::Check-Valid-Until false;' >image/etc/apt/apt.conf.d/snapshot";
 
-const installing = (packages: readonly string[], setup = ':'): string => `mount -t proc proc image/proc
-  printf '#!/bin/sh\\nexit 101\\n' >image/usr/sbin/policy-rc.d; chmod +x image/usr/sbin/policy-rc.d
-  DEBIAN_FRONTEND=noninteractive chroot image sh -ec 'apt-get update -qq
-    apt-get install -qq --no-install-recommends -o DPkg::Options::=--force-unsafe-io ${packages.join(' ')} >/dev/null
-    apt-get clean; rm -f /var/lib/apt/lists/*_* /usr/sbin/policy-rc.d; ${setup}'`;
-
-function baseOfRelease(): string {
-  if (RELEASE === 'bookworm') return cachedImage(`mmdebstrap --variant=apt --include=${BASE} bookworm image`);
-  const other = OTHER_RELEASES[RELEASE] ?? fail(`unknown system "${RELEASE}": use bullseye, bookworm or sid`);
-  return cachedImage(`debootstrap --variant=minbase ${RELEASE} image >/dev/null${RELEASE === 'sid' ? OLD_LISTS : ''}
-  ${installing([...BASE.split(','), ...other.packages], other.setup)}`);
-}
-
 /** Returns the folder of a small Debian of the selected release, with at least these packages. Do not change it. */
 export function debianWith(...packages: readonly string[]): string {
-  const base = baseOfRelease();
-  const missing = packages.filter((each) => OTHER_RELEASES[RELEASE]?.packages.includes(each) !== true);
-  return missing.length === 0 ? base : cachedImage(`cp -a ${base} image; ${installing(missing)}`);
+  if (RELEASE === 'bookworm') return layeredImage(RELEASE, [...NODE_PACKAGES, ...packages]);
+  const other = OTHER_RELEASES[RELEASE] ?? fail(`unknown system "${RELEASE}": use bullseye, bookworm or sid`);
+  const minimal = cachedImage(
+    `a minimal Debian ${RELEASE}`,
+    `debootstrap --variant=minbase ${RELEASE} image${RELEASE === 'sid' ? OLD_LISTS : ''}`,
+  );
+  const base = cachedImage(
+    `the base image of ${RELEASE}`,
+    `cp -a ${quoted(withPackages([...NODE_PACKAGES, ...other.packages], minimal))} image
+    chroot image sh -ec ${quoted(other.setup)}`,
+  );
+  return withPackages(
+    packages.filter((each) => !other.packages.includes(each)),
+    base,
+  );
 }

@@ -1,6 +1,6 @@
 /** Builds a disk with GRUB and Debian's newest kernel, and a repository with the kernel before it. */
-import { cachedImage } from '../cluster/debian.ts';
 import { debianWith } from '../cluster/systems.ts';
+import { cachedImage } from '../support/debian-root.ts';
 import { command } from '../../scripts/lib/workspace.mjs';
 
 const KERNEL_PARAMETERS = 'console=ttyS0 quiet net.ifnames=0 norandmaps mitigations=off cryptomgr.notests';
@@ -29,8 +29,11 @@ const DISK = String.raw`cp -a "$1" image; cp pact-node_*.deb image/node.deb; ssh
 
 /** This needs Debian's mirror once. */
 export const kernelImage = (): string =>
-  cachedImage(`cp -a ${debianWith('grub-pc-bin', 'grub2-common', 'initramfs-tools', 'linux-base', 'openssh-server')} image
-    chroot image sh -ec '${KERNELS}'`);
+  cachedImage(
+    'an image with two kernels',
+    `cp -a ${debianWith('grub-pc-bin', 'grub2-common', 'initramfs-tools', 'linux-base', 'openssh-server')} image
+    chroot image sh -ec '${KERNELS}'`,
+  );
 
 /** Writes `disk`, `grub` and `key` to the working directory, which has the package and the certificates. */
 export function buildKernelDisk(): void {

@@ -1,13 +1,12 @@
 /** `npm run test:takeover`: builds a node with Ansible, sshd, sudo and LDAP, and then starts run.ts in separate namespaces. */
 import { copyFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { writeNodeDeb } from '../cluster/node-deb.ts';
 import { createSandbox, runInSandbox } from '../cluster/sandbox.ts';
 import { debianWith } from '../cluster/systems.ts';
 import { VM_HOST_PACKAGES } from '../cluster/vm-image.ts';
 import { buildAptRepository } from '../support/packages.ts';
 import { command, pinnedNode, scriptArgs, sourceArgs } from '../../scripts/lib/workspace.mjs';
-import { writeDeb } from '../../scripts/packaging/deb.ts';
-import { stageNode } from '../../scripts/packaging/node-package.ts';
 import { kernelImage } from './kernel-image.ts';
 
 const PACKAGES = [
@@ -32,7 +31,7 @@ const isVm = scriptArgs().includes('--vm');
 const directory = createSandbox('pact-takeover-', isVm ? [...VM_HOST_PACKAGES, 'openssh-client'] : []);
 const image = join(directory, 'image');
 command(pinnedNode(), sourceArgs('scripts/lib/bundle-program.ts', join(directory, 'pact-journal.mjs')));
-const deb = writeDeb(stageNode(join(directory, 'package'), '0.0.0'), directory);
+const deb = writeNodeDeb(directory);
 if (isVm) kernelImage();
 else {
   command('cp', ['-a', debianWith(...PACKAGES), image]);

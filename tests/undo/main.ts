@@ -3,6 +3,8 @@
  * record. It shares no code with pact-node. This part builds the image, and then starts run.ts in separate namespaces.
  */
 import { join } from 'node:path';
+import { precompileServer } from '../cluster/members.ts';
+import { writeNodeDeb } from '../cluster/node-deb.ts';
 import { createSandbox, runInSandbox } from '../cluster/sandbox.ts';
 import { builtRelease } from '../../scripts/lib/built-release.ts';
 import { command, pinnedNode, scriptArgs, sourceArgs } from '../../scripts/lib/workspace.mjs';
@@ -15,14 +17,15 @@ import { buildPlanted } from './plants.ts';
 const options = readOptions(scriptArgs());
 const directory = createSandbox('pact-undo-');
 command(pinnedNode(), sourceArgs('scripts/lib/bundle-program.ts', join(directory, 'pact-journal.mjs')));
+precompileServer([join(directory, 'pact-journal.mjs')]);
 buildImage(join(directory, 'image'), options.deb ?? buildPackage());
 // The sandbox has no network.
 if (options.upgradeNumbers.length > 0) builtRelease(options.release);
 process.exitCode = await runInSandbox('tests/undo/run.ts', directory);
 
 function buildPackage(): string {
+  if (options.plant === undefined) return writeNodeDeb(directory);
   const contents = stageNode(join(directory, 'package'), '0.0.0');
-  if (options.plant !== undefined)
-    buildPlanted(options.plant, join(directory, 'planted'), join(contents.files, 'usr/lib/pact-node'));
+  buildPlanted(options.plant, join(directory, 'planted'), join(contents.files, 'usr/lib/pact-node'));
   return writeDeb(contents, directory);
 }

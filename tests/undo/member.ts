@@ -8,7 +8,7 @@ import { runCommand } from '../../packages/journal-cli/src/index.ts';
 import { JournalClient, type JournalClientOptions } from '../../packages/journal-client/src/index.ts';
 import { journal } from '../../packages/journal-proto/src/index.ts';
 import { BRIDGE, ip, PREFIX_LENGTH } from '../cluster/network.ts';
-import { eventually } from '../cluster/processes.ts';
+import { eventually, OWN_CPU_SHARE } from '../cluster/processes.ts';
 import { argsOf, groupFlags, placeOn, protection } from '../launcher/flags.ts';
 import { MemberProcess } from '../launcher/processes.ts';
 import { command, pinnedNode, root } from '../../scripts/lib/workspace.mjs';
@@ -84,6 +84,7 @@ export class Member {
       {
         ...{ program, isBuilt: true, logFile: `${address}.log` },
         wrapper: [
+          OWN_CPU_SHARE,
           'unshare',
           '--mount',
           'sh',

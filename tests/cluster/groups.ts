@@ -1,0 +1,92 @@
+/**
+ * The groups of checks. Each group gets its own cluster in its own namespaces, so groups run alone or side by side.
+ * To add one, write its `Checks` and add a row to `GROUPS`. Starting a cluster costs as much CPU time as a few checks.
+ */
+import { badBootAfterCommit, badBootInRollout } from './bad-boots.ts';
+import type { Checks } from './cluster.ts';
+import { HARDWARE, REBOOTS } from './hardware.ts';
+import { NODE_NAMES } from './network.ts';
+import { ROLLOUTS } from './rollouts.ts';
+import { MEMBER_LOSS, RUNNING_NODES } from './running-nodes.ts';
+import { CHANGES, FIRST_START, POWER_CUT, quickStart } from './scenarios.ts';
+import { FIRST_SESSIONS, LOGIN_COST, SESSIONS } from './sessions.ts';
+import { SIGNS, SIGNS_COST } from './signs.ts';
+import { SITE_LIFE } from './site-life.ts';
+import { VERDICTS } from './verdicts.ts';
+import { VM_CHECKS, VM_NODE } from './vm-checks.ts';
+import { WAYS_BACK } from './ways-back.ts';
+
+export interface Group {
+  readonly name: string;
+  /** One member is much cheaper, and enough for checks of the node itself. The scheduled run always has three. */
+  readonly members: 1 | 3;
+  /** These checks start the cluster. They run even with `--only`, and no later check can run if one of them fails. */
+  readonly setup: Checks;
+  /** After a failure, the remaining checks get a new cluster. So a check must rely only on `setup`. */
+  readonly checks: Checks;
+  /** The checks build on each other, so they continue on the same cluster after a failure. */
+  readonly keepsCluster?: boolean;
+}
+
+export interface Selection {
+  /** If this is empty, all groups run. */
+  readonly groups: readonly string[];
+  readonly only: RegExp;
+  readonly vm: boolean;
+  readonly 'login-cost': boolean;
+  readonly 'signs-cost': boolean;
+}
+
+/** The groups start in this order. `--shell` opens the first one, and the longest ones follow it. */
+export const GROUPS: readonly Group[] = [
+  {
+    name: 'guide',
+    members: 3,
+    setup: FIRST_START,
+    checks: { ...CHANGES, ...SITE_LIFE, ...HARDWARE, ...POWER_CUT },
+    keepsCluster: true,
+  },
+  {
+    name: 'nodes',
+    members: 1,
+    setup: quickStart(NODE_NAMES),
+    checks: { ...WAYS_BACK, ...VERDICTS, ...RUNNING_NODES, ...badBootInRollout('cpu003') },
+  },
+  { name: 'signs', members: 1, setup: quickStart(['ctl1', 'cpu001']), checks: SIGNS },
+  { name: 'sessions', members: 3, setup: { ...quickStart(NODE_NAMES), ...FIRST_SESSIONS }, checks: SESSIONS },
+  {
+    name: 'rollouts',
+    members: 3,
+    setup: quickStart(NODE_NAMES),
+    checks: { ...ROLLOUTS, ...MEMBER_LOSS, ...REBOOTS },
+  },
+];
+
+/** Without KVM, each commit takes the virtual machine a minute. So it gets only the guide and its own checks. */
+const VM_GROUP: Group = {
+  name: 'vm',
+  members: 3,
+  setup: FIRST_START,
+  checks: {
+    ...{ ...CHANGES, ...HARDWARE, ...POWER_CUT },
+    ...{ ...VM_CHECKS, ...badBootInRollout(VM_NODE), ...badBootAfterCommit(VM_NODE) },
+  },
+  keepsCluster: true,
+};
+
+export const titlesOf = ({ setup, checks }: Group): readonly string[] => Object.keys({ ...setup, ...checks });
+
+/** Returns the groups that the options select, each with only its selected checks. */
+export function selectGroups(options: Selection): readonly Group[] {
+  const costs = { ...(options['login-cost'] && LOGIN_COST), ...(options['signs-cost'] && SIGNS_COST) };
+  if (Object.keys(costs).length > 0)
+    return [{ name: 'costs', members: 3, setup: FIRST_START, checks: costs }];
+  const matches = (title: string): boolean => options.only.test(title);
+  return (options.vm ? [VM_GROUP] : GROUPS)
+    .filter(({ name }) => options.groups.length === 0 || options.groups.includes(name))
+    .filter((group) => titlesOf(group).some(matches))
+    .map((group) => ({
+      ...group,
+      checks: Object.fromEntries(Object.entries(group.checks).filter(([title]) => matches(title))),
+    }));
+}
