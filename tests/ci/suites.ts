@@ -4,7 +4,7 @@
  */
 import { existsSync } from 'node:fs';
 import { builtRelease } from '../../scripts/lib/built-release.ts';
-import { NEWEST_RELEASE } from '../../scripts/lib/release-setup.ts';
+import { LOWER_LEVEL_RELEASE, NEWEST_RELEASE } from '../../scripts/lib/release-setup.ts';
 import { capture, quoted, root } from '../../scripts/lib/workspace.mjs';
 import { SYSTEM_SUITES } from '../../scripts/testing/suite-files.ts';
 import { installPackages } from '../cluster/debian.ts';
@@ -165,6 +165,14 @@ export const SUITES: Readonly<Record<string, Suite>> = {
     kind: 'scheduled',
     command: () => 'PACT_TEST_SLOW=1 npm run --silent test:cluster',
     packages: CLUSTER_TOOLS,
+  },
+  'older-upgrade': {
+    lane: 'members',
+    kind: 'scheduled',
+    command: () => {
+      builtRelease(LOWER_LEVEL_RELEASE);
+      return onTestMachine(`PACT_RELEASE=${LOWER_LEVEL_RELEASE} npm run test:upgrade -- ${WORKERS}`);
+    },
   },
   'newest-tools': {
     lane: 'members',
