@@ -135,7 +135,7 @@ it('repeats an unconfirmed batch after a crash, and counts what it drops', () =>
   for (; !outbox.isEmpty; outbox.stored.batch = undefined)
     sent.push(...parseActivityBatch({ ...outbox.nextBatch(), node_id: 'n1' }, '').records);
   expect(sent.pop()?.detail).toContain(`${String(200 - sent.length)} records until`);
-}, 30_000);
+});
 
 it.each(['', '{"format":1', 'null', undefined])('records a gap if its file becomes %j', (text) => {
   const host = aHost();

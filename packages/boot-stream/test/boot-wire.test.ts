@@ -150,7 +150,7 @@ describe('a boot over HTTP/2', () => {
     await expect.poll(() => replica.bootServer.stats().bootsActive).toBe(0);
   });
 
-  it('answers or refuses 20,000 at once, and keeps none in memory', { timeout: 60_000 }, async () => {
+  it('answers or refuses 20,000 at once, and keeps none in memory', async () => {
     const replica = await start({ limits: { bootStreamsMax: 1_000 } });
     const outcomes: Record<string, number> = {};
     const sessions = Array.from({ length: 20 }, () => session(replica.address));

@@ -88,7 +88,7 @@ beforeAll(async () => {
     previous = sha256;
     if (index === 3) await addSnapshot(repository, state, index);
   }
-}, 60_000);
+});
 
 afterAll(() => rmSync(directory, { recursive: true }));
 
@@ -153,7 +153,7 @@ test('verify detects every changed byte', async () => {
     ),
     { numRuns: 40 },
   );
-}, 120_000);
+});
 
 test('verify detects missing, truncated, extended and swapped objects', async () => {
   for (const key of objects()) {
@@ -193,4 +193,4 @@ test('verify detects missing, truncated, extended and swapped objects', async ()
       expect((await findings(copy)).map(({ key }) => key)).toContain(log[0]);
     },
   );
-}, 120_000);
+});

@@ -228,4 +228,4 @@ test('a list whose names exceed an entry is divided, and a refusal of its last p
   );
   expect(await printed('node', 'status', named('[00001-00300]'))).toMatch(/^0 of 300 booted/u);
   await printed('op', 'list', '--node', list);
-}, 120_000);
+});

@@ -35,7 +35,7 @@ beforeAll(async () => {
   journal = await startJournal();
   await done('init', site);
   applied = await done('apply', site, '-m', 'first');
-}, 120_000);
+});
 
 afterAll(async () => {
   await journal.stop();
@@ -113,7 +113,7 @@ test('no reading command shows the storage, after a change of each kind', async 
     / variables domain = hpc.example.org\n[^]* users hpcuser uid=2000 groups=ops /u,
   );
   expect(await done('get files /etc/pact/variables/domain --node cpu001')).toMatch(/^sha256:\w{64}\n$/u);
-}, 120_000);
+});
 
 test('a user has fields, and one command says who gave a user sudo', async () => {
   await done('set users oncall --uid 2005 --groups ops --global');

@@ -37,7 +37,7 @@ const entryCount = async (): Promise<number> =>
 beforeAll(async () => {
   journal = await startJournal();
   await done('node assign n[1-30] compute --create');
-}, 60_000);
+});
 afterAll(async () => {
   await journal.stop();
   rmSync(folder, { recursive: true });
@@ -334,7 +334,7 @@ test('the example that init writes reaches its nodes, and its files follow a new
 
   await runHere(['export', join(folder, 'exported'), '--secrets'], { env: own.env });
   expect(await there('apply', join(folder, 'exported'), '--plan')).toBe('nothing to change\n');
-}, 60_000);
+});
 
 describe('check', () => {
   const check = (name: string, text: string, ...flags: readonly string[]): Promise<CliResult> =>

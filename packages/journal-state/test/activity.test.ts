@@ -32,4 +32,4 @@ it('stores a batch once, however late its copy arrives', () => {
     expect(added(batch('n2', 'c', first, 500))).toBe(500);
   added({ type: 'UpdateNodeState', node_id: 'n1', state: 'Drifted' });
   expect([0, 1, 0].map((first) => added(batch('n1', 'b', first)))).toEqual([0, 1, 0]);
-}, 60_000);
+});

@@ -85,7 +85,7 @@ it('a process has one job per name, and a job that still runs does not start aga
   end();
   await task.destroy();
   shared.cron('slow', '0 0 1 1 *', () => undefined);
-}, 120_000);
+});
 
 it.each([
   ['undefined', () => Promise.resolve()],

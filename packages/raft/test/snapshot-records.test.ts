@@ -49,4 +49,4 @@ it('a member that restarts and one that joins get the bytes of the snapshot, and
   await (await start(2, { ...members, 2: await freeAddress() }, joined)).catchUp();
   for (const kept of [restarted, joined])
     expect(kept.map((data) => Buffer.from(data).toString('latin1'))).toEqual(COMMANDS);
-}, 120_000);
+});

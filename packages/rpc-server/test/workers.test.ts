@@ -179,7 +179,7 @@ it('a worker that relays calls stays, although its answers to the checks are lat
   expect([tell.mock.calls.length, failures]).toEqual([10, []]);
 });
 
-it('a worker sends no pings while its server is silent', { timeout: 90_000 }, async () => {
+it('a worker sends no pings while its server is silent', async () => {
   const { address } = await start({ workers: IN_WORKER, keepAliveIntervalMs: 100 });
   const opened = session(address);
   await post(opened, REQUEST);

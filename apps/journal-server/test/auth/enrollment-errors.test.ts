@@ -21,7 +21,7 @@ beforeAll(async () => {
   stranger = new EnrollmentClient(cluster.only.grpc, cluster.channel());
   clients.push(stranger);
   csr = (await newKeyRequest()).csr;
-}, 60_000);
+});
 afterAll(async () => {
   for (const client of clients) client.close();
   await killAllNodes();
@@ -196,7 +196,7 @@ describe('a stranger', () => {
     expect(refused[0]).toMatch(
       /^refused \d+ attempts to enroll: NODE_NOT_ENROLLED "02:00:00:00:ff:99" from .*127\.0\.0\.1/,
     );
-  }, 20_000);
+  });
 });
 
 it('without authentication, all calls work on every member', async () => {
@@ -216,4 +216,4 @@ it('without authentication, all calls work on every member', async () => {
   });
   expect(await three.refusal('enroll', enrolling('aa:01'))).toMatch(/^PERMISSION_DENIED NODE_REVOKED/);
   await plain.stop();
-}, 60_000);
+});

@@ -29,7 +29,7 @@ beforeAll(async () => {
   cluster = await SecuredCluster.start({ nodes: 3, computeNodes: ['n1', 'site-1'] });
   admin = await cluster.as('pact-platform-admin');
   await commit({ VCluster: 'ml' }, { 'vm.swappiness': '10' });
-}, 90_000);
+});
 afterAll(async () => {
   for (const client of clients) client.close();
   await cluster.stop();
@@ -230,4 +230,4 @@ it('certificates stay valid when all members restart, and members can issue new 
   for (const member of [1, 2, 3]) expect(await boot(member, 'e5', identity)).toBe('OK');
   const { identity: other } = await enrolled('e6', 'aa:00:06');
   expect(await boot(1, 'e6', other)).toBe('OK');
-}, 60_000);
+});

@@ -32,7 +32,7 @@ beforeAll(async () => {
     expect(await ask(nodes.assignNode.bind(nodes), request, admin)).toHaveProperty('sequence');
   }
   nodes.close();
-}, 60_000);
+});
 afterAll(async () => {
   for (const client of [files, asNode1, asNode2]) client.close();
   await cluster.stop();

@@ -25,7 +25,7 @@ beforeAll(async () => {
     ['set', 'kernel', 'vm.own', '2', '--node', 'n1'],
   ];
   for (const change of changes) await people.done('admin', ...change);
-}, 60_000);
+});
 afterAll(async () => {
   await cluster.stop();
 });

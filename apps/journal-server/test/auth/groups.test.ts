@@ -33,7 +33,7 @@ beforeAll(async () => {
     groups.both = { nodes = "o1,c1", kernel."vm.b" = "of-both" }
     groups.foreign = { nodes = "c1", kernel."vm.c" = "of-foreign", files."/etc/key" = { content = "hidden", secret = true } }`;
   await done('admin', `apply ${site('site.toml', text)}`);
-}, 60_000);
+});
 afterAll(async () => {
   await cluster.stop();
   rmSync(folder, { recursive: true });

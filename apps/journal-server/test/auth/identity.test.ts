@@ -64,7 +64,7 @@ beforeAll(async () => {
     interval: 200,
   });
   if ((await status())['leader_id'] === 1) follower = cluster.node(2);
-}, 120_000);
+});
 
 afterAll(async () => {
   await cluster.stop();
@@ -208,7 +208,7 @@ describe('names', () => {
         .map(({ name }) => readFileSync(join(wal, name))),
     );
     expect([stored.includes(OPERATOR1.sub), stored.includes('operator1')]).toEqual([true, false]);
-  }, 60_000);
+  });
 });
 
 it.each(['admins', 'admins=root', '=pact-platform-admin'])('the mapping %j is refused', async (mapping) => {

@@ -38,7 +38,7 @@ beforeAll(async () => {
   await pact('set kernel vm.swappiness 10 --vcluster v');
   await pact('node assign r1 v');
   followerDelay.ms = 700;
-}, 90_000);
+});
 afterAll(async () => {
   for (const client of clients) client.close();
   await cluster.stop();

@@ -21,7 +21,7 @@ let file: string;
 
 beforeAll(async () => {
   cluster = await SecuredCluster.start();
-}, 120_000);
+});
 beforeEach(async () => {
   folder = await mkdtemp(join(tmpdir(), 'pact-login-'));
   file = join(folder, 'pact-journal', 'logins.json');
@@ -51,19 +51,15 @@ async function login(name: string, ...flags: readonly string[]): Promise<void> {
 const saved = async (): Promise<readonly Login[]> =>
   JSON.parse(await readFile(file, 'utf8')) as readonly Login[];
 
-it.each([[[]], [['--device']]])(
-  'commands use the token of login %j until logout',
-  async (flags) => {
-    expect((await run('log')).code).toBe(4);
-    await login('pact-viewer-ml', ...flags);
-    expect((await stat(file)).mode & 0o777).toBe(0o600);
-    expect(await run('log')).toMatchObject({ code: 0, stderr: '' });
-    expect((await run('snapshot')).stderr).toContain('pact-viewer-ml (pact-viewer-ml) is not allowed');
-    expect(await run('logout')).toMatchObject({ code: 0, stderr: 'logged out\n' });
-    expect((await run('log')).code).toBe(4);
-  },
-  120_000,
-);
+it.each([[[]], [['--device']]])('commands use the token of login %j until logout', async (flags) => {
+  expect((await run('log')).code).toBe(4);
+  await login('pact-viewer-ml', ...flags);
+  expect((await stat(file)).mode & 0o777).toBe(0o600);
+  expect(await run('log')).toMatchObject({ code: 0, stderr: '' });
+  expect((await run('snapshot')).stderr).toContain('pact-viewer-ml (pact-viewer-ml) is not allowed');
+  expect(await run('logout')).toMatchObject({ code: 0, stderr: 'logged out\n' });
+  expect((await run('log')).code).toBe(4);
+});
 
 it('an expired token is renewed, until the provider ends the login', async () => {
   await login('pact-viewer-ml');
@@ -75,14 +71,14 @@ it('an expired token is renewed, until the provider ends the login', async () =>
   await writeFile(file, JSON.stringify([{ ...first, refresh_token: 'revoked', expires_at_ms: 0 }]));
   const { code, stderr } = await run('log');
   expect([code, stderr]).toEqual([4, expect.stringContaining('run pact-journal login')]);
-}, 120_000);
+});
 
 it('another server does not get the token', async () => {
   await login('pact-viewer-ml');
   const [first] = await saved();
   await writeFile(file, JSON.stringify([{ ...first, endpoints: ['elsewhere:9443'] }]));
   expect((await run('log')).code).toBe(4);
-}, 120_000);
+});
 
 it('a refused login shows the reason of the provider in the terminal and in the browser', async () => {
   const command = startCli(['login', ...journal()], { env: env() });
@@ -99,7 +95,7 @@ it('a refused login shows the reason of the provider in the terminal and in the 
   expect(await closed).toEqual([4, null]);
   expect(last).toMatch(/cannot log in at http:.*: invalid_target: unknown resource$/u);
   expect(page).toBe('The login failed: invalid_target: unknown resource\n');
-}, 120_000);
+});
 
 it('a login without a usable provider says what is wrong', async () => {
   let issuer = '';

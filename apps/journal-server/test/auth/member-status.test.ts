@@ -14,7 +14,7 @@ vi.setConfig({ testTimeout: 120_000 });
 let cluster: SecuredCluster;
 beforeAll(async () => {
   cluster = await SecuredCluster.start({ nodes: 3, computeNodes: [] });
-}, 60_000);
+});
 afterAll(async () => {
   await cluster.stop();
 });

@@ -30,7 +30,7 @@ beforeAll(async () => {
     await done('admin', 'set', 'kernel', key, own, '--node', 'n1');
     if (ofSec !== undefined) await approved('admin', 'set', 'kernel', key, ofSec, '--vcluster', 'sec');
   }
-}, 60_000);
+});
 afterAll(async () => {
   await cluster.stop();
 });

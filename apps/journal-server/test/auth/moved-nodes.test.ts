@@ -29,7 +29,7 @@ beforeAll(async () => {
   entries = new journal.ConfigServiceClient(grpc, cluster.channel());
   policies = new policy.PolicyServiceClient(grpc, cluster.channel());
   admin = await cluster.as('pact-platform-admin');
-}, 60_000);
+});
 afterAll(async () => {
   for (const client of [nodes, entries, policies]) client.close();
   await cluster.stop();
@@ -206,4 +206,4 @@ it('a node follows its own changes with its certificate and `watch`', async () =
   expect(JSON.parse(line)).toMatchObject({ kind: 'node_change' });
   watching.kill('SIGTERM');
   await once(watching, 'close');
-}, 30_000);
+});

@@ -32,7 +32,7 @@ beforeEach((context) => {
 });
 beforeAll(async () => {
   cluster = await SecuredCluster.start({ computeNodes: ['site-1'] });
-}, 60_000);
+});
 afterAll(() => cluster.stop());
 
 async function administer(...args: readonly string[]): Promise<void> {
@@ -191,7 +191,7 @@ it('with a TPM, only this board gets in, and at once, until the node is register
   await administer('node', 'decommission', name, '--force');
   await register(name, mac);
   expect(await fetchAs(machine(mac), other)).toBe(enrolled);
-}, 60_000);
+});
 
 it.for([false, true])('a node enrolls and fetches on one connection (TPM: %s)', async (hasTpm, context) => {
   if (hasTpm) needs(context, 'swtpm', 'tpm2_sign');

@@ -15,7 +15,7 @@ beforeAll(async () => {
   cluster = await SecuredCluster.start({ computeNodes: [] });
   const admin = await cluster.as('pact-platform-admin');
   for (const nodeId of ['n1', 'n2']) expect(await setState(nodeId, { metadata: admin })).toBe(status.OK);
-}, 60_000);
+});
 afterAll(async () => {
   for (const client of clients) client.close();
   await cluster.stop();
@@ -68,4 +68,4 @@ it('the path of SPIFFE IDs is a setting', async () => {
   await other.stop();
   expect(right).toMatch(/^OK/);
   expect(wrong).toMatch(/^UNAUTHENTICATED .*its path must be \/hpc\/node\/NODE \(tls\.spiffe_path\)/);
-}, 60_000);
+});

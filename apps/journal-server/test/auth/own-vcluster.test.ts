@@ -41,7 +41,7 @@ beforeAll(async () => {
     await people.done('admin', 'emergency', 'start', '--node', node, '-m', value);
     await people.done('admin', 'op', 'record', '--node', node, '--detail', value);
   }
-}, 60_000);
+});
 afterAll(async () => {
   await cluster.stop();
 });
@@ -199,7 +199,7 @@ it('the contents of another virtual cluster and secrets are in no text and no se
     expect({ code, stdout }, scope).toEqual({ code: 0, stdout: '' });
   }
   expect(await people.done('vera', 'log', '--grep', 'shared', '--node', 'came')).toContain('Commit');
-}, 60_000);
+});
 
 it('a viewer gets every plan without new contents, because only an author learns if a content becomes secret', async () => {
   const plan = (line: string) => [...line.split(' '), '--vcluster', 'ml', '--markdown'];
@@ -220,4 +220,4 @@ it('the console has the values of more variables than one call can read', async 
   const authorization = `Bearer ${await cluster.provider.token({ pact_role: 'pact-viewer-ml' })}`;
   const url = `http://${cluster.only.metrics}/api/effect?sequence=${sequence}`;
   expect(await (await fetch(url, { headers: { authorization } })).text()).toContain('text 0');
-}, 60_000);
+});

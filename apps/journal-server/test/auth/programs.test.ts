@@ -10,7 +10,7 @@ const OBJECT = 'e602ade7-6efc-4fad-9d1e-20a42ff8bb6c';
 let cluster: SecuredCluster;
 beforeAll(async () => {
   cluster = await SecuredCluster.start();
-}, 60_000);
+});
 afterAll(async () => {
   await cluster.stop();
 });

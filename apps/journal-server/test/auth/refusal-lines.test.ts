@@ -30,7 +30,7 @@ beforeAll(async () => {
     flags: { 'max-streams-per-identity': '2', 'max-connections-per-address': '30' },
   });
   strangers = await Authority.create('strangers', 2);
-}, 60_000);
+});
 afterAll(async () => {
   for (const socket of sockets) socket.destroy();
   await cluster.stop();
@@ -154,7 +154,7 @@ describe('the client port logs', () => {
     client.close();
     const caller = 'user:pact-platform-admin@example.org';
     await logged('quotaExceeded', { method: appendEntry.path, caller });
-  }, 60_000);
+  });
 
   it('a call that the service itself refuses', async () => {
     await runHere(['policy', 'approve', '0', '--endpoint', cluster.localSocket(1)]);

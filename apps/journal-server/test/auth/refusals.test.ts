@@ -33,7 +33,7 @@ beforeAll(async () => {
   lesser = await signingKey('first', 'RS384');
   strangers = await Authority.create('strangers', 2);
   expect(await withToken(await cluster.provider.token(ADMIN))).toMatchObject({ code: status.OK });
-}, 60_000);
+});
 afterAll(async () => {
   await cluster.stop();
 });

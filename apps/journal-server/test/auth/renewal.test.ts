@@ -46,7 +46,7 @@ beforeAll(async () => {
   ({ provider } = cluster);
   folder = await mkdtemp(join(tmpdir(), 'pact-renewal-'));
   expect(await withToken('node assign node-1 ml --create')).toMatchObject({ code: 0 });
-}, 120_000);
+});
 
 afterEach(() => {
   provider.fault = undefined;
@@ -154,28 +154,24 @@ it.each<[string, (response: ServerResponse) => void]>([
   ],
   ['stops in the middle of a response', (response) => void begin(response).socket?.end()],
   ['refuses for a while', refuse],
-])(
-  'while the provider %s, commits and boots work and an alarm names it',
-  async (what, fault) => {
-    provider.fault = fault;
-    // A member that starts asks for the keys at once.
-    await cluster.restart(1);
-    const work = async (): Promise<void> => {
-      expect(await withToken(nextCommit())).toMatchObject({ code: 0, stderr: '' });
-      const nodeToken = await provider.token({ pact_node_id: 'node-1', jti: String(value) });
-      expect(await run(`boot node-1 --token ${nodeToken}`)).toMatchObject({ code: 0 });
-    };
-    const status = async (): Promise<string> => (await withToken('status')).stdout;
-    await work();
-    const key = await signingKey(what, 'ES256');
-    const ofNewKey = await provider.token(ADMIN, { key });
-    await expect.poll(status, WAIT).toContain(`the OpenID provider ${provider.issuer} is unavailable`);
-    await work();
+])('while the provider %s, commits and boots work and an alarm names it', async (what, fault) => {
+  provider.fault = fault;
+  // A member that starts asks for the keys at once.
+  await cluster.restart(1);
+  const work = async (): Promise<void> => {
+    expect(await withToken(nextCommit())).toMatchObject({ code: 0, stderr: '' });
+    const nodeToken = await provider.token({ pact_node_id: 'node-1', jti: String(value) });
+    expect(await run(`boot node-1 --token ${nodeToken}`)).toMatchObject({ code: 0 });
+  };
+  const status = async (): Promise<string> => (await withToken('status')).stdout;
+  await work();
+  const key = await signingKey(what, 'ES256');
+  const ofNewKey = await provider.token(ADMIN, { key });
+  await expect.poll(status, WAIT).toContain(`the OpenID provider ${provider.issuer} is unavailable`);
+  await work();
 
-    provider.rotate(provider.key, key);
-    provider.fault = undefined;
-    await expect.poll(async () => (await run(`whoami --token ${ofNewKey}`)).code, WAIT).toBe(0);
-    expect(await status()).not.toContain('OpenID provider');
-  },
-  120_000,
-);
+  provider.rotate(provider.key, key);
+  provider.fault = undefined;
+  await expect.poll(async () => (await run(`whoami --token ${ofNewKey}`)).code, WAIT).toBe(0);
+  expect(await status()).not.toContain('OpenID provider');
+});

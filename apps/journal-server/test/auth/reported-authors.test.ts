@@ -26,7 +26,7 @@ beforeAll(async () => {
   people = await People.of(cluster, { admin: ['pact-platform-admin'] });
   asNode = clientOf(cluster.only.grpc, cluster.channel(cluster.identity('node-node-1/client')));
   asUser = clientOf(cluster.only.grpc, cluster.channel());
-}, 60_000);
+});
 afterAll(async () => {
   asNode.close();
   asUser.close();

@@ -130,7 +130,7 @@ beforeAll(async () => {
       }),
     );
   }
-}, 60_000);
+});
 afterAll(async () => {
   client.close();
   await cluster.stop();

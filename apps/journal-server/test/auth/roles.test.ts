@@ -68,7 +68,7 @@ beforeAll(async () => {
       code: 0,
     });
   }
-}, 60_000);
+});
 afterAll(async () => {
   client.close();
   asNode.close();

@@ -38,7 +38,7 @@ beforeAll(async () => {
     for (const { metrics } of cluster.nodes)
       expect((await fetch(`http://${metrics}/ready`)).status).toBe(200);
   }, WAIT);
-}, 60_000);
+});
 afterAll(async () => {
   await cluster.stop();
 });

@@ -34,7 +34,7 @@ async function startTunnel(members: readonly string[]): Promise<string> {
 beforeAll(async () => {
   cluster = await SecuredCluster.start({ nodes: 3 });
   address = `127.0.0.1:${await startTunnel(cluster.nodes.map(({ grpc }) => grpc))}`;
-}, 60_000);
+});
 afterAll(async () => {
   for (const tunnel of tunnels) {
     tunnel.kill('SIGTERM');
@@ -91,7 +91,7 @@ it('an agent with its own certificate leaves a member that hangs', async () => {
   await vi.waitFor(async () => expect(await boot()).toHaveLength(before.length), 20_000);
   agent.close();
   proxy.close();
-}, 60_000);
+});
 
 it('tokens pass through it, and it continues on another member', async () => {
   const metadata = await cluster.as('pact-viewer-ml');
@@ -108,7 +108,7 @@ it('tokens pass through it, and it continues on another member', async () => {
     { timeout: 20_000, interval: 100 },
   );
   client.close();
-}, 60_000);
+});
 
 it.each([
   [['--listen', '0.0.0.0:9443'], 'not a loopback address'],

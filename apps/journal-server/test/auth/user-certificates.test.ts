@@ -82,7 +82,7 @@ beforeAll(async () => {
   await issue('bob', 'pact-ops-ml');
   await vi.waitFor(async () => expect(await ada('member', 'transfer', '1')).toMatchObject({ code: 0 }), WAIT);
   expect(await ada('node', 'assign', 'node-1', 'ml', '--create')).toMatchObject({ code: 0 });
-}, 60_000);
+});
 
 afterAll(() => cluster.stop());
 

@@ -145,7 +145,7 @@ beforeAll(async () => {
   });
   await cluster.stopAll('SIGKILL');
   await start(VOTER, LEARNER);
-}, 180_000);
+});
 
 afterAll(async () => {
   await cluster.stop();
@@ -170,7 +170,7 @@ it('a diskless node enrolls with its TPM at a learner, and boots and reports at 
 it('a diskless node enrolls from its declared address, but only as root', async () => {
   if (isRoot) expect(await boot(VOTER, await enroll(VOTER, MACHINES.plain))).toBe(200);
   else expect(await tryToEnroll(VOTER, MACHINES.plain)).toMatch(/^503 /u);
-}, 60_000);
+});
 
 it('other machines, replaced certificates and new nodes are refused', async () => {
   const results = await Promise.all([
@@ -182,7 +182,7 @@ it('other machines, replaced certificates and new nodes are refused', async () =
   ]);
   const unavailable: unknown = expect.stringMatching(/^503 /u);
   expect(results).toEqual([unavailable, expect.stringMatching(/^403 WRONG_ADDRESS/u), unavailable, 401, 401]);
-}, 60_000);
+});
 
 it('the records reach the journal when the majority returns, but do not undo a decommission', async () => {
   const ofStolen = await enroll(LEARNER, MACHINES.stolen);
@@ -207,4 +207,4 @@ it('the records reach the journal when the majority returns, but do not undo a d
   expect([await boot(OTHER_VOTER, newest), await boot(OTHER_VOTER, beforeCut)]).toEqual([200, 401]);
   expect(await boot(OTHER_VOTER, ofStolen)).toBe(403);
   await eventually(async () => expect(await boot(LEARNER, ofStolen)).toBe(403));
-}, 120_000);
+});

@@ -19,7 +19,7 @@ beforeAll(async () => {
   expect(await asAda('log')).toMatchObject({ code: 0 });
   await cluster.provider.stop();
   await cluster.restart(1);
-}, 60_000);
+});
 
 afterAll(async () => {
   await cluster.stop();

@@ -41,7 +41,7 @@ test('the first restore point is the first snapshot, and each later entry is one
     if (code === 0) expect(JSON.parse(result.stdout)).toMatchObject({ entries: sequence + 1 });
     else expect(failureLine(result)).toContain('the oldest point is sequence 4');
   }
-}, 120_000);
+});
 
 test('a leader without a backup raises the alarm while another member has one', async () => {
   await withCluster(3, places.s3.url('uneven'), [], async ({ cluster, journal, exported }) => {
@@ -55,7 +55,7 @@ test('a leader without a backup raises the alarm while another member has one', 
     await vi.waitFor(() => journal.transferLeadership(1), WAIT);
     await expect.poll(alarmsOf3, WAIT).toMatch(/"alarms": ?\[\]/u);
   });
-}, 120_000);
+});
 
 test('an export continues after a snapshot whose last command was repeated', async () => {
   const url = places.s3.url('repeated');
@@ -77,7 +77,7 @@ test('an export continues after a snapshot whose last command was repeated', asy
     await exported();
   });
   expect(await verified(url)).toMatchObject({ findings: [], gaps: 0, state: { entryCount: 5 } });
-}, 120_000);
+});
 
 test("a backup ends with its last command even if a new leader's empty entry follows", async () => {
   const place = join(directory, 'reach');
@@ -108,7 +108,7 @@ test("a backup ends with its last command even if a new leader's empty entry fol
     await vi.waitFor(async () => expect((await reach()).index).toBeGreaterThan(before.index), WAIT);
     expect((await reach()).time).toBe(before.time);
   });
-}, 60_000);
+});
 
 test('a leader that cannot start the export reports the reason and retries', async () => {
   const id = toNodeId(1);
@@ -152,7 +152,7 @@ test('a leader that cannot start the export reports the reason and retries', asy
   expect(alarms.list()).toEqual([]);
   await backup.stop(WAIT.timeout);
   await node.stop();
-}, 60_000);
+});
 
 test('the lag of a new leader starts when an entry was committed, not when the leader applied it', () => {
   const lag = new LagClock((index) => (index <= 20 ? 5_000 : 0));

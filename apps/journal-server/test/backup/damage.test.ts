@@ -52,7 +52,7 @@ beforeAll(async () => {
     journal.close();
     await cluster.stop();
   }
-}, 60_000);
+});
 
 afterAll(async () => {
   await killAllNodes();
@@ -130,7 +130,7 @@ test('verify and restore detect a changed byte in each object', async () => {
   };
   const places = objects().map((key) => ({ key, sizeBytes: statSync(join(sound, key)).size }));
   for (const { key, sizeBytes } of places) await change(key, Math.floor(sizeBytes / 2));
-}, 120_000);
+});
 
 test('a restore with --only-needed ignores damage that does not affect it', async () => {
   const [oldest] = objects().filter((key) => key.startsWith('writers/'));

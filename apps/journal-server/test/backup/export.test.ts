@@ -42,7 +42,7 @@ test('changes of the leader cause no gaps and no repeated entries', async () => 
   const terms = await Promise.all(batches.map(async ({ key }) => (await repository.batch(key)).writerTerm));
   expect(terms).toEqual(terms.toSorted((a, b) => a - b));
   expect(new Set(terms).size).toBeGreaterThan(1);
-}, 120_000);
+});
 
 test('the export reports errors of the store, and continues afterwards', async () => {
   const url = places.s3.url('faults', '&timeout=1');
@@ -87,7 +87,7 @@ test('the export reports errors of the store, and continues afterwards', async (
   });
   const { findings, gaps, state } = await verified(url);
   expect({ findings, gaps, entries: state?.entryCount }).toEqual({ findings: [], gaps: 0, entries: 12 });
-}, 120_000);
+});
 
 test('log entries that the store refused are exported later, without a gap', async () => {
   const url = places.s3.url('late-log');
@@ -116,7 +116,7 @@ test('log entries that the store refused are exported later, without a gap', asy
     const { stdout } = await runHere(['restore', '--from', url, '--data-dir', target, ...point]);
     expect(JSON.parse(stdout)).toMatchObject({ restored: true, entries: sequence + 1 });
   }
-}, 120_000);
+});
 
 test('if the log was compacted while the store was down, a snapshot replaces the entries, and the gap is reported', async () => {
   const place = join(directory, 'mount');
@@ -183,7 +183,7 @@ test('if the log was compacted while the store was down, a snapshot replaces the
     '--json',
   ]);
   expect(JSON.parse(after.stdout)).toMatchObject({ restored: true, entries: 255 });
-}, 120_000);
+});
 
 test('any member can export a restore point on request, and uploads only new data', async () => {
   const url = places.s3.url('on-demand');
@@ -228,7 +228,7 @@ test('any member can export a restore point on request, and uploads only new dat
     journal.close();
     await cluster.stop();
   }
-}, 120_000);
+});
 
 test('a cluster does not write into the backup of another cluster, or of itself before a restore', async () => {
   const place = join(directory, 'owned');
@@ -250,7 +250,7 @@ test('a cluster does not write into the backup of another cluster, or of itself 
   }
   const { findings, state } = await verified(place);
   expect({ findings, entries: state?.entryCount }).toEqual({ findings: [], entries: 10 });
-}, 120_000);
+});
 
 test('retention deletes old data, and keeps every restore point after the oldest snapshot', async () => {
   const place = join(directory, 'retention');
@@ -301,7 +301,7 @@ test('retention deletes old data, and keeps every restore point after the oldest
   }
   const young = await prune(repository, { keepCount: 1, keepAgeMs: 3_600_000 }, Date.now());
   expect(young.snapshots).toBe(0);
-}, 120_000);
+});
 
 test('a writer with an old term is refused', async () => {
   const repository = new Repository(await openStore(places.s3.url('fence')));
@@ -343,4 +343,4 @@ test('without conditional writes, an old leader stops its export and reports the
   } finally {
     await plain.close();
   }
-}, 60_000);
+});

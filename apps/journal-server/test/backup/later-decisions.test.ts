@@ -157,4 +157,4 @@ test('a restore lists the decisions that it takes back, with commands that repea
   expect(await restore(url, newPlace(), '--only-needed', ...point)).toEqual([
     expect.stringContaining('cannot list'),
   ]);
-}, 180_000);
+});

@@ -51,7 +51,7 @@ function expectUnchanged(root: string): void {
 
 beforeAll(async () => {
   expect(await bundle(...MEMBERS, '--cluster-id', 'room', '--admin', 'ada')).toMatchObject({ code: 0 });
-}, 60_000);
+});
 
 afterAll(() => {
   rmSync(home, { recursive: true });

@@ -52,7 +52,7 @@ beforeAll(async () => {
   cluster = await TestCluster.start({ nodes: 1 });
   await pact('node assign n[1-3] ml --create');
   await pact('group set first n1');
-}, 90_000);
+});
 
 afterAll(() => cluster.stop());
 
@@ -146,7 +146,7 @@ it('a rollout carries its accepted losses, and names the nodes without vital sig
     expect(await pact('rollout status')).toContain('\n  t2: cannot check its vital signs');
   }, 20_000);
   await pact('rollout abort');
-}, 60_000);
+});
 
 it('an approver sees the commands of a secret file, whichever part changes', async () => {
   await pact('node assign s1 safe --create');
@@ -227,7 +227,7 @@ it('the plan and the progress name the nodes that cannot carry out an item', asy
       /only some lines.*\+d\n.*\nn2: an older pact-node cannot edit files \/etc\/d\nn3: an archive or cloud-init cannot edit/su,
     );
   }, 20_000);
-}, 60_000);
+});
 
 it.each([
   ['[global.packages]\nnhc = "*"', 'packages are only compared'],

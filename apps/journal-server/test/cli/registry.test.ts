@@ -16,7 +16,7 @@ let people: People;
 beforeAll(async () => {
   cluster = await SecuredCluster.start({ computeNodes: [] });
   people = await People.of(cluster, { ada: ['pact-platform-admin'] });
-}, 60_000);
+});
 afterAll(async () => {
   await cluster.stop();
   rmSync(home, { recursive: true });
@@ -73,4 +73,4 @@ it('a file registers many nodes, and each one gets, uses and renews its certific
   expect(await people.done('ada', 'node', 'show', 'n1')).toMatch(/enrollment +Active/u);
   expect(await people.done('ada', 'node', 'decommission', 'n1')).toBe('decommissioned n1\n');
   await vi.waitFor(async () => expect(await curl('/boot/self.tar')).toBe('403'), 10_000);
-}, 60_000);
+});

@@ -55,7 +55,7 @@ afterAll(async () => {
   demo.kill('SIGTERM');
   await once(demo, 'close');
   await rm(folder, { recursive: true, force: true });
-}, 60_000);
+});
 
 async function pact(...args: string[]): Promise<string> {
   const { code, stdout, stderr } = await runHere([

@@ -20,7 +20,7 @@ beforeAll(async () => {
     cwd: ROOT,
   });
   files = await readdir(join(directory, 'tree'), { recursive: true });
-}, 120_000);
+});
 
 afterAll(async () => {
   await rm(directory, { recursive: true, force: true });

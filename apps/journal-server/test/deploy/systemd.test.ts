@@ -20,7 +20,7 @@ let directory = '';
 
 beforeAll(async () => {
   directory = await mkdtemp(join(tmpdir(), 'pact-systemd-'));
-}, 120_000);
+});
 
 afterAll(async () => {
   await killAllNodes();

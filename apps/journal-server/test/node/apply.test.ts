@@ -25,7 +25,7 @@ let image: Image;
 
 beforeAll(async () => {
   cluster = await SecuredCluster.start({ computeNodes: NODES });
-}, 90_000);
+});
 
 afterAll(() => cluster.stop());
 

@@ -60,7 +60,7 @@ beforeAll(async () => {
     node.pipe(member).pipe(node);
   }).listen(ports.meter, '127.0.0.1');
   if (isInstalled('nginx')) await startNginx();
-}, 120_000);
+});
 
 beforeEach((context) => {
   needs(context, 'curl', 'nginx');

@@ -17,7 +17,7 @@ beforeAll(async () => {
     nodes: 3,
     computeNodes: ['a1', 'b1', 'c1', 'e1', 'f1', 'g1'],
   });
-}, 90_000);
+});
 
 afterAll(() => cluster.stop());
 
@@ -82,7 +82,7 @@ it('files, links, deletions and sysctls survive a reboot, with the author and th
   const entry = await pact('show', /\d+/u.exec(output)?.[0] ?? '', '--json');
   for (const part of ['"role":"pact-ops-a"', 'für \\"later\\"', '"reload":["sshd'])
     expect(entry).toContain(part);
-}, 60_000);
+});
 
 it('a rollback deletes a committed addition, and reports what has no known former state', async () => {
   await pact('node', 'assign', 'e1', 'e', '--create');
@@ -103,7 +103,7 @@ it('a rollback deletes a committed addition, and reports what has no known forme
   expect(image.read('/etc/sudoers.d/hand')).toBeUndefined();
   for (const path of paths.slice(1)) image.put(path, '60\n');
   expect(await differences()).toEqual([]);
-}, 60_000);
+});
 
 it('a file in a closed folder is a secret, and a file that has become a secret ends like one', async () => {
   await pact('node', 'assign', 'f1', 'f', '--create');
@@ -120,7 +120,7 @@ it('a file in a closed folder is a secret, and a file that has become a secret e
   await pact('unset', 'files', '/etc/s3', '--node', 'f1');
   expect((await image.run('apply')).code).toBe(0);
   expect(image.read('/etc/s3')).toBeUndefined();
-}, 60_000);
+});
 
 it('a certificate alone, another virtual cluster and unusable paths are refused', async () => {
   await pact('node', 'assign', 'b1', 'b', '--create');
@@ -145,7 +145,7 @@ it('a certificate alone, another virtual cluster and unusable paths are refused'
     (await run('curl', ['-s', ...tls, '--key', image.at('/etc/pact/node.key'), '-d', 'x', url])).output,
   ).toBe('a node cannot commit: use the token of an administrator\n');
   expect(await pact('log')).toBe(before);
-}, 60_000);
+});
 
 it('a policy with two people holds the commit until it is approved', async () => {
   await pact('node', 'assign', 'c1', 'c', '--create');
@@ -167,7 +167,7 @@ it('a policy with two people holds the commit until it is approved', async () =>
   expect(await runHere([...second, 'policy', 'approve', id])).toMatchObject({ code: 0 });
   const leader = JSON.parse(await pact('status', '--json')) as { leader_id: number };
   expect((await boot('c1', leader.leader_id)).read('/etc/issue')).toBe('by hand');
-}, 60_000);
+});
 
 it('secured members share the key of secrets, and an encrypted one survives a reboot', async () => {
   await pact('secret', 'encrypt', cluster.file('secrets.key'));

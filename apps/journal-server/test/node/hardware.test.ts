@@ -23,7 +23,7 @@ beforeAll(async () => {
   });
   for (const nodes of ['a[1-3]', 'b1', 'c1', 'd1', 'f1'])
     await pact(`node assign ${nodes} ${nodes.charAt(0)} --create`);
-}, 90_000);
+});
 
 afterAll(() => cluster.stop());
 

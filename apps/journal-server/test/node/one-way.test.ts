@@ -8,7 +8,7 @@ let cluster: SecuredCluster;
 
 beforeAll(async () => {
   cluster = await SecuredCluster.start({ computeNodes: ['a1', 'a2', 'b1', 'b2'] });
-}, 90_000);
+});
 
 afterAll(() => cluster.stop());
 
@@ -74,7 +74,6 @@ it.each([
     await reaches(`group set ${name} ${name}1`, 'grouped,- tried,-');
     await reaches(`node assign ${name}2 other-${name} --create`, 'grouped,- -,-');
   },
-  180_000,
 );
 
 // `group set --wait` waits for all nodes, so the nodes that never connect come last.

@@ -68,7 +68,7 @@ beforeAll(async () => {
   await pact('apply', EXAMPLE);
   await addNodes(`n[00001-${String(RACKS * 250).padStart(5, '0')}]`, `[1-${String(RACKS)}].[1-250]`);
   await declare('/etc/large', 'first', '--vcluster', 'compute');
-}, 120_000);
+});
 
 afterAll(async () => {
   await cluster.stop();

@@ -15,7 +15,7 @@ let boots = 0;
 
 beforeAll(async () => {
   cluster = await SecuredCluster.start({ computeNodes: ['a1', 'a2', 'b1', 'c1', 'd1'] });
-}, 90_000);
+});
 
 afterAll(() => cluster.stop());
 

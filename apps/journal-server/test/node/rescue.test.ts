@@ -21,7 +21,7 @@ let good: string;
 
 beforeAll(async () => {
   cluster = await SecuredCluster.start({ computeNodes: NODES });
-}, 90_000);
+});
 
 afterAll(() => cluster.stop());
 

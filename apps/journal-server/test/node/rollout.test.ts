@@ -23,7 +23,7 @@ beforeAll(async () => {
     nodes: 3,
     computeNodes: ['a1', 'a2', 'b1', 'b2', 'c1', 'c2', 'd1', 'e1', 'f1'],
   });
-}, 90_000);
+});
 
 afterAll(() => cluster.stop());
 
@@ -97,7 +97,7 @@ it('a failed health hook undoes a required rollout at its first node, and the st
   await pact('rollback', '--change', String((await status()).ended_by));
   await pact('policy', 'set', 'a', '--set', 'required_rollout=');
   await pact(...set('plain'));
-}, 180_000);
+});
 
 it('the reader of one node does not get the output of a node in another virtual cluster', async () => {
   const images = [
@@ -120,7 +120,7 @@ it('the reader of one node does not get the output of a node in another virtual 
     }, PATIENCE_MS);
   expect(await read('history files /etc/motd --own')).not.toContain('swordfish');
   expect(await read('log --inherited --grep swordfish')).toBe('');
-}, 180_000);
+});
 
 it('each path gives a node the version of its wave, also for templates that read other nodes', async () => {
   const [first, second] = await watching('b');
@@ -163,7 +163,7 @@ it('each path gives a node the version of its wave, also for templates that read
   await pact('rollout', 'resume', name);
   await pact('rollout', 'status', name, '--wait');
   expect(second.read('/etc/racks')).toBe(changed);
-}, 180_000);
+});
 
 it('boots and subscriptions follow the wave and its undoing, and a silent node fails', async () => {
   const [first] = await watching('c');
@@ -200,7 +200,7 @@ it('boots and subscriptions follow the wave and its undoing, and a silent node f
   await vi.waitFor(async () => expect((await status()).wave).toBe(1), PATIENCE_MS);
   await first.stop();
   expect((await attempt('rollout', 'status', '--wait')).stdout).toContain('c1: failed: silent for 5 s');
-}, 180_000);
+});
 
 it('output that quotes a secret stays out of the entries, is encrypted, and is erased with the secret', async () => {
   await pact('secret', 'encrypt', cluster.file('1.key'));
@@ -225,4 +225,4 @@ it('output that quotes a secret stays out of the entries, is encrypted, and is e
   );
   expect(await pact('rollout', 'status')).toContain('status 2 (the output was erased)');
   expect(await pact('rollout', 'status', '--all')).toContain('swordfish');
-}, 180_000);
+});

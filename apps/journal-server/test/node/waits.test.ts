@@ -33,7 +33,7 @@ beforeAll(async () => {
     );
   }
   await pact('set', 'files', '/etc/motd', '--content', 'first', '--vcluster', 'a');
-}, 120_000);
+});
 
 afterAll(async () => {
   for (const session of sessions.values()) session.destroy();

@@ -15,7 +15,7 @@ beforeEach((context) => {
 beforeAll(async () => {
   const computeNodes = ['a1', 'a2', 'a3', 'b1', 'b2', 'c1', 'd1', 'e1', 'f1', 'g1'];
   cluster = await SecuredCluster.start({ nodes: 3, computeNodes });
-}, 90_000);
+});
 
 afterAll(() => cluster.stop());
 
@@ -62,7 +62,7 @@ it('--wait counts the nodes of all members, and names the others with their reas
   expect(
     await pact('set', 'files', '/etc/motd', '--content', 'two', '--node', 'a2', '--wait', '--json'),
   ).toContain('{"applied":1,"total":1,"others":[]}');
-}, 90_000);
+});
 
 it('a node follows a template when only another node changes', async () => {
   const image = await watching('b1');
@@ -100,7 +100,7 @@ it('a node follows a template when only another node changes', async () => {
   expect(await pact('rollback', '--node', 'b2', '--to', before, '--wait-timeout', '10s')).toContain(
     'applied on 1 of 1',
   );
-}, 90_000);
+});
 
 it('manual changes stay until the policy enforces, and an emergency holds commits back', async () => {
   const image = await watching('c1');
@@ -120,7 +120,7 @@ it('manual changes stay until the policy enforces, and an emergency holds commit
     () => expect([image.read('/etc/a'), image.read('/etc/c')]).toEqual(['declared', 'declared']),
     30_000,
   );
-}, 90_000);
+});
 
 it('an emergency that begins right after a boot protects a repair', async () => {
   await pact('node', 'assign', 'f1', 'f', '--create');
@@ -134,7 +134,7 @@ it('an emergency that begins right after a boot protects a repair', async () => 
   image.watch();
   await vi.waitUntil(() => image.read('/etc/pact/state/bundle') !== booted, 30_000);
   expect(image.read('/etc/a')).toBe('manual');
-}, 90_000);
+});
 
 it('a value that reaches no other node arrives, and so do its rollback and its end', async () => {
   const [image, path] = [await watching('g1'), '/proc/sys/vm/swappiness'];
@@ -149,7 +149,7 @@ it('a value that reaches no other node arrives, and so do its rollback and its e
   await change(`rollback --to ${first}`, '1');
   await change('set kernel vm.swappiness 3 --ttl 1h', '3');
   await change('unset kernel vm.swappiness', '60');
-}, 90_000);
+});
 
 it('a node moves to another member when its own one stops', async () => {
   const image = await watching('d1', [cluster.node(2), cluster.node(3)]);
@@ -168,7 +168,7 @@ it('a node moves to another member when its own one stops', async () => {
     );
     expect(image.read('/etc/motd')).toBe(String(id));
   }
-}, 90_000);
+});
 
 it('only the node itself can wait, and only administrators get the secrets in its bundle too', async () => {
   await pact('node', 'assign', 'e1', 'e', '--create');

@@ -105,4 +105,4 @@ test('commits and boots continue, alarms name the services, and nothing is missi
   expect((await resend('10')).stderr).toContain('the range contains no entries');
   loki.fault = () => ({ kind: 'status', status: 400, text: 'timestamp too old' });
   expect(await resend('9')).toMatchObject({ code: 1, stderr: matching('skipped 1 entry') });
-}, 180_000);
+});

@@ -65,7 +65,7 @@ test('without file descriptors, commits are refused with this reason, and boots 
   limitFiles(node, 1_000);
   await expect.poll(() => commit(client, 'second').catch(() => 0), { timeout: 10_000 }).toBeGreaterThan(0);
   expect(await alarmsOf(client)).toEqual([]);
-}, 60_000);
+});
 
 test('a leader without file descriptors responds to its commits, and another member becomes leader', async (context) => {
   needs(context, 'prlimit');
@@ -75,7 +75,7 @@ test('a leader without file descriptors responds to its commits, and another mem
   await expectUnknownOutcome(client, /no file descriptor is left on member/u);
   await expect.poll(() => commit(client, 'second').catch(() => 0), { timeout: 10_000 }).toBeGreaterThan(0);
   expect(await alarmsOf(client)).toContain('tooManyFiles');
-}, 60_000);
+});
 
 test('a member without file descriptors survives full garbage collections', async (context) => {
   needs(context, 'prlimit');

@@ -40,7 +40,7 @@ test('an alarm comes first, then commits are refused, and the member boots nodes
   await node.kill('SIGKILL');
   await cluster.startNode(1).ready();
   expect((await run('boot n00001 --full')).stdout).toContain(`vm.key${String(last)} `);
-}, 180_000);
+});
 
 test('the leader refuses for a voter that lacks memory, and changes that would not fit together', async () => {
   let heapWithGarbage = 0;

@@ -53,7 +53,7 @@ it('notAMember prints the command that adds the member', async () => {
     .poll(async () => (await run(first.grpc, 'member', 'list')).stdout, { timeout: 30_000 })
     .toMatch(/^2 +follower +up/m);
   await stranger.kill('SIGTERM');
-}, 90_000);
+});
 
 it.each<Scope>([{ VCluster: 'ml' }, { Node: 'n1' }, 'Global'])(
   'staleEmergency prints the command that ends it: %j',

@@ -42,7 +42,7 @@ beforeAll(async () => {
   http = connect(`http://${grpc}`);
   folder = mkdtempSync(join(tmpdir(), 'pact-ways-'));
   makeImage(join(folder, 'image'));
-}, 60_000);
+});
 
 afterAll(async () => {
   http.close();

@@ -36,7 +36,7 @@ beforeAll(async () => {
   const { nodes } = client;
   for (const nodeId of ['node-1', 'node-2'])
     await call(nodes, nodes.assignNode.bind(nodes), { nodeId, vclusterId: 'gpu', author: undefined });
-}, 60_000);
+});
 
 afterAll(async () => {
   client.close();

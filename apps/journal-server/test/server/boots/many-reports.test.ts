@@ -19,7 +19,7 @@ beforeAll(async () => {
   const { nodes } = client;
   const request = { nodeIds: NODES, vclusterId: 'gpu', author: undefined };
   await call(nodes, nodes.assignNodes.bind(nodes), request);
-}, 60_000);
+});
 
 afterAll(async () => {
   client.close();
@@ -74,7 +74,7 @@ it('2,000 reports are a few writes, and none if nothing has changed', async () =
   expect(await reportAll(() => 'version 1')).toEqual({ 204: NODES.length });
   expect((await written()).entries).toBe(after.entries);
   expect(await inState('Drifted')).toBe(0);
-}, 60_000);
+});
 
 it('status shows drifted and outdated nodes', async () => {
   await reportAll((at) => (at < 11 ? 'version 1\nfiles /etc/motd\nkernel vm.swappiness' : 'version 1'));
@@ -96,4 +96,4 @@ it('status shows drifted and outdated nodes', async () => {
   expect(shown.stdout).toMatch(/^own values +1\napplied entry +1, outdated$/mu);
   const json = JSON.parse((await runHere(['--endpoint', endpoint, '--json', 'status'])).stdout) as object;
   expect(json).toMatchObject({ nodes: { drifted: 11, outdated: 1 } });
-}, 60_000);
+});

@@ -22,7 +22,7 @@ beforeAll(async () => {
   const { nodes } = client;
   await call(nodes, nodes.assignNodes.bind(nodes), { nodeIds: NODES, vclusterId: 'gpu', author: undefined });
   await vi.waitFor(async () => expect(await send(NODES.slice(0, 3), 0, () => [])).toEqual([204]), 30_000);
-}, 60_000);
+});
 
 afterAll(async () => {
   client.close();
@@ -79,7 +79,7 @@ it('shows one command on 1,000 nodes as one line, also if every batch arrives tw
         /ExecLog +n\[0001-1000\] +alice \(by node\) +uptime +\(exit 0 on n\[0001-0999\], exit 1 on n1000\)$/u,
       ),
     ]);
-}, 60_000);
+});
 
 it('stores the restart of a unit on many nodes as a few records', async () => {
   expect(await send(NODES, 5, () => [{ type: 'unit', detail: 'restart slurmd' }])).toEqual([204]);
@@ -88,7 +88,7 @@ it('stores the restart of a unit on many nodes as a few records', async () => {
   expect((await lines('timeline n0500')).join('\n')).toMatch(
     /assigned to gpu.*\n.*uptime.*\n.* n0500 .*restart slurmd/u,
   );
-}, 60_000);
+});
 
 it('finds the commands of a node, however they were recorded', async () => {
   await append(client, {
@@ -116,7 +116,7 @@ it('finds the commands of a node, however they were recorded', async () => {
     const answer = await fetch(`http://${(await cluster.leader()).place.metrics}/api/${path}?node=n0001`);
     expect((await answer.text()).match(/uname-./gu)).toHaveLength(3);
   }
-}, 60_000);
+});
 
 it('refuses a malformed batch, and stores the batches of other nodes', async () => {
   expect(
@@ -124,7 +124,7 @@ it('refuses a malformed batch, and stores the batches of other nodes', async () 
   ).toEqual([400, 204]);
   expect(await lines('timeline --type Boot')).toEqual([expect.stringContaining(' n[0002-0006] ')]);
   await lines('verify');
-}, 60_000);
+});
 
 it('sends each record to Loki once, also after a change of the leader', async () => {
   await (await cluster.leader()).kill('SIGKILL');
@@ -137,4 +137,4 @@ it('sends each record to Loki once, also after a change of the leader', async ()
     .toBe(length);
   expect(loki.streams().join()).toContain('entry_type="ServiceLifecycle"');
   expect(loki.violations).toEqual([]);
-}, 60_000);
+});

@@ -46,7 +46,7 @@ beforeAll(async () => {
   const { nodes } = client;
   for (const nodeId of NODES)
     await call(nodes, nodes.assignNode.bind(nodes), { nodeId, vclusterId: 'gpu', author: undefined });
-}, 90_000);
+});
 
 afterAll(async () => {
   client.close();

@@ -96,5 +96,4 @@ it.skipIf(plainWaitingPlaces() < WAVE)(
     const statuses = (await Promise.all(responses.slice(silent))).map((response) => response.split('\r')[0]);
     expect(new Set(statuses)).toEqual(new Set(['HTTP/1.1 200 OK']));
   },
-  60_000,
 );

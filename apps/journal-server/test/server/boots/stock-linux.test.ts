@@ -46,7 +46,7 @@ beforeAll(async () => {
   const { nodes } = client;
   for (const nodeId of [NODE, 'other'])
     await call(nodes, nodes.assignNode.bind(nodes), { nodeId, vclusterId: 'gpu', author: undefined });
-}, 60_000);
+});
 
 afterAll(async () => {
   client.close();

@@ -16,7 +16,7 @@ beforeAll(async () => {
   if (!isInstalled('faketime')) return undefined;
   clocks = await ShiftedClocks.start();
   return () => clocks.stop();
-}, 120_000);
+});
 
 async function commit(key: string, ttlSeconds?: number): Promise<void> {
   const client = stubs((await clocks.cluster.leader()).place.grpc);
@@ -46,7 +46,7 @@ test('a leader with a wrong clock ends no TTL while no majority decides', async 
   await clocks.expectAlarms(3, ['clockDiffers']);
   await commit('vm.with-a-majority');
   await clocks.expectSaneTimes();
-}, 120_000);
+});
 
 test('two members end a TTL after a long power cut if their clocks agree', async () => {
   await clocks.cluster.stopAll('SIGTERM');
@@ -62,4 +62,4 @@ test('two members end a TTL after a long power cut if their clocks agree', async
   const newest = (await clocks.cli<{ timestamp: string }>('log')).at(-1)?.timestamp ?? '';
   const aheadMs = Date.parse(newest) - Date.now();
   expect(Math.abs(aheadMs - 11 * DAY_SECONDS * 1_000)).toBeLessThan(120_000);
-}, 120_000);
+});

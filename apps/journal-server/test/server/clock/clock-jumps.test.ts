@@ -21,7 +21,7 @@ beforeAll(async () => {
     client.close();
     await clocks.stop();
   };
-}, 120_000);
+});
 
 test('a leader ignores a jump of its clock by a year', async () => {
   await append(client, commitOf('vm.kept', '1', 'Global', { ttl_seconds: 900 }));
@@ -58,4 +58,4 @@ test('if the journal has a time in the future, later entries have slightly later
   await expect.poll(async () => (await clocks.cli('log')).length).toBeGreaterThan(before.length);
   const newest = (await clocks.cli<{ timestamp: string }>('log')).at(-1)?.timestamp ?? '';
   expect(Date.parse(newest)).toBeGreaterThan(Date.parse(before.at(-1)?.timestamp ?? ''));
-}, 120_000);
+});

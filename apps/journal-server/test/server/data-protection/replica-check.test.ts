@@ -132,7 +132,7 @@ test('a member with a different state causes an alarm, boots no node, does not l
     everywhere.close();
     await cluster.stop();
   }
-}, 120_000);
+});
 
 test('the same command rebuilds a member of a secured cluster', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'pact-rebuild-'));
@@ -178,7 +178,7 @@ test('the same command rebuilds a member of a secured cluster', async () => {
     await provider.stop();
     rmSync(directory, { recursive: true });
   }
-}, 120_000);
+});
 
 test('members of a secured cluster compare their digests', async () => {
   const cluster = await SecuredCluster.start({ nodes: 3, flags: { 'digest-interval': '200ms' } });
@@ -192,4 +192,4 @@ test('members of a secured cluster compare their digests', async () => {
   } finally {
     await cluster.stop();
   }
-}, 60_000);
+});

@@ -16,7 +16,7 @@ beforeAll(async () => {
   people = await People.of(cluster, roles);
   await people.done('admin', 'node', 'assign', 'n[1-2]', 'ml', '--create');
   await people.done('admin', 'set', 'kernel', 'vm.swappiness', '1', '--node', 'n3', '--create');
-}, 120_000);
+});
 afterAll(() => cluster.stop());
 
 const shows = (node: string, text: string) =>
@@ -49,12 +49,12 @@ it('blames the caller for a refusal, until it boots from any member', async () =
   await shows('n2', '1 current');
   await bootWithGrpc('n1', 'n1', 3);
   await shows('n1', '1 current');
-}, 180_000);
+});
 
 it('names a refusal that follows the authorization', async () => {
   await expect(bootWithGrpc('n3', 'n3', 3)).rejects.toThrow('NOT_FOUND');
   await shows('n3', 'boot refused: it has no virtual cluster');
-}, 120_000);
+});
 
 it('names a refused archive, but neither a wrong path nor the attempt of a person', async () => {
   expect(await bootWithHttp('n3', 'n2.tar')).toBe(403);
@@ -63,4 +63,4 @@ it('names a refused archive, but neither a wrong path nor the attempt of a perso
   await people.refused('viewer', 'boot', 'n2');
   await shows('n3', FOREIGN);
   await shows('n2', '1 current');
-}, 120_000);
+});

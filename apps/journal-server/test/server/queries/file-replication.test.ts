@@ -22,7 +22,7 @@ async function at<Result>(id: number, use: (journal: JournalClient) => Promise<R
 
 beforeAll(async () => {
   cluster = await TestCluster.start({ nodes: 3 });
-}, 60_000);
+});
 
 afterAll(() => cluster.stop());
 
@@ -41,7 +41,7 @@ test('every member stores and returns contents', async () => {
     await journal.append(aCommit(node('n1'), { files: { '/etc/large': hash } }));
   });
   await expectFiles(followers);
-}, 60_000);
+});
 
 test('a member has them after a restart from its snapshot, and a copy can be verified', async () => {
   await at(2, (journal) => journal.createSnapshot());
@@ -59,7 +59,7 @@ test('a member has them after a restart from its snapshot, and a copy can be ver
   cluster.startNode(2);
   await cluster.leader();
   await expectFiles([2]);
-}, 60_000);
+});
 
 async function expectFiles(members: readonly number[]): Promise<void> {
   for (const id of members) {

@@ -58,7 +58,7 @@ test('a replacement has all keys and the hardware facts on its disk when the com
   expect([OLD_KEY, KEY].map((key) => existsSync(keyFile(place, key)))).toEqual([true, true]);
   expect(readFileSync(join(place.dataDir, 'hardware.jsonl'), 'utf8')).toContain('cpus=7');
   expect(await (await fetch(`http://${place.grpc}/boot/n1.tar`)).text()).toContain('the-secret');
-}, 120_000);
+});
 
 test('a learner that cannot store the key gets no vote', async () => {
   await start(1);
@@ -74,7 +74,7 @@ test('a learner that cannot store the key gets no vote', async () => {
     expect([code, stderr]).toEqual([4, expect.stringContaining('member 2: cannot store the key')]);
   }
   expect(await journal.members()).toMatchObject([{ role: 'leader' }, { role: 'learner' }]);
-}, 120_000);
+});
 
 test('a stopped member with the last key is removed only with --accept-loss', async () => {
   await start(3);
@@ -88,7 +88,7 @@ test('a stopped member with the last key is removed only with --accept-loss', as
   expect(await ids()).toEqual([1, 2, 3]);
   expect(await member('remove', '3', '--accept-loss')).toMatchObject({ code: 0 });
   expect(await ids()).toEqual([1, 2]);
-}, 120_000);
+});
 
 test('a removal first repairs a history that only the leaving member has whole', async () => {
   await start(3);
@@ -107,4 +107,4 @@ test('a removal first repairs a history that only the leaving member has whole',
   await cluster.startNode(3).ready();
   expect(await member('remove', '3')).toMatchObject({ code: 0 });
   expect(paths.some((path) => readFileSync(path).equals(good))).toBe(true);
-}, 120_000);
+});

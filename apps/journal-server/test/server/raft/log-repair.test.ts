@@ -23,7 +23,7 @@ beforeAll(async () => {
       PACT_JOURNAL_PEER_KEY: join(certs, `member-${id}/peer.key`),
     }),
   });
-}, 60_000);
+});
 
 afterAll(async () => {
   await cluster.stop();
@@ -85,7 +85,7 @@ test('a damaged entry is copied from other members, and the member starts again'
   cluster.startNode(3);
   await cluster.leader();
   await commit(1, cluster);
-}, 60_000);
+});
 
 test('the lost end of a log is copied up to the commit index that a quorum confirms', async () => {
   await commit(3, cluster);
@@ -110,7 +110,7 @@ test('the lost end of a log is copied up to the commit index that a quorum confi
   expect(fetched[0]?.to).toBeGreaterThan(fetched[0]?.from ?? Infinity);
   cluster.startNode(3);
   await cluster.leader();
-}, 60_000);
+});
 
 test('a member with an intact log, but without a usable snapshot, copies one from other members', async () => {
   await commit(2, cluster);
@@ -127,7 +127,7 @@ test('a member with an intact log, but without a usable snapshot, copies one fro
   });
   await cluster.startNode(3).ready();
   await cluster.leader();
-}, 60_000);
+});
 
 test('wrong arguments and peers are reported', async () => {
   const { dataDir } = cluster.node(3).place;

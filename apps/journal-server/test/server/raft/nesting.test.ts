@@ -41,7 +41,7 @@ beforeAll(async () => {
   cluster = await TestCluster.start({ flags: ['--backup-url', backup] });
   journal = new JournalClient({ endpoints: [grpc()] });
   await journal.assignNodes(['n1', 'n2'], 'cpu', { author: anIdentity() });
-}, 60_000);
+});
 
 afterAll(async () => {
   journal.close();
@@ -62,7 +62,7 @@ test('the command and the server refuse a deep variable, and the server a deep r
   raw.close();
   const records = await fetch(`http://${grpc()}/boot/n1/records`, { method: 'POST', body: lists(6_000) });
   expect([records.status, await records.text()]).toEqual([400, expect.stringContaining(TOO_DEEP)]);
-}, 60_000);
+});
 
 test('variables up to the limit can be exported and applied again', async () => {
   for (const levels of [252, 253, 256]) await declare(`v${String(levels)}`, await store(lists(levels)));
@@ -70,7 +70,7 @@ test('variables up to the limit can be exported and applied again', async () => 
   const { entries } = await journal.status();
   await succeeds('apply', join(scratch, 'limit'), '-m', 'again');
   expect((await journal.status()).entries).toBe(entries);
-}, 60_000);
+});
 
 test('a journal with a deeper variable plans, boots, restarts, is backed up and exported', async () => {
   // The server cannot check a content that arrives after its entry.
@@ -100,4 +100,4 @@ test('a journal with a deeper variable plans, boots, restarts, is backed up and 
     /variables old: the JSON has more than 256/u,
   );
   await succeeds('unset', 'files', '/etc/size', '/etc/pact/variables/old', '--vcluster', 'cpu');
-}, 120_000);
+});

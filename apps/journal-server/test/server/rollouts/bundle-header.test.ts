@@ -28,7 +28,7 @@ beforeAll(async () => {
   await pact('set files /etc/racks --template --vcluster ml --content', racks);
   await pact('group set gpu n2');
   await pact('set mounts /a tmpfs --type tmpfs --group gpu');
-}, 90_000);
+});
 
 afterAll(() => cluster.stop());
 
@@ -44,20 +44,16 @@ it.each([
   ['set files /etc/pact/variables/rack --content 7 --node n2', ['files /etc/racks']],
   ['group set gpu n[1-2]', ['mounts /a']],
   ['set packages nhc 1 --node n1', ['packages nhc']],
-])(
-  'a node in a wave gets the names of the items that "%s" changes',
-  async (line, names) => {
-    const node = new ScriptedNode('n1', cluster.node(1).place.grpc);
-    await node.fetch();
-    expect(node.header).not.toHaveProperty('changes');
-    node.poll();
-    await pact(`${line} --rollout 1`);
-    await vi.waitUntil(() => node.fetch().then(() => 'rollout' in node.header), PATIENCE_MS);
-    await pact('rollout abort');
-    expect(node.header['changes']).toBe(names.map(encodeURIComponent).join(' '));
-  },
-  90_000,
-);
+])('a node in a wave gets the names of the items that "%s" changes', async (line, names) => {
+  const node = new ScriptedNode('n1', cluster.node(1).place.grpc);
+  await node.fetch();
+  expect(node.header).not.toHaveProperty('changes');
+  node.poll();
+  await pact(`${line} --rollout 1`);
+  await vi.waitUntil(() => node.fetch().then(() => 'rollout' in node.header), PATIENCE_MS);
+  await pact('rollout abort');
+  expect(node.header['changes']).toBe(names.map(encodeURIComponent).join(' '));
+});
 
 it('each answer for a bundle has the time since the client port opened', async () => {
   const node = new ScriptedNode('n1', cluster.node(1).place.grpc);
@@ -68,4 +64,4 @@ it('each answer for a bundle has the time since the client port opened', async (
     expect(again.status).toBe(304);
     expect(Number(again.headers['pact-uptime'])).toBeGreaterThan(Number(headers['pact-uptime']));
   }, PATIENCE_MS);
-}, 90_000);
+});

@@ -16,7 +16,7 @@ let cluster: TestCluster;
 
 beforeAll(async () => {
   cluster = await TestCluster.start({ nodes: 3 });
-}, 90_000);
+});
 
 afterAll(() => cluster.stop());
 

@@ -16,7 +16,7 @@ beforeAll(async () => {
   cluster = await TestCluster.prepare();
   await cluster.startAll([], 120_000);
   journal = new JournalClient({ endpoints: cluster.places.map(({ grpc }) => grpc) });
-}, 130_000);
+});
 afterAll(async () => {
   journal.close();
   await cluster.stop();
@@ -179,4 +179,4 @@ it('the examples in the README work', async () => {
     expect.stringMatching(/^100 entries are durable\n\d+ \S/u),
     expect.stringMatching(/a new journal has a leader[^]*pass 1/u),
   ]);
-}, 180_000);
+});

@@ -152,7 +152,7 @@ describe('co-located with another group on the same three hosts', () => {
     await Promise.all(IDS.map(startOther));
     for (const id of IDS) startJournal(id);
     await Promise.all([...nodes.values()].map((node) => node.ready()));
-  }, 60_000);
+  });
 
   test('both groups work', async () => {
     await expect.poll(() => put('first'), LONG).toBe(201);

@@ -72,7 +72,7 @@ describe('a server with a limit of 1,024 open files and 1,100 connections per po
     expect((await node.http('/health')).status).toBe(200);
     expect((await fetch(`http://${boots}/boot/n1.tar`)).status).toBe(403);
     expect(node.running).toBe(true);
-  }, 120_000);
+  });
 });
 
 describe('the connection limits', () => {

@@ -44,7 +44,7 @@ beforeAll(async () => {
     return new TestNode(place, [...list, ...files, '--auth-issuer', provider.issuer]);
   });
   await Promise.all(members.map((member) => member.ready()));
-}, 60_000);
+});
 
 afterAll(async () => {
   await killAllNodes();

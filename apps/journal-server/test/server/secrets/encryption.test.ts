@@ -50,7 +50,7 @@ beforeAll(async () => {
   cluster = await TestCluster.start({ nodes: 3, flags: ['--backup-url', `file://${backup}`] });
   journal = new JournalClient({ endpoints: cluster.places.map(({ grpc }) => grpc) });
   await journal.assignNodes(['n1', 'n2'], 'cpu', { author: anIdentity() });
-}, 60_000);
+});
 
 afterAll(async () => {
   journal.close();
@@ -77,7 +77,7 @@ test('one command encrypts the stored secrets, and new ones never reach a disk i
   expect(filesWith(EARLY, ...dataDirs())).toEqual([]);
   expect(filesWith(LATE, backup, ...dataDirs())).toEqual([]);
   expect(filesWith(readFileSync(firstKey, 'utf8').slice(0, 18).replaceAll('+', '.'), backup)).toEqual([]);
-}, 120_000);
+});
 
 test('erasing and rotating continue after a crash, and a member gets the keys that it has lost', async () => {
   const hash = await journal.storeContent(Buffer.from(ERASED), anIdentity());
@@ -99,7 +99,7 @@ test('erasing and rotating continue after a crash, and a member gets the keys th
   await succeeds('secret', 'erase', hash, '--yes');
   await succeeds('verify');
   expect((await runHere(['backup', 'verify', `file://${backup}`])).code).toBe(0);
-}, 120_000);
+});
 
 test('erasing with a member down creates a restore point, and warns of the older ones', async () => {
   const hash = await declare('/etc/rotated', 'first', true);
@@ -117,7 +117,7 @@ test('erasing with a member down creates a restore point, and warns of the older
     expect.stringMatching(/still contains this content[^]*does not answer/u),
   ]);
   expect(points()).not.toEqual(before);
-}, 120_000);
+});
 
 test('a restore without the key names the files, and boots only the nodes without them', async () => {
   await cluster.stop();
@@ -139,7 +139,7 @@ test('a restore without the key names the files, and boots only the nodes withou
   ]);
   await succeeds('secret', 'add-key', nextKey);
   await expectBoots();
-}, 120_000);
+});
 
 test('the alarm for a lost key ends when its files are set again and its other contents are erased', async () => {
   const erase = ['secret', 'erase', '--lost-key', NEXT_ID, '--yes'];
@@ -159,4 +159,4 @@ test('the alarm for a lost key ends when its files are set again and its other c
   await succeeds('secret', 'encrypt', firstKey);
   await expectBoots();
   await vi.waitFor(async () => expect((await cli('status')).stdout).not.toContain('lacks the key'), WAIT);
-}, 120_000);
+});

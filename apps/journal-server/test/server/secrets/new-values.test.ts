@@ -78,7 +78,7 @@ describe.each([true, false])('with encryption: %s', { timeout: 90_000 }, (isEncr
       credentials,
       token: await tokenOf('pact-ops-v'),
     });
-  }, 90_000);
+  });
 
   afterAll(async () => {
     program.close();

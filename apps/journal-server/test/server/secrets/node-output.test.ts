@@ -40,4 +40,4 @@ test('only administrators see the output of a program on a node with secrets', a
     expect(seen).not.toContain('quote-of-n1');
   }
   expect(await seenBy('pact-viewer-v', 'node show n2')).toContain('quote-of-n2');
-}, 120_000);
+});

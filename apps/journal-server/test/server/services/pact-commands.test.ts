@@ -24,7 +24,7 @@ beforeAll(async () => {
   cluster = await SecuredCluster.start();
   client = new Client(cluster.only.grpc, cluster.channel());
   [admin, ops] = [await cluster.as('pact-platform-admin'), await cluster.as('pact-ops-ml')];
-}, 60_000);
+});
 afterAll(async () => {
   client.close();
   await cluster.stop();
