@@ -279,6 +279,7 @@ export default {
     // The console runs in browsers. It imports only types from the workspace.
     exclude: { path: ['(^|/)(dist|gen|coverage)/', '^apps/console/'] },
     tsPreCompilationDeps: true,
+    skipAnalysisNotInRules: true,
     tsConfig: { fileName: 'tsconfig.json' },
     enhancedResolveOptions: {
       exportsFields: ['exports'],

@@ -8,6 +8,7 @@ project=$(mktemp -d)
 server=
 trap '[ -z "$server" ] || { kill "$server"; wait; }; rm -rf "$project"' EXIT
 cd "$project"
+export npm_config_audit=false npm_config_fund=false
 
 case $1 in
   git) npm install --allow-git=all "git+file://$source" ;;

@@ -48,7 +48,7 @@ build_next_version() {
   dpkg-deb --raw-extract release/pact-journal_*.deb "$scratch/next"
   echo '# new default' >>"$scratch/next/etc/pact/journal.toml"
   sed -i 's/^Version: .*/&.1/' "$scratch/next/DEBIAN/control"
-  dpkg-deb -Zgzip -z1 --root-owner-group --build "$scratch/next" "$machine/root/next.deb" >/dev/null
+  dpkg-deb -Znone --root-owner-group --build "$scratch/next" "$machine/root/next.deb" >/dev/null
 }
 
 if [ -e "$machine/usr/bin/node" ]; then

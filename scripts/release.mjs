@@ -6,6 +6,7 @@
  * them to dist/, which is what npm installs from a git URL.
  *
  * `--node FILE` packs that Node instead of the pinned one. With `--node system`, the packages run /usr/bin/node.
+ * `--fast` compresses less, for packages that are only tested.
  *
  * `--publish` publishes the npm packages instead. `--dry-run` publishes them to a registry on this machine and tests them.
  */
@@ -29,7 +30,8 @@ import {
 process.umask(0o022);
 const output = join(root, 'release');
 const libraries = join(output, 'libraries');
-const args = scriptArgs();
+const args = scriptArgs().filter((arg) => arg !== '--fast');
+if (scriptArgs().includes('--fast')) process.env.PACT_FAST_COMPRESSION = '1';
 if (args.includes('--node')) {
   const [, node = ''] = args.splice(args.indexOf('--node'), 2);
   process.env.PACT_PACKAGED_NODE =
@@ -45,7 +47,7 @@ else if (option === '--prepare') await prepare();
 else if (option === '--dry-run' || option === '--publish') await publish();
 else
   fail(
-    'usage: npm run release -- [--node FILE|system] [--libraries | --tree DIR | --dry-run | --publish]',
+    'usage: npm run release -- [--fast] [--node FILE|system] [--libraries | --tree DIR | --dry-run | --publish]',
     2,
   );
 

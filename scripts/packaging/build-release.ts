@@ -17,6 +17,7 @@ import { writeDeb } from './deb.ts';
 import { stageNode } from './node-package.ts';
 import { writeRpm } from './rpm.ts';
 import { stageServer } from './server-package.ts';
+import { COMPRESSION_LEVEL } from './system-package.ts';
 
 const FORMATS = [
   { name: '.deb', write: writeDeb, program: 'dpkg-deb', install: 'apt-get install dpkg or dnf install dpkg' },
@@ -69,7 +70,8 @@ function writeNpmPackage(): void {
 
 function writeArchive(file: string, folder: string): void {
   const reproducible = ['--sort=name', `--mtime=@${epoch}`, '--owner=0', '--group=0', '--numeric-owner'];
-  command('tar', ['-cf', file, '-C', scratch, '--use-compress-program=gzip -n', ...reproducible, folder]);
+  const gzip = `--use-compress-program=gzip -n -${COMPRESSION_LEVEL}`;
+  command('tar', ['-cf', file, '-C', scratch, gzip, ...reproducible, folder]);
   report(file);
 }
 

@@ -2,7 +2,7 @@
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { command } from '../lib/workspace.mjs';
-import { sortableVersion, type SystemPackage } from './system-package.ts';
+import { COMPRESSION_LEVEL, sortableVersion, type SystemPackage } from './system-package.ts';
 
 const ARCHITECTURES = { x64: 'amd64', arm64: 'arm64' };
 
@@ -28,7 +28,7 @@ export function writeDeb(contents: SystemPackage, output: string): string {
 
   const file = join(output, `${name}_${version}_${ARCHITECTURES[architecture]}.deb`);
   // xz would save 20 MiB of the server and take minutes. Every dpkg reads gzip.
-  command('dpkg-deb', ['-Zgzip', '-z6', '--root-owner-group', '--build', files, file]);
+  command('dpkg-deb', ['-Zgzip', `-z${COMPRESSION_LEVEL}`, '--root-owner-group', '--build', files, file]);
   rmSync(control, { recursive: true });
   return file;
 }

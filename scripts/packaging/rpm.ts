@@ -3,7 +3,7 @@ import { cpSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { command, workspaceEnv } from '../lib/workspace.mjs';
-import { sortableVersion, type SystemPackage } from './system-package.ts';
+import { COMPRESSION_LEVEL, sortableVersion, type SystemPackage } from './system-package.ts';
 
 const ARCHITECTURES = { x64: 'x86_64', arm64: 'aarch64' };
 
@@ -19,7 +19,7 @@ const MACROS = {
   // SHA-256, which FIPS mode requires.
   _binary_filedigest_algorithm: '8',
   // RHEL reads zstd since version 8.2.
-  _binary_payload: 'w6.zstdio',
+  _binary_payload: `w${COMPRESSION_LEVEL}.zstdio`,
   _rpmfilename: 'package.rpm',
 };
 

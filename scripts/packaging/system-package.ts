@@ -5,6 +5,9 @@ export type PackageFormat = 'deb' | 'rpm';
 /** A package contains the Node of the machine that builds it. */
 export const ARCHITECTURE = process.arch === 'arm64' ? 'arm64' : 'x64';
 
+/** The level of gzip and zstd. `npm run release -- --fast` sets the variable. */
+export const COMPRESSION_LEVEL = process.env['PACT_FAST_COMPRESSION'] === '1' ? 1 : 6;
+
 /** What this Node needs. The RPMs of Node have different names and epochs. */
 export const NODE_LIBRARIES =
   process.env['PACT_PACKAGED_NODE'] === 'system'

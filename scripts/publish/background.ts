@@ -1,4 +1,4 @@
-/** Runs programs one after the other with a low priority, while the main thread blocks on other programs. */
+/** Runs programs one after the other, while the main thread blocks on other programs. */
 import type { SpawnSyncOptions } from 'node:child_process';
 import { on } from 'node:events';
 import { Worker, parentPort } from 'node:worker_threads';
@@ -12,7 +12,7 @@ interface Result {
 type OnResult = (result: Result) => void;
 
 parentPort?.on('message', ([program, args, options]: Job) => {
-  const { code, output } = capture('nice', ['-n', '10', program, ...args], options);
+  const { code, output } = capture(program, args, options);
   parentPort?.postMessage({ code, output } satisfies Result);
 });
 

@@ -48,15 +48,18 @@ const SIZE_KIB_MAX = {
   'wal-storage': 400,
   zstd: 50,
 };
-const TOOLS = { verdaccio: '6.10.4', npm: '12.2.3', pnpm: '12.30.1' };
+/** Tools have exact versions, so that a new one cannot fail an unchanged commit. `PACT_NEWEST_TOOLS=1` tries the newest. */
+const usesNewestTools = process.env.PACT_NEWEST_TOOLS === '1';
+const pinned = (version, newest = 'latest') => (usesNewestTools ? newest : version);
+const TOOLS = { verdaccio: '6.10.4', npm: pinned('12.2.3'), pnpm: pinned('12.30.1') };
 /** Node 24 is the one of the workspace. */
 const OTHER_NODES = { 20: '20.19.0', 22: '22.22.3' };
 const TEST_TOOLS = {
-  '@types/node': '24',
-  jest: '30',
-  oldest: 'npm:typescript@5.4',
-  newest: 'npm:typescript@latest',
-  vitest: '5',
+  '@types/node': pinned('24.19.2', '24'),
+  jest: pinned('30.5.2'),
+  oldest: 'npm:typescript@5.4.5',
+  newest: `npm:typescript@${pinned('7.1.2')}`,
+  vitest: pinned('5.1.1'),
   // Users of Node 20 install it themselves.
   'zstd-napi': '0.0.13',
 };
@@ -88,7 +91,7 @@ function installedOnce(name, dependencies) {
   const file = join(directory, 'package.json');
   // An interrupted installation has no stamp.
   const stamp = join(directory, 'installed');
-  if (existsSync(stamp) && readFileSync(stamp, 'utf8') === manifest) return directory;
+  if (!usesNewestTools && existsSync(stamp) && readFileSync(stamp, 'utf8') === manifest) return directory;
   rmSync(directory, { recursive: true, force: true });
   mkdirSync(directory, { recursive: true });
   const args = ['install', '--silent', '--ignore-scripts', '--no-save', '--no-package-lock'];
@@ -115,10 +118,7 @@ function nodes() {
 
 /** Checks the files that the registry has received. */
 function checkFiles(storage, background) {
-  const lint = (what, tool, args) =>
-    background.add(tool, args, { env: workspaceEnv() }, ({ code, output }) =>
-      report(code === 0, what, output),
-    );
+  const libraries = [];
   for (const path of PUBLISHED) {
     const name = path.split('/').at(-1);
     const folder = join(storage, '@pact-journal', name);
@@ -135,12 +135,12 @@ function checkFiles(storage, background) {
       `${name} has ${sizeKib} KiB`,
       `The limit in scripts/publish/dry-run.mjs is ${limit} KiB.`,
     );
-    if (path.startsWith('apps/')) continue;
-    lint(`${name}: publint`, 'publint', ['run', tarball, '--level', 'warning', '--strict']);
-    const profile = name === 'journal-cli' ? 'esm-only' : 'node16';
-    const types = ['--format', 'ascii', '--profile', profile, '--no-emoji', tarball];
-    lint(`${name}: the types match the formats`, 'attw', types);
+    if (path.startsWith('packages/')) libraries.push(tarball);
   }
+  const lint = [join(root, 'scripts', 'publish', 'lint-tarballs.ts'), ...libraries];
+  background.add(pinnedNode(), lint, { env: workspaceEnv() }, ({ code, output }) =>
+    report(code === 0, `publint and attw accept ${libraries.length} libraries`, output),
+  );
 }
 
 /** Writes a project that uses all packages, and returns its entry points and examples. */
@@ -187,6 +187,7 @@ function checkTypes(directory, background) {
   const options = {
     strict: true,
     skipLibCheck: false,
+    skipDefaultLibCheck: true,
     noEmit: true,
     target: 'es2022',
     lib: ['es2023'],
@@ -197,7 +198,8 @@ function checkTypes(directory, background) {
     const include = moduleResolution === 'bundler' ? ['*.ts'] : ['*.ts', '*.cts'];
     const config = { compilerOptions: { ...options, module, moduleResolution }, include };
     writeFileSync(join(directory, file), JSON.stringify(config));
-    for (const typescript of ['oldest', 'newest']) {
+    // In TypeScript 5.4, `nodenext` resolves modules exactly as `node16` does.
+    for (const typescript of module === 'nodenext' ? ['newest'] : ['oldest', 'newest']) {
       const { version } = manifestIn(join(directory, 'node_modules', typescript));
       const tsc = join('node_modules', typescript, 'bin', 'tsc');
       background.add(process.execPath, [tsc, '-p', file], { cwd: directory, env }, ({ code, output }) => {

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { escapesTypeCheck, isShell } from '../lib/script-rules.ts';
+import { escapesTypeCheck, isPython, isShell, isWithin } from '../lib/script-rules.ts';
 
 it.each([
   ['scripts/a.mjs', '', true],
@@ -22,4 +22,21 @@ it.each([
   ['scripts/a', '#!/usr/bin/env node\n', false],
 ])('%s with %j is a shell script: %s', (file, text, expected) => {
   expect(isShell(file, text)).toBe(expected);
+});
+
+it.each([
+  ['scripts/a.py', '', true],
+  ['deploy/hook', '#!/usr/bin/env python3\n', true],
+  ['deploy/hook', '#!/bin/sh\npython3 a.py\n', false],
+])('%s with %j is a Python script: %s', (file, text, expected) => {
+  expect(isPython(file, text)).toBe(expected);
+});
+
+it.each([
+  ['.', true],
+  ['packages/raft-core', true],
+  ['packages/raft-core/a.ts', true],
+  ['packages/raft', false],
+])('%s selects packages/raft-core/a.ts: %s', (path, expected) => {
+  expect(isWithin([path], 'packages/raft-core/a.ts')).toBe(expected);
 });

@@ -25,6 +25,20 @@ export const isDeclaration = (line: string): boolean => /^\S*[:~]/u.test(line);
 
 export const isExported = (name: string): boolean => /^[^"~]*:[^~]*$/u.test(name);
 
+/** Releases share most of their lines, so each line is parsed only once. */
+const parsedLines = new Map<string, readonly [string, Member]>();
+
+/** Returns the name that a line is about, and the member that it declares. */
+function parseLine(line: string): readonly [string, Member] {
+  const known = parsedLines.get(line);
+  if (known !== undefined) return known;
+  const [name = '', key = '', ...words] = line.split(' ');
+  const type = parse(words.join(' '));
+  const parsed = [name, { line, key: key.replace(/\?$/u, ''), isOptional: key.endsWith('?'), type }] as const;
+  parsedLines.set(line, parsed);
+  return parsed;
+}
+
 export class Declarations {
   readonly values = new Map<string, Member>();
   readonly types = new Map<string, Member[]>();
@@ -32,15 +46,10 @@ export class Declarations {
   constructor(lines: Iterable<string>) {
     for (const line of lines) {
       if (!isDeclaration(line)) continue;
-      const [name = '', key = '', ...words] = line.split(' ');
-      const member = {
-        line,
-        key: key.replace(/\?$/u, ''),
-        isOptional: key.endsWith('?'),
-        type: parse(words.join(' ')),
-      };
-      if (key === 'value') this.values.set(name, member);
-      else this.types.set(name, [...this.membersOf(name), member]);
+      const [name, member] = parseLine(line);
+      if (member.key === 'value') this.values.set(name, member);
+      else if (this.types.has(name)) this.types.get(name)?.push(member);
+      else this.types.set(name, [member]);
     }
   }
 
