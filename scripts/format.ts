@@ -1,4 +1,4 @@
-/** `pnpm format [--check] [--changed] [PATH...]`: formats files with prettier, by default those of the current package. */
+/** `pnpm format [--check] [--changed] [PATH...]`: formats files with prettier, by default in the current package. */
 import { PRETTIER_OPTIONS, selectPaths } from './lib/lint-checks.ts';
 import { run, scriptArgs } from './lib/workspace.mjs';
 
