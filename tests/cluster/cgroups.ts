@@ -15,7 +15,7 @@ const PARENTS = readFileSync('/proc/self/cgroup', 'utf8')
   })
   .filter((group) => existsSync(join(group, 'cgroup.procs')));
 
-/** The cgroups nest like the temporary directories, so removing those of a test also removes those of its groups. */
+/** The cgroups nest like the temporary directories, so a test's cgroup contains the cgroups of its groups. */
 const pathOf = (directory: string): string => relative(tmpdir(), directory);
 
 /** Returns arguments with which `sh` runs a command in a new cgroup. `directory` identifies this test. */

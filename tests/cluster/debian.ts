@@ -49,7 +49,7 @@ export function layeredImage(release: string, packages: readonly string[]): stri
   return debianWith(missing, image);
 }
 
-/** Returns the result of the guide's first command, which bootstraps a Debian of its own. */
+/** Returns the result of the guide's first command, which bootstraps a separate Debian. */
 export function literalGuideImage(): string {
   return cachedImage("the guide's image", guideBlock(BASE_IMAGE));
 }

@@ -9,7 +9,7 @@ export const PATIENCE_MS = 180_000;
 const PAUSE_MS_MAX = 10_000;
 
 /**
- * Runs a command in a session of its own. Linux can share the CPU equally between sessions (autogroups), and each service
+ * Runs a command in a separate session. Linux can share the CPU equally between sessions (autogroups), and each service
  * of a container has one. In the test's session, all members together would get the share of one service, and lose their leader.
  */
 export const OWN_CPU_SHARE = 'setsid';

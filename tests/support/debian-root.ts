@@ -43,9 +43,9 @@ const WITHOUT_MANUALS = ['man/*.gz', 'info/*', 'doc/*.gz', 'locale/*.mo'].map(
 const readIfPresent = (path: string): string => (existsSync(path) ? readFileSync(path, 'utf8') : '');
 const digest = (text: string): string => createHash('sha256').update(text).digest('hex').slice(0, 16);
 
-/** Returns the release and the mirror of this host if it runs Debian, and the defaults otherwise. */
+/** Returns the release and the mirror of this host if it runs Debian, and otherwise leaves the mirror to mmdebstrap. */
 function hostDebian(): { readonly release: string; readonly mirror: string } {
-  const defaults = { release: 'bookworm', mirror: 'http://deb.debian.org/debian' };
+  const defaults = { release: 'bookworm', mirror: '' };
   const system = readIfPresent('/etc/os-release');
   if (!/^ID=debian$/mu.test(system)) return defaults;
   const parts = '/etc/apt/sources.list.d';
@@ -86,11 +86,12 @@ export function cachedImage(description: string, script: string): string {
 
 /** Returns a minimal Debian with CA certificates and nothing else. It trusts the host's authorities, such as a proxy's. */
 export function debianRoot(release: string = hostDebian().release): string {
+  const { mirror } = hostDebian();
   return cachedImage(
     `a minimal Debian ${release}`,
     `mmdebstrap --mode=root --variant=minbase --include=ca-certificates --skip=cleanup/apt/lists \\
       ${['force-unsafe-io', ...WITHOUT_MANUALS].map((option) => `--dpkgopt='${option}'`).join(' ')} \\
-      ${release} image ${quoted(hostDebian().mirror)}
+      ${release} image ${mirror === '' ? '' : quoted(mirror)}
     ${RETURN_DOWNLOADS}
     rm image/etc/dpkg/dpkg.cfg.d/99mmdebstrap
     echo force-unsafe-io >image/etc/dpkg/dpkg.cfg.d/unsafe-io
