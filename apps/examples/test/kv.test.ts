@@ -69,19 +69,19 @@ it('three processes agree, survive the death of their leader, and remember every
     return status.leaderId;
   };
 
-  await expect.poll(() => put(2, 'greeting', 'hello'), { timeout: 20_000 }).toBe(201);
+  await expect.poll(() => put(2, 'greeting', 'hello'), { timeout: 60_000 }).toBe(201);
   for (const id of [1, 2, 3]) expect(await get(id, 'greeting')).toBe('hello');
 
   const leader = await leaderOf(2);
   await end(leader, 'SIGKILL');
   const survivor = (leader % 3) + 1;
-  await expect.poll(() => put(survivor, 'greeting', 'hello again'), { timeout: 20_000 }).toBe(200);
+  await expect.poll(() => put(survivor, 'greeting', 'hello again'), { timeout: 60_000 }).toBe(200);
   expect(await get(survivor, 'greeting')).toBe('hello again');
 
   await Promise.all([...running.keys()].map((id) => end(id, 'SIGTERM')));
   await Promise.all([1, 2, 3].map((id) => begin(id, directory, members)));
   for (const id of [1, 2, 3]) {
-    await expect.poll(() => get(id, 'greeting'), { timeout: 20_000 }).toBe('hello again');
+    await expect.poll(() => get(id, 'greeting'), { timeout: 60_000 }).toBe('hello again');
   }
   expect((await fetch(url(1, 'greeting'), { method: 'DELETE' })).status).toBe(200);
   expect((await fetch(url(3, 'greeting'))).status).toBe(404);

@@ -4,6 +4,7 @@ import { constants, createZstdCompress, zstdCompressSync } from 'node:zlib';
 import { Server, ServerCredentials, status } from '@grpc/grpc-js';
 import type { ServerWritableStream } from '@grpc/grpc-js';
 import { afterEach, describe, expect, it } from 'vitest';
+import { withClock } from '../../../tests/support/clock.ts';
 import { stream } from '@pact-journal/journal-proto';
 import { aCommit, node, vcluster } from '@pact-journal/journal-state/testing';
 import { BootClient, decompressBounded } from '../src/index.ts';
@@ -216,35 +217,42 @@ describe('BootClient', () => {
     });
   });
 
-  it('tries another member if one fails, sends wrong data or is not running', async () => {
-    const good = await replica();
-    good.append(
-      aCommit(vcluster('ml'), { kernel: { a: '0' } }),
-      aCommit(vcluster('ml'), { kernel: { a: 'good' } }),
-    );
-    const breaksOff = await impostor((call) => {
-      const value = {
-        version: 1,
-        vclusterId: 'ml',
-        data: randomBytes(100),
-        chunkIndex: 0,
-        totalChunks: 2,
-        checksum: '',
-      };
-      call.write({ chunk: { $case: 'baseOverlay', value } }, () => call.destroy());
-    });
-    const lies = await impostor((call) => tell(call, { checksum: sha256(Buffer.from('other')) }));
-    const silent = await impostor(() => undefined);
-    for (const bad of [breaksOff.address, lies.address, silent.address, '127.0.0.1:1']) {
-      for (let round = 0; round < 4; round += 1) {
-        const client = clientOf([bad, good.address], { attemptMsMax: 500 });
-        const boot = await client.boot({ nodeId: 'n1', vclusterId: 'ml' });
-        expect(boot.config.kernel).toEqual({ a: { value: 'good' } });
-        expect((await client.boot({ nodeId: 'n1', vclusterId: 'ml' })).attempts).toBe(1); // the client keeps the member that works
+  it(
+    'tries another member if one fails, sends wrong data or is not running',
+    withClock(async (clock) => {
+      const good = await replica();
+      good.append(
+        aCommit(vcluster('ml'), { kernel: { a: '0' } }),
+        aCommit(vcluster('ml'), { kernel: { a: 'good' } }),
+      );
+      // Time only passes while a member keeps the client waiting.
+      const breaksOff = await impostor((call) => {
+        const value = {
+          version: 1,
+          vclusterId: 'ml',
+          data: randomBytes(100),
+          chunkIndex: 0,
+          totalChunks: 2,
+          checksum: '',
+        };
+        call.write({ chunk: { $case: 'baseOverlay', value } }, () => {
+          call.destroy();
+          void clock.advance(500);
+        });
+      });
+      const lies = await impostor((call) => tell(call, { checksum: sha256(Buffer.from('other')) }));
+      const silent = await impostor(() => void clock.advance(500));
+      for (const bad of [breaksOff.address, lies.address, silent.address, '127.0.0.1:1']) {
+        for (let round = 0; round < 4; round += 1) {
+          const client = clientOf([bad, good.address], { attemptMsMax: 500 });
+          const boot = await client.boot({ nodeId: 'n1', vclusterId: 'ml' });
+          expect(boot.config.kernel).toEqual({ a: { value: 'good' } });
+          expect((await client.boot({ nodeId: 'n1', vclusterId: 'ml' })).attempts).toBe(1); // the client keeps the member that works
+        }
       }
-    }
-    expect(breaksOff.calls() + lies.calls() + silent.calls()).toBeGreaterThan(0);
-  });
+      expect(breaksOff.calls() + lies.calls() + silent.calls()).toBeGreaterThan(0);
+    }),
+  );
 
   it('does not wait for a member that accepts connections and never responds', async () => {
     const served = await replica();
@@ -377,14 +385,22 @@ describe('BootClient', () => {
     expect(served.bootServer.stats().bootsAdmitted).toBe(2);
   });
 
-  it('stops when the caller cancels, and at its deadline', async () => {
-    const silent = await impostor(() => undefined);
-    const client = clientOf([silent.address], { deadlineMs: 300 });
-    await expect(client.boot({ nodeId: 'n1' })).rejects.toMatchObject({ code: 'deadlineExceeded' });
-    const patient = clientOf([silent.address]);
-    const boot = patient.boot({ nodeId: 'n1', signal: AbortSignal.timeout(200) });
-    await expect(boot).rejects.toMatchObject({ code: 'cancelled' });
-  });
+  it(
+    'stops when the caller cancels, and at its deadline',
+    withClock(async (clock) => {
+      const silent = await impostor(() => undefined);
+      const client = clientOf([silent.address], { deadlineMs: 300 });
+      const late = client.boot({ nodeId: 'n1' });
+      await clock.waitFor(() => expect(silent.calls()).toBe(1));
+      await expect(clock.settlesAfter(late, 300)).rejects.toMatchObject({ code: 'deadlineExceeded' });
+      const patient = clientOf([silent.address]);
+      const caller = new AbortController();
+      const boot = patient.boot({ nodeId: 'n1', signal: caller.signal });
+      await clock.waitFor(() => expect(silent.calls()).toBe(2));
+      caller.abort();
+      await expect(boot).rejects.toMatchObject({ code: 'cancelled' });
+    }),
+  );
 });
 
 describe('decompressBounded', () => {

@@ -5,6 +5,7 @@ import { credentials, status } from '@grpc/grpc-js';
 import type { ServiceError } from '@grpc/grpc-js';
 import type { ClientHttp2Stream, OutgoingHttpHeaders } from 'node:http2';
 import { describe, expect, it } from 'vitest';
+import { withClock } from '../../../tests/support/clock.ts';
 import { stream } from '@pact-journal/journal-proto';
 import { aCommit, vcluster } from '@pact-journal/journal-state/testing';
 import { BootClient, BootStreamError } from '../src/index.ts';
@@ -97,58 +98,69 @@ describe('a boot over HTTP/2', () => {
     expect(replica.bootServer.stats().bootsActive).toBe(0);
   });
 
-  it('ends at the deadline even if the client does not end it', async () => {
-    const { address, bootServer } = await start();
-    const { trailers } = await post(session(address), framed(bootRequest()), {
-      'grpc-timeout': '100m',
-      'x-pact-min-sequence': '9',
-    });
-    expect(trailers['grpc-status']).toBe(String(status.DEADLINE_EXCEEDED));
-    expect(bootServer.stats().bootsActive).toBe(0);
-  });
+  it(
+    'ends at the deadline even if the client does not end it',
+    withClock(async (clock) => {
+      const { address, bootServer } = await start();
+      const answer = post(session(address), framed(bootRequest()), {
+        'grpc-timeout': '100m',
+        'x-pact-min-sequence': '9',
+      });
+      await clock.waitFor(() => expect(bootServer.stats().bootsActive).toBe(1));
+      const { trailers } = await clock.settlesAfter(answer, 100, 50);
+      expect(trailers['grpc-status']).toBe(String(status.DEADLINE_EXCEEDED));
+      expect(bootServer.stats().bootsActive).toBe(0);
+    }),
+  );
 
-  it('ends for clients that do not read or disconnect, with limited memory', async () => {
-    const replica = await start({ limits: { bootDurationMsMax: 400 } });
-    for (let index = 0; index < 4; index += 1) {
-      const value = Buffer.from(crypto.getRandomValues(new Uint8Array(60_000))).toString('hex');
-      for (let part = 0; part < 12; part += 1)
-        replica.append(aCommit(vcluster('ml'), { kernel: { [`k${index}-${part}`]: value + part } }));
-    }
-    await replica.currentOverlay('ml');
-    const before = process.memoryUsage();
-    const opened = session(replica.address);
-    const readers = Array.from({ length: 100 }, () => {
-      const request = opened.request({
+  it(
+    'ends for clients that do not read or disconnect, with limited memory',
+    withClock(async (clock) => {
+      const replica = await start({ limits: { bootDurationMsMax: 400 } });
+      for (let index = 0; index < 4; index += 1) {
+        const value = Buffer.from(crypto.getRandomValues(new Uint8Array(60_000))).toString('hex');
+        for (let part = 0; part < 12; part += 1)
+          replica.append(aCommit(vcluster('ml'), { kernel: { [`k${index}-${part}`]: value + part } }));
+      }
+      await replica.currentOverlay('ml');
+      const before = process.memoryUsage();
+      const opened = session(replica.address);
+      const readers = Array.from({ length: 100 }, () => {
+        const request = opened.request({
+          ':method': 'POST',
+          ':path': BOOT_PATH,
+          'content-type': 'application/grpc',
+        });
+        request.end(framed(bootRequest()));
+        return request; // the client never reads, so the window stays closed
+      });
+      const closed = readers.map((request) =>
+        once(
+          request.on('error', () => undefined),
+          'close',
+        ),
+      );
+      await clock.waitFor(() => expect(replica.bootServer.stats().bootsActive).toBe(100));
+      const during = process.memoryUsage();
+      expect(during.arrayBuffers - before.arrayBuffers).toBeLessThan(60_000_000);
+      await clock.advance(399);
+      expect(replica.bootServer.stats().bootsActive).toBe(100);
+      await clock.advance(51);
+      await clock.waitFor(() => expect(replica.bootServer.stats().bootsActive).toBe(0));
+      await Promise.all(closed);
+      const gone = session(replica.address);
+      const request = gone.request({
         ':method': 'POST',
         ':path': BOOT_PATH,
         'content-type': 'application/grpc',
+        'x-pact-min-sequence': '999',
       });
-      request.end(framed(bootRequest()));
-      return request; // the client never reads, so the window stays closed
-    });
-    const closed = readers.map((request) =>
-      once(
-        request.on('error', () => undefined),
-        'close',
-      ),
-    );
-    await expect.poll(() => replica.bootServer.stats().bootsActive).toBe(100);
-    const during = process.memoryUsage();
-    expect(during.arrayBuffers - before.arrayBuffers).toBeLessThan(60_000_000);
-    await expect.poll(() => replica.bootServer.stats().bootsActive).toBe(0);
-    await Promise.all(closed);
-    const gone = session(replica.address);
-    const request = gone.request({
-      ':method': 'POST',
-      ':path': BOOT_PATH,
-      'content-type': 'application/grpc',
-      'x-pact-min-sequence': '999',
-    });
-    request.on('error', () => undefined).end(framed(bootRequest()));
-    await expect.poll(() => replica.bootServer.stats().bootsActive).toBe(1);
-    gone.destroy();
-    await expect.poll(() => replica.bootServer.stats().bootsActive).toBe(0);
-  });
+      request.on('error', () => undefined).end(framed(bootRequest()));
+      await clock.waitFor(() => expect(replica.bootServer.stats().bootsActive).toBe(1));
+      gone.destroy();
+      await clock.waitFor(() => expect(replica.bootServer.stats().bootsActive).toBe(0));
+    }),
+  );
 
   it('answers or refuses 20,000 at once, and keeps none in memory', async () => {
     const replica = await start({ limits: { bootStreamsMax: 1_000 } });

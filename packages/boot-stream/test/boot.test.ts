@@ -3,6 +3,7 @@ import { zstdDecompressSync } from 'node:zlib';
 import { credentials, Metadata, status } from '@grpc/grpc-js';
 import type { ServiceError } from '@grpc/grpc-js';
 import { afterEach, describe, expect, it } from 'vitest';
+import { LOCAL_POOL, withClock } from '../../../tests/support/clock.ts';
 import { stream } from '@pact-journal/journal-proto';
 import { DELTA_KINDS } from '@pact-journal/journal-state';
 import { aCommit, node, vcluster } from '@pact-journal/journal-state/testing';
@@ -19,7 +20,11 @@ async function start(
   options: ReplicaOptions = {},
 ): Promise<{ replica: Replica; client: stream.BootConfigServiceClient }> {
   const replica = await Replica.start(options);
-  const client = new stream.BootConfigServiceClient(replica.address, credentials.createInsecure());
+  const client = new stream.BootConfigServiceClient(
+    replica.address,
+    credentials.createInsecure(),
+    LOCAL_POOL,
+  );
   cleanups.push(
     () => replica.stop(),
     () => client.close(),
@@ -235,20 +240,26 @@ describe('StreamBootConfig', () => {
     expect(parts(await collect(client, { nodeId: 'é'.repeat(128) })).kinds).toHaveLength(3);
   });
 
-  it('waits for the requested sequence, up to a limit', async () => {
-    const { replica, client } = await start({ limits: { fenceWaitMsMax: 300 } });
-    replica.append(aCommit(vcluster('ml'), { kernel: { a: '0' } }));
-    expect(parts(await collect(client, {}, { 'x-pact-min-sequence': '0' })).overlay.version).toBe(0);
+  it(
+    'waits for the requested sequence, up to a limit',
+    withClock(async (clock) => {
+      const { replica, client } = await start({ limits: { fenceWaitMsMax: 300 } });
+      replica.append(aCommit(vcluster('ml'), { kernel: { a: '0' } }));
+      expect(parts(await collect(client, {}, { 'x-pact-min-sequence': '0' })).overlay.version).toBe(0);
 
-    const fenced = collect(client, {}, { 'x-pact-min-sequence': '1' });
-    await expect.poll(() => replica.bootServer.stats().bootsActive).toBe(1);
-    replica.append(aCommit(vcluster('ml'), { kernel: { a: '1' } }));
-    expect(parts(await fenced).overlay.kernel).toMatchObject([{ value: '1' }]);
+      const fenced = collect(client, {}, { 'x-pact-min-sequence': '1' });
+      await clock.waitFor(() => expect(replica.bootServer.stats().bootsActive).toBe(1));
+      replica.append(aCommit(vcluster('ml'), { kernel: { a: '1' } }));
+      expect(parts(await fenced).overlay.kernel).toMatchObject([{ value: '1' }]);
 
-    expect(await collect(client, {}, { 'x-pact-min-sequence': '2' })).toMatchObject({
-      error: { code: status.UNAVAILABLE },
-    });
-  });
+      await clock.waitFor(() => expect(replica.bootServer.stats().bootsActive).toBe(0));
+      const late = collect(client, {}, { 'x-pact-min-sequence': '2' });
+      await clock.waitFor(() => expect(replica.bootServer.stats().bootsActive).toBe(1));
+      expect(await clock.settlesAfter(late, 300)).toMatchObject({
+        error: { code: status.UNAVAILABLE },
+      });
+    }),
+  );
 
   it('ends open boots when the member stops serving, and refuses new ones', async () => {
     const { replica, client } = await start();

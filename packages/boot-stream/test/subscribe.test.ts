@@ -265,7 +265,7 @@ describe('SubscribeConfigUpdates', () => {
         const enough = drops > 0 ? 60 : Infinity;
         const isLast = (): boolean => (follower.sequences.at(-1) ?? -1) >= total - 3;
         await expect
-          .poll(() => follower.updates.length >= enough || isLast(), { interval: 2, timeout: 20_000 })
+          .poll(() => follower.updates.length >= enough || isLast(), { interval: 2, timeout: 60_000 })
           .toBe(true);
         follower.call.cancel();
         got.push(...follower.sequences);

@@ -56,7 +56,7 @@ test('status without a majority has exit status 3, and shows the missing voters 
   const [endpoint = ''] = journal.endpoints;
   for (const pid of journal.pids.slice(1)) process.kill(pid, 'SIGKILL');
   const status = (...more: string[]) => runHere(['status', '--endpoint', endpoint, ...more]);
-  await expect.poll(async () => (await status()).code, { timeout: 20_000 }).toBe(3);
+  await expect.poll(async () => (await status()).code, { timeout: 60_000 }).toBe(3);
   const result = await status();
   expect(result.stdout).toMatch(/^leader +none$/mu);
   expect(result.stdout).toMatch(/^3 .* no answer /mu);

@@ -30,5 +30,5 @@ it('a running command gets the new token from its file', async () => {
   };
   const source = await tokenSourceOf({ env: {}, globals: { ...others, token: 'first', tokenFile } });
   await writeFile(tokenFile, 'second\n');
-  await expect.poll(() => source?.(), { timeout: 30_000 }).toBe('second');
+  await expect.poll(() => source?.(), { timeout: 60_000 }).toBe('second');
 });

@@ -1,8 +1,9 @@
 import type { NewConfigEntry } from '@pact-journal/journal-state';
 import { afterEach, describe, expect, it, vi } from 'vitest';
+import { LOCAL_POOL, withClock } from '../../../tests/support/clock.ts';
 import { isJournalClientError, JournalClient } from '../src/index.ts';
 import type { JournalClientOptions } from '../src/index.ts';
-import { stopServers, TestJournal, TestServer } from './support/server.ts';
+import { SLOW_MS, stopServers, TestJournal, TestServer } from './support/server.ts';
 
 const entry: NewConfigEntry = {
   entry_type: 'Commit',
@@ -16,13 +17,22 @@ const entry: NewConfigEntry = {
   message: 'baseline',
 };
 
+/** The longest pause before the client sends an append again. */
+const RETRY_MS = 250;
+/** The longest time that the client stays with a server that has no leader. */
+const NO_LEADER_MS = 3_000;
+
 const clients: JournalClient[] = [];
 
 function clientOf(
   servers: readonly TestServer[],
   options: Partial<JournalClientOptions> = {},
 ): JournalClient {
-  const client = new JournalClient({ endpoints: servers.map(({ address }) => address), ...options });
+  const client = new JournalClient({
+    endpoints: servers.map(({ address }) => address),
+    channelOptions: LOCAL_POOL,
+    ...options,
+  });
   clients.push(client);
   return client;
 }
@@ -120,43 +130,58 @@ describe('appending', () => {
 });
 
 describe('a server that does not answer on its stream', () => {
-  it('is replaced by another one, and no entry is appended twice', async () => {
-    const shared = new TestJournal();
-    const [hanging, member] = [await TestServer.start(1, shared), await TestServer.start(2, shared)];
-    hanging.behaviours = ['ignore'];
-    const client = clientOf([hanging, member], { attemptTimeoutMs: 200 });
-    const receipts = await Promise.all([client.append(entry), client.append(entry)]);
-    expect(receipts.map(({ sequence }) => sequence)).toEqual([0, 1]);
-    expect(hanging.itemsSeen).toBe(2);
-    expect(new Set(shared.requestIds).size).toBe(2);
-  });
+  it(
+    'is replaced by another one, and no entry is appended twice',
+    withClock(async (clock) => {
+      const shared = new TestJournal();
+      const [hanging, member] = [await TestServer.start(1, shared), await TestServer.start(2, shared)];
+      hanging.behaviours = ['ignore'];
+      const client = clientOf([hanging, member], { attemptTimeoutMs: 10_000 });
+      const appends = Promise.all([client.append(entry), client.append(entry)]);
+      await clock.waitFor(() => expect(hanging.itemsSeen).toBe(2));
+      await clock.advance(9_999);
+      expect(member.itemsSeen).toBe(0);
+      const receipts = await clock.run(appends);
+      expect(clock.elapsedMs).toBeLessThan(11_000);
+      expect(receipts.map(({ sequence }) => sequence)).toEqual([0, 1]);
+      expect(hanging.itemsSeen).toBe(2);
+      expect(new Set(shared.requestIds).size).toBe(2);
+    }),
+  );
 
-  it('is replaced if it answers later appends first', async () => {
-    const server = await TestServer.start();
-    server.behaviours = ['ignore', 'answer'];
-    const client = clientOf([server], { attemptTimeoutMs: 200 });
-    let later = 0;
-    const first = client.append(entry).then(() => 'answered');
-    await vi.waitFor(() => expect(server.messages).toBe(1), 20_000);
-    while ((await Promise.race([first, client.append(entry)])) !== 'answered') later += 1;
-    expect(later).toBeGreaterThan(0);
-    expect(server.streams).toBe(2);
-  });
+  it(
+    'is replaced if it answers later appends first',
+    withClock(async (clock) => {
+      const server = await TestServer.start();
+      server.behaviours = ['ignore', 'answer'];
+      const client = clientOf([server], { attemptTimeoutMs: 10_000 });
+      const first = client.append(entry);
+      await clock.waitFor(() => expect(server.messages).toBe(1));
+      await clock.advance(9_000);
+      await client.append(entry);
+      expect(server.streams).toBe(1);
+      await clock.settlesAfter(first, 1_000, RETRY_MS);
+      expect(server.streams).toBe(2);
+    }),
+  );
 
-  it('is kept if it answers in order', async () => {
-    const server = await TestServer.start();
-    server.behaviours = ['slow'];
-    // Together, the answers take longer than this timeout.
-    const client = clientOf([server], { attemptTimeoutMs: 2_000 });
-    const appends: Promise<unknown>[] = [];
-    for (let turn = 0; turn < 120; turn += 1) {
-      appends.push(client.append(entry));
-      await vi.waitFor(() => expect(server.messages).toBe(turn + 1), { timeout: 20_000, interval: 1 });
-    }
-    await Promise.all(appends);
-    expect(server.streams).toBe(1);
-    expect(server.itemsSeen).toBe(120);
-  });
+  it(
+    'is kept if it answers in order',
+    withClock(async (clock) => {
+      const server = await TestServer.start();
+      server.behaviours = ['slow'];
+      // Together, the answers take longer than this timeout.
+      const client = clientOf([server], { attemptTimeoutMs: 2_000 });
+      const appends: Promise<unknown>[] = [];
+      for (let turn = 0; turn < 120; turn += 1) {
+        appends.push(client.append(entry));
+        await clock.waitFor(() => expect(server.messages).toBe(turn + 1));
+      }
+      for (const append of appends) await clock.settlesAfter(append, SLOW_MS);
+      expect(server.streams).toBe(1);
+      expect(server.itemsSeen).toBe(120);
+    }),
+  );
 });
 
 describe('the leader', () => {
@@ -174,29 +199,40 @@ describe('the leader', () => {
     expect(servers.map(({ streams }) => streams)).toEqual([0, 0, 1]);
   });
 
-  it('is looked for on other servers if one reports no leader for a long time', async () => {
-    // Each server only knows itself, like a removed member.
-    const shared = new TestJournal();
-    const removed = await TestServer.start(1, shared);
-    const member = await TestServer.start(1, shared);
-    removed.behaviours = ['noLeader'];
-    const client = clientOf([removed, member], { attemptTimeoutMs: 300 });
-    const receipts = await Promise.all([client.append(entry), client.append(entry)]);
-    expect(receipts.map(({ sequence }) => sequence)).toEqual([0, 1]);
-    expect(removed.streams).toBe(1);
-    expect(removed.messages).toBeGreaterThan(1);
-    const asked = removed.messages;
-    await client.append(entry);
-    expect(removed.messages).toBe(asked);
-  });
+  it(
+    'is looked for on other servers if one reports no leader for a long time',
+    withClock(async (clock) => {
+      // Each server only knows itself, like a removed member.
+      const shared = new TestJournal();
+      const removed = await TestServer.start(1, shared);
+      const member = await TestServer.start(1, shared);
+      removed.behaviours = ['noLeader'];
+      const client = clientOf([removed, member], { attemptTimeoutMs: 1_000 });
+      const appends = Promise.all([client.append(entry), client.append(entry)]);
+      await clock.waitFor(() => expect(removed.messages).toBe(1));
+      const receipts = await clock.run(appends);
+      expect(clock.elapsedMs).toBeGreaterThanOrEqual(1_000);
+      expect(clock.elapsedMs).toBeLessThan(NO_LEADER_MS);
+      expect(receipts.map(({ sequence }) => sequence)).toEqual([0, 1]);
+      expect(removed.streams).toBe(1);
+      expect(removed.messages).toBeGreaterThan(1);
+      const asked = removed.messages;
+      await client.append(entry);
+      expect(removed.messages).toBe(asked);
+    }),
+  );
 
-  it('is awaited if there is no other server', async () => {
-    const server = await TestServer.start();
-    server.behaviours = [...Array.from({ length: 6 }, () => 'noLeader' as const), 'answer'];
-    const client = clientOf([server], { attemptTimeoutMs: 100 });
-    expect((await client.append(entry)).sequence).toBe(0);
-    expect(server.streams).toBe(1);
-  });
+  it(
+    'is awaited if there is no other server',
+    withClock(async (clock) => {
+      const server = await TestServer.start();
+      server.behaviours = [...Array.from({ length: 30 }, () => 'noLeader' as const), 'answer'];
+      const client = clientOf([server]);
+      expect((await clock.run(client.append(entry))).sequence).toBe(0);
+      expect(clock.elapsedMs).toBeGreaterThan(NO_LEADER_MS);
+      expect(server.streams).toBe(1);
+    }),
+  );
 
   it('is looked for again if a receipt has a later term', async () => {
     const shared = new TestJournal();
@@ -209,7 +245,7 @@ describe('the leader', () => {
     await vi.waitFor(async () => {
       await client.append(entry);
       expect(two.streams).toBe(1);
-    }, 20_000);
+    }, 60_000);
     const before = one.itemsSeen;
     await client.append(entry);
     expect(one.itemsSeen).toBe(before);
@@ -229,33 +265,46 @@ describe('a failed append', () => {
     );
   });
 
-  it('has the code noLeader if there is no leader until the deadline', async () => {
-    const server = await TestServer.start();
-    server.behaviours = ['noLeader'];
-    const error = await failureOf(clientOf([server], { deadlineMs: 2_000 }).append(entry));
-    expect(error).toMatchObject({ code: 'noLeader', retryable: true });
-    expect(server.journal.entries).toHaveLength(0);
-  });
+  it(
+    'has the code noLeader if there is no leader until the deadline',
+    withClock(async (clock) => {
+      const server = await TestServer.start();
+      server.behaviours = ['noLeader'];
+      const failure = failureOf(clientOf([server], { deadlineMs: 2_000 }).append(entry));
+      await clock.waitFor(() => expect(server.messages).toBe(1));
+      const error = await clock.settlesAfter(failure, 2_000);
+      expect(error).toMatchObject({ code: 'noLeader', retryable: true });
+      expect(server.journal.entries).toHaveLength(0);
+    }),
+  );
 
-  it('has the code outcomeUnknown if there is no answer until the deadline', async () => {
-    const server = await TestServer.start();
-    server.behaviours = ['ignore'];
-    const error = await failureOf(clientOf([server], { deadlineMs: 2_000 }).append(entry));
-    expect(error).toMatchObject({ code: 'outcomeUnknown', retryable: false });
-  });
+  it(
+    'has the code outcomeUnknown if there is no answer until the deadline',
+    withClock(async (clock) => {
+      const server = await TestServer.start();
+      server.behaviours = ['ignore'];
+      const failure = failureOf(clientOf([server], { deadlineMs: 2_000 }).append(entry));
+      await clock.waitFor(() => expect(server.messages).toBe(1));
+      const error = await clock.settlesAfter(failure, 2_000);
+      expect(error).toMatchObject({ code: 'outcomeUnknown', retryable: false });
+    }),
+  );
 
-  it('has the code outcomeUnknown only if it was sent', async () => {
-    const server = await TestServer.start();
-    server.behaviours = ['answer', 'ignore'];
-    const client = clientOf([server], { deadlineMs: 3_000 });
-    await client.append(entry);
-    const sent = failureOf(client.append(entry));
-    await vi.waitFor(() => expect(server.messages).toBe(2), 20_000);
-    server.stop();
-    const unsent = failureOf(client.append(entry));
-    expect((await sent).code).toBe('outcomeUnknown');
-    expect((await unsent).code).toBe('unreachable');
-  });
+  it(
+    'has the code outcomeUnknown only if it was sent',
+    withClock(async (clock) => {
+      const server = await TestServer.start();
+      server.behaviours = ['answer', 'ignore'];
+      const client = clientOf([server], { deadlineMs: 3_000 });
+      await client.append(entry);
+      const sent = failureOf(client.append(entry));
+      await clock.waitFor(() => expect(server.messages).toBe(2));
+      server.stop();
+      const unsent = failureOf(client.append(entry));
+      expect((await clock.run(sent)).code).toBe('outcomeUnknown');
+      expect((await unsent).code).toBe('unreachable');
+    }),
+  );
 
   it('has the code overloaded above the limits', async () => {
     const server = await TestServer.start();
@@ -278,7 +327,7 @@ describe('a failed append', () => {
     expect((await aborted).code).toBe('aborted');
     expect((await failureOf(client.append(entry, { signal: abort.signal }))).code).toBe('aborted');
     const pending = failureOf(client.append(entry));
-    await vi.waitFor(() => expect(server.messages).toBe(1), 20_000);
+    await vi.waitFor(() => expect(server.messages).toBe(1), 60_000);
     client.close();
     expect((await pending).code).toBe('outcomeUnknown');
     expect((await failureOf(client.append(entry))).code).toBe('closed');

@@ -1,5 +1,6 @@
 import { status } from '@grpc/grpc-js';
 import { afterEach, describe, expect, it } from 'vitest';
+import { LOCAL_POOL, withClock } from '../../../tests/support/clock.ts';
 import { isJournalClientError, JournalClient } from '../src/index.ts';
 import type { JournalClientOptions } from '../src/index.ts';
 import { silentServer, stopServers, TestJournal, TestServer } from './support/server.ts';
@@ -10,7 +11,11 @@ function clientOf(
   servers: readonly TestServer[],
   options: Partial<JournalClientOptions> = {},
 ): JournalClient {
-  const client = new JournalClient({ endpoints: servers.map(({ address }) => address), ...options });
+  const client = new JournalClient({
+    endpoints: servers.map(({ address }) => address),
+    channelOptions: LOCAL_POOL,
+    ...options,
+  });
   clients.push(client);
   return client;
 }
@@ -111,28 +116,42 @@ describe('unary calls', () => {
     expect(server.unaryCalls).toBe(3);
   });
 
-  it('fail at the deadline with the last reason', async () => {
-    const server = await TestServer.start();
-    server.unaryFailures = Array.from({ length: 100 }, () => busy);
-    const error = await failureOf(clientOf([server], { deadlineMs: 2_000 }).entry(0 as never));
-    expect(error).toMatchObject({ code: 'noLeader', retryable: true });
-    expect(error.message).toContain('there is no leader at the moment');
-    server.unaryFailures = Array.from({ length: 100 }, () => ({
-      code: status.RESOURCE_EXHAUSTED,
-      details: 'full',
-    }));
-    expect(await failureOf(clientOf([server], { deadlineMs: 2_000 }).entry(0 as never))).toMatchObject({
-      code: 'overloaded',
-    });
-  });
+  it(
+    'fail at the deadline with the last reason',
+    withClock(async (clock) => {
+      const server = await TestServer.start();
+      server.unaryFailures = Array.from({ length: 100 }, () => busy);
+      const failAtDeadline = async () => {
+        const failure = failureOf(clientOf([server], { deadlineMs: 2_000 }).entry(0 as never));
+        await clock.waitFor(() => expect(server.unaryFailures.length).toBeLessThan(99));
+        // No further attempt fits into the last millisecond.
+        await clock.advance(1_999);
+        return failure;
+      };
+      const error = await failAtDeadline();
+      expect(error).toMatchObject({ code: 'noLeader', retryable: true });
+      expect(error.message).toContain('there is no leader at the moment');
+      server.unaryFailures = Array.from({ length: 100 }, () => ({
+        code: status.RESOURCE_EXHAUSTED,
+        details: 'full',
+      }));
+      expect(await failAtDeadline()).toMatchObject({ code: 'overloaded' });
+    }),
+  );
 
-  it('fail with the reason of the server, even if the last attempt had no time for an answer', async () => {
-    const server = await TestServer.start();
-    const late = { code: status.DEADLINE_EXCEEDED, details: 'Deadline exceeded after 0.001s' };
-    server.unaryFailures = [busy, ...Array.from({ length: 1_000 }, () => late)];
-    const error = await failureOf(clientOf([server], { deadlineMs: 3_000 }).entry(0 as never));
-    expect(error.message).toContain('there is no leader at the moment');
-  });
+  it(
+    'fail with the reason of the server, even if the last attempt had no time for an answer',
+    withClock(async (clock) => {
+      const server = await TestServer.start();
+      const late = { code: status.DEADLINE_EXCEEDED, details: 'Deadline exceeded after 0.001s' };
+      server.unaryFailures = [busy, ...Array.from({ length: 1_000 }, () => late)];
+      const failure = failureOf(clientOf([server], { deadlineMs: 3_000 }).entry(0 as never));
+      await clock.waitFor(() => expect(server.unaryFailures.length).toBeLessThan(1_000));
+      await clock.advance(2_999);
+      const error = await failure;
+      expect(error.message).toContain('there is no leader at the moment');
+    }),
+  );
 
   it('name the addresses without a server', async () => {
     const [one, two] = [await TestServer.start(), await TestServer.start()];

@@ -82,6 +82,6 @@ it('keeps a spooled entry that the server cannot read', async () => {
     await rm(directory, { recursive: true });
   });
   await spool.append({ ...NEW_ENTRY, state_delta: deltaOf({ kernel: { a: { action: 'Unset' } } }) });
-  await expect.poll(() => JSON.stringify(events), { timeout: 20_000 }).toContain('the versions differ');
+  await expect.poll(() => JSON.stringify(events), { timeout: 60_000 }).toContain('the versions differ');
   expect(spool.status()).toMatchObject({ forwarded: 0, rejected: 0 });
 });

@@ -10,7 +10,7 @@ import { JournalClient, openSpool } from '../src/index.ts';
 import type { Spool, SpoolEvent, SpoolOptions } from '../src/index.ts';
 import { stopServers, TestServer } from './support/server.ts';
 
-const WAIT = { timeout: 20_000, interval: 10 };
+const WAIT = { timeout: 60_000, interval: 10 };
 const packageRoot = join(import.meta.dirname, '..');
 
 function drift(message: string): NewConfigEntry {

@@ -1,8 +1,10 @@
+// @isolated: undici has one timer for the whole process, which may be created on the fake clock.
 import { once } from 'node:events';
 import { createServer, type RequestListener } from 'node:http';
 import { createServer as createTcpServer, type AddressInfo, type Server, type Socket } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { withClock } from '../../../tests/support/clock.ts';
 import type { ServiceResponse } from '../src/response.ts';
 import { send, type HttpRequest } from '../src/send.ts';
 
@@ -49,24 +51,38 @@ test('a redirect is not followed, and a long response is cut', async () => {
   expect([status, body.toString(), isCut]).toEqual([302, '0123', true]);
 });
 
-test('the deadline covers a body that never ends', async () => {
-  const url = await serve((_request, response) => {
-    const timer = setInterval(() => response.write('.'), 10);
-    response.once('close', () => clearInterval(timer));
-  });
-  await expect(get(url, { timeoutMs: 200 })).rejects.toMatchObject({ code: 'timeout' });
-});
+test(
+  'the deadline covers a body that never ends',
+  withClock(async (clock) => {
+    let isAnswering = false;
+    const url = await serve((_request, response) => {
+      isAnswering = true;
+      const timer = setInterval(() => response.write('.'), 10);
+      response.once('close', () => clearInterval(timer));
+    });
+    const request = get(url, { timeoutMs: 200 });
+    await clock.waitFor(() => expect(isAnswering).toBe(true));
+    await clock.advance(100);
+    await expect(clock.settlesAfter(request, 100)).rejects.toMatchObject({ code: 'timeout' });
+  }),
+);
 
-test('an idle limit allows a slow response, until it stops', async () => {
-  let pieces = 0;
-  const url = await serve((_request, response) => {
-    const timer = setInterval(() => (++pieces > 60 ? clearInterval(timer) : response.write('.')), 20);
-  });
-  await expect(get(url, { timeoutMs: 1_000, isTimeoutIdle: true })).rejects.toMatchObject({
-    code: 'timeout',
-  });
-  expect(pieces).toBe(61);
-});
+test(
+  'an idle limit allows a slow response, until it stops',
+  withClock(async (clock) => {
+    let pieces = 0;
+    let isAnswering = false;
+    const url = await serve((_request, response) => {
+      isAnswering = true;
+      const timer = setInterval(() => (++pieces > 60 ? clearInterval(timer) : response.write('.')), 20);
+    });
+    const request = get(url, { timeoutMs: 1_000, isTimeoutIdle: true });
+    await clock.waitFor(() => expect(isAnswering).toBe(true));
+    for (let piece = 0; piece < 60; piece += 1) await clock.advance(20);
+    await expect(clock.settlesAfter(request, 1_000)).rejects.toMatchObject({ code: 'timeout' });
+    expect(pieces).toBe(61);
+  }),
+);
 
 test.each(['service', 'proxy'])(
   'a request closes its connection to a %s that never responds',

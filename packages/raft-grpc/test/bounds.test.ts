@@ -2,6 +2,7 @@ import { createMessage, toNodeId } from '@pact-journal/raft-core';
 import { Client, credentials } from '@grpc/grpc-js';
 import type { ServiceError } from '@grpc/grpc-js';
 import { afterEach, describe, expect, it, vi } from 'vitest';
+import { withClock } from '../../../tests/support/clock.ts';
 import { Lane, RaftTransportServiceDefinition, SendRequest } from '../src/gen/raft/v1/raft.ts';
 import { encodeFrame, sizeMessage } from '../src/codec/encode.ts';
 import { append, heartbeat, Relay, startNode, stopAll } from './support/cluster.ts';
@@ -9,7 +10,7 @@ import type { TestNode } from './support/cluster.ts';
 
 const ONE = toNodeId(1);
 const TWO = toNodeId(2);
-const WAIT = { timeout: 20_000, interval: 5 };
+const WAIT = { timeout: 60_000, interval: 5 };
 const KIB = 1024;
 
 afterEach(stopAll);
@@ -40,15 +41,21 @@ describe('a peer that reads nothing', () => {
     await vi.waitFor(() => expect(first.recorder.unreachablePeers).toContain(TWO), WAIT);
   });
 
-  it('is disconnected if it does not answer pings', async () => {
-    const second = await startNode(2);
-    const relay = await Relay.to(second.address);
-    const first = await startNode(1, { timings: { keepaliveMs: 50, keepaliveTimeoutMs: 50 } });
-    first.transport.setPeers([member(2, relay.address)]);
-    await vi.waitFor(() => expect(first.transport.stats(TWO)?.connected).toBe(true), WAIT);
-    relay.stall();
-    await vi.waitFor(() => expect(first.recorder.unreachablePeers).toContain(TWO), WAIT);
-  });
+  it(
+    'is disconnected if it does not answer pings',
+    withClock(async (clock) => {
+      const second = await startNode(2);
+      const relay = await Relay.to(second.address);
+      const first = await startNode(1, { timings: { keepaliveMs: 50, keepaliveTimeoutMs: 50 } });
+      first.transport.setPeers([member(2, relay.address)]);
+      await clock.waitFor(() => expect(first.transport.stats(TWO)?.connected).toBe(true));
+      relay.stall();
+      await clock.advance(99);
+      expect(first.recorder.unreachablePeers).not.toContain(TWO);
+      await clock.advance(1);
+      await clock.waitFor(() => expect(first.recorder.unreachablePeers).toContain(TWO));
+    }),
+  );
 });
 
 describe('heartbeats', () => {

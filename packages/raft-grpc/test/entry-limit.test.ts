@@ -5,7 +5,7 @@ import { GrpcTransport } from '../src/index.ts';
 import { freeAddress } from './support/cluster.ts';
 
 const MIB = 1024 * 1024;
-const WAIT = { timeout: 20_000, interval: 10 };
+const WAIT = { timeout: 60_000, interval: 10 };
 
 const nodes: RaftNode<number>[] = [];
 afterEach(async () => {

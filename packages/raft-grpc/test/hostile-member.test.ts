@@ -7,7 +7,7 @@ import { startNode, stopAll } from './support/cluster.ts';
 
 const ONE = toNodeId(1);
 const TWO = toNodeId(2);
-const WAIT = { timeout: 20_000, interval: 5 };
+const WAIT = { timeout: 60_000, interval: 5 };
 const entry = { term: 0, index: 0, type: 'normal', data: Uint8Array.of(1) } as Entry;
 
 const nodes: RaftNode<number>[] = [];

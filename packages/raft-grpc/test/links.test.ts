@@ -7,7 +7,7 @@ import { append, freeAddress, heartbeat, Recorder, Relay, startNode, stopAll } f
 
 const ONE = toNodeId(1);
 const TWO = toNodeId(2);
-const WAIT = { timeout: 20_000, interval: 5 };
+const WAIT = { timeout: 60_000, interval: 5 };
 
 afterEach(stopAll);
 

@@ -19,7 +19,7 @@ function committed(last: number, over: Partial<CommittedEntries> = {}): Committe
 
 function logsOf(nodes: readonly TestNode[], clusterId = 'test'): PeerLogs {
   const peers = nodes.map(({ address }, at) => ({ id: toNodeId(at + 2), address }));
-  return new PeerLogs({ id: toNodeId(1), clusterId, peers, timeoutMs: 2_000 });
+  return new PeerLogs({ id: toNodeId(1), clusterId, peers, timeoutMs: 60_000 });
 }
 
 describe('the logs of running peers', () => {

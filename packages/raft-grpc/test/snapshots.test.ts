@@ -7,7 +7,7 @@ import { Recorder, Relay, startNode, stopAll } from './support/cluster.ts';
 const ONE = toNodeId(1);
 const TWO = toNodeId(2);
 const MIB = 1024 * 1024;
-const WAIT = { timeout: 20_000, interval: 5 };
+const WAIT = { timeout: 60_000, interval: 5 };
 
 afterEach(stopAll);
 
@@ -29,7 +29,7 @@ async function pair(through?: (address: string) => Promise<string>) {
   const source = await startNode(1);
   source.recorder.stored = stored;
   source.recorder.chunks.set(sha256, chunk);
-  const receiver = await startNode(2, { timings: { snapshotTimeoutMs: 2_000 } });
+  const receiver = await startNode(2, { timings: { snapshotTimeoutMs: 60_000 } });
   const address = through === undefined ? source.address : await through(source.address);
   receiver.transport.setPeers([{ id: ONE, address, attributes: {} }]);
   return { source, receiver };

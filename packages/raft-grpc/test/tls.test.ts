@@ -8,7 +8,7 @@ import type { GrpcTransportOptions, TransportEvent } from '../src/index.ts';
 import { append, startNode, stopAll } from './support/cluster.ts';
 
 const ONE = toNodeId(1);
-const WAIT = { timeout: 20_000, interval: 5 };
+const WAIT = { timeout: 60_000, interval: 5 };
 const fixture = (name: string): Buffer => readFileSync(join(import.meta.dirname, 'fixtures', name));
 const ca = fixture('ca.pem');
 

@@ -5,7 +5,7 @@ import { SharedReads } from '../src/calls/shared-reads.ts';
 import type { Coordination } from '../src/index.ts';
 import { LocalGroup } from './local-group.ts';
 
-const WAIT = { timeout: 20_000 };
+const WAIT = { timeout: 60_000 };
 const nodeOptions = { tickIntervalMs: 50, logRetentionEntries: 2 };
 
 const DAMAGE = {

@@ -51,12 +51,15 @@ it('clients with the secret share locks and maps through any member, and others 
 
   for (const options of [{}, { secret: 'the secret of a stranger' }]) {
     const stranger = await group.connect(options);
-    const read = stranger.map('m').get('n', { signal: AbortSignal.timeout(400) });
-    await expect(read).rejects.toMatchObject({ cause: expect.stringContaining('has not reached a leader') });
+    const read = (): Promise<unknown> =>
+      stranger
+        .map('m')
+        .get('n', { signal: AbortSignal.timeout(400) })
+        .catch((error: unknown) => error);
+    expect(await read()).toMatchObject({ cause: expect.stringContaining('has not reached a leader') });
+    // The advice needs an answer from a member, which may arrive after the first read has ended.
     if (!('secret' in options))
-      await expect(read).rejects.toMatchObject({
-        cause: expect.stringContaining('this client needs it too'),
-      });
+      await expect.poll(read).toMatchObject({ cause: expect.stringContaining('this client needs it too') });
   }
 });
 

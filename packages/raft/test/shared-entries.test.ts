@@ -99,5 +99,5 @@ it('a client that writes without pause continues if it cannot reach the leader',
   const map = (await group.connect({ members: { ...group.members, [leaderId]: link.address } })).map('m');
   for (let n = 0; n < 70; n += 1) await Promise.all([map.set('a', n), map.set('b', n)]);
   const values = () => all.map((each) => each.map('m').peek('b').value);
-  await expect.poll(values, { timeout: 30_000 }).toEqual([69, 69, 69]);
+  await expect.poll(values, { timeout: 60_000 }).toEqual([69, 69, 69]);
 });

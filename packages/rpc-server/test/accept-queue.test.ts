@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
 import type { AddressInfo, Socket } from 'node:net';
-import { afterEach, describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it, vi } from 'vitest';
 import { AcceptQueue } from '../src/connections/accept-queue.ts';
 import { FairQueue } from '../src/fair-queue.ts';
 import { busy } from './support/busy.ts';
@@ -79,9 +79,16 @@ describe('a new connection', () => {
   });
 
   it('waits for its turn longer than it may be silent', async () => {
-    const { taken, accepted, knock } = await start({ patienceMs: 1_000, workMs: 60 });
+    const add = vi.spyOn(AcceptQueue.prototype, 'add');
+    const run = vi.spyOn(FairQueue.prototype, 'run').mockImplementation(() => undefined);
+    cleanups.push(() => void vi.restoreAllMocks());
+    const { taken, accepted, knock } = await start();
     const sockets = await Promise.all(Array.from({ length: 25 }, async () => (await knock()).write('hello')));
-    await expect.poll(() => taken.length, { timeout: 30_000 }).toBe(sockets.length);
+    await expect.poll(() => run.mock.calls.length).toBe(sockets.length);
+    // No clock can advance the native timers, so check that they are off while the sockets wait.
+    expect(add.mock.calls.map(([socket]) => socket.timeout)).toEqual(sockets.map(() => 0));
+    for (const [, work] of run.mock.calls) await work();
+    expect(taken).toHaveLength(sockets.length);
     expect(accepted()).toBe(sockets.length);
   });
 

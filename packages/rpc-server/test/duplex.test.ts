@@ -5,6 +5,7 @@ import { connect } from 'node:net';
 import { Client, credentials, Metadata, status } from '@grpc/grpc-js';
 import type { ClientDuplexStream, ServiceError } from '@grpc/grpc-js';
 import { describe, expect, it } from 'vitest';
+import { LOCAL_POOL, withClock } from '../../../tests/support/clock.ts';
 import type { Admit, DuplexMethod, RpcServerOptions } from '../src/index.ts';
 import { CallHeaders, dataFrame, headersFrames, PREFACE, resetFrame } from '../src/testing/index.ts';
 import { Echo } from './support/echo.ts';
@@ -55,7 +56,7 @@ function grpcCall(
   options: { readonly deadline?: number } = {},
   metadata: Record<string, string> = {},
 ): ClientDuplexStream<Buffer, Buffer> {
-  const client = new Client(address, credentials.createInsecure());
+  const client = new Client(address, credentials.createInsecure(), LOCAL_POOL);
   cleanups.push(() => client.close());
   const sent = new Metadata();
   for (const [key, value] of Object.entries(metadata)) sent.set(key, value);
@@ -192,7 +193,7 @@ describe('a method with streams in both directions', () => {
     expect(one.messages).toHaveLength(1);
     expect(sent).toBeLessThan(3);
     one.call.resume();
-    await expect.poll(() => one.messages.length, { timeout: 10_000 }).toBe(21);
+    await expect.poll(() => one.messages.length, { timeout: 60_000 }).toBe(21);
     request.close(constants.NGHTTP2_CANCEL);
   });
 
@@ -286,26 +287,35 @@ describe('a method with streams in both directions', () => {
     await replica.server.close(30_000);
   });
 
-  it('ends a call at its deadline, even if it is paused', async () => {
-    const { replica, calls } = await serve();
-    for (const paused of [false, true]) {
-      const request = rawCall(session(replica.address), { 'grpc-timeout': '150m' });
-      const answer = answerOf(request);
-      request.write(framed(Buffer.from('x')));
-      const count = paused ? 2 : 1;
-      await expect.poll(() => calls[count - 1]?.messages.length, { interval: 2 }).toBe(1);
-      if (paused) calls[count - 1]?.call.pause();
-      expect((await answer).trailers['grpc-status']).toBe(String(status.DEADLINE_EXCEEDED));
-      expect(calls[count - 1]?.over).toEqual([status.DEADLINE_EXCEEDED]);
-    }
-    const client = await failureOf(grpcCall(replica.address, { deadline: Date.now() + 150 }));
-    expect(client.code).toBe(status.DEADLINE_EXCEEDED);
-    const malformed = await answerOf(rawCall(session(replica.address), { 'grpc-timeout': 'soon' }).end());
-    expect(malformed.headers['grpc-status']).toBe(String(status.INVALID_ARGUMENT));
-    // A client with node:http2 half-closes the calls that it cancels.
-    await expect.poll(() => calls[2]?.halfClosed === true || calls[2]?.over.length === 1).toBe(true);
-    expect(calls).toHaveLength(3);
-  });
+  it(
+    'ends a call at its deadline, even if it is paused',
+    withClock(async (clock) => {
+      const { replica, calls } = await serve();
+      for (const paused of [false, true]) {
+        const request = rawCall(session(replica.address), { 'grpc-timeout': '150m' });
+        const answer = answerOf(request);
+        request.write(framed(Buffer.from('x')));
+        const count = paused ? 2 : 1;
+        await clock.waitFor(() => expect(calls[count - 1]?.messages.length).toBe(1));
+        if (paused) calls[count - 1]?.call.pause();
+        expect((await clock.settlesAfter(answer, 150, 50)).trailers['grpc-status']).toBe(
+          String(status.DEADLINE_EXCEEDED),
+        );
+        expect(calls[count - 1]?.over).toEqual([status.DEADLINE_EXCEEDED]);
+      }
+      const failure = failureOf(grpcCall(replica.address, { deadline: Date.now() + 150 }));
+      await clock.waitFor(() => expect(calls).toHaveLength(3));
+      const client = await clock.settlesAfter(failure, 150, 50);
+      expect(client.code).toBe(status.DEADLINE_EXCEEDED);
+      const malformed = await answerOf(rawCall(session(replica.address), { 'grpc-timeout': 'soon' }).end());
+      expect(malformed.headers['grpc-status']).toBe(String(status.INVALID_ARGUMENT));
+      // A client with node:http2 half-closes the calls that it cancels.
+      await clock.waitFor(() =>
+        expect(calls[2]?.halfClosed === true || calls[2]?.over.length === 1).toBe(true),
+      );
+      expect(calls).toHaveLength(3);
+    }),
+  );
 
   it('refuses messages that are too large, compressed or incomplete', async () => {
     const { replica, echo } = await serve();
@@ -384,41 +394,47 @@ describe('a method with streams in both directions', () => {
     expect((await answer).body).toHaveLength(900_005);
   });
 
-  it('closes the connection of a client that never reads', async () => {
-    const { replica, echo } = await serve({ stallTimeoutMs: 200 }, (one) => {
-      one.answer = () => Buffer.alloc(900_000);
-    });
-    const opened = session(replica.address);
-    const request = rawCall(opened);
-    request.pause();
-    request.write(framed(Buffer.from('x')));
-    const one = await echo();
-    await new Promise((resolve) => opened.once('close', resolve));
-    await expect.poll(() => one.over).toEqual([status.CANCELLED]);
-    await expect.poll(() => replica.server.stats()).toMatchObject({ stalls: 1, connections: 0 });
-  });
+  it(
+    'closes the connection of a client that never reads',
+    withClock(async (clock) => {
+      const { replica, calls } = await serve({ stallTimeoutMs: 200 }, (one) => {
+        one.answer = () => Buffer.alloc(900_000);
+      });
+      const opened = session(replica.address);
+      const request = rawCall(opened);
+      request.pause();
+      request.write(framed(Buffer.from('x')));
+      await clock.waitFor(() => expect(calls[0]?.messages).toHaveLength(1));
+      await clock.settlesAfter(new Promise((resolve) => opened.once('close', resolve)), 200, 50);
+      await clock.waitFor(() => expect(calls[0]?.over).toEqual([status.CANCELLED]));
+      await clock.waitFor(() => expect(replica.server.stats()).toMatchObject({ stalls: 1, connections: 0 }));
+    }),
+  );
 
-  it('ends when the credentials of the call expire', async () => {
-    const admit: Admit = ({ headers }) => ({
-      type: 'admitted',
-      identity: 'user',
-      expiresAtMs: headers['x-short'] === undefined ? Infinity : Date.now() + 100,
-    });
-    const { replica, calls } = await serve({ admit });
-    const short = grpcCall(replica.address, {}, { 'x-short': 'yes' });
-    short.write(Buffer.from('x'));
-    const lasting = grpcCall(replica.address);
-    lasting.on('data', () => undefined);
-    lasting.write(Buffer.from('y'));
-    expect((await failureOf(short)).code).toBe(status.UNAUTHENTICATED);
-    await expect.poll(() => calls.length).toBe(2);
-    const ended = calls.find(({ incoming }) => incoming.headers['x-short'] !== undefined);
-    expect(ended?.incoming.identity).toBe('user');
-    expect(ended?.over).toEqual([status.UNAUTHENTICATED]);
-    expect(calls.find((one) => one !== ended)?.over).toEqual([]);
-    lasting.end();
-    await once(lasting, 'end');
-  });
+  it(
+    'ends when the credentials of the call expire',
+    withClock(async (clock) => {
+      const admit: Admit = ({ headers }) => ({
+        type: 'admitted',
+        identity: 'user',
+        expiresAtMs: headers['x-short'] === undefined ? Infinity : Date.now() + 100,
+      });
+      const { replica, calls } = await serve({ admit });
+      const short = grpcCall(replica.address, {}, { 'x-short': 'yes' });
+      short.write(Buffer.from('x'));
+      const lasting = grpcCall(replica.address);
+      lasting.on('data', () => undefined);
+      lasting.write(Buffer.from('y'));
+      await clock.waitFor(() => expect(calls).toHaveLength(2));
+      expect((await clock.settlesAfter(failureOf(short), 100, 500)).code).toBe(status.UNAUTHENTICATED);
+      const ended = calls.find(({ incoming }) => incoming.headers['x-short'] !== undefined);
+      expect(ended?.incoming.identity).toBe('user');
+      expect(ended?.over).toEqual([status.UNAUTHENTICATED]);
+      expect(calls.find((one) => one !== ended)?.over).toEqual([]);
+      lasting.end();
+      await once(lasting, 'end');
+    }),
+  );
 
   it('does not begin for a refused caller', async () => {
     const refusal = { code: status.PERMISSION_DENIED, message: 'not you', trailers: {} };

@@ -6,6 +6,7 @@ import type { ClientHttp2Session, ClientHttp2Stream } from 'node:http2';
 import { connect } from 'node:net';
 import type { Socket } from 'node:net';
 import { describe, expect, it } from 'vitest';
+import { withClock } from '../../../tests/support/clock.ts';
 import { AddressRateLimiter } from '../src/connections/address-rate-limiter.ts';
 import type { AddressLimits } from '../src/index.ts';
 import { CallHeaders, headersFrames, PREFACE, resetFrame } from '../src/testing/index.ts';
@@ -192,23 +193,26 @@ describe('a connection', () => {
     },
   );
 
-  it('does not flood if the server resets the streams', async () => {
-    const target = await start({ perAddress: ADDRESS, maxStreamsPerConnection: 5 });
-    const { address, server } = target;
-    target.answer = randomBytes(900_000);
-    const slow = session(address, { settings: { initialWindowSize: 0 } });
-    await once(slow, 'remoteSettings');
-    const boot = (): Promise<number> =>
-      new Promise((resolve) => {
-        const request = slow.request({ ...CALL, 'grpc-timeout': '10m' }).on('error', () => undefined);
-        request.once('close', () => resolve(request.rstCode)).end(REQUEST);
-      });
-    for (let round = 0; round < 5; round += 1) {
-      const codes = await Promise.all(Array.from({ length: 5 }, boot));
-      expect(codes).toEqual(Array.from({ length: 5 }, () => constants.NGHTTP2_CANCEL));
-    }
-    expect(server.stats().floods).toBe(0);
-  });
+  it(
+    'does not flood if the server resets the streams',
+    withClock(async (clock) => {
+      const target = await start({ perAddress: ADDRESS, maxStreamsPerConnection: 5 });
+      const { address, server } = target;
+      target.answer = randomBytes(900_000);
+      const slow = session(address, { settings: { initialWindowSize: 0 } });
+      await once(slow, 'remoteSettings');
+      const boot = (): Promise<number> =>
+        new Promise((resolve) => {
+          const request = slow.request({ ...CALL, 'grpc-timeout': '10m' }).on('error', () => undefined);
+          request.once('close', () => resolve(request.rstCode)).end(REQUEST);
+        });
+      for (let round = 0; round < 5; round += 1) {
+        const codes = await clock.run(Promise.all(Array.from({ length: 5 }, boot)));
+        expect(codes).toEqual(Array.from({ length: 5 }, () => constants.NGHTTP2_CANCEL));
+      }
+      expect(server.stats().floods).toBe(0);
+    }),
+  );
 
   it.each([
     ['CANCEL', constants.NGHTTP2_CANCEL],
@@ -309,38 +313,42 @@ describe('a connection', () => {
     await expect.poll(() => target.open).toBe(0);
   });
 
-  it('is closed if its client does not read, but not if it reads slowly or waits', async () => {
-    const target = await start({ stallTimeoutMs: 400 });
-    const { address, server } = target;
-    target.answer = randomBytes(900_000);
-    const subscriber = session(address);
-    const updates = subscriber.request({ ...CALL, ':path': FOLLOW_PATH });
-    updates.end(REQUEST);
-    const slow = session(address, { settings: { initialWindowSize: 1_024 * 1_024 } });
-    await once(slow, 'localSettings');
-    const slowBoot = slow.request(CALL).on('error', () => undefined);
-    slowBoot.end(REQUEST);
-    let received = 0;
-    // Reads 40 KiB in a quarter of the timeout.
-    const sips = setInterval(() => {
-      const piece: unknown = slowBoot.read(40 * 1_024);
-      if (Buffer.isBuffer(piece)) received += piece.length;
-    }, 100);
-    cleanups.push(() => clearInterval(sips));
-    const reader = session(address, { settings: { initialWindowSize: 0 } });
-    await once(reader, 'localSettings');
-    const closed = new Promise((resolve) => reader.once('close', resolve));
-    reader
-      .request(CALL)
-      .on('error', () => undefined)
-      .end(REQUEST);
-    await closed;
-    await expect.poll(() => server.stats().stalls).toBe(1);
-    await expect.poll(() => received).toBeGreaterThan(500_000);
-    await expect.poll(() => server.stats()).toMatchObject({ stalls: 1, connections: 2 });
-    expect(subscriber.destroyed).toBe(false);
-    expect(target.open).toBeLessThanOrEqual(1);
-  });
+  it(
+    'is closed if its client does not read, but not if it reads slowly or waits',
+    withClock(async (clock) => {
+      const target = await start({ stallTimeoutMs: 400 });
+      const { address, server } = target;
+      target.answer = randomBytes(900_000);
+      const subscriber = session(address);
+      const updates = subscriber.request({ ...CALL, ':path': FOLLOW_PATH });
+      updates.end(REQUEST);
+      const slow = session(address, { settings: { initialWindowSize: 1_024 * 1_024 } });
+      await once(slow, 'localSettings');
+      const slowBoot = slow.request(CALL).on('error', () => undefined);
+      slowBoot.end(REQUEST);
+      let received = 0;
+      // Reads 40 KiB in a quarter of the timeout.
+      const sips = setInterval(() => {
+        const piece: unknown = slowBoot.read(40 * 1_024);
+        if (Buffer.isBuffer(piece)) received += piece.length;
+      }, 100);
+      cleanups.push(() => clearInterval(sips));
+      const reader = session(address, { settings: { initialWindowSize: 0 } });
+      await once(reader, 'localSettings');
+      const closed = new Promise((resolve) => reader.once('close', resolve));
+      reader
+        .request(CALL)
+        .on('error', () => undefined)
+        .end(REQUEST);
+      await clock.run(closed);
+      expect(clock.elapsedMs).toBeGreaterThanOrEqual(400);
+      await clock.waitFor(() => expect(server.stats().stalls).toBe(1));
+      await clock.advanceUntil(() => expect(received).toBeGreaterThan(500_000));
+      await clock.waitFor(() => expect(server.stats()).toMatchObject({ stalls: 1, connections: 2 }));
+      expect(subscriber.destroyed).toBe(false);
+      expect(target.open).toBeLessThanOrEqual(1);
+    }),
+  );
 
   it('has limited memory for incomplete requests and unread responses', async () => {
     const mebibyte = 1024 * 1024;
@@ -409,17 +417,23 @@ describe('a connection', () => {
     await expect.poll(() => server.stats().connections).toBe(0);
   });
 
-  it('is dropped if it is idle and the client keeps it open', async () => {
-    const { address, server } = await start({
-      idleTimeoutMs: 50,
-      keepAliveTimeoutMs: 100,
-      perAddress: { ...ADDRESS, maxConnections: 1 },
-    });
-    clinging(address);
-    await expect.poll(() => server.stats().connections).toBe(1);
-    await expect.poll(() => server.stats().connections).toBe(0);
-    expect(await knock(address)).toBe(true);
-  });
+  it(
+    'is dropped if it is idle and the client keeps it open',
+    withClock(async (clock) => {
+      const { address, server } = await start({
+        idleTimeoutMs: 50,
+        keepAliveTimeoutMs: 100,
+        perAddress: { ...ADDRESS, maxConnections: 1 },
+      });
+      clinging(address);
+      await clock.waitFor(() => expect(server.stats().connections).toBe(1));
+      await clock.advance(149);
+      expect(server.stats().connections).toBe(1);
+      await clock.advance(26);
+      await clock.waitFor(() => expect(server.stats().connections).toBe(0));
+      expect(await knock(address)).toBe(true);
+    }),
+  );
 
   it('does not delay the stop of the server by flooding', async () => {
     const { address, server } = await start();

@@ -91,8 +91,10 @@ it('the next request may arrive before the server has seen the end of its respon
 it('a request ends when its client leaves, stops reading, or is closed by the server', async () => {
   const large = Buffer.alloc(32 * 1024 * 1024);
   let open = 0;
+  let lastPath = '';
   const handle = (request: GetRequest): void => {
     open += 1;
+    lastPath = request.path;
     request.onceClosed(() => (open -= 1));
     if (request.path === '/files/large') request.respond(200, {}, [large]);
   };
@@ -104,7 +106,9 @@ it('a request ends when its client leaves, stops reading, or is closed by the se
   };
   for (const [name, end] of Object.entries(ends)) {
     const socket = raw(`GET /files/${name} HTTP/1.1\r\nhost: x\r\n\r\n`).pause();
-    await expect.poll(() => open).toBe(1);
+    await expect.poll(() => lastPath).toBe(`/files/${name}`);
+    // The stall timeout is a native timer, so it may already have ended the large response.
+    if (name !== 'large') expect(open).toBe(1);
     end(socket);
     await expect.poll(() => open).toBe(0);
   }

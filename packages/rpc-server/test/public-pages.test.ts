@@ -1,5 +1,6 @@
 import { connect } from 'node:net';
 import { expect, it } from 'vitest';
+import { withClock } from '../../../tests/support/clock.ts';
 import type { PublicPages } from '../src/index.ts';
 import { start } from './support/server.ts';
 import { answerOf, session } from './support/wire-client.ts';
@@ -24,14 +25,19 @@ it('HTTP/1.1 serves nothing else, and reports the request', async () => {
   expect(refused).toEqual(['GET']);
 });
 
-it('a client with HTTP/1.1 loses its connection if its request never ends', async () => {
-  const { address } = await start({ publicPages });
-  const [host, port] = address.split(':');
-  const slow = connect(Number(port), host, () => slow.write('GET /page HTTP/1.1\r\nx: '));
-  const trickle = setInterval(() => slow.write('y'), 500);
-  let answer = '';
-  slow.on('error', () => undefined).on('data', (data) => (answer += String(data)));
-  await new Promise((resolve) => slow.once('close', resolve));
-  clearInterval(trickle);
-  expect(answer).not.toContain('for all');
-});
+it(
+  'a client with HTTP/1.1 loses its connection if its request never ends',
+  withClock(async (clock) => {
+    const { address } = await start({ publicPages });
+    const [host, port] = address.split(':');
+    const slow = connect(Number(port), host, () => slow.write('GET /page HTTP/1.1\r\nx: '));
+    const trickle = setInterval(() => slow.write('y'), 500);
+    let answer = '';
+    slow.on('error', () => undefined).on('data', (data) => (answer += String(data)));
+    await clock.run(new Promise((resolve) => slow.once('close', resolve)));
+    expect(clock.elapsedMs).toBeGreaterThanOrEqual(5_000);
+    expect(clock.elapsedMs).toBeLessThan(6_000);
+    clearInterval(trickle);
+    expect(answer).not.toContain('for all');
+  }),
+);

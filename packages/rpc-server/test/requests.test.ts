@@ -1,6 +1,7 @@
 import type { ClientHttp2Session } from 'node:http2';
 import { status } from '@grpc/grpc-js';
 import { describe, expect, it } from 'vitest';
+import { withClock } from '../../../tests/support/clock.ts';
 import { OK } from '../src/index.ts';
 import type { Admit, RpcServerOptions } from '../src/index.ts';
 import { CHAT_PATH, MAX_MESSAGE_BYTES, start, unary } from './support/server.ts';
@@ -67,22 +68,28 @@ describe.each([UNARY_PATH, STREAM_PATH, CHAT_PATH])('an unfinished request to %s
     expect(statusIn(await begin(one, path).finish())).toBe(status.OK);
   });
 
-  it('ends if it is not complete in time, even if data still arrives', async () => {
-    const replica = await serve({ messageTimeoutMs: 300 });
-    const opened = session(replica.address);
-    const request = opened.request({
-      ':method': 'POST',
-      ':path': path,
-      'content-type': 'application/grpc',
-    });
-    const answer = answerOf(request);
-    request.write(framed(Buffer.alloc(MESSAGE_BYTES)).subarray(0, 100));
-    const progress = setInterval(() => request.write(Buffer.alloc(1)), 50);
-    request.once('response', () => clearInterval(progress));
-    expect(statusIn(await answer)).toBe(status.DEADLINE_EXCEEDED);
-    // Other calls can still use the connection.
-    expect(statusIn(await begin(opened, path).finish())).toBe(status.OK);
-    opened.close();
-    await new Promise((resolve) => opened.once('close', resolve));
-  });
+  it(
+    'ends if it is not complete in time, even if data still arrives',
+    withClock(async (clock) => {
+      const replica = await serve({ messageTimeoutMs: 300 });
+      const opened = session(replica.address);
+      const request = opened.request({
+        ':method': 'POST',
+        ':path': path,
+        'content-type': 'application/grpc',
+      });
+      const answer = answerOf(request);
+      request.write(framed(Buffer.alloc(MESSAGE_BYTES)).subarray(0, 100));
+      const progress = setInterval(() => request.write(Buffer.alloc(1)), 50);
+      request.once('response', () => clearInterval(progress));
+      await new Promise((resolve) => opened.once('remoteSettings', resolve));
+      expect(statusIn(await clock.run(answer))).toBe(status.DEADLINE_EXCEEDED);
+      expect(clock.elapsedMs).toBeGreaterThanOrEqual(300);
+      expect(clock.elapsedMs).toBeLessThan(1_000);
+      // Other calls can still use the connection.
+      expect(statusIn(await begin(opened, path).finish())).toBe(status.OK);
+      opened.close();
+      await new Promise((resolve) => opened.once('close', resolve));
+    }),
+  );
 });

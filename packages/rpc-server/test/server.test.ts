@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { Client, credentials, status } from '@grpc/grpc-js';
 import type { Metadata, ServiceError } from '@grpc/grpc-js';
 import { describe, expect, it } from 'vitest';
+import { LOCAL_POOL, withClock } from '../../../tests/support/clock.ts';
 import { OK, RpcError, RpcServer } from '../src/index.ts';
 import type { RpcMethods } from '../src/index.ts';
 import { framed } from '../src/calls/frames.ts';
@@ -105,31 +106,34 @@ describe('a unary call', () => {
     });
   });
 
-  it('informs the method when the client disconnects or the deadline passes', async () => {
-    const cancelled: string[] = [];
-    const { address } = await start({
-      methods: {
-        '/test.Test/Wait': unary((message, waiting) => {
-          waiting.onCancel(() => cancelled.push(message.toString()));
-          return new Promise(() => undefined);
-        }),
-        '/test.Test/Answer': unary((message, answered) => {
-          answered.onCancel(() => cancelled.push('answered'));
-          return message;
-        }),
-      },
-    });
-    const opened = session(address);
-    await post(opened, REQUEST, { ':path': '/test.Test/Answer' });
-    const late = { ':path': '/test.Test/Wait', 'grpc-timeout': '50m' };
-    await post(opened, framed(Buffer.from('late')), late);
-    await expect.poll(() => cancelled).toEqual(['late']);
-    const gone = post(opened, framed(Buffer.from('gone')), { ':path': '/test.Test/Wait' });
-    await new Promise((resolve) => opened.ping(resolve));
-    opened.destroy();
-    await gone;
-    await expect.poll(() => cancelled).toEqual(['late', 'gone']);
-  });
+  it(
+    'informs the method when the client disconnects or the deadline passes',
+    withClock(async (clock) => {
+      const cancelled: string[] = [];
+      const { address } = await start({
+        methods: {
+          '/test.Test/Wait': unary((message, waiting) => {
+            waiting.onCancel(() => cancelled.push(message.toString()));
+            return new Promise(() => undefined);
+          }),
+          '/test.Test/Answer': unary((message, answered) => {
+            answered.onCancel(() => cancelled.push('answered'));
+            return message;
+          }),
+        },
+      });
+      const opened = session(address);
+      await post(opened, REQUEST, { ':path': '/test.Test/Answer' });
+      const late = { ':path': '/test.Test/Wait', 'grpc-timeout': '50m' };
+      await clock.settlesAfter(post(opened, framed(Buffer.from('late')), late), 50, 50);
+      await clock.waitFor(() => expect(cancelled).toEqual(['late']));
+      const gone = post(opened, framed(Buffer.from('gone')), { ':path': '/test.Test/Wait' });
+      await new Promise((resolve) => opened.ping(resolve));
+      opened.destroy();
+      await gone;
+      await clock.waitFor(() => expect(cancelled).toEqual(['late', 'gone']));
+    }),
+  );
 });
 
 it('a stream makes its method wait for a slow client, and reports when the client disconnects', async () => {
@@ -211,36 +215,47 @@ describe('the listener', () => {
     expect((await post(opened, REQUEST)).trailers['grpc-status']).toBe('0');
   });
 
-  it('drops a client that does not answer a ping', async () => {
-    const { address, server } = await start({ keepAliveIntervalMs: 50, keepAliveTimeoutMs: 100 });
-    const [host, port] = address.split(':');
-    const mute = connect(Number(port), host);
-    mute.on('error', () => undefined).on('data', () => undefined);
-    mute.write('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n');
-    mute.write(Buffer.from([0, 0, 0, 4, 0, 0, 0, 0, 0])); // empty SETTINGS
-    const alive = session(address);
-    await expect.poll(() => server.stats().connections).toBe(2);
-    await new Promise((resolve) => mute.once('close', resolve));
-    expect((await post(alive, REQUEST)).trailers['grpc-status']).toBe('0');
-    await expect.poll(() => server.stats().connections).toBe(1);
-    expect(alive.destroyed).toBe(false);
-  });
+  it(
+    'drops a client that does not answer a ping',
+    withClock(async (clock) => {
+      const { address, server } = await start({ keepAliveIntervalMs: 50, keepAliveTimeoutMs: 100 });
+      const [host, port] = address.split(':');
+      const mute = connect(Number(port), host);
+      mute.on('error', () => undefined).on('data', () => undefined);
+      mute.write('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n');
+      mute.write(Buffer.from([0, 0, 0, 4, 0, 0, 0, 0, 0])); // empty SETTINGS
+      const alive = session(address);
+      await clock.waitFor(() => expect(server.stats().connections).toBe(2));
+      await clock.run(new Promise((resolve) => mute.once('close', resolve)));
+      expect(clock.elapsedMs).toBeGreaterThanOrEqual(150);
+      expect(clock.elapsedMs).toBeLessThan(300);
+      expect((await post(alive, REQUEST)).trailers['grpc-status']).toBe('0');
+      await clock.waitFor(() => expect(server.stats().connections).toBe(1));
+      expect(alive.destroyed).toBe(false);
+    }),
+  );
 
-  it('can be a Unix socket, and drops its idle connections one by one', async () => {
-    const directory = await mkdtemp(join(tmpdir(), 'rpc-server-'));
-    cleanups.push(() => rm(directory, { recursive: true }));
-    const path = join(directory, 'socket');
-    const server = new RpcServer({ methods, idleTimeoutMs: 200, keepAliveTimeoutMs: 100 });
-    await server.listenLocal(path);
-    cleanups.push(() => server.close(0));
-    const clinging = connect({ path, allowHalfOpen: true }).on('error', () => undefined);
-    cleanups.push(() => clinging.destroy());
-    clinging.resume().write(PREFACE);
-    await expect.poll(() => server.stats().connections).toBe(1);
-    const client = grpcClient(`unix:${path}`);
-    void call(client, '/test.Test/Wait');
-    await expect.poll(() => server.stats().connections).toBe(2);
-    await expect.poll(() => server.stats().connections).toBe(1);
-    expect((await call(client, ECHO_PATH)).message?.toString()).toBe('x');
-  });
+  it(
+    'can be a Unix socket, and drops its idle connections one by one',
+    withClock(async (clock) => {
+      const directory = await mkdtemp(join(tmpdir(), 'rpc-server-'));
+      cleanups.push(() => rm(directory, { recursive: true }));
+      const path = join(directory, 'socket');
+      const server = new RpcServer({ methods, idleTimeoutMs: 200, keepAliveTimeoutMs: 100 });
+      await server.listenLocal(path);
+      cleanups.push(() => server.close(0));
+      const clinging = connect({ path, allowHalfOpen: true }).on('error', () => undefined);
+      cleanups.push(() => clinging.destroy());
+      clinging.resume().write(PREFACE);
+      await clock.waitFor(() => expect(server.stats().connections).toBe(1));
+      const client = grpcClient(`unix:${path}`, LOCAL_POOL);
+      void call(client, '/test.Test/Wait');
+      await clock.waitFor(() => expect(server.stats().connections).toBe(2));
+      await clock.advance(299);
+      expect(server.stats().connections).toBe(2);
+      await clock.advance(26);
+      await clock.waitFor(() => expect(server.stats().connections).toBe(1));
+      expect((await call(client, ECHO_PATH)).message?.toString()).toBe('x');
+    }),
+  );
 });

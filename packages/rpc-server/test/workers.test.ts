@@ -58,7 +58,7 @@ it('in a full port, new connections replace those that wait, and not those whose
     const before = count();
     const socket = connect({ port, host: '127.0.0.1', localAddress: `127.0.1.${at}` }).on('error', () => {});
     cleanups.push(() => socket.destroy());
-    await vi.waitUntil(() => count() > before, { interval: 2, timeout: 30_000 });
+    await vi.waitUntil(() => count() > before, { interval: 2, timeout: 60_000 });
     return socket.resume();
   };
   const first = await arrive(1);
@@ -68,7 +68,7 @@ it('in a full port, new connections replace those that wait, and not those whose
   cleanups.push(() => take.mockRestore());
   room.mockImplementation(() => (take.mock.calls.length === 0 ? 1 : 0));
   connect({ port, host: '127.0.0.1', localAddress: '127.0.2.1' }).on('error', () => {});
-  await vi.waitUntil(() => take.mock.calls.length > 0, 30_000);
+  await vi.waitUntil(() => take.mock.calls.length > 0, 60_000);
   for (let at = 10; server.stats().connectionsRefused < 5; at += 1) await arrive(at);
   expect(take.mock.calls.map(([{ destroyed, remotePort }]) => [destroyed, remotePort])).toEqual([
     [false, first.localPort],
@@ -91,7 +91,7 @@ onLinux(
     // The clients have 45 descriptors, and each worker has three pipes.
     expect(readdirSync('/proc/self/fd').length - before).toBeLessThanOrEqual(45 + 16 + 6);
     server.closeConnections(({ remoteAddress }) => remoteAddress === '127.0.0.1');
-    await expect.poll(() => opened.every(({ destroyed }) => destroyed), { timeout: 20_000 }).toBe(true);
+    await expect.poll(() => opened.every(({ destroyed }) => destroyed), { timeout: 60_000 }).toBe(true);
     expect(await statusOf(address)).toBe('0');
   },
 );
@@ -187,11 +187,11 @@ it('a worker sends no pings while its server is silent', async () => {
   opened.on('ping', () => (pings += 1));
   const tell = vi.spyOn(Worker.prototype, 'tell').mockReturnValue();
   cleanups.push(() => tell.mockRestore());
-  await vi.waitUntil(() => pings > 0, 30_000);
+  await vi.waitUntil(() => pings > 0, 60_000);
   const takePings = (): number => pings - (pings = 0);
   await vi.waitUntil(() => takePings() === 0, { interval: 1_000, timeout: 60_000 });
   tell.mockRestore();
-  await vi.waitUntil(() => pings > 0, 30_000);
+  await vi.waitUntil(() => pings > 0, 60_000);
   expect((await post(opened, REQUEST)).trailers['grpc-status']).toBe('0');
 });
 

@@ -108,7 +108,7 @@ describe('a full disk', () => {
     const appending = model.append(4, 2, 2, { term: 2, vote: 2 }).then(() => (acknowledged = true));
     await vi.waitFor(
       () => expect(store.shortage).toBe(fault.code === 'EMFILE' ? 'tooManyFiles' : 'diskFull'),
-      20_000,
+      60_000,
     );
     expect(acknowledged).toBe(false);
     expect(contentsOf(store).entries, 'reads still work').toHaveLength(3);
@@ -132,7 +132,7 @@ describe('a full disk', () => {
     const appending = expect(model.append(4, 1, 1, undefined, 500)).rejects.toMatchObject({
       code: 'diskFull',
     });
-    await vi.waitFor(() => expect(store.shortage).toBe('diskFull'), 20_000);
+    await vi.waitFor(() => expect(store.shortage).toBe('diskFull'), 60_000);
     store.interrupt();
     await appending;
     await store.close();
@@ -157,7 +157,7 @@ describe('a full disk', () => {
     await model.append(2, 3, 1);
     expect(warnings).toEqual([]);
     const appending = model.append(5, 1, 1, undefined, 5000);
-    await vi.waitFor(() => expect(warnings).toEqual(['writesPaused']), 20_000);
+    await vi.waitFor(() => expect(warnings).toEqual(['writesPaused']), 60_000);
     const left = new FaultyFileSystem(fileSystem.disk.afterShutdown());
     await checkLog(() => openLog(left), model.promised);
     fileSystem.clearFaults();

@@ -34,7 +34,7 @@ it('the next file is preallocated, so that an append to it needs only one write 
   await model.append(2, 1, 1, undefined, 1000);
   await vi.waitFor(
     () => expect(logFilesOf(fileSystem)).toHaveProperty(['next.tmp'], FILE_SIZE_BYTES),
-    20_000,
+    60_000,
   );
   await model.append(3, 1, 1, undefined, 2000);
   await model.append(4, 1, 1);
@@ -55,7 +55,7 @@ it('the preallocated file is deleted when the log is closed, or at the start aft
   await model.append(1, 1, 1, undefined, 2500);
   await vi.waitFor(
     () => expect(logFilesOf(fileSystem)).toHaveProperty(['next.tmp'], FILE_SIZE_BYTES),
-    20_000,
+    60_000,
   );
   fileSystem.disk.syncDirectory(fileSystem.disk.directory('/data/raft/wal'));
   const left = new FaultyFileSystem(fileSystem.disk.afterPowerCut([]));

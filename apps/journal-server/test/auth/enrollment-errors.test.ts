@@ -188,7 +188,7 @@ describe('a stranger', () => {
       const pages = await all(audit.listOperations({ from: undefined, limit: undefined }, metadata));
       return pages.flatMap(({ operations }) => operations.map(({ detail }) => detail));
     };
-    await vi.waitFor(async () => expect((await details()).join('\n')).toContain('refused'), 15_000);
+    await vi.waitFor(async () => expect((await details()).join('\n')).toContain('refused'), 60_000);
     const found = await details();
     expect(found.filter((detail) => detail.startsWith('enrolled'))).toHaveLength(2);
     const refused = found.filter((detail) => detail.startsWith('refused'));

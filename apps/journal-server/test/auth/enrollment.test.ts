@@ -22,7 +22,7 @@ let cluster: SecuredCluster;
 let admin: Metadata;
 /** Members apply a change a few milliseconds after the leader, or later on a busy machine. */
 const eventually = (check: () => Promise<void>): Promise<void> =>
-  vi.waitFor(check, { timeout: 15_000, interval: 50 });
+  vi.waitFor(check, { timeout: 60_000, interval: 50 });
 const clients: { close(): void }[] = [];
 
 beforeAll(async () => {

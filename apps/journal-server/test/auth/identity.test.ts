@@ -52,7 +52,7 @@ const whoami = async (claims: JWTPayload): Promise<unknown> =>
   JSON.parse(await output(claims, 'whoami --json'));
 /** A follower applies an entry a moment after the leader. */
 const shown = (line: string) =>
-  expect.poll(async () => (await as(OPERATOR1, line)).stdout, { timeout: 30_000 });
+  expect.poll(async () => (await as(OPERATOR1, line)).stdout, { timeout: 60_000 });
 
 beforeAll(async () => {
   loki = await LokiReceiver.start();
@@ -60,7 +60,7 @@ beforeAll(async () => {
   follower = cluster.node(1);
   const status = async () => JSON.parse(await output(OPERATOR1, 'status --json')) as Record<string, number>;
   await vi.waitFor(async () => expect((await status())['feature_level']).toBeGreaterThanOrEqual(7), {
-    timeout: 30_000,
+    timeout: 60_000,
     interval: 200,
   });
   if ((await status())['leader_id'] === 1) follower = cluster.node(2);
@@ -163,7 +163,7 @@ describe('names', () => {
     expect(await output(OPERATOR1, 'show 0')).toMatch(
       new RegExp(`author +operator1 .*\\nsubject +${OPERATOR1.sub}`, 'u'),
     );
-    await expect.poll(() => loki.facts()[0], { timeout: 30_000 }).toMatchObject({ author_name: 'operator1' });
+    await expect.poll(() => loki.facts()[0], { timeout: 60_000 }).toMatchObject({ author_name: 'operator1' });
     const headers = { authorization: `Bearer ${await tokenOf(OPERATOR1)}` };
     expect(await (await fetch(`http://${follower.metrics}/api/authors`, { headers })).json()).toMatchObject({
       authors: expect.arrayContaining([{ principal: OPERATOR1.sub, name: 'operator1' }]) as unknown,

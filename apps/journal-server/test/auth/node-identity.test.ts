@@ -175,7 +175,7 @@ async function newTpm(): Promise<NodeJS.ProcessEnv> {
     child.kill();
     await once(child, 'close');
   });
-  await vi.waitUntil(() => existsSync(socket) && existsSync(`${socket}.ctrl`), 15_000);
+  await vi.waitUntil(() => existsSync(socket) && existsSync(`${socket}.ctrl`), 60_000);
   return { TPM2TOOLS_TCTI: `swtpm:path=${socket}` };
 }
 

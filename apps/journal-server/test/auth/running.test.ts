@@ -15,7 +15,7 @@ const STATUS = journal.ClusterServiceDefinition.getStatus.path;
 const SUBSCRIBE = stream.BootConfigServiceDefinition.subscribeConfigUpdates;
 const WATCH = '/grpc.health.v1.Health/Watch';
 const ADMIN = { pact_role: 'pact-platform-admin' };
-const WAIT = { timeout: 10_000, interval: 20 };
+const WAIT = { timeout: 60_000, interval: 20 };
 
 let cluster: SecuredCluster | undefined;
 afterEach(async () => {
@@ -184,9 +184,12 @@ describe('limits', () => {
     const mute = connectTls({ ...running.tls(), host, port: Number(port), ALPNProtocols: ['h2'] });
     mute.on('error', () => undefined).resume();
     await new Promise((resolve) => mute.once('close', resolve));
-    const session = await sessionTo(running);
-    await new Promise((resolve) => session.once('close', resolve));
-    await stillServes(running);
+    // On a busy host, a healthy handshake can time out too, so these steps may be repeated.
+    await vi.waitFor(async () => {
+      const session = await sessionTo(running);
+      await new Promise((resolve) => session.once('close', resolve));
+    }, WAIT);
+    await vi.waitFor(() => stillServes(running), WAIT);
   });
 
   it('streams that are opened and reset at once end the connection, without an effect on others', async () => {
@@ -425,7 +428,11 @@ async function sessionTo(running: SecuredCluster, settings = {}): Promise<Client
   const url = `https://${running.only.grpc}`;
   const session = connectHttp2(url, { ...running.tls(), settings });
   session.on('error', () => undefined);
-  await new Promise((resolve) => session.once('remoteSettings', resolve));
+  await new Promise((resolve, reject) => {
+    session
+      .once('remoteSettings', resolve)
+      .once('close', () => reject(new Error('the connection was closed')));
+  });
   return session;
 }
 

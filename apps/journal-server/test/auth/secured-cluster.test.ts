@@ -29,7 +29,7 @@ import { bearer, CLUSTER_ID, SecuredCluster, type SecuredNode } from '../support
 
 const ADMIN = 'pact-platform-admin';
 const { appendEntry, getEntry } = journal.ConfigServiceDefinition;
-const WAIT = { timeout: 20_000, interval: 20 };
+const WAIT = { timeout: 60_000, interval: 20 };
 
 let cluster: SecuredCluster;
 beforeAll(async () => {

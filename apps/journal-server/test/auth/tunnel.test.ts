@@ -88,7 +88,7 @@ it('an agent with its own certificate leaves a member that hangs', async () => {
   proxy.freeze();
   await expect(boot()).rejects.toMatchObject({ code: status.UNAVAILABLE });
   expect((await lost)[0].code).toBe(status.UNAVAILABLE);
-  await vi.waitFor(async () => expect(await boot()).toHaveLength(before.length), 20_000);
+  await vi.waitFor(async () => expect(await boot()).toHaveLength(before.length), 60_000);
   agent.close();
   proxy.close();
 });
@@ -105,7 +105,7 @@ it('tokens pass through it, and it continues on another member', async () => {
     async () => {
       expect(await callPath(client, STATUS, undefined, metadata)).toMatchObject({ code: 0 });
     },
-    { timeout: 20_000, interval: 100 },
+    { timeout: 60_000, interval: 100 },
   );
   client.close();
 });

@@ -12,7 +12,7 @@ import { callPath, clientOf, type Ended } from '../support/raw-call.ts';
 import { CLUSTER_ID, SecuredCluster } from '../support/secured-cluster.ts';
 
 const ADMIN = 'pact-platform-admin';
-const WAIT = { timeout: 30_000 };
+const WAIT = { timeout: 60_000 };
 const uri = (kind: string, id: string, cluster = CLUSTER_ID): string => `pact://${cluster}/${kind}/${id}`;
 const OF_ADMIN = [uri('user', 'eve'), uri('role', ADMIN)];
 

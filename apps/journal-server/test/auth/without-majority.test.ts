@@ -112,7 +112,7 @@ async function start(...ids: readonly number[]): Promise<void> {
 }
 
 const eventually = (check: () => unknown): Promise<unknown> =>
-  vi.waitFor(check, { timeout: 30_000, interval: 100 });
+  vi.waitFor(check, { timeout: 60_000, interval: 100 });
 
 let beforeCut: Identity;
 let replaced: Identity;

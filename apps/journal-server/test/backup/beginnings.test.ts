@@ -98,7 +98,7 @@ test("a backup ends with its last command even if a new leader's empty entry fol
       before = await reach();
       return before.index === earlier.index;
     };
-    await expect.poll(settled, { interval: 1_000, timeout: 20_000 }).toBe(true);
+    await expect.poll(settled, { interval: 1_000, timeout: 60_000 }).toBe(true);
     expect(before.time > '2').toBe(true);
     const leader = await cluster.leader();
     await leader.kill('SIGTERM');

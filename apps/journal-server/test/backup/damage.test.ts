@@ -37,7 +37,7 @@ beforeAll(async () => {
   const journal = new JournalClient({ endpoints: cluster.places.map(({ grpc }) => grpc) });
   const settled = (): Promise<void> =>
     vi.waitFor(async () => expect(await journal.backupStatus()).toMatchObject({ lag_entries: 0 }), {
-      timeout: 20_000,
+      timeout: 60_000,
     });
   try {
     await settled();

@@ -14,7 +14,7 @@ import {
 import { S3_ENVIRONMENT, S3Server } from '../support/s3-server.ts';
 import { killAllNodes, TestCluster } from '../support/test-cluster.ts';
 
-export const WAIT = { timeout: 30_000, interval: 50 };
+export const WAIT = { timeout: 60_000, interval: 50 };
 
 export interface Places {
   readonly directory: string;

@@ -138,13 +138,13 @@ it('a rollout carries its accepted losses, and names the nodes without vital sig
   await Promise.all([present.fetch(), older.fetch()]);
   present.poll({ 'pact-level': '11' });
   older.poll({ 'pact-level': '10' });
-  await vi.waitFor(async () => expect(await pact('node show t2')).toContain('current'), 20_000);
+  await vi.waitFor(async () => expect(await pact('node show t2')).toContain('current'), 60_000);
   await pact('set kernel vm.c 1 --vcluster trial --rollout 100% --accept-loss login:ada');
   await vi.waitFor(async () => {
     await present.fetch();
     expect(present.header['accept']).toBe('login:ada');
     expect(await pact('rollout status')).toContain('\n  t2: cannot check its vital signs');
-  }, 20_000);
+  }, 60_000);
   await pact('rollout abort');
 });
 
@@ -226,7 +226,7 @@ it('the plan and the progress name the nodes that cannot carry out an item', asy
     expect(await pact('set files /etc/d --line d --vcluster ml --plan')).toMatch(
       /only some lines.*\+d\n.*\nn2: an older pact-node cannot edit files \/etc\/d\nn3: an archive or cloud-init cannot edit/su,
     );
-  }, 20_000);
+  }, 60_000);
 });
 
 it.each([

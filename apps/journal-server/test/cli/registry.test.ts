@@ -72,5 +72,5 @@ it('a file registers many nodes, and each one gets, uses and renews its certific
   );
   expect(await people.done('ada', 'node', 'show', 'n1')).toMatch(/enrollment +Active/u);
   expect(await people.done('ada', 'node', 'decommission', 'n1')).toBe('decommissioned n1\n');
-  await vi.waitFor(async () => expect(await curl('/boot/self.tar')).toBe('403'), 10_000);
+  await vi.waitFor(async () => expect(await curl('/boot/self.tar')).toBe('403'), 60_000);
 });

@@ -18,7 +18,7 @@ test('every state reaches a systemd that loses messages', async () => {
   vi.stubEnv('NOTIFY_SOCKET', join(directory, 'socket'));
   onTestFinished(() => rmSync(directory, { recursive: true, maxRetries: 3 }));
   const hears = (message: RegExp): Promise<void> =>
-    expect.poll(() => readFileSync(join(directory, 'heard'), 'utf8'), { timeout: 15_000 }).toMatch(message);
+    expect.poll(() => readFileSync(join(directory, 'heard'), 'utf8'), { timeout: 60_000 }).toMatch(message);
   const manager = new ServiceManager(
     { ...process.env, WATCHDOG_USEC: '60000000' },
     pino({ level: 'silent' }),

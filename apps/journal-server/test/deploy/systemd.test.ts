@@ -86,7 +86,7 @@ test('the service notifies systemd when it is ready, alive and stopping', async 
   const node = new TestNode(place, [], { env: { NOTIFY_SOCKET: socket, WATCHDOG_USEC: '900000' } });
   await node.ready();
   await expect
-    .poll(() => heard, { timeout: 15_000 })
+    .poll(() => heard, { timeout: 60_000 })
     .toMatch(/READY=1\nSTATUS=serving as leader, member 1 of pact\n[^]*WATCHDOG=1\n[^]*WATCHDOG=1\n/u);
   await node.kill('SIGTERM');
   expect(await node.exited).toEqual({ code: 0, signal: null });

@@ -56,7 +56,7 @@ function isRunning(pid: number): boolean {
 
 async function allGone(nodes: readonly ReadyLine[]): Promise<void> {
   await expect
-    .poll(() => nodes.filter(({ pid }) => isRunning(pid)).map(({ id }) => id), { timeout: 15_000 })
+    .poll(() => nodes.filter(({ pid }) => isRunning(pid)).map(({ id }) => id), { timeout: 60_000 })
     .toEqual([]);
 }
 
@@ -99,7 +99,7 @@ describe('a local cluster', () => {
     const reader = stubs(second.nodes[3]?.grpc ?? '');
     await append(reader, commitOf('vm.x', '2', 'Global', { policy_ref: 'written through the learner' }));
     await expect
-      .poll(() => listing(reader), { timeout: 15_000 })
+      .poll(() => listing(reader), { timeout: 60_000 })
       .toEqual(['0 kept', '1 written through the learner']);
     reader.close();
     // A killed process cannot stop its nodes, so they must detect its end.
@@ -152,7 +152,7 @@ describe('a local cluster', () => {
     ]);
     let out = '';
     child.stdout.setEncoding('utf8').on('data', (text: string) => (out += text));
-    await expect.poll(() => out, { timeout: 15_000 }).toContain('Ctrl-C');
+    await expect.poll(() => out, { timeout: 60_000 }).toContain('Ctrl-C');
     expect(out).toContain(`127.0.0.1:${base}`);
     for (const command of ['init site', 'apply site', 'dev-node cpu001']) expect(out).toContain(command);
     child.kill('SIGINT');

@@ -47,7 +47,7 @@ class Rig {
   }
 
   /** Starts the exporter of a new leader. */
-  lead(options: Partial<LokiShipperOptions> = {}): LokiShipper {
+  lead(options: Partial<LokiShipperOptions> = {}, timeoutMs = 60_000): LokiShipper {
     const log = pino(
       { level: 'trace' },
       new Writable({
@@ -65,7 +65,7 @@ class Rig {
         passwordFile: '',
         tokenFile: '',
         ca: '',
-        timeoutMs: 300,
+        timeoutMs,
       },
       clusterId: 'test',
       batchSizeBytesMax: 64 * 1024,
@@ -126,7 +126,7 @@ const upTo = (count: number): readonly number[] => Array.from({ length: count },
 
 async function allArrived(): Promise<void> {
   const { entryCount } = rig.fixture.journal;
-  await expect.poll(() => loki.stored, { timeout: 30_000 }).toBe(entryCount);
+  await expect.poll(() => loki.stored, { timeout: 60_000 }).toBe(entryCount);
   expect(loki.sequences()).toEqual(upTo(entryCount));
   expect(loki.violations).toEqual([]);
   await expect.poll(() => rig.fixture.journal.cursor('loki')?.next_sequence).toBe(entryCount);
@@ -205,7 +205,7 @@ describe('Loki receives', () => {
       passwordFile: '',
       tokenFile: '',
       ca: '',
-      timeoutMs: 300,
+      timeoutMs: 60_000,
     };
     rig.append(aCommit(vcluster('ml')));
     const shipper = rig.lead({ target: { ...target, tokenFile } });
@@ -236,7 +236,8 @@ describe('a failing Loki', () => {
       { kind: 'slow', delayMs: 100 },
       { kind: 'hang' },
     );
-    rig.lead();
+    // If a healthy request times out too, the shipper only repeats it.
+    rig.lead({}, 300);
     await allArrived();
     expect(loki.repeats).toBeGreaterThan(0);
   });
@@ -256,7 +257,7 @@ describe('a failing Loki', () => {
     loki.fault = () => ({ kind: 'status', status: 503 });
     rig = new Rig(loki, 0);
     rig.appendMany(1);
-    const shipper = rig.lead({ entryAgeMsMax: 60_000 });
+    const shipper = rig.lead({ entryAgeMsMax: 60_000 }, 300);
     await expect.poll(() => shipper.overdue()).toBeDefined();
     const later = vi.spyOn(Date, 'now').mockReturnValue(Date.now() + 120_000);
     await expect

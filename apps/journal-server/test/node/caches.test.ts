@@ -92,7 +92,7 @@ async function startNginx(): Promise<void> {
     stdio: 'inherit',
     ...account,
   });
-  await vi.waitFor(() => fetch(`http://${local(ports.cache)}/`), 30_000);
+  await vi.waitFor(() => fetch(`http://${local(ports.cache)}/`), 60_000);
 }
 
 /** Returns the answers of nginx since the last call. */

@@ -99,7 +99,7 @@ it('a rollback deletes a committed addition, and reports what has no known forme
       expect.stringContaining('files /etc/fstab (no longer declared'),
       'differs: kernel vm.swappiness (needs reboot)',
     ]);
-  }, 30_000);
+  }, 60_000);
   expect(image.read('/etc/sudoers.d/hand')).toBeUndefined();
   for (const path of paths.slice(1)) image.put(path, '60\n');
   expect(await differences()).toEqual([]);

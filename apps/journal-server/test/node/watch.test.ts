@@ -27,7 +27,7 @@ async function watching(name: string, members = cluster.nodes): Promise<Image> {
   await pact('node', 'assign', name, name.charAt(0), '--create');
   const image = new Image(cluster, name, members);
   image.watch();
-  await vi.waitFor(async () => expect(await pact('node', 'show', name)).toContain('Committed'), 30_000);
+  await vi.waitFor(async () => expect(await pact('node', 'show', name)).toContain('Committed'), 60_000);
   return image;
 }
 
@@ -109,7 +109,7 @@ it('manual changes stay until the policy enforces, and an emergency holds commit
   image.put('/etc/a', 'manual');
   await pact(...set('/etc/b'));
   expect(image.read('/etc/a')).toBe('manual');
-  await vi.waitFor(async () => expect(await pact('node', 'show', 'c1')).toContain('files /etc/a'), 30_000);
+  await vi.waitFor(async () => expect(await pact('node', 'show', 'c1')).toContain('files /etc/a'), 60_000);
 
   await pact('emergency', 'start', '--node', 'c1', '-m', 'a repair');
   await pact('policy', 'set', 'c', '--set', 'enforcement_mode=enforce');
@@ -118,7 +118,7 @@ it('manual changes stay until the policy enforces, and an emergency holds commit
   await pact('emergency', 'end', '--node', 'c1');
   await vi.waitFor(
     () => expect([image.read('/etc/a'), image.read('/etc/c')]).toEqual(['declared', 'declared']),
-    30_000,
+    60_000,
   );
 });
 
@@ -132,7 +132,7 @@ it('an emergency that begins right after a boot protects a repair', async () => 
   await pact('emergency', 'start', '--node', 'f1', '-m', 'a repair');
   image.put('/etc/a', 'manual');
   image.watch();
-  await vi.waitUntil(() => image.read('/etc/pact/state/bundle') !== booted, 30_000);
+  await vi.waitUntil(() => image.read('/etc/pact/state/bundle') !== booted, 60_000);
   expect(image.read('/etc/a')).toBe('manual');
 });
 

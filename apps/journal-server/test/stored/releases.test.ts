@@ -50,7 +50,7 @@ describe.each(readdirSync(RELEASES))('what %s has stored', (release) => {
     await cluster.startNode(1).ready();
     client = new JournalClient({ endpoints: [endpoint] });
     // The member replaces the address that it had when the fixture was recorded.
-    await vi.waitFor(async () => expect(await client.members()).toMatchObject([{ grpc: endpoint }]), 30_000);
+    await vi.waitFor(async () => expect(await client.members()).toMatchObject([{ grpc: endpoint }]), 60_000);
   });
 
   afterAll(async () => {

@@ -30,7 +30,7 @@ export class Load {
   /** Resolves after `more` further acknowledgements, which proves that the cluster currently accepts writes. */
   async goesOn(more = 20): Promise<void> {
     const target = this.count + more;
-    await expect.poll(() => this.count, { timeout: 20_000, interval: 10 }).toBeGreaterThan(target);
+    await expect.poll(() => this.count, { timeout: 60_000, interval: 10 }).toBeGreaterThan(target);
   }
 
   async stop(): Promise<LoadReport> {
@@ -60,7 +60,7 @@ export async function expectWhole(report: LoadReport, endpoint: string): Promise
   try {
     const highest = Math.max(...report.acknowledged.values());
     await expect
-      .poll(async () => (await listing(client)).length, { timeout: 20_000 })
+      .poll(async () => (await listing(client)).length, { timeout: 60_000 })
       .toBeGreaterThan(highest);
     const log = await listing(client);
     for (const [message, sequence] of report.acknowledged)

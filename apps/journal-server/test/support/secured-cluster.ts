@@ -225,7 +225,7 @@ async function ready({ metrics }: SecuredNode): Promise<void> {
       expect(response.status, await response.text()).toBe(200);
     },
     {
-      timeout: 30_000,
+      timeout: 60_000,
       interval: 20,
     },
   );

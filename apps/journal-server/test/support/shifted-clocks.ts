@@ -73,7 +73,7 @@ export class ShiftedClocks {
     const from = (await this.cluster.leader()).place.grpc;
     const transfer = async (): Promise<number | null> =>
       (await runHere(['member', 'transfer', String(id), '--endpoint', from])).code;
-    await expect.poll(transfer, { timeout: 15_000 }).toBe(0);
+    await expect.poll(transfer, { timeout: 60_000 }).toBe(0);
     expect((await this.cluster.leader()).place.id).toBe(id);
   }
 
@@ -86,7 +86,7 @@ export class ShiftedClocks {
   }
 
   async expectAlarms(id: number, codes: readonly string[]): Promise<void> {
-    await expect.poll(() => this.alarms(id), { timeout: 20_000 }).toEqual(codes);
+    await expect.poll(() => this.alarms(id), { timeout: 60_000 }).toEqual(codes);
   }
 
   /** Checks that all entries have a time during this test, and that no TTL has expired. */

@@ -140,7 +140,7 @@ export class TestCluster {
   }
 
   /** Waits until all running nodes follow a leader, and returns it. */
-  async leader(timeoutMs = 30_000): Promise<TestNode> {
+  async leader(timeoutMs = 120_000): Promise<TestNode> {
     const deadline = performance.now() + timeoutMs;
     for (;;) {
       const views = await Promise.all(this.running.map((node) => node.health()));

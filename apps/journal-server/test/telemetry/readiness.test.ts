@@ -1,5 +1,6 @@
 /** Tests `/ready`, which shows if a node should get traffic. */
 import { afterEach, describe, expect, test } from 'vitest';
+import { withClock } from '../../../../tests/support/clock.ts';
 import type { ClusterFacts } from '@pact-journal/journal/internal/member';
 import { readiness, type ReadinessSources } from '../../src/server/health/readiness.ts';
 import { TestCluster, type TestNode } from '../support/test-cluster.ts';
@@ -26,7 +27,7 @@ function readinessOf(sources: Partial<ReadinessSources>): () => Promise<readonly
     fatal: () => undefined,
     waiting: () => undefined,
     caughtUp: () => Promise.resolve(),
-    timeoutMs: 30,
+    timeoutMs: 60_000,
     ...sources,
   });
 }
@@ -36,10 +37,15 @@ describe('a node is', () => {
     expect(await readinessOf({})()).toEqual([]);
   });
 
-  test('not ready if this takes too long', async () => {
-    const ask = readinessOf({ caughtUp: () => new Promise(() => undefined) });
-    expect(await ask()).toEqual(['this member did not apply all committed entries within 30 ms']);
-  });
+  test(
+    'not ready if this takes too long',
+    withClock(async (clock) => {
+      const ask = readinessOf({ caughtUp: () => new Promise(() => undefined), timeoutMs: 30 });
+      expect(await clock.settlesAfter(ask(), 30)).toEqual([
+        'this member did not apply all committed entries within 30 ms',
+      ]);
+    }),
+  );
 
   test('not ready without a confirmation or a leader, while it stops, and after a fatal error', async () => {
     const refused = readinessOf({

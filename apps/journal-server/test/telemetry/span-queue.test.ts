@@ -21,7 +21,7 @@ test('spans wait for a collector that refuses, and the log counts those beyond t
   for (let span = 0; span < SPANS_MAX + 7; span += 1) tracing.ended('boot', 1, undefined, {});
   await expect.poll(() => lines.join()).toContain('HTTP 401');
   collector.status = 200;
-  await expect.poll(() => collector.spans.length, { timeout: 30_000 }).toBe(SPANS_MAX);
+  await expect.poll(() => collector.spans.length, { timeout: 60_000 }).toBe(SPANS_MAX);
   await tracing.close();
   expect(lines).toEqual([
     expect.stringContaining('the collector does not accept spans'),

@@ -1,6 +1,5 @@
 /** A small journal in memory with a real gRPC server, which fails as the tests request. */
 import { createServer, type Socket } from 'node:net';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { Metadata, Server, ServerCredentials, status } from '@grpc/grpc-js';
 import type {
   handleBidiStreamingCall,
@@ -60,7 +59,7 @@ export type AppendBehaviour =
   | 'refuse';
 
 /** The delay of each message of a slow server. */
-const SLOW_MS = 25;
+export const SLOW_MS = 25;
 
 const running: { stop(): void }[] = [];
 
@@ -217,7 +216,7 @@ export class TestServer {
     if (behaviour === 'dropAnswer') call.emit('error', { code: status.UNAVAILABLE, details: 'stopping' });
     else if (behaviour === 'slow') {
       this.#slowAnswers = this.#slowAnswers.then(async () => {
-        await sleep(SLOW_MS);
+        await new Promise((resolve) => setTimeout(resolve, SLOW_MS));
         call.write({ outcomes });
       });
     } else call.write({ outcomes });

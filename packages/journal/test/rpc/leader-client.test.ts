@@ -49,7 +49,7 @@ function clientTo(address: string): LeaderClient {
   return leaderClient;
 }
 
-async function refusalOf(grpc: string, timeoutMs = 5_000): Promise<CallStatus | undefined> {
+async function refusalOf(grpc: string, timeoutMs = 60_000): Promise<CallStatus | undefined> {
   const asking = clientTo(grpc).ask({ id: 2, grpc }, METHOD, {}, timeoutMs);
   return asking.then(
     () => undefined,

@@ -8,6 +8,7 @@ import {
 } from '@pact-journal/journal-state';
 import { toLogIndex, toTerm, type Entry } from '@pact-journal/raft-core';
 import { expect, test } from 'vitest';
+import { withClock } from '../../../../tests/support/clock.ts';
 import { Expirer } from '../../src/writes/expirer.ts';
 import { JournalMachine } from '../../src/machine/journal-machine.ts';
 import { JournalWriter } from '../../src/writes/writer.ts';
@@ -73,36 +74,43 @@ test('the leader rolls back a change once after its TTL, with an entry of system
   expect(machine.state.entryCount).toBe(3);
 });
 
-test('the leader ends an expired approval when the correct time is known', async () => {
-  const { machine, writer, advance, now } = journalWithClock();
-  const scope = { VCluster: 'two' };
-  const author = { principal: 'ada', principal_type: 'Human', role: 'pact-platform-admin' } as const;
-  const policy = { ...defaultPolicy('two'), two_person_approval: true };
-  await writer.append({ type: 'SetPolicy', vcluster_id: 'two', policy, author }, undefined);
-  const asked = await writer.append({ type: 'AppendEntry', entry: commitOf('vm.x', '1', scope) }, undefined);
-  expect(asked).toMatchObject({ sequence: 1, pendingApproval: true });
-  advance(APPROVAL_WINDOW_SECONDS + 1);
-  let checks = 0;
-  const expirer = new Expirer({
-    journal: () => machine.state,
-    writer,
-    log,
-    clock: {
-      timestamp: now,
-      // The correct time is known from the third check on.
-      get isDecided() {
-        return (checks += 1) > 2;
+test(
+  'the leader ends an expired approval when the correct time is known',
+  withClock(async (clock) => {
+    const { machine, writer, advance, now } = journalWithClock();
+    const scope = { VCluster: 'two' };
+    const author = { principal: 'ada', principal_type: 'Human', role: 'pact-platform-admin' } as const;
+    const policy = { ...defaultPolicy('two'), two_person_approval: true };
+    await writer.append({ type: 'SetPolicy', vcluster_id: 'two', policy, author }, undefined);
+    const asked = await writer.append(
+      { type: 'AppendEntry', entry: commitOf('vm.x', '1', scope) },
+      undefined,
+    );
+    expect(asked).toMatchObject({ sequence: 1, pendingApproval: true });
+    advance(APPROVAL_WINDOW_SECONDS + 1);
+    let checks = 0;
+    const expirer = new Expirer({
+      journal: () => machine.state,
+      writer,
+      log,
+      clock: {
+        timestamp: now,
+        // The correct time is known from the third check on.
+        get isDecided() {
+          return (checks += 1) > 2;
+        },
       },
-    },
-  });
-  expirer.start();
-  await expect.poll(() => checks).toBe(2);
-  expect(machine.state.entryCount).toBe(2);
-  await expect.poll(() => machine.state.approvals(now())).toEqual([]);
-  expirer.stop();
-  expect(machine.state.entry(2 as EntrySeq)).toMatchObject({
-    entry_type: 'PendingApproval',
-    decision: { outcome: 'expired', pending: 1, by: { principal: 'system:journal' } },
-  });
-  expect(machine.state.effectiveConfig(scope).kernel.size).toBe(0);
-});
+    });
+    expirer.start();
+    await clock.advanceUntil(() => expect(checks).toBe(2));
+    expect(machine.state.entryCount).toBe(2);
+    await clock.advance(1_000);
+    expect(machine.state.approvals(now())).toEqual([]);
+    expirer.stop();
+    expect(machine.state.entry(2 as EntrySeq)).toMatchObject({
+      entry_type: 'PendingApproval',
+      decision: { outcome: 'expired', pending: 1, by: { principal: 'system:journal' } },
+    });
+    expect(machine.state.effectiveConfig(scope).kernel.size).toBe(0);
+  }),
+);

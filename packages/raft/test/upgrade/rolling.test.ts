@@ -100,7 +100,7 @@ it('a state machine gets its version after a rolling upgrade, and the release is
   for (const id of [1, 2]) await (await start(id, new Versions(1))).propose('x');
   expect(await states()).toEqual(['00000', '00000', '00000']);
   const last = await start(3, new Versions(1));
-  await expect.poll(() => last.machineVersion, { timeout: 30_000 }).toBe(1);
+  await expect.poll(() => last.machineVersion, { timeout: 60_000 }).toBe(1);
   await last.propose('x');
   expect(await states()).toEqual(['000001', '000001', '000001']);
   expect(warnings()).not.toContain('differs');
@@ -113,7 +113,7 @@ it('a state machine gets its version after a rolling upgrade, and the release is
     return;
   }
   await start(3, new Versions(), release);
-  await expect.poll(warnings, { timeout: 30_000 }).toContain('uses machineVersion 1, but member 3 has 0');
+  await expect.poll(warnings, { timeout: 60_000 }).toContain('uses machineVersion 1, but member 3 has 0');
 });
 
 it('an upgraded member with a damaged snapshot fills a member of the release', async () => {

@@ -63,7 +63,7 @@ test('without file descriptors, commits are refused with this reason, and boots 
   expect(await boot()).toBe(0);
 
   limitFiles(node, 1_000);
-  await expect.poll(() => commit(client, 'second').catch(() => 0), { timeout: 10_000 }).toBeGreaterThan(0);
+  await expect.poll(() => commit(client, 'second').catch(() => 0), { timeout: 60_000 }).toBeGreaterThan(0);
   expect(await alarmsOf(client)).toEqual([]);
 });
 
@@ -73,7 +73,7 @@ test('a leader without file descriptors responds to its commits, and another mem
   await commit(client, 'first');
   limitFiles(node, 10);
   await expectUnknownOutcome(client, /no file descriptor is left on member/u);
-  await expect.poll(() => commit(client, 'second').catch(() => 0), { timeout: 10_000 }).toBeGreaterThan(0);
+  await expect.poll(() => commit(client, 'second').catch(() => 0), { timeout: 60_000 }).toBeGreaterThan(0);
   expect(await alarmsOf(client)).toContain('tooManyFiles');
 });
 

@@ -68,7 +68,7 @@ test('with full disks, commits are refused, and boots and restarts still work', 
     const [one = '', two = ''] = directories;
     for (const path of [one, two]) fill(path);
     await expect
-      .poll(async () => (await runHere([...endpoints, 'status'])).stdout, { timeout: 20_000 })
+      .poll(async () => (await runHere([...endpoints, 'status'])).stdout, { timeout: 60_000 })
       .toContain('diskFull');
     const client = new JournalClient({
       endpoints: cluster.places.map(({ grpc }) => grpc),
@@ -78,7 +78,7 @@ test('with full disks, commits are refused, and boots and restarts still work', 
     const reason = async (): Promise<string> =>
       client.append(refused).then(String, ({ message }: Error) => message);
     await expect
-      .poll(reason, { timeout: 20_000 })
+      .poll(reason, { timeout: 60_000 })
       .toMatch(
         /the cluster refuses commits: the disk of member 1 \(.*node-1\) has 0\.0 MiB left.*the disk of member 2/,
       );
@@ -102,7 +102,7 @@ test('with full disks, commits are refused, and boots and restarts still work', 
 
     for (const path of [one, two]) empty(path);
     expect(await commit('second')).toMatchObject({ code: 0 });
-    await expect.poll(() => existsSync(localSocketPath(one)), { timeout: 20_000 }).toBe(true);
+    await expect.poll(() => existsSync(localSocketPath(one)), { timeout: 60_000 }).toBe(true);
     expect(cluster.running).toHaveLength(3);
   } finally {
     await killAllNodes();

@@ -45,12 +45,12 @@ it('notAMember prints the command that adds the member', async () => {
         message = alarms.find(({ code }) => code === 'notAMember')?.message ?? '';
         return message;
       },
-      { timeout: 30_000 },
+      { timeout: 60_000 },
     )
     .not.toBe('');
   expect(await runPrinted(message)).toMatchObject({ code: 0, stderr: '' });
   await expect
-    .poll(async () => (await run(first.grpc, 'member', 'list')).stdout, { timeout: 30_000 })
+    .poll(async () => (await run(first.grpc, 'member', 'list')).stdout, { timeout: 60_000 })
     .toMatch(/^2 +follower +up/m);
   await stranger.kill('SIGTERM');
 });

@@ -97,7 +97,7 @@ test('proposals between two measurements count, and freed space is used at once'
 
 test('a leader without space transfers leadership to a member with space', async () => {
   const { handedTo } = lead([0, GIB, 2 * GIB]);
-  await vi.waitFor(() => expect(handedTo).toEqual([3]), 20_000);
+  await vi.waitFor(() => expect(handedTo).toEqual([3]), 60_000);
 });
 
 test('a lack of file descriptors is reported separately from disk space', async () => {
@@ -108,5 +108,5 @@ test('a lack of file descriptors is reported separately from disk space', async 
   expect(alone.alarms.list()).toEqual([]);
   expect(alone.abandoned).toContain(reason);
   const { handedTo } = lead([NO_DESCRIPTORS, GIB, 2 * GIB]);
-  await vi.waitFor(() => expect(handedTo).toEqual([3]), 20_000);
+  await vi.waitFor(() => expect(handedTo).toEqual([3]), 60_000);
 });

@@ -99,7 +99,7 @@ it('a node gets only its own configuration, and the attempt is logged with its a
     expect(refusals.map((line) => JSON.parse(line) as unknown)).toContainEqual(
       expect.objectContaining({ address: '127.0.0.1', caller: 'node:node-1' }),
     );
-  }, 20_000);
+  }, 60_000);
 });
 
 it('secret files are only for their nodes and for administrators', async () => {

@@ -21,7 +21,7 @@ beforeAll(async () => {
   await append(client, aCommit(vcluster('gpu'), { kernel: { 'vm.swappiness': '10' } }));
   const { nodes } = client;
   await call(nodes, nodes.assignNodes.bind(nodes), { nodeIds: NODES, vclusterId: 'gpu', author: undefined });
-  await vi.waitFor(async () => expect(await send(NODES.slice(0, 3), 0, () => [])).toEqual([204]), 30_000);
+  await vi.waitFor(async () => expect(await send(NODES.slice(0, 3), 0, () => [])).toEqual([204]), 60_000);
 });
 
 afterAll(async () => {

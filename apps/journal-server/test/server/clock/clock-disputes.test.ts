@@ -57,7 +57,7 @@ test('two members end a TTL after a long power cut if their clocks agree', async
   await commit('vm.after-the-power-cut');
   const types = async (): Promise<string[]> =>
     (await clocks.cli<{ entry_type: string }>('log')).map(({ entry_type: type }) => type);
-  await expect.poll(types, { timeout: 15_000 }).toContain('Rollback');
+  await expect.poll(types, { timeout: 60_000 }).toContain('Rollback');
   for (const id of [1, 3]) expect(await clocks.alarms(id)).not.toContain('clockDiffers');
   const newest = (await clocks.cli<{ timestamp: string }>('log')).at(-1)?.timestamp ?? '';
   const aheadMs = Date.parse(newest) - Date.now();

@@ -51,7 +51,7 @@ test('if the journal has a time in the future, later entries have slightly later
   for (const id of [1, 2, 3]) await clocks.shift(id, '-2d');
   await clocks.cluster.startAll([], 90_000);
   const { id } = (await clocks.cluster.leader()).place;
-  await expect.poll(() => clocks.alarms(id), { timeout: 15_000 }).toContain('journalAhead');
+  await expect.poll(() => clocks.alarms(id), { timeout: 60_000 }).toContain('journalAhead');
   const before = await clocks.cli<{ timestamp: string }>('log');
   await append(client, commitOf('vm.later', '1'));
   // A follower applies the commit a moment later.

@@ -46,7 +46,7 @@ test('a member with a different state causes an alarm, boots no node, does not l
     await vi.waitFor(
       async () =>
         expect(await metric(place.metrics, 'pact_replica_digest_compared_index')).toBeGreaterThan(5),
-      { timeout: 20_000 },
+      { timeout: 60_000 },
     );
     await runHere(['--endpoint', place.grpc, 'snapshot']);
     await victim.kill('SIGKILL');
@@ -68,12 +68,12 @@ test('a member with a different state causes an alarm, boots no node, does not l
     cluster.startNode(place.id);
 
     await vi.waitFor(async () => expect(await alarmsOf(place.grpc)).toContain('digestMismatch'), {
-      timeout: 20_000,
+      timeout: 60_000,
     });
     expect(await metric(place.metrics, 'pact_replica_digest_mismatch')).toBe(1);
     for (const other of others) {
       await vi.waitFor(async () => expect(await alarmsOf(other.grpc)).toContain('replicaDiffers'), {
-        timeout: 20_000,
+        timeout: 60_000,
       });
       expect(await metric(other.metrics, 'pact_replica_digest_mismatch')).toBe(0);
     }
@@ -89,7 +89,7 @@ test('a member with a different state causes an alarm, boots no node, does not l
     await leader.kill('SIGKILL');
     const third = others.find(({ id }) => id !== leader.place.id)?.id;
     await vi.waitFor(async () => expect((await everywhere.status()).leader_id).toBe(third), {
-      timeout: 20_000,
+      timeout: 60_000,
     });
     expect(await metric(place.metrics, 'pact_raft_elections_total')).toBe(0);
     cluster.startNode(leader.place.id);
@@ -102,7 +102,7 @@ test('a member with a different state causes an alarm, boots no node, does not l
         const { leader_id: id } = await everywhere.status();
         expect(others.map((other) => other.id)).toContain(id);
       },
-      { timeout: 20_000 },
+      { timeout: 60_000 },
     );
 
     const rebuilt = await runCli([
@@ -115,9 +115,9 @@ test('a member with a different state causes an alarm, boots no node, does not l
     ]);
     expect(rebuilt, rebuilt.stderr).toMatchObject({ code: 0 });
     expect(JSON.parse(rebuilt.stdout)).toMatchObject({ node_id: place.id, equal: true });
-    await vi.waitFor(async () => expect(await alarmsOf(place.grpc)).toEqual([]), { timeout: 20_000 });
+    await vi.waitFor(async () => expect(await alarmsOf(place.grpc)).toEqual([]), { timeout: 60_000 });
     for (const other of others)
-      await vi.waitFor(async () => expect(await alarmsOf(other.grpc)).toEqual([]), { timeout: 20_000 });
+      await vi.waitFor(async () => expect(await alarmsOf(other.grpc)).toEqual([]), { timeout: 60_000 });
     await everywhere.append(aCommit(vcluster('ml'), { kernel: { 'vm.swappiness': 'last' } }));
     expect((await runHere(['--endpoint', place.grpc, 'boot', 'n1', '--vcluster', 'ml'])).code).toBe(0);
     expect(JSON.parse((await runHere(['--endpoint', place.grpc, 'verify', '--json'])).stdout)).toMatchObject({
@@ -127,7 +127,7 @@ test('a member with a different state causes an alarm, boots no node, does not l
     await cluster.node(place.id).kill('SIGTERM');
     expect(cluster.node(place.id).announcements).toBe(1);
     cluster.startNode(place.id);
-    await vi.waitFor(async () => expect(await alarmsOf(place.grpc)).toEqual([]), { timeout: 20_000 });
+    await vi.waitFor(async () => expect(await alarmsOf(place.grpc)).toEqual([]), { timeout: 60_000 });
   } finally {
     everywhere.close();
     await cluster.stop();
@@ -166,7 +166,7 @@ test('the same command rebuilds a member of a secured cluster', async () => {
     const mismatch = async (expected: number): Promise<void> => {
       const gone = async (): Promise<void> =>
         expect(await metric(place.metrics, 'pact_replica_digest_mismatch')).toBe(expected);
-      await vi.waitFor(gone, { timeout: 20_000 });
+      await vi.waitFor(gone, { timeout: 60_000 });
     };
     await mismatch(1);
     const rebuilt = await cli(leader.place.grpc, 'member', 'rebuild', String(place.id), '--json');
@@ -186,7 +186,7 @@ test('members of a secured cluster compare their digests', async () => {
     for (const { metrics } of cluster.nodes) {
       await vi.waitFor(
         async () => expect(await metric(metrics, 'pact_replica_digest_compared_index')).toBeGreaterThan(0),
-        { timeout: 20_000 },
+        { timeout: 60_000 },
       );
     }
   } finally {

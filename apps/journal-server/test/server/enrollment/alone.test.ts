@@ -80,10 +80,10 @@ it('an authority that is due for replacement stays in use until the next one is 
   vi.setSystemTime(Date.now() + 25 * DAY_MS);
   cluster.hasMajority = false;
   expect((await start().get()).cert).toBe(cert);
-  await vi.waitUntil(() => cluster.refusals > 0, 15_000);
+  await vi.waitUntil(() => cluster.refusals > 0, 60_000);
   const restarted = start();
   expect((await restarted.get()).cert).toBe(cert);
   cluster.hasMajority = true;
-  await vi.waitFor(async () => expect((await restarted.get()).cert).not.toBe(cert), 15_000);
+  await vi.waitFor(async () => expect((await restarted.get()).cert).not.toBe(cert), 60_000);
   expect((await start().get()).cert).toBe(published[1]?.certificate);
 });

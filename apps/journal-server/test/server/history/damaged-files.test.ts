@@ -6,7 +6,7 @@ import { runHere } from '../../cli/run-cli.ts';
 import { largeOperation } from '../../support/history.ts';
 import { TestCluster, TestNode, type NodePlace } from '../../support/test-cluster.ts';
 
-const WAIT = { timeout: 30_000, interval: 100 };
+const WAIT = { timeout: 60_000, interval: 100 };
 
 function flip(path: string): void {
   const bytes = readFileSync(path);

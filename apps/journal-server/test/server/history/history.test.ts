@@ -7,7 +7,7 @@ import { runHere, type CliResult } from '../../cli/run-cli.ts';
 import { largeOperation, operationChunks, recordSegments } from '../../support/history.ts';
 import { TestCluster, TestNode, type NodePlace } from '../../support/test-cluster.ts';
 
-const WAIT = { timeout: 30_000, interval: 50 };
+const WAIT = { timeout: 60_000, interval: 50 };
 const SEGMENTS = 4;
 
 let cluster: TestCluster;

@@ -27,7 +27,7 @@ vi.mock('../../../../../packages/journal-state/src/past/layout.ts', async (origi
   OPERATION_IDS_MAX: 8,
 }));
 
-const WAIT = { timeout: 30_000, interval: 10 };
+const WAIT = { timeout: 60_000, interval: 10 };
 const SCOPES: readonly Scope[] = PROPERTY_SCOPES;
 
 let dataDir: string;

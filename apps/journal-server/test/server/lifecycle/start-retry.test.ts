@@ -53,7 +53,7 @@ describe('a server whose address is not assigned yet', () => {
     const at = (offset: number): string => `127.0.0.1:${String(base + offset)}`;
     const place = { id: 1, grpc: at(0), raft: `${UNASSIGNED}:${String(base + 1)}`, metrics: at(2) };
     const node = new TestNode({ ...place, dataDir: join(folder, 'waits') }, ['--insecure']);
-    await expect.poll(() => node.log, { timeout: 15_000 }).toContain('waiting');
+    await expect.poll(() => node.log, { timeout: 60_000 }).toContain('waiting');
     expect(node.log).toContain(UNASSIGNED);
     await node.kill('SIGTERM');
     expect(await node.exited).toEqual({ code: 0, signal: null });

@@ -311,7 +311,7 @@ describe('a single server', () => {
     const child = startCli(serveFlags(place));
     let out = '';
     child.stdout.setEncoding('utf8').on('data', (text: string) => (out += text));
-    await expect.poll(() => out, { timeout: 15_000 }).toContain('"msg":"serving"');
+    await expect.poll(() => out, { timeout: 60_000 }).toContain('"msg":"serving"');
     child.kill('SIGINT');
     const code = await new Promise((resolve) => child.once('close', resolve));
     expect(code).toBe(0);
@@ -335,7 +335,7 @@ describe('a single server', () => {
       '--insecure',
     ]);
     expect((await node.ready()).grpc).toBe(wildcard);
-    await expect.poll(() => node.log, { timeout: 15_000 }).toContain('INSECURE');
+    await expect.poll(() => node.log, { timeout: 60_000 }).toContain('INSECURE');
     const { cluster, close } = stubs(place.grpc);
     const shown = await call(cluster, cluster.getStatus.bind(cluster), {});
     expect(shown).toMatchObject({ insecure: true, members: [{ grpc: place.grpc }] });

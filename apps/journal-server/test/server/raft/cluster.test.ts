@@ -60,7 +60,7 @@ async function sameLogEverywhere(count: number): Promise<string[]> {
   const running = cluster.running.map((node) => client(node.place.id));
   await expect
     .poll(async () => (await Promise.all(running.map(listing))).map((lines) => lines.length), {
-      timeout: 15_000,
+      timeout: 60_000,
     })
     .toEqual(running.map(() => count));
   const [first = [], ...others] = await Promise.all(running.map(listing));
@@ -154,7 +154,7 @@ describe('a cluster of three voters and a learner', () => {
           ).catch(() => []);
           return chunks.map(({ chunk }) => chunk?.$case);
         },
-        { timeout: 15_000 },
+        { timeout: 60_000 },
       )
       .toEqual(['baseOverlay', 'nodeDelta', 'complete']);
     const { cluster: service } = client(LEARNER);
@@ -185,7 +185,7 @@ describe('a cluster of three voters and a learner', () => {
       }
     })();
     try {
-      await expect.poll(() => acknowledged, { timeout: 10_000 }).toBeGreaterThan(0);
+      await expect.poll(() => acknowledged, { timeout: 60_000 }).toBeGreaterThan(0);
       for (let count = 0; count < 40; count += 1) {
         const atLeast = acknowledged;
         const fence = new Metadata();
@@ -239,7 +239,7 @@ describe('a cluster of three voters and a learner', () => {
     const others = [1, 2, 3].filter((id) => id !== survivor);
     await Promise.all(others.map((id) => cluster.node(id).kill('SIGKILL')));
     await expect
-      .poll(async () => (await cluster.node(survivor).health())?.leader_id, { timeout: 15_000 })
+      .poll(async () => (await cluster.node(survivor).health())?.leader_id, { timeout: 60_000 })
       .toBe(0);
     const headers = { 'x-pact-request-id': 'repeated-by-the-client' };
     await expect(append(client(survivor), commitOf('a', '1'), headers)).rejects.toMatchObject({

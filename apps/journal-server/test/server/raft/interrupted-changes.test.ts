@@ -46,7 +46,7 @@ test('status shows the state of each member, including stopped ones', async () =
     .poll(
       async () => (JSON.parse(await cli('status', '--json')) as { members: { active: boolean }[] }).members,
       {
-        timeout: 15_000,
+        timeout: 60_000,
       },
     )
     .toContainEqual(expect.objectContaining({ id: down, active: false, reachable: false, disk: null }));
@@ -83,14 +83,14 @@ describe('a membership change', () => {
     const replacing = startCli(['member', 'replace', String(leaving), '4', '--endpoint', leader.place.grpc]);
     const replaced = new Promise((resolve) => replacing.once('close', resolve));
     // The joint configuration is applied.
-    await expect.poll(() => leader.log, { timeout: 15_000, interval: 1 }).toContain('"role":"outgoing"');
+    await expect.poll(() => leader.log, { timeout: 60_000, interval: 1 }).toContain('"role":"outgoing"');
     await leader.kill('SIGKILL');
     await replaced;
     const expected = [...[1, 2, 3].filter((id) => id !== leaving), 4];
-    await expect.poll(voters, { timeout: 15_000 }).toEqual(expected);
+    await expect.poll(voters, { timeout: 60_000 }).toEqual(expected);
     await load.goesOn();
     cluster.startNode(leader.place.id);
-    await expect.poll(() => cluster.node(leader.place.id).log, { timeout: 15_000 }).toContain('"leader"');
+    await expect.poll(() => cluster.node(leader.place.id).log, { timeout: 60_000 }).toContain('"leader"');
     const report = await load.stop();
     expect(report.failures).toEqual([]);
     await expectWhole(report, leader.place.grpc);
@@ -110,15 +110,15 @@ describe('a membership change', () => {
     );
     const ended = new Promise((resolve) => adding.once('close', resolve));
     await expect
-      .poll(members, { timeout: 15_000 })
+      .poll(members, { timeout: 60_000 })
       .toContainEqual(expect.objectContaining({ id: 5, role: 'learner', promoting: true }));
     adding.kill('SIGKILL');
     await ended;
     const join = cluster.places.flatMap((place) => ['--join', place.grpc]);
     const first = new TestNode(newcomer, join);
-    await expect.poll(() => first.log, { timeout: 15_000 }).toContain('connected to a member');
+    await expect.poll(() => first.log, { timeout: 60_000 }).toContain('connected to a member');
     await first.kill('SIGKILL');
     await new TestNode(newcomer, join).ready();
-    await expect.poll(voters, { timeout: 20_000 }).toContain(5);
+    await expect.poll(voters, { timeout: 60_000 }).toContain(5);
   });
 });

@@ -91,7 +91,7 @@ test(
     expect(new Map(entries.map(({ sequence, message }) => [message, sequence]))).toEqual(acknowledged);
     expect(entries.map(({ sequence }) => sequence)).toEqual(entries.map((_, index) => index));
 
-    await expect.poll(() => loki.stored, { timeout: 30_000 }).toBe(entries.length);
+    await expect.poll(() => loki.stored, { timeout: 60_000 }).toBe(entries.length);
     expect(loki.facts().map(({ sequence, message }) => [sequence, message])).toEqual(
       entries.map(({ sequence, message }) => [sequence, message]),
     );

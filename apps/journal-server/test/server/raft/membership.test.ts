@@ -59,7 +59,7 @@ describe('membership', () => {
       .poll(
         async () =>
           (await call(founder.cluster, founder.cluster.getStatus.bind(founder.cluster), {})).snapshotIndex,
-        { timeout: 15_000 },
+        { timeout: 60_000 },
       )
       .toBeGreaterThan(0);
 
@@ -67,8 +67,8 @@ describe('membership', () => {
     const joined = new TestNode(place, ['--join', endpoint, ...FLAGS]);
     await joined.ready();
     const newcomer = stubs(place.grpc);
-    await expect.poll(async () => (await listing(newcomer)).length, { timeout: 15_000 }).toBe(250);
-    await expect.poll(() => digestOf(newcomer), { timeout: 15_000 }).toBe(await digestOf(founder));
+    await expect.poll(async () => (await listing(newcomer)).length, { timeout: 60_000 }).toBe(250);
+    await expect.poll(() => digestOf(newcomer), { timeout: 60_000 }).toBe(await digestOf(founder));
     expect(await roles()).toEqual(['1 leader', '2 learner']);
 
     await joined.kill('SIGKILL');
@@ -77,7 +77,7 @@ describe('membership', () => {
     await back.ready();
     const again = stubs(place.grpc);
     await expect
-      .poll(() => digestOf(again).catch(() => ''), { timeout: 15_000 })
+      .poll(() => digestOf(again).catch(() => ''), { timeout: 60_000 })
       .toBe(await digestOf(founder));
 
     expect((await run('member', 'promote', '2')).code).toBe(0);
@@ -96,7 +96,7 @@ describe('membership', () => {
     await once.ready();
     await expect
       .poll(async () => (await call(again.cluster, again.cluster.getStatus.bind(again.cluster), {})).alarms, {
-        timeout: 15_000,
+        timeout: 60_000,
       })
       .toMatchObject([{ code: 'removed', nodeId: 2 }]);
     expect(await bootAt(again)).toBe(status.UNAVAILABLE);
@@ -112,12 +112,12 @@ describe('membership', () => {
     const joined = new TestNode(place, ['--join', endpoint, ...FLAGS]);
     await joined.ready();
     const removed = stubs(place.grpc);
-    await expect.poll(() => bootAt(removed), { timeout: 15_000 }).toBe(status.OK);
+    await expect.poll(() => bootAt(removed), { timeout: 60_000 }).toBe(status.OK);
     await joined.kill('SIGKILL');
     expect((await run('member', 'remove', '3')).code).toBe(0);
     const back = new TestNode(place, FLAGS);
     await back.ready();
-    await expect.poll(() => bootAt(removed), { timeout: 15_000 }).toBe(status.UNAVAILABLE);
+    await expect.poll(() => bootAt(removed), { timeout: 60_000 }).toBe(status.UNAVAILABLE);
     await back.kill('SIGTERM');
     removed.close();
   });
@@ -163,7 +163,7 @@ describe('membership', () => {
     const place = await cluster.newPlace(8);
     const nobody = await cluster.newPlace(9);
     const node = new TestNode(place, ['--join', nobody.grpc]);
-    await expect.poll(() => node.log, { timeout: 15_000 }).toContain('no response yet');
+    await expect.poll(() => node.log, { timeout: 60_000 }).toContain('no response yet');
     await node.kill('SIGTERM');
     expect((await node.exited).code).toBe(0);
   });

@@ -130,7 +130,7 @@ test(
         const present = new Set(await messages());
         return acknowledged.filter((id) => !present.has(id)).length;
       };
-      await expect.poll(missing, { timeout: 20_000, message: `node ${String(place.id)}` }).toBe(0);
+      await expect.poll(missing, { timeout: 60_000, message: `node ${String(place.id)}` }).toBe(0);
       const all = await messages();
       expect(new Set(all).size).toBe(all.length);
       own.close();

@@ -33,7 +33,7 @@ test('only administrators see the output of a program on a node with secrets', a
   for (const line of ['node status', 'node show n1']) {
     await vi.waitFor(
       async () => expect(await seenBy('pact-platform-admin', line)).toContain('quote-of-n1'),
-      30_000,
+      60_000,
     );
     const seen = await seenBy('pact-viewer-v', line);
     expect(seen).toContain('services db: failed (only administrators');

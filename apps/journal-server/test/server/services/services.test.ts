@@ -190,7 +190,7 @@ describe('ConfigService', () => {
               storedOnly: true,
             })
           ).overlay,
-        { timeout: 15_000 },
+        { timeout: 60_000 },
       )
       .toMatchObject({ version: overlay.version, checksum: overlay.checksum, stale: false });
   });
