@@ -42,8 +42,8 @@ export interface BootMethodsOptions<Identity = unknown> {
     call: Pick<BootCall<Identity>, 'nodeId' | 'identity'>,
     statusCode: number,
   ) => void;
-  /** Returns the first entry number that a restore can have reused. @internal */
-  readonly ambiguousFrom?: () => number;
+  /** The number of entries that a restore is known to have kept. Later numbers can also belong to lost entries. @internal */
+  readonly restoredEntries?: number | (() => number) | undefined;
   /** Called for every new subscription. Must not throw. */
   readonly onSubscribe?: (call: BootCall<Identity>, response: Pick<ResponseStream, 'onceClosed'>) => void;
   /** Called for every boot and subscription that has ended. Must not throw. */
@@ -106,8 +106,10 @@ export function bootMethods<Identity = unknown>(options: BootMethodsOptions<Iden
     const { address, identity } = call;
     onSubscribe?.({ method: 'SubscribeConfigUpdates', ...request, identity, address }, response);
     const follows = call.header(FOLLOWS_KEY);
+    const { restoredEntries = Infinity } = options;
+    const kept = typeof restoredEntries === 'number' ? restoredEntries : restoredEntries();
     // The Rust agent resumes by number alone. If that can be a lost entry, it starts over with the present policy.
-    const mayBeLost = follows === undefined && fromSequence > (options.ambiguousFrom?.() ?? Infinity);
+    const mayBeLost = follows === undefined && fromSequence > kept;
     const skipsHistory =
       (fromSequence === 0 || mayBeLost) && request.nodeId !== '' && isRustAgent(call.header('user-agent'));
     bootServer.subscribe(response, skipsHistory ? { ...request, fromSequence: 0 } : request, {

@@ -16,8 +16,8 @@ export interface BootObservers extends Pick<
   BootMethodsOptions<Caller>,
   'onBootRefused' | 'onCallEnd' | 'onSubscribe'
 > {
-  /** Returns the first entry number that a restore can have reused. */
-  readonly ambiguousFrom?: () => number;
+  /** The number of entries that a restore is known to have kept. Later numbers can also belong to lost entries. */
+  readonly restoredEntries?: number | (() => number) | undefined;
   readonly onAllowed?: (call: BootCall<Caller>) => void;
 }
 

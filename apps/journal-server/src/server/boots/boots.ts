@@ -47,7 +47,7 @@ export function boots(
     member,
     { bootStreamsMax, subscribersMax },
     {
-      ambiguousFrom: () => view.ambiguousFrom,
+      restoredEntries: () => view.ambiguousFrom,
       onAllowed: ({ identity, method, nodeId }) => {
         if (method === 'StreamBootConfig' && identity?.kind !== 'user') contacts.booted(nodeId);
       },
