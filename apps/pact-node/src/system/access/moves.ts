@@ -6,13 +6,20 @@
  * owner or already existed elsewhere. An empty one is harmless, because the user could have deleted it.
  */
 import type { Stats } from 'node:fs';
+import type { SystemCalls } from './calls.ts';
 import { AccessError } from './errors.ts';
 import { isWithin } from './mounts.ts';
-import type { ResolvedEntry } from './resolver.ts';
 import { canOthersMove } from './trust.ts';
 
 /** `bornMs` is 0 if the file system does not store it. `sinceMs` is when the node first found the directory here. */
 export type KnownDir = readonly [ino: number, uid: number, bornMs: number, sinceMs: number];
+
+/** What the resolver knows about a directory that it enters. `directory` is its parent. */
+interface EnteredDirectory {
+  readonly calls: SystemCalls;
+  readonly directory: { readonly isShared: boolean; readonly stat: Stats };
+  readonly real: string;
+}
 
 /** The kernel takes the times of files from a clock that can lag by one tick. */
 const TICK_MS = 10;
@@ -42,7 +49,7 @@ export class MoveGuard {
   }
 
   /** Throws if a user can have moved this directory here. `pinned` leads to the open directory that `stat` describes. */
-  check({ calls, directory: parent, real }: ResolvedEntry, pinned: string, stat: Stats): void {
+  check({ calls, directory: parent, real }: EnteredDirectory, pinned: string, stat: Stats): void {
     if (!parent.isShared || !real.startsWith(`${this.#root}/`)) return;
     // A user can own the directories of an image, and the node must still reach its own.
     if (this.#ownFolders.some((own) => isWithin(own, real))) return;
@@ -57,7 +64,7 @@ export class MoveGuard {
     )
       throw new AccessError(
         'UNSAFE',
-        `${path} is another directory than before, and a user could have moved it there: move it away, or pass --accept-loss item:${path}`,
+        `${path} is not the same directory as before, and a user could have moved it there: move it away, or pass --accept-loss item:${path}`,
       );
     this.sightings.set(path, [
       stat.ino,
