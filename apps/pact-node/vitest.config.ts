@@ -4,7 +4,7 @@ import { packageConfig, type SuiteRules } from '../../vitest.base.ts';
 export const suites: SuiteRules = {
   'system-auth': ['clock'],
   'system-boots': ['connections'],
-  'system-simulations': ['engine/shared'],
+  'system-simulations': ['engine/{engine,shared}'],
 };
 
 export default packageConfig(import.meta.dirname, suites);

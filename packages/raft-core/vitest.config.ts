@@ -5,8 +5,8 @@ export const suites: SuiteRules = {
   'system-simulations': [
     'core/determinism',
     'runtime/{handshake,readme}',
-    'runtime/peers/flow-control',
-    'sim/{mutants,own-machine}',
+    'runtime/peers/{flow-control,partitions}',
+    'sim/!(one-seed)',
   ],
 };
 

@@ -16,7 +16,7 @@ export const compileCache = join(root, 'node_modules', '.cache', 'compiled');
 /** Size of node_modules and of the package manager's copy of it. */
 const INSTALLED_MIB = 1500;
 const DISK_FULL = `no space left on the disk while installing: free ${INSTALLED_MIB} MiB, then run this again.`;
-/** pnpm writes this copy of the lockfile at the end of each installation, whoever has started it. */
+/** pnpm writes this copy of the lockfile at the end of each installation, including a plain `pnpm install`. */
 const installedLockfile = join(root, 'node_modules', '.pnpm', 'lock.yaml');
 
 /** Prints one line to stderr and ends the command. */

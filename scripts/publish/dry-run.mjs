@@ -198,8 +198,7 @@ function checkTypes(directory, background) {
     const include = moduleResolution === 'bundler' ? ['*.ts'] : ['*.ts', '*.cts'];
     const config = { compilerOptions: { ...options, module, moduleResolution }, include };
     writeFileSync(join(directory, file), JSON.stringify(config));
-    // In TypeScript 5.4, `nodenext` resolves modules exactly as `node16` does.
-    for (const typescript of module === 'nodenext' ? ['newest'] : ['oldest', 'newest']) {
+    for (const typescript of ['oldest', 'newest']) {
       const { version } = manifestIn(join(directory, 'node_modules', typescript));
       const tsc = join('node_modules', typescript, 'bin', 'tsc');
       background.add(process.execPath, [tsc, '-p', file], { cwd: directory, env }, ({ code, output }) => {

@@ -7,8 +7,7 @@ import { filesOfPackage, filesOfWorkspace } from '../testing/suite-files.ts';
 const files = await filesOfWorkspace();
 
 it('every test file is in a suite', () => {
-  // The cluster test has its own configuration.
-  const exclude = ['**/node_modules', 'tests/cluster'];
+  const exclude = ['**/node_modules'];
   const all = globSync('{apps,packages,scripts,tests}/**/*.test.ts', { cwd: root, exclude });
   expect([...files.keys()].sort()).toEqual(all.sort());
 });

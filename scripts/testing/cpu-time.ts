@@ -1,4 +1,4 @@
-/** Measures CPU time, including that of child processes. */
+/** Measures the CPU time of this process and its children. */
 import { existsSync, readFileSync } from 'node:fs';
 
 const STAT = '/proc/self/stat';

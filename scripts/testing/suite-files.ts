@@ -4,8 +4,9 @@ import { dirname, join, relative } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { root } from '../lib/workspace.mjs';
 
-/** The parts of `npm run test:system`, with the longest first. They start many processes or other programs, or compute for long. */
+/** The parts of `npm run test:system`, in the order in which CI starts them. They start many processes or other programs, or compute for long. */
 export const SYSTEM_SUITES = [
+  'system-simulations',
   'system-boots',
   'system-members',
   'system-auth',
@@ -15,7 +16,6 @@ export const SYSTEM_SUITES = [
   'system-monitoring',
   'system-deploy',
   'system-console',
-  'system-simulations',
 ] as const;
 
 /** `images` needs root, and `upgrade` runs an earlier release. */

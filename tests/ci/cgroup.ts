@@ -4,14 +4,21 @@
  * schedule each container as a group, and a niceness has no effect between such groups.
  */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { setPriority } from 'node:os';
+import { getPriority, setPriority } from 'node:os';
 import { basename, join } from 'node:path';
 import { capture } from '../../scripts/lib/workspace.mjs';
 import { cpuSeconds } from '../../scripts/testing/cpu-time.ts';
+import type { Lane } from './lanes.ts';
 import { inRun } from './run-directory.ts';
 
-/** A quarter of the normal share, which is enough that no download times out. */
-const LOW_PRIORITY = { niceness: 6, shares: 256 } as const;
+/** A suite with containers has the most processes. The share of the background is enough that no download times out. */
+const CPU_SHARES: Readonly<Record<Lane, number>> = {
+  setup: 1024,
+  members: 1024,
+  containers: 1536,
+  background: 160,
+};
+const BACKGROUND_NICENESS = 8;
 
 /** Returns the cgroup of this run in each hierarchy that matters. Call it before this process has moved. */
 function groupsOfRun(): string[] {
@@ -30,14 +37,14 @@ function groupsOfRun(): string[] {
 }
 
 /** Moves this process into the suite's cgroup. Returns a function that reads the suite's CPU seconds. */
-export function confine(suite: string, hasLowPriority: boolean): () => number {
+export function confine(suite: string, lane: Lane): () => number {
   const groups = groupsOfRun().map((run) => join(run, suite));
-  if (hasLowPriority) setPriority(LOW_PRIORITY.niceness);
+  if (lane === 'background') setPriority(Math.max(getPriority(), BACKGROUND_NICENESS));
   for (const group of groups) {
     mkdirSync(group, { recursive: true });
     writeFileSync(join(group, 'cgroup.procs'), String(process.pid));
     const shares = join(group, 'cpu.shares');
-    if (hasLowPriority && existsSync(shares)) writeFileSync(shares, String(LOW_PRIORITY.shares));
+    if (existsSync(shares)) writeFileSync(shares, String(CPU_SHARES[lane]));
   }
   return () => {
     const statistics = groups.map((group) => join(group, 'cpu.stat')).filter((file) => existsSync(file));

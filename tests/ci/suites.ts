@@ -16,6 +16,8 @@ import { compileZstd, installPrograms, onTestMachine } from './test-machine.ts';
 
 export interface Suite {
   readonly lane: Lane;
+  /** A suite that loads the host heavily also takes a place in this lane. */
+  readonly secondLane?: Lane;
   /** Prepares what the suite needs, and returns its shell command. */
   readonly command: () => string;
   /** The Debian packages that it needs on this host. */
@@ -34,7 +36,7 @@ const PREREQUISITES = '. .ci/machine.sh && . .ci/missing-prerequisites.sh';
 /** Two suites run side by side in the lane `members`. */
 const WORKERS = '--maxWorkers=2';
 const IMAGE_TOOLS = ['bindfs', 'createrepo-c', 'curl', 'dnf', 'dnf-plugins-core', 'rpm'];
-const CLUSTER_TOOLS = ['clustershell', 'dnsmasq-base', 'rsync'];
+const CLUSTER_TOOLS = ['clustershell', 'dnsmasq-base', 'openssh-client', 'rsync'];
 
 /** The test scripts of etcd-io/raft are not a part of this repository. */
 const RAFT_SCRIPTS = process.env['PACT_RAFT_SCRIPTS'] ?? '';
@@ -52,7 +54,7 @@ const publishDryRun = (): string =>
     'mount -t tmpfs tmpfs "$TMPDIR" && npm run --silent release -- --dry-run'`;
 
 const systemTests = (name: string): Suite => ({
-  lane: name === 'system-simulations' ? 'background' : 'members',
+  lane: 'members',
   command: () => onTestMachine(`npm run test:system -- --suite=${name} ${WORKERS}`),
 });
 
@@ -64,7 +66,11 @@ export function installFor(names: readonly string[]): void {
 }
 
 export const SUITES: Readonly<Record<string, Suite>> = {
-  lint: { lane: 'setup', command: npm('lint -- --changed'), packages: ['golang-go', 'shellcheck'] },
+  lint: {
+    lane: 'setup',
+    command: () => 'CI=true npm run --silent lint -- --changed',
+    packages: ['golang-go', 'python3', 'shellcheck'],
+  },
   types: { lane: 'setup', command: npm('typecheck') },
   debian: {
     lane: 'setup',
@@ -83,8 +89,15 @@ export const SUITES: Readonly<Record<string, Suite>> = {
     command: () => offline(`${PREREQUISITES} && missing_after_installation ${pristine('user')}`),
   },
 
+  cluster: {
+    lane: 'containers',
+    secondLane: 'members',
+    command: npm('test:cluster'),
+    packages: CLUSTER_TOOLS,
+  },
   quick: { lane: 'members', command: () => offline(asUser(pristine('user'), 'npm test')) },
   upgrade: { lane: 'members', command: () => onTestMachine(`npm run test:upgrade -- ${WORKERS}`) },
+  published: { lane: 'members', command: publishDryRun },
   ...Object.fromEntries(SYSTEM_SUITES.map((name) => [name, systemTests(name)])),
   // Six of these seeds each find one of the injected bugs. tests/test/soak.test.ts names what else they must contain.
   soak: {
@@ -99,7 +112,6 @@ export const SUITES: Readonly<Record<string, Suite>> = {
     command: () => `${PREREQUISITES} && missing_before_installation ${pristine('prerequisites')}`,
   },
 
-  cluster: { lane: 'containers', command: npm('test:cluster'), packages: CLUSTER_TOOLS },
   images: { lane: 'containers', command: npm('test:images'), packages: IMAGE_TOOLS },
   undo: { lane: 'containers', command: npm('test:undo -- --changes 32') },
   // One fault of each kind, with the server's usual election timeout, because the host is busy.
@@ -131,11 +143,10 @@ export const SUITES: Readonly<Record<string, Suite>> = {
   build: { lane: 'background', kind: 'preparation', command: npm('build -- --output-logs=errors-only') },
   release: {
     lane: 'background',
-    command: () => `npm run --silent release | tee ${quoted(inRun('printed'))}`,
+    command: () => `npm run --silent release -- --fast | tee ${quoted(inRun('printed'))}`,
     packages: ['rpm'],
   },
   verify: { lane: 'background', command: npm('verify -- --rest') },
-  published: { lane: 'members', command: publishDryRun },
   'install-git': {
     lane: 'background',
     command: () => asUser(machine(debianWith(['git']), home('install-git')), '.ci/installs.sh git .'),

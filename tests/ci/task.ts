@@ -17,10 +17,11 @@ const suite = SUITES[name] ?? fail('usage: task.ts SUITE', 2);
 const earlier = resultOf(name);
 if (earlier !== undefined) process.exit(earlier.failed === 0 ? 0 : 1);
 
-await enterLane(inRun(), suite.lane, Object.keys(SUITES).indexOf(name));
+for (const lane of [suite.lane, suite.secondLane])
+  if (lane !== undefined) await enterLane(inRun(), lane, Object.keys(SUITES).indexOf(name));
 console.log(`=== ${name}`);
 const started = performance.now();
-const cpuSeconds = confine(name, suite.lane === 'background');
+const cpuSeconds = confine(name, suite.lane);
 // The settings of pnpm and turbo for this task must not reach the package managers that the suites test.
 const env = Object.entries(process.env).filter(
   ([key]) => !/^(?:p?npm_|PNPM_|TURBO_HASH|INIT_CWD|NODE_PATH)/u.test(key),

@@ -106,7 +106,7 @@ it.each([
   asBob('cd home/bob; mv tool aside; mv x tool');
   const listing = () => shell("find home/bob/tool -printf '%p %m %U %i %C@\\n'");
   const before = listing();
-  expect(await ends('apply', 1)).toContain('/home/bob/tool is another directory than before');
+  expect(await ends('apply', 1)).toContain('/home/bob/tool is not the same directory as before');
   expect(listing()).toBe(before);
   expect(await image().run('apply', ['--accept-loss', 'item:/home/bob/tool'])).toMatchObject({ code: 0 });
   await ends('diff', 0);

@@ -5,7 +5,7 @@ import type { RunResult } from '../../sim/world.ts';
 /** Number of simulations. `pnpm sim` uses other seeds. */
 const SEEDS = 60;
 /** Long enough for a busy machine. An idle one needs only seconds. */
-const TIMEOUT_MS = 180_000;
+const TIMEOUT_MS = 600_000;
 
 async function results(
   start: number,
