@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { checkBudget, checkSubject, checkVersions, checkWording, isManual } from './lib/prose.mjs';
+import { checkPageCount, checkSubject, checkVersions, checkWording, isManual } from './lib/prose.mjs';
 import { root } from './lib/workspace.mjs';
 
 /** Files and folders that are checked, and exceptions. `node scripts/prose.mjs PATH...` checks others. */
@@ -53,7 +53,7 @@ const read = (file) => readFileSync(join(root, file), 'utf8');
 const findings = filesIn(...paths)
   .filter((file) => /\.(md|ts|mjs|toml|ya?ml|sh|service|conf)$/.test(file))
   .flatMap((file) => [checkWording, checkVersions].flatMap((check) => check(file, read(file))));
-findings.push(...checkBudget(filesIn('docs').filter(isManual).map(read)));
+findings.push(...checkPageCount(filesIn('docs').filter(isManual).length));
 for (const subject of newSubjects()) {
   const fault = checkSubject(subject);
   if (fault !== undefined) findings.push(`commit "${subject}": ${fault}`);

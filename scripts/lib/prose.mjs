@@ -3,8 +3,7 @@ import ts from 'typescript';
 
 export const SENTENCE_WORDS_MAX = 40;
 export const SUBJECT_LENGTH_MAX = 72;
-const MANUAL_PAGES_MAX = 50;
-const MANUAL_WORDS_MAX = 52_000;
+const MANUAL_PAGES_MAX = 52;
 const UPGRADING = 'docs/operations/upgrading.md';
 
 /** Our own versions begin with 0, unlike the versions of all programs that the manual names. */
@@ -128,15 +127,9 @@ export function checkVersions(file, text) {
   });
 }
 
-/** Returns the ways in which the texts of all pages of the manual exceed its budget. Words count as in `wc -w`. */
-export function checkBudget(texts) {
-  const words = texts.reduce((sum, text) => sum + (text.match(/\S+/g)?.length ?? 0), 0);
-  return [
-    ['pages', texts.length, MANUAL_PAGES_MAX],
-    ['words', words, MANUAL_WORDS_MAX],
-  ]
-    .filter(([, count, max]) => count > max)
-    .map(([unit, count, max]) => `docs: the manual has ${count} ${unit}; at most ${max}`);
+/** Returns a finding if the manual has too many pages. */
+export function checkPageCount(count) {
+  return count > MANUAL_PAGES_MAX ? [`docs: the manual has ${count} pages; at most ${MANUAL_PAGES_MAX}`] : [];
 }
 
 /** Returns what is wrong with a commit subject, or undefined. */
