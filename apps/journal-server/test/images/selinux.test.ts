@@ -18,6 +18,7 @@ it('a program ends with its status and its whole output, while its daemon keeps 
     `${PRETEND_SELINUX}; exec "$@"`,
     'sh',
     process.execPath,
+    '--conditions=@pact-journal/source',
     '--input-type=module',
     '-e',
     program,
