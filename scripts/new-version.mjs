@@ -1,6 +1,7 @@
 /**
  * `pnpm new-version`: raises the version of all packages, moves the texts in `.changeset/` to CHANGELOG.md, and records
- * the public surface. A paragraph that begins with `Upgrade:` or `Incompatible:` goes under the first or second heading.
+ * the public surface. The packages that a changeset names decide whether it is listed for operators, library users or both.
+ * A paragraph that begins with `Upgrade:` or `Incompatible:` goes under the first or second heading for those readers.
  * `--no-surface` skips the surface, for a trial in a partial copy of the repository.
  */
 import { readFileSync, readdirSync, writeFileSync } from 'node:fs';
@@ -14,6 +15,12 @@ const HEADINGS = {
   patch: 'Fixed',
 };
 const MARKS = { Upgrade: 'upgrade', Incompatible: 'major' };
+const PROGRAMS = new Set(['journal-server', 'journal-cli', 'pact-node']);
+const AUDIENCES = {
+  operators: 'For operators',
+  both: 'For operators and library users',
+  libraries: 'For library users',
+};
 const read = (file) => readFileSync(join(root, file), 'utf8');
 
 const files = readdirSync(join(root, '.changeset')).filter((file) => file.endsWith('.md'));
@@ -29,7 +36,9 @@ const changes = files.sort().flatMap((file) => {
       const [, mark, rest] = /^(?:(Upgrade|Incompatible):\s+)?(.*)/s.exec(paragraph);
       return {
         type: MARKS[mark] ?? bump,
-        item: `- **${packages.join(', ')}**: ${rest}`.replaceAll('\n', '\n  '),
+        audience: audienceOf(packages),
+        packages: packages.toSorted().join(', '),
+        item: `- ${rest}`.replaceAll('\n', '\n  '),
       };
     });
 });
@@ -45,9 +54,13 @@ await runOrExit('changeset', ['version']);
 
 const { version } = JSON.parse(read('apps/journal-server/package.json'));
 let section = `## ${version}\n\n`;
-for (const [type, heading] of Object.entries(HEADINGS)) {
-  const items = changes.filter((change) => change.type === type).map(({ item }) => `${item}\n`);
-  if (items.length > 0) section += `### ${heading}\n\n${items.join('')}\n`;
+for (const [audience, title] of Object.entries(AUDIENCES)) {
+  const relevant = changes.filter((change) => change.audience === audience);
+  if (relevant.length > 0) section += `### ${title}\n\n`;
+  for (const [type, heading] of Object.entries(HEADINGS)) {
+    const items = relevant.filter((change) => change.type === type);
+    if (items.length > 0) section += `#### ${heading}\n\n${formatItems(items)}`;
+  }
 }
 // The newest version comes first.
 writeFileSync(
@@ -62,4 +75,23 @@ await surface('record', version);
 
 async function surface(...args) {
   if (!scriptArgs().includes('--no-surface')) await runOrExit('node', ['scripts/surface.ts', ...args]);
+}
+
+/** @param {string[]} packages */
+function audienceOf(packages) {
+  if (packages.every((name) => PROGRAMS.has(name))) return 'operators';
+  return packages.some((name) => PROGRAMS.has(name)) ? 'both' : 'libraries';
+}
+
+/**
+ * Formats changes as Markdown lists. Changes to the same libraries share one list, below the names of those libraries.
+ * @param {{ audience: string, packages: string, item: string }[]} items
+ */
+function formatItems(items) {
+  const lists = new Map();
+  for (const { audience, packages, item } of items) {
+    const label = audience === 'libraries' ? `**${packages}**\n\n` : '';
+    lists.set(label, `${lists.get(label) ?? label}${item}\n`);
+  }
+  return `${[...lists.values()].join('\n')}\n`;
 }

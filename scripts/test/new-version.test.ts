@@ -13,6 +13,14 @@ const CHANGE = `---
 
 One line.
 Another.
+
+A second item.
+`;
+const SERVER_FIX = `---
+'@pact-journal/journal-server': patch
+---
+
+A server fix.
 `;
 const FIX = `---
 '@pact-journal/zstd': patch
@@ -26,7 +34,7 @@ Incompatible: A flag is refused.
 Upgrade: Restart.
 `;
 
-it('`pnpm new-version` moves the texts in .changeset to CHANGELOG.md, upgrade steps first', () => {
+it('`pnpm new-version` moves the texts in .changeset to CHANGELOG.md, by audience, upgrade steps first', () => {
   const copy = mkdtempSync(join(tmpdir(), 'pact-journal-version-'));
   onTestFinished(() => rmSync(copy, { recursive: true }));
   const skipped = new Set(['node_modules', 'src', 'test', 'dist']);
@@ -47,6 +55,7 @@ it('`pnpm new-version` moves the texts in .changeset to CHANGELOG.md, upgrade st
   symlinkSync(join(root, 'node_modules'), join(copy, 'node_modules'));
   writeFileSync(join(copy, '.changeset/test.md'), CHANGE);
   writeFileSync(join(copy, '.changeset/a-fix.md'), FIX);
+  writeFileSync(join(copy, '.changeset/server.md'), SERVER_FIX);
   // The copy has no sources to read a surface from.
   writeFileSync(join(copy, 'scripts/surface.ts'), "console.log('surface', ...process.argv.slice(2));");
   const output = execFileSync(process.execPath, ['scripts/new-version.mjs'], { cwd: copy, stdio: 'pipe' });
@@ -55,12 +64,20 @@ it('`pnpm new-version` moves the texts in .changeset to CHANGELOG.md, upgrade st
   const [, section] = readFileSync(join(copy, 'CHANGELOG.md'), 'utf8').split(/^## /m);
   expect(section?.trim().split('\n\n')).toEqual([
     version,
-    '### Upgrading',
-    '- **zstd, pact-node**: Restart.',
-    '### Incompatible changes',
-    '- **zstd, pact-node**: A flag is refused.\n- **zstd, raft-core**: One line.\n  Another.',
-    '### Fixed',
-    '- **zstd, pact-node**: A fix.',
+    '### For operators',
+    '#### Fixed',
+    '- A server fix.',
+    '### For operators and library users',
+    '#### Upgrading',
+    '- Restart.',
+    '#### Incompatible changes',
+    '- A flag is refused.',
+    '#### Fixed',
+    '- A fix.',
+    '### For library users',
+    '#### Incompatible changes',
+    '**raft-core, zstd**',
+    '- One line.\n  Another.\n- A second item.',
   ]);
   expect(String(output)).toContain(`surface record ${version}`);
   expect(existsSync(join(copy, '.changeset/test.md'))).toBe(false);
