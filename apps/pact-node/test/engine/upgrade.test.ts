@@ -34,7 +34,7 @@ function start(): ChildProcess {
   }) as unknown as ChildProcess;
 }
 
-async function startNode() {
+async function startNode({ isRoot = true } = {}) {
   const machine = new Machine();
   onTestFinished(() => machine.remove());
   const root = (await machine.run(async (host) => host.root)) ?? '';
@@ -53,7 +53,7 @@ async function startNode() {
         return { status: 0, stdout: '', output: '' };
       };
       const has = (program: string) => /^(?:user|group)/u.test(program);
-      return converge({ ...host, isRoot: true, programs: { ...host.programs, has, run, start } }, bundle, {
+      return converge({ ...host, isRoot, programs: { ...host.programs, has, run, start } }, bundle, {
         task: 'correct',
       });
     });
@@ -93,7 +93,8 @@ it.each([
 });
 
 it('writes resolv.conf only when a commit changes the interface, and deletes it with the rollback', async () => {
-  const { root, apply, downgrade } = await startNode();
+  // Root would give this file to root, which the user of this test might not be able to do.
+  const { root, apply, downgrade } = await startNode({ isRoot: false });
   const withServer = (sequence: number, server: string): Bundle => {
     const bundle = bundleOf(sequence, [
       file('/etc/systemd/network/05-pact-eth0.network', `[Network]\nDNS=${server}\n`),

@@ -6,6 +6,7 @@
  * owner or already existed elsewhere. An empty one is harmless, because the user could have deleted it.
  */
 import type { Stats } from 'node:fs';
+import type { NodeClock } from '../clock.ts';
 import type { SystemCalls } from './calls.ts';
 import { AccessError } from './errors.ts';
 import { isWithin } from './mounts.ts';
@@ -37,13 +38,15 @@ export class MoveGuard {
   readonly sightings: Map<string, KnownDir>;
   readonly visited: Set<string> = new Set();
   readonly #root: string;
+  readonly #clock: NodeClock;
   readonly #ownFolders: readonly string[];
 
   constructor(
-    { root, state, run }: Readonly<Record<'root' | 'state' | 'run', string>>,
+    { root, state, run, clock }: Readonly<Record<'root' | 'state' | 'run', string> & { clock: NodeClock }>,
     sightings: Iterable<readonly [string, KnownDir]> = [],
   ) {
     this.#root = root;
+    this.#clock = clock;
     this.#ownFolders = [state, run];
     this.sightings = new Map(sightings);
   }
@@ -70,7 +73,7 @@ export class MoveGuard {
       stat.ino,
       stat.uid,
       stat.birthtimeMs,
-      known?.[0] === stat.ino ? known[3] : Date.now(),
+      known?.[0] === stat.ino ? known[3] : this.#clock.nowMs(),
     ]);
   }
 }
