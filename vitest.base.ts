@@ -1,6 +1,6 @@
 /** The vitest settings of the workspace and of each package. */
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { existsSync, readFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import type { ViteUserConfig } from 'vitest/config';
 import { filesOfPackage, type SuiteFiles, type SuiteRules } from './scripts/testing/suite-files.ts';
 
@@ -29,13 +29,27 @@ const PROJECTS = {
   upgrade: { ...LOADED_BY_NODE, globalSetup: ['scripts/lib/release-setup.ts'], testTimeout: 600_000 },
 };
 
-/** A file gets its own process if it measures that process or changes it for good, or if a comment says `@isolated`. */
+/**
+ * A file gets its own process if it measures or patches that process, or if a comment says `@isolated`. Fake timers
+ * count too, because they would also capture the timers that `fetch` and gRPC keep from earlier files.
+ */
 const NEEDS_OWN_PROCESS =
-  /@isolated\b|\b(?:memoryUsage|getHeapStatistics|getActiveResourcesInfo|setFlagsFromString|syncBuiltinESMExports)\b/u;
+  /@isolated\b|\b(?:memoryUsage|getHeapStatistics|getActiveResourcesInfo|setFlagsFromString|syncBuiltinESMExports|useFakeTimers)\b/u;
+
+/** Returns the text of a test file, and of the test helpers that it imports. */
+function textWithHelpers(path: string, seen = new Set<string>()): string {
+  if (seen.has(path) || !existsSync(path)) return '';
+  seen.add(path);
+  const text = readFileSync(path, 'utf8');
+  const helpers = [...text.matchAll(/ from '(\.[^']*\.ts)';$/gmu)]
+    .map(([, specifier = '']) => specifier)
+    .filter((specifier) => !/\/(?:src|sim|scripts)\//u.test(specifier));
+  return text + helpers.map((helper) => textWithHelpers(join(dirname(path), helper), seen)).join('');
+}
 
 function projectOf(file: string, suite: string): keyof typeof PROJECTS {
   if (suite === 'upgrade') return 'upgrade';
-  const text = readFileSync(join(root, file), 'utf8');
+  const text = textWithHelpers(join(root, file));
   if (/\bvi\.(?:mock|doMock)\(/u.test(text)) return 'mocks';
   return suite === 'images' || NEEDS_OWN_PROCESS.test(text) ? 'isolated' : 'shared';
 }

@@ -8,7 +8,7 @@ vi.resetModules();
 
 const environment = { ...process.env };
 afterAll(() => {
-  vi.useRealTimers().restoreAllMocks().unstubAllGlobals().unstubAllEnvs();
+  vi.restoreAllMocks().unstubAllGlobals().unstubAllEnvs();
   for (const name of Object.keys(process.env)) if (!(name in environment)) delete process.env[name];
   Object.assign(process.env, environment);
 });

@@ -205,7 +205,8 @@ async function startNode({ place, directory, issuer, flags }: NodePlan): Promise
     'cluster-id': CLUSTER_ID,
     ...protection(join(directory, 'certs'), place.id),
     'auth-issuer': issuer,
-    'tls-reload-interval': '100ms',
+    // Each reload parses all certificates. With a much shorter interval, that takes more CPU time than most tests.
+    'tls-reload-interval': '2s',
     ...flags,
   };
   const log: string[] = [];
