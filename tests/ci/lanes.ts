@@ -17,7 +17,7 @@ const PLACES = {
   setup: 3,
   /** These start members and commands, and wait for about half of the time. */
   members: 2,
-  /** These boot containers, and mostly wait. */
+  /** These load the host most, and share root's limit of inotify instances. Each also takes a place in `members`. */
   containers: 1,
   /** These have no timeouts, so they run with a low priority. */
   background: 2,

@@ -16,8 +16,6 @@ import { compileZstd, installPrograms, onTestMachine } from './test-machine.ts';
 
 export interface Suite {
   readonly lane: Lane;
-  /** A suite that loads the host heavily also takes a place in this lane. */
-  readonly secondLane?: Lane;
   /** Prepares what the suite needs, and returns its shell command. */
   readonly command: () => string;
   /** The Debian packages that it needs on this host. */
@@ -91,27 +89,9 @@ export const SUITES: Readonly<Record<string, Suite>> = {
 
   cluster: {
     lane: 'containers',
-    secondLane: 'members',
     command: npm('test:cluster'),
     packages: CLUSTER_TOOLS,
   },
-  quick: { lane: 'members', command: () => offline(asUser(pristine('user'), 'npm test')) },
-  upgrade: { lane: 'members', command: () => onTestMachine(`npm run test:upgrade -- ${WORKERS}`) },
-  published: { lane: 'members', command: publishDryRun },
-  ...Object.fromEntries(SYSTEM_SUITES.map((name) => [name, systemTests(name)])),
-  // Six of these seeds each find one of the injected bugs. tests/test/soak.test.ts names what else they must contain.
-  soak: {
-    lane: 'members',
-    command: () =>
-      onTestMachine(
-        'npm run --silent soak -- --seed 703,1726,623,558,34,36,241,253,374,2444 --steps 40 --shorten 60',
-      ),
-  },
-  prerequisites: {
-    lane: 'members',
-    command: () => `${PREREQUISITES} && missing_before_installation ${pristine('prerequisites')}`,
-  },
-
   images: { lane: 'containers', command: npm('test:images'), packages: IMAGE_TOOLS },
   undo: { lane: 'containers', command: npm('test:undo -- --changes 32') },
   // One fault of each kind, with the server's usual election timeout, because the host is busy.
@@ -133,6 +113,23 @@ export const SUITES: Readonly<Record<string, Suite>> = {
       const stock = copyOf(debianWith(['cloud-init', 'curl', 'iproute2', 'procps'], withSystemd()), 'stock');
       return `systemctl --quiet --root=${stock} enable systemd-networkd && tests/stock-linux/check.sh ${stock}`;
     },
+  },
+
+  quick: { lane: 'members', command: () => offline(asUser(pristine('user'), 'npm test')) },
+  upgrade: { lane: 'members', command: () => onTestMachine(`npm run test:upgrade -- ${WORKERS}`) },
+  published: { lane: 'members', command: publishDryRun },
+  ...Object.fromEntries(SYSTEM_SUITES.map((name) => [name, systemTests(name)])),
+  // Six of these seeds each find one of the injected bugs. tests/test/soak.test.ts names what else they must contain.
+  soak: {
+    lane: 'members',
+    command: () =>
+      onTestMachine(
+        'npm run --silent soak -- --seed 703,1726,623,558,34,36,241,253,374,2444 --steps 40 --shorten 60',
+      ),
+  },
+  prerequisites: {
+    lane: 'members',
+    command: () => `${PREREQUISITES} && missing_before_installation ${pristine('prerequisites')}`,
   },
 
   'earlier-release': {

@@ -13,7 +13,7 @@ export function outcomeOf(
 ): Omit<SuiteResult, 'wallSeconds' | 'cpuSeconds'> {
   const counts = lines.map((line) => /^(\d+) passed, (\d+) failed$/u.exec(line)).findLast(Boolean);
   const [passed, failed] = counts ? [Number(counts[1]), Number(counts[2])] : [Number(hasSucceeded), 0];
-  const skipped = lines.filter((line) => line.startsWith('skipped: '));
+  const skipped = lines.filter((line) => /^skipped: \S+\.ts: /u.test(line));
   const uncounted = skipped.filter((line) => !isScheduled(line)).map((line) => `failed: ${line}`);
   if (failed === 0 && (!hasSucceeded || passed === 0))
     uncounted.push(`failed: ${name}: ${lines.at(-1) ?? ''}`);

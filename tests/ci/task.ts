@@ -17,8 +17,9 @@ const suite = SUITES[name] ?? fail('usage: task.ts SUITE', 2);
 const earlier = resultOf(name);
 if (earlier !== undefined) process.exit(earlier.failed === 0 ? 0 : 1);
 
-for (const lane of [suite.lane, suite.secondLane])
-  if (lane !== undefined) await enterLane(inRun(), lane, Object.keys(SUITES).indexOf(name));
+const rank = Object.keys(SUITES).indexOf(name);
+await enterLane(inRun(), suite.lane, rank);
+if (suite.lane === 'containers') await enterLane(inRun(), 'members', rank);
 console.log(`=== ${name}`);
 const started = performance.now();
 const cpuSeconds = confine(name, suite.lane);

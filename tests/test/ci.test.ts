@@ -13,6 +13,7 @@ it.each([
   ['succeeds without counting', ['done'], true, [1, 0]],
   ['fails after it has counted no failure', ['7 passed, 0 failed'], false, [7, 1]],
   ['succeeds although it has counted a failure', ['7 passed, 2 failed'], true, [7, 2]],
+  ['prints what a command has skipped', ['skipped: 7 mounts'], true, [1, 0]],
   ['runs no test', ['0 passed, 0 failed'], true, [0, 1]],
   ['skips a test', ['skipped: a.test.ts: b (needs curl)', '7 passed, 0 failed'], true, [7, 1]],
   [
