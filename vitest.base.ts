@@ -15,12 +15,16 @@ const conditions = ['@pact-journal/source', 'node', 'import', 'default'];
 const LOADED_BY_NODE = {
   server: {
     deps: {
-      external: [/\/(?:packages|apps)\/(?!console\/)[^/]+\/(?:src|sim)\/.*\.ts$/u, /\/tests\/launcher\//u],
+      external: [
+        /\/(?:packages|apps)\/(?!console\/)[^/]+\/(?:src|sim)\/.*\.ts$/u,
+        // These helpers keep state for the whole process.
+        /\/tests\/launcher\/|\/follower-delay\.ts$/u,
+      ],
     },
   },
 };
 
-/** The ways to run a test file. Most files share their processes, because loading the server takes over a second. */
+/** The ways to run a test file. Sharing a process saves the time to load the sources, which is longer than most unit tests. */
 const PROJECTS = {
   shared: { ...LOADED_BY_NODE, isolate: false },
   isolated: LOADED_BY_NODE,
@@ -28,6 +32,9 @@ const PROJECTS = {
   // The release is built once for all files. Each test restarts members many times.
   upgrade: { ...LOADED_BY_NODE, globalSetup: ['scripts/lib/release-setup.ts'], testTimeout: 600_000 },
 };
+
+/** In the other suites, servers run inside the tests and leave signal handlers and timers behind. */
+const SHARING_SUITES = ['quick', 'system-simulations'];
 
 /**
  * A file gets its own process if it measures or patches that process, or if a comment says `@isolated`. Fake timers
@@ -51,7 +58,7 @@ function projectOf(file: string, suite: string): keyof typeof PROJECTS {
   if (suite === 'upgrade') return 'upgrade';
   const text = textWithHelpers(join(root, file));
   if (/\bvi\.(?:mock|doMock)\(/u.test(text)) return 'mocks';
-  return suite === 'images' || NEEDS_OWN_PROCESS.test(text) ? 'isolated' : 'shared';
+  return SHARING_SUITES.includes(suite) && !NEEDS_OWN_PROCESS.test(text) ? 'shared' : 'isolated';
 }
 
 /** Returns the configuration for the files whose suite begins with `prefix`. */

@@ -155,6 +155,8 @@ describe('under load, with only the command line', () => {
   test('no commit failed, and none was lost or repeated', async () => {
     const report: LoadReport = await load.stop();
     expect(report.failures).toEqual([]);
-    await expectWhole(report, place(2).grpc);
+    // After an election, the removed leader can be any voter.
+    const [remaining] = Object.keys(await roles());
+    await expectWhole(report, place(Number(remaining)).grpc);
   });
 });
