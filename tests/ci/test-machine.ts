@@ -60,6 +60,8 @@ export function onTestMachine(script: string): string {
       `--bind-ro=${inRun('minio/bin/minio')}:/usr/bin/minio`,
       `--bind-ro=${BUILT_RELEASES}:/releases`,
       '--setenv=PACT_BUILT_RELEASES=/releases',
+      // For a directory in /tmp, pnpm would start a second store and download every package again.
+      '--setenv=npm_config_store_dir=/home/user/.local/share/pnpm/store',
     ]),
   );
 }

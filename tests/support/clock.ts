@@ -40,6 +40,8 @@ function track(promise: Promise<unknown>): { isSettled: boolean } {
 }
 
 class Clock {
+  /** Only a fake clock can tell that something has not happened yet, or has not taken too long. */
+  readonly isFake: boolean = true;
   readonly #startMs = Date.now();
 
   get elapsedMs(): number {
@@ -81,12 +83,33 @@ class Clock {
   }
 }
 
+/** Waits for real time to pass, and asserts no duration. */
+class RealClock extends Clock {
+  override readonly isFake = false;
+
+  override advance(ms: number): Promise<void> {
+    return sleep(ms);
+  }
+
+  override settlesAfter<T>(promise: Promise<T>): Promise<T> {
+    return promise;
+  }
+}
+
+let usesRealTime = false;
+
+/** Call this in a file that repeats tests against another process, whose timers a fake clock cannot reach. */
+export function useRealClock(): void {
+  usesRealTime = true;
+}
+
 /**
  * Wraps a test so that it runs on a fake clock. Real time is back before its cleanup hooks run. Pending fake timers
  * never fire, so the test must create its own servers and clients.
  */
 export function withClock(test: (clock: Clock) => Promise<void>): () => Promise<void> {
   return async () => {
+    if (usesRealTime) return test(new RealClock());
     vi.useFakeTimers({
       toFake: ['setTimeout', 'clearTimeout', 'setInterval', 'clearInterval', 'Date', 'performance'],
     });

@@ -404,8 +404,9 @@ describe('a method with streams in both directions', () => {
       const request = rawCall(opened);
       request.pause();
       request.write(framed(Buffer.from('x')));
+      const closed = new Promise((resolve) => opened.once('close', resolve));
       await clock.waitFor(() => expect(calls[0]?.messages).toHaveLength(1));
-      await clock.settlesAfter(new Promise((resolve) => opened.once('close', resolve)), 200, 50);
+      await clock.settlesAfter(closed, 200, 50);
       await clock.waitFor(() => expect(calls[0]?.over).toEqual([status.CANCELLED]));
       await clock.waitFor(() => expect(replica.server.stats()).toMatchObject({ stalls: 1, connections: 0 }));
     }),
@@ -425,8 +426,9 @@ describe('a method with streams in both directions', () => {
       const lasting = grpcCall(replica.address);
       lasting.on('data', () => undefined);
       lasting.write(Buffer.from('y'));
+      const failure = failureOf(short);
       await clock.waitFor(() => expect(calls).toHaveLength(2));
-      expect((await clock.settlesAfter(failureOf(short), 100, 500)).code).toBe(status.UNAUTHENTICATED);
+      expect((await clock.settlesAfter(failure, 100, 500)).code).toBe(status.UNAUTHENTICATED);
       const ended = calls.find(({ incoming }) => incoming.headers['x-short'] !== undefined);
       expect(ended?.incoming.identity).toBe('user');
       expect(ended?.over).toEqual([status.UNAUTHENTICATED]);
