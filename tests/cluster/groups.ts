@@ -10,7 +10,7 @@ import { ROLLOUTS } from './rollouts.ts';
 import { MEMBER_LOSS, RUNNING_NODES } from './running-nodes.ts';
 import { CHANGES, FIRST_START, POWER_CUT, quickStart } from './scenarios.ts';
 import { FIRST_SESSIONS, LOGIN_COST, SESSIONS } from './sessions.ts';
-import { SIGNS, SIGNS_COST } from './signs.ts';
+import { RETIREMENT, SIGNS, SIGNS_COST } from './signs.ts';
 import { SITE_LIFE } from './site-life.ts';
 import { VERDICTS } from './verdicts.ts';
 import { VM_CHECKS, VM_NODE } from './vm-checks.ts';
@@ -60,6 +60,7 @@ export const GROUPS: readonly Group[] = [
     setup: quickStart(NODE_NAMES),
     checks: { ...ROLLOUTS, ...MEMBER_LOSS, ...REBOOTS },
   },
+  { name: 'retirement', members: 1, setup: quickStart(NODE_NAMES), checks: RETIREMENT },
 ];
 
 /** Without KVM, each commit takes the virtual machine a minute. So it gets only the guide and its own checks. */

@@ -39,7 +39,7 @@ export const SIGNS: Checks = {
     await assertUndone(
       cluster,
       line('/etc/pam.d/common-account', 'account required pam_acess.so'),
-      /root could log in before this change, and now cannot: pam_acess\.so is missing/u,
+      /root could log in before this change, and now cannot: pam_acess\.so is missing; .* --accept-loss login:root/u,
     );
     await assertUndone(
       cluster,
@@ -195,6 +195,39 @@ export const SIGNS: Checks = {
     await cluster.admin.run(
       `pact-journal unset files /etc/late /etc/systemd/system/late.service --node ${NODE} --wait`,
     );
+  },
+
+  async 'signs: a remount passes its rollout, although a user changes a declared directory and shell'(
+    cluster,
+  ) {
+    const { admin } = cluster;
+    const mounts = (options: string): object => ({ '/data': { source: 'tmpfs', type: 'tmpfs', options } });
+    const files = { '/srv/bob': { directory: true, owner: 'bob:bob', mode: '0700' } };
+    await admin.run(
+      commit(NODE, { users: { bob: { uid: 2079 } }, files, mounts: mounts('size=1m') }, '--wait'),
+    );
+    const asUser = 'runuser -u bob chmod 750 /srv/bob; chsh -s /bin/sh bob';
+    const awaitHealthyTime = `timeout 120 sh -c 'until grep -q \\"ends\\" /etc/pact/state/signs.json; do sleep 0.2; done'`;
+    await Promise.all([
+      admin.on(NODE, `${awaitHealthyTime}; ${asUser}`),
+      admin.run(roll({ mounts: mounts('ro,size=2m') }, '--healthy-for 6s')),
+    ]);
+    assert.match(await admin.on(NODE, 'findmnt -no OPTIONS /data'), /^ro,.*size=2048k/u);
+    const differences = await admin.on(NODE, 'pact-node diff || :');
+    assert.match(differences, /files \/srv\/bob \(changed on the node\)/u);
+    assert.match(differences, /bob has the shell "\/bin\/sh"\)/u);
+  },
+};
+
+/** This check needs its own cluster, because `--prune` would also revert what other checks have declared. */
+export const RETIREMENT: Checks = {
+  async 'signs: a rollout can retire a running node'(cluster) {
+    const { admin } = cluster;
+    await admin.run(String.raw`sed -i 's/001-003/002-003/; s/\[1-3\]/[2-3]/' site/site.toml`);
+    await admin.run(
+      'pact-journal apply site --prune --rollout 1,100% --healthy-for 2s --silent-after 10m --wait',
+    );
+    await assertOn(cluster, ['ctl1', NODE], `grep -c ${NODE} /etc/hosts || :`, '0');
   },
 };
 

@@ -147,6 +147,14 @@ describe('vital signs', () => {
     expect(await node.look({ b: NO_ANSWER })).toEqual(['unit:a lost by 10']);
   });
 
+  test('a loss that a user can cause counts only right after the change', async () => {
+    const node = new ModelNode();
+    const loss = { ...BROKEN, canUserCause: true };
+    node.subjects.set('b', undefined);
+    expect(await node.change(WAVE, { a: loss })).toEqual(['unit:a lost by 10']);
+    expect(await node.look({ b: loss })).toEqual(['unit:a lost by 10']);
+  });
+
   test('an acceptance is for one change, and a policy for all', async () => {
     const node = new ModelNode();
     expect(await node.change({ sequence: 5, acceptedLosses: ['unit:a'] }, { a: BROKEN })).toEqual([]);

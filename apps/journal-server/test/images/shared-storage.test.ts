@@ -1,6 +1,7 @@
 /** Each run of pact-node gets its own mount namespace, in which a folder of the test is /sw. */
 import { execFileSync } from 'node:child_process';
 import {
+  chmodSync,
   chownSync,
   cpSync,
   existsSync,
@@ -19,7 +20,7 @@ import { admin, Image, PACT_NODE, run } from '../node/image.ts';
 import { SecuredCluster } from '../support/secured-cluster.ts';
 
 const PACT_REPORT = join(import.meta.dirname, '../../deploy/pact-report.sh');
-const unused = Array.from({ length: 32 }, (_, at) => `n${String(at)}`);
+const unused = Array.from({ length: 40 }, (_, at) => `n${String(at)}`);
 let [cluster, shared, scope, names, a, b] = [] as unknown as [
   SecuredCluster,
   string,
@@ -203,7 +204,35 @@ it('shares the original with a file server, for which the storage is an ordinary
   expect([b.read('/sw/motd'), readdirSync(b.at('/sw'))]).toEqual(['old', ['data', 'motd']]);
 });
 
-it('refuses a change if the folder for the originals belongs to a user', async () => {
+it.each([
+  ['an empty directory', 'mkdir $name', 0],
+  ['a directory', 'mkdir $name; echo kept >$name/records.json', 3],
+  ['a file', 'echo kept >$name', 2],
+  ['a link', 'ln -s data $name', 0],
+])(
+  'applies and reverts a change although a user has put %s at each reserved name',
+  async (_, create, kept) => {
+    chmodSync(shared, 0o1777);
+    writeFileSync(`${shared}/edited`, 'old\n');
+    const asUser = (script: string) =>
+      execFileSync('sh', ['-ec', script], { cwd: shared, uid: 1234, gid: 1234, encoding: 'utf8' });
+    const temporary = `.pact-new-${String(names[0])}`;
+    asUser(`for name in .pact-state ${temporary} .pact-stage-${temporary}; do ${create}; done`);
+    const undo = await commit({ ...BOTH, '/sw/edited': { lines: ['new'] } });
+    await Promise.all([apply(a), apply(b)]);
+    expect([read('motd'), read('edited'), statSync(`${shared}/.pact-state`).uid]).toEqual([
+      'new',
+      'old\nnew\n',
+      0,
+    ]);
+    await undo();
+    await apply(boot(0));
+    expect([read('motd'), read('edited'), read('data/results')]).toEqual(['old', 'old\n', 'mine']);
+    expect(Number(asUser('grep -rls kept . | wc -l'))).toBe(kept);
+  },
+);
+
+it('refuses a change if root has given the folder for the originals to a user', async () => {
   mkdirSync(`${shared}/.pact-state`);
   chownSync(`${shared}/.pact-state`, 1234, 1234);
   await commit(BOTH);

@@ -8,7 +8,7 @@ import { declaring } from '../node/declaring.ts';
 import { PACT_NODE, run } from '../node/image.ts';
 import { inside, installDebian } from './debian.ts';
 
-const { applies, commit, ends, image, name, pact } = declaring(35);
+const { applies, commit, ends, image, name, pact } = declaring(36);
 const BOB = 4321;
 const SETTINGS = '/home/bob/tool/file';
 const SWAPPER = join(import.meta.dirname, 'swapper.ts');
@@ -140,6 +140,14 @@ it.each([
   await commit(settings('new'));
   expect(await ends('apply', 1)).toMatch(/\/home\/bob\/tool is (?:a symbolic link|private)/u);
   expect([outside(), image().read('/etc/motd')]).toEqual([before, name()]);
+});
+
+it('notices a renamed directory even if it could not write its list to the disk', async () => {
+  shell('cp -r srv/private/tool home/bob/x; mkdir -p etc/pact/state/directories.json.new');
+  await commit(settings('new'));
+  expect(await ends('apply', 0)).toContain('can go unnoticed after a reboot');
+  asBob('cd home/bob; mv tool aside; mv x tool');
+  expect(await ends('apply', 1)).toContain('is not the same directory as before');
 });
 
 it("follows root's links, and a user's link to another directory of that user", async () => {

@@ -1,14 +1,17 @@
 /** Connects a run with the vital signs: the reading before its first step, and the losses in its outcome. */
 import { isFailure, isOfKind, parseItem, signName } from '@pact-journal/boot-files/internal/protocol';
+import { kindOf } from '../kinds/table.ts';
 import { failedWith, messageOf, say } from '../messages.ts';
-import type { Scene } from '../scene.ts';
-import { checkSigns, type SignCheck } from '../signs/after.ts';
+import { groupedBy, type Scene } from '../scene.ts';
+import { checkSigns, type SignCheck, type SignVerdict } from '../signs/after.ts';
 import { hasSigns, recordSigns } from '../signs/before.ts';
 import { SIGNS } from '../signs/table.ts';
 import { isCommand, type Origin } from '../state/records.ts';
+import { bestEffort } from '../system/files.ts';
 import type { ItemFinding } from './observe.ts';
 import type { Difference, RunOutcome } from './outcome.ts';
 import type { PlannedStep } from './plan.ts';
+import { originOf } from './versions.ts';
 
 /** A node that cannot read its signs must still follow the journal, because that brings the undo. */
 function complain(error: unknown): string {
@@ -73,6 +76,50 @@ export async function beforeSteps(
 const lossOf = (name: string): string =>
   signName(isOfKind(name, 'services') ? 'unit' : 'item', name.slice(name.indexOf(' ') + 1));
 
+/** Ends the message about a loss with the option that accepts it, quoted for a shell. */
+function withRemedy(text: string, sign: string): string {
+  const word = /^[\w:/.@+-]+$/u.test(sign) ? sign : `'${sign.replaceAll("'", String.raw`'\''`)}'`;
+  return `${text}; if you intend this, pass --accept-loss ${word}`;
+}
+
+/** Decides which change has caused each difference. What a user can change never fails a rollout that has not touched it. */
+function attributed(
+  { host, bundle }: Pick<Scene, 'host' | 'bundle'>,
+  differences: readonly Difference[],
+  { missing, changed, wave, retiredAt, isAccepted }: SignVerdict,
+): readonly Difference[] {
+  const { rollout } = bundle.header;
+  const byName = groupedBy(differences.length === 0 ? [] : bundle.items, ({ name }) => name);
+  return differences.map((difference): Difference => {
+    const { name, reason, isOnlyCompared = false } = difference;
+    const items = byName.get(name) ?? [];
+    // The sign of a unit tells a failure from a stop by hand.
+    const isHarmed =
+      !isOnlyCompared && !isOfKind(name, 'services') && wave?.differed.includes(name) === false;
+    const origin = difference.origin ?? (isHarmed ? wave.origin : undefined);
+    if (origin === undefined) return difference;
+    // A retired node is about to be turned off, so nothing waits for its reboot.
+    if (reason.code === 'needsReboot' && origin.since === retiredAt)
+      return { ...difference, origin: undefined };
+    const isTouched =
+      rollout?.names === undefined
+        ? difference.origin !== undefined || items.some(({ type, key }) => changed.includes(`${type} ${key}`))
+        : items.some((item) => originOf(item, bundle).rollout !== undefined);
+    const isSideEffect = !isTouched && origin.rollout === rollout?.id;
+    const isManual =
+      isSideEffect && items.some((item) => bestEffort(() => kindOf(item).canUserCause?.(item, reason, host)));
+    // An item that the node cannot apply is no loss.
+    const isLoss = reason.code === 'differs' || reason.code === 'unitFailed';
+    const sign = lossOf(name);
+    if (isManual || (isLoss && isAccepted(sign, origin))) return { ...difference, origin: undefined };
+    const hasWorked =
+      isSideEffect || difference.origin === undefined || missing.some((each) => each.name === sign);
+    return isLoss && hasWorked && !isOnlyCompared
+      ? { ...difference, origin, reason: { ...reason, detail: withRemedy(reason.detail ?? '', sign) } }
+      : { ...difference, origin };
+  });
+}
+
 /** Adds the lost signs, and takes the blame for accepted losses from their change. */
 export async function withSigns(
   node: Pick<Scene, 'host' | 'bundle'>,
@@ -94,20 +141,8 @@ export async function withSigns(
     };
     return { ...outcome, differences: [...outcome.differences, failure], isPending: true };
   }
-  const { missing, changed, wave, isAccepted } = verdict;
-  const items = outcome.differences.map((difference): Difference => {
-    const { name, reason, isOnlyCompared = false } = difference;
-    // The sign of a unit tells a failure from a stop by hand.
-    const isHarmed =
-      !isOnlyCompared && !isOfKind(name, 'services') && wave?.differed.includes(name) === false;
-    const origin = difference.origin ?? (isHarmed ? wave.origin : undefined);
-    // An item that the node cannot apply is no loss.
-    const isLoss = reason.code === 'differs' || reason.code === 'unitFailed';
-    return {
-      ...difference,
-      origin: origin && isLoss && isAccepted(lossOf(name), origin) ? undefined : origin,
-    };
-  });
+  const { missing, changed, isAccepted } = verdict;
+  const items = attributed(node, outcome.differences, verdict);
   const reported = new Set(
     items.flatMap(({ name, origin }) => (origin ? `${lossOf(name)} ${String(origin.since)}` : [])),
   );
@@ -118,7 +153,7 @@ export async function withSigns(
       origin,
       ...(sentence === undefined
         ? { reason: { code: 'starting' }, isOnlyCompared: true }
-        : { reason: failedWith(sentence) }),
+        : { reason: failedWith(withRemedy(sentence, name)) }),
     }));
   const isWatched = (unit: string): boolean =>
     !isAccepted(signName('unit', unit), { since: node.bundle.header.rollout?.id ?? 0 });

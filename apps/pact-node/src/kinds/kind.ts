@@ -145,6 +145,8 @@ export interface KindRules<Item extends BundleItem = BundleItem> {
   readonly leavesOut?: boolean;
   /** Returns true if the item stays while its declaration is left out. The last output of a broken template is better than none. */
   staysIfLeftOut?(item: BundleItem): boolean;
+  /** Returns true if an unprivileged user can cause this difference. The reason can belong to another item with the same name. */
+  canUserCause?(item: BundleItem, reason: Reason, host: Host): boolean;
   /** Its key is a unit, which a rollout of the item watches. */
   readonly namesUnit?: boolean;
   /** Returns the entry that has declared the item, if the node only compares it. No later change is blamed for its difference. */

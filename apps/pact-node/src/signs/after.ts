@@ -31,6 +31,8 @@ export interface SignVerdict {
   readonly changed: readonly string[];
   /** During the healthy time of a wave: each other item that differs is a loss. */
   readonly wave: Wave | undefined;
+  /** See `SignMemory`. */
+  readonly retiredAt: number | undefined;
   /** Returns true if the administrator has accepted this loss for the change, or the policy for all changes. */
   readonly isAccepted: (name: string, origin: Origin) => boolean;
 }
@@ -164,8 +166,8 @@ export async function checkSigns(
     if (awaitsReboot && NEED_REBOOT.has(kind) && found !== undefined && found.outlastsReboot !== true)
       continue;
     const loss = isDown(found) && state !== 'lost' && now < bootEnds ? STARTING : found;
-    // What has survived the change, and then fails with another server, is no loss of the change.
-    const isExcused = state === 'present' && loss?.state === 'elsewhere';
+    // What has survived the change, and then fails with another server or through its user, is no loss of the change.
+    const isExcused = state === 'present' && (loss?.state === 'elsewhere' || loss?.canUserCause === true);
     if (loss === undefined) signs.set(name, { ...sign, state: 'present', origin: wave?.origin ?? origin });
     else if (loss.state === 'intended' || isExcused) signs.delete(name);
     else if (loss.state === 'unchecked') {
@@ -186,6 +188,7 @@ export async function checkSigns(
     ...memory,
     signs: Object.fromEntries(signs),
     unchecked,
+    retiredAt: due.find(([name]) => losses.get(name)?.retiresNode)?.[1].origin.since ?? memory.retiredAt,
     wave: wave && {
       ...wave,
       stamps,
@@ -198,6 +201,7 @@ export async function checkSigns(
     missing,
     unchecked: wave === undefined ? [] : uncheckedLines(unchecked),
     changed: memory.changed,
+    retiredAt: next.retiredAt,
     // A node that has passed gets jobs, and their prologs can change files.
     wave: now < (wave?.ends ?? Infinity) - LOOK_SECONDS ? wave : undefined,
     isAccepted: (name, { since }) =>

@@ -127,6 +127,7 @@ export async function recordSigns(
     signs: Object.fromEntries([...signs].filter(([name]) => !acceptsLoss(bundle.header, name))),
     unchecked: { ...(isInWave && last.unchecked), ...unchecked },
     accepted: last?.accepted ?? {},
+    retiredAt: last?.retiredAt,
     boot: bootId(host),
     bootEnds: last?.boot === bootId(host) ? last?.bootEnds : undefined,
     wave: isInWave && rollout !== undefined ? last.wave : begins,

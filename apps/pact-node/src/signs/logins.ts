@@ -28,6 +28,7 @@ interface Login {
   readonly keyFiles: readonly string[];
   readonly acceptedKeys: readonly string[];
   readonly programs: readonly string[];
+  readonly shell?: string | undefined;
 }
 
 const KEYS_MAX = 20;
@@ -141,6 +142,9 @@ async function readKeys(
   };
 }
 
+const shellOf = ({ host }: SignReading, user: string): string | undefined =>
+  rowsOf(host, 'passwd').get(user)?.[6];
+
 /** Tries a user's login before a change. Returns undefined if neither a key nor a recent login shows that the user has access. */
 async function recordLogin(
   reading: SignReading,
@@ -168,7 +172,14 @@ async function recordLogin(
     result = await tryLogin({ ...reading, explains: true }, settings, attempt);
   const { loss, complaint = 'sshd accepts none of the keys', acceptedKeys, programs = [] } = result;
   return works(result)
-    ? { client: attempt.client, isGuessed: known === undefined, keyFiles, acceptedKeys, programs }
+    ? {
+        client: attempt.client,
+        isGuessed: known === undefined,
+        keyFiles,
+        acceptedKeys,
+        programs,
+        shell: shellOf(reading, user),
+      }
     : new CannotProbe(`the test login fails: ${loss?.cause ?? complaint}`);
 }
 
@@ -182,16 +193,29 @@ async function compare(
 ): Promise<Loss | undefined> {
   const keys = [...new Set([...before.acceptedKeys, ...keysIn(text).slice(0, KEYS_MAX)])];
   const now = await tryLogin(reading, settings, { user, client: before.client, keys });
-  if (now.loss !== undefined) return now.loss;
+  const hasChosenShell =
+    user !== 'root' &&
+    before.shell !== undefined &&
+    before.shell !== shellOf(reading, user) &&
+    !isRedeclared(reading, user);
+  if (now.loss !== undefined) return { ...now.loss, canUserCause: hasChosenShell };
   const refused = before.acceptedKeys.filter((key) => !now.acceptedKeys.includes(key));
   // A change can withdraw a key, if another one stays.
   const damaged = refused.find((key) => hasTraceOf(text, key));
-  if (damaged !== undefined) return lost(now.complaint ?? `sshd refuses the key ...${damaged.slice(-12)}`);
-  if (refused.length > 0 && now.acceptedKeys.length === 0)
-    return lost(now.complaint ?? 'sshd no longer accepts any key');
+  if (damaged !== undefined || (refused.length > 0 && now.acceptedKeys.length === 0)) {
+    const cause =
+      damaged === undefined
+        ? 'sshd no longer accepts any key'
+        : `sshd refuses the key ...${damaged.slice(-12)}`;
+    const declared = keysIn(readLocal(reading, `${KEYS_FOLDER}/${user}`) ?? '');
+    const canUserCause = user !== 'root' && !refused.some((key) => declared.includes(key));
+    return { ...lost(now.complaint ?? cause), canUserCause };
+  }
   const missing = before.programs.find((program) => now.programs?.includes(program) === false);
   const isRemovedProgram = missing !== undefined && !reading.host.programs.has(missing.replace(/ .*/u, ''));
-  return missing === undefined || isRemovedProgram ? undefined : lost(`the PATH lacks ${missing}`);
+  return missing === undefined || isRemovedProgram
+    ? undefined
+    : { ...lost(`the PATH lacks ${missing}`), canUserCause: hasChosenShell };
 }
 
 export const loginSign: Sign<Login> = {

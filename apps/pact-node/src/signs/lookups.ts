@@ -1,6 +1,5 @@
 /** The lookup of users, groups and host names. getent asks the real libraries, as a user without privileges. */
 import { isIP } from 'node:net';
-import { hostname } from 'node:os';
 import { withContent } from '@pact-journal/boot-files/internal/protocol';
 import { listFolder, readText } from '@pact-journal/host-capture/internal/readers';
 import { rowsOf } from '../kinds/accounts/database.ts';
@@ -53,23 +52,31 @@ interface Lookup {
   isLocal(reading: SignReading, name: string): boolean;
   /** The change declares that a name of the node's own file goes. */
   isEnded(reading: SignReading, name: string): boolean;
+  /** Returns the address in /etc/hosts if this is the node's own name. */
+  ownAddressOf?(reading: SignReading, name: string): string | undefined;
 }
 
-const lookupSign = (lookup: Lookup): Sign<{ readonly isLocal: boolean }> => ({
+const lookupSign = (
+  lookup: Lookup,
+): Sign<{ readonly isLocal: boolean; readonly address?: string | undefined }> => ({
   stamp: accessStamp,
   words: (name) => [`the ${lookup.noun} ${name} was known`, 'is not'],
   async record(reading) {
     const names = [...new Set(await lookup.names(reading))].slice(0, NAMES_MAX);
     return answersFor(names, async (name) => {
       const status = await statusOf(reading, lookup.database, name, names);
-      if (status === 0) return { isLocal: lookup.isLocal(reading, name) };
+      if (status === 0)
+        return { isLocal: lookup.isLocal(reading, name), address: lookup.ownAddressOf?.(reading, name) };
       if (status === NOT_FOUND) return undefined;
       return new CannotProbe(
         status === TIMED_OUT ? NO_ANSWER.cause : `getent has ended with status ${String(status)}`,
       );
     });
   },
-  async check(reading, name, { isLocal }, all): Promise<Loss | undefined> {
+  async check(reading, name, { isLocal, address }, all): Promise<Loss | undefined> {
+    // A node that only changes to DHCP keeps its services, and must still prove that it can boot.
+    if (address !== undefined && isWithdrawn(reading, address))
+      return { ...INTENDED, retiresNode: [...reading.changed].some((each) => each.startsWith('unit ')) };
     const status = await statusOf(reading, lookup.database, name, all);
     if (status === 0) return undefined;
     if (status === TIMED_OUT) return NO_ANSWER;
@@ -128,39 +135,61 @@ export const groupSign = lookupSign({
 
 const namesIn = (text: string): readonly string[] =>
   text.replaceAll(/#.*/gu, '').match(/[a-z][\w.-]*\w/giu) ?? [];
-const inHostsFile = cached(
-  (_: SignReading) =>
-    new Set(
-      namesIn(
-        (readText('/etc/hosts') ?? '').replaceAll(/^\s*\S+/gmu, (first) => (first.includes('#') ? '#' : '')),
-      ),
+/** Maps the names in /etc/hosts to their addresses. */
+const inHostsFile = cached(({ host }: SignReading): ReadonlyMap<string, string> => {
+  const lines = (readText(`${host.root}/etc/hosts`) ?? '').matchAll(/^[ \t]*([^\s#]+)(.*)/gmu);
+  return new Map(
+    [...lines].flatMap(([, address = '', rest = '']) =>
+      namesIn(rest).map((name) => [name, address] as const),
     ),
-);
+  );
+});
 
-/** The names that the node needs: its own, its file servers, and the hosts that its declared settings mention. */
-const neededHosts = cached((reading: SignReading): ReadonlySet<string> => {
-  const { items, contents } = reading.bundle;
-  const texts = items.flatMap((item) => {
+const declaredSettings = cached(({ bundle: { items, contents } }: SignReading): readonly string[] =>
+  items.flatMap((item) => {
     const { path = '', sha256 = '', isSecret = true } = withContent(item) ?? {};
     const isSetting = !isSecret && /^\/etc\/(?!hosts$|pact\/|ssh\/|motd|issue)/u.test(path);
     return isSetting ? (contents.get(sha256)?.toString('latin1', 0, SCANNED_BYTES_MAX) ?? []) : [];
-  });
+  }),
+);
+
+/**
+ * Returns true if the change removes the node's line from /etc/hosts, and no declared setting has its address any longer.
+ * After a misspelled name or a line that was deleted by mistake, the address is still declared.
+ */
+function isWithdrawn(reading: SignReading, address: string): boolean {
+  if (/^(?:127\.|::1$)/u.test(address)) return false;
+  const separator = isIP(address) === 4 ? /[^\d.]+/u : /[^\da-f:]+/iu;
+  return (
+    ['file', 'edit'].some((type) => reading.changed.has(`${type} /etc/hosts`)) &&
+    ![...inHostsFile(reading).values()].includes(address) &&
+    !declaredSettings(reading).some((text) => text.split(separator).includes(address))
+  );
+}
+
+/** The names that the node needs: its own, its file servers, and the hosts that its declared settings mention. */
+const neededHosts = cached((reading: SignReading): ReadonlySet<string> => {
   const servers = Array.from(
     mounted(reading).values(),
     ({ source }) => /^([^/@:]+):\//u.exec(source)?.[1] ?? '',
   );
   return new Set([
     'localhost',
-    hostname(),
+    reading.host.kernel.hostname(),
     ...servers.filter((name) => name !== '' && isIP(name) === 0),
     ...namesIn(
       readText('/etc/pact/node.conf')
         ?.match(/^MEMBERS=(.*)/mu)?.[1]
         ?.replaceAll(/\w+:\/\//gu, '') ?? '',
     ),
-    ...texts.flatMap(namesIn).filter((name) => name.includes('.') || !/^[a-z]{1,2}$/iu.test(name)),
+    ...declaredSettings(reading)
+      .flatMap(namesIn)
+      .filter((name) => name.includes('.') || !/^[a-z]{1,2}$/iu.test(name)),
   ]);
 });
+
+const isOwnName = ({ host }: SignReading, name: string): boolean =>
+  name.split('.')[0] === host.kernel.hostname().split('.')[0];
 
 export const hostSign = lookupSign({
   database: 'ahosts',
@@ -172,5 +201,6 @@ export const hostSign = lookupSign({
     );
   },
   isLocal: (reading, name) => inHostsFile(reading).has(name),
+  ownAddressOf: (reading, name) => (isOwnName(reading, name) ? inHostsFile(reading).get(name) : undefined),
   isEnded: (reading, name) => !neededHosts(reading).has(name),
 });

@@ -28,6 +28,8 @@ export interface SignMemory {
   readonly unchecked?: Readonly<Record<string, string>> | undefined;
   /** The newest entry with which each loss was accepted. */
   readonly accepted: Readonly<Record<string, number>>;
+  /** The entry that has taken the node out of the cluster. */
+  readonly retiredAt?: number | undefined;
   readonly boot: string | undefined;
   /** The uptime until which signs can be missing after a boot. */
   readonly bootEnds?: number | undefined;

@@ -27,6 +27,10 @@ export interface Loss {
   readonly cause: string;
   /** It also counts while the node waits for the reboot of a rollout. */
   readonly outlastsReboot?: boolean;
+  /** The user can have caused it, so it counts only right after the change. */
+  readonly canUserCause?: boolean;
+  /** For an intended loss: the change takes the node out of the cluster. */
+  readonly retiresNode?: boolean;
 }
 
 /** The state of a sign is unknown: its probe cannot run, or has already failed before the change. */

@@ -1,14 +1,22 @@
 /** Stores which directories the node has found in places where users can rename them. See `system/access/moves.ts`. */
 import { basename } from 'node:path';
 import { parseItem } from '@pact-journal/boot-files/internal/protocol';
+import { messageOf, say } from '../messages.ts';
 import { MoveGuard, type KnownDir } from '../system/access/moves.ts';
 import { bestEffort, readJson, removeFile, writeDurably } from '../system/files.ts';
 import type { Host } from '../system/host.ts';
 import type { NodeRecords } from './records.ts';
 
-const pathOf = ({ state }: Host): string => `${state}/directories.json`;
-const readSightings = (host: Host): readonly [string, KnownDir][] =>
-  (readJson(pathOf(host)) as [string, KnownDir][] | undefined) ?? [];
+/** The copy in /run exists only while the disk is full or read-only. */
+const pathsOf = ({ state, run }: Host): readonly [disk: string, memory: string] => [
+  `${state}/directories.json`,
+  `${run}/directories.json`,
+];
+
+function readSightings(host: Host): readonly [string, KnownDir][] {
+  const [disk, memory] = pathsOf(host);
+  return ((readJson(memory) ?? readJson(disk)) as [string, KnownDir][] | undefined) ?? [];
+}
 
 /** Forgets each directory whose loss the administrator has accepted by name. */
 export const loadDirectories = (host: Host, acceptedLosses: readonly string[]): MoveGuard =>
@@ -30,10 +38,16 @@ export function saveDirectories(
       : [...records.values()].flatMap(({ line }) => parseItem(line).key.split('/')),
   );
   const kept = [...sightings].filter(([path]) => visited.has(path) || names.has(basename(path)));
-  // The run itself reports a disk that is full or read-only.
-  bestEffort(() => {
-    if (kept.length === 0) removeFile(pathOf(host));
-    else if (JSON.stringify(kept) !== JSON.stringify(readSightings(host)))
-      writeDurably(pathOf(host), JSON.stringify(kept));
-  });
+  const [disk, memory] = pathsOf(host);
+  const text = JSON.stringify(kept);
+  try {
+    if (kept.length === 0) removeFile(disk);
+    else if (text !== JSON.stringify(readJson(disk))) writeDurably(disk, text);
+    removeFile(memory);
+  } catch (error) {
+    say(
+      `cannot write ${disk}, so a directory that a user renames can go unnoticed after a reboot: ${messageOf(error)}`,
+    );
+    bestEffort(() => writeDurably(memory, text));
+  }
 }

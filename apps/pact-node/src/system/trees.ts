@@ -10,6 +10,7 @@ import { isShared } from './access/trust.ts';
 import { removeIfEmpty, statOf } from './files.ts';
 import type { Host } from './host.ts';
 import { mustRun } from './programs.ts';
+import { reclaimName } from './reserved-names.ts';
 
 const WATCH_SECONDS = 2;
 /** Each level needs a descriptor and a stack frame, and a user can nest directories without end. */
@@ -116,7 +117,9 @@ const stagingOf = (path: string): string =>
 
 /** Deletes what a killed `buildPath` has left next to a path. */
 export function removeStaging(path: string): void {
-  if (statOf(stagingOf(path))?.isDirectory() !== true) return;
+  const stat = statOf(stagingOf(path));
+  if (stat === undefined || bestEffort(() => reclaimName(stagingOf(path))) === true || !stat.isDirectory())
+    return;
   ignoring(['FOREIGN'], () => removeTree(`${stagingOf(path)}/new`));
   removeIfEmpty(stagingOf(path));
 }

@@ -69,6 +69,9 @@ function wantedBy({ column, variable }: ShadowItem, { bundle }: Scene): string |
 const write = (scene: Scene, { user, column }: ShadowItem, value: string): Promise<void> =>
   editTables(scene, (tables) => void rowIn(tables, 'shadow', user)?.splice(COLUMNS[column], 1, value));
 
+const hasOtherColumn = (user: string, column: ShadowItem['column']): string =>
+  `the user ${user} has another ${column === 'aging' ? 'password aging' : column}`;
+
 export const shadowKind: ItemKind<
   { readonly wanted: readonly [ShadowItem, string | Error] },
   string | undefined,
@@ -78,6 +81,10 @@ export const shadowKind: ItemKind<
   format: SHADOW,
   stage: STAGES.members,
   staysIfLeftOut: () => true,
+  canUserCause(item, { detail }) {
+    const { user = 'root' } = SHADOW.read(item) ?? {};
+    return user !== 'root' && detail === hasOtherColumn(user, 'password');
+  },
   declare: (item, scene) => ({ wanted: [item, wantedBy(item, scene)] }),
   observer:
     ({ host }) =>
@@ -85,11 +92,7 @@ export const shadowKind: ItemKind<
       rowsOf(host, 'shadow').get(user)?.[COLUMNS[column]],
   isComparable: ({ host }) => host.isRoot,
   fields: {
-    wanted: ([{ user, column }, value], present) =>
-      unless(
-        value === present,
-        `the user ${user} has another ${column === 'aging' ? 'password aging' : column}`,
-      ),
+    wanted: ([{ user, column }, value], present) => unless(value === present, hasOtherColumn(user, column)),
   },
   circumstances: ({ item, observed }) =>
     observed === undefined ? {} : { present: [[`${item.column} ${item.user}`, observed]] },

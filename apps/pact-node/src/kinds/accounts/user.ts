@@ -171,6 +171,8 @@ async function putNewUser(scene: Scene, user: NamedUser, wanted: UserFields): Pr
     await accountTool(host, 'groupmod', ['--gid', uid ?? '', '--', name]);
 }
 
+const hasOtherField = (name: string, option: string): string => `the user ${name} has the ${option} `;
+
 export const userKind: ItemKind<
   { readonly user: NamedUser },
   UserFacts,
@@ -183,6 +185,9 @@ export const userKind: ItemKind<
   stageOf: (item) => (USER.read(item)?.fields.uid === undefined ? STAGES.otherUsers : STAGES.users),
   affectsAll: true,
   staysIfLeftOut: () => true,
+  // A user can run chsh and chfn.
+  canUserCause: ({ key }, { detail = '' }) =>
+    key !== 'root' && ['shell', 'comment'].some((option) => detail.startsWith(hasOtherField(key, option))),
   derive: withAccounts,
   deriveFromResult: async (scene) => [
     ...agingItems(scene),
@@ -255,7 +260,7 @@ export const userKind: ItemKind<
           hasShell === true,
           `the node ${hasShell === false ? 'has no' : 'cannot check the'} shell ${String(shell)}`,
         );
-      return `the user ${name} has the ${option} ${JSON.stringify(present[option])}`;
+      return hasOtherField(name, option) + JSON.stringify(present[option]);
     },
   },
   circumstances({ declared: { user }, observed: { present, wanted, isRemote, hiding }, scene }) {

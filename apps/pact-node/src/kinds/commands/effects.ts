@@ -22,6 +22,7 @@ import type { Host } from '../../system/host.ts';
 import { mustRun } from '../../system/programs.ts';
 import { NEEDS_REBOOT, NotApplied, STAGES, unless, type ItemKind } from '../kind.ts';
 import { folderAt } from '../paths/places.ts';
+import { canUserMove } from '../paths/user-changes.ts';
 
 const { modules: MODULES, tmpfiles: TMPFILES } = LOADED_PATHS;
 
@@ -71,6 +72,7 @@ export const tmpfileKind: ItemKind<
   format: TMPFILE,
   stage: STAGES.units,
   staysIfLeftOut: () => true,
+  canUserCause: ({ key }, { detail }, host) => detail === `${key} is missing` && canUserMove(host, key),
   declare: ({ path, letter }) => ({ made: letter === 'w' || letter === 'z' ? undefined : path }),
   observer:
     ({ host }) =>

@@ -1,12 +1,11 @@
-/** Mounts and swap. Their unit files are separate items. Programs can use a mount, so a changed one needs a reboot. */
+/** Mounts and swap. Their unit files are separate items. Programs can use a mount, so a change needs a remount or a reboot. */
 import { digestOf, keyIn, MOUNT, type ItemOf, type Reason } from '@pact-journal/boot-files/internal/protocol';
 import { FstabLine } from '@pact-journal/boot-files/internal/translation';
 import { fstabFields } from '@pact-journal/host-capture/internal/readers';
 import type { MountSpec } from '@pact-journal/journal-state';
 import { failedWith } from '../../messages.ts';
 import type { Scene } from '../../scene.ts';
-import { readLines, statOfTarget, writeDurably } from '../../system/files.ts';
-import type { Host } from '../../system/host.ts';
+import { bestEffort, readLines, statOfTarget, writeDurably } from '../../system/files.ts';
 import { mustRun } from '../../system/programs.ts';
 import { showUnits, systemctl } from '../../units/systemd.ts';
 import { declarationsIn } from '../declarations.ts';
@@ -26,13 +25,14 @@ import { folderAt, removeEmptyFolders } from '../paths/places.ts';
 import { forgetOriginalsBelow, withUpperPaths } from './covers.ts';
 import { fstabPoints, mountAt, mountTable, resolved, type Mounted } from './mount-table.ts';
 import { missingOptions, optionsBack } from './options.ts';
-
-interface DeclaredMount {
-  readonly where: string;
-  /** Undefined with `noauto`: only an administrator mounts it. */
-  readonly unit: string | undefined;
-  readonly spec: MountSpec;
-}
+import {
+  activeMount,
+  changeOptions,
+  isBindMount,
+  remount,
+  saveActiveMount,
+  type DeclaredMount,
+} from './remount.ts';
 
 interface MountFacts {
   readonly isUp: boolean;
@@ -69,17 +69,13 @@ const SPEC_FIELDS: Comparisons<MountSpec, NonNullable<MountFacts['mounted']>> = 
   },
 };
 
-function hasSource(
-  scene: Scene,
-  { where, spec: { source, options } }: DeclaredMount,
-  mounted: Mounted,
-): boolean {
+function hasSource(scene: Scene, { where, spec }: DeclaredMount, mounted: Mounted): boolean {
+  const { source } = spec;
   const identity = (path: string): string | undefined => {
     const stat = statOfTarget(scene.host.root + path);
     return stat && [stat.dev, stat.ino].join();
   };
-  if (/(?:^|,)r?bind(?:,|$)/u.test(options))
-    return !scene.host.isLive || identity(source) === identity(where);
+  if (isBindMount(spec)) return !scene.host.isLive || identity(source) === identity(where);
   // Btrfs shows any one of its devices.
   if (source.startsWith('/dev/'))
     return (
@@ -108,7 +104,7 @@ function factsOf({ item, declared, scene }: Omit<MountSight, 'observed'>): Mount
   const { where, unit } = declared;
   const isSwap = unit?.endsWith('.swap') === true;
   const found = isSwap ? swapAt(scene, where) : mountAt(scene, where);
-  const isInEffect = scene.inEffect.accepts(item);
+  const isInEffect = scene.inEffect.accepts(item) && activeMount(scene.host, where)?.attempted === undefined;
   const isUp = isRemount(unit) ? isInEffect || scene.inEffect.hasAny(item) : found !== undefined;
   return {
     isUp: isUp || ((isSwap || isRemount(unit)) && !scene.host.hasSystemd),
@@ -123,22 +119,13 @@ function factsOf({ item, declared, scene }: Omit<MountSight, 'observed'>): Mount
 /** A copy of the scene has read nothing yet. */
 const lookAgain = (sight: MountSight): MountFacts => factsOf({ ...sight, scene: { ...sight.scene } });
 
-async function remount(
-  host: Host,
-  where: string,
-  options: readonly string[],
-  isBind: boolean,
-): Promise<void> {
-  // Without bind, the options would change the file system behind a bind mount too.
-  await host.programs.run(
-    'mount',
-    ['--options-source=mtab', '-o', ['remount', ...(isBind ? ['bind'] : []), ...options].join(), '--', where],
-    TIMEOUT,
-  );
-}
-
 /** Has the options of a declaration that has ended since the boot, so that a way back to it needs no reboot. */
 const endedPath = ({ item, scene }: MountSight): string => `${scene.host.run}/ended-${digestOf(item.line)}`;
+
+function noteInEffect({ item, declared, scene }: MountSight): void {
+  scene.inEffect.add(item);
+  if (scene.host.hasSystemd) saveActiveMount(scene.host, declared);
+}
 
 /** Sets the options of a mount that the image has made first, that an administrator has changed, or that returns. */
 async function correct(sight: MountSight): Promise<void> {
@@ -148,6 +135,8 @@ async function correct(sight: MountSight): Promise<void> {
     observed: { mounted, isInEffect },
     scene,
   } = sight;
+  const isChanged = mounted !== undefined && !isInEffect && scene.inEffect.hasAny(item);
+  if (isChanged && (await changeOptions(scene, sight.declared, mounted))) return noteInEffect(sight);
   const isNew = scene.host.isBooting && !scene.inEffect.hasAny(item);
   const former = readLines(endedPath(sight));
   if (mounted === undefined || !(isInEffect || isNew || former.length > 0))
@@ -167,11 +156,11 @@ async function correct(sight: MountSight): Promise<void> {
       ...(former.length > 0 ? optionsBack(former, mounted) : []),
       ...missingOptions([...options, spec.read_only ? 'ro' : 'rw'], mounted),
     ],
-    options.some((each) => /^r?bind$/u.test(each)),
+    isBindMount(spec),
   );
   if (former.length > 0 && !isInEffect && optionsBack(former, lookAgain(sight).mounted ?? mounted).length > 0)
     throw new NotApplied(NEEDS_REBOOT);
-  scene.inEffect.add(item);
+  noteInEffect(sight);
   const difference = differenceOf(mountKind.fields, sight.declared, lookAgain(sight));
   if (difference !== undefined) throw new NotApplied(difference);
 }
@@ -181,7 +170,7 @@ async function start(sight: MountSight, unit: string): Promise<void> {
   const { host } = sight.scene;
   const stateOf = async (): Promise<string> => (await showUnits(host, [unit]))(unit).ActiveState;
   const was = await stateOf();
-  sight.scene.inEffect.add(sight.item);
+  noteInEffect(sight);
   await mustRun(host, 'systemctl', ['--no-block', isRemount(unit) ? 'restart' : 'start', '--', unit]);
   let state = await stateOf();
   for (
@@ -261,7 +250,12 @@ export const mountKind: ItemKind<DeclaredMount, MountFacts, MountOriginal, ItemO
     if (!sight.scene.host.hasSystemd) throw new NotApplied(UNMOUNTED);
     await (sight.observed.isUp || unit === undefined ? correct(sight) : start(sight, unit));
   },
-  accept: ({ item, scene }) => scene.inEffect.add(item),
+  accept: noteInEffect,
+  adopt({ declared, observed, scene: { host } }) {
+    // A boot mounts it without a step. If this write fails, the next change needs a reboot.
+    if (host.hasSystemd && observed.isInEffect) bestEffort(() => saveActiveMount(host, declared));
+    return false;
+  },
   async restore(sight, [original = { wasMounted: true }]) {
     if (sight.scene.host.hasSystemd && !(await end(sight, original))) throw new NotApplied(NEEDS_REBOOT);
     const { declared, item, scene } = sight;

@@ -85,7 +85,11 @@ function isSameValue(
 }
 
 /** Returns the declared options that are not in effect. An option that the kernel never prints cannot be among them. */
-export function missingOptions(declared: readonly string[], mounted: Mounted): readonly string[] {
+export function missingOptions(
+  declared: readonly string[],
+  mounted: Mounted,
+  isRemount = false,
+): readonly string[] {
   const { type, options } = mounted;
   const present = [...options.map(spelled), ...(DEFAULTS[type] ?? [])];
   return declared.filter((written, at) => {
@@ -98,6 +102,8 @@ export function missingOptions(declared: readonly string[], mounted: Mounted): r
         .some((later) => nameOf(later) === name || contradicts(later, option))
     )
       return false;
+    // The kernel prints nothing for strictatime.
+    if (option === 'relatime' && isRemount) return !present.includes(option);
     if (name === option)
       return FLAGS.has(option)
         ? !present.includes(option)
@@ -115,4 +121,50 @@ export function optionsBack(former: readonly string[], mounted: Mounted): readon
   const off = [...FLAGS].flatMap(([on, opposite]) => (former.includes(on) ? [] : opposite));
   const atime = former.includes('noatime') || former.includes('relatime') ? [] : ['strictatime'];
   return missingOptions([...off, ...atime, ...defaults, ...former], mounted);
+}
+
+/** Only systemd and mount(8) read these. */
+const FOR_USER_SPACE = /^(?:defaults|(?:no)?fail|_netdev|x-(?:systemd|pact)\..*)$/u;
+/** A remount can change these values. tmpfs ignores a new mode or owner. */
+const ADJUSTABLE: Readonly<Record<string, readonly string[]>> = { tmpfs: ['size'], proc: ['hidepid', 'gid'] };
+
+/** Returns true for a flag of one mount. Other options belong to the file system. */
+export const isPerMount = (option: string): boolean =>
+  /^(?:r[ow]|(?:no)?(?:suid|dev|exec|(?:dir|rel|strict)?atime|symfollow))$/u.test(option);
+
+/** Returns the options that cancel one in a remount, or undefined if a remount cannot change it. */
+function resetOf(option: string, type: string): readonly string[] | undefined {
+  if (option === 'noatime' || option === 'strictatime') return ['atime', 'relatime'];
+  const opposite = FLAGS.get(option);
+  if (opposite !== undefined) return [opposite];
+  if (['ro', 'rw', 'relatime', ...FLAGS.values()].includes(option)) return [];
+  return ADJUSTABLE[type]?.includes(nameOf(option)) === true
+    ? DEFAULTS[type]?.filter((each) => nameOf(each) === nameOf(option))
+    : undefined;
+}
+
+/**
+ * Returns the options of a remount that leads from one declaration to another, or undefined if that needs a new mount.
+ * An `inherited` flag stays when it is no longer declared.
+ */
+export function remountOptions(
+  former: readonly string[],
+  wanted: readonly string[],
+  type: string,
+  inherited: readonly string[],
+): readonly string[] | undefined {
+  const canChange = (option: string): boolean => resetOf(option, type) !== undefined;
+  const dropped = former.filter((option) => !wanted.includes(option));
+  const added = wanted.filter((option) => !former.includes(option));
+  if (![...dropped, ...added].every((option) => canChange(option) || FOR_USER_SPACE.test(option)))
+    return undefined;
+  const resets = dropped.flatMap((option) =>
+    inherited.includes(option)
+      ? []
+      : [...(resetOf(option, type) ?? []), ...inherited.filter((flag) => FLAGS.get(flag) === option)],
+  );
+  return [
+    ...resets.filter((reset) => !wanted.some((option) => contradicts(option, reset))),
+    ...wanted.filter(canChange),
+  ];
 }

@@ -21,6 +21,7 @@ import {
   targetOf,
 } from '../../system/files.ts';
 import type { Host } from '../../system/host.ts';
+import { moveAside } from '../../system/reserved-names.ts';
 import { removeStaging } from '../../system/trees.ts';
 import type { Circumstances } from '../kind.ts';
 import { unmountedPoints } from '../mounts/mount-table.ts';
@@ -95,7 +96,9 @@ const temporaryFor = (scene: Scene, path: string): string =>
 export function removeTemporary(scene: Scene, path: string): void {
   const temporary = temporaryFor(scene, path);
   if (folderAt(scene, dirname(path)).isOutside) return;
-  removeFile(temporary);
+  const stat = statOf(temporary);
+  if (stat?.isDirectory() === true) moveAside(temporary, stat);
+  else if (stat !== undefined) removeFile(temporary);
   removeStaging(temporary);
 }
 

@@ -11,6 +11,7 @@ import { USERS_JOB } from '../../jobs/commands.ts';
 import type { Scene } from '../../scene.ts';
 import { statOf } from '../../system/files.ts';
 import { STAGES } from '../kind.ts';
+import { canUserChangePath } from './user-changes.ts';
 
 /** Repositories, their keys, and what it takes to reach them. */
 const PACKAGE_SOURCES =
@@ -50,6 +51,7 @@ function isForLogins(item: BundleItem, scene: Scene): boolean {
 
 export const PATH_RULES = {
   stage: STAGES.paths,
+  canUserCause: canUserChangePath,
   stageOf(item: BundleItem, scene: Scene): number {
     const [{ key, jobs }, { managesPackages }] = [item, scene.bundle.header];
     if (key === VERSION_PATH) return STAGES.last;

@@ -20,6 +20,7 @@ import {
   statOf,
   writeFile,
 } from '../../system/files.ts';
+import { reclaimName } from '../../system/reserved-names.ts';
 import { removeTree } from '../../system/trees.ts';
 import { removeTemporary } from '../paths/places.ts';
 import { NOT_OUR_STORE, recordsIn } from './store.ts';
@@ -42,7 +43,8 @@ export const isReadOnly = (error: unknown): boolean => hasCode(error, 'EROFS');
 /** Returns false if another node has the lock, or has just removed the store or this request. */
 function take(store: string, node: string, token: string): boolean {
   const own = `${store}/lock-${digestOf(node)}`;
-  if (statOf(store)?.isDirectory() === false) throw new Error(`${store} is not a directory`);
+  if (!reclaimName(store) && statOf(store)?.isDirectory() === false)
+    throw new Error(`${store} is not a directory`);
   try {
     removeTree(own);
     if (statOf(store) === undefined) makeDirectory(store);
@@ -53,6 +55,8 @@ function take(store: string, node: string, token: string): boolean {
   } catch (error) {
     bestEffort(() => removeTree(own));
     if (hasCode(error, 'ENOTEMPTY', 'EEXIST', 'ENOENT', 'ESTALE')) return false;
+    // A user can take the name again before the store exists.
+    if (reclaimName(store)) return false;
     throw error;
   }
 }
@@ -82,8 +86,8 @@ export async function withStoreLock(
     if (leftOver !== undefined) removeFile(`${lock}/${leftOver}`);
     else if (!(await isNeeded())) return;
     if (take(store, node, token)) break;
-    const [holder = token] = listFolder(lock);
-    const sign = `${holder} ${String(statOf(`${lock}/${holder}`)?.mtimeMs)}`;
+    const [holder = token] = ignoring(NOT_OUR_STORE, () => listFolder(lock)) ?? [];
+    const sign = `${holder} ${String(ignoring(NOT_OUR_STORE, () => statOf(`${lock}/${holder}`))?.mtimeMs)}`;
     if (sign !== seen.sign) seen = { sign, since: clock.uptime() };
     if (clock.uptime() - seen.since > SILENT_SECONDS) breakLock(scene, store, `${lock}/${holder}`);
     else if (clock.uptime() - began > PATIENCE_SECONDS)

@@ -11,6 +11,12 @@ const ANONYMOUS_UIDS = [99, 65_534, 2 ** 32 - 2];
 
 export const isTrusted = ({ uid }: Stats): boolean => uid === 0 || uid === OWN_UID;
 
+export const canBeSquashedRoot = ({ uid }: Stats): boolean => ANONYMOUS_UIDS.includes(uid);
+
+/** With the umask 002, most paths are writable for a group that has only their owner. That does not count. */
+export const canOthersWrite = ({ mode, uid, gid }: Stats): boolean =>
+  (mode & OTHERS_WRITE) !== 0 || ((mode & GROUP_WRITE) !== 0 && gid !== uid && gid !== OWN_GID);
+
 const ownerOf = (stat: Stats): Controller => (isTrusted(stat) ? undefined : stat.uid);
 
 export const combined = (a: Controller, b: Controller): Controller =>
@@ -22,11 +28,9 @@ export const isShared = (directory: Stats): boolean =>
 
 /** Returns the users that could have put this entry into a shared directory. */
 export function controllerOf(directory: Stats, entry: Stats): Controller {
-  const { mode, uid, gid } = directory;
-  // With the umask 002, most directories are writable for a group that has only their owner.
-  const hasOwnGroup = gid === uid || gid === OWN_GID;
-  const isOpen = (mode & OTHERS_WRITE) !== 0 || ((mode & GROUP_WRITE) !== 0 && !hasOwnGroup);
-  return isOpen && (mode & STICKY) === 0 ? 'several' : combined(ownerOf(directory), ownerOf(entry));
+  return canOthersWrite(directory) && (directory.mode & STICKY) === 0
+    ? 'several'
+    : combined(ownerOf(directory), ownerOf(entry));
 }
 
 /** Returns true if a user other than its owner can rename this entry. A mount point cannot be renamed. */
@@ -40,7 +44,7 @@ export const canEnter = (user: Controller, directory: Stats): boolean =>
 /** Returns true if the owner of `parent` cannot enter `directory`, but can rename it to a declared name. */
 export const isClosedToOwnerOf = (parent: Stats, directory: Stats): boolean =>
   !isTrusted(parent) &&
-  !ANONYMOUS_UIDS.includes(parent.uid) &&
+  !canBeSquashedRoot(parent) &&
   directory.dev === parent.dev &&
   directory.uid !== parent.uid &&
   (directory.mode & 0o011) === 0;
