@@ -93,14 +93,8 @@ export type {
   RolloutStatus,
   RolloutStep,
 } from './rollout-types.ts';
-export {
-  CANNOT_TAKE_PART,
-  decideRollout,
-  decisionSteps,
-  type NodeCheck,
-  type RolloutVerdict,
-  type Sighting,
-} from './rollouts/decide.ts';
+export { decideRollout, decisionSteps } from './rollouts/decide.ts';
+export { CANNOT_TAKE_PART, type NodeCheck, type RolloutVerdict, type Sighting } from './rollouts/facts.ts';
 export { RolloutTrials } from './rollouts/trials.ts';
 export { wayBackSteps } from './rollouts/way-back.ts';
 export type { Decrypt, SecretCommand } from './secret-types.ts';

@@ -23,6 +23,9 @@ const WORDS = {
   unmanaged: '%: the policy does not manage packages',
   emergency: 'the node has an emergency',
   busy: 'the node waits until it is idle',
+  draining: 'waits until it is idle',
+  accepted: 'applies the change',
+  wasUnhealthy: 'the hook health failed before the change too',
   drained: 'is drained',
   awaitsReboot: 'waits for its reboot',
   cannotReboot: 'cannot reboot%',
@@ -111,6 +114,8 @@ function summaryPattern(): RegExp {
     wordsPattern('cannotReboot', `: ${WORDS.tooOld}`, ': the node has no hook idle', ''),
     String.raw`the hook (?:idle|health|resume) ${status}|[\w:.@\\-]+ (?:does not run|starts)|silent for \d+ s`,
     `cannot change packages(?:: ${WORDS.tooOld})?|waits until it is idle|is healthy so far|reboots|was not rebooted`,
+    'the hook health failed before the change too|never got the change|lost contact, like nodes without the change',
+    'waits for (?:its jobs|its turn|another rollout)|cannot drain: the hook idle fails|was not checked',
     'applies the change|did not pass in time|other output|took no part in the rollout',
   ];
   const ofItem = [

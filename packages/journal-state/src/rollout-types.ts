@@ -1,12 +1,28 @@
 /** The types of staged rollouts. A rollout's change is committed only after all waves have passed. */
 import type { ComputeNodeId } from './basic-types.ts';
 
+/** The settings of a rollout for a cluster in use. @internal */
+export interface RollingPlan {
+  /** Every node drains, even if the change would not disturb its jobs. */
+  readonly drain?: true;
+  /** How many nodes can be out of service for rollouts at a time. */
+  readonly max_down: number;
+  /** How many nodes can fail within 24 hours without stopping the rollout. */
+  readonly max_failed: number;
+  /** The rollout waits for the rollouts that it conflicts with, instead of being refused. */
+  readonly queue?: true;
+  /** All nodes get the change in one wave. */
+  readonly together?: true;
+}
+
 /** How a change is given to its nodes. @internal */
 export interface RolloutPlan {
   /** How long each node must stay healthy. */
   readonly healthy_seconds: number;
   /** Each node drains and reboots. It has `boot_seconds` to come back. */
   readonly reboot?: { readonly boot_seconds: number; readonly max_down: number };
+  /** Without it, the rollout is strict: every node drains in its wave, and any failure undoes the change. */
+  readonly rolling?: RollingPlan;
   /** A node that no member has seen for this long is silent. */
   readonly silent_seconds: number;
   /** How long a wave can take, in addition to `healthy_seconds`. */
@@ -25,23 +41,29 @@ export interface RolloutFailure {
 export interface RolloutStep {
   /** For `wave` and `reboot`: the boot that each node must end, in the order of the nodes that are not off. */
   readonly boots?: readonly string[];
-  /** For `undo`: the nodes that have failed. For `complete`: those that have passed, but could not check a vital sign. */
+  /** For `wave` of a rolling plan: the nodes that are the first to try something. Sorted. */
+  readonly canaries?: readonly ComputeNodeId[];
+  /** For `undo` and `aside`: the nodes that have failed. For `complete` and `pass`: those that have passed, but could not check a vital sign. */
   readonly failures?: readonly RolloutFailure[];
   /** The entry that has started the rollout. */
   readonly id: number;
-  /** For `wave`: its nodes that were not connected. Their silence is no failure. Sorted. */
+  /** For `wave`: its nodes that were not connected. For `aside`: those whose failure has another cause. Sorted. */
   readonly off?: readonly ComputeNodeId[];
-  /** For `undo`, and for a `settle` that a person has caused. */
+  /** For `undo`, for a `settle` that a person has caused, and for a `pause` that failures have caused. */
   readonly reason?: string;
   /** After the undo of a rollout with reboots, `reboot` lets some nodes reboot again, and `settle` ends this. */
-  readonly step: 'wave' | 'pause' | 'resume' | 'complete' | 'undo' | 'reboot' | 'settle';
+  readonly step: 'wave' | 'pause' | 'resume' | 'complete' | 'undo' | 'reboot' | 'settle' | 'rest' | NodeStep;
 }
+
+/** These steps record the progress of nodes in a rolling plan. docs/internals/rollouts.md explains them. @internal */
+export type NodeStep = 'enlist' | 'invite' | 'prepare' | 'pass' | 'aside';
 
 /** The part of an entry that belongs to a rollout. @internal */
 export type RolloutMark = RolloutStep | { readonly plan: RolloutPlan; readonly step: 'start' };
 
-/** `pending`: the node belongs to a later wave. `checking`: it has not passed or failed yet. @internal */
-export type RolloutNodeState = 'pending' | 'checking' | 'passed' | 'failed' | 'silent' | 'off';
+/** `pending`: the node belongs to a later wave. `checking`: it has not passed or failed yet. `waiting`: it has jobs. @internal */
+export type RolloutNodeState =
+  'pending' | 'checking' | 'passed' | 'failed' | 'silent' | 'off' | 'waiting' | 'aside';
 
 /** A rollout as `rollout status --json` prints it. @internal */
 export interface RolloutStatus {
@@ -63,6 +85,10 @@ export interface RolloutStatus {
   readonly reason: string;
   /** The Commit or the Rollback at its end. */
   readonly ended_by?: number;
+  /** The change is committed, but some nodes have not passed yet. `resting`: all of these are off or set aside. */
+  readonly catch_up?: 'running' | 'paused' | 'resting';
+  /** When the jobs of the waiting nodes end at the latest. `unknown` if a node cannot tell, or a job has no time limit. */
+  readonly jobs_end_by?: string;
   /** After an undo: how many nodes of the waves have confirmed it, and why the others have not. */
   readonly undo?: {
     readonly confirmed: number;

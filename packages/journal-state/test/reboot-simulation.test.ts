@@ -1,7 +1,8 @@
 /** Runs the real decisions about reboots against simulated compute nodes and leaders. */
 import { expect, test } from 'vitest';
 import { JournalState, msToTimestamp, type JournalCommand } from '../src/index.ts';
-import { decideRollout, type NodeCheck, type Sighting } from '../src/rollouts/decide.ts';
+import { decideRollout } from '../src/rollouts/decide.ts';
+import type { NodeCheck, Sighting } from '../src/rollouts/facts.ts';
 import { wayBackSteps } from '../src/rollouts/way-back.ts';
 import { nativeSha256 as sha256 } from '../src/node/index.ts';
 import { toEnd } from '../src/steps.ts';

@@ -1,7 +1,8 @@
 /** Runs the real state machine and the real decisions against simulated compute nodes and leaders. */
 import { expect, test } from 'vitest';
 import { JournalState, msToTimestamp, nodesIn, type JournalCommand } from '../src/index.ts';
-import { decideRollout, type NodeCheck, type Sighting } from '../src/rollouts/decide.ts';
+import { decideRollout } from '../src/rollouts/decide.ts';
+import type { NodeCheck, Sighting } from '../src/rollouts/facts.ts';
 import { journalOfWave } from '../src/staged-journal.ts';
 import { nativeSha256 as sha256 } from '../src/node/index.ts';
 import { waveSizes } from '../src/parse/waves.ts';

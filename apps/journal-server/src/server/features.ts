@@ -52,7 +52,7 @@ export function createFeatures(member: ServerMember): Features {
   const enrolled = add(enrollment(member, (nodeId) => nodes.files.addressesWithPrefixes(nodeId)));
   const booting = add(boots(member, nodes, enrolled.sessions));
   const { hardware } = add(hardwareFeature(member, enrolled.unknown));
-  add(rollouts(member, nodes, fleet, secrets.outputs));
+  add(rollouts(member, nodes, fleet, secrets.outputs, hardware.table));
   add(audit(member, enrolled.writer, protection.backup));
   // It answers each POST that the features above do not know.
   add(nodeRequests(member, nodes, fleet, hardware, methodsOf(all)));

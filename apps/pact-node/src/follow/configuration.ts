@@ -52,6 +52,22 @@ function noteRollout(host: Host, id: number | undefined): void {
   }
 }
 
+/** The hook `undone` is due. */
+function noteUndo({ run }: Host, sequence: number): void {
+  try {
+    writeFileSync(`${run}/undone`, `${String(sequence)}\n`);
+  } catch (error) {
+    // The undo itself matters more.
+    say(`cannot schedule the hook undone: ${messageOf(error)}`);
+  }
+}
+
+const declarationsOf = ({ items }: Bundle): string =>
+  items
+    .flatMap(({ line, name }) => (name === '' ? [] : line))
+    .sort()
+    .join('\n');
+
 function noticeRestore(host: Host, before: Bundle, { header }: Bundle): void {
   const [old, present] = [historyIn(before.header.stamp), historyIn(header.stamp)];
   if (old === undefined || present === undefined || old === present) return;
@@ -101,7 +117,11 @@ export function applyDownload(
     }
     if (isClean) writeFileSync(`${host.run}/fresh`, `${String(sequence)}\n`);
     // The end of a rollout changes the node only if it is an undo.
-    const undoes = rollout === undefined ? appliedRollout(host) : undefined;
+    const applied = appliedRollout(host);
+    const undoes =
+      rollout === undefined || (rollout.phase === 'watch' && rollout.id !== applied) ? applied : undefined;
+    if (undoes !== undefined && !isBoot && declarationsOf(before) !== declarationsOf(bundle))
+      noteUndo(host, sequence);
     if (rollout !== undefined) noteRollout(host, rollout.id);
     const outcome = await runBundle(host, bundle, {
       task: mode === 'enforce' ? 'correct' : task,

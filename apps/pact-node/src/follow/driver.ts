@@ -26,7 +26,7 @@ import {
   type Surroundings,
   type WaveMemory,
 } from './decide/model.ts';
-import { hasHook, IdleHook, noteDueHook, resumeNode, runHook } from './hooks.ts';
+import { askJobs, hasHook, IdleHook, inPhase, noteDueHook, resumeNode, runHook } from './hooks.ts';
 import { noteCutOff, restoreNetwork } from './network/snapshot.ts';
 import { loadTrials, saveTrials } from './trial.ts';
 import { checkUnits } from './wave-units.ts';
@@ -88,6 +88,7 @@ export class Driver implements Handlers<Exclude<ActionType, BootAction>> {
       rebootDue: numberIn(`${host.state}/reboot`),
       rebootedFrom: readLines(`${host.run}/rebooted`)[0],
       hasIdleHook: hasHook(host, 'idle'),
+      undoneAt: numberIn(`${host.run}/undone`),
       idle: idle && { ...idle.cause, hasEnded: idle.ended.aborted, failure: idle.failure },
     };
   }
@@ -194,7 +195,12 @@ export class Driver implements Handlers<Exclude<ActionType, BootAction>> {
 
   async startIdle({ id, isForReboot }: FollowAction<'startIdle'>): Promise<void> {
     await this.endIdle();
-    this.#idle = new IdleHook(this.host, { id, isForReboot });
+    const { rollout, turn } = this.fetched?.download.bundle.header ?? {};
+    this.#idle = new IdleHook(
+      this.host,
+      { id, isForReboot },
+      turn?.entry === id || rollout?.phase !== undefined,
+    );
   }
 
   async endIdle(): Promise<void> {
@@ -220,7 +226,23 @@ export class Driver implements Handlers<Exclude<ActionType, BootAction>> {
   }
 
   async checkHealth({ wave }: FollowAction<'checkHealth'>): Done<'checkHealth'> {
-    return { failure: await runHook(this.host, 'health'), wave };
+    const phase = this.fetched?.download.bundle.header.rollout?.phase;
+    const options = inPhase(phase === undefined || phase === 'watch' ? phase : 'check');
+    return { failure: await runHook(this.host, 'health', options), wave };
+  }
+
+  async recordHealth({ id }: FollowAction<'recordHealth'>): Done<'recordHealth'> {
+    return { id, isHealthy: (await runHook(this.host, 'health', inPhase('before'))) === undefined };
+  }
+
+  async askJobs(): Done<'askJobs'> {
+    return { jobs: await askJobs(this.host) };
+  }
+
+  async finishUndo(): Done<'finishUndo'> {
+    const failure = await runHook(this.host, 'undone');
+    if (failure === undefined) rmSync(`${this.host.run}/undone`, { force: true });
+    return { failure };
   }
 
   saveWave({ wave }: FollowAction<'saveWave'>): void {

@@ -1,4 +1,4 @@
-/** The programs that a site can provide in /etc/pact/hooks for rollouts: idle, health, resume and recover. */
+/** The programs that a site can provide in /etc/pact/hooks for rollouts: jobs, idle, health, resume, recover and undone. */
 import { cpSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { readText } from '@pact-journal/host-capture/internal/readers';
@@ -6,9 +6,9 @@ import { messageOf, say } from '../messages.ts';
 import { statOf } from '../system/files.ts';
 import type { Host } from '../system/host.ts';
 import type { ProgramOptions } from '../system/programs.ts';
-import type { IdleCause } from './decide/model.ts';
+import type { IdleCause, JobReport } from './decide/model.ts';
 
-type HookName = 'idle' | 'health' | 'resume' | 'recover';
+type HookName = 'idle' | 'health' | 'resume' | 'recover' | 'jobs' | 'undone';
 
 export const OUTPUT_LENGTH_MAX = 800;
 
@@ -27,6 +27,23 @@ export async function runHook(
   return status === 0
     ? undefined
     : `the hook ${name} has ended with status ${String(status)}\n${output.slice(-OUTPUT_LENGTH_MAX)}`.trimEnd();
+}
+
+/** Returns the options that tell a hook where in a rolling plan it runs. */
+export const inPhase = (phase: 'drain' | 'before' | 'check' | 'watch' | undefined): ProgramOptions =>
+  phase === undefined ? {} : { env: { ...process.env, LC_ALL: 'C', LANGUAGE: 'C', PACT_PHASE: phase } };
+
+/** The hook prints one line per job: its latest end in seconds since 1970, or another word if it has no time limit. */
+export async function askJobs(host: Host): Promise<JobReport> {
+  const result = hasHook(host, 'jobs') ? await host.programs.run(pathOf(host, 'jobs'), []) : undefined;
+  if (result?.status !== 0) return { state: 'unknown' };
+  const ends = result.stdout
+    .match(/\S+/gu)
+    ?.map((word) => (/^\d{1,11}$/u.test(word) ? Number(word) : Infinity));
+  const latest = ends?.reduce((a, b) => Math.max(a, b));
+  return latest === undefined
+    ? { state: 'idle' }
+    : { state: 'busy', endsAt: latest === Infinity ? undefined : latest };
 }
 
 const formerHooks = ({ run }: Host): string => `${run}/drained-hooks`;
@@ -64,10 +81,12 @@ export class IdleHook {
   readonly #run: Promise<void>;
   failure: string | undefined;
 
-  constructor(host: Host, cause: IdleCause) {
+  constructor(host: Host, cause: IdleCause, isRolling = false) {
     this.cause = cause;
-    say(`${cause.isForReboot ? 'reboot' : `rollout-${String(cause.id)}`}: waiting until this node is idle`);
-    this.#run = this.#start(host);
+    say(
+      `${cause.isForReboot ? 'reboot' : isRolling ? 'rollout' : `rollout-${String(cause.id)}`}: waiting until this node is idle`,
+    );
+    this.#run = this.#start(host, inPhase(isRolling ? 'drain' : undefined));
   }
 
   /** Aborts when the hook has ended. */
@@ -75,7 +94,7 @@ export class IdleHook {
     return this.#ended.signal;
   }
 
-  async #start(host: Host): Promise<void> {
+  async #start(host: Host, options: ProgramOptions): Promise<void> {
     try {
       writeFileSync(`${host.state}/drained`, '');
       if (host.hasSystemd && hasHook(host, 'resume'))
@@ -84,7 +103,11 @@ export class IdleHook {
           force: false,
           verbatimSymlinks: true,
         });
-      this.failure = await runHook(host, 'idle', { timeoutMs: Infinity, signal: this.#abort.signal });
+      this.failure = await runHook(host, 'idle', {
+        ...options,
+        timeoutMs: Infinity,
+        signal: this.#abort.signal,
+      });
     } catch (error) {
       this.failure = messageOf(error);
     }

@@ -314,6 +314,9 @@ export class MachineModel {
         memory.healthySince ??= this.now;
         return { failure: memory.isSick ? 'health fails' : undefined, wave };
       },
+      recordHealth: () => assert.fail('only a rolling plan records the health'),
+      askJobs: () => assert.fail('only a rolling plan asks for jobs'),
+      finishUndo: () => ({ failure: undefined }),
       saveWave: ({ wave }) => void (this.memory.wave = wave),
       noteRebootDue: ({ id }) => void (this.disk.rebootDue = id),
       noteRebooted: ({ from }) => void (this.memory.rebootedFrom = from),

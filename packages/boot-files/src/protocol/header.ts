@@ -1,4 +1,5 @@
 /** The entry `header` of a bundle. Each line has a name and a value. */
+import type { TurnOrder } from '@pact-journal/journal-state/internal/rollouts';
 import { coversSign } from '@pact-journal/journal-state/internal/signs';
 
 export interface BundleHeader {
@@ -23,8 +24,16 @@ export interface BundleHeader {
         readonly healthySeconds: number;
         /** The names of the items that the rollout changes, unless the member has not listed them. */
         readonly names?: ReadonlySet<string> | undefined;
+        /** Only in a rolling plan. `try`: the first check. `retry`: the node is set aside. `watch`: it has passed. */
+        readonly phase?: string | undefined;
+        /** The node does not drain. */
+        readonly isLive?: boolean;
       }
     | undefined;
+  /** What the node must do before its wave of a rolling plan. */
+  readonly turn?: TurnOrder | undefined;
+  /** Another rollout has set the node aside, so it must not resume. */
+  readonly staysDrained?: boolean | undefined;
   /** `id`: the entry of the rollout or of its undo. `boot`: the boot that must end, or for `wait` the one before the change. */
   readonly reboot?: { readonly id: number; readonly phase: string; readonly boot: string } | undefined;
   readonly gpus?: readonly (readonly [index: string, entry: number, value: string])[] | undefined;
@@ -105,21 +114,32 @@ const FIELDS: { readonly [Field in keyof Required<BundleHeader>]: HeaderField<Bu
   peers: line('peers', Number, Number),
   isPartial: flag('partial', 'yes'),
   rollout: {
-    encode: ({ id, healthySeconds, names }) => ({
-      rollout: [id, healthySeconds].join(' '),
+    encode: ({ id, healthySeconds, names, phase, isLive = false }) => ({
+      // An older node would drain for the line `rollout`.
+      [isLive ? 'live' : 'rollout']: [id, healthySeconds].join(' '),
+      ...(phase !== undefined && { phase }),
       // As in the lists, UTF-8 replaces half of a surrogate pair.
       ...(names && {
         changes: Array.from(names, (name) => encodeURIComponent(Buffer.from(name).toString())).join(' '),
       }),
     }),
     decode(lines) {
-      const [id = 0, healthySeconds = 0] = lines.get('rollout')?.split(' ').map(Number) ?? [];
+      const text = lines.get('rollout') ?? lines.get('live');
+      const rolling = lines.has('phase') && { phase: lines.get('phase'), isLive: lines.has('live') };
+      const [id = 0, healthySeconds = 0] = text?.split(' ').map(Number) ?? [];
       const names = new Set(lines.get('changes')?.match(/\S+/gu)?.map(decodeURIComponent));
-      return lines.get('rollout')
-        ? { id, healthySeconds, ...(lines.has('changes') && { names }) }
-        : undefined;
+      return text ? { id, healthySeconds, ...(lines.has('changes') && { names }), ...rolling } : undefined;
     },
   },
+  turn: line<TurnOrder>(
+    'turn',
+    ({ entry, task }) => [entry, task].join(' '),
+    (text) => {
+      const [entry, task] = text.split(' ');
+      return { entry: Number(entry), task: task === 'drain' || task === 'prepare' ? task : 'report' };
+    },
+  ),
+  staysDrained: { ...flag('stay', 'drained'), decode: (lines) => lines.has('stay') || undefined },
   reboot: {
     encode: ({ id, phase, boot }) => ({ reboot: [id, phase, boot].join(' ') }),
     decode(lines) {

@@ -1,5 +1,6 @@
 /** The HTTP headers of the requests of a node, and of their answers. */
 import { textOf, type Reason } from '@pact-journal/journal-state/internal/reasons';
+import type { TurnReport } from '@pact-journal/journal-state/internal/rollouts';
 
 export const HEADERS = {
   level: 'pact-level',
@@ -8,6 +9,7 @@ export const HEADERS = {
   boot: 'pact-boot',
   problems: 'pact-problems',
   rollout: 'pact-rollout',
+  turn: 'pact-turn',
   parts: 'pact-parts',
   cache: 'pact-cache',
   patches: 'pact-patches',
@@ -52,6 +54,7 @@ export interface WaitProgress {
   readonly applied: number | undefined;
   readonly problems: readonly DatedProblem[];
   readonly check?: WaveReport | undefined;
+  readonly turn?: TurnReport | undefined;
   /** The entry of its first configuration, after a boot from a clean image. */
   readonly booted?: number | undefined;
   /** The newest feature level whose items it knows. */
@@ -63,9 +66,10 @@ export interface WaitProgress {
 }
 
 /** The members pass problems and checks to each other as texts. `reasonIn` and `decodeCheck` read them. */
-export interface ReceivedProgress extends Omit<WaitProgress, 'problems' | 'check'> {
+export interface ReceivedProgress extends Omit<WaitProgress, 'problems' | 'check' | 'turn'> {
   readonly problems: readonly { readonly since: number; readonly text: string }[];
   readonly check: string;
+  readonly turn?: string | undefined;
   readonly boot: string;
 }
 
@@ -97,6 +101,17 @@ export function decodeCheck(header: string): WaveReport | undefined {
     .replaceAll('\t', ' ')
     .replaceAll(/[^ -~\n]/gu, '?');
   return { rollout: Number(id), state: state as WaveReport['state'], output: output.trim() };
+}
+
+const TURN = /^(\d{1,15}) (unknown|idle|busy|drained|prepared|failed)(?: (\d{1,11}))?$/u;
+
+const encodeTurn = ({ entry, state, endsAt }: TurnReport): string =>
+  [entry, state, endsAt].join(' ').trimEnd();
+
+export function decodeTurn(header = ''): TurnReport | undefined {
+  const [, entry, state, endsAt] = TURN.exec(header) ?? [];
+  if (state === undefined) return undefined;
+  return { entry: Number(entry), state: state as TurnReport['state'], endsAt: Number(endsAt) || undefined };
 }
 
 /** The start names the item, and a program prints the cause last. */
@@ -139,6 +154,7 @@ export const encodeProgress = (progress: WaitProgress): SentHeaders => ({
   [HEADERS.applied]: progress.applied,
   [HEADERS.problems]: encodeProblems(progress.problems),
   [HEADERS.rollout]: progress.check && encodeCheck(progress.check),
+  ...(progress.turn && { [HEADERS.turn]: encodeTurn(progress.turn) }),
   [HEADERS.booted]: progress.booted,
   [HEADERS.boot]: progress.boot,
   [HEADERS.wait]: progress.waitSeconds,
@@ -150,6 +166,7 @@ export const decodeProgress = (source: HeaderSource): ReceivedProgress => ({
   applied: numberIn(source, HEADERS.applied),
   problems: decodeProblems(source.header(HEADERS.problems)),
   check: (source.header(HEADERS.rollout) ?? '').slice(0, CHECK_LENGTH_MAX),
+  turn: TURN.exec(source.header(HEADERS.turn) ?? '')?.[0],
   booted: numberIn(source, HEADERS.booted),
   waitSeconds: numberIn(source, HEADERS.wait),
   boot: /^[\da-f]{1,32}$/u.exec(source.header(HEADERS.boot) ?? '')?.[0] ?? '',

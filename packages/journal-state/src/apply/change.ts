@@ -73,7 +73,7 @@ export function checkChange(
   checkHistory(tables, author);
   checkSize(tables, change);
   checkErasedIn(tables, change);
-  checkOverlap(tables, change, plan === undefined ? 'keys' : 'rollout');
+  checkOverlap(tables, change, { plan });
   checkRequired(tables, change, plan);
   for (const { scope, delta } of keysOf(change)) checkItems(tables, scope, delta);
   for (const move of change.moves)

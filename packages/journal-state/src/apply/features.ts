@@ -5,7 +5,7 @@ import { AUDIT_CURSOR, deltasOf, isSharedCapabilityChange } from '../parse/featu
 import { hasManagedFields, hasSiteFields, hasTakeoverFields } from '../parse/file-spec.ts';
 import { inherits } from '../parse/interface.ts';
 import { nodeSetOf } from '../parse/node-set.ts';
-import { usesReboots, usesRollouts } from '../parse/rollout.ts';
+import { usesReboots, usesRolling, usesRollouts } from '../parse/rollout.ts';
 import { RULES_BEFORE_NODE_LISTS, RULES_FOR_LARGE_SITES, RULES_NEWEST } from '../parse/rules.ts';
 import { isNodeList } from '../parse/scope.ts';
 import { sizeLimits } from '../parse/sizes.ts';
@@ -186,6 +186,8 @@ const FEATURES: readonly Feature[] = [
   ),
 
   feature(12, 'use wait_for, initial or part', hasFile(hasTakeoverFields)),
+
+  feature(14, 'roll out a change under running jobs', usesRolling),
 ];
 
 /** Returns what the command does with the features of exactly this level. */

@@ -5,17 +5,18 @@ import { sizeLimits } from '../parse/sizes.ts';
 import { parseChange } from '../parse/change.ts';
 import { entrySeq, refuse } from '../parse/fields.ts';
 import { namesNode, scopeOfNodes } from '../parse/scope.ts';
-import { undoMessage, rolloutName } from '../parse/step-in.ts';
+import { isNodeStep, undoMessage, rolloutName } from '../parse/step-in.ts';
 import type { ActiveRollout } from '../tables/rollouts.ts';
 import type { Tables } from '../tables/tables.ts';
 import type { JournalCommand, NewConfigEntry } from '../types.ts';
-import type { RolloutPlan, RolloutStep } from '../rollout-types.ts';
+import type { NodeStep, RolloutPlan, RolloutStep } from '../rollout-types.ts';
 import { appendSpecial, type Appended } from './append.ts';
 import { checkAssignment } from './assignment.ts';
 import type { CommitChange } from './change.ts';
 import { checkParent } from './entry.ts';
 import { wholeEntry } from './modify.ts';
 import { checkHistory } from './quota.ts';
+import { holdsBack } from '../moment/staged.ts';
 import { isSystem } from '../policy/system.ts';
 
 export type StepRollout = Extract<JournalCommand, { readonly type: 'StepRollout' }>;
@@ -49,7 +50,7 @@ export function rolloutOfEntry(tables: Tables, entry: NewConfigEntry, rollout: R
 export function stepRollout(tables: Tables, command: StepRollout): Appended {
   const { change, end, id, reached, waves } = checkStep(tables, command);
   const { author, nodes = [] } = command;
-  // A second abort ends the reboots of the undo.
+  // A second abort ends the reboots of the undo. After the commit, an abort ends the catch-up.
   const rollout: RolloutStep =
     end !== undefined && command.rollout.step === 'undo'
       ? { id, reason: command.rollout.reason ?? 'aborted', step: 'settle' }
@@ -57,10 +58,18 @@ export function stepRollout(tables: Tables, command: StepRollout): Appended {
   const name = rolloutName(id);
   const append = (fields: Partial<NewConfigEntry>, carried = {}): Appended =>
     appendSpecial(tables, { ...NOTE, author, ...fields }, { ...carried, rollout });
+  if (isNodeStep(rollout.step)) {
+    const message = `${name}: ${NODE_STEP_WORDS[rollout.step]}`;
+    return append({ entry_type: 'ServiceLifecycle', message, scope: scopeOfNodes(nodes) });
+  }
   switch (rollout.step) {
     case 'pause':
     case 'resume':
-      return append({ message: `${name} ${rollout.step}d` });
+      return append({
+        message: `${name} ${rollout.step}d${end !== undefined && rollout.reason ? `: ${rollout.reason}` : ''}`,
+      });
+    case 'rest':
+      return append({ message: `${name} has reached all running nodes` });
     case 'wave': {
       // The entry gives its nodes a new version, but no values. They get these from the rollout.
       const message = `${name}: wave ${String(waves.length + 1)}`;
@@ -71,6 +80,10 @@ export function stepRollout(tables: Tables, command: StepRollout): Appended {
       return append({ entry_type: 'ServiceLifecycle', message, scope: scopeOfNodes(nodes) });
     }
     case 'settle':
+      if (tables.rollouts.catchingUp.has(id))
+        return append({
+          message: `${name} waits for no more nodes: ${rollout.reason ?? 'all have caught up'}`,
+        });
       return append({ message: `${name} reboots no more nodes: ${rollout.reason ?? 'all are back'}` });
     case 'complete': {
       const { author: starter, message = name, policy_ref } = tables.entries.get(id);
@@ -85,6 +98,14 @@ export function stepRollout(tables: Tables, command: StepRollout): Appended {
     }
   }
 }
+
+const NODE_STEP_WORDS: Readonly<Record<NodeStep, string>> = {
+  enlist: 'needs a drain',
+  invite: 'drain',
+  prepare: 'prepare to switch together',
+  pass: 'passed',
+  aside: 'set aside',
+};
 
 const NOTE = {
   emergency_reason: null,
@@ -103,23 +124,36 @@ export function checkStep(tables: Tables, { after, author, nodes, rollout }: Ste
     throw new JournalStateError('rolloutChanged', `${rolloutName(id)} ${what}`);
   };
   const isAfterUndo = step === 'reboot' || step === 'settle';
+  const catchingUp =
+    step === 'reboot' || step === 'complete' ? undefined : tables.rollouts.catchingUp.get(id);
   const active =
     tables.rollouts.active.get(id) ??
+    catchingUp ??
     (isAfterUndo || step === 'undo' ? tables.rollouts.returning.get(id) : undefined);
   const end = tables.rollouts.all.get(id)?.end;
   if (active === undefined)
     return wrong(end === undefined ? 'does not exist' : `has ended with entry ${String(end)}`);
   if (isAfterUndo && end === undefined) wrong('is not undone');
   if (step === 'resume' && !active.isPaused) wrong('is not paused');
-  if (step !== 'resume' && step !== 'undo' && active.isPaused) wrong('is paused');
+  if (active.isPaused && !['resume', 'undo', 'settle', 'pass', 'aside'].includes(step)) wrong('is paused');
+  if (step === 'undo' && catchingUp !== undefined && holdsBack(tables, catchingUp))
+    wrong(
+      `is committed, and an abort would change nodes under their jobs: pause it, or revert it with "pact-journal rollback --change ${String(end)}"`,
+    );
   if (after !== undefined && after !== active.last) wrong(`has continued with entry ${String(active.last)}`);
   if (step === 'pause' || step === 'resume') checkHistory(tables, author);
-  if (step !== 'wave' && step !== 'complete' && !isAfterUndo) return active;
+  if (step === 'pause' || step === 'resume' || step === 'undo') return active;
   if (!isSystem(author))
     throw new JournalStateError('principalNotAllowed', 'author: only the journal lets a rollout continue');
   if (step === 'reboot' && nodes?.every((name) => active.reached.has(name)) !== true)
     refuse('nodes', 'nodes of its waves', nodes?.length);
   if (isAfterUndo) return active;
+  if (step === 'rest') return catchingUp ?? wrong('is not committed');
+  if (isNodeStep(step)) {
+    const isResult = step === 'pass' || step === 'aside';
+    const fits = active.waiting && nodes?.every((name) => active.reached.has(name) === isResult);
+    return fits === true ? active : refuse('nodes', `nodes that can take the step ${step}`, nodes?.length);
+  }
   if (step === 'complete') {
     for (const move of active.change.moves)
       for (const name of move.nodes) checkAssignment(tables, name, move.to);
@@ -130,6 +164,8 @@ export function checkStep(tables: Tables, { after, author, nodes, rollout }: Ste
   const { listedNodes } = sizeLimits(tables.rules);
   if (active.reached.size + nodes.length > listedNodes)
     wrong(`cannot have more than ${String(listedNodes)} nodes`);
-  const taken = nodes.find((name) => tables.rollouts.of(name) !== undefined);
+  const taken = nodes.find((name) =>
+    active.plan.rolling ? active.reached.has(name) : tables.rollouts.of(name) !== undefined,
+  );
   return taken === undefined ? active : wrong(`cannot add node ${taken}, which is in a rollout already`);
 }

@@ -1,9 +1,14 @@
 export { OUTPUT_LENGTH_MAX, parseRolloutPlan } from '../parse/rollout.ts';
-export { rolloutName, stepIn } from '../parse/step-in.ts';
-export type { RolloutPlan, RolloutStatus, RolloutStep } from '../rollout-types.ts';
+export { isNodeStep, rolloutName, stepIn } from '../parse/step-in.ts';
+export type { RollingPlan, RolloutPlan, RolloutStatus, RolloutStep } from '../rollout-types.ts';
 export * from '../rollouts/decide.ts';
+export * from '../rollouts/facts.ts';
+export * from '../rollouts/disruptions.ts';
+export { fieldsOfDuty, hasRecorded, occupationOf, type Duty } from '../rollouts/duty.ts';
+export { nextSighting } from '../rollouts/sighting.ts';
+export { ROLLING_DEFAULTS, countOf } from '../rollouts/settings.ts';
 export { RolloutTrials } from '../rollouts/trials.ts';
 export { wayBackSteps } from '../rollouts/way-back.ts';
-export { journalOfWave, stagedJournal } from '../staged-journal.ts';
+export { journalAt, journalOfWave, stagedJournal } from '../staged-journal.ts';
 export type { ActiveRollout } from '../tables/rollouts.ts';
 export { rollbackReference, rollbackTargetIn } from '../rollouts/rollback-reference.ts';

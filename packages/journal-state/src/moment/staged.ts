@@ -1,42 +1,176 @@
-/** The moments of the nodes in the waves of a rollout. */
+/** The moments of the nodes whose configuration differs from the committed one because of rollouts. */
+import { deltaIn, packParts, partsOf } from '../parse/change-parts.ts';
+import { deltaSize, mapKinds } from '../parse/delta.ts';
 import type { LayerScope } from '../parse/scope.ts';
+import type { ActiveRollout, RolloutRecord } from '../tables/rollouts.ts';
 import type { Tables } from '../tables/tables.ts';
-import type { Change, EntrySeq } from '../types.ts';
-import { Moment } from './moment.ts';
+import type { Change, ComputeNodeId, EntrySeq, StateDelta } from '../types.ts';
+import type { MomentLayer } from './layer.ts';
+import { Moment, type Proposed } from './moment.ts';
 
-/** A change that is not committed, and the entry that contains it. */
+/** The change of a rollout. Without `end`, a node has it before its commit. With `end`, a node lacks it after that commit. */
 export interface Staged {
   readonly id: EntrySeq;
   readonly change: Change;
+  readonly end?: EntrySeq;
 }
 
-/** Returns the change that a wave has given to a node, right after an entry or now. Other scopes have none. */
-export function stagedAt(
+const NONE: readonly Staged[] = [];
+
+/** First the commits are taken back, the newest first. Then the uncommitted changes follow, the oldest first. */
+const inOrder = (staging: Staged[]): readonly Staged[] =>
+  staging.sort((a, b) => (b.end ?? -1) - (a.end ?? -1) || a.id - b.id);
+
+/** Returns how the configuration of a node differs from the committed one now. `without`: as if the node lacked this change. */
+export function stagingOf(
+  { rollouts }: Tables,
+  nodeId: ComputeNodeId,
+  without?: ActiveRollout,
+): readonly Staged[] {
+  if (rollouts.active.size + rollouts.catchingUp.size === 0) return NONE;
+  const staging: Staged[] = [];
+  for (const each of rollouts.active.values())
+    if (each !== without && each.reached.has(nodeId)) staging.push(each);
+  for (const each of rollouts.catchingUp.values())
+    if (each === without || each.waiting?.get(nodeId)?.isHeld === true) staging.push(each);
+  return inOrder(staging);
+}
+
+/** Like `stagingOf`, right after an entry. Other scopes than nodes never differ. `records`: the rollouts that can matter. */
+export function stagingAt(
   { entries, rollouts }: Tables,
   scope: LayerScope,
-  at = Infinity,
-): Staged | undefined {
-  if (scope === 'Global' || !('Node' in scope)) return undefined;
-  for (const record of rollouts.all.values()) {
-    if (record.id >= at || (record.end !== undefined && record.end <= at)) continue;
-    const reach = rollouts.reachOf(record, entries);
-    const wave = reach.reached.get(scope.Node)?.wave;
-    if (wave !== undefined && wave <= at) return reach;
+  at = Number.MAX_SAFE_INTEGER,
+  records: Iterable<RolloutRecord> = rollouts.all.values(),
+): readonly Staged[] {
+  if (scope === 'Global' || !('Node' in scope)) return NONE;
+  const staging: Staged[] = [];
+  for (const record of records) {
+    const { id, end, held, settled = Infinity } = record;
+    const hasEnded = end !== undefined && end <= at;
+    if (id >= at || (hasEnded && (settled <= at || held?.includes(scope.Node) !== true))) continue;
+    const { change, reached } = rollouts.reachOf(record, entries);
+    const hasChange = (reached.get(scope.Node)?.wave ?? Infinity) <= at;
+    if (hasChange !== hasEnded) staging.push({ id, change, ...(hasEnded && { end }) });
   }
-  return undefined;
+  return inOrder(staging);
 }
 
-/** Returns the moment right after an entry, or now, with the change of a rollout on top. */
-export const momentWith = (tables: Tables, staged: Staged | undefined, at?: number): Moment =>
-  new Moment(
-    tables,
-    at,
-    staged && {
-      change: staged.change,
-      entry_type: 'Commit',
-      parent: null,
-      scope: 'Global',
-      sequence: staged.id,
-      state_delta: null,
-    },
+/** Returns the items of the commit `end` that no later entry up to `at` has replaced. The commits in `ignored` do not count. */
+function lastingItems(
+  { scopes }: Tables,
+  { scope, delta }: { readonly scope: LayerScope; readonly delta: StateDelta },
+  end: number,
+  ignored: readonly Staged[],
+  at = Infinity,
+): StateDelta {
+  return mapKinds((kind) =>
+    delta[kind].filter(({ key }) => {
+      const of = scopes.keys.find(kind, key);
+      for (const { seq } of (of && scopes.find(scope)?.cell(of)?.versions()) ?? []) {
+        if (seq <= end) break;
+        if (seq <= at && !ignored.some((each) => each.end === seq)) return false;
+      }
+      return true;
+    }),
   );
+}
+
+const hasHeldNodes = ({ waiting }: ActiveRollout): boolean =>
+  [...(waiting?.values() ?? [])].some(({ isHeld }) => isHeld === true);
+
+/** Returns true if later commits have replaced each value of a committed rollout, and no node still lacks those commits. */
+export function isReplaced(tables: Tables, { change, end }: ActiveRollout): boolean {
+  if (end === undefined) return false;
+  const holding = [...tables.rollouts.catchingUp.values()].filter(hasHeldNodes);
+  for (const part of partsOf(change))
+    if (deltaSize(lastingItems(tables, part, end, holding)) > 0) return false;
+  return change.groups.length + change.moves.length === 0;
+}
+
+/** Returns true if the end of a catch-up could give its change to a node that has not drained. */
+export const holdsBack = (tables: Tables, rollout: ActiveRollout): boolean =>
+  hasHeldNodes(rollout) && !isReplaced(tables, rollout);
+
+const entryWith = (change: Change): Proposed => ({
+  change,
+  entry_type: 'Commit',
+  parent: null,
+  scope: 'Global',
+  state_delta: null,
+});
+
+/** Returns one part of a staging as an entry. */
+export function proposalOf(
+  tables: Tables,
+  { change, end }: Staged,
+  staging: readonly Staged[],
+  at?: number,
+): Proposed {
+  if (end === undefined) return entryWith(change);
+  const parts = Array.from(partsOf(change), (part) => ({
+    ...part,
+    delta: lastingItems(tables, part, end, staging, at),
+  }));
+  return entryWith({ groups: [], moves: [], undoes: end, values: packParts(parts) });
+}
+
+/** Returns the uncommitted changes as one, for the nodes, moves and groups that they name. */
+function joined(staging: readonly Staged[]): Change {
+  const changes = staging.flatMap(({ change, end }) => (end === undefined ? change : []));
+  const [only] = changes;
+  if (only !== undefined && changes.length === 1) return only;
+  return {
+    groups: changes.flatMap(({ groups }) => groups),
+    moves: changes.flatMap(({ moves }) => moves),
+    values: changes.flatMap(({ values }) => values),
+  };
+}
+
+class StagedMoment extends Moment {
+  readonly #writers: readonly ((layer: MomentLayer) => void)[];
+
+  constructor(tables: Tables, staging: readonly Staged[], at?: number) {
+    super(tables, at, staging[0] && { ...entryWith(joined(staging)), sequence: staging[0].id });
+    const frozen = staging.map(({ id, change, end }) => ({ id, change, ...(end !== undefined && { end }) }));
+    this.#writers = frozen.map(({ id, change, end }) => {
+      const write = this.writerOf(entryWith(end === undefined ? change : { ...change, undoes: end }));
+      return (layer) => {
+        const delta = deltaIn(change, layer.scope);
+        if (delta === undefined) return;
+        if (end === undefined) write(layer, delta, id);
+        else write(layer, lastingItems(tables, { scope: layer.scope, delta }, end, frozen, at), end);
+      };
+    });
+  }
+
+  protected override writeTo(layer: MomentLayer): void {
+    for (const write of this.#writers) write(layer);
+  }
+}
+
+/** Returns the moment right after an entry, or now, as a node with this staging gets it. */
+export const momentWith = (tables: Tables, staging: readonly Staged[], at?: number): Moment =>
+  new StagedMoment(tables, staging, at);
+
+/** A tree with one level per rollout of a staging. A branch is collected when its rollout is over. */
+interface SharedMoments {
+  moment?: Moment;
+  readonly ahead: WeakMap<Staged, SharedMoments>;
+  readonly behind: WeakMap<Staged, SharedMoments>;
+}
+
+const roots = new WeakMap<Tables, SharedMoments>();
+
+function branchOf<Key extends object>(branches: WeakMap<Key, SharedMoments>, key: Key): SharedMoments {
+  const branch = branches.get(key) ?? { ahead: new WeakMap(), behind: new WeakMap() };
+  branches.set(key, branch);
+  return branch;
+}
+
+/** Like `momentWith`, for a result of `stagingOf`. Nodes with the same staging share the moment, and so the drafts of the wider scopes. */
+export function presentMoment(tables: Tables, staging: readonly Staged[]): Moment {
+  let shared = branchOf(roots, tables);
+  for (const each of staging) shared = branchOf(each.end === undefined ? shared.ahead : shared.behind, each);
+  return (shared.moment ??= momentWith(tables, staging));
+}

@@ -3,7 +3,8 @@ import { parseMembers } from './change.ts';
 import { integer, oneOf, refuse } from './fields.ts';
 import { arrayOf, objectOf, textOf, type Parser } from './object.ts';
 import type { JournalCommand } from '../types.ts';
-import type { RolloutFailure, RolloutPlan, RolloutStep } from '../rollout-types.ts';
+import type { RollingPlan, RolloutFailure, RolloutPlan, RolloutStep } from '../rollout-types.ts';
+import { isNodeStep, NODE_STEPS } from './step-in.ts';
 import { parseWaves } from './waves.ts';
 
 /** The output of a node has at most this many characters of ASCII. */
@@ -11,7 +12,7 @@ export const OUTPUT_LENGTH_MAX = 1_000;
 /** An entry contains at most this many different outputs. */
 export const FAILURES_MAX = 20;
 
-const DOWN_MAX = 10_000;
+export const DOWN_MAX = 10_000;
 const SECONDS_MAX = 30 * 86_400;
 /** A healthy node pauses between its requests, and needs some seconds to move to another member. */
 const SILENT_SECONDS_MIN = 5;
@@ -28,6 +29,8 @@ export const optional =
 
 export const parseSequence: Parser<number> = (json, path) => integer(json, path, 0, Number.MAX_SAFE_INTEGER);
 
+const flag = optional<true>((json, path) => json === true || refuse(path, 'true, or left out', json));
+
 /** @throws JournalStateError `malformed`, with the field */
 export const parseRolloutPlan: Parser<RolloutPlan> = objectOf<RolloutPlan>({
   healthy_seconds: seconds(0),
@@ -35,6 +38,15 @@ export const parseRolloutPlan: Parser<RolloutPlan> = objectOf<RolloutPlan>({
     objectOf<NonNullable<RolloutPlan['reboot']>>({
       boot_seconds: seconds(1),
       max_down: (json, path) => integer(json, path, 1, DOWN_MAX),
+    }),
+  ),
+  rolling: optional(
+    objectOf<RollingPlan>({
+      drain: flag,
+      max_down: (json, path) => integer(json, path, 1, DOWN_MAX),
+      max_failed: (json, path) => integer(json, path, 0, DOWN_MAX),
+      queue: flag,
+      together: flag,
     }),
   ),
   silent_seconds: seconds(SILENT_SECONDS_MIN),
@@ -49,6 +61,7 @@ const failures = arrayOf(
 
 export const parseRolloutStep: Parser<RolloutStep> = objectOf<RolloutStep>({
   boots: optional(arrayOf(textOf(32), 'an array')),
+  canaries: optional(parseMembers),
   failures: optional((json, path) =>
     Array.isArray(json) && json.length > FAILURES_MAX
       ? refuse(path, `at most ${String(FAILURES_MAX)} outputs`, json.length)
@@ -58,7 +71,17 @@ export const parseRolloutStep: Parser<RolloutStep> = objectOf<RolloutStep>({
   off: optional(parseMembers),
   reason: optional(textOf(4_096)),
   step: (json, path) =>
-    oneOf(json, path, ['wave', 'pause', 'resume', 'complete', 'undo', 'reboot', 'settle']),
+    oneOf(json, path, [
+      'wave',
+      'pause',
+      'resume',
+      'complete',
+      'undo',
+      'reboot',
+      'settle',
+      'rest',
+      ...NODE_STEPS,
+    ]),
 });
 
 /** Returns what a command does with rollouts, which need version 6 of the rules, or undefined. */
@@ -73,4 +96,11 @@ export function usesReboots(command: JournalCommand): boolean {
   if (command.type !== 'StepRollout') return 'rollout' in command && command.rollout.reboot !== undefined;
   const { boots, step } = command.rollout;
   return boots !== undefined || step === 'reboot' || step === 'settle';
+}
+
+/** Rolling plans need version 14 of the rules. */
+export function usesRolling(command: JournalCommand): boolean {
+  if (command.type !== 'StepRollout') return 'rollout' in command && command.rollout.rolling !== undefined;
+  const { canaries, step } = command.rollout;
+  return canaries !== undefined || step === 'rest' || isNodeStep(step);
 }

@@ -31,8 +31,10 @@
  * - 12: a command can wait for units, a content can be only the initial one, and an edit can be a named part.
  * - 13: a rollback also restores whether an inherited template is global, and whether a file or a package is forbidden.
  *   A global template that a rollback keeps counts for approvals and required rollouts.
+ * - 14: a rollout can be rolling: it tracks each node, shares nodes with other rollouts, and lets late nodes catch up after its commit.
+ *   A policy can make that the default. A file can ask for a drain, or to arrive on all nodes together.
  */
-export const RULES_NEWEST = 13;
+export const RULES_NEWEST = 14;
 
 /** Before this version, a command that changes several nodes or removes nodes is malformed. */
 export const RULES_FOR_SEVERAL_NODES = 3;
@@ -69,6 +71,9 @@ export const RULES_FOR_TAKEOVERS = 12;
 
 /** Version 13. @internal */
 export const RULES_FOR_KEPT_ORIGINS = 13;
+
+/** Version 14. A `pact-node` with this level checks a change without a drain, and reports its jobs. @internal */
+export const RULES_FOR_BUSY_CLUSTERS = 14;
 
 /** Returns the feature level that a version of the rules belongs to. Every release that knows version 1 also knows 3. */
 export function levelOfRules(rules: number): number {

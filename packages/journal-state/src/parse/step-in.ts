@@ -2,7 +2,11 @@
 import { foldNames } from './fold-names.ts';
 import { namesNode } from './scope.ts';
 import type { ConfigEntry, Scope } from '../types.ts';
-import type { RolloutStep } from '../rollout-types.ts';
+import type { NodeStep, RolloutStep } from '../rollout-types.ts';
+
+export const NODE_STEPS: readonly NodeStep[] = ['enlist', 'invite', 'prepare', 'pass', 'aside'];
+
+export const isNodeStep = (step: string): step is NodeStep => NODE_STEPS.includes(step as NodeStep);
 
 /** Longer lists of nodes and outputs in messages are cut. */
 const SHOWN_LENGTH_MAX = 200;
@@ -20,8 +24,10 @@ export function undoMessage({ failures = [], id, reason = 'aborted' }: RolloutSt
 /** Returns a wave or its undoing without the names and outputs of other nodes. Returns other entries as they are. */
 export function stepIn(entry: ConfigEntry, scope: Scope): ConfigEntry {
   const { rollout: whole } = entry;
-  if (whole?.step === 'reboot') return { ...entry, rollout: { id: whole.id, step: 'reboot' }, scope };
-  if ((whole?.step !== 'wave' && whole?.step !== 'undo') || entry.scope === 'Global') return entry;
+  if (whole === undefined || whole.step === 'start') return entry;
+  if (whole.step === 'reboot' || isNodeStep(whole.step))
+    return { ...entry, rollout: { id: whole.id, step: whole.step }, scope };
+  if ((whole.step !== 'wave' && whole.step !== 'undo') || entry.scope === 'Global') return entry;
   const own = scope !== 'Global' && 'Node' in scope ? scope.Node : undefined;
   if (own !== undefined && 'Node' in entry.scope && namesNode(entry.scope, own)) return entry;
   const { failures = [], id, off, reason, step } = whole;

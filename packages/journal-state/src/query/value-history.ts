@@ -4,7 +4,7 @@ import type { Layer } from '../config/layer.ts';
 import { layersOf } from '../config/layers-of.ts';
 import { sameDeclared } from '../config/resolve.ts';
 import { checkSequence } from '../moment/moment.ts';
-import { momentWith, stagedAt } from '../moment/staged.ts';
+import { momentWith, stagingAt } from '../moment/staged.ts';
 import { entrySeq } from '../parse/fields.ts';
 import { type LayerScope, scopeKey } from '../parse/scope.ts';
 import type { Matches } from '../steps.ts';
@@ -68,16 +68,18 @@ function candidatesOf(tables: Tables, scope: Scope, of: ConfigKey): ReadonlySet<
   );
   const { entries, rollouts } = tables;
   const own = tables.scopes.find(scope)?.number ?? -1;
-  const steps = [...(id === undefined ? [] : rollouts.all.values())].flatMap(({ waves, end }) => {
-    const wave = waves.find((at) => entries.isOfScope(at, own));
-    return wave === undefined ? [] : [wave, end ?? -1];
-  });
+  const steps = [...(id === undefined ? [] : rollouts.all.values())].flatMap(
+    ({ waves, end, held, settled = -1 }) => {
+      const wave = waves.find((at) => entries.isOfScope(at, own));
+      return wave === undefined ? (held ? settled : []) : [wave, end ?? -1];
+    },
+  );
   return new Set([...moves, ...writes, ...steps]);
 }
 
 function changeAt(tables: Tables, scope: Scope, of: ConfigKey, sequence: number): ValueChange | undefined {
   const valueAt = (at: number): ValueInEffect | null => {
-    const config = momentWith(tables, stagedAt(tables, scope, at), at).config(scope);
+    const config = momentWith(tables, stagingAt(tables, scope, at), at).config(scope);
     const [item, origin] = [config.item(of.kind, of.key), config.origin(of.kind, of.key)];
     return item === undefined || origin === undefined ? null : { ...item, scope: origin.scope };
   };

@@ -3,44 +3,27 @@ import { JournalStateError } from '../errors.ts';
 import { EMPTY_DELTA, restoredKeys } from '../parse/delta.ts';
 import { changesConfiguration } from '../parse/entry.ts';
 import { nodesIn } from '../parse/scope.ts';
-import { footprintOf, keysOf, nodesSeeing, reachesTemplates, rearranges } from '../policy/reach.ts';
+import { keysOf, nodesSeeing } from '../policy/reach.ts';
 import type { Tables } from '../tables/tables.ts';
 import type { Change, ComputeNodeId, NewConfigEntry, VClusterId } from '../types.ts';
 import type { RolloutPlan } from '../rollout-types.ts';
 import { rolloutName } from '../parse/step-in.ts';
+import { conflicts, movesSameNode, type Proposal } from './conflicts.ts';
 import { waveSizes } from '../parse/waves.ts';
 
-const meet = (a: ReadonlySet<string>, b: ReadonlySet<string>): boolean =>
-  a.size > b.size ? meet(b, a) : [...a].some((each) => b.has(each));
-
-/**
- * `keys`: the change overlaps if it has a node and a key of a rollout. `nodes`: a common node is enough. `rollout`: it is
- * a rollout too, and a node can be in only one. @throws JournalStateError `rolloutActive`
- */
-export function checkOverlap(
-  tables: Tables,
-  change: Change,
-  by: 'keys' | 'nodes' | 'rollout' = 'keys',
-): void {
+/** @throws JournalStateError `rolloutActive` */
+export function checkOverlap(tables: Tables, change: Change, proposal: Proposal = {}): void {
   const { active, returning } = tables.rollouts;
-  for (const { id, end, change: other } of [
-    ...active.values(),
-    ...(by === 'rollout' ? returning.values() : []),
-  ]) {
-    if (by === 'keys' && !rearranges(change) && !rearranges(other) && !meet(keysOf(change), keysOf(other)))
-      continue;
-    const [a, b] = [footprintOf(tables, change), footprintOf(tables, other)];
-    const isApart =
-      !a.isGlobal &&
-      !b.isGlobal &&
-      !meet(a.scopes, b.scopes) &&
-      !meet(a.nodes, b.nodes) &&
-      !(by === 'rollout' && (reachesTemplates(tables, change) || reachesTemplates(tables, other)));
-    if (isApart) continue;
-    const name = rolloutName(id);
+  const { plan } = proposal;
+  for (const other of [...active.values(), ...(plan ? returning.values() : [])]) {
+    if (!conflicts(tables, change, proposal, other)) continue;
+    // A move names the virtual cluster that its nodes come from, which the other rollout could change.
+    const canQueue = plan?.rolling !== undefined && !movesSameNode(change, other.change);
+    if (canQueue && plan.rolling.queue === true) continue;
+    const name = rolloutName(other.id);
     throw new JournalStateError(
       'rolloutActive',
-      `this change overlaps ${name}: wait for its end, or ${end === undefined ? 'undo it' : 'stop the reboots of its undo'} with "pact-journal rollout abort ${name}"`,
+      `this change overlaps ${name}: ${canQueue ? 'add --queue, ' : ''}wait for its end, or ${other.end === undefined ? 'undo it' : 'stop the reboots of its undo'} with "pact-journal rollout abort ${name}"`,
     );
   }
 }
@@ -79,7 +62,11 @@ export function checkEntryAgainstRollouts(tables: Tables, entry: NewConfigEntry)
   if (!changesConfiguration(entry_type) || expires !== undefined) return;
   const change = { groups: [], moves: [], values: [{ scope, state_delta: state_delta ?? EMPTY_DELTA }] };
   const isRollback = entry_type === 'Rollback';
-  checkOverlap(tables, change, isRollback && restoredKeys(state_delta) === undefined ? 'nodes' : 'keys');
+  checkOverlap(
+    tables,
+    change,
+    isRollback && restoredKeys(state_delta) === undefined ? { rollback: entry } : {},
+  );
   // With AutoConverge, a node declares what it already has.
   const isFromNode = entry_type === 'AutoConverge' && nodesIn(scope).length > 0;
   if (!isRollback && !isFromNode && keysOf(change).size > 0) checkRequired(tables, change, undefined);

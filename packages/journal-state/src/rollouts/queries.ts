@@ -1,27 +1,27 @@
 /** Queries about rollouts, and about the configuration of the nodes in their waves. */
-import { formatChange } from '../parse/change-parts.ts';
 import { declaredBy } from '../config/resolve.ts';
-import { assert } from '../errors.ts';
-import { Moment } from '../moment/moment.ts';
-import { momentWith, stagedAt, type Staged } from '../moment/staged.ts';
+import { Moment, type Proposed } from '../moment/moment.ts';
+import {
+  isReplaced,
+  momentWith,
+  presentMoment,
+  proposalOf,
+  stagingAt,
+  stagingOf,
+  type Staged,
+} from '../moment/staged.ts';
 import { mapKinds, compareKeys } from '../parse/delta.ts';
-import { foldNames } from '../parse/fold-names.ts';
 import { toEnd, type Steps } from '../steps.ts';
 import type { Tables } from '../tables/tables.ts';
 import type { ComputeNodeId, Scope, StateDelta, VClusterId } from '../types.ts';
 import type { RolloutStatus } from '../rollout-types.ts';
 import type { EffectiveConfig, NodeDelta } from '../view.ts';
-import { NODES_PER_STEP, NOT_REBOOTED, type NodeVerdict, type RolloutVerdict } from './decide.ts';
+import { blockerOf } from './conflicts.ts';
+import { dutyOf, type Duty } from './duty.ts';
+import type { RolloutVerdict } from './facts.ts';
+import { statusSteps } from './status.ts';
 import { reachesTemplates } from '../policy/reach.ts';
-import { rolloutName } from '../parse/step-in.ts';
-import type { ActiveRollout, RolloutRecord } from '../tables/rollouts.ts';
-import { waveSizes } from '../parse/waves.ts';
-
-/** A status lists at most this many different outputs. */
-const OUTPUTS_MAX = 50;
-
-/** All nodes of a rollout share the drafts of the wider scopes. */
-const moments = new WeakMap<ActiveRollout, readonly [Moment, Moment]>();
+import type { ActiveRollout } from '../tables/rollouts.ts';
 
 export class RolloutQueries {
   readonly #tables: Tables;
@@ -40,6 +40,31 @@ export class RolloutQueries {
     return [...this.#tables.rollouts.returning.values()];
   }
 
+  /** The committed rollouts with nodes that have not passed yet, the oldest first. */
+  get catchingUp(): readonly ActiveRollout[] {
+    return [...this.#tables.rollouts.catchingUp.values()].sort((a, b) => a.id - b.id);
+  }
+
+  /** Returns the rollout for which a queued one waits. */
+  blockerOf(rollout: ActiveRollout): number | undefined {
+    return blockerOf(this.#tables, rollout);
+  }
+
+  /** Returns true if later commits have replaced the whole change of a committed rollout. */
+  isReplaced(rollout: ActiveRollout): boolean {
+    return isReplaced(this.#tables, rollout);
+  }
+
+  /** Returns what the rollouts ask of a node now. */
+  dutyOf(nodeId: ComputeNodeId): Duty {
+    return dutyOf(this.#tables.rollouts, nodeId);
+  }
+
+  /** See `RolloutRecord.notes`. */
+  notesOf(id: number): readonly number[] {
+    return this.#tables.rollouts.all.get(id)?.notes ?? [];
+  }
+
   /** See `RolloutRecord.skipped`. */
   skippedBy(id: number): readonly ComputeNodeId[] | undefined {
     return this.#tables.rollouts.all.get(id)?.skipped;
@@ -55,7 +80,7 @@ export class RolloutQueries {
     return this.#tables.rollouts.all.get(id)?.end;
   }
 
-  /** Returns the rollout whose change a node gets now. */
+  /** Returns the oldest uncommitted rollout whose change a node gets now. */
   of(nodeId: ComputeNodeId): ActiveRollout | undefined {
     return this.#tables.rollouts.of(nodeId);
   }
@@ -68,10 +93,19 @@ export class RolloutQueries {
 
   /** Returns the present without and with the change of a rollout. */
   momentsOf(rollout: ActiveRollout): readonly [Moment, Moment] {
-    let known = moments.get(rollout);
-    if (known === undefined)
-      moments.set(rollout, (known = [new Moment(this.#tables), momentWith(this.#tables, rollout)]));
-    return known;
+    const [plain, staged] = [presentMoment(this.#tables, []), presentMoment(this.#tables, [rollout])];
+    return rollout.end === undefined ? [plain, staged] : [staged, plain];
+  }
+
+  /** Returns the rollouts that make the configuration of a node differ from the committed one. See `Staged`. */
+  stagingOf(nodeId: ComputeNodeId): readonly Staged[] {
+    return stagingOf(this.#tables, nodeId);
+  }
+
+  /** Returns the present as a node gets it, or undefined if it gets the committed one. `without`: as if the node lacked this change. */
+  momentOf(nodeId: ComputeNodeId, without?: ActiveRollout): Moment | undefined {
+    const staging = stagingOf(this.#tables, nodeId, without);
+    return staging.length === 0 ? undefined : presentMoment(this.#tables, staging);
   }
 
   reachesTemplates({ change }: Pick<ActiveRollout, 'change'>): boolean {
@@ -80,10 +114,9 @@ export class RolloutQueries {
 
   /** Adds the change of the node's wave to its delta. The overlay stays the committed one, which all nodes share. */
   withWave(own: NodeDelta, vclusterId: VClusterId): NodeDelta {
-    const rollout = this.of(own.node_id);
-    if (rollout === undefined) return own;
-    const [plain, staged] = this.momentsOf(rollout);
-    const added = plain.difference(staged, { Node: own.node_id }, vclusterId);
+    const staged = this.momentOf(own.node_id);
+    if (staged === undefined) return own;
+    const added = presentMoment(this.#tables, []).difference(staged, { Node: own.node_id }, vclusterId);
     const delta = mapKinds((kind) =>
       [...new Map([...own.delta[kind], ...added[kind]].map((item) => [item.key, item])).values()].sort(
         (a, b) => compareKeys(a.key, b.key),
@@ -92,20 +125,27 @@ export class RolloutQueries {
     return { ...own, delta };
   }
 
-  /** See `stagedAt`. */
+  /** Returns the newest uncommitted change that a wave has given to a node, right after an entry or now. */
   stagedAt(scope: Scope, at?: number): Staged | undefined {
-    return stagedAt(this.#tables, scope, at);
+    return stagingAt(this.#tables, scope, at).findLast(({ end }) => end === undefined);
+  }
+
+  /** Returns the entries that turn the committed configuration into the one that a node had right after an entry, or has now. */
+  proposalsAt(scope: Scope, at?: number): readonly Proposed[] {
+    return stagingAt(this.#tables, scope, at).map((each, _, all) => proposalOf(this.#tables, each, all, at));
   }
 
   /** Adds the change of a node's wave to its committed configuration, of now or of the time right after an entry. */
   configWithWave(config: EffectiveConfig, scope: Scope, at?: number): EffectiveConfig {
-    const staged = this.stagedAt(scope, at);
-    if (staged === undefined) return config;
-    const delta = new Moment(this.#tables, at).difference(momentWith(this.#tables, staged, at), scope);
+    const staging = stagingAt(this.#tables, scope, at);
+    const [first] = staging;
+    if (first === undefined) return config;
+    const moment = momentWith(this.#tables, staging, at);
+    const [delta, staged] = [new Moment(this.#tables, at).difference(moment, scope), moment.config(scope)];
     return mapKinds((kind) => {
       const items = new Map(config[kind]);
       for (const item of delta[kind]) {
-        const declared = declaredBy(item, staged.id);
+        const declared = declaredBy(item, staged.item(kind, item.key)?.set_by ?? first.id);
         if (declared === undefined || declared === null) items.delete(item.key);
         else items.set(item.key, declared);
       }
@@ -122,20 +162,19 @@ export class RolloutQueries {
   effect(sequence: number, nodeId: ComputeNodeId, vclusterId: VClusterId | null): StateDelta | undefined {
     const found = this.#around(sequence, nodeId);
     if (found === undefined) return undefined;
-    const staged = this.#tables.rollouts.reachOf(found, this.#tables.entries);
-    const isJoining = staged.reached.get(nodeId)?.wave === sequence;
-    const from = momentWith(this.#tables, isJoining ? undefined : staged, sequence - 1);
-    const to = momentWith(this.#tables, found.end === sequence ? undefined : staged, sequence);
-    return from.difference(to, { Node: nodeId }, vclusterId);
+    const from = momentWith(this.#tables, found[0], sequence - 1);
+    return from.difference(momentWith(this.#tables, found[1], sequence), { Node: nodeId }, vclusterId);
   }
 
-  #around(sequence: number, nodeId: ComputeNodeId): RolloutRecord | undefined {
-    const { entries, rollouts } = this.#tables;
-    return rollouts
-      .before(sequence)
-      .find(
-        (record) => (rollouts.reachOf(record, entries).reached.get(nodeId)?.wave ?? Infinity) <= sequence,
-      );
+  #around(
+    sequence: number,
+    Node: ComputeNodeId,
+  ): readonly [readonly Staged[], readonly Staged[]] | undefined {
+    const records = this.#tables.rollouts.before(sequence);
+    if (records.length === 0) return undefined;
+    const before = stagingAt(this.#tables, { Node }, sequence - 1, records);
+    const after = stagingAt(this.#tables, { Node }, sequence, records);
+    return before.length + after.length === 0 ? undefined : [before, after];
   }
 
   /** Returns the nodes of the waves that have begun, and how each has joined. */
@@ -150,82 +189,15 @@ export class RolloutQueries {
   }
 
   /**
-   * Returns undefined if there is no such rollout. `verdict`: the leader's newest one, for a rollout that has not ended.
+   * Returns undefined if there is no such rollout. `verdict`: the leader's newest one, for a rollout that still takes steps.
    * The status lists only the nodes for which `isShown` returns true, with the texts of `outputOf`.
    */
-  *statusSteps(
+  statusSteps(
     id: number,
     verdict?: RolloutVerdict,
     isShown: (nodeId: ComputeNodeId) => boolean = () => true,
     outputOf: (nodeId: ComputeNodeId, output: string) => string = (_, output) => output,
   ): Steps<RolloutStatus | undefined> {
-    const { entries, rollouts } = this.#tables;
-    const record = rollouts.all.get(id);
-    if (record === undefined) return undefined;
-    const { author, change, message = '', rollout: start, timestamp } = entries.get(id);
-    assert(change !== undefined && start?.step === 'start', 'a rollout begins with its change and its plan');
-    const { end, waves } = record;
-    const active = rollouts.active.get(id);
-    const last = end === undefined ? undefined : entries.get(end).rollout;
-    const undo = last?.step === 'undo' ? last : undefined;
-    const ended = new Map<ComputeNodeId, NodeVerdict>();
-    const nodes = (active && verdict?.nodes) ?? ended;
-    for (const { nodes: failed, output } of undo?.failures ?? [])
-      for (const nodeId of failed) ended.set(nodeId, { state: 'failed', output });
-    for (const [nodeId, { wasOff }] of last?.step === 'complete'
-      ? rollouts.reachOf(record, entries).reached
-      : [])
-      ended.set(nodeId, {
-        state: wasOff ? 'off' : 'passed',
-        output: wasOff && start.plan.reboot ? NOT_REBOOTED : '',
-      });
-    for (const { nodes: warned, output } of last?.step === 'complete' ? (last.failures ?? []) : [])
-      for (const nodeId of warned) ended.set(nodeId, { state: 'passed', output });
-    const later = waveSizes(start.plan.waves, nodes.size).filter(
-      (size) => size > (active?.reached.size ?? Infinity),
-    );
-    const most = start.plan.reboot?.max_down ?? nodes.size;
-    const counts = later.map((size, at) =>
-      Math.ceil((size - (later[at - 1] ?? active?.reached.size ?? 0)) / most),
-    );
-    return {
-      name: rolloutName(id),
-      sequence: id,
-      state: active ? (active.isPaused ? 'paused' : 'running') : undo ? 'undone' : 'complete',
-      author: author.principal,
-      message,
-      scopes: formatChange(change),
-      started_at: timestamp,
-      plan: start.plan,
-      wave: waves.length,
-      wave_count: counts.reduce((sum, count) => sum + count, waves.length),
-      reason: active ? (verdict?.waitsFor ?? '') : undo ? (undo.reason ?? 'aborted') : '',
-      ...(end === undefined ? {} : { ended_by: end }),
-      nodes: yield* grouped(nodes, isShown, outputOf),
-    };
+    return statusSteps(this.#tables, id, verdict, { isShown, outputOf });
   }
-}
-
-function* grouped(
-  nodes: RolloutVerdict['nodes'],
-  isShown: (nodeId: ComputeNodeId) => boolean,
-  outputOf: (nodeId: ComputeNodeId, output: string) => string,
-): Steps<RolloutStatus['nodes']> {
-  let count = 0;
-  const groups = new Map<string, NodeVerdict & { readonly alike: ComputeNodeId[] }>();
-  for (const [nodeId, { state, output: whole }] of nodes) {
-    if ((count += 1) % NODES_PER_STEP === 0) yield;
-    if (!isShown(nodeId)) continue;
-    const own = outputOf(nodeId, whole);
-    const output = groups.size < OUTPUTS_MAX || groups.has(`${state} ${own}`) ? own : '';
-    const group = groups.get(`${state} ${output}`) ?? { state, output, alike: [] };
-    group.alike.push(nodeId);
-    groups.set(`${state} ${output}`, group);
-  }
-  return Array.from(groups.values(), ({ state, output, alike }) => ({
-    state,
-    count: alike.length,
-    names: foldNames(alike.sort()),
-    output,
-  }));
 }

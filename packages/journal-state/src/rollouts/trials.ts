@@ -36,6 +36,20 @@ export class RolloutTrials {
     this.#ofNodes.set(Node, lists);
   }
 
+  /** Returns a test whether a node would get a value that none of these nodes has tried. */
+  untriedAfter(passed: Iterable<ComputeNodeId>): (nodeId: ComputeNodeId) => boolean {
+    const verdicts = new Map<Trials, boolean>();
+    for (const nodeId of passed)
+      for (const list of this.#ofNodes.get(nodeId) ?? []) verdicts.set(list, false);
+    const tried = new Set([...verdicts.keys()].flat());
+    return (nodeId) =>
+      (this.#ofNodes.get(nodeId) ?? []).some((list) => {
+        const isUntried = verdicts.get(list) ?? list.some((trial) => !tried.has(trial));
+        verdicts.set(list, isUntried);
+        return isUntried;
+      });
+  }
+
   /** Returns the nodes of a wave, without those that would give an untried value to more than `most` nodes. Yields after each node. */
   *limit(
     wave: readonly ComputeNodeId[],

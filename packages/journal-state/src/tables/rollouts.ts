@@ -3,6 +3,9 @@ import type { EntryLog } from '../log/entry-log.ts';
 import { nodesIn } from '../parse/scope.ts';
 import type { Change, ComputeNodeId, ConfigEntry, EntrySeq, Timestamp } from '../types.ts';
 import type { RolloutPlan } from '../rollout-types.ts';
+import { isNodeStep } from '../parse/step-in.ts';
+import { timestampToMs } from '../timestamp.ts';
+import { addBoots, addWave, followNodes, isLate, type Place, type Turn } from './rollout-nodes.ts';
 
 /** The entries of a rollout. */
 export interface RolloutRecord {
@@ -13,9 +16,17 @@ export interface RolloutRecord {
   readonly end?: EntrySeq;
   /** The nodes that were never asked to reboot after the undo, because a person has ended this. */
   readonly skipped?: readonly ComputeNodeId[];
+  /** The steps before or after its end that contain the output of nodes. */
+  readonly notes?: readonly EntrySeq[];
+  /** The nodes that still had to drain at its commit. Each keeps the earlier values until its wave, or until `settled`. */
+  readonly held?: readonly ComputeNodeId[];
+  /** The entry that has ended the catch-up. */
+  readonly settled?: EntrySeq;
+  /** The nodes that have left the catch-up without passing. Only a committed rolling plan has this field. */
+  readonly unchecked?: readonly ComputeNodeId[];
 }
 
-/** A rollout that has not ended. */
+/** A rollout that still takes steps. */
 export interface ActiveRollout extends RolloutRecord {
   readonly change: Change;
   readonly plan: RolloutPlan;
@@ -26,41 +37,14 @@ export interface ActiveRollout extends RolloutRecord {
   readonly since: Timestamp;
   /** The nodes that get the change. */
   readonly reached: ReadonlyMap<ComputeNodeId, Place>;
-}
-
-/** How a node has joined a rollout. */
-export interface Place {
-  readonly wave: EntrySeq;
-  /** The node was not connected when its wave began. */
-  readonly wasOff: boolean;
-  /** The boot that the node must end for the change. */
-  readonly boot?: string;
-  /** The boot that it must end after the undo. */
-  readonly bootBack?: string;
-}
-
-/** Adds the nodes of the entry of a wave. */
-function addWave(reached: Map<ComputeNodeId, Place>, { rollout, scope, sequence: wave }: ConfigEntry): void {
-  const [connected, off] = [
-    { wave, wasOff: false },
-    { wave, wasOff: true },
-  ];
-  for (const nodeId of nodesIn(scope)) reached.set(nodeId, connected);
-  for (const nodeId of (rollout?.step === 'wave' && rollout.off) || []) reached.set(nodeId, off);
-  if (rollout?.step === 'wave') addBoots(reached, nodesIn(scope), 'boot', rollout.boots);
-}
-
-function addBoots(
-  reached: Map<ComputeNodeId, Place>,
-  nodes: readonly ComputeNodeId[],
-  field: 'boot' | 'bootBack',
-  boots?: readonly string[],
-): void {
-  let at = 0;
-  for (const nodeId of boots ? nodes : []) {
-    const place = reached.get(nodeId);
-    if (place?.wasOff === false) reached.set(nodeId, { ...place, [field]: boots?.[at++] ?? '' });
-  }
+  /** The nodes that must drain or prepare before their wave. Only a rolling plan has this field. */
+  readonly waiting?: ReadonlyMap<ComputeNodeId, Turn>;
+  /** The catch-up no longer watches the nodes that have passed, and `reached` omits them. */
+  readonly isResting?: boolean;
+  /** Why the leader has paused the catch-up. */
+  readonly stopped?: string;
+  /** When a person has resumed it after that. Earlier failures no longer count. */
+  readonly forgivenMs?: number;
 }
 
 /** The change of a rollout, and the nodes that have got it. */
@@ -72,11 +56,30 @@ const ENDED_KEPT = 4;
 type Mutable = { -readonly [Name in keyof ActiveRollout]: ActiveRollout[Name] } & {
   readonly waves: EntrySeq[];
   readonly reached: Map<ComputeNodeId, Place>;
+  readonly waiting?: Map<ComputeNodeId, Turn>;
 };
 
 type RolloutsRow =
   | RolloutRecord
-  | (Omit<ActiveRollout, 'reached'> & { readonly reached: readonly (readonly [ComputeNodeId, Place])[] });
+  | (Omit<ActiveRollout, 'reached' | 'waiting'> & {
+      readonly reached: readonly (readonly [ComputeNodeId, Place])[];
+      readonly waiting?: readonly (readonly [ComputeNodeId, Turn])[];
+    });
+
+/** Returns what stays in memory when a rollout is over. */
+const recordOf = ({ id, waves, notes, held, unchecked }: RolloutRecord, end: EntrySeq): RolloutRecord => ({
+  id,
+  waves,
+  end,
+  ...(notes && { notes }),
+  ...(held && { held }),
+  ...(unchecked && { unchecked }),
+});
+
+const lateNodesOf = ({ reached, waiting }: ActiveRollout): readonly ComputeNodeId[] => [
+  ...[...reached].flatMap(([nodeId, place]) => (isLate(place) ? nodeId : [])),
+  ...(waiting?.keys() ?? []),
+];
 
 /** All rollouts. The table follows from the entries. */
 export class RolloutTable {
@@ -84,7 +87,8 @@ export class RolloutTable {
   readonly #all = new Map<number, RolloutRecord>();
   readonly #active = new Map<number, Mutable>();
   readonly #returning = new Map<number, Mutable>();
-  readonly #ended = new Map<number, RolloutReach>();
+  readonly #catchingUp = new Map<number, Mutable>();
+  readonly #ended = new Map<number, RolloutReach & Pick<Mutable, 'reached'>>();
   #around: { readonly sequence: number; readonly found: readonly RolloutRecord[] } | undefined;
 
   get active(): ReadonlyMap<number, ActiveRollout> {
@@ -96,21 +100,27 @@ export class RolloutTable {
     return this.#returning;
   }
 
+  /** The committed rollouts with nodes that have not passed yet. The order differs after a restore. */
+  get catchingUp(): ReadonlyMap<number, ActiveRollout> {
+    return this.#catchingUp;
+  }
+
   get all(): ReadonlyMap<number, RolloutRecord> {
     return this.#all;
   }
 
-  /** Returns the rollout whose change a node gets now. */
+  /** Returns the oldest uncommitted rollout whose change a node gets now. */
   of(nodeId: ComputeNodeId): ActiveRollout | undefined {
     for (const rollout of this.#active.values()) if (rollout.reached.has(nodeId)) return rollout;
     return undefined;
   }
 
-  /** Returns the rollouts that were active right before an entry. Keeps the last result, because all subscribers ask for it. */
+  /** Returns the rollouts that were active, or held nodes back, right before an entry. Keeps the last result, because all subscribers ask for it. */
   before(sequence: number): readonly RolloutRecord[] {
     if (this.#around?.sequence !== sequence) {
       const found = [...this.#all.values()].filter(
-        ({ id, end = Infinity }) => id < sequence && sequence <= end,
+        ({ id, end = Infinity, held, settled = Infinity }) =>
+          id < sequence && sequence <= (held ? settled : end),
       );
       this.#around = { sequence, found };
     }
@@ -137,53 +147,113 @@ export class RolloutTable {
     if (rollout.step === 'start') {
       assert(change !== undefined, 'a rollout has a change');
       const times = { last: sequence, since: timestamp, isPaused: false };
-      const started = { id: sequence, change, plan: rollout.plan, waves: [], reached: new Map(), ...times };
+      const started = {
+        id: sequence,
+        change,
+        plan: rollout.plan,
+        waves: [],
+        reached: new Map(),
+        ...times,
+        ...(rollout.plan.rolling && { waiting: new Map() }),
+      };
       this.#active.set(sequence, started);
       this.#all.set(sequence, started);
       return;
     }
-    const active = this.#active.get(rollout.id) ?? this.#returning.get(rollout.id);
+    const active = this.#stepping(rollout.id);
     assert(active !== undefined, 'only an active rollout has steps');
     active.last = sequence;
     active.since = timestamp;
-    active.isPaused = rollout.step === 'pause';
+    if (!isNodeStep(rollout.step)) active.isPaused = rollout.step === 'pause';
+    else if (rollout.failures !== undefined) active.notes = [...(active.notes ?? []), sequence];
     if (rollout.step === 'wave') {
       active.waves.push(sequence);
       addWave(active.reached, entry);
+      const ended = this.#ended.get(active.id);
+      if (ended !== undefined) addWave(ended.reached, entry);
+    } else if (rollout.step === 'pause' && rollout.reason !== undefined && active.end !== undefined) {
+      active.stopped = rollout.reason;
+    } else if (rollout.step === 'resume' && active.stopped !== undefined) {
+      delete active.stopped;
+      active.forgivenMs = timestampToMs(timestamp) ?? 0;
     } else if (rollout.step === 'complete' || rollout.step === 'undo') {
       this.#active.delete(active.id);
-      this.#all.set(active.id, { id: active.id, waves: active.waves, end: sequence });
+      this.#all.set(active.id, recordOf(active, sequence));
       if (rollout.step === 'undo' && active.plan.reboot !== undefined && active.reached.size > 0)
         this.#returning.set(active.id, { ...active, end: sequence });
+      if (rollout.step === 'complete' && active.waiting) this.#beginCatchUp(active, sequence);
     } else if (rollout.step === 'reboot') {
       addBoots(active.reached, nodesIn(entry.scope), 'bootBack', rollout.boots);
+    } else if (rollout.step === 'rest') {
+      rest(active);
     } else if (rollout.step === 'settle') {
-      const { id, waves, end = sequence, reached } = active;
+      if (this.#catchingUp.has(active.id)) return this.#endCatchUp(active, sequence);
+      const { id, end = sequence, reached } = active;
       this.#returning.delete(id);
       if (rollout.reason === undefined) return;
       const skipped = [...reached].flatMap(([name, { boot, bootBack }]) => (boot && !bootBack ? name : []));
-      this.#all.set(id, { id, waves, end, skipped });
+      this.#all.set(id, { ...recordOf(active, end), skipped });
     }
+    if (active.waiting) followNodes(active.reached, active.waiting, entry, rollout);
+  }
+
+  #stepping(id: number): Mutable | undefined {
+    return this.#active.get(id) ?? this.#returning.get(id) ?? this.#catchingUp.get(id);
+  }
+
+  #beginCatchUp(rollout: Mutable, end: EntrySeq): void {
+    const held: ComputeNodeId[] = [];
+    for (const [nodeId, turn] of rollout.waiting ?? []) {
+      if (turn.invited === undefined) continue;
+      rollout.waiting?.set(nodeId, { ...turn, isHeld: true });
+      held.push(nodeId);
+    }
+    Object.assign(rollout, { end, unchecked: [] }, held.length > 0 && { held });
+    if (held.length === 0) rest(rollout);
+    const late = lateNodesOf(rollout);
+    // A node can be broken for months. Only its newest rollout waits for it, so the catch-ups do not pile up.
+    for (const older of this.#catchingUp.values()) {
+      const taken = late.filter((nodeId) => {
+        const place = older.reached.get(nodeId);
+        return place !== undefined && isLate(place) && place.drains !== true && older.reached.delete(nodeId);
+      });
+      older.unchecked = [...(older.unchecked ?? []), ...taken];
+      if (taken.length > 0 && lateNodesOf(older).length === 0) this.#endCatchUp(older, end);
+    }
+    this.#all.set(rollout.id, rollout);
+    if (late.length > 0) this.#catchingUp.set(rollout.id, rollout);
+    else this.#endCatchUp(rollout, end);
+  }
+
+  #endCatchUp(rollout: Mutable, settled: EntrySeq): void {
+    const unchecked = [...(rollout.unchecked ?? []), ...lateNodesOf(rollout)];
+    this.#catchingUp.delete(rollout.id);
+    this.#all.set(rollout.id, { ...recordOf(rollout, rollout.end ?? settled), unchecked, settled });
   }
 
   capturePresent(): Iterable<RolloutsRow> {
     return Array.from(this.#all.values(), (record) => {
-      const active = this.#active.get(record.id) ?? this.#returning.get(record.id);
-      return active === undefined
-        ? record
-        : { ...active, waves: [...active.waves], reached: [...active.reached] };
+      const active = this.#stepping(record.id);
+      if (active === undefined) return record;
+      const { waiting, ...others } = active;
+      const copies = { waves: [...active.waves], reached: [...active.reached] };
+      return { ...others, ...copies, ...(waiting && { waiting: [...waiting] }) };
     });
   }
 
   restorePresent(row: RolloutsRow): void {
-    const active =
-      'reached' in row ? { ...row, waves: [...row.waves], reached: new Map(row.reached) } : undefined;
-    if (active?.end !== undefined) {
-      this.#returning.set(row.id, active);
-      this.#all.set(row.id, { id: row.id, waves: active.waves, end: active.end });
-      return;
-    }
-    if (active !== undefined) this.#active.set(row.id, active);
-    this.#all.set(row.id, active ?? row);
+    if (!('reached' in row)) return void this.#all.set(row.id, row);
+    const { waiting, ...others } = row;
+    const copies = { waves: [...row.waves], reached: new Map(row.reached) };
+    const active = { ...others, ...copies, ...(waiting && { waiting: new Map(waiting) }) };
+    const undoneBy = active.unchecked === undefined ? active.end : undefined;
+    const ended = undoneBy === undefined ? this.#catchingUp : this.#returning;
+    (active.end === undefined ? this.#active : ended).set(row.id, active);
+    this.#all.set(row.id, undoneBy === undefined ? active : recordOf(active, undoneBy));
   }
+}
+
+function rest(rollout: Mutable): void {
+  rollout.isResting = true;
+  for (const [nodeId, place] of rollout.reached) if (!isLate(place)) rollout.reached.delete(nodeId);
 }

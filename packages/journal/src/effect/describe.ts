@@ -126,9 +126,12 @@ function* stepEffect(
   id: number,
 ): Steps<Effect> {
   const [start, nodes] = [state.entry(id as EntrySeq), nodesIn(entry.scope)];
-  if (start === undefined || nodes.length === 0 || entry.rollout?.step === 'reboot') return NO_EFFECT;
-  const plain = new Side(state, yield* state.config.versionAfter(entry.sequence), rights);
-  const staged = new Side(state, yield* state.config.versionAfter(entry.sequence), rights);
+  if (start === undefined || nodes.length === 0 || entry.entry_type === 'ServiceLifecycle') return NO_EFFECT;
+  // A late wave brings what the commit has changed.
+  const end = state.rollouts.endOf(id) ?? Infinity;
+  const at = (end < entry.sequence ? end - 1 : entry.sequence) as EntrySeq;
+  const plain = new Side(state, yield* state.config.versionAfter(at), rights);
+  const staged = new Side(state, yield* state.config.versionAfter(at), rights);
   yield* staged.version.propose(start);
   const [before, after] = entry.entry_type === 'Rollback' ? [staged, plain] : [plain, staged];
   const comparison = new SideComparison(before, after, touchedBy([start]), renderer);
@@ -157,9 +160,9 @@ export function* effectBetween(
 
 /** A node has the change of its wave. */
 export function* versionAt(state: JournalState, { asOf, scope }: Point): Steps<ConfigVersion> {
-  const staged = state.rollouts.stagedAt(scope, asOf);
-  const [version, start] = [yield* state.config.versionAfter(asOf), staged && state.entry(staged.id)];
-  if (start !== undefined) yield* version.propose(start);
+  const proposals = state.rollouts.proposalsAt(scope, asOf);
+  const version = yield* state.config.versionAfter(asOf);
+  for (const proposal of proposals) yield* version.propose(proposal);
   return version;
 }
 

@@ -34,7 +34,9 @@ export class AcceptedLosses {
 
   /** `applied`: the newest entry that the node has, or -1. Returns undefined for none. */
   of(journal: JournalState, nodeId: string, applied: number): readonly string[] | undefined {
-    const start = journal.rollouts.of(nodeId)?.id;
+    const { check } = journal.rollouts.dutyOf(nodeId);
+    // A node that has passed can be watched for days. What its rollout has accepted must not cover the changes of those days.
+    const start = check?.phase === 'watch' ? undefined : (check?.rollout ?? journal.rollouts.of(nodeId))?.id;
     const names = [
       ...(start === undefined ? [] : acceptedLossesIn(journal.entry(entrySeq(start))?.message)),
       ...(applied < 0 ? [] : this.#update(journal)).flatMap((each) =>

@@ -51,7 +51,10 @@ export class AddressIndex {
 
   #presentRevision(): string {
     const { inventory, rollouts } = this.#journal();
-    return [inventory.revision, ...rollouts.active.map(({ last }) => last)].join();
+    return [
+      inventory.revision,
+      ...[...rollouts.active, ...rollouts.catchingUp].map(({ id, waves }) => waves.at(-1) ?? id),
+    ].join();
   }
 
   async #build(): Promise<void> {

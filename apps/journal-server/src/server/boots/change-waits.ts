@@ -53,12 +53,16 @@ export interface Contact {
   readonly check: string;
   /** Its header `pact-boot`, or an empty text. */
   readonly boot: string;
+  /** Its header `pact-turn`. */
+  readonly turn?: string | undefined;
+  readonly level?: number | undefined;
 }
 
 interface Waiting extends Follower {
   readonly stamp: string;
   readonly check: string;
   readonly boot: string;
+  readonly turn: string | undefined;
   /** The last contact after the request. */
   seenMs: number;
   current: number;
@@ -89,6 +93,7 @@ const withoutEntries = (progress: ReceivedProgress): ReceivedProgress => ({
   applied: undefined,
   booted: undefined,
   check: '',
+  turn: undefined,
   problems: progress.problems.map(({ text }) => ({ since: -1, text })),
 });
 
@@ -121,6 +126,7 @@ export class ChangeWaits {
       stamp,
       check,
       boot,
+      turn,
       applied = -1,
       problems,
       booted,
@@ -142,6 +148,7 @@ export class ChangeWaits {
       stamp,
       check,
       boot,
+      turn,
       askedMs: performance.now(),
       seenMs: 0,
       applied,
@@ -237,12 +244,23 @@ export class ChangeWaits {
     };
   }
 
-  /** Returns the same nodes as `followers`, with their last contacts. */
-  *contacts(): Generator<Contact, void, undefined> {
+  /** Returns the same nodes as `followers`, or some of them, with their last contacts. */
+  *contacts(only: Iterable<string> = this.#nodes.keys()): Generator<Contact, void, undefined> {
     const nowMs = performance.now();
-    for (const [nodeId, { askedMs, boot, check, connectedUntilMs, exchange, seenMs }] of this.#nodes)
-      if (connectedUntilMs >= nowMs)
-        yield { nodeId, unseenMs: exchange ? 0 : nowMs - seenMs, ageMs: nowMs - askedMs, check, boot };
+    for (const nodeId of only) {
+      const waiting = this.#nodes.get(nodeId);
+      if (waiting === undefined || waiting.connectedUntilMs < nowMs) continue;
+      const { askedMs, boot, check, exchange, level, seenMs, turn } = waiting;
+      yield {
+        nodeId,
+        unseenMs: exchange ? 0 : nowMs - seenMs,
+        ageMs: nowMs - askedMs,
+        check,
+        boot,
+        turn,
+        level,
+      };
+    }
   }
 
   /** Sends the waiting nodes to other members if this one refuses to serve nodes. */

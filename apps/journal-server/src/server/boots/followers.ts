@@ -1,4 +1,5 @@
 /** What the compute nodes must have, and which of them wait for a change. */
+import { nodesIn, type ConfigEntry } from '@pact-journal/journal-state';
 import type { Feature, ServerMember } from '../member.ts';
 import { clientPlaces } from '../rpc/port-limits.ts';
 import { ChangeWaits } from './change-waits.ts';
@@ -49,6 +50,15 @@ export function followers({
   return { files, view, waits, contacts: new Contacts(journal, waits), stop };
 }
 
+/** More nodes are compared in short turns, and get their responses at a steady pace. */
+const FEW_NODES = 64;
+
+const isStepOfFewNodes = ({ rollout, scope }: ConfigEntry): boolean =>
+  rollout !== undefined &&
+  rollout.step !== 'undo' &&
+  scope !== 'Global' &&
+  nodesIn(scope).length <= FEW_NODES;
+
 /** Reports, audit records and certificates change no configuration, so they cost the waiting nodes nothing. */
 function tellChanges(machine: ServerMember['machine'], waits: ChangeWaits): void {
   let known = { revision: '', sharedRevision: '' };
@@ -67,7 +77,10 @@ function tellChanges(machine: ServerMember['machine'], waits: ChangeWaits): void
         ? scope.Node
         : [],
     );
-    if (nodes.length > 0 && nodes.length === entries.length && sharedRevision === known.sharedRevision)
+    // A step of a rollout changes only what its own nodes get. A rolling plan has a few steps for each node.
+    if (entries.length > 0 && entries.every(isStepOfFewNodes) && sharedRevision === known.sharedRevision)
+      for (const nodeId of entries.flatMap(({ scope }) => nodesIn(scope))) waits.changedOnly(nodeId);
+    else if (nodes.length > 0 && nodes.length === entries.length && sharedRevision === known.sharedRevision)
       for (const nodeId of nodes) waits.changedOnly(nodeId);
     else if (revision !== known.revision || entries.length > 0) waits.changed();
     known = { revision, sharedRevision };

@@ -13,7 +13,12 @@ import {
   type BundleHeader,
 } from '@pact-journal/boot-files/internal/protocol';
 import type { EnforcementMode, JournalState } from '@pact-journal/journal-state';
-import { journalOfWave, type ActiveRollout } from '@pact-journal/journal-state/internal/rollouts';
+import {
+  fieldsOfDuty,
+  journalOfWave,
+  type ActiveRollout,
+  type Duty,
+} from '@pact-journal/journal-state/internal/rollouts';
 import { RpcError, type HttpExchange } from '@pact-journal/rpc-server';
 import { AcceptedLosses } from './accepted-losses.ts';
 import type { WaveFiles } from './wave-files.ts';
@@ -30,9 +35,9 @@ export interface NodeViewOptions {
 
 type Declared = Pick<BundleHeader, 'compared' | 'gpus'>;
 
-interface Offer extends Pick<BundleHeader, 'reboot' | 'stamp'> {
+interface Offer extends Pick<BundleHeader, 'stamp'> {
   readonly files: BootFiles;
-  readonly rollout?: ActiveRollout | undefined;
+  readonly duty: Duty;
 }
 
 /** Returns the entry that a node has applied, or -1. */
@@ -51,7 +56,7 @@ export class NodeView {
   /** A capture has hundreds of packages, so nodes with the same scopes share the result of `#declared`. */
   readonly #shared = new WeakMap<JournalState, { revision: string; byScopes: Map<string, Declared> }>();
   readonly #accepted = new AcceptedLosses();
-  readonly #rolloutMarks = new WeakMap<ActiveRollout, string>();
+  readonly #rolloutMarks = new WeakMap<Pick<ActiveRollout, 'id'>, string>();
   #knownHistory: string | undefined;
   #openedMs: number | undefined;
   #patches = { erasedCount: 0, patcher: new Patcher() };
@@ -121,33 +126,39 @@ export class NodeView {
     });
   }
 
-  /** Call this before `bundle`. The bundle of a node in a wave also needs the committed outputs of its templates. */
+  /** Call this before `bundle`. The bundle of a node in a wave also needs the outputs of its templates without the change. */
   async prepareBundle(nodeId: string, applied: number, { onlyPublic }: ArchiveOptions): Promise<void> {
-    const { files } = this.#options;
-    if (files.of(nodeId) !== files.committed) await files.committed.prepare(nodeId).catch(ignoreUnassigned);
-    else if (applied <= this.sequence && onlyPublic !== true)
+    const { files, journal } = this.#options;
+    const { check } = journal().rollouts.dutyOf(nodeId);
+    if (check !== undefined && check.phase !== 'watch')
+      await files.of(nodeId, check.rollout).prepare(nodeId).catch(ignoreUnassigned);
+    else if (files.of(nodeId) === files.committed && applied <= this.sequence && onlyPublic !== true)
       return files.committed.prepareWhile(nodeId, () => true, 'bundle');
     await this.prepare(nodeId, applied);
   }
 
   stamp(nodeId: string): string {
     const { files, journal } = this.#options;
-    const rollout = journal().rollouts.of(nodeId);
+    const { rollouts } = journal();
+    const { check, reboot, staysDrained, turn } = rollouts.dutyOf(nodeId);
     const duties = this.#duties(nodeId);
     const lines = Object.values(duties).some(Boolean) ? JSON.stringify(headerLines(duties)) : '';
-    const reboot = this.#reboot(nodeId);
     const policy = this.#mode(nodeId) + (lines === '' ? '' : `-${hash('sha256', lines).slice(0, 16)}`);
     const parts = [
       files.of(nodeId).stamp(nodeId),
       policy,
-      ...(rollout ? [this.#markOf(rollout)] : []),
+      ...rollouts
+        .stagingOf(nodeId)
+        .map((each) => (each.end === undefined ? this.#markOf(each) : `held${String(each.id)}`)),
+      ...(check?.phase === undefined ? [] : [this.#markOf(check.rollout), check.phase, Number(staysDrained)]),
+      ...(turn ? [turn.entry, turn.task] : []),
       ...(reboot ? [reboot.id, reboot.phase, reboot.boot] : []),
     ];
     return withHistory(parts.join('.'), this.#history);
   }
 
   /** Identifies a rollout across restores, by the number and the hash of its entry. */
-  #markOf(rollout: ActiveRollout): string {
+  #markOf(rollout: Pick<ActiveRollout, 'id'>): string {
     const mark =
       this.#rolloutMarks.get(rollout) ??
       `r${String(rollout.id)}-${this.#options.journal().entry(rollout.id)?.hash.slice(-8) ?? ''}`;
@@ -161,14 +172,15 @@ export class NodeView {
    */
   #offer(nodeId: string, tag: string): Offer {
     const { files, journal } = this.#options;
-    const [stamp, rollout] = [this.stamp(nodeId), journal().rollouts.of(nodeId)];
+    const [stamp, duty] = [this.stamp(nodeId), journal().rollouts.dutyOf(nodeId)];
+    const rollout = duty.check?.rollout;
     const isInLostRollout =
       rollout !== undefined &&
       tag.includes(`.r${String(rollout.id)}-`) &&
       !tag.includes(this.#markOf(rollout));
     return isInLostRollout
-      ? { files: files.committed, stamp: withHistory('undo.', this.#history) }
-      : { files: files.of(nodeId), stamp, rollout, reboot: this.#reboot(nodeId) };
+      ? { files: files.committed, stamp: withHistory('undo.', this.#history), duty: {} }
+      : { files: files.of(nodeId), stamp, duty };
   }
 
   /** Returns the newest entry that the node's bundle has in common with this history, as far as this member can tell. */
@@ -183,10 +195,9 @@ export class NodeView {
     exchange: HttpExchange,
   ): Promise<BundleRequest & { readonly onTag: (tag: string) => void }> {
     const [storedTag, applied] = [exchange.header('if-none-match') ?? '', appliedBy(exchange)];
-    const { files, reboot, rollout, stamp } = this.#offer(nodeId, storedTag);
+    const { files, duty, stamp } = this.#offer(nodeId, storedTag);
     const bundle = files.bundle(nodeId, options);
-    // A node that was off must not drain beyond the limit, so it takes the change like a commit.
-    const isInWave = rollout !== undefined && (rollout.plan.reboot === undefined || reboot !== undefined);
+    const { rollout, ...orders } = fieldsOfDuty(duty);
     const [duties, { compared, gpus }] = [this.#duties(nodeId), this.#declared(nodeId)];
     const header: BundleHeader = {
       node: encodeURIComponent(nodeId),
@@ -195,16 +206,12 @@ export class NodeView {
       tag: stamp,
       mode: this.#mode(nodeId),
       ...duties,
-      peers: rollout?.reached.size ?? this.#options.journal().nodeCount,
+      peers:
+        (duty.check?.phase === 'watch' ? undefined : duty.check?.rollout.reached.size) ??
+        this.#options.journal().nodeCount,
       isPartial: options.onlyPublic === true,
-      rollout: isInWave
-        ? {
-            id: rollout.id,
-            healthySeconds: rollout.plan.healthy_seconds,
-            names: this.#changes(nodeId, options),
-          }
-        : undefined,
-      reboot,
+      rollout: rollout && { ...rollout, names: this.#changes(nodeId, duty, options) },
+      ...orders,
       gpus,
       compared: duties.managesPackages ? undefined : compared,
       acceptedLosses: this.#accepted.of(
@@ -300,19 +307,12 @@ export class NodeView {
     return declared;
   }
 
-  #reboot(nodeId: string): BundleHeader['reboot'] {
-    const { rollouts } = this.#options.journal();
-    const rollout = rollouts.of(nodeId) ?? rollouts.returning.find(({ reached }) => reached.has(nodeId));
-    const { boot, bootBack } = rollout?.reached.get(nodeId) ?? {};
-    if (rollout === undefined || boot === undefined) return undefined;
-    if (rollout.end === undefined) return { id: rollout.id, phase: 'forward', boot };
-    return { id: rollout.end, phase: bootBack === undefined ? 'wait' : 'back', boot: bootBack ?? boot };
-  }
-
-  #changes(nodeId: string, options: ArchiveOptions): ReadonlySet<string> | undefined {
+  #changes(nodeId: string, { check }: Duty, options: ArchiveOptions): ReadonlySet<string> | undefined {
+    // Whatever arrives after the node has passed comes from another change.
+    if (check?.phase === 'watch') return new Set();
     const { files } = this.#options;
     try {
-      const names = files.of(nodeId).changesFrom(files.committed, nodeId, options);
+      const names = files.of(nodeId).changesFrom(files.of(nodeId, check?.rollout), nodeId, options);
       return names && new Set(names);
     } catch (error) {
       ignoreUnassigned(error);

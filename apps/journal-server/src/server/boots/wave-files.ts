@@ -1,33 +1,26 @@
-/** Selects the files of a node: the committed ones, or the ones with the change of its wave. */
+/** Selects the files of a node: the committed ones, or the ones that its rollouts give it. */
 import { BootFiles, isBootFilesError } from '@pact-journal/boot-files';
-import { deltaSize, type JournalState } from '@pact-journal/journal-state';
-import {
-  RolloutTrials,
-  stagedJournal,
-  type ActiveRollout,
-} from '@pact-journal/journal-state/internal/rollouts';
-import { TimeSlicer } from '@pact-journal/utilities/internal/timing';
-import { setImmediate as nextTurn } from 'node:timers/promises';
+import type { JournalState } from '@pact-journal/journal-state';
+import { journalAt, type ActiveRollout } from '@pact-journal/journal-state/internal/rollouts';
 import { rendererFor } from '../threads/renderer.ts';
 
-const TURN_MS = 5;
+type Moment = Parameters<typeof journalAt>[0];
 
 export class WaveFiles {
   /** The files of the committed configuration. */
   readonly committed: BootFiles;
   readonly #journal: () => JournalState;
   /** A snapshot replaces the journal with its rollouts, so no entry outlives its journal. */
-  readonly #staged = new WeakMap<ActiveRollout, BootFiles>();
+  readonly #staged = new WeakMap<Moment, BootFiles>();
 
   constructor(journal: () => JournalState) {
     this.#journal = journal;
     this.committed = new BootFiles({ view: journal, renderer: () => rendererFor(journal()) });
   }
 
-  /** The result is valid until the journal changes. */
-  of(nodeId: string): BootFiles {
-    const rollout = this.#journal().rollouts.of(nodeId);
-    return rollout === undefined ? this.committed : this.#filesWith(rollout);
+  /** The result is valid until the journal changes. `without`: as if the node lacked the change of this rollout. */
+  of(nodeId: string, without?: ActiveRollout): BootFiles {
+    return this.#filesAt(this.#journal().rollouts.momentOf(nodeId, without));
   }
 
   /** A node in a wave has its committed addresses until it reboots, and the new ones after that. */
@@ -42,68 +35,49 @@ export class WaveFiles {
     );
   }
 
-  /** Returns the nodes whose values or templates a rollout changes, in the order of their waves. Works in short turns. */
-  async affectedBy(rollout: ActiveRollout): Promise<{
-    readonly affected: readonly string[];
-    readonly trials: RolloutTrials;
-    readonly installsPackages: boolean;
-  }> {
-    let installsPackages = false;
-    const trials = new RolloutTrials(rollout.change);
-    const journal = this.#journal();
-    const { inventory, rollouts } = journal;
-    const reachesTemplates = rollouts.reachesTemplates(rollout);
-    const leaving = new Set(rollout.change.moves.flatMap(({ nodes, to }) => (to === null ? nodes : [])));
-    const byVCluster = new Map<string | undefined, string[]>();
-    const slicer = new TimeSlicer(TURN_MS);
-    for (const nodeId of inventory.nodes()) {
-      if (slicer.isUsedUp) {
-        await nextTurn();
-        slicer.restart();
-      }
-      // A node without a configuration, before or after the change, cannot try it.
-      const state = journal.registry.get(nodeId)?.state;
-      const isAssigned = journal.assignment(nodeId) !== undefined && !leaving.has(nodeId);
-      if (state === 'Revoked' || (state === undefined && !isAssigned)) continue;
-      const effect = rollouts.changeFor(rollout, nodeId);
-      installsPackages ||=
-        effect.packages.length > 0 &&
-        journal.policy(journal.assignment(nodeId) ?? '').manage_packages === true;
-      if (deltaSize(effect) > 0 || (reachesTemplates && (await this.#changesOutputs(rollout, nodeId)))) {
-        trials.add(nodeId, journal.assignment(nodeId), effect);
-        const alike = byVCluster.get(journal.assignment(nodeId)) ?? [];
-        alike.push(nodeId);
-        byVCluster.set(journal.assignment(nodeId), alike);
-      }
-    }
-    // A change can be wrong in only one virtual cluster, so each wave has its share of all of them.
-    const affected = [...byVCluster.values()]
-      .flatMap((alike) => alike.sort().map((nodeId, at) => ({ nodeId, share: at / alike.length })))
-      .sort((a, b) => a.share - b.share || (a.nodeId < b.nodeId ? -1 : 1))
-      .map(({ nodeId }) => nodeId);
-    return { affected, trials, installsPackages };
-  }
-
-  async #changesOutputs(rollout: ActiveRollout, nodeId: string): Promise<boolean> {
+  /** Returns true if a rollout changes the output of a template of the node. */
+  async changesOutputs(rollout: ActiveRollout, nodeId: string): Promise<boolean> {
     const outputs = async (files: BootFiles): Promise<string | undefined> => {
       await files.prepareStamp(nodeId);
       return files.stamp(nodeId).split('.')[1];
     };
+    return this.#compare(
+      rollout,
+      false,
+      async (before, after) => (await outputs(before)) !== (await outputs(after)),
+    );
+  }
+
+  /** Returns the names of the node's items that a rollout changes, or undefined if there are too many. */
+  changedNames(rollout: ActiveRollout, nodeId: string): Promise<readonly string[] | undefined> {
+    return this.#compare(rollout, [], async (before, after) => {
+      await Promise.all([before.prepare(nodeId), after.prepare(nodeId)]);
+      return after.changesFrom(before, nodeId);
+    });
+  }
+
+  async #compare<Result>(
+    rollout: ActiveRollout,
+    ifRemoved: NoInfer<Result>,
+    compare: (before: BootFiles, after: BootFiles) => Promise<Result>,
+  ): Promise<Result> {
+    const [before, after] = this.#journal().rollouts.momentsOf(rollout);
     try {
-      return (await outputs(this.committed)) !== (await outputs(this.#filesWith(rollout)));
+      return await compare(this.#filesAt(before), this.#filesAt(after));
     } catch (error) {
       // The node was removed meanwhile.
-      if (isBootFilesError(error)) return false;
+      if (isBootFilesError(error)) return ifRemoved;
       throw error;
     }
   }
 
-  #filesWith(rollout: ActiveRollout): BootFiles {
-    let files = this.#staged.get(rollout);
+  #filesAt(moment: Moment | undefined): BootFiles {
+    if (moment?.proposed === undefined) return this.committed;
+    let files = this.#staged.get(moment);
     if (files === undefined) {
-      const staged = stagedJournal(this.#journal(), rollout);
+      const staged = journalAt(moment);
       files = new BootFiles({ view: () => staged, renderer: () => rendererFor(this.#journal()) });
-      this.#staged.set(rollout, files);
+      this.#staged.set(moment, files);
     }
     return files;
   }

@@ -29,6 +29,8 @@ export interface NodeFacts {
   readonly bootRefusal?: number | undefined;
   /** The rollout whose wave contains it. */
   readonly rollout?: number | undefined;
+  /** A committed rollout whose change it gets only after a drain. */
+  readonly heldBy?: number | undefined;
 }
 
 export interface NodeCondition {
@@ -94,7 +96,8 @@ export function conditionOf(
 }
 
 /** A node in a wave has a change that can still be undone, so the reason names the rollout. */
-function appliedCondition({ contact, rollout }: NodeFacts): NodeCondition {
+function appliedCondition({ contact, heldBy, rollout }: NodeFacts): NodeCondition {
+  if (heldBy !== undefined) return { condition: 'outdated', reason: `${rolloutName(heldBy)}: waiting` };
   if (rollout === undefined) return { condition: 'current', reason: '' };
   const check = decodeCheck(contact?.rolloutCheck ?? '');
   const state = check?.rollout === rollout ? check.state : 'checking';

@@ -174,6 +174,7 @@ function factsOf(
     isDecommissioned: state.registry.get(id)?.state === 'Revoked',
     contact: contact?.agoMs === NEVER_MS ? undefined : contact,
     bootRefusal: contact?.follows === true ? undefined : contact?.bootRefusal,
-    rollout: state.rollouts.of(id)?.id,
+    rollout: (state.rollouts.dutyOf(id).check?.rollout ?? state.rollouts.of(id))?.id,
+    heldBy: state.rollouts.stagingOf(id).find(({ end }) => end !== undefined)?.id,
   };
 }

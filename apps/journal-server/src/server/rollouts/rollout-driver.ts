@@ -1,11 +1,12 @@
 /** Lets rollouts continue, on the leader only. The journal has their state, so the next leader continues where this one ends. */
-import type { JournalCommand, JournalState } from '@pact-journal/journal-state';
+import { entrySeq, type JournalCommand, type JournalState } from '@pact-journal/journal-state';
 import {
   decisionSteps,
+  occupationOf,
   rolloutName,
   wayBackSteps,
   type ActiveRollout,
-  type RolloutTrials,
+  type RolloutFacts,
   type RolloutVerdict,
   type Sighting,
 } from '@pact-journal/journal-state/internal/rollouts';
@@ -13,11 +14,9 @@ import { runWithPauses } from '@pact-journal/journal/internal/member';
 import type { Logger } from '../lifecycle/log.ts';
 import type { FailureOutputs } from '../secrets/failure-outputs.ts';
 import { updateSightings, type SightingsOptions } from './sightings.ts';
-import type { WaveFiles } from '../boots/wave-files.ts';
+import { affectedBy, type Affected, type AffectedOptions } from './affected.ts';
 
-export interface RolloutDriverOptions extends SightingsOptions {
-  readonly journal: () => JournalState;
-  readonly files: Pick<WaveFiles, 'affectedBy'>;
+export interface RolloutDriverOptions extends SightingsOptions, AffectedOptions {
   readonly outputs: Pick<FailureOutputs, 'submit'>;
   /** The time of the journal. Nothing is decided while it is in doubt. */
   readonly clock: { now(): number; readonly isDecided: boolean };
@@ -25,24 +24,43 @@ export interface RolloutDriverOptions extends SightingsOptions {
 }
 
 /** What this leader has learned about a rollout. */
-interface Watched {
-  readonly affected: readonly string[];
-  readonly trials: RolloutTrials;
-  readonly installsPackages: boolean;
-  readonly watchedSinceMs: number;
-  verdict?: RolloutVerdict;
+interface Watched extends Affected, Pick<RolloutFacts, 'blocker' | 'isReplaced' | 'watchedSinceMs'> {
+  /** The number of entries that this knowledge covers. */
+  entryCount: number;
+  /** It is not computed again before this time of performance.now, unless the rollout is about to be committed. */
+  readonly keptUntilMs: number;
+  verdict?: RolloutVerdict | undefined;
 }
 
 /** What one leadership knows. */
 interface Memory {
   readonly watched: WeakMap<ActiveRollout, Watched>;
   readonly sightings: Map<string, Sighting>;
+  /** Since when this leader has seen all nodes without a break. */
+  sinceMs?: number | undefined;
+  /** When the resting catch-ups are due, as a time of performance.now. */
+  restingUntilMs?: number;
   timer?: NodeJS.Timeout;
 }
 
 const REST_MS_MIN = 500;
 /** A large site takes longer, and must leave the leader time for everything else. */
 const REST_MS_MAX = 2_000;
+/** Work that nothing urgent depends on gets one part in this many of the leader's time. */
+const BACKGROUND_FACTOR = 20;
+/** One round can set nodes aside, record those that have passed, start a wave, and invite the next nodes. */
+const STEPS_PER_ROUND = 4;
+/** A request names at most this many nodes, and otherwise asks for all. */
+const NAMED_MAX = 500;
+
+function hasCommitSince(state: JournalState, sequence: number): boolean {
+  for (const { rollout } of state.entries({
+    from_sequence: entrySeq(sequence),
+    entry_types: ['Commit', 'Rollback', 'PolicyUpdate'],
+  }))
+    if (rollout === undefined || rollout.step === 'complete' || rollout.step === 'settle') return true;
+  return false;
+}
 
 export class RolloutDriver {
   readonly #options: RolloutDriverOptions;
@@ -80,43 +98,115 @@ export class RolloutDriver {
   }
 
   async #round(memory: Memory): Promise<void> {
-    const { clock, files, journal } = this.#options;
+    const { clock, journal } = this.#options;
     const { sightings, watched } = memory;
-    const { active, returning } = journal().rollouts;
-    if (active.length + returning.length === 0 || !clock.isDecided) return sightings.clear();
-    for (const rollout of active)
-      if (!watched.has(rollout))
-        watched.set(rollout, { ...(await files.affectedBy(rollout)), watchedSinceMs: clock.now() });
-    const withBoots = [...active, ...returning].some(
+    const { active, catchingUp, returning } = journal().rollouts;
+    const [open, startedMs] = [[...catchingUp, ...active], performance.now()];
+    // Some node is nearly always broken, so a catch-up that waits only for such nodes must cost little.
+    const isResting = returning.length === 0 && open.every((each) => each.isResting);
+    if (isResting || !clock.isDecided) memory.sinceMs = undefined;
+    if (open.length + returning.length === 0 || !clock.isDecided) return sightings.clear();
+    if (isResting && startedMs < (memory.restingUntilMs ?? 0)) return;
+    for (const rollout of open) await this.#learn(memory, rollout);
+    const late = new Set(
+      isResting
+        ? open.flatMap(({ reached, waiting }) => [...reached.keys(), ...(waiting?.keys() ?? [])])
+        : [],
+    );
+    const only =
+      isResting && late.size <= NAMED_MAX
+        ? { nodeIds: [...late], unseenSeconds: 0, ageSeconds: 0, check: '' }
+        : undefined;
+    for (const nodeId of only ? sightings.keys() : []) if (!late.has(nodeId)) sightings.delete(nodeId);
+    const withBoots = [...open, ...returning].some(
       (rollout) => rollout.plan.reboot !== undefined || watched.get(rollout)?.installsPackages === true,
     );
-    const subscribers = await updateSightings(sightings, this.#options, () => clock.now(), { withBoots });
+    const subscribers = await updateSightings(sightings, this.#options, () => clock.now(), {
+      withBoots,
+      only,
+    });
     const state = journal();
     const isInEmergency = (nodeId: string): boolean => state.nodeState(nodeId) === 'Emergency';
-    const facts = { nowMs: clock.now(), sightings, subscribers, isInEmergency };
-    for (const rollout of state.rollouts.active) {
-      const known = watched.get(rollout);
-      if (known === undefined || memory !== this.#memory) continue;
-      known.verdict = await runWithPauses(decisionSteps(rollout, { ...facts, ...known }));
-      await this.#submit(memory, known.verdict.command);
-    }
     const isGone = (nodeId: string): boolean =>
       state.nodeState(nodeId) === undefined || state.registry.get(nodeId)?.state === 'Revoked';
+    const facts = { nowMs: clock.now(), sightings, subscribers, isInEmergency, isGone };
+    if (only === undefined)
+      memory.restingUntilMs = isResting ? startedMs + BACKGROUND_FACTOR * (performance.now() - startedMs) : 0;
+    for (const rollout of open) await this.#advance(memory, rollout, facts);
+    const watchedSinceMs = isResting ? facts.nowMs : (memory.sinceMs ??= facts.nowMs);
     for (const rollout of returning)
-      await this.#submit(memory, await runWithPauses(wayBackSteps(rollout, { ...facts, isGone })));
+      await this.#submit(memory, await runWithPauses(wayBackSteps(rollout, { ...facts, watchedSinceMs })));
   }
 
-  async #submit(memory: Memory, command: JournalCommand | undefined): Promise<void> {
+  /** Other commits can change which nodes a rolling plan affects. Returns true if the knowledge was computed anew. */
+  async #learn({ watched }: Memory, rollout: ActiveRollout, isUrgent = false): Promise<boolean> {
+    const { clock, journal } = this.#options;
+    const [known, state, startedMs] = [watched.get(rollout), journal(), performance.now()];
+    const { entryCount, rollouts } = state;
+    const blocker =
+      known === undefined || known.blocker !== undefined ? rollouts.blockerOf(rollout) : undefined;
+    if (known !== undefined && known.blocker === blocker) {
+      if (rollout.plan.rolling === undefined || (startedMs < known.keptUntilMs && !isUrgent)) return false;
+      if (!hasCommitSince(state, known.entryCount)) {
+        known.entryCount = entryCount;
+        return false;
+      }
+    }
+    const affected = await affectedBy(this.#options, rollout);
+    watched.set(rollout, {
+      ...affected,
+      blocker,
+      entryCount,
+      isReplaced: rollout.end !== undefined && rollouts.isReplaced(rollout),
+      keptUntilMs: startedMs + BACKGROUND_FACTOR * (performance.now() - startedMs),
+      verdict: known?.verdict,
+      watchedSinceMs: known !== undefined && known.blocker === undefined ? known.watchedSinceMs : clock.now(),
+    });
+    return true;
+  }
+
+  async #advance(
+    memory: Memory,
+    rollout: ActiveRollout,
+    seen: Omit<RolloutFacts, 'affected' | 'watchedSinceMs'>,
+  ): Promise<void> {
+    let isCurrent = false;
+    for (let left = rollout.plan.rolling ? STEPS_PER_ROUND : 1; left > 0; left -= 1) {
+      const [known, { rollouts }] = [memory.watched.get(rollout), this.#options.journal()];
+      const open = [...rollouts.active, ...rollouts.catchingUp];
+      if (known === undefined || memory !== this.#memory || !open.includes(rollout)) return;
+      const others = [...open.filter((each) => each !== rollout), ...rollouts.returning];
+      const facts: RolloutFacts = {
+        ...seen,
+        ...known,
+        occupationOf: (nodeId) =>
+          others.some(({ reached }) => reached.has(nodeId))
+            ? occupationOf(rollouts.dutyOf(nodeId), rollout, seen.sightings.get(nodeId))
+            : undefined,
+      };
+      const { command } = (known.verdict = await runWithPauses(decisionSteps(rollout, facts)));
+      const completes = command?.type === 'StepRollout' && command.rollout.step === 'complete';
+      if (completes && !isCurrent && (isCurrent = await this.#learn(memory, rollout, true))) continue;
+      if (!(await this.#submit(memory, command))) return;
+    }
+  }
+
+  /** Returns true if the step is committed. */
+  async #submit(memory: Memory, command: JournalCommand | undefined): Promise<boolean> {
     const { log, outputs } = this.#options;
-    if (command?.type !== 'StepRollout' || memory !== this.#memory) return;
+    if (command?.type !== 'StepRollout' || memory !== this.#memory) return false;
     const fields = { rollout: rolloutName(command.rollout.id), step: command.rollout.step };
-    await outputs.submit(command).then(
+    return outputs.submit(command).then(
       ({ sequence }) => {
         if (fields.step === 'undo') log.warn({ ...fields, sequence }, 'a rollout has failed and was undone');
+        else if (fields.step === 'pause')
+          log.warn({ ...fields, sequence }, 'a committed rollout has failed and was stopped');
         else log.info({ ...fields, sequence }, 'a rollout continues');
+        return true;
       },
       (error: unknown) => {
         log.warn({ ...fields, err: error }, 'a rollout cannot continue yet; trying again');
+        return false;
       },
     );
   }

@@ -130,21 +130,20 @@ export function rolloutService(
       const found: RolloutStatus[] = [];
       let endedLeft = sequence === undefined ? Math.min(ended, ENDED_MAX) : 1;
       for (const id of rollouts.ids.filter((each) => each === (sequence ?? each)).reverse()) {
-        const active = rollouts.active.find((rollout) => rollout.id === id);
+        const active = [...rollouts.active, ...rollouts.catchingUp].find((rollout) => rollout.id === id);
         const isOver = active === undefined && !rollouts.returning.some((rollout) => rollout.id === id);
         const start = isOver && endedLeft === 0 ? undefined : state().entry(entrySeq(id));
         if (start === undefined || isReadable?.(start) === false) continue;
         const isShown = (Node: string): boolean => isReadable?.({ scope: { Node } }) !== false;
         const filter = outputFilter(caller, context);
-        // Without a pause, an active rollout cannot end before its status is read.
-        const outputOf = active ? filter : await outputs.readerOf(id, filter);
+        const outputOf = await outputs.readerOf(id, filter);
         let status = await runWithPauses(
           rollouts.statusSteps(id, active && driver.verdictOf(active), isShown, outputOf),
         );
         if (status?.state === 'complete' && status.nodes.some((each) => each.state === 'off')) {
           const explain = explainOff(await fleet.byName(), rollouts.places(id));
           status = await runWithPauses(
-            rollouts.statusSteps(id, undefined, isShown, (nodeId, output) =>
+            rollouts.statusSteps(id, active && driver.verdictOf(active), isShown, (nodeId, output) =>
               explain(nodeId, outputOf(nodeId, output)),
             ),
           );
@@ -153,7 +152,7 @@ export function rolloutService(
         const older = status?.state === 'undone' ? [] : (await withoutSigns(id, active)).filter(isShown);
         const notes = { ...(undo && { undo }), ...(older.length > 0 && { without_signs: foldNames(older) }) };
         if (status !== undefined) found.push({ ...status, ...notes });
-        if (active === undefined && endedLeft > 0) endedLeft -= 1;
+        if (status?.ended_by !== undefined && endedLeft > 0) endedLeft -= 1;
       }
       if (sequence !== undefined && found.length === 0)
         throw notFound(`there is no ${rolloutName(sequence)}`);

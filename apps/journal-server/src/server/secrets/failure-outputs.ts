@@ -1,6 +1,6 @@
 /**
- * Keeps the output of failed nodes out of the entries, which are permanent and exported. The outputs of one rollout
- * are a secret content, so they are encrypted and can be erased. Its last entry has only summaries and the hash.
+ * Keeps the output of failed nodes out of the entries, which are permanent and exported. The outputs of one step
+ * are a secret content, so they are encrypted and can be erased. Its entry has only summaries and the hash.
  */
 import { randomUUID } from 'node:crypto';
 import { OUTPUT_REFERENCE, summaryOf } from '@pact-journal/boot-files/internal/protocol';
@@ -49,18 +49,31 @@ export class FailureOutputs {
 
   /** Returns a function that completes the summaries of a rollout's nodes, as far as `filter` allows. */
   async readerOf(id: number, filter: OutputFilter): Promise<(nodeId: string, text: string) => string> {
-    const failures = this.#failuresOf(id);
-    const hash = hashIn(failures);
-    if (hash === undefined) return filter;
-    await this.#storing;
-    const stored = this.#read(hash);
-    if (typeof stored === 'string')
-      return (_, text) => text.replace(OUTPUT_REFERENCE, `(the output ${stored})`);
-    const byNode = new Map(
-      failures.flatMap(({ nodes }, at) => nodes.map((node) => [node, stored.outputs[at]] as const)),
-    );
-    return (nodeId, text) =>
-      filter(nodeId, byNode.get(nodeId)?.text ?? text, byNode.get(nodeId)?.had_secrets);
+    // The rollout can take another step during the wait.
+    for (let awaited; awaited !== this.#storing;) await (awaited = this.#storing);
+    const byHash = new Map<
+      string,
+      string | ReadonlyMap<string, StoredOutputs['outputs'][number] | undefined>
+    >();
+    for (const failures of this.#failuresOf(id)) {
+      const hash = hashIn(failures);
+      if (hash === undefined) continue;
+      const stored = this.#read(hash);
+      byHash.set(
+        hash,
+        typeof stored === 'string'
+          ? stored
+          : new Map(
+              failures.flatMap(({ nodes }, at) => nodes.map((node) => [node, stored.outputs[at]] as const)),
+            ),
+      );
+    }
+    return (nodeId, text) => {
+      const stored = byHash.get(OUTPUT_REFERENCE.exec(text)?.[1] ?? '');
+      if (typeof stored === 'string')
+        return `${summaryOf(text.replace(OUTPUT_REFERENCE, '').trimEnd())} (the output ${stored})`.trimStart();
+      return filter(nodeId, stored?.get(nodeId)?.text ?? text, stored?.get(nodeId)?.had_secrets);
+    };
   }
 
   /** Returns the hashes of the outputs that can quote a file: all that are newer. A log can quote a file long after its removal. */
@@ -116,18 +129,19 @@ export class FailureOutputs {
   *#hashes(): Generator<void, readonly string[], undefined> {
     const hashes: string[] = [];
     for (const id of this.#options.journal().rollouts.ids) {
-      const hash = hashIn(this.#failuresOf(id));
-      if (hash !== undefined) hashes.push(hash);
+      hashes.push(...this.#failuresOf(id).flatMap((failures) => hashIn(failures) ?? []));
       yield;
     }
     return hashes;
   }
 
-  #failuresOf(id: number): Failures {
+  /** Returns one list per step. */
+  #failuresOf(id: number): readonly Failures[] {
     const state = this.#options.journal();
-    const end = state.rollouts.endOf(id);
-    const last = end === undefined ? undefined : state.entry(entrySeq(end))?.rollout;
-    return last?.step === 'undo' || last?.step === 'complete' ? (last.failures ?? []) : [];
+    return [state.rollouts.notesOf(id), state.rollouts.endOf(id) ?? []].flat().map((sequence) => {
+      const mark = state.entry(entrySeq(sequence))?.rollout;
+      return mark?.step === 'start' ? [] : (mark?.failures ?? []);
+    });
   }
 
   /** Returns the outputs, or why they are missing. */

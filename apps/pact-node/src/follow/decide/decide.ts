@@ -1,7 +1,7 @@
 /**
  * All decisions about trials, waves and reboots. A round of `watch` is:
  *
- *   settle the open trial, fetch, become idle, apply, settle the new trial, report, check the wave or reboot, resume, wait
+ *   settle the open trial, fetch, become idle, apply, settle the new trial, report, take a turn, check the wave or reboot, resume, wait
  *
  * `apply` ends after the report.
  */
@@ -36,6 +36,7 @@ import {
   proceed,
   settle,
 } from './rescue.ts';
+import { askBeforeTurn, noteJobs, takeTurn, withTurnReport } from './turn.ts';
 import { afterUnits, applyWhenIdle, checkWave, judgeWave, recallDrain } from './wave.ts';
 
 export interface FollowDecision {
@@ -54,7 +55,7 @@ export const firstState = (task: FollowState['task']): FollowState => ({
 /** The caller carries out the actions in their order, and passes the result of the last one as the next event. No action means the end. */
 export function decide(state: FollowState, event: FollowEvent): FollowDecision {
   const turn: Turn = { state: { ...state }, facts: event.facts };
-  return { actions: actionsAfter(turn, event), state: turn.state };
+  return { actions: withTurnReport(turn, actionsAfter(turn, event)), state: turn.state };
 }
 
 function actionsAfter(turn: Turn, event: FollowEvent): FollowActions {
@@ -89,11 +90,22 @@ function actionsAfter(turn: Turn, event: FollowEvent): FollowActions {
       const obstacle = event.failure === undefined ? undefined : failed(event.failure);
       return event.wave ? judgeWave(turn, event.wave, obstacle) : conclude(turn, obstacle ?? PASSED);
     }
+    case 'recordHealth':
+      state.baseline = { id: event.id, isHealthy: event.isHealthy };
+      return state.header?.rollout?.id === event.id ? applyWhenIdle(turn) : afterHooks(turn);
+    case 'askJobs':
+      noteJobs(turn, event);
+      return afterHooks(turn);
+    case 'finishUndo':
+      state.undoFailure = event.failure;
+      return afterHooks(turn);
     case 'reboot':
       return afterReboot(turn, event);
     case 'resume':
       return afterResume(turn, event);
     case 'wait':
+      if (event.hasChanged && state.baseline?.notice === 'sent')
+        state.baseline = { ...state.baseline, notice: 'received' };
       state.retrySeconds = event.hasChanged ? FIRST_RETRY_SECONDS : 2 * state.retrySeconds;
       return beginRound(turn);
     case 'beginBoot':
@@ -122,6 +134,7 @@ function afterFetch(turn: Turn, { header, applied }: ResultOf<'fetch'>): FollowA
   if (header.rollout === undefined && header.reboot === undefined) {
     delete state.idleFor;
     delete state.wayBack;
+    if (header.turn?.task !== 'prepare') delete state.baseline;
   }
   state.header = header;
   state.applied = applied;
@@ -129,7 +142,9 @@ function afterFetch(turn: Turn, { header, applied }: ResultOf<'fetch'>): FollowA
   const { idle } = facts;
   const cause =
     idle?.isForReboot === true ? (hasEmergency(turn) ? undefined : header.reboot) : header.rollout;
-  const ended: FollowActions = idle === undefined || idle.id === cause?.id ? [] : [{ type: 'endIdle' }];
+  const isInvited = header.turn?.task === 'drain' && header.turn.entry === idle?.id && !hasEmergency(turn);
+  const ended: FollowActions =
+    idle === undefined || idle.id === cause?.id || isInvited ? [] : [{ type: 'endIdle' }];
   return [...ended, ...recallDrain(turn), ...noticeOrder(turn), ...applyWhenIdle(turn)];
 }
 
@@ -149,8 +164,12 @@ function afterReport(turn: Turn, { isReported }: ResultOf<'report'>): FollowActi
   state.isReported = isReported;
   const jobs: FollowActions =
     known(state.outcome).hasOwnJobs && !hasEmergency(turn) ? [{ type: 'runOwnJobs' }] : [];
-  return [...jobs, ...checkNode(turn)];
+  const isUndone = turn.facts.undoneAt !== undefined && !hasEmergency(turn);
+  return [...jobs, ...(isUndone ? [{ type: 'finishUndo' } as const] : afterHooks(turn))];
 }
+
+const afterHooks = (turn: Turn): FollowActions =>
+  askBeforeTurn(turn) ?? [...takeTurn(turn), ...checkNode(turn)];
 
 function checkNode(turn: Turn): FollowActions {
   const { rollout, reboot } = known(turn.state.header);

@@ -42,6 +42,8 @@ export interface Surroundings {
   /** The earlier boot whose end the node has noticed. */
   readonly rebootedFrom: string | undefined;
   readonly hasIdleHook: boolean;
+  /** The entry with which the node has reverted a rollout, until the hook `undone` has succeeded. */
+  readonly undoneAt?: number | undefined;
   /** The last run of the hook `idle`, until `endIdle`. */
   readonly idle:
     (IdleCause & { readonly hasEnded: boolean; readonly failure: string | undefined }) | undefined;
@@ -71,6 +73,23 @@ export interface TrialAttempt {
   readonly isIncomplete?: boolean;
 }
 
+/** What the hook `jobs` prints, or what the node reports in its place. */
+export type JobReport = Omit<NonNullable<WaitProgress['turn']>, 'entry'>;
+
+/** A node before its wave of a rolling plan. */
+export interface WaitingState {
+  readonly order: NonNullable<BundleHeader['turn']>;
+  readonly report: JobReport;
+  /** When the hook `jobs` is due. */
+  readonly nextAsk: number;
+  /** A time, or the end of the hook `idle`, that must end the wait for a commit. */
+  readonly wakes?: number | 'idle' | undefined;
+  readonly keepsDrain?: boolean;
+  readonly drainedAt?: number | undefined;
+  /** No place was free. The node drains again once it has a job, or gets a new order. */
+  readonly hasWithdrawn?: boolean;
+}
+
 /** It ends with the process. */
 export interface FollowState {
   /** `offline` is `apply` without a trial. `fallback` is a boot that has found no member. `guard` watches a boot. */
@@ -86,6 +105,15 @@ export interface FollowState {
   readonly isReported: boolean;
   /** The result of `checkWayBack` for a rollout. */
   readonly wayBack?: { readonly id: number; readonly refusal: string | undefined };
+  readonly waiting?: WaitingState | undefined;
+  /** The result of `recordHealth`, and whether a member knows that the node is about to apply that rollout. */
+  readonly baseline?: {
+    readonly id: number;
+    readonly isHealthy: boolean;
+    readonly notice?: 'sent' | 'received';
+  };
+  /** The output of the hook `undone`, as long as it fails. */
+  readonly undoFailure?: string | undefined;
   /** The rollout for which the node has become idle. */
   readonly idleFor?: number | undefined;
   /** Until then, a contact does not end the trial of a change. */
@@ -136,6 +164,11 @@ interface Signatures {
   ];
   /** The result has the same `wave`. */
   checkHealth: [{ wave?: WaveMemory }, { failure: string | undefined; wave: WaveMemory | undefined }];
+  /** Runs the hook `health` before the change of a rollout. The result has the same `id`. */
+  recordHealth: [{ id: number }, { id: number; isHealthy: boolean }];
+  askJobs: [object, { jobs: JobReport }];
+  /** Runs the hook `undone`. */
+  finishUndo: [object, { failure: string | undefined }];
   saveWave: [{ wave: WaveMemory | undefined }, object];
   noteRebootDue: [{ id: number }, object];
   noteRebooted: [{ from: string }, object];

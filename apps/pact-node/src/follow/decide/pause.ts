@@ -9,12 +9,15 @@ import {
   type Turn,
   type WaveCheck,
 } from './model.ts';
+import { mayResume } from './turn.ts';
 
 /** Without a commit, the node is compared with its configuration about this often. */
 export const CHECK_SECONDS = 3_600;
 export const FIRST_RETRY_SECONDS = 4;
 /** In a rollout, the node looks this often while it is checked, and otherwise. */
 const [SHORT_SECONDS, LONG_SECONDS] = [3, 15];
+/** A rolling plan can watch a node for days, next to its jobs. */
+const WATCH_SECONDS = 60;
 
 export const PASSED: WaveCheck = { state: 'passed', text: '' };
 export const checking = (text: string): WaveCheck => ({ state: 'checking', text });
@@ -31,7 +34,23 @@ function progressOf(turn: Turn, extra: readonly DatedProblem[] = []): WaitProgre
     : known(turn.state.outcome).differences.flatMap(({ name, reason, origin }) =>
         origin === undefined ? [] : { since: origin.since, name, reason },
       );
-  return { stamp, applied: sequence, problems: [...extra, ...problems], booted: turn.facts.firstEntry };
+  const [{ undoFailure: detail }, { undoneAt: since }] = [turn.state, turn.facts];
+  const hook: readonly DatedProblem[] =
+    detail === undefined || since === undefined
+      ? []
+      : [
+          {
+            since,
+            name: 'files /etc/pact/hooks/undone',
+            reason: { code: 'failed', detail: detail.replaceAll('\n', ' ') },
+          },
+        ];
+  return {
+    stamp,
+    applied: sequence,
+    problems: [...extra, ...problems, ...hook],
+    booted: turn.facts.firstEntry,
+  };
 }
 
 /** For a node in a rollout, or in its undo with reboots. `untilIdle`: the hook `idle` runs. */
@@ -52,11 +71,19 @@ export function pauseWith(turn: Turn, check: WaveCheck, untilIdle = false): Foll
     check: { rollout: id, state: verdict, output },
   };
   const isChecked = check.state === 'checking' && rollout !== undefined && !untilIdle;
-  return [{ type: 'wait', progress, seconds: isChecked ? SHORT_SECONDS : LONG_SECONDS, untilIdle }];
+  const isWatched = (rollout?.phase ?? 'try') !== 'try' && !hasWork(turn);
+  return [
+    {
+      type: 'wait',
+      progress,
+      seconds: isChecked ? SHORT_SECONDS : isWatched ? WATCH_SECONDS : LONG_SECONDS,
+      untilIdle,
+    },
+  ];
 }
 
 export const conclude = (turn: Turn, check: WaveCheck): FollowActions =>
-  check.state === 'passed' && turn.facts.isDrained ? [{ type: 'resume' }] : pauseWith(turn, check);
+  check.state === 'passed' && mayResume(turn) ? [{ type: 'resume' }] : pauseWith(turn, check);
 
 export const pauseForShutdown = (turn: Turn): FollowActions => [
   { type: 'wait', progress: progressOf(turn), seconds: LONG_SECONDS },
@@ -71,7 +98,7 @@ function pause(turn: Turn, hasWork: boolean): FollowActions {
 }
 
 const hasWork = ({ state, facts }: Turn): boolean =>
-  known(state.outcome).isPending || facts.trials.open !== undefined;
+  known(state.outcome).isPending || facts.trials.open !== undefined || facts.undoneAt !== undefined;
 
 /** For a node outside a rollout, or in an emergency. */
 export function rest(turn: Turn): FollowActions {
@@ -82,7 +109,7 @@ export function rest(turn: Turn): FollowActions {
     spoilsUndo(each, known(state.header).sequence),
   );
   const next: FollowActions =
-    facts.isDrained && !isBroken ? [{ type: 'resume' }] : pause(turn, isBroken || hasWork(turn));
+    mayResume(turn) && !isBroken ? [{ type: 'resume' }] : pause(turn, isBroken || hasWork(turn));
   return facts.wave === undefined ? next : [{ type: 'saveWave', wave: undefined }, ...next];
 }
 

@@ -23,7 +23,11 @@ export function noticeOrder(turn: Turn): FollowActions {
   if (order === undefined || isShuttingDown(turn)) return [];
   // The leader can name a boot that had already ended. If the present one lacks the change, it began too early.
   const lacksChange =
-    order.phase === 'forward' && facts.bootsWithChanges && facts.appliedRollout !== order.id;
+    order.phase === 'forward' &&
+    facts.bootsWithChanges &&
+    facts.appliedRollout !== order.id &&
+    // A node that is set aside can have been checked for other rollouts since its reboot.
+    state.header?.rollout?.phase !== 'retry';
   if (order.boot === facts.boot || lacksChange)
     return order.phase === 'wait' || rebootDue === order.id ? [] : [{ type: 'noteRebootDue', id: order.id }];
   // Without a disk, the node has forgotten that it is drained.

@@ -14,7 +14,7 @@ import { CHECK_SECONDS, checking, conclude, failed, PASSED } from './pause.ts';
 import { LOCKOUT_SECONDS } from './rescue.ts';
 import { isUnfinished } from './trials.ts';
 
-export const WAITS_UNTIL_IDLE = checking('waits until it is idle');
+export const WAITS_UNTIL_IDLE = checking(textOf({ code: 'draining' }));
 
 export const describe = ({ name, reason }: Difference): string => `${name}: ${textOf(reason)}`;
 
@@ -22,12 +22,18 @@ export const problemsOf = ({ state }: Turn, rollout: number): readonly Differenc
   known(state.outcome).differences.filter(({ origin }) => origin?.rollout === rollout);
 
 /** A node without a disk has forgotten whether `idle` has run, and its rollout can have ended. So a hook is due once per boot. */
-export function recallDrain({ facts }: Turn): FollowActions {
+export function recallDrain({ state, facts }: Turn): FollowActions {
   const { appliedRollout = Infinity, firstEntry, hasIdleHook, rebootedFrom } = facts;
   if (rebootedFrom !== undefined) return [];
   const noted = { type: 'noteRebooted', from: 'unknown' } as const;
   return hasIdleHook && firstEntry !== undefined
-    ? [{ type: 'noteDrained', isGuess: firstEntry < appliedRollout }, noted]
+    ? [
+        {
+          type: 'noteDrained',
+          isGuess: firstEntry < appliedRollout || state.header?.rollout?.isLive === true,
+        },
+        noted,
+      ]
     : [noted];
 }
 
@@ -37,13 +43,16 @@ export function applyWhenIdle(turn: Turn): FollowActions {
   const { rollout, stamp, sequence } = known(state.header);
   if (rollout === undefined || hasEmergency(turn) || facts.appliedRollout === rollout.id)
     return [{ type: 'apply', task: 'follow' }];
-  const { id } = rollout;
-  if (state.wayBack?.id !== id) return [{ type: 'checkWayBack' }];
-  const { refusal } = state.wayBack;
+  const { id, isLive = false, phase } = rollout;
+  // The rollout has gone on without a node that is set aside. Refusing the change would also keep all later commits away.
+  const isFirstTry = (phase ?? 'try') === 'try';
+  if (isFirstTry && state.wayBack?.id !== id) return [{ type: 'checkWayBack' }];
+  const refusal = isFirstTry ? state.wayBack?.refusal : undefined;
+  state.waiting &&= isLive ? { ...state.waiting, wakes: undefined } : undefined;
   const idle = facts.idle?.id === id && !facts.idle.isForReboot ? facts.idle : undefined;
   if (idle?.hasEnded === true && idle.failure === undefined) state.idleFor = id;
-  if (refusal === undefined && (!facts.hasIdleHook || state.idleFor === id))
-    return [{ type: 'apply', task: 'follow' }];
+  if (refusal === undefined && (isLive || !facts.hasIdleHook || state.idleFor === id))
+    return (phase === 'try' ? announce(turn, id) : undefined) ?? [{ type: 'apply', task: 'follow' }];
   const failure = refusal ?? idle?.failure;
   const { state: verdict, text: output } = failure === undefined ? WAITS_UNTIL_IDLE : failed(failure);
   const problems =
@@ -54,23 +63,47 @@ export function applyWhenIdle(turn: Turn): FollowActions {
     seconds: facts.now < state.trialEnds ? LOCKOUT_SECONDS : CHECK_SECONDS,
     untilIdle: verdict === 'checking',
   } as const;
+  if (!isFirstTry && failure !== undefined)
+    return [{ type: 'endIdle' }, { ...wait, seconds: LOCKOUT_SECONDS }];
   return idle === undefined && refusal === undefined
     ? [{ type: 'startIdle', id, isForReboot: false }, wait]
     : [wait];
 }
 
+/** Records what works, and tells a member that the node will apply the change. Returns undefined when both are done. */
+function announce({ state }: Turn, id: number): FollowActions | undefined {
+  const { baseline } = state;
+  if (baseline?.id !== id) return [{ type: 'recordHealth', id }];
+  if (baseline.notice === 'received') return undefined;
+  state.baseline = { ...baseline, notice: 'sent' };
+  const output = textOf({ code: baseline.isHealthy ? 'accepted' : 'wasUnhealthy' });
+  // A member responds at once to an outdated stamp, which confirms that it has the report.
+  const progress = {
+    stamp: `old${known(state.header).stamp}`,
+    applied: state.applied,
+    problems: [],
+    check: { rollout: id, state: 'checking', output },
+  } as const;
+  return [{ type: 'wait', progress, seconds: LOCKOUT_SECONDS }];
+}
+
 export function checkWave(turn: Turn, hasRebooted: boolean): FollowActions {
   const { state, facts } = turn;
-  const { id } = known(state.header?.rollout);
-  const wave = facts.wave?.id === id ? facts.wave : { id, restarts: {} };
+  const { id, phase } = known(state.header?.rollout);
+  // The journal has recorded the failure of a node that is set aside, so it can pass after a repair.
+  const startsAgain = phase === 'retry' && facts.wave?.failure !== undefined;
+  const wave = facts.wave?.id === id && !startsAgain ? facts.wave : { id, restarts: {} };
   return wave.failure === undefined
     ? [{ type: 'checkUnits', units: known(state.outcome).rolloutUnits, hasRebooted, wave }]
     : conclude(turn, wave.failure);
 }
 
 export function afterUnits(turn: Turn, { obstacle, wave }: ResultOf<'checkUnits'>): FollowActions {
+  const isRolling = turn.state.header?.rollout?.phase !== undefined;
   const problems = problemsOf(turn, wave.id).map((each) =>
-    (isUnfinished(each.reason) ? checking : failed)(describe(each)),
+    isRolling && each.reason.code === 'needsReboot'
+      ? failed(`${describe(each)}\nadd --reboot, or --now to leave it for the next boot`)
+      : (isUnfinished(each.reason) ? checking : failed)(describe(each)),
   );
   const found = obstacle === undefined ? problems : [obstacle, ...problems];
   if (found.length === 0) return [{ type: 'checkHealth', wave }];

@@ -27,7 +27,7 @@ export interface StartRolloutRequest {
   entry: Uint8Array;
   /** The entry also unsets the other keys of its kinds. */
   replace: boolean;
-  /** JSON with `waves`, `healthy_seconds`, `silent_seconds`, `timeout_seconds` and optionally `reboot`. */
+  /** JSON with `waves`, `healthy_seconds`, `silent_seconds`, `timeout_seconds` and optionally `reboot` and `rolling`. */
   plan: Uint8Array;
   /** The author. With authentication, the token decides. */
   author:
@@ -110,7 +110,11 @@ export interface ListRolloutsResponse {
 /** Lists all followers of the member. */
 export interface ListFollowersRequest {
   /** Also lists their boots. */
-  withBoots?: boolean | undefined;
+  withBoots?:
+    | boolean
+    | undefined;
+  /** Lists only these followers. Only their names are set. */
+  only?: Followers | undefined;
 }
 
 /** The compute nodes that wait for this member, or did so a short time ago. */
@@ -132,7 +136,15 @@ export interface Followers {
   /** The header `pact-rollout` of that request. */
   check: string;
   /** The header `pact-boot` of each node, each followed by a comma. Only if the request asks for it. */
-  boots?: string | undefined;
+  boots?:
+    | string
+    | undefined;
+  /** The header `pact-turn` of that request. */
+  turn?:
+    | string
+    | undefined;
+  /** The feature level of their `pact-node`. */
+  level?: number | undefined;
 }
 
 function createBaseStartRolloutRequest(): StartRolloutRequest {
@@ -762,13 +774,16 @@ export const ListRolloutsResponse: MessageFns<ListRolloutsResponse> = {
 };
 
 function createBaseListFollowersRequest(): ListFollowersRequest {
-  return { withBoots: undefined };
+  return { withBoots: undefined, only: undefined };
 }
 
 export const ListFollowersRequest: MessageFns<ListFollowersRequest> = {
   encode(message: ListFollowersRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     if (message.withBoots !== undefined) {
       writer.uint32(8).bool(message.withBoots);
+    }
+    if (message.only !== undefined) {
+      Followers.encode(message.only, writer.uint32(18).fork()).join();
     }
     return writer;
   },
@@ -794,6 +809,14 @@ export const ListFollowersRequest: MessageFns<ListFollowersRequest> = {
             message.withBoots = reader.bool();
             continue;
           }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.only = Followers.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -812,6 +835,7 @@ export const ListFollowersRequest: MessageFns<ListFollowersRequest> = {
   fromPartial(object: DeepPartial<ListFollowersRequest>): ListFollowersRequest {
     const message = createBaseListFollowersRequest();
     message.withBoots = object.withBoots ?? undefined;
+    message.only = (object.only !== undefined && object.only !== null) ? Followers.fromPartial(object.only) : undefined;
     return message;
   },
 };
@@ -886,7 +910,15 @@ export const ListFollowersResponse: MessageFns<ListFollowersResponse> = {
 };
 
 function createBaseFollowers(): Followers {
-  return { nodeIds: [], unseenSeconds: 0, ageSeconds: 0, check: "", boots: undefined };
+  return {
+    nodeIds: [],
+    unseenSeconds: 0,
+    ageSeconds: 0,
+    check: "",
+    boots: undefined,
+    turn: undefined,
+    level: undefined,
+  };
 }
 
 export const Followers: MessageFns<Followers> = {
@@ -905,6 +937,12 @@ export const Followers: MessageFns<Followers> = {
     }
     if (message.boots !== undefined) {
       writer.uint32(42).string(message.boots);
+    }
+    if (message.turn !== undefined) {
+      writer.uint32(50).string(message.turn);
+    }
+    if (message.level !== undefined) {
+      writer.uint32(56).uint32(message.level);
     }
     return writer;
   },
@@ -962,6 +1000,22 @@ export const Followers: MessageFns<Followers> = {
             message.boots = reader.string();
             continue;
           }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.turn = reader.string();
+            continue;
+          }
+          case 7: {
+            if (tag !== 56) {
+              break;
+            }
+
+            message.level = reader.uint32();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -984,6 +1038,8 @@ export const Followers: MessageFns<Followers> = {
     message.ageSeconds = object.ageSeconds ?? 0;
     message.check = object.check ?? "";
     message.boots = object.boots ?? undefined;
+    message.turn = object.turn ?? undefined;
+    message.level = object.level ?? undefined;
     return message;
   },
 };

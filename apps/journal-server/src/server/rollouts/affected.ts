@@ -1,0 +1,152 @@
+/** Finds the nodes that a rollout changes, and what the change means for each of them. */
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { factsIn } from '@pact-journal/host-capture/internal/readers';
+import { DELTA_KINDS, deltaSize, type JournalState, type StateDelta } from '@pact-journal/journal-state';
+import {
+  asksFor,
+  disruptionBy,
+  RolloutTrials,
+  type ActiveRollout,
+  type RolloutFacts,
+  type Versions,
+} from '@pact-journal/journal-state/internal/rollouts';
+import { TimeSlicer } from '@pact-journal/utilities/internal/timing';
+import type { WaveFiles } from '../boots/wave-files.ts';
+import type { FactTable } from '../hardware/fact-table.ts';
+
+export type Affected = Pick<
+  RolloutFacts,
+  'affected' | 'installsPackages' | 'isTogether' | 'kinds' | 'trials'
+>;
+
+export interface AffectedOptions {
+  readonly journal: () => JournalState;
+  readonly files: Pick<WaveFiles, 'changedNames' | 'changesOutputs'>;
+  readonly hardwareFacts: Pick<FactTable, 'get'>;
+}
+
+const TURN_MS = 5;
+/** A service that runs on at most this many nodes has a primary and a backup. */
+const SERVERS_MAX = 2;
+
+/** Groups the nodes of a rolling plan. See `RolloutFacts.kinds`. */
+class Kinds {
+  readonly ofNodes = new Map<string, { drains: boolean; isServer: boolean; role: string }>();
+  isTogether = false;
+  readonly #options: AffectedOptions;
+  readonly #byName: Kinds['ofNodes'] = new Map();
+  readonly #roleSizes = new Map<string, number>();
+  readonly #models = new Map<string, string>();
+
+  constructor(options: AffectedOptions) {
+    this.#options = options;
+  }
+
+  /** `templates`: the files that only get another output. */
+  add(nodeId: string, effect: StateDelta, templates: readonly Versions[]): void {
+    const journal = this.#options.journal();
+    const vcluster = journal.assignment(nodeId);
+    const manages = journal.policy(vcluster ?? '').manage_packages === true;
+    const drains =
+      templates.some((item) => asksFor('drain', item)) ||
+      DELTA_KINDS.some((kind) =>
+        effect[kind].some((item) => disruptionBy(kind, item, manages) !== undefined),
+      );
+    this.isTogether ||= [...effect.files, ...templates].some((item) => asksFor('together', item));
+    const services = Array.from(journal.inventory.items(nodeId, 'services'), ([key, { value }]) => [
+      key,
+      value,
+    ]);
+    const role = JSON.stringify([vcluster, services]);
+    const name = JSON.stringify([
+      role,
+      this.#modelOf(nodeId),
+      drains,
+      DELTA_KINDS.map((kind) => effect[kind].map(({ key }) => key)),
+    ]);
+    const known = this.#byName.get(name) ?? { drains, isServer: false, role };
+    this.#byName.set(name, known);
+    this.#roleSizes.set(role, (this.#roleSizes.get(role) ?? 0) + 1);
+    this.ofNodes.set(nodeId, known);
+  }
+
+  /** Call this after the last `add`. If all nodes have one role, none of them serves the others. */
+  markServers(): void {
+    for (const kind of this.#byName.values())
+      kind.isServer = this.#roleSizes.size > 1 && (this.#roleSizes.get(kind.role) ?? 0) <= SERVERS_MAX;
+  }
+
+  /** Counts and sizes are left out, so a node that has lost a memory module is not a kind of its own. */
+  #modelOf(nodeId: string): string {
+    const text = this.#options.hardwareFacts.get(nodeId)?.text ?? '';
+    if (!this.#models.has(text)) {
+      const facts = factsIn(text);
+      this.#models.set(text, [facts?.cpu_model, facts?.gpu_models].join());
+    }
+    return this.#models.get(text) ?? '';
+  }
+}
+
+/** Returns the files of a node that ask for a drain or to arrive together, and whose output the rollout changes. */
+async function demandingTemplates(
+  { files, journal }: AffectedOptions,
+  rollout: ActiveRollout,
+  nodeId: string,
+): Promise<readonly Versions[]> {
+  const demanding = [...journal().inventory.items(nodeId, 'files')].filter(
+    ([, item]) =>
+      item.spec !== undefined &&
+      'template' in item.spec &&
+      (asksFor('drain', item) || asksFor('together', item)),
+  );
+  const names = demanding.length === 0 ? [] : await files.changedNames(rollout, nodeId);
+  return demanding.flatMap(([path, item]) => (names?.includes(`files ${path}`) === false ? [] : item));
+}
+
+/** Lists the nodes in the order of their waves. Works in short turns. */
+export async function affectedBy(options: AffectedOptions, rollout: ActiveRollout): Promise<Affected> {
+  if (rollout.isResting === true) return { affected: [] };
+  let installsPackages = false;
+  const [trials, kinds] = [new RolloutTrials(rollout.change), rollout.plan.rolling && new Kinds(options)];
+  const journal = options.journal();
+  const { inventory, rollouts } = journal;
+  const reachesTemplates = rollouts.reachesTemplates(rollout);
+  const leaving = new Set(rollout.change.moves.flatMap(({ nodes, to }) => (to === null ? nodes : [])));
+  const byVCluster = new Map<string | undefined, string[]>();
+  const slicer = new TimeSlicer(TURN_MS);
+  for (const nodeId of inventory.nodes()) {
+    if (slicer.isUsedUp) {
+      await nextTurn();
+      slicer.restart();
+    }
+    // A node without a configuration, before or after the change, cannot try it.
+    const [state, vcluster] = [journal.registry.get(nodeId)?.state, journal.assignment(nodeId)];
+    if (state === 'Revoked' || (state === undefined && (vcluster === undefined || leaving.has(nodeId))))
+      continue;
+    const effect = rollouts.changeFor(rollout, nodeId);
+    installsPackages ||=
+      effect.packages.length > 0 && journal.policy(vcluster ?? '').manage_packages === true;
+    if (
+      deltaSize(effect) === 0 &&
+      !(reachesTemplates && (await options.files.changesOutputs(rollout, nodeId)))
+    )
+      continue;
+    trials.add(nodeId, vcluster, effect);
+    kinds?.add(nodeId, effect, reachesTemplates ? await demandingTemplates(options, rollout, nodeId) : []);
+    const alike = byVCluster.get(vcluster) ?? [];
+    alike.push(nodeId);
+    byVCluster.set(vcluster, alike);
+  }
+  kinds?.markServers();
+  // A change can be wrong in only one virtual cluster, so each wave has its share of all of them.
+  const affected = [...byVCluster.values()]
+    .flatMap((alike) => alike.sort().map((nodeId, at) => ({ nodeId, share: at / alike.length })))
+    .sort((a, b) => a.share - b.share || (a.nodeId < b.nodeId ? -1 : 1))
+    .map(({ nodeId }) => nodeId);
+  return {
+    affected,
+    trials,
+    installsPackages,
+    ...(kinds && { kinds: kinds.ofNodes, isTogether: kinds.isTogether }),
+  };
+}

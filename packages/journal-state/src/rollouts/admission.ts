@@ -1,0 +1,227 @@
+/**
+ * Selects the nodes that go next.
+ *
+ * Three limits apply. The sizes of the waves limit the nodes that have the change before earlier ones have passed. The size of the first
+ * wave limits the canaries of each value and of each kind of node. `maxDown` limits the nodes that are out of service.
+ */
+import { foldNames } from '../parse/fold-names.ts';
+import { waveSizes } from '../parse/waves.ts';
+import { rearranges } from '../policy/reach.ts';
+import type { Steps } from '../steps.ts';
+import type { ComputeNodeId } from '../types.ts';
+import { cannotReboot, kindOf, type Census } from './census.ts';
+import type { NodeKind } from './facts.ts';
+
+type Nodes = readonly ComputeNodeId[];
+
+export type Admission =
+  | { readonly step: 'wave'; readonly nodes: Nodes; readonly off: Nodes; readonly canaries?: Nodes }
+  | { readonly step: 'enlist' | 'prepare' | 'invite'; readonly nodes: Nodes }
+  /** `isPatient`: jobs or the timeouts of single nodes end this wait, so it has no limit. */
+  | { readonly step: 'wait'; readonly waitsFor: string; readonly isPatient?: boolean }
+  | { readonly step: 'complete' };
+
+/** The first wave waits this long for a node that is between two requests, so that it always begins with the same node. */
+const BUSY_MS_MAX = 15_000;
+/** In a large site, some node is always between two requests. The last wave does not wait for this share of its nodes. */
+const UNSURE_SHARE = 0.01;
+/** How many busy nodes drain for each place of `maxDown`, and for a canary. A time limit does not tell which job really ends first. */
+const INVITED_PER = { place: 32, canary: 8 };
+
+const wait = (waitsFor: string, isPatient = false): Admission => ({ step: 'wait', waitsFor, isPatient });
+
+const waitForUnsure = (unsure: Nodes): Admission =>
+  wait(`nodes that are not connected, until they count as off: ${foldNames(unsure).slice(0, 200)}`);
+
+const waitForAny = ({ by, facts }: Census): Admission =>
+  wait(
+    `a connected node ${by.off.some(facts.isInEmergency) ? 'without an emergency' : 'that can try the change'}`,
+  );
+
+const waitForWave = ({ rollout, settings }: Census): Admission =>
+  wait(`the nodes of wave ${String(rollout.waves.length)}`, settings.tracksNodes);
+
+const mustDrain = ({ rollout }: Census, nodeId: ComputeNodeId): boolean =>
+  rollout.waiting?.get(nodeId)?.task === 'drain';
+
+export function* admit(census: Census): Steps<Admission> {
+  const { by, checking, facts, remaining, rollout, settings } = census;
+  if (by.unlisted.length > 0) return { step: settings.isTogether ? 'prepare' : 'enlist', nodes: by.unlisted };
+  if (checking.length > 0 && (!settings.tracksNodes || remaining.length === 0)) return waitForWave(census);
+  if (settings.isTogether && rollout.waves.length === 0 && remaining.length > 0) return allAtOnce(census);
+  const wasJustSeen = (nodeId: ComputeNodeId): boolean =>
+    facts.nowMs - (facts.sightings.get(nodeId)?.seenMs ?? -Infinity) < BUSY_MS_MAX;
+  const first = rollout.waves.length === 0 ? by.unsure.find(wasJustSeen) : undefined;
+  if (
+    first !== undefined &&
+    remaining.indexOf(first) < remaining.indexOf(by.ready[0] ?? '') &&
+    !mustDrain(census, first)
+  )
+    return wait(`the next request of ${first}`);
+  if (settings.tracksNodes) return (yield* oneByOne(census)) ?? afterTheOthers(census);
+  return remaining.length === 0 ? { step: 'complete' } : yield* wholeWave(census);
+}
+
+function allAtOnce(census: Census): Admission {
+  const { elsewhere, off, ready, soon, unsure } = census.by;
+  if (soon.length > 0) return wait('the nodes to prepare');
+  if (unsure.length > UNSURE_SHARE * census.remaining.length) return waitForUnsure(unsure);
+  return ready.length === 0
+    ? waitForAny(census)
+    : { step: 'wave', nodes: ready, off: [...unsure, ...elsewhere, ...off] };
+}
+
+/** All earlier nodes have passed. Nodes that are off come last, because they test nothing. */
+function* wholeWave(census: Census): Steps<Admission> {
+  const { by, nodes, remaining, rollout } = census;
+  const [{ plan, reached }, { off, ready, unsure }] = [rollout, by];
+  const size = waveSizes(plan.waves, nodes.size).find((each) => each > reached.size) ?? nodes.size;
+  const [isLast, wanted] = [size === nodes.size, size - reached.size];
+  const isFull =
+    (!isLast && ready.length >= wanted) ||
+    (plan.reboot !== undefined && unsure.length > 0 && ready.length > 0);
+  if (!isFull && unsure.length > (isLast && !plan.reboot ? UNSURE_SHARE * remaining.length : 0))
+    return waitForUnsure(unsure);
+  if (ready.length + reached.size === 0) return waitForAny(census);
+  const taken = (yield* withinTrials(census, ready.slice(0, wanted), reached.keys())).slice(
+    0,
+    census.settings.maxDown,
+  );
+  const isFinal = !isFull && (isLast || ready.length === 0) && taken.length === ready.length;
+  return { step: 'wave', nodes: taken, off: isFinal ? [...unsure, ...off] : [] };
+}
+
+const canaryCount = ({ nodes, rollout }: Census): number => waveSizes(rollout.plan.waves, nodes.size)[0] ?? 1;
+
+function* withinTrials(census: Census, wave: Nodes, passed: Iterable<ComputeNodeId>): Steps<Nodes> {
+  return census.facts.trials ? yield* census.facts.trials.limit(wave, passed, canaryCount(census)) : wave;
+}
+
+/** Returns a test whether no node of the same kind has passed. A resting catch-up has forgotten those nodes, and needs no canaries. */
+function newKindTest(census: Census): (nodeId: ComputeNodeId) => boolean {
+  const tried = new Set(census.passed.map((nodeId) => kindOf(census, nodeId)));
+  return (nodeId) => census.rollout.isResting !== true && !tried.has(kindOf(census, nodeId));
+}
+
+/** Returns a filter that accepts at most `most` nodes of each kind. */
+function limitPerKind(census: Census, most: number): (nodeId: ComputeNodeId) => boolean {
+  const counts = new Map<NodeKind, number>();
+  return (nodeId) => {
+    const count = (counts.get(kindOf(census, nodeId)) ?? 0) + 1;
+    counts.set(kindOf(census, nodeId), count);
+    return count <= most;
+  };
+}
+
+/** Returns the candidates for which all limits have room, besides the nodes that are being checked. */
+function* withinLimits(
+  census: Census,
+  candidates: Nodes,
+  isNewKind: (nodeId: ComputeNodeId) => boolean,
+): Steps<Nodes> {
+  const { checking, down, nodes, passed, rollout, settings } = census;
+  const size =
+    rollout.end === undefined
+      ? waveSizes(rollout.plan.waves, nodes.size).find((each) => each > passed.length)
+      : undefined;
+  const room = (size ?? Infinity) - passed.length - checking.length;
+  if (room <= 0 || candidates.length === 0) return [];
+  const hasRoom = limitPerKind(census, canaryCount(census));
+  const ordered = [
+    ...checking,
+    ...candidates.filter(isNewKind),
+    ...candidates.filter((nodeId) => !isNewKind(nodeId)),
+  ];
+  const few = ordered.filter((nodeId) => !isNewKind(nodeId) || hasRoom(nodeId));
+  const allowed = (yield* withinTrials(census, few, passed)).filter((nodeId) => !rollout.reached.has(nodeId));
+  const isServer = (nodeId: ComputeNodeId): boolean =>
+    rollout.plan.reboot !== undefined && kindOf(census, nodeId).isServer;
+  if (down.some(isServer)) return [];
+  // A server is not the first canary if another node can be.
+  const server = passed.length > 0 || allowed.every(isServer) ? allowed.find(isServer) : undefined;
+  if (server !== undefined) return checking.length === 0 && down.length < settings.maxDown ? [server] : [];
+  let places = settings.maxDown - down.length;
+  return allowed
+    .filter((nodeId) => !isServer(nodeId) && (!mustDrain(census, nodeId) || (places -= 1) >= 0))
+    .slice(0, room);
+}
+
+/** Gives each free place to a node that is ready, or invites an idle one. Returns undefined if no node can take a step. */
+function* oneByOne(census: Census): Steps<Admission | undefined> {
+  const { by, facts, passed, rollout } = census;
+  const isNewKind = newKindTest(census);
+  const chosen = new Set(yield* withinLimits(census, [...by.ready, ...by.arriving, ...by.idle], isNewKind));
+  const nodes = by.ready.filter((nodeId) => chosen.has(nodeId));
+  if (nodes.length > 0) {
+    const hasNewValue = rollout.end === undefined ? facts.trials?.untriedAfter(passed) : undefined;
+    return {
+      step: 'wave',
+      nodes,
+      off: [],
+      canaries: nodes.filter((nodeId) => isNewKind(nodeId) || hasNewValue?.(nodeId)),
+    };
+  }
+  const invited = [...by.idle.filter((nodeId) => chosen.has(nodeId)), ...busyToInvite(census, isNewKind)];
+  return invited.length > 0 ? { step: 'invite', nodes: invited } : undefined;
+}
+
+/** A kind drains after its canary has passed. If it has no idle node, a few nodes drain, and the first to finish is the canary. */
+function busyToInvite(census: Census, isNewKind: (nodeId: ComputeNodeId) => boolean): Nodes {
+  const { by, checking, nodes, rollout, settings } = census;
+  const isInvited = (nodeId: ComputeNodeId): boolean => rollout.waiting?.get(nodeId)?.invited !== undefined;
+  const others = by.busy.filter((nodeId) => !isInvited(nodeId));
+  if (others.length === 0) return [];
+  const served = new Set(
+    [...checking, ...by.ready, ...by.arriving, ...by.idle, ...by.soon].map((nodeId) =>
+      kindOf(census, nodeId),
+    ),
+  );
+  const endOf = (nodeId: ComputeNodeId): number =>
+    isInvited(nodeId) ? 0 : (nodes.get(nodeId)?.endsAt ?? Number.MAX_SAFE_INTEGER);
+  const canaries = by.busy
+    .filter((nodeId) => isNewKind(nodeId) && !served.has(kindOf(census, nodeId)))
+    .sort((a, b) => endOf(a) - endOf(b))
+    .filter(limitPerKind(census, INVITED_PER.canary))
+    .filter((nodeId) => !isInvited(nodeId));
+  const room = INVITED_PER.place * settings.maxDown - (by.busy.length - others.length);
+  return [...canaries, ...others.filter((nodeId) => !isNewKind(nodeId)).slice(0, Math.max(0, room))];
+}
+
+/**
+ * No node can take a step now. The change is committed if every running kind of node and at least half of the running nodes have passed,
+ * and the others wait for a job or for another rollout.
+ */
+function afterTheOthers(census: Census): Admission {
+  const { by, checking, facts, nodes, passed, rollout } = census;
+  const { change, end, plan, reached, waiting } = rollout;
+  if (checking.length > 0) return waitForWave(census);
+  if (by.soon.length + by.arriving.length > 0)
+    return wait('the next reports of its nodes', passed.length > 0);
+  const inWave = [...reached.keys()].filter((nodeId) => nodes.get(nodeId)?.state === 'waiting');
+  const late = [...by.busy, ...by.elsewhere, ...by.idle, ...by.ready, ...inWave];
+  const hasJobs = late.some((nodeId) => nodes.get(nodeId)?.state === 'waiting');
+  const draining = late.filter((nodeId) => mustDrain(census, nodeId));
+  // A node can keep earlier values after the commit, but not an earlier virtual cluster or group.
+  const mustWait =
+    end !== undefined ||
+    late.length > passed.length ||
+    late.some(newKindTest(census)) ||
+    (rearranges(change) && draining.length > 0);
+  if (late.length > 0 && mustWait) {
+    if (hasJobs) return wait('running jobs', true);
+    return late.length > by.busy.length
+      ? wait('another rollout', true)
+      : wait('a node that can drain', passed.length > 0);
+  }
+  if (end !== undefined) return { step: 'complete' };
+  if (by.unsure.length > UNSURE_SHARE * nodes.size) return waitForUnsure(by.unsure);
+  if (passed.length === 0 && nodes.size > 0) return waitForAny(census);
+  // An invitation makes a node keep the earlier values after the commit.
+  const isInvited = (nodeId: ComputeNodeId): boolean => waiting?.get(nodeId)?.invited !== undefined;
+  const uninvited = draining.filter((nodeId) => !isInvited(nodeId));
+  if (uninvited.length > 0) return { step: 'invite', nodes: uninvited };
+  const keepsTurn = (nodeId: ComputeNodeId): boolean =>
+    mustDrain(census, nodeId) && (plan.reboot ? !cannotReboot(facts, nodeId) : isInvited(nodeId));
+  const off = census.remaining.filter((nodeId) => !keepsTurn(nodeId));
+  return off.length > 0 ? { step: 'wave', nodes: [], off } : { step: 'complete' };
+}

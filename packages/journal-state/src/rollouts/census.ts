@@ -1,0 +1,163 @@
+/** Sorts the nodes of a rollout by what they do now, in one pass. */
+import type { Steps } from '../steps.ts';
+import type { Turn } from '../tables/rollout-nodes.ts';
+import type { ActiveRollout } from '../tables/rollouts.ts';
+import type { ComputeNodeId } from '../types.ts';
+import {
+  CONNECTED_MS,
+  NODES_PER_STEP,
+  unseenMs,
+  type NodeKind,
+  type NodeVerdict,
+  type RolloutFacts,
+} from './facts.ts';
+import { DRAIN_MS, judge, OFF, SUBSCRIBER, UNCHECKED, WAITS_FOR_JOBS } from './judge.ts';
+import { settingsOf, type RolloutSettings } from './settings.ts';
+
+/**
+ * Whether a node can join a wave. A strict plan has only the first three.
+ *
+ * - `ready`: it can join now.
+ * - `unsure`: it is not connected, but does not count as off yet.
+ * - `off`: it cannot try the change.
+ * - `unlisted`: it must drain or prepare, and the journal has not recorded that yet.
+ * - `soon`: its next report, or the end of another short check, will tell.
+ * - `idle`, `busy`: it must drain, and has no job or has one.
+ * - `arriving`: it was invited while it was idle, so it has a claim to a place.
+ * - `elsewhere`: another rollout has taken it out of service.
+ */
+export type Readiness =
+  'ready' | 'unsure' | 'off' | 'unlisted' | 'soon' | 'idle' | 'busy' | 'arriving' | 'elsewhere';
+
+export interface Census {
+  readonly rollout: ActiveRollout;
+  readonly facts: RolloutFacts;
+  readonly settings: RolloutSettings;
+  readonly nodes: Map<ComputeNodeId, NodeVerdict>;
+  /** The nodes outside the waves, in the order in which they should get the change. */
+  readonly remaining: readonly ComputeNodeId[];
+  readonly by: Readonly<Record<Readiness, ComputeNodeId[]>>;
+  /** The nodes whose check the rollout waits for. */
+  readonly checking: ComputeNodeId[];
+  readonly passed: ComputeNodeId[];
+  /** Their failures are not in the journal yet. */
+  readonly failed: ComputeNodeId[];
+  /** The nodes that any rolling plan has taken out of service, unless they are set aside. */
+  readonly down: ComputeNodeId[];
+}
+
+const PENDING: NodeVerdict = { state: 'pending', output: '' };
+const CANNOT_DRAIN: NodeVerdict = { state: 'pending', output: 'cannot drain: the hook idle fails' };
+const VERDICTS: Readonly<Partial<Record<Readiness, NodeVerdict>>> = {
+  off: OFF,
+  idle: { state: 'pending', output: 'waits for its turn' },
+  elsewhere: { state: 'pending', output: 'waits for another rollout' },
+};
+const ANY_KIND: NodeKind = { drains: false, isServer: false };
+
+export const kindOf = ({ facts }: Census, nodeId: ComputeNodeId): NodeKind =>
+  facts.kinds?.get(nodeId) ?? ANY_KIND;
+
+export const cannotReboot = ({ sightings }: RolloutFacts, nodeId: ComputeNodeId): boolean => {
+  const boot = sightings.get(nodeId)?.boot;
+  return boot === '' || boot === '0';
+};
+
+/** Returns true if the change would disturb the jobs of a node in a rolling plan. */
+export function isDisturbed(census: Census, nodeId: ComputeNodeId): boolean {
+  const { reboot, rolling } = census.rollout.plan;
+  return (
+    rolling !== undefined && (reboot !== undefined || rolling.drain === true || kindOf(census, nodeId).drains)
+  );
+}
+
+function readinessOf(census: Census, nodeId: ComputeNodeId): Readiness {
+  const { facts, rollout, settings } = census;
+  const { plan } = rollout;
+  const { boot, isOlder = false, seenMs = -Infinity } = facts.sightings.get(nodeId) ?? {};
+  if (facts.subscribers?.has(nodeId) === true || (plan.reboot && cannotReboot(facts, nodeId))) return 'off';
+  // An older node would drain first. As a node that is off, it gets the change in the same wave, without a check.
+  if (settings.isTogether && isOlder) return 'off';
+  const turn = rollout.waiting?.get(nodeId);
+  if (
+    settings.tracksNodes &&
+    turn === undefined &&
+    (settings.isTogether || isOlder || isDisturbed(census, nodeId))
+  )
+    return 'unlisted';
+  if (facts.isInEmergency(nodeId)) return 'off';
+  const occupation = settings.tracksNodes ? facts.occupationOf?.(nodeId) : undefined;
+  if (occupation === 'down') return 'elsewhere';
+  if (unseenMs(facts, nodeId) >= plan.silent_seconds * 1000) return 'off';
+  if (occupation === 'checking') return 'soon';
+  const reported = turn === undefined || isOlder ? 'ready' : reportedFor(census, nodeId, turn);
+  if (reported === 'busy' || reported === 'arriving') return reported;
+  return facts.nowMs - seenMs <= CONNECTED_MS && (!plan.reboot || boot) ? reported : 'unsure';
+}
+
+function reportedFor({ facts, rollout }: Census, nodeId: ComputeNodeId, { invited, task }: Turn): Readiness {
+  const report = facts.sightings.get(nodeId)?.turn;
+  if (task === 'prepare')
+    return report?.state === 'prepared' && report.entry === rollout.id ? 'ready' : 'soon';
+  if (report === undefined || report.state === 'prepared') return 'soon';
+  if (report.state === 'drained') return 'ready';
+  if (report.state === 'busy' || report.state === 'failed') return 'busy';
+  if (invited === undefined || (report.state === 'idle' && report.entry >= invited.entry)) return 'idle';
+  if (facts.nowMs - invited.atMs < DRAIN_MS) return 'arriving';
+  return report.state === 'idle' ? 'idle' : 'busy';
+}
+
+function pendingVerdict(
+  { facts, settings }: Census,
+  nodeId: ComputeNodeId,
+  readiness: Readiness,
+): NodeVerdict {
+  if (facts.subscribers?.has(nodeId) === true) return SUBSCRIBER;
+  if (!settings.tracksNodes) return PENDING;
+  if (readiness !== 'busy') return VERDICTS[readiness] ?? PENDING;
+  const { endsAt, state } = facts.sightings.get(nodeId)?.turn ?? {};
+  return state === 'failed' ? CANNOT_DRAIN : { state: 'waiting', output: WAITS_FOR_JOBS.output, endsAt };
+}
+
+export function* takeCensus(rollout: ActiveRollout, facts: RolloutFacts): Steps<Census> {
+  const { end, plan, reached, waiting } = rollout;
+  const settings = settingsOf(plan, facts.isTogether);
+  const remaining: ComputeNodeId[] = [];
+  const by = {
+    ready: [],
+    unsure: [],
+    off: [],
+    unlisted: [],
+    soon: [],
+    idle: [],
+    busy: [],
+    arriving: [],
+    elsewhere: [],
+  };
+  const lists = { remaining, by, checking: [], passed: [], failed: [], down: [] };
+  const census: Census = { rollout, facts, settings, nodes: new Map(), ...lists };
+  const { nodes } = census;
+  for (const [nodeId, place] of reached) {
+    const verdict = judge(rollout, facts, settings, nodeId, place);
+    const { state } = verdict;
+    if (state === 'passed') census.passed.push(nodeId);
+    else if (state === 'failed' || state === 'silent') census.failed.push(nodeId);
+    else if (state === 'checking' && !(settings.tracksNodes && place.wasOff)) census.checking.push(nodeId);
+    const isDrained = place.drains === true && (state === 'checking' || state === 'waiting');
+    if (isDrained || facts.occupationOf?.(nodeId) === 'down') census.down.push(nodeId);
+    if (nodes.set(nodeId, verdict).size % NODES_PER_STEP === 0) yield;
+  }
+  for (const nodeId of end === undefined ? facts.affected : (waiting?.keys() ?? [])) {
+    if (reached.has(nodeId)) continue;
+    if (end !== undefined && facts.isGone?.(nodeId) === true) {
+      nodes.set(nodeId, UNCHECKED);
+      continue;
+    }
+    const readiness = readinessOf(census, nodeId);
+    remaining.push(nodeId);
+    census.by[readiness].push(nodeId);
+    if (readiness === 'elsewhere') census.down.push(nodeId);
+    if (nodes.set(nodeId, pendingVerdict(census, nodeId, readiness)).size % NODES_PER_STEP === 0) yield;
+  }
+  return census;
+}

@@ -1,0 +1,123 @@
+/** Combines what all rollouts ask of one node. A node can have several changes, but is checked for one at a time. */
+import type { Place } from '../tables/rollout-nodes.ts';
+import type { ActiveRollout, RolloutTable } from '../tables/rollouts.ts';
+import type { ComputeNodeId } from '../types.ts';
+import type { Occupation, Sighting, TurnOrder } from './facts.ts';
+
+export interface Duty {
+  /** The rollout for which the node is checked. */
+  readonly check?: {
+    readonly rollout: ActiveRollout;
+    readonly place: Place;
+    /** `retry`: the node is set aside. `watch`: it has passed. Undefined for a strict plan. */
+    readonly phase: 'try' | 'retry' | 'watch' | undefined;
+    /** The node keeps running jobs. */
+    readonly isLive: boolean;
+  };
+  /** `id`: the entry of the rollout or of its undo. `boot`: the boot that must end, or for `wait` the one before the change. */
+  readonly reboot?: {
+    readonly id: number;
+    readonly phase: 'forward' | 'wait' | 'back';
+    readonly boot: string;
+  };
+  readonly turn?: TurnOrder;
+  /** Another rollout has drained the node and set it aside, so passing this check must not resume it. */
+  readonly staysDrained?: boolean;
+}
+
+type Check = NonNullable<Duty['check']>;
+
+const NO_DUTY: Duty = {};
+const TASKS_BY_URGENCY: readonly TurnOrder['task'][] = ['prepare', 'drain', 'report'];
+
+/** A lower number goes first. A node that joined while it was off or occupied finishes its other check before. */
+function rankOf({ phase, place }: Check): number {
+  if (phase === 'watch' || phase === 'retry') return phase === 'watch' ? 4 : 3;
+  if (phase === undefined) return 0;
+  return place.wasOff ? 2 : 1;
+}
+
+function checkIn(rollout: ActiveRollout, nodeId: ComputeNodeId): Check | undefined {
+  const place = rollout.reached.get(nodeId);
+  if (place === undefined) return undefined;
+  // A node that was off must not drain beyond the limit, so it takes the change like a commit.
+  if (rollout.plan.reboot !== undefined && place.boot === undefined) return undefined;
+  if (rollout.plan.rolling === undefined) return { rollout, place, phase: undefined, isLive: false };
+  if (place.result === 'passed' && rollout.isResting === true) return undefined;
+  const phase = place.result === undefined ? 'try' : place.result === 'aside' ? 'retry' : 'watch';
+  return { rollout, place, phase, isLive: place.drains !== true };
+}
+
+function turnIn({ id, isPaused, waiting }: ActiveRollout, nodeId: ComputeNodeId): TurnOrder | undefined {
+  const turn = waiting?.get(nodeId);
+  if (turn === undefined) return undefined;
+  if (isPaused) return { entry: id, task: 'report' };
+  if (turn.task === 'prepare') return { entry: id, task: 'prepare' };
+  return turn.invited ? { entry: turn.invited.entry, task: 'drain' } : { entry: id, task: 'report' };
+}
+
+function wayBackOf({ returning }: RolloutTable, nodeId: ComputeNodeId): Duty['reboot'] {
+  for (const { end = 0, reached } of [...returning.values()].sort((a, b) => a.id - b.id)) {
+    const { boot, bootBack } = reached.get(nodeId) ?? {};
+    if (boot !== undefined)
+      return { id: end, phase: bootBack === undefined ? 'wait' : 'back', boot: bootBack ?? boot };
+  }
+  return undefined;
+}
+
+export function dutyOf(table: RolloutTable, nodeId: ComputeNodeId): Duty {
+  if (table.active.size + table.catchingUp.size + table.returning.size === 0) return NO_DUTY;
+  const rollouts = [...table.active.values(), ...table.catchingUp.values()];
+  const [first, ...others] = rollouts
+    .flatMap((rollout) => checkIn(rollout, nodeId) ?? [])
+    .sort(
+      (a, b) => rankOf(a) - rankOf(b) || Number(a.isLive) - Number(b.isLive) || b.place.wave - a.place.wave,
+    );
+  const [turn] = rollouts
+    .flatMap((rollout) => turnIn(rollout, nodeId) ?? [])
+    .sort((a, b) => TASKS_BY_URGENCY.indexOf(a.task) - TASKS_BY_URGENCY.indexOf(b.task) || b.entry - a.entry);
+  const wayBack = wayBackOf(table, nodeId);
+  if (first === undefined || (wayBack !== undefined && rankOf(first) > 1))
+    return { ...(wayBack && { reboot: wayBack }), ...(turn && { turn }) };
+  const boot = first.isLive ? undefined : first.place.boot;
+  return {
+    check: first,
+    ...(boot !== undefined && { reboot: { id: first.rollout.id, phase: 'forward', boot } }),
+    ...(turn && { turn }),
+    staysDrained: others.some(({ phase, isLive }) => phase === 'retry' && !isLive),
+  };
+}
+
+/** Returns what other rollouts than `own` do with a node that has this duty. */
+export function occupationOf(
+  { check, reboot }: Duty,
+  own: ActiveRollout,
+  sighting: Sighting | undefined,
+): Occupation {
+  const said = sighting?.check;
+  if (check === undefined && reboot?.phase === 'back')
+    return said?.rollout === reboot.id && said.state === 'passed' ? undefined : 'down';
+  if (check === undefined || check.rollout === own || check.phase === 'retry' || check.phase === 'watch')
+    return undefined;
+  if (check.place.wasOff && said?.rollout !== check.rollout.id) return undefined;
+  return check.isLive ? 'checking' : 'down';
+}
+
+/** Returns true if the leader no longer needs to remember that the node has failed this rollout. */
+export const hasRecorded = ({ check }: Duty, rollout: number): boolean =>
+  check?.rollout.id !== rollout || check.phase === 'retry';
+
+/** A duty as the header of a bundle carries it. */
+export interface DutyFields extends Omit<Duty, 'check'> {
+  readonly rollout?: { readonly id: number; readonly healthySeconds: number } & Pick<
+    Check,
+    'isLive' | 'phase'
+  >;
+}
+
+export function fieldsOfDuty({ check, ...others }: Duty): DutyFields {
+  if (check === undefined) return others;
+  const { isLive, phase, rollout } = check;
+  const healthySeconds = phase === 'watch' ? 0 : rollout.plan.healthy_seconds;
+  return { ...others, rollout: { id: rollout.id, healthySeconds, isLive, phase } };
+}

@@ -1,0 +1,112 @@
+/** What the decision about a rollout gets besides the journal, and what it returns. */
+import type { RolloutNodeState } from '../rollout-types.ts';
+import type { ComputeNodeId, JournalCommand } from '../types.ts';
+import type { RolloutTrials } from './trials.ts';
+
+/** What a node says about the change of a rollout. */
+export interface NodeCheck {
+  readonly rollout: number;
+  readonly state: 'checking' | 'passed' | 'failed';
+  readonly output: string;
+}
+
+/** What a node must do before its wave. `report`: only report its jobs. */
+export interface TurnOrder {
+  /** The entry that has asked for this. */
+  readonly entry: number;
+  readonly task: 'report' | 'drain' | 'prepare';
+}
+
+/** The response to a `TurnOrder`. */
+export interface TurnReport {
+  readonly entry: number;
+  /** `idle`: the node has no job, but accepts them. `unknown`: it cannot tell yet. `failed`: its hook `idle` fails. */
+  readonly state: 'unknown' | 'idle' | 'busy' | 'drained' | 'prepared' | 'failed';
+  /** When its jobs end at the latest, in seconds since 1970. */
+  readonly endsAt?: number | undefined;
+}
+
+/** The last contact of a node with any member. */
+export interface Sighting {
+  readonly seenMs: number;
+  readonly check?: NodeCheck | undefined;
+  /** Identifies its present boot. `0` for an image, empty for an older pact-node, and undefined if the leader has not asked. */
+  readonly boot?: string | undefined;
+  readonly turn?: TurnReport | undefined;
+  /** Its pact-node does not know rolling plans: it drains for every change, and only in its wave. */
+  readonly isOlder?: boolean | undefined;
+  /** When it last waited for a job within its wave. That time does not count toward its timeout. */
+  readonly drainingMs?: number | undefined;
+  /** The rollout whose change it has last begun to apply. */
+  readonly accepted?: { readonly rollout: number; readonly wasUnhealthy: boolean } | undefined;
+}
+
+/** What a rolling plan needs to know about a node. Nodes that are alike share one object. */
+export interface NodeKind {
+  /** The change would disturb its jobs. */
+  readonly drains: boolean;
+  /** At most one other node runs the same services, as with a controller. Others can depend on it, so it reboots alone. */
+  readonly isServer: boolean;
+}
+
+/** What another rollout does with a node: a short check, or something that keeps the node out of service. */
+export type Occupation = 'checking' | 'down' | undefined;
+
+/** What the leader knows besides the journal. Times come from the clock of the journal, in ms since 1970. */
+export interface RolloutFacts {
+  /** The change has packages that nodes must install or remove. An older pact-node would pass without them. */
+  readonly installsPackages?: boolean;
+  readonly nowMs: number;
+  /** Since when this leader has watched the nodes. It cannot know about earlier contacts. */
+  readonly watchedSinceMs: number;
+  /** The nodes whose files the change alters, in the order in which they should get it. */
+  readonly affected: readonly ComputeNodeId[];
+  /** Missing if all of them get the same values. */
+  readonly trials?: RolloutTrials;
+  /** Nodes are of one kind if they have the same hardware, services and virtual cluster, and the same keys change for them. */
+  readonly kinds?: ReadonlyMap<ComputeNodeId, NodeKind>;
+  /** An item of the change must arrive on all nodes together. */
+  readonly isTogether?: boolean;
+  readonly sightings: ReadonlyMap<ComputeNodeId, Sighting>;
+  /** The nodes that are connected without `pact-node`. They apply values only at a boot, so they test nothing. */
+  readonly subscribers?: ReadonlySet<ComputeNodeId>;
+  readonly isInEmergency: (nodeId: ComputeNodeId) => boolean;
+  /** Returns true for a removed or decommissioned node. */
+  readonly isGone?: (nodeId: ComputeNodeId) => boolean;
+  readonly occupationOf?: (nodeId: ComputeNodeId) => Occupation;
+  /** The rollout for which this one is queued. */
+  readonly blocker?: number | undefined;
+  /** The change is committed, and later commits have replaced all of it. */
+  readonly isReplaced?: boolean;
+}
+
+export interface NodeVerdict {
+  readonly state: RolloutNodeState;
+  readonly output: string;
+  /** The failure has another cause than the change. */
+  readonly isExcused?: boolean;
+  /** For `waiting`: see `TurnReport`. */
+  readonly endsAt?: number | undefined;
+}
+
+export interface RolloutVerdict {
+  /** All affected nodes, and all that have the change. */
+  readonly nodes: ReadonlyMap<ComputeNodeId, NodeVerdict>;
+  /** Missing if the rollout waits. */
+  readonly command?: JournalCommand;
+  readonly waitsFor: string;
+}
+
+/** A node that follows the journal has an open request nearly all the time. */
+export const CONNECTED_MS = 2_000;
+
+/** A large site must not block the leader, so the work comes in steps of this many nodes. */
+export const NODES_PER_STEP = 2_000;
+
+/** The output of a subscriber. */
+export const CANNOT_TAKE_PART = 'cannot take part without pact-node: needs reboot';
+export const NOT_REBOOTED = 'was not rebooted';
+
+/** Returns how long the leader has not seen a node, in ms. */
+export const unseenMs = ({ nowMs, sightings, watchedSinceMs }: RolloutFacts, nodeId: ComputeNodeId): number =>
+  nowMs - Math.max(watchedSinceMs, sightings.get(nodeId)?.seenMs ?? -Infinity);

@@ -1,0 +1,42 @@
+/** Turns strict and rolling plans into the settings of one decision. */
+import { DOWN_MAX } from '../parse/rollout.ts';
+import type { RolloutPlan } from '../rollout-types.ts';
+
+export interface RolloutSettings {
+  /** The journal records the result of each node, so nodes proceed, fail and time out independently of their wave. */
+  readonly tracksNodes: boolean;
+  readonly maxDown: number;
+  readonly maxFailed: number;
+  readonly isTogether: boolean;
+  /** How long a wave, or with `tracksNodes` the check of one node, can take. */
+  readonly limitSeconds: number;
+}
+
+/** `hasTogetherItem`: an item of the change asks to arrive together. */
+export const settingsOf = (
+  { healthy_seconds, reboot, rolling, timeout_seconds }: RolloutPlan,
+  hasTogetherItem = false,
+): RolloutSettings => ({
+  tracksNodes: rolling !== undefined,
+  maxDown: Math.min(reboot?.max_down ?? Infinity, rolling?.max_down ?? Infinity),
+  maxFailed: rolling?.max_failed ?? 0,
+  isTogether: rolling !== undefined && (rolling.together ?? hasTogetherItem),
+  limitSeconds: healthy_seconds + timeout_seconds,
+});
+
+/** What a rolling plan has unless the policy or the command sets something else. The wait for jobs does not count toward the timeout. */
+export const ROLLING_DEFAULTS = {
+  boot_seconds: 900,
+  healthy_seconds: 30,
+  max_down: '5%',
+  max_failed: '4%',
+  silent_seconds: 90,
+  timeout_seconds: 3_600,
+} as const;
+
+/** Turns a limit such as `16` or `5%` into a number of nodes. A share is rounded up. */
+export const countOf = (limit: string, total: number): number =>
+  Math.min(
+    DOWN_MAX,
+    Math.ceil((parseInt(limit, 10) * (limit.endsWith('%') ? Math.max(1, total) : 100)) / 100),
+  );

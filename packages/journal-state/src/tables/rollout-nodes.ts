@@ -1,0 +1,99 @@
+/** What the entries of a rollout record about each of its nodes. */
+import { nodesIn } from '../parse/scope.ts';
+import type { RolloutStep } from '../rollout-types.ts';
+import { timestampToMs } from '../timestamp.ts';
+import type { ComputeNodeId, ConfigEntry, EntrySeq } from '../types.ts';
+
+/** How a node has joined a rollout. Only a rolling plan sets the fields from `sinceMs` on. */
+export interface Place {
+  readonly wave: EntrySeq;
+  /** The node was not connected when its wave began. */
+  readonly wasOff: boolean;
+  /** The boot that the node must end for the change. */
+  readonly boot?: string;
+  /** The boot that it must end after the undo. */
+  readonly bootBack?: string;
+  /** The time of its wave. */
+  readonly sinceMs?: number;
+  /** The node stays drained until it has passed. */
+  readonly drains?: boolean;
+  /** Any failure before it has passed stops the rollout. */
+  readonly isCanary?: boolean;
+  /** Missing during its first check. */
+  readonly result?: 'passed' | 'aside';
+  /** The summary of its failure, or the vital signs that it could not check. */
+  readonly output?: string;
+  /** When it last failed with the change. A recovery does not clear this, because a node can crash and come back. */
+  readonly failedMs?: number;
+}
+
+/** What a node must do before its wave. */
+export interface Turn {
+  readonly task: 'drain' | 'prepare';
+  /** The newest entry that has asked the node to drain, and its time. */
+  readonly invited?: { readonly entry: EntrySeq; readonly atMs: number };
+  /** The change is committed, but the node keeps the earlier values. */
+  readonly isHeld?: boolean;
+}
+
+export const isLate = ({ result }: Place): boolean => result !== 'passed';
+
+/** Adds the nodes of the entry of a wave. */
+export function addWave(
+  reached: Map<ComputeNodeId, Place>,
+  { rollout, scope, sequence: wave }: ConfigEntry,
+): void {
+  const [connected, off] = [
+    { wave, wasOff: false },
+    { wave, wasOff: true },
+  ];
+  for (const nodeId of nodesIn(scope)) reached.set(nodeId, connected);
+  for (const nodeId of (rollout?.step === 'wave' && rollout.off) || []) reached.set(nodeId, off);
+  if (rollout?.step === 'wave') addBoots(reached, nodesIn(scope), 'boot', rollout.boots);
+}
+
+export function addBoots(
+  reached: Map<ComputeNodeId, Place>,
+  nodes: readonly ComputeNodeId[],
+  field: 'boot' | 'bootBack',
+  boots?: readonly string[],
+): void {
+  let at = 0;
+  for (const nodeId of boots ? nodes : []) {
+    const place = reached.get(nodeId);
+    if (place?.wasOff === false) reached.set(nodeId, { ...place, [field]: boots?.[at++] ?? '' });
+  }
+}
+
+/** Applies a step of a rolling plan to its nodes. For a wave, call `addWave` first. */
+export function followNodes(
+  reached: Map<ComputeNodeId, Place>,
+  waiting: Map<ComputeNodeId, Turn>,
+  { scope, sequence, timestamp }: ConfigEntry,
+  { canaries, failures = [], off, step }: RolloutStep,
+): void {
+  const atMs = timestampToMs(timestamp) ?? 0;
+  const [first, excused] = [new Set(canaries), new Set(off)];
+  const outputs = new Map(failures.flatMap(({ nodes, output }) => nodes.map((name) => [name, output])));
+  for (const nodeId of nodesIn(scope)) {
+    const [place, turn, output = ''] = [reached.get(nodeId), waiting.get(nodeId), outputs.get(nodeId)];
+    if (step === 'enlist' || step === 'prepare')
+      waiting.set(nodeId, { task: step === 'enlist' ? 'drain' : step });
+    else if (step === 'invite')
+      waiting.set(nodeId, { ...turn, task: 'drain', invited: { entry: sequence, atMs } });
+    else if (place === undefined) continue;
+    else if (step === 'wave') {
+      const drains = turn?.task === 'drain';
+      reached.set(nodeId, { ...place, sinceMs: atMs, drains, isCanary: first.has(nodeId) });
+      waiting.delete(nodeId);
+    } else if (step === 'pass')
+      reached.set(nodeId, { ...place, drains: false, isCanary: false, result: 'passed', output });
+    else if (step === 'aside')
+      reached.set(nodeId, {
+        ...place,
+        result: 'aside',
+        output,
+        ...(!excused.has(nodeId) && { failedMs: atMs }),
+      });
+  }
+}
