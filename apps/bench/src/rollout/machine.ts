@@ -1,0 +1,117 @@
+/** A simulated machine and its scheduler. It shares no code with the product, and records what users would notice. */
+import type { Timeline } from './timeline.ts';
+import type { Jobs, Outage, Random } from './workload.ts';
+
+export const BOOT_SECONDS = 600;
+const BUSY_SHARE = 0.9;
+
+export interface MachineEvents {
+  readonly onUp: () => void;
+  readonly onDown: () => void;
+  /** A job has started or ended. */
+  readonly onJob: () => void;
+}
+
+export class Machine {
+  isUp = false;
+  /** Its hardware has failed, or it has crashed. */
+  isBroken = false;
+  boots = 0;
+  bootedAt = 0;
+  /** The scheduler starts no job on it. That outlasts a reboot. */
+  isDrained = false;
+  drains = 0;
+  /** The jobs that a reboot has ended. */
+  lostJobs = 0;
+  /** When it first broke. */
+  brokeAt = Infinity;
+  /** Since when it has been drained and without a job. */
+  unusedSince = Infinity;
+  job: { readonly ends: number; readonly limit: number } | undefined;
+  readonly #time: Timeline;
+  readonly #jobs: Jobs;
+  readonly #random: Random;
+  readonly #events: MachineEvents;
+  /** Counts the changes of plan, so that an outdated timer does nothing. */
+  #plan = 0;
+
+  constructor(time: Timeline, jobs: Jobs, random: Random, events: MachineEvents) {
+    this.#time = time;
+    this.#jobs = jobs;
+    this.#random = random;
+    this.#events = events;
+  }
+
+  /** The machine begins at a random point of a job, or of an idle period. */
+  start(outages: readonly Outage[]): void {
+    for (const { from, to } of outages) {
+      if (from <= 0) this.break();
+      else this.#time.after(from, () => this.break());
+      if (to < Infinity) this.#time.after(to, () => this.repair());
+    }
+    if (!this.isBroken) this.#comeUp(this.#jobs.running(this.#random) * this.#random());
+  }
+
+  break(): void {
+    this.isBroken = true;
+    this.brokeAt = Math.min(this.brokeAt, this.#time.now);
+    this.#goDown();
+  }
+
+  repair(): void {
+    if (this.isBroken) this.#later(BOOT_SECONDS, () => this.#comeUp());
+  }
+
+  reboot(): void {
+    this.lostJobs += Number(this.job !== undefined);
+    this.#goDown();
+    this.#later(BOOT_SECONDS, () => this.#comeUp());
+  }
+
+  drain(): void {
+    if (this.isDrained) return;
+    this.isDrained = true;
+    this.drains += 1;
+    if (this.job === undefined) this.unusedSince = this.#time.now;
+  }
+
+  resume(): void {
+    if (!this.isDrained) return;
+    this.isDrained = false;
+    this.unusedSince = Infinity;
+    if (this.job === undefined) this.#later(1, () => this.#schedule());
+  }
+
+  #later(seconds: number, work: () => void): void {
+    const plan = (this.#plan += 1);
+    this.#time.after(seconds, () => {
+      if (plan === this.#plan) work();
+    });
+  }
+
+  #goDown(): void {
+    this.#plan += 1;
+    this.job = undefined;
+    this.isUp = false;
+    this.#events.onDown();
+  }
+
+  #comeUp(firstSeconds?: number): void {
+    Object.assign(this, { isUp: true, isBroken: false, boots: this.boots + 1, bootedAt: this.#time.now });
+    this.#schedule(firstSeconds);
+    this.#events.onUp();
+  }
+
+  /** The next job usually starts at once. Otherwise the machine stays idle for as long as a job would take. */
+  #schedule(seconds = this.#jobs.next(this.#random)): void {
+    const { now } = this.#time;
+    const getsJob = !this.isDrained && this.#random() < BUSY_SHARE;
+    // Users ask for more time than their jobs need.
+    this.job = getsJob
+      ? { ends: now + seconds, limit: Math.ceil(now + seconds * (1 + 3 * this.#random())) }
+      : undefined;
+    if (this.isDrained) this.unusedSince = Math.min(this.unusedSince, now);
+    else this.#later(seconds, () => this.#schedule());
+    this.#events.onJob();
+  }
+}

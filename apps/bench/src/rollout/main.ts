@@ -1,0 +1,132 @@
+/**
+ * `pnpm bench rollout [--seeds 100] [--seed 1] [--nodes 400] [--jobs FILE] [--faults FILE] [--large 10000] [--skip-peers]`
+ *
+ * Simulates rollouts on a cluster that is 90 % busy and loses hardware. The peer is a strict rollout on the same clusters. `--large 0`
+ * leaves out the comparison of sizes.
+ */
+import { readOptions } from '../options.ts';
+import { median, percentile, print, round, type BenchReport } from '../report.ts';
+import type { Item, Value } from './agent.ts';
+import type { ClusterOptions } from './cluster.ts';
+import { rollingPlan, rollOut, strictPlan, type Outcome } from './trial.ts';
+import { generateFaults, HOUR, loadFaults, loadJobs } from './workload.ts';
+
+type Figures = Readonly<Record<string, number>>;
+
+/** 16 of 400. */
+const DOWN_SHARE = 0.04;
+/** A strict rollout takes weeks of simulated time. */
+const PEER_SEEDS_MAX = 10;
+
+const attempt = (cluster: ClusterOptions, item: Item, value: Value, planOf = rollingPlan): Outcome =>
+  rollOut(
+    cluster,
+    item,
+    value,
+    planOf(cluster.nodeCount, item === 'kernel' ? Math.ceil(cluster.nodeCount * DOWN_SHARE) : undefined),
+  );
+
+const sum = (numbers: readonly number[]): number => numbers.reduce((total, each) => total + each, 0);
+
+function goodChanges(clusters: readonly ClusterOptions[], planOf: typeof rollingPlan): Figures {
+  const files = clusters.map((cluster) => attempt(cluster, 'file', 'good', planOf));
+  const kernels = clusters.map((cluster) => attempt(cluster, 'kernel', 'good', planOf));
+  const [doneFiles, doneKernels] = [
+    files.filter((each) => each.isComplete),
+    kernels.filter((each) => each.isComplete),
+  ];
+  const ratios = doneKernels.map((each) => each.timesLimit);
+  return {
+    seeds: clusters.length,
+    file_complete: doneFiles.length,
+    file_minutes: round(median(doneFiles.map((each) => each.seconds / 60))),
+    file_drains: sum(files.map((each) => each.drains)),
+    kernel_complete: doneKernels.length,
+    kernel_hours: round(median(doneKernels.map((each) => each.seconds / HOUR))),
+    kernel_times_limit: round(median(ratios)),
+    kernel_times_limit_p90: round(percentile(ratios, 0.9)),
+    kernel_times_limit_worst: round(percentile(ratios, 1)),
+    kernel_most_down: Math.max(...kernels.map((each) => each.mostDown)),
+    lost_jobs: sum([...files, ...kernels].map((each) => each.lostJobs)),
+  };
+}
+
+/** A seed counts only if every variant of the change is stopped. */
+function badChanges(clusters: readonly ClusterOptions[]): Figures {
+  const bad = clusters.map((cluster) => [
+    attempt(cluster, 'file', 'sickens'),
+    attempt(cluster, 'file', 'cuts-off'),
+    attempt(cluster, 'kernel', 'sickens'),
+  ]);
+  const subtle = clusters.map((cluster) => {
+    const value = cluster.seed % 2 === 0 ? 'sickens-one-type' : 'hangs-one-type';
+    return {
+      one_type: attempt(cluster, 'kernel', value),
+      hidden_type: attempt({ ...cluster, hidesTypes: true }, 'kernel', value),
+      crashes: attempt(cluster, 'kernel', 'crashes-later'),
+    };
+  });
+  const reach = (['one_type', 'hidden_type', 'crashes'] as const).flatMap(
+    (name): readonly [string, number][] => {
+      const counts = subtle.map((each) => each[name].reached);
+      return [
+        [`${name}_reached`, median(counts)],
+        [`${name}_reached_most`, Math.max(...counts)],
+      ];
+    },
+  );
+  return {
+    bad_stopped: bad.filter((all) => all.every(({ isStopped, reached }) => isStopped && reached <= 1)).length,
+    subtle_stopped: subtle.filter((all) => Object.values(all).every(({ isStopped }) => isStopped)).length,
+    ...Object.fromEntries(reach),
+  };
+}
+
+/** If the costs grow linearly, these figures per node stay the same. */
+function costs(cluster: ClusterOptions): Figures {
+  const { nodeCount } = cluster;
+  const [file, kernel] = [attempt(cluster, 'file', 'good'), attempt(cluster, 'kernel', 'good')];
+  return {
+    nodes: nodeCount,
+    complete: Number(file.isComplete) + Number(kernel.isComplete),
+    file_entries: file.entries,
+    kernel_entries_per_node: round(kernel.entries / nodeCount),
+    decision_us_per_node: round((1000 * kernel.work.ms) / kernel.work.decisions / nodeCount),
+  };
+}
+
+function printed(title: string, figures: Figures): Figures {
+  print(title);
+  for (const [name, value] of Object.entries(figures))
+    print(`  ${name.replaceAll('_', ' ').padEnd(28)}${String(value)}`);
+  return figures;
+}
+
+export function run(args: readonly string[]): Promise<BenchReport> {
+  const options = readOptions(args, {
+    seeds: 100,
+    seed: 1,
+    nodes: 400,
+    jobs: '',
+    faults: '',
+    large: 10_000,
+    'skip-peers': false,
+  });
+  if (options.seeds < 1 || options.nodes < 1) throw new Error('--seeds and --nodes must be at least 1');
+  const faults = options.faults === '' ? generateFaults() : loadFaults(options.faults);
+  const first = { seed: options.seed, nodeCount: options.nodes, jobs: loadJobs(options.jobs), faults };
+  const clusters = Array.from({ length: options.seeds }, (_, at) => ({ ...first, seed: first.seed + at }));
+  const good = printed('good changes (times are medians)', goodChanges(clusters, rollingPlan));
+  const bad = printed('bad changes', badChanges(clusters));
+  const sizes = (options.large > 0 ? [options.nodes, options.large] : []).map((nodeCount) =>
+    printed("the leader's costs", costs({ ...first, nodeCount })),
+  );
+  const peer = options['skip-peers']
+    ? null
+    : printed('strict rollouts', goodChanges(clusters.slice(0, PEER_SEEDS_MAX), strictPlan));
+  const ratios = ['file_minutes', 'kernel_hours'].flatMap((name): readonly [string, number][] => {
+    const [ours = 0, theirs = 0] = [good[name], peer?.[name]];
+    return ours > 0 && theirs > 0 ? [[name, round(theirs / ours)]] : [];
+  });
+  return Promise.resolve({ ours: { ...good, ...bad, sizes }, peer, ratios: Object.fromEntries(ratios) });
+}
