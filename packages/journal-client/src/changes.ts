@@ -27,6 +27,10 @@ export interface ChangeOptions extends WriteOptions {
 export interface EffectSubject {
   /** The change would be a rollout with reboots. @internal */
   readonly reboot?: boolean | undefined;
+  /** Asks whether the change would be a rollout. @internal */
+  readonly rolloutOptions?: object | undefined;
+  /** @internal */
+  readonly onlyDelivery?: boolean | undefined;
   readonly sequence?: number;
   readonly between?: readonly [ConfigPoint, ConfigPoint];
   readonly changes?: readonly Change[];
@@ -89,6 +93,8 @@ export class ChangeCalls {
       policy,
       contents = [],
       reboot,
+      rolloutOptions,
+      onlyDelivery,
     }: EffectSubject,
     options: CallOptions = {},
   ): Promise<Effect> {
@@ -107,6 +113,8 @@ export class ChangeCalls {
       vclusterId: policy?.vcluster_id ?? '',
       contents: [...contents],
       reboot,
+      rolloutOptions: rolloutOptions && toJson(rolloutOptions),
+      onlyDelivery,
     };
     const call = { ...LONG_CALL, ...options, doing: 'describing a change', repeat: 'read' } as const;
     return await this.#calls.unary(changes.describeEffect, request, call, ({ effect }) =>

@@ -60,6 +60,7 @@ export class PolicyCalls extends OverlayCalls {
       requiredRollout: '',
       managePackages: false,
       recordSessions: { texts: [] },
+      rollout: {},
       ignoredSigns: { texts: [] },
       ...policyToWire(policy),
     };

@@ -40,4 +40,8 @@ export interface FileSpec {
   readonly initial?: boolean;
   /** The lines or the block add to other edits of a path. The key is that path, `#` and this name. */
   readonly part?: string;
+  /** In a rollout, a node drains before this file changes. Only a `Modify` has `false`, which removes it. */
+  readonly drain?: boolean;
+  /** In a rollout, all nodes get a change of this file at the same time. Only a `Modify` has `false`, which removes it. */
+  readonly together?: boolean;
 }

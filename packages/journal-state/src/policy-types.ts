@@ -38,4 +38,12 @@ export interface VClusterPolicy {
   readonly record_sessions?: readonly string[];
   /** The loss of these vital signs fails no change, such as `sudo` or `unit:cron.service`. Never empty. */
   readonly ignored_signs?: readonly string[];
+  /** The command line makes every change a rollout with these waves, such as `1,10%,100%`. */
+  readonly rollout?: string;
+  /** How many nodes such a rollout can take out of service at a time, such as `16` or `5%`. */
+  readonly max_down?: string;
+  /** How many of its nodes can fail within 24 hours without stopping it, such as `0` or `4%`. */
+  readonly max_failed?: string;
+  /** How long each of its nodes must stay healthy. */
+  readonly healthy_seconds?: number;
 }

@@ -48,6 +48,8 @@ export interface Site extends Pick<SiteFile, 'tables' | 'members'> {
   readonly isWhole?: boolean;
   /** The declared fields of policies, by virtual cluster. */
   readonly policies?: ReadonlyMap<string, object>;
+  /** The vital signs that a change of the site may end. */
+  readonly acceptedLosses?: readonly string[];
 }
 
 /** The names of the site file in a folder. */
@@ -92,7 +94,7 @@ export function siteIn(
   const document = parseFormat(input, format, 'a site file');
   files.withLine = (message) => withLine(input, format, message);
   return withLines(input, format, () => {
-    const { name, members, policies, scopes } = layoutOf(document, input.name, context);
+    const { name, acceptedLosses, members, policies, scopes } = layoutOf(document, input.name, context);
     const tables = scopes.map(({ scope, document: table, where }) => {
       const delta = deltaOfDocument(files.takeFrom(table, path, where), where);
       if (options.force !== true) checkWellFormed(delta, where);
@@ -100,7 +102,7 @@ export function siteIn(
       return { scope, where, delta };
     });
     const id = name === undefined ? idOfPath(path) : `site:${name}`;
-    return { id, isWhole: name !== undefined || isFolder, members, policies, tables };
+    return { id, isWhole: name !== undefined || isFolder, acceptedLosses, members, policies, tables };
   });
 }
 

@@ -44,7 +44,7 @@ export function createFeatures(member: ServerMember): Features {
   const { raiser, drain } = add(
     journalFeature(
       member,
-      () => fleet.byName(),
+      () => fleet.contacts(),
       member.config.auth.issuer !== '',
       (command) => checkReports({ ...member, fleet, view: nodes.view }, command),
     ),

@@ -1,7 +1,6 @@
 /** Moves compute nodes to a virtual cluster: with one entry if all of them come from the same one. */
 import type { ComputeNodeId, VClusterId } from '@pact-journal/journal-state';
 import type { AssignReceipt, JournalClient } from '@pact-journal/journal-client';
-import type { Plan } from '@pact-journal/site-config/internal/plan';
 import type { CliContext } from '../context.ts';
 import { CliError, EXIT_CODES, describeFailure } from '../errors.ts';
 import { printPending } from '../policy/approvals.ts';
@@ -11,7 +10,8 @@ import { checkSteps, stepsOf, type Step } from '../site/commit-plan.ts';
 import { levelOf } from '../site/present.ts';
 import { entrySizedLists } from './entry-sized.ts';
 import { knownNodes } from './known-nodes.ts';
-import { reasonIn, wordsOf, type CheckedChange, type WayFlags } from '../site/carry-out.ts';
+import { carryOut, reasonIn, wordsOf, type WayFlags } from '../site/carry-out.ts';
+import { withDelivery } from '../site/delivery.ts';
 
 type Options = Parameters<JournalClient['assignNode']>[2];
 
@@ -112,43 +112,42 @@ export function groupByVCluster(
   return groups.values();
 }
 
-export function changeOfMove(
+export async function moveNodes(
   context: CliContext,
   journal: JournalClient,
   nodes: readonly ComputeNodeId[],
   to: VClusterId | null,
   flags: WayFlags,
-): CheckedChange {
-  const planned = async (): Promise<readonly [Plan, readonly Step[]]> => {
-    const known = await knownNodes(journal, nodes);
-    const moves = [...groupByVCluster(nodes, known)]
-      .map((group) => ({ from: known.get(group[0] ?? '') ?? null, nodes: group.toSorted(), to }))
-      .filter(({ from }) => from !== to);
-    const plan = { groups: [], parts: [], moves };
-    return [plan, stepsOf(journal, plan, reasonIn(flags), await levelOf(journal))];
-  };
-  return {
-    steps: async () => (await planned())[1],
+): Promise<void> {
+  const known = await knownNodes(journal, nodes);
+  const needed = [...groupByVCluster(nodes, known)]
+    .map((group) => ({ from: known.get(group[0] ?? '') ?? null, nodes: group.toSorted(), to }))
+    .filter(({ from }) => from !== to);
+  const plan = { groups: [], parts: [], moves: needed };
+  const decided = await withDelivery(journal, flags, { plan });
+  const steps = async (): Promise<readonly Step[]> =>
+    stepsOf(journal, plan, reasonIn(decided), await levelOf(journal));
+  await carryOut(context, journal, decided, {
+    steps,
     plan: async () => {
-      const [plan, steps] = await planned();
-      const effect = await effectOfPlan(journal, plan, [], flags);
+      const effect = await effectOfPlan(journal, plan, [], decided);
       // A server that does not describe the moves to this caller does not check them either.
-      const isWaiting = effect !== undefined && (await checkSteps(steps));
+      const isWaiting = effect !== undefined && (await checkSteps(await steps()));
       const moves = plan.moves.map(({ nodes: node_ids, from }) => ({ node_ids, from, to }));
       const notes = [
         ...(moves.length === 0 ? ['nothing would change'] : []),
         DRY_RUN,
         ...(isWaiting ? [NEEDS_APPROVAL] : []),
       ];
-      await printPreview(context, flags, {
+      await printPreview(context, decided, {
         ...previewOfPlan(context, plan, effect, notes),
         json: () => context.out.json({ dry_run: true, moves, effect }),
       });
     },
     commit: async () => {
-      const moves = await moveAll(journal, nodes, to, wordsOf(flags));
-      printMoves(context, moves, to, entrySizedLists(nodes, wordsOf(flags)).length === 1);
+      const moves = await moveAll(journal, nodes, to, wordsOf(decided));
+      printMoves(context, moves, to, entrySizedLists(nodes, wordsOf(decided)).length === 1);
       return moves.map(({ receipt }) => receipt);
     },
-  };
+  });
 }

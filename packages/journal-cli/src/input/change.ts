@@ -30,6 +30,7 @@ import { parseDuration } from './parse.ts';
 import type { ChangedScope } from './present-files.ts';
 import { readableSecrets } from './secret-modes.ts';
 import { addWayOptions, carryOut, changeOfEntries, reasonIn, type WayFlags } from '../site/carry-out.ts';
+import { withDelivery } from '../site/delivery.ts';
 
 export interface ChangeFlags extends NodesFlags, CreateFlags, SecretFlags, WayFlags {
   readonly group?: string;
@@ -114,10 +115,17 @@ export async function commitChange(
       );
     const { plan } = rehearsal;
     const isPlain = (flags.ttl ?? flags.parent ?? flags.bootConfig ?? flags.replace) === undefined;
+    const isDivided = plan !== undefined && isPlain && entries.length > 1;
+    const decided = await withDelivery(journal, flags, {
+      ...(isDivided ? { plan } : { entries, ...options }),
+      contents,
+      obstacle: obstacleIn(flags),
+    });
     // Each node has another address, so an ordinary entry cannot hold the change.
-    const needsChange = delta.network.some(hasRange) || (flags.rollout !== undefined && entries.length > 1);
-    await carryOut(context, journal, flags, {
-      ...changeOfEntries(context, journal, flags, {
+    const needsChange =
+      delta.network.some(hasRange) || (decided.delivery.plan !== undefined && entries.length > 1);
+    await carryOut(context, journal, decided, {
+      ...changeOfEntries(context, journal, decided, {
         entries,
         contents,
         options,
@@ -128,12 +136,18 @@ export async function commitChange(
         isPlain &&
         needsChange && {
           commit: undefined,
-          steps: async () => stepsOf(journal, plan, reasonIn(flags), await levelOf(journal)),
+          steps: async () => stepsOf(journal, plan, reasonIn(decided), await levelOf(journal)),
         }),
       hasPackages: delta.packages.length > 0,
-      remark: () => reportRehearsal(context, rehearsal, flags),
+      remark: () => reportRehearsal(context, rehearsal, decided),
     });
   });
+}
+
+function obstacleIn({ ttl, parent, bootConfig }: ChangeFlags): string | undefined {
+  if (ttl !== undefined) return 'it has a TTL';
+  if (parent !== undefined) return 'it has a parent';
+  return bootConfig === true ? 'it is a boot configuration' : undefined;
 }
 
 /** Only the journal knows which items were new. The change is committed already, so this never fails. */

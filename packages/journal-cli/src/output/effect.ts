@@ -24,21 +24,27 @@ const NOT_DESCRIBED: readonly unknown[] = [7, 8, 12];
 export const WHOLE: Wording = { mark: markSpaces };
 export const SHORT: Wording = { ...WHOLE, limits: { items: 20, lines: 100, hint: '--full' } };
 
-/** Returns undefined if the server does not describe it, for example because it is too old. Never sends a secret. */
-export async function effectOf(
-  journal: JournalClient,
-  subject: DescribedChange,
+/** Returns the contents for a request. It never includes a secret. */
+export function sentContents(
   files: readonly MissingFile[] = [],
-): Promise<Effect | undefined> {
+): NonNullable<Parameters<JournalClient['changes']['effect']>[0]['contents']> {
   let room = SENT_BYTES_MAX;
-  const contents = files
+  return files
     .toSorted((a, b) => a.content.length - b.content.length)
     .map(({ hash, content, secret = false }) => {
       const isSent = !secret && (room -= content.length) >= 0;
       return { hash, secret, content: isSent ? Buffer.from(content) : undefined };
     });
+}
+
+/** Returns undefined if the server does not describe it, for example because it is too old. */
+export async function effectOf(
+  journal: JournalClient,
+  subject: DescribedChange,
+  files?: readonly MissingFile[],
+): Promise<Effect | undefined> {
   try {
-    return await journal.changes.effect({ ...subject, contents });
+    return await journal.changes.effect({ ...subject, contents: sentContents(files) });
   } catch (error) {
     if (isRecord(error) && NOT_DESCRIBED.includes(error['grpcCode'])) return undefined;
     throw error;

@@ -16,6 +16,7 @@ import { counted } from './tables.ts';
 export interface PreviewFlags {
   readonly markdown?: boolean;
   readonly reboot?: boolean;
+  readonly rolloutOptions?: object;
 }
 
 export const DRY_RUN = 'this was a dry run, so nothing was committed';
@@ -60,10 +61,10 @@ export async function effectOfPlan(
   journal: JournalClient,
   plan: Plan,
   contents?: readonly MissingFile[],
-  { reboot }: PreviewFlags = {},
+  { reboot, rolloutOptions }: PreviewFlags = {},
 ): Promise<Effect | undefined> {
   const changes = changesOf(plan, RULES_NEWEST);
-  return changes.length === 0 ? undefined : effectOf(journal, { changes, reboot }, contents);
+  return changes.length === 0 ? undefined : effectOf(journal, { changes, reboot, rolloutOptions }, contents);
 }
 
 /** Returns the preview of a plan with this effect. */
@@ -109,7 +110,12 @@ export async function previewEntries(
   for (const entry of parts) previews.push(await checkedPreview(journal, entry, options));
   const effect = await effectOf(
     journal,
-    { entries: parts, reboot: flags.reboot, replace: options.replace === true },
+    {
+      entries: parts,
+      reboot: flags.reboot,
+      rolloutOptions: flags.rolloutOptions,
+      replace: options.replace === true,
+    },
     contents,
   );
   const deltas = previews.flatMap(({ delta, nodes }) =>

@@ -2,7 +2,7 @@
 import type { AppendOptions, JournalClient } from '@pact-journal/journal-client';
 import type { NewConfigEntry } from '@pact-journal/journal-state';
 import { RULES_FOR_VITAL_SIGNS } from '@pact-journal/journal-state/internal/commands';
-import type { RolloutPlan } from '@pact-journal/journal-state/internal/rollouts';
+import { rolloutName, type RolloutPlan } from '@pact-journal/journal-state/internal/rollouts';
 import {
   acceptedLossesIn,
   isSignName,
@@ -20,13 +20,16 @@ import { appendEach, type AppendedEntries } from '../input/each-node.ts';
 import { addAuthorOptions, authorOf, type AuthorFlags } from '../options.ts';
 import { addMarkdownOption, previewEntries, type PreviewFlags } from '../output/preview.ts';
 import { commitSteps, rolloutStep, type CommitReason, type Step } from './commit-plan.ts';
-import { addRolloutOptions, rolloutPlanOf, type RolloutFlags } from './rollout.ts';
+import { addRolloutOptions, checkRolloutFlags, type RolloutFlags } from './rollout.ts';
 import { addWaitOptions, waitForNodes, type WaitedEntry, type WaitFlags } from './wait.ts';
+import type { Decided } from './delivery.ts';
 
 export interface WayFlags extends AuthorFlags, PreviewFlags, RolloutFlags, WaitFlags {
   readonly message?: string;
   readonly dryRun?: boolean;
 }
+
+export type DecidedFlags = WayFlags & Decided;
 
 function addLoss(name: string, earlier: readonly string[] = []): readonly string[] {
   if (!isSignName(name))
@@ -57,16 +60,16 @@ export function addWayOptions(
     )
     .hook('preAction', () => {
       const { acceptLoss, ...flags } = command.opts<WayFlags & { readonly acceptLoss?: readonly string[] }>();
-      rolloutPlanOf(flags);
+      checkRolloutFlags(flags);
       if (acceptLoss) command.setOptionValue('message', withAcceptedLosses(flags.message, acceptLoss));
     });
   return addAuthorOptions(addWaitOptions(addRolloutOptions(addMarkdownOption(command))));
 }
 
-export const reasonIn = (flags: WayFlags): CommitReason => ({
+export const reasonIn = (flags: DecidedFlags): CommitReason => ({
   author: authorOf(flags),
   message: flags.message,
-  rollout: rolloutPlanOf(flags),
+  rollout: flags.delivery.plan,
 });
 
 export const wordsOf = (flags: WayFlags): Pick<WayFlags, 'message'> & Pick<CommitReason, 'author'> => ({
@@ -84,6 +87,8 @@ export interface CheckedChange {
   readonly commit?: (() => Promise<readonly WaitedEntry[]>) | undefined;
   /** Without the sequence of an entry, `--wait` waits for all nodes. */
   readonly waitsForAll?: boolean;
+  /** The rollouts that already contain a part of the change. `--wait` follows them too. */
+  readonly running?: readonly number[];
   readonly hasPackages?: boolean;
   /** Runs between the commit and the wait. */
   readonly finish?: () => Promise<void>;
@@ -105,16 +110,25 @@ async function warnOfOlderMembers({ out }: CliContext, journal: JournalClient): 
 export async function carryOut(
   context: CliContext,
   journal: JournalClient,
-  flags: WayFlags,
+  flags: DecidedFlags,
   change: CheckedChange,
 ): Promise<void> {
+  const { already_in: running, note } = flags.delivery;
+  if (running !== undefined) {
+    const receipt = { rollout: rolloutName(running), sequence: running };
+    if (context.globals.json) context.out.json(receipt);
+    else context.out.line(`already in ${receipt.rollout}`);
+    if (flags.dryRun === true) return;
+    await change.finish?.();
+    return waitForNodes(context, journal, [receipt], flags);
+  }
   if (acceptedLossesIn(flags.message).length > 0) await warnOfOlderMembers(context, journal);
   context.out.contents.add(change.contents ?? []);
   if (flags.dryRun === true) {
     await change.plan();
     return change.remark?.();
   }
-  const rollout = rolloutPlanOf(flags);
+  const rollout = flags.delivery.plan;
   const commit = rollout === undefined ? change.commit : undefined;
   const steps = commit === undefined ? await change.steps(rollout) : [];
   if (rollout !== undefined && steps.length > 1)
@@ -126,13 +140,19 @@ export async function carryOut(
   const receipts = await (commit?.() ?? commitSteps(context, steps, true));
   await change.finish?.();
   change.remark?.();
+  if (note !== undefined) context.out.note(note);
+  const started = receipts[0]?.rollout;
+  if (started !== undefined && rollout?.rolling && (flags.wait ?? flags.waitTimeout) === undefined)
+    context.out.note(`follow it with "pact-journal rollout status ${started} --wait"`);
   const sequence = receipts[0]?.sequence;
   if (change.hasPackages === true && sequence !== undefined)
     await notePackagePolicy(context, journal, { sequence });
   if (change.waitsForAll === true || receipts.some((each) => each.sequence !== undefined))
     await waitForNodes(context, journal, receipts, flags);
-  else if ((flags.rollout ?? flags.wait ?? flags.waitTimeout) !== undefined)
+  else if (!change.running?.length && (flags.rollout ?? flags.wait ?? flags.waitTimeout) !== undefined)
     context.out.note('nothing has changed, so no node gets anything');
+  for (const id of change.running ?? [])
+    await waitForNodes(context, journal, [{ rollout: rolloutName(id), sequence: id }], flags);
 }
 
 interface Entries extends Pick<CheckedChange, 'contents'> {
@@ -145,12 +165,12 @@ interface Entries extends Pick<CheckedChange, 'contents'> {
 export const changeOfEntries = (
   context: CliContext,
   journal: JournalClient,
-  flags: WayFlags,
+  flags: DecidedFlags,
   { entries, describe, contents, options = {} }: Entries,
 ): CheckedChange & { readonly commit: () => Promise<readonly WaitedEntry[]> } => ({
   contents,
   plan: () =>
-    previewEntries(context, journal, entries, flags, contents, { ...options, rollout: rolloutPlanOf(flags) }),
+    previewEntries(context, journal, entries, flags, contents, { ...options, rollout: flags.delivery.plan }),
   steps: (rollout) =>
     rollout ? entries.map((entry) => rolloutStep(journal, { entry, ...options }, rollout)) : [],
   commit: () => appendEach(context, journal, entries, describe, options),

@@ -11,6 +11,7 @@ import { warnAboutGroup } from './addresses.ts';
 import { carryOut, reasonIn, wordsOf, type WayFlags } from './carry-out.ts';
 import { changeStep, stepsOf, type Step } from './commit-plan.ts';
 import { levelOf } from './present.ts';
+import { withDelivery } from './delivery.ts';
 
 export async function changeGroup(
   context: CliContext,
@@ -21,27 +22,28 @@ export async function changeGroup(
   const { name, nodes, order } = group;
   await warnAboutGroup(context, journal, group);
   const plan = { groups: [group], moves: [], parts: [] };
+  const decided = await withDelivery(journal, flags, { plan });
   const steps = async (): Promise<readonly Step[]> =>
-    stepsOf(journal, plan, reasonIn(flags), await levelOf(journal));
-  await carryOut(context, journal, flags, {
+    stepsOf(journal, plan, reasonIn(decided), await levelOf(journal));
+  await carryOut(context, journal, decided, {
     steps,
     waitsForAll: true,
     plan: async () => {
-      const effect = await effectOfPlan(journal, plan, [], flags);
+      const effect = await effectOfPlan(journal, plan, [], decided);
       const { refusal = '', wantsApproval = false } = (await (await steps())[0]?.preview()) ?? {};
       // The preview checks a commit. A group that only names nodes needs no approval and no rollout.
-      const isOnlyName = (flags.rollout ?? order) === undefined && effect?.node_count === 0;
+      const isOnlyName = (decided.delivery.plan ?? order) === undefined && effect?.node_count === 0;
       if (isOnlyName ? refusal.includes('overlaps') : refusal !== '')
         throw new CliError('refused', `the journal would refuse this: ${refusal}`);
       const notes = wantsApproval && !isOnlyName ? [DRY_RUN, NEEDS_APPROVAL] : [DRY_RUN];
-      await printPreview(context, flags, previewOfPlan(context, plan, effect, notes));
+      await printPreview(context, decided, previewOfPlan(context, plan, effect, notes));
     },
     commit: async () => {
       // A change can be larger than an ordinary entry.
       const receipt = await (nodes === null ||
-      (order === undefined && entrySizedLists(nodes, wordsOf(flags)).length === 1)
-        ? journal.setGroup(name, nodes ?? [], wordsOf(flags))
-        : changeStep(journal, { groups: [group], moves: [], values: [] }, wordsOf(flags)).commit());
+      (order === undefined && entrySizedLists(nodes, wordsOf(decided)).length === 1)
+        ? journal.setGroup(name, nodes ?? [], wordsOf(decided))
+        : changeStep(journal, { groups: [group], moves: [], values: [] }, wordsOf(decided)).commit());
       if (context.globals.json) context.out.json(receipt);
       else if (receipt.pending_approval === true) printPending(context, String(receipt.sequence));
       else

@@ -15,6 +15,7 @@ import { checkSteps, stepsOf } from './commit-plan.ts';
 import { checkRehearsal, rehearseOn, reportRehearsal, type RehearsalFlags } from './omissions.ts';
 import { levelOf, readPresent } from './present.ts';
 import { carryOut, reasonIn, type WayFlags } from './carry-out.ts';
+import { withDelivery } from './delivery.ts';
 
 interface GroupFlags extends CreateFlags, RehearsalFlags, WayFlags {
   readonly replace?: boolean;
@@ -66,17 +67,18 @@ export async function commitToGroup(
     files,
   );
   checkRehearsal(rehearsal, flags);
-  const steps = stepsOf(journal, rehearsal.plan, reasonIn(flags), await levelOf(journal));
-  const isWaiting = await checkSteps(steps);
-  reportRehearsal(context, rehearsal, flags);
-  await carryOut(context, journal, flags, {
+  const decided = await withDelivery(journal, flags, { plan: rehearsal.plan, contents });
+  const steps = stepsOf(journal, rehearsal.plan, reasonIn(decided), await levelOf(journal));
+  const isWaiting = decided.delivery.already_in === undefined && (await checkSteps(steps));
+  reportRehearsal(context, rehearsal, decided);
+  await carryOut(context, journal, decided, {
     contents,
     hasPackages: wanted.packages.length > 0,
     steps: () => steps,
     plan: async () => {
-      const effect = await effectOfPlan(journal, rehearsal.plan, contents, flags);
+      const effect = await effectOfPlan(journal, rehearsal.plan, contents, decided);
       const plan = { ...rehearsal.plan, parts: rehearsal.shown };
-      await printPreview(context, flags, previewOfPlan(context, plan, effect, []));
+      await printPreview(context, decided, previewOfPlan(context, plan, effect, []));
       context.out.note(`nodes in the group: ${formatCount(nodes.length)}; ${DRY_RUN}`);
       if (isWaiting) context.out.note(NEEDS_APPROVAL);
     },

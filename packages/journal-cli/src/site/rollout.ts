@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { JournalClient } from '@pact-journal/journal-client';
 import {
+  parseNodeLimit,
   parseRolloutPlan,
   type RolloutPlan,
   type RolloutStatus,
@@ -22,7 +23,26 @@ export interface RolloutFlags {
   readonly reboot?: boolean;
   readonly maxDown?: number;
   readonly bootTimeout?: number;
+  readonly maxFailed?: string;
+  readonly drain?: boolean;
+  readonly together?: boolean;
+  readonly queue?: boolean;
+  readonly now?: boolean;
 }
+
+export const ROLLOUT_FLAGS = [
+  'rollout',
+  'healthyFor',
+  'silentAfter',
+  'waveTimeout',
+  'reboot',
+  'maxDown',
+  'bootTimeout',
+  'maxFailed',
+  'drain',
+  'together',
+  'queue',
+] as const;
 
 const PAUSE_MS = 500;
 /** How long a waiting command tries to reach a leader. */
@@ -44,7 +64,7 @@ const OPTION_OF_FIELD: Readonly<Record<string, string>> = {
 
 export function addRolloutOptions(command: Command): Command {
   const duration = (name: string, text: string): Option =>
-    new Option(`${name} <duration>`, `for --rollout: ${text}`).argParser(parseDuration(name));
+    new Option(`${name} <duration>`, `for a rollout: ${text}`).argParser(parseDuration(name));
   return command
     .addOption(
       new Option(
@@ -57,21 +77,44 @@ export function addRolloutOptions(command: Command): Command {
     .addOption(
       duration('--wave-timeout', 'undo the change if a wave takes longer (default: 1h, with --reboot 7d)'),
     )
-    .option('--reboot', 'for --rollout: drain, reboot, check and resume each node')
+    .option('--reboot', 'for a rollout: drain, reboot, check and resume each node')
     .option(
       '--max-down <count>',
-      'for --reboot: how many nodes can be drained or down at a time (default: 1)',
+      'how many nodes can be drained or down at a time (default: from the policy, or 1)',
       parseCount('--max-down', 1),
     )
     .option(
       '--boot-timeout <duration>',
       'for --reboot: a node fails if it is not back after this time (default: 15m)',
       parseDuration('--boot-timeout'),
+    )
+    .option('--max-failed <count>', 'for a rollout: how many nodes can be set aside per day, such as 3 or 4%')
+    .option('--drain', 'for a rollout: drain each node, even if the change disturbs no job')
+    .addOption(
+      new Option('--together', 'all nodes switch, are checked and revert together').conflicts([
+        'drain',
+        'reboot',
+        'ttl',
+        'parent',
+        'bootConfig',
+      ]),
+    )
+    .option('--queue', 'for a rollout: wait for the rollouts that conflict with it')
+    .addOption(
+      new Option('--now', 'commit at once, although the policy has a rollout').conflicts([...ROLLOUT_FLAGS]),
     );
 }
 
-/** Returns undefined without `--rollout`. */
-export function rolloutPlanOf({
+/** Checks the values of the options. Whether they need `--rollout` depends on the policy. */
+export function checkRolloutFlags(flags: RolloutFlags): void {
+  strictPlanOf({ rollout: '1', reboot: flags.bootTimeout === undefined, ...flags });
+}
+
+/** Returns the plan of a change to which no policy applies, or undefined without `--rollout`. */
+export function strictPlanOf({
+  drain,
+  queue,
+  maxFailed,
   rollout,
   healthyFor,
   silentAfter,
@@ -83,6 +126,8 @@ export function rolloutPlanOf({
   if (reboot !== true && (maxDown ?? bootTimeout) !== undefined)
     throw new CliError('usage', '--max-down and --boot-timeout are for reboots: add --reboot');
   if (rollout === undefined) {
+    if ((drain ?? queue ?? maxFailed) !== undefined)
+      throw new CliError('usage', '--drain, --queue and --max-failed need waves: add --rollout 1,10%,100%');
     if (reboot === true) throw new CliError('usage', '--reboot needs waves: add --rollout 1,10%,100%');
     if ((healthyFor ?? silentAfter ?? waveTimeout) === undefined) return undefined;
     throw new CliError(
@@ -97,6 +142,7 @@ export function rolloutPlanOf({
     ...(reboot === true && { reboot: { boot_seconds: bootTimeout ?? 900, max_down: maxDown ?? 1 } }),
   };
   try {
+    if (maxFailed !== undefined) parseNodeLimit(maxFailed, '--max-failed', 0);
     return parseRolloutPlan({ ...times, waves: rollout }, '');
   } catch (cause) {
     const text = describeFailure(cause).message.replace(

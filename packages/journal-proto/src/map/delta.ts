@@ -138,28 +138,32 @@ function withDetails(
   at: string,
 ): FileSpec | undefined {
   if (details === undefined) return spec;
-  const { template, ...permissions } = spec ?? {};
-  return {
-    ...present('after', details.after),
-    ...present('before', details.before),
-    ...present('check', details.check?.texts),
-    ...present('comment', details.comment),
-    ...present('edit', wordOf(details.edit, ['attributes', 'block', 'lines'] as const, `${at}.edit`)),
-    ...present('initial', details.initial),
-    ...permissions,
-    ...present('part', details.part),
-    ...present('purge', details.purge),
-    ...present('reload', details.reload?.units),
-    ...present('replaces', details.replaces?.texts),
-    ...present('restart', details.restart?.units),
-    ...present('run', details.run?.texts),
-    ...present('syntax', wordOf(details.syntax, ['json', 'liquid'] as const, `${at}.syntax`)),
-    ...present('target', details.target),
-    ...present('template', template),
-    ...present('timeout', details.timeout),
-    ...present('type', wordOf(details.type, ['absent', 'directory', 'link'] as const, `${at}.type`)),
-    ...present('wait_for', details.waitFor?.units),
+  const { mode, owner, template } = spec ?? {};
+  const fields: { readonly [Name in keyof Required<FileSpec>]: FileSpec[Name] } = {
+    after: details.after,
+    before: details.before,
+    check: details.check?.texts,
+    comment: details.comment,
+    drain: details.drain,
+    edit: wordOf(details.edit, ['attributes', 'block', 'lines'] as const, `${at}.edit`),
+    initial: details.initial,
+    mode,
+    owner,
+    part: details.part,
+    purge: details.purge,
+    reload: details.reload?.units,
+    replaces: details.replaces?.texts,
+    restart: details.restart?.units,
+    run: details.run?.texts,
+    syntax: wordOf(details.syntax, ['json', 'liquid'] as const, `${at}.syntax`),
+    target: details.target,
+    template,
+    timeout: details.timeout,
+    together: details.together,
+    type: wordOf(details.type, ['absent', 'directory', 'link'] as const, `${at}.type`),
+    wait_for: details.waitFor?.units,
   };
+  return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined));
 }
 
 function wordOf<Word extends string>(

@@ -38,6 +38,14 @@ export function policyToWire(policy: VClusterPolicy): WirePolicy {
     ...(policy.required_rollout === undefined ? {} : { requiredRollout: policy.required_rollout }),
     ...(policy.manage_packages && { managePackages: true }),
     ...(policy.record_sessions && { recordSessions: { texts: [...policy.record_sessions] } }),
+    ...((policy.rollout ?? policy.max_down ?? policy.max_failed ?? policy.healthy_seconds) !== undefined && {
+      rollout: {
+        waves: policy.rollout,
+        maxDown: policy.max_down,
+        maxFailed: policy.max_failed,
+        healthySeconds: policy.healthy_seconds,
+      },
+    }),
     ...(policy.ignored_signs && { ignoredSigns: { texts: [...policy.ignored_signs] } }),
   };
 }
@@ -79,6 +87,12 @@ export function policyFromWire(wire: WirePolicy | undefined, at = 'policy'): VCl
     ...(policy.requiredRollout ? { required_rollout: policy.requiredRollout } : {}),
     ...(policy.managePackages ? { manage_packages: true } : {}),
     ...(policy.recordSessions?.texts.length ? { record_sessions: policy.recordSessions.texts } : {}),
+    ...(policy.rollout?.waves ? { rollout: policy.rollout.waves } : {}),
+    ...(policy.rollout?.maxDown ? { max_down: policy.rollout.maxDown } : {}),
+    ...(policy.rollout?.maxFailed ? { max_failed: policy.rollout.maxFailed } : {}),
+    ...(policy.rollout?.healthySeconds === undefined
+      ? {}
+      : { healthy_seconds: policy.rollout.healthySeconds }),
     ...(policy.ignoredSigns?.texts.length ? { ignored_signs: policy.ignoredSigns.texts } : {}),
   };
 }

@@ -2,7 +2,7 @@
 import { base64DecodedLength } from '../base64.ts';
 import { restoredKeys } from '../parse/delta.ts';
 import { AUDIT_CURSOR, deltasOf, isSharedCapabilityChange } from '../parse/features.ts';
-import { hasManagedFields, hasSiteFields, hasTakeoverFields } from '../parse/file-spec.ts';
+import { hasFieldsSince, hasSiteFields } from '../parse/file-spec.ts';
 import { inherits } from '../parse/interface.ts';
 import { nodeSetOf } from '../parse/node-set.ts';
 import { usesReboots, usesRolling, usesRollouts } from '../parse/rollout.ts';
@@ -177,7 +177,7 @@ const FEATURES: readonly Feature[] = [
     'record sessions',
     (command) => command.type === 'SetPolicy' && Boolean(command.policy.record_sessions),
   ),
-  feature(10, 'use checks, commands, edits of files, or purged directories', hasFile(hasManagedFields)),
+  feature(10, 'use checks, commands, edits of files, or purged directories', hasFile(hasFieldsSince(10))),
 
   feature(
     11,
@@ -185,9 +185,19 @@ const FEATURES: readonly Feature[] = [
     (command) => command.type === 'SetPolicy' && Boolean(command.policy.ignored_signs),
   ),
 
-  feature(12, 'use wait_for, initial or part', hasFile(hasTakeoverFields)),
+  feature(12, 'use wait_for, initial or part', hasFile(hasFieldsSince(12))),
 
   feature(14, 'roll out a change under running jobs', usesRolling),
+  feature(14, 'use drain or together', hasFile(hasFieldsSince(14))),
+  feature(
+    14,
+    'make rollouts the default',
+    (command) =>
+      command.type === 'SetPolicy' &&
+      (['rollout', 'max_down', 'max_failed', 'healthy_seconds'] as const).some(
+        (field) => command.policy[field] !== undefined,
+      ),
+  ),
 ];
 
 /** Returns what the command does with the features of exactly this level. */

@@ -143,7 +143,21 @@ function wholeFile(item: DeltaItem, present: EffectiveItem | undefined): FileSpe
     timeout,
     wait_for: named.wait_for ?? (run?.length ? old.wait_for : undefined),
   };
-  return normalSpec({ ...basic, ...commands, after, before, comment, edit, initial, part, purge, replaces });
+  const { drain, together } = { ...old, ...named };
+  return normalSpec({
+    ...basic,
+    ...commands,
+    drain,
+    together,
+    after,
+    before,
+    comment,
+    edit,
+    initial,
+    part,
+    purge,
+    replaces,
+  });
 }
 
 /** A client that knows no edits must not send a whole file as the new lines. Nor must a line displace a declared file. */

@@ -2,6 +2,7 @@
 import type { DeltaItem, DeltaKind } from '../types.ts';
 import { isFileTable, siteKey } from './site-kinds.ts';
 import type { ItemEffect } from './types.ts';
+import { fileFieldsWith } from '../parse/file-spec.ts';
 
 export interface EffectLine {
   readonly style: 'added' | 'changed' | 'kind' | 'plain' | 'quiet' | 'removed';
@@ -33,18 +34,7 @@ type Fields = Readonly<Record<string, unknown>>;
 
 const VALUE_LENGTH_MAX = 100;
 const EDITS = { attributes: 'only the attributes', block: 'only a block', lines: 'only some lines' };
-const QUOTED = [
-  'initial',
-  'purge',
-  'replaces',
-  'before',
-  'after',
-  'comment',
-  'check',
-  'run',
-  'wait_for',
-  'timeout',
-] as const;
+const QUOTED = fileFieldsWith('quoted');
 /** A change of a longer variable is a diff. */
 const VARIABLE_LENGTH_MAX = 500;
 /** The other fields of an account follow by name. */

@@ -41,6 +41,8 @@ export function itemName(stored: { readonly kind: string; readonly key: string }
 
 /** Replaces the stored names of items, such as `files /etc/pact/users/ada`, in the text of a node or a member. */
 export const inSiteWords = (text: string): string =>
-  text.replaceAll(/(?:\bfiles:? |(?<![\w/.-]))(\/etc\/pact\/\w+\/[^\s:;,)"]+)/gu, (whole, key: string) =>
-    siteKey({ kind: 'files', key }).kind === 'files' ? whole : itemName({ kind: 'files', key }),
+  text.replaceAll(
+    /(?:\bfiles:? |(?<![\w/.-])(?<!item:))(\/etc\/pact\/\w+\/[^\s:;,)"]+)/gu,
+    (whole, key: string) =>
+      siteKey({ kind: 'files', key }).kind === 'files' ? whole : itemName({ kind: 'files', key }),
   );

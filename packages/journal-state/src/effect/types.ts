@@ -1,6 +1,6 @@
 /** The description of what a change does. The server computes it, and the command line and the console display it. */
 import type { Decision, DeltaItem, DeltaKind, EntrySeq, Timestamp, VClusterId } from '../types.ts';
-import type { RolloutStatus } from '../rollout-types.ts';
+import type { RolloutPlan, RolloutStatus } from '../rollout-types.ts';
 
 /** Compute nodes as a host list. A very long list is cut, and then ends with `…`. */
 export interface Hosts {
@@ -67,8 +67,22 @@ export interface RolloutEffect extends Hosts, Pick<RolloutStatus, 'ended_by' | '
 
 /** What the policy makes of packages, what an undo cannot take back, or what some nodes cannot carry out. */
 interface EffectNote extends Hosts {
-  readonly topic: 'policy' | 'reboot' | 'undo' | 'unsupported';
+  readonly topic: 'policy' | 'reboot' | 'rollout' | 'undo' | 'unsupported';
   readonly text: string;
+}
+
+/** How a proposed change would reach its nodes. @internal */
+export interface Delivery {
+  /** The policy `rollout` applies, so the options of a rollout need no `--rollout`. */
+  readonly has_policy: boolean;
+  /** The rolling plan to start. */
+  readonly plan?: RolloutPlan;
+  /** Why the plan cannot work. */
+  readonly refusal?: string;
+  /** What the author should know about a plain commit. */
+  readonly note?: string;
+  /** The uncommitted rollout that already contains the whole change. */
+  readonly already_in?: number;
 }
 
 /** The nodes are those whose configuration or files change. */
@@ -88,4 +102,6 @@ export interface Effect extends Hosts {
   readonly decision?: DecisionEffect;
   /** For the start of a rollout, and for the request for it. The rest describes its whole change. */
   readonly rollout?: RolloutEffect;
+  /** @internal */
+  readonly delivery?: Delivery;
 }

@@ -236,15 +236,19 @@ export function reportWords({ entry_type, state_delta }: ConfigEntry): readonly 
     : undefined;
 }
 
-const planWords = ({
+export const planWords = ({
+  rolling,
   healthy_seconds,
   reboot,
   silent_seconds,
   timeout_seconds,
   waves,
 }: RolloutPlan): string =>
-  `the waves ${waves} (healthy for ${String(healthy_seconds)} s, silent after ${String(silent_seconds)} s, wave timeout ${String(timeout_seconds)} s)` +
-  (reboot ? `, and reboots each node, at most ${String(reboot.max_down)} at a time` : '');
+  `the waves ${waves} (healthy for ${String(healthy_seconds)} s, silent after ${String(silent_seconds)} s, ${rolling ? '' : 'wave '}timeout ${String(timeout_seconds)} s)` +
+  (reboot ? `, and reboots each node, at most ${String(reboot.max_down)} at a time` : '') +
+  (rolling
+    ? `; at most ${counted(rolling.max_down, 'node')} out of service, and ${number(rolling.max_failed)} set aside per day`
+    : '');
 
 /** Returns the rollout that an entry belongs to, with the plan if it starts there. Returns an empty text for other entries. */
 export function rolloutWords({ proposal, rollout, sequence }: ConfigEntry): string {

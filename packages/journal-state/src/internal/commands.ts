@@ -7,7 +7,7 @@ export * from '../limits.ts';
 export { parseChange } from '../parse/change.ts';
 export * from '../parse/change-parts.ts';
 export { AUDIT_CURSOR } from '../parse/features.ts';
-export { hasSiteFields } from '../parse/file-spec.ts';
+export { fileFieldsWith, hasSiteFields, reactionsOf } from '../parse/file-spec.ts';
 export * from '../parse/rules.ts';
 export { sizeLimits } from '../parse/sizes.ts';
 export { fileTargets, type FilePlan, type FileTarget } from '../query/file-targets.ts';

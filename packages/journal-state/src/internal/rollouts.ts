@@ -12,3 +12,7 @@ export { wayBackSteps } from '../rollouts/way-back.ts';
 export { journalAt, journalOfWave, stagedJournal } from '../staged-journal.ts';
 export type { ActiveRollout } from '../tables/rollouts.ts';
 export { rollbackReference, rollbackTargetIn } from '../rollouts/rollback-reference.ts';
+export type { Delivery } from '../effect/types.ts';
+export { planWords } from '../effect/words.ts';
+export { parseNodeLimit } from '../parse/waves.ts';
+export * from '../policy/default-rollout.ts';

@@ -40,12 +40,6 @@ function parseTarget(json: unknown, path: string): string {
   return /^\P{Cc}+$/u.test(target) ? target : refuse(path, 'a path without control characters', json);
 }
 
-const OLDER_FIELDS = {
-  mode: optional(parseMode),
-  owner: optional(textOf(TEXT_SIZE_BYTES_MAX)),
-  template: (json: unknown, path: string) => optional(boolean)(json, path) || undefined,
-};
-
 function parseLine(json: unknown, path: string): string {
   const line = text(json, path, KEY_SIZE_BYTES_MAX);
   return /[^\t\P{Cc}]|\p{Cs}/u.test(line) ? refuse(path, 'one line without control characters', json) : line;
@@ -60,49 +54,96 @@ const linesOf =
 
 const parseArguments = linesOf('a list of a program and its arguments, such as ["sshd", "-t"]');
 
-/** The fields that need version 12. */
-const TAKEOVER_FIELDS = {
-  initial: optional(boolean),
-  part: optional(parseLine),
-  wait_for: optional(parseUnits),
+/**
+ * - `option`: `set files` has an option with the name of the field.
+ * - `directory`: a directory can have the field.
+ * - `reaction`: it describes what happens around a change, so a manual commit keeps it, and the links in a source folder get it.
+ * - `quoted`: plans print it as `name=JSON`.
+ */
+type Trait = 'option' | 'directory' | 'reaction' | 'quoted';
+
+interface FileField<Value> {
+  readonly parse: Parser<Value | undefined>;
+  /** The version of the rules from which the parser accepts the field. */
+  readonly level: number;
+  readonly traits: readonly Trait[];
+}
+
+/** Defines every attribute of a file. Versions of Node differ in their regular expressions, so no parser compiles one. */
+const FIELDS: { readonly [Name in keyof FileSpec]-?: FileField<FileSpec[Name]> } = {
+  mode: { parse: parseMode, level: 0, traits: ['option', 'directory'] },
+  owner: { parse: textOf(TEXT_SIZE_BYTES_MAX), level: 0, traits: ['option', 'directory'] },
+  template: { parse: (json, path) => boolean(json, path) || undefined, level: 0, traits: ['option'] },
+  syntax: {
+    parse: (json, path) => oneOf(json, path, ['json', 'liquid'] as const),
+    level: 5,
+    traits: ['option'],
+  },
+  target: { parse: parseTarget, level: 5, traits: [] },
+  type: {
+    parse: (json, path) => oneOf(json, path, ['absent', 'directory', 'link'] as const),
+    level: 5,
+    traits: [],
+  },
+  reload: { parse: parseUnits, level: 5, traits: ['option', 'directory', 'reaction'] },
+  restart: { parse: parseUnits, level: 5, traits: ['option', 'directory', 'reaction'] },
+  edit: {
+    parse: (json, path) => oneOf(json, path, ['attributes', 'block', 'lines'] as const),
+    level: 10,
+    traits: [],
+  },
+  part: { parse: parseLine, level: 12, traits: ['option'] },
+  initial: { parse: boolean, level: 12, traits: ['option', 'quoted'] },
+  purge: { parse: boolean, level: 10, traits: ['option', 'directory', 'quoted'] },
+  replaces: { parse: linesOf('a list of regular expressions'), level: 10, traits: ['option', 'quoted'] },
+  before: { parse: parseLine, level: 10, traits: ['option', 'quoted'] },
+  after: { parse: parseLine, level: 10, traits: ['option', 'quoted'] },
+  comment: { parse: parseLine, level: 10, traits: ['option', 'quoted'] },
+  check: { parse: parseArguments, level: 10, traits: ['option', 'quoted'] },
+  run: { parse: parseArguments, level: 10, traits: ['option', 'directory', 'reaction', 'quoted'] },
+  wait_for: { parse: parseUnits, level: 12, traits: ['option', 'directory', 'reaction', 'quoted'] },
+  timeout: {
+    parse: (json, path) => integer(json, path, json === 0 ? 0 : 1, TIMEOUT_SECONDS_MAX),
+    level: 10,
+    traits: ['option', 'directory', 'reaction', 'quoted'],
+  },
+  drain: { parse: boolean, level: 14, traits: ['directory', 'reaction', 'quoted'] },
+  together: { parse: boolean, level: 14, traits: ['directory', 'reaction', 'quoted'] },
 };
 
-/** The fields that need at least version 10. Versions of Node differ in their regular expressions, so `apply` compiles none. */
-const MANAGED_FIELDS = {
-  ...TAKEOVER_FIELDS,
-  after: optional(parseLine),
-  before: optional(parseLine),
-  check: optional(parseArguments),
-  comment: optional(parseLine),
-  edit: optional((json, path) => oneOf(json, path, ['attributes', 'block', 'lines'] as const)),
-  purge: optional(boolean),
-  replaces: optional(linesOf('a list of regular expressions')),
-  run: optional(parseArguments),
-  timeout: optional((json, path) => integer(json, path, json === 0 ? 0 : 1, TIMEOUT_SECONDS_MAX)),
-};
+const NAMES = Object.keys(FIELDS) as readonly (keyof FileSpec)[];
+const OLDER_NAMES: readonly string[] = NAMES.filter((name) => FIELDS[name].level === 0);
 
-const isManagedField = (name: string): boolean => Object.hasOwn(MANAGED_FIELDS, name);
+export const fileFieldsWith = (trait: Trait): readonly (keyof FileSpec)[] =>
+  NAMES.filter((name) => FIELDS[name].traits.includes(trait));
 
-/** The fields that need at least version 5 of the rules. */
-const SITE_FIELDS: FieldParsers<Omit<FileSpec, keyof typeof OLDER_FIELDS>> = {
-  ...MANAGED_FIELDS,
-  reload: optional(parseUnits),
-  restart: optional(parseUnits),
-  syntax: optional((json, path) => oneOf(json, path, ['json', 'liquid'] as const)),
-  target: optional(parseTarget),
-  type: optional((json, path) => oneOf(json, path, ['absent', 'directory', 'link'] as const)),
-};
+/** Returns the attributes with the trait `reaction`. Those that belong to `run` are left out without it. */
+export function reactionsOf(
+  spec: Readonly<Partial<Record<keyof FileSpec, unknown>>>,
+): Readonly<Record<string, unknown>> {
+  const given = spec.run === undefined ? { ...spec, timeout: undefined, wait_for: undefined } : spec;
+  return Object.fromEntries(
+    fileFieldsWith('reaction').flatMap((name) => (given[name] === undefined ? [] : [[name, given[name]]])),
+  );
+}
 
-const isSiteField = (name: string): boolean => Object.hasOwn(SITE_FIELDS, name);
+const isFieldSince =
+  (level: number) =>
+  (name: string): boolean =>
+    Object.hasOwn(FIELDS, name) && FIELDS[name as keyof FileSpec].level >= level;
+const [isSiteField, isManagedField] = [isFieldSince(5), isFieldSince(10)];
 
-const fileSpec = objectOf<FileSpec>({ ...OLDER_FIELDS, ...SITE_FIELDS });
+const fileSpec = objectOf<FileSpec>(
+  Object.fromEntries(
+    NAMES.map((name) => [name, optional<unknown>(FIELDS[name].parse)]),
+  ) as FieldParsers<FileSpec>,
+);
 
 /** Returns undefined if there are no attributes. Only a partial spec, the one of a `Modify`, keeps empty lists. */
 export function parseFileSpec(json: unknown, where: string, isPartial = false): FileSpec | undefined {
   // The text of a refusal is a part of the digest, so it must not suggest fields that older members lack.
   for (const name of isRecord(json) ? Object.keys(json) : [])
-    if (!isSiteField(name) && !Object.hasOwn(OLDER_FIELDS, name))
-      refuseField(where, name, Object.keys(OLDER_FIELDS));
+    if (!Object.hasOwn(FIELDS, name)) refuseField(where, name, OLDER_NAMES);
   const spec = optional(fileSpec)(json, where) ?? {};
   return isPartial && Object.keys(spec).length > 0 ? spec : normalSpec(spec);
 }
@@ -183,12 +224,11 @@ export function checkManagedFields(
     demand(name, isFragment, 'left out (only lines or a block have it)');
 }
 
-/** Returns true if an item of `files` has an attribute that needs version 10 of the rules. */
-export const hasManagedFields = ({ spec, previous_spec }: DeltaItem): boolean =>
-  Object.keys({ ...spec, ...previous_spec }).some(isManagedField);
-
-export const hasTakeoverFields = ({ spec, previous_spec }: DeltaItem): boolean =>
-  Object.keys({ ...spec, ...previous_spec }).some((name) => Object.hasOwn(TAKEOVER_FIELDS, name));
+/** Returns a test whether an item of `files` has an attribute that needs at least this version of the rules. */
+export const hasFieldsSince =
+  (level: number) =>
+  ({ spec, previous_spec }: DeltaItem): boolean =>
+    Object.keys({ ...spec, ...previous_spec }).some(isFieldSince(level));
 
 /** Returns true if an item of `files` has an attribute that needs version 5 of the rules. */
 export const hasSiteFields = ({ spec, previous_spec }: DeltaItem): boolean =>
@@ -201,11 +241,9 @@ export function refuseSiteFields(command: unknown): void {
   files.forEach((item: unknown, at) => {
     for (const name of ['previous_spec', 'spec']) {
       const spec = fieldOf(item, name);
-      const unknown = Object.keys(isRecord(spec) ? spec : {}).find(
-        (field) => !Object.hasOwn(OLDER_FIELDS, field),
-      );
+      const unknown = Object.keys(isRecord(spec) ? spec : {}).find((field) => !OLDER_NAMES.includes(field));
       if (unknown !== undefined && isSiteField(unknown))
-        refuseField(`entry.state_delta.files[${String(at)}].${name}`, unknown, Object.keys(OLDER_FIELDS));
+        refuseField(`entry.state_delta.files[${String(at)}].${name}`, unknown, OLDER_NAMES);
     }
   });
 }

@@ -1,6 +1,6 @@
 import { TEXT_SIZE_BYTES_MAX, UINT32_MAX } from '../limits.ts';
 import { parseSignName, SIGN_NAMES_MAX } from './signs.ts';
-import { parseWaves } from './waves.ts';
+import { parseNodeLimit, parseWaves } from './waves.ts';
 import type { EnforcementMode, RoleBinding, VClusterId, VClusterPolicy } from '../types.ts';
 import {
   boolean,
@@ -14,7 +14,7 @@ import {
   textOrNull,
   timestamp,
 } from './fields.ts';
-import { arrayOf, objectOf, orDefault, orNull, textOf } from './object.ts';
+import { arrayOf, objectOf, orDefault, orNull, textOf, type Parser } from './object.ts';
 
 const ENFORCEMENT_MODES: readonly EnforcementMode[] = ['observe', 'warn', 'enforce'];
 
@@ -54,6 +54,15 @@ function ignoredSigns(json: unknown, path: string): readonly string[] | undefine
   return names.length === 0 ? undefined : names;
 }
 
+const HEALTHY_SECONDS_MAX = 30 * 86_400;
+
+const unlessEmpty =
+  <Value>(parse: Parser<Value>): Parser<Value | undefined> =>
+  (json, path) =>
+    (json ?? '') === '' ? undefined : parse(json, path);
+
+const waves = unlessEmpty((json, path) => parseWaves(typeof json === 'number' ? String(json) : json, path));
+
 const roleBinding = objectOf<RoleBinding>({
   allowed_actions: orDefault([], listOfWords),
   principals: orDefault([], listOfWords),
@@ -72,15 +81,18 @@ const policy = objectOf<VClusterPolicy>({
   enforcement_mode: (json, path) => ((json ?? '') === '' ? 'observe' : oneOf(json, path, ENFORCEMENT_MODES)),
   exec_whitelist: orDefault([], listOfWords),
   federation_template: orNull(words),
+  healthy_seconds: unlessEmpty((json, path) => integer(json, path, 0, HEALTHY_SECONDS_MAX)),
   ignored_signs: ignoredSigns,
   manage_packages: (json, path) => boolean(json ?? false, path) || undefined,
+  max_down: unlessEmpty((json, path) => parseNodeLimit(json, path, 1)),
+  max_failed: unlessEmpty((json, path) => parseNodeLimit(json, path, 0)),
   policy_id: (json, path) => textOrNull(json, path, TEXT_SIZE_BYTES_MAX) ?? '',
   record_sessions: recordedGroups,
   regulated: orDefault(false, boolean),
   require_ack_categories: orDefault([], listOfWords),
-  required_rollout: (json, path) =>
-    (json ?? '') === '' ? undefined : parseWaves(typeof json === 'number' ? String(json) : json, path),
+  required_rollout: waves,
   role_bindings: orDefault([], arrayOf(roleBinding, 'an array of role bindings')),
+  rollout: waves,
   shell_whitelist: orDefault([], listOfWords),
   supervisor_backend: (json, path) => ((json ?? '') === '' ? 'pact' : words(json, path)),
   two_person_approval: orDefault(false, boolean),

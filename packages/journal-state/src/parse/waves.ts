@@ -29,3 +29,11 @@ export function waveSizes(waves: string, total: number): readonly number[] {
   }
   return sizes;
 }
+
+/** Parses a number of nodes or a share of them, such as `16` or `5%`. @throws JournalStateError `malformed` */
+export function parseNodeLimit(json: unknown, path: string, least: number): string {
+  const limit = typeof json === 'number' || typeof json === 'string' ? String(json) : '';
+  return /^(?:0|[1-9]\d{0,3}|10000|[1-9]?\d%|100%)$/u.test(limit) && parseInt(limit, 10) >= least
+    ? limit
+    : refuse(path, `a number of nodes from ${String(least)} to 10000, or a share such as 5%`, json);
+}

@@ -3,6 +3,7 @@ import { reachOf, wantsApproval } from '../apply/change-reach.ts';
 import {
   entryChangesInputs,
   keptListings,
+  nodesSeeing,
   protectedReaders,
   revivesListing,
   type KeptListing,
@@ -40,6 +41,16 @@ export class ReviewQueries {
   /** See `reachOf`. */
   reach(change: Change): readonly Scope[] {
     return reachOf(this.#tables, change);
+  }
+
+  /** See `nodesSeeing`. @internal */
+  nodesSeeing(change: Change): readonly string[] {
+    return nodesSeeing(this.#tables, change);
+  }
+
+  /** Returns true if any virtual cluster has the policy `rollout`. @internal */
+  hasRolloutPolicy(): boolean {
+    return [...this.#tables.policies.stored()].some(({ rollout }) => rollout !== undefined);
   }
 
   /** See `revivesListing`. @internal */

@@ -29,8 +29,15 @@ export interface Reader {
   readonly renderer?: RendererSource;
   /** The proposed change would be a rollout with reboots. */
   readonly reboots?: boolean | undefined;
-  /** Gets what a change that is not committed needs from its nodes. */
-  readonly onNeeds?: (needs: Findings['needs']) => void;
+  /** Gets the comparison for a change that is not committed. */
+  readonly onCompared?: (compared: Compared) => void;
+}
+
+export interface Compared {
+  readonly findings: Findings;
+  readonly before: Side;
+  readonly after: Side;
+  readonly changes: readonly Described[];
 }
 
 /** A configuration, now or right after an entry. */
@@ -41,7 +48,7 @@ export interface Point {
 
 type Described = Proposed & Pick<ConfigEntry, 'group' | 'rollout'>;
 
-const NO_EFFECT: Effect = {
+export const NO_EFFECT: Effect = {
   nodes: '',
   node_count: 0,
   policy: [],
@@ -173,7 +180,7 @@ const restriction = ({ readsEverything }: Rights): Pick<Effect, 'restricted'> =>
   readsEverything ? {} : { restricted: true };
 
 function* effectOf(
-  { rights, isLate, onNeeds, reboots, renderer }: Reader,
+  { rights, isLate, onCompared, reboots, renderer }: Reader,
   before: Side,
   after: Side,
   changes: readonly Described[],
@@ -214,7 +221,7 @@ function* effectOf(
   if (reboots === true || changes.some(({ rollout }) => rollout?.step === 'start' && rollout.plan.reboot))
     comparison.findings.addReboots();
   const notes = yield* notesOf(comparison.findings, before, after, rearranged);
-  if (after.journal.isDraft === true) onNeeds?.(comparison.findings.needs);
+  if (after.journal.isDraft === true) onCompared?.({ findings: comparison.findings, before, after, changes });
   return {
     ...found,
     ...(notes.length > 0 && { notes }),

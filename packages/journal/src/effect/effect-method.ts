@@ -1,4 +1,5 @@
 /** `ChangeService.DescribeEffect`: reads the request and the rights of the caller. The folder `effect` does the work. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { status } from '@grpc/grpc-js';
 import { changeIn, restoringTargets } from '@pact-journal/journal-auth/internal/roles';
 import type { Caller } from '@pact-journal/journal-auth/internal/access';
@@ -9,8 +10,15 @@ import type { EntryScope, EntrySeq, JournalState, NewConfigEntry } from '@pact-j
 import type { Effect } from '@pact-journal/journal-state/internal/effect';
 import { nativeSha256 } from '@pact-journal/journal-state/node';
 import { RpcError } from '@pact-journal/rpc-server';
-import { effectBetween, proposedEffect, storedEffect, type Reader } from './describe.ts';
-import type { Findings } from './findings.ts';
+import {
+  effectBetween,
+  NO_EFFECT,
+  proposedEffect,
+  storedEffect,
+  type Compared,
+  type Reader,
+} from './describe.ts';
+import { nodesAmong } from './findings.ts';
 import { unsupportedNotes, type NodeContacts } from './notes.ts';
 import type { ContentToStore, Rights } from './side.ts';
 import type { ServiceMethods } from '../rpc/rpc.ts';
@@ -19,12 +27,24 @@ import type { JournalMember } from '../member/member.ts';
 import { runWithPauses } from '../rpc/pages.ts';
 import { entryInSteps } from './preview.ts';
 import { withLimits } from '../rpc/request-limits.ts';
+import {
+  asksForRolling,
+  parseRolloutOptions,
+  planWords,
+} from '@pact-journal/journal-state/internal/rollouts';
+import { deliveryOf, runningIn } from './delivery.ts';
+import { generalNote, rolloutNotes } from './rollout-notes.ts';
 
 const methods = withLimits(journal.ChangeServiceDefinition, { describeEffect: { size: 'largest' } });
 /** Each one can keep rendered templates in memory. */
 const RUNNING_MAX = 16;
 /** A template can take quadratic time. The response must also leave before the deadline of the call. */
 const COMPARING_MS_MAX = 20_000;
+/** Without the policy `rollout`, the delivery is only a note, so a commit waits at most this long for each part of it. */
+const NOTE_MS_MAX = 200;
+/** Running nodes have found a member again this long after its start. */
+const RECONNECT_MS = 120_000;
+const NO_ANSWER: NodeContacts = Object.assign(new Map(), { isPartial: true });
 const DEADLINE_SHARE = 0.7;
 const NODES_PER_STEP = 10_000;
 
@@ -34,7 +54,26 @@ export function effectMethod(
 ): ServiceMethods<typeof methods>['describeEffect'] {
   const { access, rendererFor, rpc } = context;
   let running = 0;
+  const createdMs = performance.now();
   return rpc.unary(methods.describeEffect, async (request, { caller, call }) => {
+    const state = context.journal();
+    const { onlyDelivery = false, rolloutOptions } = request;
+    const options =
+      rolloutOptions && parseRolloutOptions(fromJson(rolloutOptions, 'rollout_options'), 'rollout_options');
+    const has_policy =
+      state.review.hasRolloutPolicy() ||
+      options?.policies?.some(({ rollout }) => rollout !== undefined) === true;
+    const isOnlyNote = onlyDelivery && !has_policy && !asksForRolling(options ?? {});
+    const askMembers = (): Promise<NodeContacts> =>
+      isOnlyNote ? Promise.race([contacts(), sleep(NOTE_MS_MAX, NO_ANSWER, { ref: false })]) : contacts();
+    const hasJustStarted = !isOnlyNote && performance.now() - createdMs < RECONNECT_MS;
+    if (onlyDelivery && request.changes.length + request.entries.length === 0) {
+      const heard = isOnlyNote ? await askMembers() : NO_ANSWER;
+      const candidates = isOnlyNote && heard.isPartial === true ? state.inventory.nodes() : heard.keys();
+      const matters =
+        !isOnlyNote || (await runWithPauses(nodesAmong(candidates, runningIn(state, heard, false)))).size > 0;
+      return { effect: toJson({ ...NO_EFFECT, ...(matters && { delivery: { has_policy } }) }) };
+    }
     if (running >= RUNNING_MAX)
       throw new RpcError(
         status.RESOURCE_EXHAUSTED,
@@ -45,14 +84,13 @@ export function effectMethod(
       isCancelled = true;
     });
     const startMs = performance.now();
-    const endMs = startMs + Math.min(COMPARING_MS_MAX, (call.deadlineMs - startMs) * DEADLINE_SHARE);
-    const state = context.journal();
+    const endMs =
+      startMs +
+      Math.min(isOnlyNote ? NOTE_MS_MAX : COMPARING_MS_MAX, (call.deadlineMs - startMs) * DEADLINE_SHARE);
     const rights = rightsOf(caller, context);
-    let needs: Findings['needs'] = new Map();
+    const comparisons: Compared[] = [];
     const reader: Reader = {
-      onNeeds: (found) => {
-        needs = found;
-      },
+      onCompared: (compared) => void comparisons.push(compared),
       state,
       rights,
       reboots: request.reboot,
@@ -69,9 +107,27 @@ export function effectMethod(
     running += 1;
     try {
       const effect = await runWithPauses(stepsOf(reader, request));
-      if (needs.size === 0) return { effect: toJson(effect) };
-      const unsupported = await runWithPauses(unsupportedNotes(needs, await contacts()));
-      return { effect: toJson({ ...effect, notes: [...(effect.notes ?? []), ...unsupported] }) };
+      const [compared] = comparisons;
+      const mark = compared?.changes[0]?.rollout;
+      if (compared === undefined || (compared.findings.needs.size === 0 && !options && !mark))
+        return { effect: toJson(effect) };
+      const known = await askMembers();
+      const delivery =
+        options &&
+        (await runWithPauses(deliveryOf(reader, compared, options, runningIn(state, known, hasJustStarted))));
+      if (onlyDelivery) return { effect: toJson({ ...NO_EFFECT, delivery }) };
+      const plan = mark?.step === 'start' ? mark.plan : delivery?.plan;
+      const summary = delivery?.plan
+        ? `this will be a rollout in ${planWords(delivery.plan)}`
+        : delivery?.note;
+      const notes = [
+        ...(effect.notes ?? []),
+        ...(await runWithPauses(unsupportedNotes(compared.findings.needs, known))),
+        ...(summary === undefined ? [] : [generalNote(summary)]),
+        ...(plan?.rolling ? await runWithPauses(rolloutNotes(compared, plan, known)) : []),
+      ];
+      const hasNotes = notes.length + compared.findings.needs.size > 0;
+      return { effect: toJson({ ...effect, ...(hasNotes && { notes }), delivery }) };
     } finally {
       running -= 1;
     }

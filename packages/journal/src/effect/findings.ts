@@ -14,6 +14,7 @@ import type { Reaction } from './files.ts';
 import { nameOf, type KeyDifference } from './keys.ts';
 import { needsOf, type Need } from './needs.ts';
 import { itemName } from '@pact-journal/journal-state/internal/effect';
+import { demandsOf, type Demand } from './demands.ts';
 
 /** Different changes of one key, such as an address per node. */
 const VARIANTS_KEPT_MAX = 200;
@@ -48,11 +49,22 @@ interface KeyFindings {
   readonly others: NodeSet;
 }
 
-export function* hostsOf(whom: Iterable<Whom>): Steps<Hosts> {
+export function* nodesAmong(
+  whom: Iterable<Whom>,
+  isWanted: (id: ComputeNodeId) => boolean,
+): Steps<Set<ComputeNodeId>> {
   const names = new Set<ComputeNodeId>();
+  let count = 0;
   for (const each of whom)
-    for (const id of typeof each === 'string' ? [each] : each.nodes)
-      if (names.add(id).size % 1_000 === 0) yield;
+    for (const id of typeof each === 'string' ? [each] : each.nodes) {
+      if (isWanted(id)) names.add(id);
+      if ((count += 1) % 1_000 === 0) yield;
+    }
+  return names;
+}
+
+export function* hostsOf(whom: Iterable<Whom>): Steps<Hosts> {
+  const names = yield* nodesAmong(whom, () => true);
   const list = yield* foldSteps(names);
   const nodes = list.length > HOST_LIST_LENGTH_MAX ? `${list.slice(0, HOST_LIST_LENGTH_MAX)}…` : list;
   return { nodes, node_count: names.size };
@@ -70,6 +82,7 @@ const changedLines = (diff: readonly string[]): readonly string[] =>
 export class Findings {
   /** The names of the items with each need, and their nodes. */
   readonly needs = new Map<Need, { readonly names: Set<string>; readonly whom: NodeSet }>();
+  readonly demands = new Map<string, Demand & { readonly whom: NodeSet }>();
   readonly #keys = new Map<string, KeyFindings>();
   readonly #actions = new Map<string, Reaction & { readonly whom: NodeSet }>();
   readonly #reached: NodeSet = new Set();
@@ -85,6 +98,12 @@ export class Findings {
     this.#addActions(actions, whom);
     const name = nameOf(item);
     for (const need of item.same_value ? [] : needsOf(item)) this.addNeed(need, itemName(item), whom);
+    for (const demand of item.same_value ? [] : demandsOf({ item, actions })) {
+      const key = `${demand.type} ${name}`;
+      const alike = this.demands.get(key) ?? { ...demand, whom: new Set<Whom>() };
+      this.demands.set(key, alike);
+      alike.whom.add(whom);
+    }
     const found = this.#keys.get(name) ?? { variants: new Map<string, Variant>(), others: new Set() };
     this.#keys.set(name, found);
     const identity = this.#identityOf(item);
@@ -103,9 +122,14 @@ export class Findings {
     else found.others.add(whom);
   }
 
+  /** The nodes that change, and those for which no time was left. */
+  get affected(): readonly Whom[] {
+    return [...this.#reached, ...this.#unchecked];
+  }
+
   /** Call this after the comparison. */
   addReboots(): void {
-    for (const whom of [...this.#reached, ...this.#unchecked]) this.addNeed('reboot', 'the node', whom);
+    for (const whom of this.affected) this.addNeed('reboot', 'the node', whom);
   }
 
   addNeed(need: Need, name: string, whom: Whom): void {

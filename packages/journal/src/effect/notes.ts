@@ -8,8 +8,14 @@ import { hostsOf, type Findings } from './findings.ts';
 import { lesserClient, type Need } from './needs.ts';
 import type { Side } from './side.ts';
 
-type Note = NonNullable<Effect['notes']>[number];
-export type NodeContacts = ReadonlyMap<string, { readonly contact?: journal.NodeContact | undefined }>;
+export type Note = NonNullable<Effect['notes']>[number];
+export interface NodeContacts extends ReadonlyMap<
+  string,
+  { readonly contact?: journal.NodeContact | undefined }
+> {
+  /** Some members did not answer. */
+  readonly isPartial?: boolean;
+}
 
 const NAMES_MAX = 10;
 const ONLY_COMPARED =
@@ -42,7 +48,7 @@ const CANNOT: Readonly<Partial<Record<Need, string>>> = {
   user: 'manage',
 };
 
-function managesPackages({ version }: Side, id: ComputeNodeId): boolean {
+export function managesPackages({ version }: Side, id: ComputeNodeId): boolean {
   const vcluster = version.assignment(id);
   return vcluster !== undefined && version.policy(vcluster).manage_packages === true;
 }

@@ -147,6 +147,7 @@ function setPolicyOf(
     requiredRollout: request.policy.requiredRollout ?? present.required_rollout,
     managePackages: request.policy.managePackages ?? present.manage_packages,
     recordSessions: request.policy.recordSessions ?? { texts: [...(present.record_sessions ?? [])] },
+    rollout: request.policy.rollout ?? policyToWire(present).rollout,
     ignoredSigns: request.policy.ignoredSigns ?? { texts: [...(present.ignored_signs ?? [])] },
     vclusterId: vcluster_id,
   };

@@ -11,7 +11,7 @@ import {
   SYSUSERS_PATH,
 } from '@pact-journal/boot-files/internal/translation';
 import { canonicalKey } from '@pact-journal/journal-state';
-import { SIZE_LIMITS } from '@pact-journal/journal-state/internal/commands';
+import { fileFieldsWith, SIZE_LIMITS } from '@pact-journal/journal-state/internal/commands';
 import { secretRefusal, signOfSecret } from '@pact-journal/host-capture/internal/secrets';
 import { SiteConfigError } from '../errors.ts';
 import { ACCOUNT_TABLES, filesOfAccounts, PASSWORDS } from './accounts.ts';
@@ -257,7 +257,7 @@ function expanded(
 }
 
 /** With only these fields, a path that ends in `/` is a directory. */
-const OF_DIRECTORY = ['mode', 'owner', 'reload', 'restart', 'purge', 'run', 'timeout', 'wait_for'];
+const OF_DIRECTORY: readonly string[] = fileFieldsWith('directory');
 
 function problemOfAccounts(content: Uint8Array, { path, template }: FileOptions): string | undefined {
   if (template === true) return undefined;

@@ -7,6 +7,7 @@ import { parseHostList } from './host-list.ts';
 import type { InputContext } from './input.ts';
 import { NodeBudget } from './name-ranges.ts';
 import { fromPactTables } from './pact-tables.ts';
+import { isSignName } from '@pact-journal/journal-state/internal/signs';
 
 /** The nodes of a virtual cluster or a group. */
 export interface SiteMembers {
@@ -27,14 +28,16 @@ interface ScopeTable {
 
 export interface SiteLayout {
   readonly name: string | undefined;
+  readonly acceptedLosses: readonly string[];
   readonly members: readonly SiteMembers[];
   readonly policies: ReadonlyMap<string, Table>;
   readonly scopes: readonly ScopeTable[];
 }
 
-const PARTS = ['name', 'global', 'vclusters', 'groups', 'nodes'];
+const PARTS = ['name', 'accept_loss', 'global', 'vclusters', 'groups', 'nodes'];
 
 const siteName = matching((name) => /^[\w.-]{1,64}$/u.test(name), 'a name such as "hpc-east"');
+const signName = matching(isSignName, 'a vital sign such as "login:root" or "port"');
 const groupName = matching(
   (name) => /^[^\s,@[\]]+$/u.test(name),
   'a name without spaces, commas, brackets and @',
@@ -50,7 +53,7 @@ export function layoutOf(site: unknown, file: string, { out }: InputContext): Si
   const scopes: ScopeTable[] = [];
   const policies = new Map<string, Table>();
   const budget = new NodeBudget();
-  const { name, ...parts } = tableAt(site, file);
+  const { name, accept_loss = [], ...parts } = tableAt(site, file);
   for (const [part, content] of Object.entries(parts)) {
     const place = `${file}: ${part}`;
     if (part === 'global') {
@@ -83,6 +86,9 @@ export function layoutOf(site: unknown, file: string, { out }: InputContext): Si
   }
   return {
     name: name === undefined ? undefined : siteName(name, `${file}: name`),
+    acceptedLosses: (isList(accept_loss) ? accept_loss : [accept_loss]).map((each) =>
+      signName(each, `${file}: accept_loss`),
+    ),
     members,
     policies,
     scopes,

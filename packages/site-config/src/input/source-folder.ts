@@ -6,6 +6,7 @@ import { SiteConfigError } from '../errors.ts';
 import { FILE_FIELDS } from './fields/file.ts';
 import { formatMode } from './fields/mode.ts';
 import { parseFields, type Table } from './fields/values.ts';
+import { reactionsOf } from '@pact-journal/journal-state/internal/commands';
 
 /** A checkout has other write permissions under each umask, so only the owner keeps them. */
 const KEPT_BITS = 0o7755;
@@ -31,22 +32,15 @@ export function filesInFolder(
   table: Table,
   where: string,
 ): readonly (readonly [string, Table])[] {
-  const { owner, purge, reload, restart, run, secret, timeout, wait_for } = parseFields(
-    FILE_FIELDS,
-    table,
-    where,
-  );
+  const fields = parseFields(FILE_FIELDS, table, where);
+  const { owner, purge, secret } = fields;
   const other = ['content', 'hash', 'link', 'directory', 'absent'].find((name) => name in table);
   if (other !== undefined)
     throw new SiteConfigError(
       'invalidInput',
       `${where}: ${other} and a folder as source exclude each other: remove one`,
     );
-  const units = {
-    ...(reload && { reload }),
-    ...(restart && { restart }),
-    ...(run && { run, ...(timeout && { timeout }), ...(wait_for && { wait_for }) }),
-  };
+  const units = reactionsOf(fields);
   const { purge: _ofFolder, ...ofFiles } = table;
   const found: (readonly [string, Table])[] =
     purge === true ? [[path, { directory: true, purge, ...units }]] : [];

@@ -72,6 +72,16 @@ export class Fleet {
     return index;
   }
 
+  /** Asks all members now, and shares nothing with later callers. `isPartial`: a member did not answer. */
+  async contacts(): Promise<
+    ReadonlyMap<string, Pick<NodeFacts, 'contact'>> & { readonly isPartial: boolean }
+  > {
+    const { contacts, silentMembers } = await this.#contacts('');
+    const heard = new Map<string, Pick<NodeFacts, 'contact'>>();
+    for (const [id, contact] of contacts) if (contact.agoMs !== NEVER_MS) heard.set(id, { contact });
+    return Object.assign(heard, { isPartial: silentMembers.length > 0 });
+  }
+
   /** Returns the facts of one node. The cost does not depend on the number of nodes. */
   async one(summary: NodeSummary): Promise<{ readonly facts: NodeFacts } & Omit<FleetFacts, 'nodes'>> {
     const { contacts, silentMembers } = await this.#contacts(summary.node_id);

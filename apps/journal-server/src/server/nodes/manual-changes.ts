@@ -8,6 +8,7 @@ import {
   type StateDelta,
 } from '@pact-journal/journal-state';
 import { hashOf, invalid, runWithPauses } from '@pact-journal/journal/internal/member';
+import { reactionsOf } from '@pact-journal/journal-state/internal/commands';
 
 export interface NewContent {
   readonly path: string;
@@ -59,13 +60,13 @@ export async function manualChangesIn(body: string, Node: string, journal: Journ
       : problemOfDeclaredPath(path);
     if (problem !== undefined) throw invalid(`${JSON.stringify(path)} cannot be declared: ${problem}`);
     const present = journal.effectiveItem({ Node }, 'files', path);
-    const { check, edit, initial, purge, reload, restart, run, template, timeout, syntax, wait_for } =
-      fileSpecOf(present ?? { value: null });
+    const presentSpec = fileSpecOf(present ?? { value: null });
+    const { check, edit, initial, purge, template, timeout, syntax } = presentSpec;
     if (edit === 'lines' || edit === 'block')
       throw invalid(
         `${JSON.stringify(path)}: the journal declares only a part of this file: change it with "pact-journal set files" and --line or --block`,
       );
-    const units = { reload, restart, run, timeout: run && timeout, wait_for };
+    const units = reactionsOf(presentSpec);
     const attributes = { mode: Number.parseInt(octal, 8), owner };
     const declare = (value: string | null, spec: object): void =>
       void files.set(path, { action: 'Add', key: path, value, spec: { ...units, ...spec } });

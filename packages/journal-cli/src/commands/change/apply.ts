@@ -3,7 +3,7 @@ import { nodesIn, scopeOfNodes, type EntryScope, type VClusterPolicy } from '@pa
 import type { JournalClient } from '@pact-journal/journal-client';
 import type { Command } from 'commander';
 import { NewFiles, type Site } from '@pact-journal/site-config/internal/files';
-import { planSite, type Plan } from '@pact-journal/site-config/internal/plan';
+import { planSite, type Plan, type Present } from '@pact-journal/site-config/internal/plan';
 import { withJournal } from '../../connection/journal.ts';
 import type { CliContext } from '../../context.ts';
 import { CliError } from '../../errors.ts';
@@ -23,6 +23,15 @@ import { touchesEmergency, withTtls } from '../../site/temporary.ts';
 import { addWayOptions, carryOut, reasonIn, type WayFlags } from '../../site/carry-out.ts';
 import { inSiteWords } from '@pact-journal/journal-state/internal/effect';
 import { printPlan, printShortPlan } from '../../output/plan.ts';
+import { withDelivery } from '../../site/delivery.ts';
+import { leftoverNotes } from '../../site/leftovers.ts';
+import { rolloutsWith, stagedEntries, withStaged } from '../../site/staged.ts';
+import { rolloutName } from '@pact-journal/journal-state/internal/rollouts';
+import {
+  acceptedLossesIn,
+  SIGN_NAMES_MAX,
+  withAcceptedLosses,
+} from '@pact-journal/journal-state/internal/signs';
 
 interface ApplyFlags extends CreateFlags, SiteFlags, WayFlags {
   readonly file?: string;
@@ -68,68 +77,86 @@ export async function apply(
   files: NewFiles,
   flags: ApplyFlags,
 ): Promise<void> {
-  const [stored, level] = await Promise.all([readPresent(journal), levelOf(journal)]);
+  const level = await levelOf(journal);
+  // A rollout that is committed between these two reads is in both, which is harmless.
+  const staged = await stagedEntries(journal, level);
+  const stored = await readPresent(journal);
   const present = { ...stored, declarations: await withTtls(journal, stored.declarations, level) };
-  const wanted = planSite(site, present, {
+  const options = {
     prune: flags.prune === true,
     hasSites: hasSites(level),
     ...(flags.prune === true ? { ownGroups: await ownGroups(journal, site, present, level) } : {}),
-  });
+  };
+  const expected = staged.reduce<Present>(withStaged, present);
+  const wanted = planSite(site, expected, options);
+  const running = staged.length === 0 ? [] : rolloutsWith(staged, planSite(site, present, options), wanted);
   await checkNames(journal, wanted, flags);
   // Unchanged files count too: a site need not state that a file has become secret.
   const declared = present.declarations.filter(({ kind }) => kind === 'files');
   for (const note of await keepSecrets(journal, files, wanted, declared)) context.out.warn(note);
   const rehearsal = await rehearseOn(journal, present, wanted, files);
   checkRehearsal(rehearsal, flags);
+  const contents = await files.checked(journal);
+  const policies = await changedPolicies(journal, site);
+  const decided = await withDelivery(journal, withLossesOf(site, flags), {
+    plan: rehearsal.plan,
+    contents,
+    policies: policies.map((each) => each.wanted),
+  });
   const steps = stepsOf(
     journal,
     rehearsal.plan,
-    { ...reasonIn(flags), policyRef: site.id },
+    { ...reasonIn(decided), policyRef: site.id },
     level,
     hasSites(level) && (await touchesEmergency(journal, wanted, present)),
   );
-  const contents = await files.checked(journal);
   const isWaiting = await checkSteps(steps);
 
   // The journal can have the hash of a file, but not its content. It does not tell everyone which secrets it has.
   const missing = contents.filter(({ secret, isPublic }) => (secret === true) === isPublic);
   const effect =
-    flags.dryRun === true ? await effectOfPlan(journal, rehearsal.plan, contents, flags) : undefined;
+    decided.dryRun === true ? await effectOfPlan(journal, rehearsal.plan, contents, decided) : undefined;
   const items = effect?.parts.flatMap((part) => part.items) ?? [];
   const shown = new Set(
     [...items, ...rehearsal.shown.flatMap(({ delta }) => delta.files)].map(({ key }) => key),
   );
-  const policies = await changedPolicies(journal, site);
   const notes = [
     ...new Set(policies.flatMap((each) => each.notes)),
     ...missing.flatMap(({ path, isPublic }) => {
       if (isPublic) return [`the content of ${inSiteWords(path)} becomes secret`];
       return shown.has(path) ? [] : [`new content of ${inSiteWords(path)}`];
     }),
-    ...(steps.length + missing.length + policies.length === 0 ? ['nothing to change'] : []),
-    ...((isWaiting || policies.some(({ present: now }) => now.two_person_approval)) && flags.dryRun === true
+    ...running.map(
+      (sequence) => `${steps.length === 0 ? '' : 'other changes are '}already in ${rolloutName(sequence)}`,
+    ),
+    ...(steps.length + missing.length + policies.length + running.length === 0 ? ['nothing to change'] : []),
+    ...(steps.length > 0 && site.acceptedLosses?.length
+      ? [`accepts the loss of ${site.acceptedLosses.join(', ')}`]
+      : []),
+    ...(options.prune ? [] : leftoverNotes(site, expected, wanted)),
+    ...((isWaiting || policies.some(({ present: now }) => now.two_person_approval)) && decided.dryRun === true
       ? [NEEDS_APPROVAL]
       : []),
   ];
   context.out.contents.add(contents);
   const print: typeof printShortPlan =
-    flags.full === true
+    decided.full === true
       ? (out, plan) => printPlan(out, plan, Infinity)
-      : flags.dryRun === true
+      : decided.dryRun === true
         ? printPlan
         : printShortPlan;
   await printPreview(
     context,
-    flags,
+    decided,
     previewOfPlan(context, { ...wanted, parts: rehearsal.shown }, effect, notes, print),
   );
-  reportRehearsal(context, rehearsal, flags);
+  reportRehearsal(context, rehearsal, decided);
   const setPolicies = async (list: readonly VClusterPolicy[]): Promise<void> => {
-    for (const policy of flags.dryRun === true ? [] : list) {
+    for (const policy of decided.dryRun === true ? [] : list) {
       const outcome = await journal.setPolicy(
         policy.vcluster_id,
         policy,
-        reasonIn(flags).author,
+        reasonIn(decided).author,
         flags.message ?? '',
       );
       if ('pending_approval' in outcome && !context.globals.json) printPending(context, outcome.approval_id);
@@ -138,9 +165,10 @@ export async function apply(
   const [before, after] =
     steps.length === 0 ? [policies.map((each) => each.wanted), []] : aroundValues(policies);
   await setPolicies(before);
-  await carryOut(context, journal, flags, {
+  await carryOut(context, journal, decided, {
     contents,
-    waitsForAll: true,
+    waitsForAll: running.length === 0,
+    running,
     finish: () => setPolicies(after),
     steps: () => steps,
     commit: () => commitSteps(context, steps, false),
@@ -152,6 +180,20 @@ export async function apply(
         throw new CliError('changes', `${counted(missing.length, 'contents')} would be stored`);
     },
   });
+}
+
+function withLossesOf({ acceptedLosses = [] }: Site, flags: ApplyFlags): ApplyFlags {
+  if (acceptedLosses.length === 0) return flags;
+  const given = acceptedLossesIn(flags.message);
+  const names = [...new Set([...given, ...acceptedLosses])];
+  if (names.length > SIGN_NAMES_MAX)
+    throw new CliError(
+      'usage',
+      `accept_loss: at most ${String(SIGN_NAMES_MAX)} names: a kind alone accepts all of it`,
+    );
+  const text =
+    given.length === 0 ? flags.message : flags.message?.slice(0, flags.message.lastIndexOf('[')).trimEnd();
+  return { ...flags, message: withAcceptedLosses(text, names) };
 }
 
 /** A site that assigns nodes introduces their names. Other new names are probably misspelled. */

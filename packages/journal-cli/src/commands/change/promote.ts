@@ -39,8 +39,9 @@ import {
   type ConflictChoice,
 } from '../../promote/conflicts.ts';
 import { groupKeysOf, levelOf } from '../../site/present.ts';
-import { addWayOptions, carryOut, reasonIn, type WayFlags } from '../../site/carry-out.ts';
+import { addWayOptions, carryOut, wordsOf, type WayFlags } from '../../site/carry-out.ts';
 import { stepsOf } from '../../site/commit-plan.ts';
+import { withDelivery } from '../../site/delivery.ts';
 
 interface PromoteFlags extends WayFlags {
   readonly commit?: boolean;
@@ -102,7 +103,7 @@ async function promote(
     for (const conflict of conflicts) context.out.note(`${describeConflict(conflict)}, and keeps it`);
     return;
   }
-  const reason = { ...reasonIn(flags), message: flags.message ?? `promoted from ${node}` };
+  const reason = { ...wordsOf(flags), message: flags.message ?? `promoted from ${node}` };
   const scope = { VCluster: vcluster };
   const entry = commitEntry({ scope, delta, ...reason });
   const lost = await overwritten(
@@ -120,13 +121,22 @@ async function promote(
     ];
     return { groups: [], moves: [], parts };
   };
-  await carryOut(context, journal, flags, {
+  const decided = await withDelivery(
+    journal,
+    flags,
+    lost.length > 0 ? { plan: await whole() } : { entries: [entry] },
+  );
+  await carryOut(context, journal, decided, {
     plan: async () => {
-      const preview = await checkedPreview(journal, entry, { rollout: reason.rollout });
+      const preview = await checkedPreview(journal, entry, { rollout: decided.delivery.plan });
       const effect = await (lost.length > 0
-        ? effectOfPlan(journal, await whole(), [], flags)
-        : effectOf(journal, { entries: [entry], reboot: flags.reboot }));
-      await printPreview(context, flags, {
+        ? effectOfPlan(journal, await whole(), [], decided)
+        : effectOf(journal, {
+            entries: [entry],
+            reboot: decided.reboot,
+            rolloutOptions: decided.rolloutOptions,
+          }));
+      await printPreview(context, decided, {
         effect,
         json: () => context.out.json({ dry_run: true, vcluster_id: vcluster, delta, conflicts, effect }),
         declared: () => printDelta(context.out, delta),
@@ -137,7 +147,7 @@ async function promote(
         ],
       });
     },
-    steps: async () => stepsOf(journal, await whole(), reason, await levelOf(journal)),
+    steps: async (rollout) => stepsOf(journal, await whole(), { ...reason, rollout }, await levelOf(journal)),
     commit: async () => {
       // After an approval, the virtual cluster has the values already.
       const isNew = deltaSize((await checkedPreview(journal, entry)).delta) > 0;

@@ -29,6 +29,8 @@ import { formatCount } from '../../output/tables.ts';
 import { addWayOptions, carryOut, changeOfEntries, type WayFlags } from '../../site/carry-out.ts';
 import { inSiteWords, SITE_KINDS } from '@pact-journal/journal-state/internal/effect';
 import { storedAs } from '../../input/accounts.ts';
+import { withRollbackDelivery } from '../../site/delivery.ts';
+import { rolloutStep } from '../../site/commit-plan.ts';
 
 const KEYS_SHOWN = 10;
 
@@ -91,14 +93,17 @@ export function register(program: Command, context: CliContext): void {
       const only = keys?.map(({ kind, key }) => `${kind} ${key}`);
       const after = `after entry ${String(to)}`;
       const [verb, whose] = isNodeList(scope) ? ['are', 'their'] : ['is', 'its'];
-      const ordinary = changeOfEntries(context, journal, flags, {
+      const decided = await withRollbackDelivery(journal, flags, { entries: [entry] }, (plan) =>
+        rolloutStep(journal, { entry }, plan),
+      );
+      const ordinary = changeOfEntries(context, journal, decided, {
         entries: [entry],
         describe: ({ sequences, scopes: whom }) =>
           only === undefined
             ? `${whom} ${verb} restored to ${whose} configuration ${after} (new entry ${sequences})`
             : `${inSiteWords(only.join(', '))} of ${whom} restored as ${after} (new entry ${sequences})`,
       });
-      await carryOut(context, journal, flags, {
+      await carryOut(context, journal, decided, {
         ...ordinary,
         commit: async () => {
           const receipts = await ordinary.commit();

@@ -25,6 +25,7 @@ import { presentFiles } from '../../input/present-files.ts';
 import { accountFields, addManagedOptions, fieldsIn, optionOf } from '../../input/set-options.ts';
 import { addKindArgument, reserveOption } from '../../kinds.ts';
 import { isFileTable, type SiteKind } from '@pact-journal/journal-state/internal/effect';
+import { fileFieldsWith } from '@pact-journal/journal-state/internal/commands';
 
 interface SetFlags extends ChangeFlags, Table {
   readonly type?: string;
@@ -42,11 +43,7 @@ interface SetFlags extends ChangeFlags, Table {
   readonly replaces?: readonly string[];
 }
 
-const FILE_ATTRIBUTES = [
-  ...['mode', 'owner', 'template', 'syntax', 'link', 'directory', 'absent', 'reload', 'restart'],
-  ...['check', 'run', 'timeout', 'purge', 'replaces', 'before', 'after', 'comment'],
-  ...['wait_for', 'initial', 'part'],
-];
+const FILE_ATTRIBUTES = [...fileFieldsWith('option'), 'link', 'directory', 'absent'];
 
 const FIELDS_OF_KINDS: Readonly<Partial<Record<SiteKind, readonly string[]>>> = {
   files: [...FILE_ATTRIBUTES, 'secret', 'line', 'block'],

@@ -16,7 +16,7 @@ import { changeEach } from '../../input/each-node.ts';
 import { CliError } from '../../errors.ts';
 import { declaredKeys } from '../../input/declared.ts';
 import { checkNodes, requireNodes } from '../../input/known-nodes.ts';
-import { changeOfMove } from '../../input/assign-nodes.ts';
+import { moveNodes } from '../../input/assign-nodes.ts';
 import { commitEntry } from '../../input/new-entry.ts';
 import { expandNodes, NODES_HELP, parseNodes, scopeOfNames } from '../../input/nodes.ts';
 import { warnAboutMove } from '../../site/addresses.ts';
@@ -45,6 +45,7 @@ import { registerRegistry } from './registry.ts';
 import { registerRemove } from './remove.ts';
 import { registerStatus } from './status.ts';
 import { addWayOptions, carryOut, changeOfEntries, type WayFlags } from '../../site/carry-out.ts';
+import { withDelivery } from '../../site/delivery.ts';
 
 interface ListFlags extends WatchFlags {
   readonly vcluster?: string;
@@ -144,11 +145,12 @@ export function register(program: Command, context: CliContext): void {
   addWayOptions(reset).action((names: readonly string[], flags: WayFlags) =>
     withJournal(context, async (journal) => {
       const entry = await resetEntry(context, journal, names, flags);
+      const decided = await withDelivery(journal, flags, { entries: [entry] });
       await carryOut(
         context,
         journal,
-        flags,
-        changeOfEntries(context, journal, flags, {
+        decided,
+        changeOfEntries(context, journal, decided, {
           entries: [entry],
           describe: ({ scopes }) => `reset ${scopes}`,
         }),
@@ -175,12 +177,7 @@ export function register(program: Command, context: CliContext): void {
         await warnAboutMove(context, journal, nodes, vcluster ?? null);
         if (vcluster !== undefined && flags.create === true && flags.dryRun !== true)
           await createVCluster(journal, vcluster, authorOf(flags));
-        await carryOut(
-          context,
-          journal,
-          flags,
-          changeOfMove(context, journal, nodes, vcluster ?? null, flags),
-        );
+        await moveNodes(context, journal, nodes, vcluster ?? null, flags);
       });
     },
   );

@@ -296,7 +296,15 @@ export interface FileDetails {
     | boolean
     | undefined;
   /** The lines or the block add to other edits of a path. The key is that path, `#` and this name. */
-  part?: string | undefined;
+  part?:
+    | string
+    | undefined;
+  /** In a rollout, a node drains before the file changes. It needs feature level 14, like the next field. */
+  drain?:
+    | boolean
+    | undefined;
+  /** In a rollout, all nodes get a change of the file at the same time. */
+  together?: boolean | undefined;
 }
 
 /** In a change, an empty list removes the texts, and a missing one keeps them. */
@@ -1370,6 +1378,8 @@ function createBaseFileDetails(): FileDetails {
     waitFor: undefined,
     initial: undefined,
     part: undefined,
+    drain: undefined,
+    together: undefined,
   };
 }
 
@@ -1425,6 +1435,12 @@ export const FileDetails: MessageFns<FileDetails> = {
     }
     if (message.part !== undefined) {
       writer.uint32(138).string(message.part);
+    }
+    if (message.drain !== undefined) {
+      writer.uint32(144).bool(message.drain);
+    }
+    if (message.together !== undefined) {
+      writer.uint32(152).bool(message.together);
     }
     return writer;
   },
@@ -1578,6 +1594,22 @@ export const FileDetails: MessageFns<FileDetails> = {
             message.part = reader.string();
             continue;
           }
+          case 18: {
+            if (tag !== 144) {
+              break;
+            }
+
+            message.drain = reader.bool();
+            continue;
+          }
+          case 19: {
+            if (tag !== 152) {
+              break;
+            }
+
+            message.together = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1622,6 +1654,8 @@ export const FileDetails: MessageFns<FileDetails> = {
       : undefined;
     message.initial = object.initial ?? undefined;
     message.part = object.part ?? undefined;
+    message.drain = object.drain ?? undefined;
+    message.together = object.together ?? undefined;
     return message;
   },
 };

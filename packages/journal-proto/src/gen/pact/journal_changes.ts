@@ -91,7 +91,15 @@ export interface DescribeEffectRequest {
   /** The contents that the proposed change would store. */
   contents: ProposedContent[];
   /** The proposed change would be a rollout with reboots. */
-  reboot?: boolean | undefined;
+  reboot?:
+    | boolean
+    | undefined;
+  /** The rollout options of the command, as JSON. The effect then has a `delivery`, which says whether the change is a rollout. */
+  rolloutOptions?:
+    | Uint8Array
+    | undefined;
+  /** Returns only the `delivery`. Without a proposed change, it is missing if no policy has `rollout` and no node is running. */
+  onlyDelivery?: boolean | undefined;
 }
 
 /** The content of a file in a proposed change. It is not stored. */
@@ -467,6 +475,8 @@ function createBaseDescribeEffectRequest(): DescribeEffectRequest {
     vclusterId: "",
     contents: [],
     reboot: undefined,
+    rolloutOptions: undefined,
+    onlyDelivery: undefined,
   };
 }
 
@@ -498,6 +508,12 @@ export const DescribeEffectRequest: MessageFns<DescribeEffectRequest> = {
     }
     if (message.reboot !== undefined) {
       writer.uint32(72).bool(message.reboot);
+    }
+    if (message.rolloutOptions !== undefined) {
+      writer.uint32(82).bytes(message.rolloutOptions);
+    }
+    if (message.onlyDelivery !== undefined) {
+      writer.uint32(88).bool(message.onlyDelivery);
     }
     return writer;
   },
@@ -587,6 +603,22 @@ export const DescribeEffectRequest: MessageFns<DescribeEffectRequest> = {
             message.reboot = reader.bool();
             continue;
           }
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.rolloutOptions = reader.bytes();
+            continue;
+          }
+          case 11: {
+            if (tag !== 88) {
+              break;
+            }
+
+            message.onlyDelivery = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -615,6 +647,8 @@ export const DescribeEffectRequest: MessageFns<DescribeEffectRequest> = {
     message.vclusterId = object.vclusterId ?? "";
     message.contents = object.contents?.map((e) => ProposedContent.fromPartial(e)) || [];
     message.reboot = object.reboot ?? undefined;
+    message.rolloutOptions = object.rolloutOptions ?? undefined;
+    message.onlyDelivery = object.onlyDelivery ?? undefined;
     return message;
   },
 };

@@ -127,7 +127,29 @@ export interface VClusterPolicy {
     | TextList
     | undefined;
   /** The loss of these vital signs fails no change. If an update lacks it, it stays. */
-  ignoredSigns?: TextList | undefined;
+  ignoredSigns?:
+    | TextList
+    | undefined;
+  /** Makes changes rollouts by default. It needs feature level 14. If an update lacks it, it stays. */
+  rollout?: RolloutPolicy | undefined;
+}
+
+/** The rollout that a change gets by default. */
+export interface RolloutPolicy {
+  /** The waves, such as `1,10%,100%`. Missing: changes are committed at once. */
+  waves?:
+    | string
+    | undefined;
+  /** How many nodes can be out of service at a time, such as `16` or `5%`. */
+  maxDown?:
+    | string
+    | undefined;
+  /** How many nodes can fail within 24 hours, such as `0` or `4%`. */
+  maxFailed?:
+    | string
+    | undefined;
+  /** How long each node must stay healthy. */
+  healthySeconds?: number | undefined;
 }
 
 /** A role, its members and its rights. */
@@ -574,6 +596,7 @@ function createBaseVClusterPolicy(): VClusterPolicy {
     managePackages: undefined,
     recordSessions: undefined,
     ignoredSigns: undefined,
+    rollout: undefined,
   };
 }
 
@@ -647,6 +670,9 @@ export const VClusterPolicy: MessageFns<VClusterPolicy> = {
     }
     if (message.ignoredSigns !== undefined) {
       TextList.encode(message.ignoredSigns, writer.uint32(826).fork()).join();
+    }
+    if (message.rollout !== undefined) {
+      RolloutPolicy.encode(message.rollout, writer.uint32(834).fork()).join();
     }
     return writer;
   },
@@ -848,6 +874,14 @@ export const VClusterPolicy: MessageFns<VClusterPolicy> = {
             message.ignoredSigns = TextList.decode(reader, reader.uint32());
             continue;
           }
+          case 104: {
+            if (tag !== 834) {
+              break;
+            }
+
+            message.rollout = RolloutPolicy.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -894,6 +928,100 @@ export const VClusterPolicy: MessageFns<VClusterPolicy> = {
     message.ignoredSigns = (object.ignoredSigns !== undefined && object.ignoredSigns !== null)
       ? TextList.fromPartial(object.ignoredSigns)
       : undefined;
+    message.rollout = (object.rollout !== undefined && object.rollout !== null)
+      ? RolloutPolicy.fromPartial(object.rollout)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseRolloutPolicy(): RolloutPolicy {
+  return { waves: undefined, maxDown: undefined, maxFailed: undefined, healthySeconds: undefined };
+}
+
+export const RolloutPolicy: MessageFns<RolloutPolicy> = {
+  encode(message: RolloutPolicy, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.waves !== undefined) {
+      writer.uint32(10).string(message.waves);
+    }
+    if (message.maxDown !== undefined) {
+      writer.uint32(18).string(message.maxDown);
+    }
+    if (message.maxFailed !== undefined) {
+      writer.uint32(26).string(message.maxFailed);
+    }
+    if (message.healthySeconds !== undefined) {
+      writer.uint32(32).uint32(message.healthySeconds);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): RolloutPolicy {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseRolloutPolicy();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.waves = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.maxDown = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.maxFailed = reader.string();
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.healthySeconds = reader.uint32();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<RolloutPolicy>): RolloutPolicy {
+    return RolloutPolicy.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<RolloutPolicy>): RolloutPolicy {
+    const message = createBaseRolloutPolicy();
+    message.waves = object.waves ?? undefined;
+    message.maxDown = object.maxDown ?? undefined;
+    message.maxFailed = object.maxFailed ?? undefined;
+    message.healthySeconds = object.healthySeconds ?? undefined;
     return message;
   },
 };

@@ -44,8 +44,10 @@ export const FILE_FIELDS = {
   lines,
   block: quoted('text', 'Port 22'),
   edit: matching((name) => /^(?:lines|block|none)$/u.test(name), '"lines", "block" or "none"'),
+  drain: flag,
+  together: flag,
   ...EDIT_FIELDS,
-};
+} satisfies Table & Record<Exclude<keyof FileSpec, 'target' | 'type'>, unknown>;
 
 /** The fields of a file with a hash. `export` writes every owner that the journal has stored. */
 export const HASHED_FILE_FIELDS = { ...FILE_FIELDS, owner: text('root:adm') };

@@ -17,7 +17,7 @@ export function typedPolicyFields(fields: Table, name: string): Table {
 }
 
 function typed(field: string, value: unknown, where: string): unknown {
-  const usual = DEFAULTS[field];
+  const usual = field === 'healthy_seconds' && (value ?? '') !== '' ? 30 : DEFAULTS[field];
   if (field === 'record_sessions' && !isList(value))
     return boolean(value, `${where} (or a list such as ["wheel"])`);
   if (typeof usual === 'boolean') return boolean(value, where);
@@ -28,7 +28,8 @@ function typed(field: string, value: unknown, where: string): unknown {
     return isNumber ? Number(given) : refuse(value, where, `a number such as ${String(usual)}`);
   }
   if (field.endsWith('_categories')) return categories(value, where);
-  if (field === 'required_rollout') return spellingOf(value) ?? value;
+  if (['required_rollout', 'rollout', 'max_down', 'max_failed'].includes(field))
+    return spellingOf(value) ?? value;
   if (!isList(usual) || isList(value)) return value;
   return refuse(value, where, `a list such as ${EXAMPLES[field] ?? '["ps","dmesg"]'}`);
 }

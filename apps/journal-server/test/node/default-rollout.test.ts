@@ -1,0 +1,111 @@
+/** The policy `rollout`, with the commands that an administrator types and nodes that run `pact-node watch`. */
+import { writeFileSync } from 'node:fs';
+import { afterAll, beforeAll, expect, it, vi } from 'vitest';
+import { runHere } from '../cli/run-cli.ts';
+import { SecuredCluster } from '../support/secured-cluster.ts';
+import { Image } from './image.ts';
+
+let cluster: SecuredCluster;
+
+beforeAll(async () => {
+  cluster = await SecuredCluster.start({ nodes: 1, computeNodes: ['a1', 'a2', 'b1', 'c1'] });
+});
+
+afterAll(() => cluster.stop());
+
+/** Returns both outputs. */
+async function pact(line: string, status = 0): Promise<string> {
+  const { code, stdout, stderr } = await runHere(['--endpoint', cluster.localSocket(1), ...line.split(' ')]);
+  expect(code, `${line}\n${stdout}${stderr}`).toBe(status);
+  return stdout + stderr;
+}
+
+const POLICY = 'policy = { rollout = "1,100%", healthy_seconds = 0, max_down = 2, max_failed = "0%" }';
+const file = (name: string, text: string, more = ''): string =>
+  `files."/etc/${name}" = { content = "${text}"${more} }`;
+
+/** Writes a site with one virtual cluster, and returns the command that applies it. */
+function apply(nodes: string, ...lines: readonly string[]): string {
+  const path = cluster.file(`${nodes.charAt(0)}.toml`);
+  writeFileSync(
+    path,
+    ['accept_loss = ["login:root"]', `[vclusters.${nodes.charAt(0)}]`, `nodes = "${nodes}"`, ...lines].join(
+      '\n',
+    ),
+  );
+  return `apply ${path}`;
+}
+
+async function watching(name: string): Promise<Image> {
+  const image = new Image(cluster, name, [cluster.node(1)]);
+  image.watch();
+  await pact(`set files /etc/ready --content yes --node ${name} --now --wait-timeout 1m`);
+  return image;
+}
+
+it('commits the first site at once, and later reverts a bad change without any flag', async () => {
+  const site = (text: string): string => apply('a[1-2]', POLICY, file('motd', text));
+  expect(await pact(site('old'))).toContain('no affected node runs pact-node now');
+  const nodes = [await watching('a1'), await watching('a2')];
+  const texts = (): unknown => nodes.map((node) => node.read('/etc/motd'));
+  for (const node of nodes)
+    node.put('/etc/pact/hooks/health', '#!/bin/sh\n! grep bad "${0%/pact/*}/motd"\n', 0o755);
+
+  expect(await pact(`${site('bad')} --plan`, 6)).toMatch(
+    /a rollout in the waves 1,100%.*at most 2 nodes out of service, and 0 set aside.*no node will drain.*loss of login:root/su,
+  );
+  expect(await pact(`${site('bad')} --wait`, 1)).toContain('was undone');
+  await vi.waitFor(() => expect(texts()).toEqual(['old', 'old']), 60_000);
+
+  const done = await pact(`${site('new')} --wait`);
+  expect(done).toContain('[accept-loss: login:root]');
+  expect(texts()).toEqual(['new', 'new']);
+  expect(await pact(`rollback --change ${String(/as entry (\d+)/u.exec(done)?.[1])} --wait`)).toContain(
+    'started rollout-',
+  );
+  expect(texts()).toEqual(['old', 'old']);
+  expect(await pact('set files /etc/x --content x --vcluster a --ttl 1h')).toContain('because it has a TTL');
+  expect(await pact('rollback --vcluster a --to 0 --only files/etc/motd --plan')).toContain(
+    'will be a rollout',
+  );
+  expect(await pact('node reset a1 --plan')).toContain('will be a rollout');
+});
+
+it('plans drains, refuses what cannot work, and recognizes the change of a running rollout', async () => {
+  const site = (...lines: string[]): string => apply('b1', POLICY, ...lines);
+  await pact(site(file('motd', 'old')));
+  await watching('b1');
+  const [key, driver] = [file('port', 'k', ', together = true'), file('driver', 'd', ', drain = true')];
+  expect(await pact(`${site(driver)} --markdown`, 6)).toContain(
+    'b1: will drain because of files /etc/driver',
+  );
+  expect(await pact(`${site(key)} --plan`, 6)).toMatch(
+    /together because of files \/etc\/port.*--prune: files \/etc\/motd/su,
+  );
+  expect(await pact(site(key, driver), 4)).toContain('make two changes');
+  expect(await pact(site('network.eth0.addresses = ["10.0.0.1/24"]'), 4)).toMatch(/--reboot.*--now/u);
+
+  const [name] = /rollout-\d+/u.exec(await pact(`${site(file('motd', 'new'))} --healthy-for 1h`)) ?? [''];
+  expect(await pact(site(file('motd', 'new')))).toBe(`already in ${name}\n`);
+  expect(await pact('set files /etc/motd --content new --vcluster b')).toBe(`already in ${name}\n`);
+  expect(await pact(site(file('motd', 'new'), file('issue', 'x')))).toMatch(/already in.*started rollout-/su);
+  expect(await pact(site(file('motd', 'old')), 4)).toContain(`overlaps ${name}: add --queue`);
+  expect(await pact(`${site(file('motd', 'old'))} --queue`)).toContain('started rollout-');
+});
+
+it('says that nothing will be reverted without the policy, and follows a policy that comes with the change', async () => {
+  expect(await pact(apply('c1', file('motd', 'old')))).not.toContain('reverted');
+  const node = await watching('c1');
+  expect(await pact(apply('c1', file('motd', 'new')))).toMatch(/nothing will be reverted.*policy\.rollout/u);
+  expect(await pact(`${apply('c1', file('motd', 'x'))} --drain`, 2)).toContain('add --rollout');
+  const lines = [
+    'variables.port = { content = "7", together = true }',
+    file('motd', '{{variables.port}}', ', template = true'),
+  ];
+  expect(await pact(`${apply('c1', POLICY, ...lines)} --wait`)).toContain('started rollout-');
+  expect(node.read('/etc/motd')).toBe('7');
+  expect(await pact(apply('c1', POLICY, ...lines))).toBe('nothing to change\n');
+  expect(await pact('set variables port 8 --vcluster c --plan')).toContain(
+    'together because of variables port',
+  );
+});

@@ -1,0 +1,125 @@
+/** Asks the server whether a change becomes a rollout. Only the server knows all policies, and which nodes are running. */
+import type { JournalClient } from '@pact-journal/journal-client';
+import {
+  asksForRolling,
+  type Delivery,
+  type RolloutOptions,
+  type RolloutPlan,
+} from '@pact-journal/journal-state/internal/rollouts';
+import type { MissingFile } from '@pact-journal/site-config/internal/files';
+import { changesOf, type Plan } from '@pact-journal/site-config/internal/plan';
+import { CliError, isRecord } from '../errors.ts';
+import { fittingEntries } from '../input/entry-sized.ts';
+import { sentContents, type DescribedChange } from '../output/effect.ts';
+import type { Step } from './commit-plan.ts';
+import { ROLLOUT_FLAGS, strictPlanOf, type RolloutFlags } from './rollout.ts';
+
+export interface Decided {
+  readonly delivery: Omit<Delivery, 'has_policy'>;
+  /** Lets a plan describe the delivery. */
+  readonly rolloutOptions?: RolloutOptions;
+}
+
+interface Subject
+  extends
+    Pick<DescribedChange, 'changes' | 'entries' | 'replace'>,
+    Pick<RolloutOptions, 'obstacle' | 'policies'> {
+  readonly plan?: Plan;
+  readonly contents?: readonly MissingFile[];
+}
+
+/** INVALID_ARGUMENT and UNIMPLEMENTED come from older servers. After PERMISSION_DENIED, the commit reports the missing right. */
+const WITHOUT_ANSWER: readonly unknown[] = [3, 7, 12];
+
+const optionsOf = (flags: RolloutFlags): RolloutOptions => ({
+  waves: flags.rollout,
+  max_down: flags.maxDown?.toString(),
+  max_failed: flags.maxFailed,
+  healthy_seconds: flags.healthyFor,
+  silent_seconds: flags.silentAfter,
+  timeout_seconds: flags.waveTimeout,
+  boot_seconds: flags.bootTimeout,
+  reboot: flags.reboot,
+  drain: flags.drain,
+  together: flags.together,
+  queue: flags.queue,
+});
+
+const hasRolloutFlag = (flags: RolloutFlags): boolean =>
+  ROLLOUT_FLAGS.some((name) => flags[name] !== undefined);
+
+/** Returns the flags with the decision, which `carryOut` needs. Throws if the rollout cannot work. */
+export async function withDelivery<Flags extends RolloutFlags>(
+  journal: JournalClient,
+  flags: Flags,
+  { plan, contents, obstacle, policies, ...subject }: Subject,
+): Promise<Flags & Decided> {
+  if (flags.now === true) return { ...flags, delivery: {} };
+  let rolloutOptions = { ...optionsOf(flags), obstacle, policies };
+  const ask = async (
+    change: Parameters<JournalClient['changes']['effect']>[0],
+  ): Promise<Delivery | undefined> =>
+    (await journal.changes.effect({ ...change, rolloutOptions, onlyDelivery: true })).delivery;
+  // The first request has no change, so a large one is sent only if the answer can depend on it.
+  let delivery = await ask({}).catch((error: unknown) => {
+    if (isRecord(error) && WITHOUT_ANSWER.includes(error['grpcCode'])) return undefined;
+    throw error;
+  });
+  const isNeeded = delivery?.has_policy === true || asksForRolling(rolloutOptions);
+  if (delivery !== undefined) {
+    const [changes, entries] = [
+      plan ? changesOf(plan) : (subject.changes ?? []),
+      (subject.entries ?? []).flatMap(fittingEntries),
+    ];
+    if (changes.length + entries.length === 0 && isNeeded) return { ...flags, delivery: {} };
+    if (changes.length > 1) rolloutOptions = { ...rolloutOptions, obstacle: 'it is too large for one entry' };
+    delivery = await ask({
+      ...subject,
+      changes: changes.slice(-1),
+      entries,
+      contents: sentContents(contents),
+    }).catch((error: unknown) => {
+      if (isNeeded) throw error;
+      return undefined;
+    });
+  }
+  if (delivery === undefined && isNeeded)
+    throw new CliError(
+      'refused',
+      'the server cannot plan this rollout, because it is too old or you cannot read all of the change: use --now, or upgrade all members',
+    );
+  if (delivery?.refusal !== undefined) throw new CliError('refused', delivery.refusal);
+  if (delivery?.has_policy !== true && delivery?.plan === undefined) {
+    const strict = strictPlanOf(flags);
+    return {
+      ...flags,
+      delivery: strict ? { plan: strict } : (delivery ?? {}),
+      ...(delivery?.note !== undefined && { rolloutOptions }),
+    };
+  }
+  if (rolloutOptions.obstacle !== undefined && hasRolloutFlag(flags))
+    throw new CliError('usage', `this change cannot be a rollout, because ${rolloutOptions.obstacle}`);
+  return { ...flags, delivery, rolloutOptions };
+}
+
+/** Like `withDelivery`. A rollback can restore values that no rollout can declare, and is then committed at once. */
+export async function withRollbackDelivery<Flags extends RolloutFlags>(
+  journal: JournalClient,
+  flags: Flags,
+  subject: Subject,
+  stepOf: (plan: RolloutPlan) => Step,
+): Promise<Flags & Decided> {
+  const decided = await withDelivery(journal, flags, subject);
+  if (decided.delivery.plan === undefined || hasRolloutFlag(flags)) return decided;
+  try {
+    await stepOf(decided.delivery.plan).preview();
+    return decided;
+  } catch (error) {
+    if (!(error instanceof Error) || !/without --rollout|nothing to roll out/u.test(error.message))
+      throw error;
+    return withDelivery(journal, flags, {
+      ...subject,
+      obstacle: 'it restores values that a rollout cannot declare',
+    });
+  }
+}

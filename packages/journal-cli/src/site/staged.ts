@@ -1,0 +1,64 @@
+/** Lets `apply` treat the changes of uncommitted rollouts as present, so that applying a site again is no conflict. */
+import type { JournalClient } from '@pact-journal/journal-client';
+import { entrySeq, formatScope, type ConfigEntry, type Declaration } from '@pact-journal/journal-state';
+import { partsOf, RULES_FOR_BUSY_CLUSTERS } from '@pact-journal/journal-state/internal/commands';
+import { itemsIn, nameOfKey, type Plan, type Present } from '@pact-journal/site-config/internal/plan';
+
+/** Returns the first entries of the uncommitted rolling plans, the oldest first. */
+export async function stagedEntries(journal: JournalClient, level: number): Promise<readonly ConfigEntry[]> {
+  const listed = level < RULES_FOR_BUSY_CLUSTERS ? [] : await journal.changes.rollouts.list({});
+  const open = listed.filter(({ ended_by, plan }) => ended_by === undefined && plan.rolling !== undefined);
+  return Promise.all(open.reverse().map(({ sequence }) => journal.entry(entrySeq(sequence))));
+}
+
+const nameOf = ({ group, scope, kind, item }: Declaration): string =>
+  `${formatScope(group === undefined ? scope : { Group: group })} ${nameOfKey(kind, item.key)}`;
+
+/** Returns what the journal will declare after the commit of a rollout. */
+export function withStaged(present: Present, { change, policy_ref, sequence }: ConfigEntry): Present {
+  if (change === undefined) return present;
+  const declarations = new Map(present.declarations.map((each) => [nameOf(each), each]));
+  for (const { scope, delta } of partsOf(change))
+    for (const { kind, item } of itemsIn(delta)) {
+      const place =
+        scope !== 'Global' && 'Group' in scope ? { scope: 'Global' as const, group: scope.Group } : { scope };
+      const declaration = {
+        ...place,
+        kind,
+        item,
+        set_by: sequence,
+        ...(policy_ref !== null && { site: policy_ref }),
+      };
+      if (item.action === 'Unset') declarations.delete(nameOf(declaration));
+      else declarations.set(nameOf(declaration), declaration);
+    }
+  const groups = new Map(present.groups.map((group) => [group.name, group]));
+  for (const group of change.groups) groups.set(group.name, { ...groups.get(group.name), ...group });
+  const moved = change.moves.flatMap(({ nodes, to }) => nodes.map((node) => [node, to] as const));
+  return {
+    declarations: [...declarations.values()],
+    assignments: new Map([...present.assignments, ...moved]),
+    groups: [...groups.values()].filter(({ nodes }) => nodes !== null),
+  };
+}
+
+/** Returns a name for each key, group and move of a plan. */
+export const namesIn = ({ groups, moves, parts }: Plan): readonly string[] => [
+  ...parts.flatMap(({ scope, delta }) =>
+    itemsIn(delta).map(({ kind, item }) => `${nameOfKey(kind, item.key)} (${formatScope(scope)})`),
+  ),
+  ...groups.map(({ name }) => `group ${name}`),
+  ...moves.flatMap(({ nodes }) => nodes.map((node) => `node ${node}`)),
+];
+
+/** Returns the rollouts that already contain a part of the site. `whole` ignores them, and `rest` counts them as present. */
+export function rolloutsWith(staged: readonly ConfigEntry[], whole: Plan, rest: Plan): readonly number[] {
+  const covered = new Set(namesIn(whole));
+  for (const name of namesIn(rest)) covered.delete(name);
+  return staged
+    .filter(
+      ({ change }) =>
+        change && namesIn({ ...change, parts: [...partsOf(change)] }).some((name) => covered.has(name)),
+    )
+    .map(({ sequence }) => sequence);
+}

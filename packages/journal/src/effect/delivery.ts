@@ -1,0 +1,148 @@
+/** Decides whether a proposed change becomes a rollout, from the policies and from the nodes that are running. */
+import {
+  canonicalKey,
+  DELTA_KINDS,
+  formatScope,
+  type Change,
+  type ComputeNodeId,
+  type JournalState,
+} from '@pact-journal/journal-state';
+import { partsOf } from '@pact-journal/journal-state/internal/commands';
+import type { Proposed, Steps } from '@pact-journal/journal-state/internal/config';
+import {
+  asksForRolling,
+  rollingPlanOf,
+  type Delivery,
+  type RolloutOptions,
+} from '@pact-journal/journal-state/internal/rollouts';
+import type { Compared, Reader } from './describe.ts';
+import { nodesAmong } from './findings.ts';
+import type { NodeContacts } from './notes.ts';
+import { refusalOf } from './rollout-notes.ts';
+
+const UNPROTECTED =
+  'nothing will be reverted if this change breaks a node: add policy.rollout = "1,10%,100%" to the virtual cluster, or pass --rollout';
+
+/**
+ * Returns a test whether a node runs pact-node, or may do so. If a member did not answer, or if this one `hasJustStarted`, a node that
+ * has reported before can be running without a known contact.
+ */
+export const runningIn =
+  (state: JournalState, contacts: NodeContacts, hasJustStarted: boolean) =>
+  (id: ComputeNodeId): boolean => {
+    const contact = contacts.get(id)?.contact;
+    if (contact?.follows === true || contact?.lastPoll !== undefined)
+      return !contact.hasLeft || contacts.isPartial === true;
+    if (contact?.subscribes === true) return false;
+    return (
+      (contacts.isPartial === true || (hasJustStarted && contact === undefined)) &&
+      state.reports.of(id).booted_version !== undefined
+    );
+  };
+
+const changeOf = ({ change, scope, state_delta }: Proposed): Change =>
+  change ?? { groups: [], moves: [], values: state_delta === null ? [] : [{ scope, state_delta }] };
+
+/** Lists what a change sets, as pairs of a name and a comparable value. */
+function* settingsIn(change: Change): Generator<readonly [string, string]> {
+  for (const { name, nodes, order } of change.groups)
+    yield [`members ${name}`, JSON.stringify([nodes, order])];
+  for (const { nodes, to } of change.moves) for (const id of nodes) yield [`move ${id}`, to ?? ''];
+  for (const { scope, delta } of partsOf(change))
+    for (const kind of DELTA_KINDS)
+      for (const { action, key, value, spec = {} } of delta[kind])
+        yield [
+          `${formatScope(scope)} ${kind} ${canonicalKey(kind, key)}`,
+          JSON.stringify([action, value, Object.entries(spec).sort()]),
+        ];
+}
+
+/** Compares the changes with the uncommitted rolling plans. `alreadyIn` is set if these contain all of it. */
+function* overlapOf(
+  state: JournalState,
+  changes: readonly Change[],
+): Steps<{ readonly overlaps: boolean; readonly alreadyIn?: number }> {
+  const staged = new Map<string, { readonly id: number; readonly value: string }>();
+  for (const { id, change, plan } of state.rollouts.active)
+    for (const [name, value] of plan.rolling ? settingsIn(change) : []) {
+      staged.set(name, { id, value });
+      yield;
+    }
+  let [newest, isSame] = [-1, true];
+  for (const change of staged.size === 0 ? [] : changes)
+    for (const [name, value] of settingsIn(change)) {
+      newest = Math.max(newest, staged.get(name)?.id ?? -1);
+      isSame &&= staged.get(name)?.value === value;
+      yield;
+    }
+  return { overlaps: newest >= 0, ...(newest >= 0 && isSame && { alreadyIn: newest }) };
+}
+
+export function* deliveryOf(
+  { state, rights }: Reader,
+  compared: Compared,
+  options: RolloutOptions,
+  isRunning: (id: ComputeNodeId) => boolean,
+): Steps<Delivery> {
+  const { after, before, findings } = compared;
+  const changes = compared.changes.map(changeOf);
+  const { overlaps, alreadyIn } = yield* overlapOf(state, changes);
+  if (
+    alreadyIn !== undefined &&
+    options.obstacle === undefined &&
+    compared.changes.every(({ entry_type }) => entry_type === 'Commit')
+  )
+    return { has_policy: true, already_in: alreadyIn };
+
+  // The comparison lacks the nodes that the caller cannot read, and those on which the change only takes back another rollout.
+  const unseen = (overlaps || !rights.readsEverything ? changes : [])
+    .flatMap((change) => state.review.nodesSeeing(change))
+    .filter((id) => overlaps || !before.isReadable(id));
+  const nodes = yield* nodesAmong(
+    [...findings.affected, ...unseen],
+    (id) => after.version.assignment(id) !== undefined,
+  );
+  const vclusters = new Set<string | undefined>();
+  for (const id of nodes) {
+    vclusters.add(before.version.assignment(id)).add(after.version.assignment(id));
+    yield;
+  }
+  const policies = [...vclusters]
+    .filter((id) => id !== undefined)
+    .map(
+      (id) =>
+        options.policies?.find((each) => each.vcluster_id === id && each.rollout !== undefined) ??
+        state.policy(id),
+    );
+  const has_policy =
+    nodes.size === 0
+      ? state.review.hasRolloutPolicy()
+      : policies.some(({ rollout }) => rollout !== undefined);
+  const running = yield* nodesAmong(nodes, isRunning);
+  const available = yield* nodesAmong(running, (id) => state.nodeState(id) !== 'Emergency');
+  if (!has_policy && !asksForRolling(options))
+    return {
+      has_policy,
+      ...(available.size > 0 && (options.waves ?? options.obstacle) === undefined && { note: UNPROTECTED }),
+    };
+  if (has_policy && options.waves === undefined) {
+    if (nodes.size === 0) return { has_policy };
+    const mustWait =
+      overlaps ||
+      [...vclusters].some((id) => id !== undefined && state.policy(id).required_rollout !== undefined);
+    const reason =
+      options.obstacle ??
+      (running.size > 0
+        ? available.size > 0
+          ? undefined
+          : 'all of its running nodes are in an emergency'
+        : mustWait
+          ? undefined
+          : 'no affected node runs pact-node now');
+    if (reason !== undefined)
+      return { has_policy, note: `this change takes effect at once, without a rollout, because ${reason}` };
+  }
+  const plan = rollingPlanOf(policies, options, nodes.size);
+  const refusal = yield* refusalOf(compared, plan, (id) => available.has(id));
+  return { has_policy, plan, ...(refusal !== undefined && { refusal }) };
+}

@@ -1,0 +1,87 @@
+/** Describes what a rolling plan does to the nodes, and finds the plans that cannot work. */
+import type { ComputeNodeId } from '@pact-journal/journal-state';
+import { RULES_FOR_BUSY_CLUSTERS } from '@pact-journal/journal-state/internal/commands';
+import type { Steps } from '@pact-journal/journal-state/internal/config';
+import type { RolloutPlan } from '@pact-journal/journal-state/internal/rollouts';
+import type { Demand } from './demands.ts';
+import type { Compared } from './describe.ts';
+import { hostsOf, nodesAmong } from './findings.ts';
+import { managesPackages, type NodeContacts, type Note } from './notes.ts';
+
+const REASONS_MAX = 20;
+
+export const generalNote = (text: string): Note => ({ topic: 'rollout', text, nodes: '', node_count: 0 });
+
+/** New and retired nodes take no part in a rollout. */
+const takesPart = ({ before, after }: Compared, id: ComputeNodeId): boolean =>
+  before.version.assignment(id) !== undefined && after.version.assignment(id) !== undefined;
+
+/** Returns the first demands of a type, each with its nodes. */
+function* demanded(
+  compared: Compared,
+  wanted: Exclude<Demand['type'], 'package'>,
+  isWanted: (id: ComputeNodeId) => boolean = () => true,
+): Steps<Note[]> {
+  const notes: Note[] = [];
+  for (const { type, text, whom } of compared.findings.demands.values()) {
+    if ((type === 'package' ? 'drain' : type) !== wanted || notes.length === REASONS_MAX) continue;
+    const nodes = yield* nodesAmong(
+      whom,
+      (id) =>
+        takesPart(compared, id) &&
+        isWanted(id) &&
+        (type !== 'package' || managesPackages(compared.after, id)),
+    );
+    if (nodes.size > 0) notes.push({ topic: 'rollout', text, ...(yield* hostsOf(nodes)) });
+  }
+  return notes;
+}
+
+function* whyTogether(compared: Compared, { rolling }: RolloutPlan): Steps<string | undefined> {
+  return rolling?.together ? '--together' : (yield* demanded(compared, 'together'))[0]?.text;
+}
+
+const optionThatDrains = ({ reboot, rolling }: RolloutPlan): string | undefined =>
+  reboot ? '--reboot' : rolling?.drain && '--drain';
+
+/** Returns which nodes drain and why, and whether they switch together. */
+export function* rolloutNotes(compared: Compared, plan: RolloutPlan, contacts: NodeContacts): Steps<Note[]> {
+  const option = optionThatDrains(plan);
+  const drains = option === undefined ? yield* demanded(compared, 'drain') : [];
+  const others = yield* nodesAmong(compared.findings.affected, (id) => {
+    const poll = contacts.get(id)?.contact?.lastPoll;
+    return (
+      takesPart(compared, id) &&
+      (option !== undefined || (poll !== undefined && (poll.level ?? 0) < RULES_FOR_BUSY_CLUSTERS))
+    );
+  });
+  if (others.size > 0)
+    drains.push({
+      topic: 'rollout',
+      text: option ?? 'an older pact-node, which drains for every change',
+      ...(yield* hostsOf(others)),
+    });
+  const together = yield* whyTogether(compared, plan);
+  return [
+    ...(together === undefined ? [] : [generalNote(`all nodes switch together because of ${together}`)]),
+    ...drains.map((note) => ({ ...note, text: `will drain because of ${note.text}` })),
+    ...(drains.length === 0 ? [generalNote('no node will drain: jobs keep running')] : []),
+  ];
+}
+
+/** Returns why a rolling plan cannot work, or undefined. */
+export function* refusalOf(
+  compared: Compared,
+  plan: RolloutPlan,
+  isRunning: (id: ComputeNodeId) => boolean,
+): Steps<string | undefined> {
+  const together = yield* whyTogether(compared, plan);
+  const drain = together && (optionThatDrains(plan) ?? (yield* demanded(compared, 'drain'))[0]?.text);
+  if (together !== undefined && drain !== undefined)
+    return `the nodes must switch together because of ${together}, but drain one by one because of ${drain}: make two changes, or commit without checks with --now`;
+  const [reboot] = plan.reboot ? [] : yield* demanded(compared, 'reboot', isRunning);
+  return (
+    reboot &&
+    `${reboot.text} needs a reboot on ${reboot.nodes}: add --reboot, or commit it for the next boot with --now`
+  );
+}
