@@ -1,4 +1,5 @@
 /** Looks at the units that a wave of a rollout affects. */
+import { signName } from '@pact-journal/boot-files/internal/protocol';
 import type { RunOutcome } from '../apply/outcome.ts';
 import type { Host } from '../system/host.ts';
 import {
@@ -43,7 +44,11 @@ export async function checkUnits(
       '--lines=8',
       `--unit=${name}`,
     ]);
-    return { state: 'failed', text: `${name} does not run\n${output.slice(-OUTPUT_LENGTH_MAX)}` };
+    const hint = `if you intend this, pass --accept-loss ${signName('unit', name)}`;
+    return {
+      state: 'failed',
+      text: `${name} does not run\n${output.slice(hint.length - OUTPUT_LENGTH_MAX).trimEnd()}\n${hint}`,
+    };
   }
   return starting;
 }

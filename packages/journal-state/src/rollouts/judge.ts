@@ -35,7 +35,9 @@ function observe(
   if (wasOff && facts.subscribers?.has(nodeId) === true) return SUBSCRIBER;
   if (wasOff && plan.reboot) return { state: 'off', output: NOT_REBOOTED };
   const silentS =
-    plan.reboot && (result ?? check?.state) !== 'passed' ? plan.reboot.boot_seconds : plan.silent_seconds;
+    plan.reboot && result === undefined && check?.state !== 'passed'
+      ? plan.reboot.boot_seconds
+      : plan.silent_seconds;
   const [unseen, silentMs] = [unseenMs(facts, nodeId), silentS * 1000];
   if (wasOff && check === undefined && (sighting === undefined || unseen >= silentMs)) return OFF;
   if (unseen >= silentMs) return { state: 'silent', output: `silent for ${String(silentS)} s` };

@@ -48,7 +48,10 @@ export function applyWhenIdle(turn: Turn): FollowActions {
   const isFirstTry = (phase ?? 'try') === 'try';
   if (isFirstTry && state.wayBack?.id !== id) return [{ type: 'checkWayBack' }];
   const refusal = isFirstTry ? state.wayBack?.refusal : undefined;
-  state.waiting &&= isLive ? { ...state.waiting, wakes: undefined } : undefined;
+  // The turn for another rollout continues after the change is applied, and must not cut the waits before that short.
+  state.waiting &&= isLive
+    ? { ...state.waiting, wakes: undefined, nextAsk: facts.now + LOCKOUT_SECONDS }
+    : undefined;
   const idle = facts.idle?.id === id && !facts.idle.isForReboot ? facts.idle : undefined;
   if (idle?.hasEnded === true && idle.failure === undefined) state.idleFor = id;
   if (refusal === undefined && (isLive || !facts.hasIdleHook || state.idleFor === id))
