@@ -2,7 +2,7 @@
 import { builtRelease } from './built-release.ts';
 
 /** Replace it with the tag of each new release. */
-export const NEWEST_RELEASE = 'b31652b1';
+export const NEWEST_RELEASE = '0e9fb03d';
 /** The last release with a lower feature level than the newest one. A scheduled suite upgrades from it. */
 export const LOWER_LEVEL_RELEASE = '0f9e2ae6';
 
