@@ -3,12 +3,13 @@
  * To add one, write its `Checks` and add a row to `GROUPS`. Starting a cluster costs as much CPU time as a few checks.
  */
 import { badBootAfterCommit, badBootInRollout } from './bad-boots.ts';
+import { BUSY } from './busy.ts';
 import type { Checks } from './cluster.ts';
 import { HARDWARE, REBOOTS } from './hardware.ts';
 import { NODE_NAMES } from './network.ts';
 import { ROLLOUTS } from './rollouts.ts';
 import { MEMBER_LOSS, RUNNING_NODES } from './running-nodes.ts';
-import { CHANGES, FIRST_START, POWER_CUT, quickStart } from './scenarios.ts';
+import { CHANGES, FIRST_START, POWER_CUT, QUICK_POLICY, quickStart } from './scenarios.ts';
 import { FIRST_SESSIONS, LOGIN_COST, SESSIONS } from './sessions.ts';
 import { RETIREMENT, SIGNS, SIGNS_COST } from './signs.ts';
 import { SITE_LIFE } from './site-life.ts';
@@ -47,6 +48,12 @@ export const GROUPS: readonly Group[] = [
     keepsCluster: true,
   },
   {
+    name: 'busy',
+    members: 3,
+    setup: quickStart(NODE_NAMES, QUICK_POLICY),
+    checks: { ...BUSY, ...RETIREMENT },
+  },
+  {
     name: 'nodes',
     members: 1,
     setup: quickStart(NODE_NAMES),
@@ -60,7 +67,6 @@ export const GROUPS: readonly Group[] = [
     setup: quickStart(NODE_NAMES),
     checks: { ...ROLLOUTS, ...MEMBER_LOSS, ...REBOOTS },
   },
-  { name: 'retirement', members: 1, setup: quickStart(NODE_NAMES), checks: RETIREMENT },
 ];
 
 /** Without KVM, each commit takes the virtual machine a minute. So it gets only the guide and its own checks. */

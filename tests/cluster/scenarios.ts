@@ -19,12 +19,17 @@ const FIRST_NODES = ['ctl1', 'cpu001', 'cpu002'] as const;
 const VENDOR_STATE = 'sysctl -n net.core.somaxconn; sudo -l -U hpcuser | grep -c NOPASSWD; ls /etc/sudoers.d';
 const LAST_LIMIT = 'tail -n 1 /etc/security/limits.d/90-hpc.conf';
 
+/** These edit the example site. Most groups test plain commits and strict rollouts, as a site without the policy has them. */
+export const QUICK_POLICY = "sed -i '/^policy.rollout /a policy.healthy_seconds = 2' site/site.toml";
+const WITHOUT_POLICY = "sed -i '/^policy.rollout /d' site/site.toml";
+
 export const FIRST_START: Checks = {
   async 'a controller and two compute nodes start from one image, and run a job'(cluster) {
     const { admin, members } = cluster;
     for (const address of MEMBERS) members.start(address);
     await awaitMembers(cluster);
     await admin.follow('Describe the site #1');
+    await admin.run(QUICK_POLICY);
     await admin.follow('Start the nodes #1');
     await powerOn(cluster, FIRST_NODES);
     await awaitBoot(cluster, FIRST_NODES);
@@ -55,12 +60,13 @@ export const FIRST_START: Checks = {
 };
 
 /** Reaches the same site as `FIRST_START` with less work: it declares all nodes first, and then boots only these. */
-export const quickStart = (nodes: readonly NodeName[]): Checks => ({
+export const quickStart = (nodes: readonly NodeName[], edit = WITHOUT_POLICY): Checks => ({
   async 'the cluster starts'(cluster) {
     const { admin, members } = cluster;
     for (const address of MEMBERS) members.start(address);
     await awaitMembers(cluster);
     await admin.follow('Describe the site #1');
+    await admin.run(edit);
     await admin.follow('Start the nodes #1');
     await admin.run(guideBlock('Add a node #1').replace(' --wait', ''));
     await powerOn(cluster, nodes);

@@ -224,9 +224,7 @@ export const RETIREMENT: Checks = {
   async 'signs: a rollout can retire a running node'(cluster) {
     const { admin } = cluster;
     await admin.run(String.raw`sed -i 's/001-003/002-003/; s/\[1-3\]/[2-3]/' site/site.toml`);
-    await admin.run(
-      'pact-journal apply site --prune --rollout 1,100% --healthy-for 2s --silent-after 10m --wait',
-    );
+    await admin.run('pact-journal apply site --prune --wait');
     await assertOn(cluster, ['ctl1', NODE], `grep -c ${NODE} /etc/hosts || :`, '0');
   },
 };

@@ -68,6 +68,18 @@ const FAULTS: Readonly<Record<string, Feature>> = {
 
 export const FEATURES: Readonly<Record<string, Feature>> = { ...WORK, ...FAULTS };
 
+const LINES_PER_OVERLAP = 60;
+
+/** Starts three rolling plans before the nodes connect, so that they share nodes, and sometimes a key. */
+function concurrentRollouts(dice: Dice): readonly string[] {
+  const start = (): readonly string[] => [
+    `${dice.admin()} set kernel ${dice.one('vm.swappiness', 'vm.nr_hugepages')} ${dice.unique()} ${dice.plainScope()} ` +
+      `--rollout=1,100% --healthy-for=0s --queue ${dice.one('--max-failed=0', '--max-failed=1', '--drain', '--together')}`,
+    ...dice.approval(),
+  ];
+  return [...start(), ...start(), ...start(), ...work(dice, 3), dice.follow()];
+}
+
 /** Returns about this many lines. The same arguments give the same script. */
 export function scriptOf(seed: number, lines: number): readonly string[] {
   const dice = new Dice(seed);
@@ -92,5 +104,11 @@ export function scriptOf(seed: number, lines: number): readonly string[] {
   if (features.has('upgrade'))
     for (let at = 0; at < members; at += 1) script.push(`upgrade ${at}`, ...work(dice, 15));
   while (script.length < lines) script.push(...drawFrom(dice, FEATURES));
+  const first = Math.max(
+    script.findLastIndex((line) => line.startsWith('upgrade ')) + 1,
+    Math.ceil(lines / 3),
+  );
+  for (let left = lines; left >= LINES_PER_OVERLAP; left -= LINES_PER_OVERLAP)
+    script.splice(first + dice.below(script.length - first + 1), 0, ...concurrentRollouts(dice));
   return [...script, 'settle'];
 }

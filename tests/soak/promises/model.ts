@@ -85,6 +85,8 @@ export class Model {
   readonly emergencies = new Set<string>();
   readonly #policies = new Map<string, Policy>();
   readonly #vclusters = new Map<string, string | null>();
+  /** By rollout: the nodes that were draining before its commit, and have not got its change. */
+  readonly #invited = new Map<number, readonly string[]>();
   readonly #groups = new Map<string, Group>();
   readonly #layers = new Map<string, Map<string, Value>>();
 
@@ -100,6 +102,12 @@ export class Model {
     else if (type === 'Rollback' && entry.change === undefined)
       for (const flag of flagsOf(scope)) this.#layers.set(flag, new Map([['*', UNKNOWN]]));
     else if (['Commit', 'BootConfig', 'Rollback', 'PolicyUpdate'].includes(type)) this.#commit(entry);
+  }
+
+  /** Returns true if a rollout gives the node a change early, or late. */
+  isStaged(node: string): boolean {
+    const late = [...this.#invited].flatMap(([id, nodes]) => (this.rollouts.has(id) ? [] : nodes));
+    return [...this.rollouts.values(), late].flat().includes(node);
   }
 
   policyOf(node: string): Policy {
@@ -128,7 +136,15 @@ export class Model {
   }
 
   #followRollout(entry: Entry, step: string, id: number): void {
-    if (step === 'start' || step === 'wave')
+    const [nodes, invited = []] = [nodesOf(entry.scope), this.#invited.get(id)];
+    if (step === 'invite' && this.rollouts.has(id)) this.#invited.set(id, [...invited, ...nodes]);
+    if (step === 'wave')
+      this.#invited.set(
+        id,
+        invited.filter((node) => !nodes.includes(node)),
+      );
+    if (step === 'undo' || step === 'settle') this.#invited.delete(id);
+    if (step === 'start' || (step === 'wave' && this.rollouts.has(id)))
       this.rollouts.set(id, [...(this.rollouts.get(id) ?? []), ...nodesOf(entry.scope)]);
     if (step === 'undo' || step === 'complete') this.rollouts.delete(id);
     if (step === 'complete') this.#commit(this.entries[id] ?? entry);

@@ -119,8 +119,7 @@ function checkValues(ledger: Ledger, node: string, view: View): void {
       `every user of a node can read a secret: ${node}: ${key}`,
     );
   // A node without a virtual cluster cannot boot.
-  if (model.scopesOf(node).includes('--vcluster=') || [...model.rollouts.values()].flat().includes(node))
-    return;
+  if (model.scopesOf(node).includes('--vcluster=') || model.isStaged(node)) return;
   for (const key of MODELED) {
     const value = model.valueIn(model.scopesOf(node), key);
     if (value === UNKNOWN) continue;

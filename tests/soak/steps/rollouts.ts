@@ -6,6 +6,9 @@ import { observe } from '../promises/observe.ts';
 import { pactNode, put } from './images.ts';
 import type { Run, Step } from './step.ts';
 
+/** A scripted node has no jobs. */
+const TURN_REPORTS: Readonly<Record<string, string>> = { drain: 'drained', prepare: 'prepared' };
+
 /** Sends the requests of `pact-node watch` without its process. Like many parsers, its health hook quotes what it rejects. */
 async function scriptedNode(
   { site }: Run,
@@ -22,8 +25,16 @@ async function scriptedNode(
       const verdict = isHealthy
         ? 'passed '
         : `failed ${btoa(`the hook health has ended with status 1\n${markersIn(text).join('\n')}`)}`;
-      const wave = field('rollout') === '' ? {} : { 'pact-rollout': `${field('rollout')} ${verdict}`.trim() };
-      const headers = { 'if-match': `"${field('stamp')}"`, 'pact-applied': field('sequence'), ...wave };
+      const id = field('(?:rollout|live)');
+      const wave = id === '' ? {} : { 'pact-rollout': `${id} ${verdict}`.trim() };
+      const [, entry, task = ''] = /^turn (\d+) (\w+)/mu.exec(text) ?? [];
+      const turn = entry === undefined ? {} : { 'pact-turn': `${entry} ${TURN_REPORTS[task] ?? 'idle'}` };
+      const own = {
+        'if-match': `"${field('stamp')}"`,
+        'pact-applied': field('sequence'),
+        'pact-level': '14',
+      };
+      const headers = { ...own, ...wave, ...turn };
       if ((await site.https.send(address, '/boot/self/changes', { node, headers, signal })).status === 412)
         continue;
     }

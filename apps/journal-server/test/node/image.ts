@@ -82,8 +82,8 @@ export class Image {
     return run('sh', [PACT_NODE, command, '--root', this.root, ...args], env);
   }
 
-  watch(): void {
-    this.#watchers.push(spawn('sh', [PACT_NODE, 'watch', '--root', this.root], { stdio: 'ignore' }));
+  watch(program = PACT_NODE): void {
+    this.#watchers.push(spawn('sh', [program, 'watch', '--root', this.root], { stdio: 'ignore' }));
   }
 
   async stop(): Promise<void> {

@@ -46,7 +46,10 @@ beforeEach((context) => {
   needs(context, 'curl', 'openssl', 'systemctl');
 });
 beforeAll(async () => {
-  cluster = await SecuredCluster.start({ computeNodes: CASES.map(({ node }) => node), days: 3 });
+  cluster = await SecuredCluster.start({
+    computeNodes: [...CASES.map(({ node }) => node), 'mixed1', 'mixed2'],
+    days: 3,
+  });
   shell = mkdtempSync(join(tmpdir(), 'pact-shell-'));
   const input = execFileSync('git', ['archive', VERSION_0_6, `${DEPLOY}/pact-node`], { cwd: PROJECT });
   execFileSync('tar', ['-xC', shell], { input });
@@ -190,4 +193,46 @@ it('pact-node enrolls at a member of the release, and follows it', async () => {
   }
   await pact('unset files /etc/motd --vcluster a --wait');
   expect(image.read('/etc/motd')).toBe('motd of the image');
+
+  // The member is upgraded while the node waits for a job in its wave.
+  image.put(
+    '/etc/pact/hooks/idle',
+    '#!/bin/sh\necho >"$0.waits"; until [ -e "$0.done" ]; do sleep 0.2; done\n',
+    0o755,
+  );
+  await pact('set files /etc/motd --content 3 --vcluster a --rollout 1 --healthy-for 0s --silent-after 10m');
+  await expect.poll(() => image.read('/etc/pact/hooks/idle.waits')).toBe('\n');
+  await member.kill('SIGTERM');
+  await old.startNode(1, { flags }).ready();
+  image.put('/etc/pact/hooks/idle.done', '');
+  await pact('rollout status --wait');
+  expect(image.read('/etc/motd')).toBe('3');
+});
+
+it('the released pact-node takes part in the rollouts of the policy', async () => {
+  await admin(cluster, 'node', 'assign', 'mixed[1-2]', 'mixed', '--create');
+  const [released, present] = [new Image(cluster, 'mixed1'), new Image(cluster, 'mixed2')];
+  released.put('/etc/pact/hooks/health', '#!/bin/sh\n! grep bad "${0%/pact/*}/motd"\n', 0o755);
+  released.watch(join(RELEASE, DEPLOY, 'pact-node/pact-node'));
+  present.watch();
+  const set = (...words: string[]) =>
+    admin(
+      cluster,
+      'set',
+      'files',
+      '/etc/motd',
+      '--vcluster',
+      'mixed',
+      '--wait-timeout',
+      '2m',
+      '--content',
+      ...words,
+    );
+  await set('old');
+  await admin(cluster, 'policy', 'set', 'mixed', '--set', 'rollout=1,100%', '--set', 'healthy_seconds=0');
+  expect(await set('good')).toContain('mixed[1-2]: passed');
+  await expect(set('bad', '--max-failed', '0')).rejects.toThrow('undone');
+  expect([released.read('/etc/motd'), present.read('/etc/motd')]).toEqual(['good', 'good']);
+  await set('together', '--together');
+  await expect.poll(() => released.read('/etc/motd')).toBe('together');
 });
