@@ -9,7 +9,7 @@ import { HARDWARE, REBOOTS } from './hardware.ts';
 import { NODE_NAMES } from './network.ts';
 import { ROLLOUTS } from './rollouts.ts';
 import { MEMBER_LOSS, RUNNING_NODES } from './running-nodes.ts';
-import { CHANGES, FIRST_START, POWER_CUT, QUICK_POLICY, quickStart } from './scenarios.ts';
+import { CHANGES, FIRST_START, OPT_OUT, POWER_CUT, QUICK_POLICY, quickStart } from './scenarios.ts';
 import { FIRST_SESSIONS, LOGIN_COST, SESSIONS } from './sessions.ts';
 import { RETIREMENT, SIGNS, SIGNS_COST } from './signs.ts';
 import { SITE_LIFE } from './site-life.ts';
@@ -44,7 +44,7 @@ export const GROUPS: readonly Group[] = [
     name: 'guide',
     members: 3,
     setup: FIRST_START,
-    checks: { ...CHANGES, ...SITE_LIFE, ...HARDWARE, ...POWER_CUT },
+    checks: { ...CHANGES, ...HARDWARE, ...OPT_OUT, ...SITE_LIFE, ...POWER_CUT },
     keepsCluster: true,
   },
   {

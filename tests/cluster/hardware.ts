@@ -21,7 +21,7 @@ const assertReason = (cluster: Cluster, node: NodeName, reason: string): Promise
 
 export const HARDWARE: Checks = {
   async 'slurm.conf comes from adopted facts'({ admin }) {
-    assert.match(await admin.follow('Adopt the hardware #1'), /^applied on 4 of 4$/mu);
+    assert.match(await admin.follow('Adopt the hardware #1'), /complete, committed/u);
     const found = await admin.on('cpu001', 'slurmd -C');
     const figure = (text: string, name: string): number =>
       Number(new RegExp(`\\b${name}=(\\d+)`, 'u').exec(text)?.[1] ?? assert.fail(text));

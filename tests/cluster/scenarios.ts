@@ -19,9 +19,22 @@ const FIRST_NODES = ['ctl1', 'cpu001', 'cpu002'] as const;
 const VENDOR_STATE = 'sysctl -n net.core.somaxconn; sudo -l -U hpcuser | grep -c NOPASSWD; ls /etc/sudoers.d';
 const LAST_LIMIT = 'tail -n 1 /etc/security/limits.d/90-hpc.conf';
 
-/** These edit the example site. Most groups test plain commits and strict rollouts, as a site without the policy has them. */
-export const QUICK_POLICY = "sed -i '/^policy.rollout /a policy.healthy_seconds = 2' site/site.toml";
-const WITHOUT_POLICY = "sed -i '/^policy.rollout /d' site/site.toml";
+const setPolicies = (fields: string): string =>
+  `for each in service compute; do pact-journal policy set $each ${fields}; done`;
+
+/** The policy of the example site, with a short observation period. */
+export const QUICK_POLICY = setPolicies('--set rollout=1,10%,100% --set healthy_seconds=2');
+/** Most checks are about plain commits and strict rollouts, as a site without the policy has them. */
+const WITHOUT_POLICY = `sed -i '/^policy.rollout /d' site/site.toml && ${setPolicies('--set rollout=')}`;
+
+export const OPT_OUT: Checks = {
+  async 'without the policy, a command commits at once and says so'({ admin }) {
+    const { output } = await admin.try(
+      `${WITHOUT_POLICY} && pact-journal set files /etc/plain --content 1 --node ctl1 2>&1`,
+    );
+    assert.match(output, /committed \d+[^]*revert/u);
+  },
+};
 
 export const FIRST_START: Checks = {
   async 'a controller and two compute nodes start from one image, and run a job'(cluster) {
@@ -38,7 +51,7 @@ export const FIRST_START: Checks = {
 
   async 'a third compute node joins, and hosts and slurm.conf follow'(cluster) {
     const { admin } = cluster;
-    await assert.rejects(admin.follow('Add a node #1'), /^applied on 3 of 4\n +cpu003: not connected$/mu);
+    assert.match(await admin.follow('Add a node #1'), /complete, committed/u);
     await assertOn(
       cluster,
       FIRST_NODES,
