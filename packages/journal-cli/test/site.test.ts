@@ -311,7 +311,8 @@ test('the example that init writes reaches its nodes, and its files follow a new
   onTestFinished(() => own.stop());
   const there = async (...args: readonly string[]): Promise<string> => {
     const result = await runHere(args, { env: own.env });
-    expect(result, args.join(' ')).toMatchObject({ code: 0, stderr: '' });
+    expect(result.code, args.join(' ')).toBe(0);
+    expect(result.stderr).toMatch(/^(?:.*no affected node runs pact-node now\n)?$/u);
     return result.stdout;
   };
   const fileOf = (node: string, path: string): Promise<string> => there('file', 'get', path, '--node', node);

@@ -26,7 +26,7 @@ const messages: Readonly<Record<string, string>> = {
   'pact.config.FileDelta':
     'path=1 string; action=2 pact.config.DeltaAction; content_hash=3 ?string; mode=4 ?uint32; owner=5 ?string; previous=100 ?string; previous_mode=101 ?uint32; previous_owner=102 ?string; template=103 bool; previous_template=104 bool; details=105 pact.config.FileDetails; previous_details=106 pact.config.FileDetails',
   'pact.config.FileDetails':
-    'type=1 ?string; target=2 ?string; syntax=3 ?string; reload=4 pact.config.UnitList; restart=5 pact.config.UnitList; check=6 ?pact.config.TextList; run=7 ?pact.config.TextList; timeout=8 ?uint32; purge=9 ?bool; edit=10 ?string; replaces=11 ?pact.config.TextList; before=12 ?string; after=13 ?string; comment=14 ?string; wait_for=15 pact.config.UnitList; initial=16 ?bool; part=17 ?string',
+    'type=1 ?string; target=2 ?string; syntax=3 ?string; reload=4 pact.config.UnitList; restart=5 pact.config.UnitList; check=6 ?pact.config.TextList; run=7 ?pact.config.TextList; timeout=8 ?uint32; purge=9 ?bool; edit=10 ?string; replaces=11 ?pact.config.TextList; before=12 ?string; after=13 ?string; comment=14 ?string; wait_for=15 pact.config.UnitList; initial=16 ?bool; part=17 ?string; drain=18 ?bool; together=19 ?bool',
   'pact.config.TextList': 'texts=1 *string',
   'pact.config.UnitList': 'units=1 *string',
   'pact.config.NetworkDelta':
@@ -99,7 +99,9 @@ const messages: Readonly<Record<string, string>> = {
   'pact.policy.ApprovalRequired': 'approval_type=1 string; pending_approval_id=2 string',
   'pact.policy.GetPolicyRequest': 'vcluster_id=1 string',
   'pact.policy.VClusterPolicy':
-    'vcluster_id=1 string; policy_id=2 string; updated_at=3 google.protobuf.Timestamp; drift_sensitivity=4 double; base_commit_window_seconds=5 uint32; emergency_window_seconds=6 uint32; auto_converge_categories=7 *string; require_ack_categories=8 *string; enforcement_mode=9 string; role_bindings=10 *pact.policy.RoleBinding; regulated=11 bool; two_person_approval=12 bool; audit_retention_days=13 uint32; federation_template=14 ?string; supervisor_backend=15 string; exec_whitelist=16 *string; shell_whitelist=17 *string; emergency_allowed=18 bool; ai_exec_allowed=19 bool; required_rollout=100 ?string; manage_packages=101 ?bool; record_sessions=102 ?pact.config.TextList; ignored_signs=103 ?pact.config.TextList',
+    'vcluster_id=1 string; policy_id=2 string; updated_at=3 google.protobuf.Timestamp; drift_sensitivity=4 double; base_commit_window_seconds=5 uint32; emergency_window_seconds=6 uint32; auto_converge_categories=7 *string; require_ack_categories=8 *string; enforcement_mode=9 string; role_bindings=10 *pact.policy.RoleBinding; regulated=11 bool; two_person_approval=12 bool; audit_retention_days=13 uint32; federation_template=14 ?string; supervisor_backend=15 string; exec_whitelist=16 *string; shell_whitelist=17 *string; emergency_allowed=18 bool; ai_exec_allowed=19 bool; required_rollout=100 ?string; manage_packages=101 ?bool; record_sessions=102 ?pact.config.TextList; ignored_signs=103 ?pact.config.TextList; rollout=104 ?pact.policy.RolloutPolicy',
+  'pact.policy.RolloutPolicy':
+    'waves=1 ?string; max_down=2 ?string; max_failed=3 ?string; healthy_seconds=4 ?uint32',
   'pact.policy.RoleBinding': 'role=1 string; principals=2 *string; allowed_actions=3 *string',
   'pact.policy.UpdatePolicyRequest':
     'vcluster_id=1 string; policy=2 pact.policy.VClusterPolicy; author=3 pact.config.Identity; message=4 string',

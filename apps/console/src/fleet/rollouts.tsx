@@ -7,10 +7,15 @@ import { Name } from '../names.tsx';
 import { Badge, Loaded, Time } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 import { inSiteWords } from '../../../../packages/journal-state/src/effect/site-kinds.ts';
+import {
+  catchUpWords,
+  isQueued,
+  NODE_STATE_WORDS,
+} from '../../../../packages/journal-state/src/effect/rollout-progress.ts';
 
 const EVERY_MS = 2_000;
 const LEVELS = { running: 'accent', paused: 'warning', complete: 'good', undone: 'bad' } as const;
-const ORDER = ['failed', 'silent', 'passed', 'checking', 'off', 'pending'] as const;
+const ORDER = Object.keys(NODE_STATE_WORDS);
 /** A longer host list would not fit into a request. */
 const LINKED_LENGTH_MAX = 1_000;
 
@@ -45,10 +50,13 @@ function Rollout({ rollout }: { readonly rollout: RolloutStatus }): JSX.Element 
     reason,
     ended_by: end,
     undo,
+    jobs_end_by: jobsEnd,
   } = rollout;
   const nodes = ORDER.flatMap((each) => rollout.nodes.filter((group) => group.state === each));
   const sum = (groups: typeof nodes): number => groups.reduce((total, group) => total + group.count, 0);
   const passed = sum(nodes.filter((group) => group.state === 'passed'));
+  const ending = catchUpWords(rollout) ?? inSiteWords(reason);
+  const labeled = nodes.map((group) => ({ ...group, state: NODE_STATE_WORDS[group.state] }));
   const unconfirmed = (undo?.others ?? []).map((each) => ({
     ...each,
     state: 'unconfirmed',
@@ -60,7 +68,10 @@ function Rollout({ rollout }: { readonly rollout: RolloutStatus }): JSX.Element 
         <a href={linkTo('log', { before: sequence + 1 })}>
           <strong>{name}</strong>
         </a>{' '}
-        <Badge level={LEVELS[state]}>{state}</Badge> {inSiteWords(message)}{' '}
+        <Badge level={LEVELS[rollout.catch_up === 'paused' ? 'paused' : state]}>
+          {isQueued(rollout) ? 'queued' : state}
+        </Badge>{' '}
+        {inSiteWords(message)}{' '}
         <span class="quiet">
           {scopes}, by <Name of={author} />, <Time at={rollout.started_at} />
         </span>
@@ -78,13 +89,15 @@ function Rollout({ rollout }: { readonly rollout: RolloutStatus }): JSX.Element 
       )}
       <p>
         {end === undefined ? (
-          <strong>
-            Wave {wave} of {waves}.{' '}
-          </strong>
+          rollout.plan.rolling === undefined && (
+            <strong>
+              Wave {wave} of {waves}.{' '}
+            </strong>
+          )
         ) : (
           <>
             Ended by <a href={linkTo('log', { before: end + 1 })}>entry {count(end)}</a>
-            {reason === '' ? '. ' : `: ${inSiteWords(reason)}.`}
+            {ending === '' ? '. ' : `: ${ending}.${state === 'undone' ? '' : ' '}`}
           </>
         )}
         {state !== 'undone' &&
@@ -94,9 +107,18 @@ function Rollout({ rollout }: { readonly rollout: RolloutStatus }): JSX.Element 
           <strong>{` Undone on ${count(undo.confirmed)} of ${count(undo.total)}.`}</strong>
         )}
         {end === undefined && reason !== '' && ` It waits for ${inSiteWords(reason)}.`}
+        {jobsEnd !== undefined &&
+          (jobsEnd === 'unknown' ? (
+            ' The end of some jobs is unknown.'
+          ) : (
+            <>
+              {' '}
+              The jobs end by <Time at={jobsEnd} full />.
+            </>
+          ))}
       </p>
       <dl class="facts">
-        {[...nodes, ...unconfirmed].map(({ state: of, count: size, names, output }) => (
+        {[...labeled, ...unconfirmed].map(({ state: of, count: size, names, output }) => (
           <>
             <dt>
               {count(size)} {of}

@@ -51,6 +51,7 @@ beforeAll(async () => {
   writeFileSync(join(folder, 'random'), createHash('shake256', { outputLength: RANDOM_BYTES }).digest());
   writeFileSync(join(folder, 'more.toml'), MORE_NODES);
   for (const site of [EXAMPLE, join(folder, 'more.toml')]) await admin(cluster, 'apply', site);
+  for (const name of ['compute', 'service']) await admin(cluster, 'policy', 'set', name, '--set', 'rollout=');
   meter = createServer((node) => {
     const member = connect(Number(cluster.node(1).grpc.split(':')[1]), '127.0.0.1');
     sent.connections += 1;

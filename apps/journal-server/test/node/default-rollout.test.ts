@@ -22,7 +22,7 @@ async function pact(line: string, status = 0): Promise<string> {
 
 const POLICY = 'policy = { rollout = "1,100%", healthy_seconds = 0, max_down = 2, max_failed = "0%" }';
 const file = (name: string, text: string, more = ''): string =>
-  `files."/etc/${name}" = { content = "${text}"${more} }`;
+  `files."/etc/${name}" = { content = "${text}\\n"${more} }`;
 
 /** Writes a site with one virtual cluster, and returns the command that applies it. */
 function apply(nodes: string, ...lines: readonly string[]): string {
@@ -91,6 +91,7 @@ it('plans drains, refuses what cannot work, and recognizes the change of a runni
   expect(await pact(site(file('motd', 'new'), file('issue', 'x')))).toMatch(/already in.*started rollout-/su);
   expect(await pact(site(file('motd', 'old')), 4)).toContain(`overlaps ${name}: add --queue`);
   expect(await pact(`${site(file('motd', 'old'))} --queue`)).toContain('started rollout-');
+  expect(await pact('rollout status')).toContain(`queued; waits for the end of ${name}`);
 });
 
 it('says that nothing will be reverted without the policy, and follows a policy that comes with the change', async () => {

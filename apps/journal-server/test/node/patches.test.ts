@@ -66,6 +66,7 @@ beforeAll(async () => {
   const flags = { 'max-workers': '1', 'max-header-size': '4KiB' };
   cluster = await SecuredCluster.start({ days: 3, computeNodes, flags });
   await pact('apply', EXAMPLE);
+  for (const name of ['compute', 'service']) await pact('policy', 'set', name, '--set', 'rollout=');
   await addNodes(`n[00001-${String(RACKS * 250).padStart(5, '0')}]`, `[1-${String(RACKS)}].[1-250]`);
   await declare('/etc/large', 'first', '--vcluster', 'compute');
 });

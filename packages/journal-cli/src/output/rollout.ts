@@ -1,26 +1,37 @@
 /** Prints the status of a rollout. */
-import type { RolloutStatus } from '@pact-journal/journal-state/internal/rollouts';
+import {
+  catchUpWords,
+  isQueued,
+  NODE_STATE_WORDS,
+  type RolloutStatus,
+} from '@pact-journal/journal-state/internal/rollouts';
 import type { CliContext } from '../context.ts';
 import { formatCount } from './tables.ts';
 import { inSiteWords } from '@pact-journal/journal-state/internal/effect';
+import { formatTime } from './render.ts';
 
 /** Returns the state and the progress in one line. */
-export function rolloutHeadline({
-  name,
-  state,
-  wave,
-  wave_count,
-  reason,
-  ended_by,
-  nodes,
-}: RolloutStatus): string {
-  if (state === 'complete') return `${name}: complete, committed as entry ${String(ended_by)}`;
+export function rolloutHeadline(status: RolloutStatus): string {
+  const { name, state, wave, wave_count, reason, ended_by, nodes, plan } = status;
   if (state === 'undone') return `${name}: undone by entry ${String(ended_by)}: ${inSiteWords(reason)}`;
-  const count = (groups: RolloutStatus['nodes']): string =>
-    formatCount(groups.reduce((sum, each) => sum + each.count, 0));
-  const passed = `${count(nodes.filter((each) => each.state === 'passed'))} of ${count(nodes)} nodes have passed`;
-  const progress = nodes.length === 0 ? '' : `, wave ${String(wave)} of ${String(wave_count)}, ${passed}`;
+  if (state === 'complete') {
+    const catchUp = catchUpWords(status);
+    return `${name}: complete, committed as entry ${String(ended_by)}${catchUp === undefined ? '' : `; ${countsOf(status)}; ${catchUp}`}`;
+  }
+  if (isQueued(status)) return `${name}: queued; waits for ${reason}`;
+  // In a rolling plan, every node that drains can be a wave of its own.
+  const waves = plan.rolling ? '' : `, wave ${String(wave)} of ${String(wave_count)}`;
+  const progress = nodes.length === 0 ? '' : `${waves}, ${countsOf(status)}`;
   return `${name}: ${state}${progress}${reason === '' ? '' : `; waits for ${inSiteWords(reason)}`}`;
+}
+
+function countsOf({ nodes, plan }: RolloutStatus): string {
+  const count = (state?: string): number =>
+    nodes.reduce((sum, each) => sum + (each.state === (state ?? each.state) ? each.count : 0), 0);
+  const others = (['waiting', 'aside', 'off'] as const)
+    .filter((state) => plan.rolling !== undefined && count(state) > 0)
+    .map((state) => `, ${formatCount(count(state))} ${NODE_STATE_WORDS[state]}`);
+  return `${formatCount(count('passed'))} of ${formatCount(count())} nodes have passed${others.join('')}`;
 }
 
 export const withoutSigns = (names: string): string =>
@@ -42,9 +53,16 @@ export function printRollout({ globals, out }: CliContext, status: RolloutStatus
     // The state already says that a vital sign has failed.
     const [first = '', ...more] = inSiteWords(output)
       .replace(/^([a-z]+:\S+: )failed: /u, '$1')
+      .replace(/^waits for its jobs$/u, '')
       .split('\n');
-    out.line(`  ${names}: ${state}${first === '' ? '' : `: ${first}`}`);
+    out.line(`  ${names}: ${NODE_STATE_WORDS[state]}${first === '' ? '' : `: ${first}`}`);
     for (const line of more) out.line(`    ${line}`);
   }
+  if (status.jobs_end_by !== undefined)
+    out.line(
+      status.jobs_end_by === 'unknown'
+        ? '  the end of some jobs is unknown'
+        : `  the jobs end by ${formatTime(status.jobs_end_by)}`,
+    );
   if (status.without_signs !== undefined) out.line(`  ${withoutSigns(status.without_signs)}`);
 }

@@ -2,7 +2,7 @@
 import type { JournalClient } from '@pact-journal/journal-client';
 import {
   asksForRolling,
-  type Delivery,
+  type ChangeDelivery,
   type RolloutOptions,
   type RolloutPlan,
 } from '@pact-journal/journal-state/internal/rollouts';
@@ -15,7 +15,7 @@ import type { Step } from './commit-plan.ts';
 import { ROLLOUT_FLAGS, strictPlanOf, type RolloutFlags } from './rollout.ts';
 
 export interface Decided {
-  readonly delivery: Omit<Delivery, 'has_policy'>;
+  readonly delivery: Omit<ChangeDelivery, 'has_policy'>;
   /** Lets a plan describe the delivery. */
   readonly rolloutOptions?: RolloutOptions;
 }
@@ -58,7 +58,7 @@ export async function withDelivery<Flags extends RolloutFlags>(
   let rolloutOptions = { ...optionsOf(flags), obstacle, policies };
   const ask = async (
     change: Parameters<JournalClient['changes']['effect']>[0],
-  ): Promise<Delivery | undefined> =>
+  ): Promise<ChangeDelivery | undefined> =>
     (await journal.changes.effect({ ...change, rolloutOptions, onlyDelivery: true })).delivery;
   // The first request has no change, so a large one is sent only if the answer can depend on it.
   let delivery = await ask({}).catch((error: unknown) => {

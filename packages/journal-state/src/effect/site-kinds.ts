@@ -39,10 +39,20 @@ export function itemName(stored: { readonly kind: string; readonly key: string }
   return `${kind} ${key}`;
 }
 
+/** A node reports a lost vital sign as a difference of pact-node.service. */
+const lossWords = (sign: string): string =>
+  sign.replace(/^(login:)?(.*?)([,;)]?)$/u, (_, login: string | undefined, name: string, end: string) =>
+    login === undefined ? `${name} has stopped working${end}` : `${name} can no longer log in${end}`,
+  );
+
 /** Replaces the stored names of items, such as `files /etc/pact/users/ada`, in the text of a node or a member. */
 export const inSiteWords = (text: string): string =>
-  text.replaceAll(
-    /(?:\bfiles:? |(?<![\w/.-])(?<!item:))(\/etc\/pact\/\w+\/[^\s:;,)"]+)/gu,
-    (whole, key: string) =>
-      siteKey({ kind: 'files', key }).kind === 'files' ? whole : itemName({ kind: 'files', key }),
-  );
+  text
+    .replaceAll(/services:? pact-node\.service: misses (\S+)(?: differs)?/gu, (_, sign: string) =>
+      lossWords(sign),
+    )
+    .replaceAll(
+      /(?:\bfiles:? |(?<![\w/.-])(?<!item:))(\/etc\/pact\/\w+\/[^\s:;,)"]+)/gu,
+      (whole, key: string) =>
+        siteKey({ kind: 'files', key }).kind === 'files' ? whole : itemName({ kind: 'files', key }),
+    );

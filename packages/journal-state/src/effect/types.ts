@@ -72,7 +72,7 @@ interface EffectNote extends Hosts {
 }
 
 /** How a proposed change would reach its nodes. @internal */
-export interface Delivery {
+export interface ChangeDelivery {
   /** The policy `rollout` applies, so the options of a rollout need no `--rollout`. */
   readonly has_policy: boolean;
   /** The rolling plan to start. */
@@ -103,5 +103,5 @@ export interface Effect extends Hosts {
   /** For the start of a rollout, and for the request for it. The rest describes its whole change. */
   readonly rollout?: RolloutEffect;
   /** @internal */
-  readonly delivery?: Delivery;
+  readonly delivery?: ChangeDelivery;
 }

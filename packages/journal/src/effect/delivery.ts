@@ -12,7 +12,7 @@ import type { Proposed, Steps } from '@pact-journal/journal-state/internal/confi
 import {
   asksForRolling,
   rollingPlanOf,
-  type Delivery,
+  type ChangeDelivery,
   type RolloutOptions,
 } from '@pact-journal/journal-state/internal/rollouts';
 import type { Compared, Reader } from './describe.ts';
@@ -83,7 +83,7 @@ export function* deliveryOf(
   compared: Compared,
   options: RolloutOptions,
   isRunning: (id: ComputeNodeId) => boolean,
-): Steps<Delivery> {
+): Steps<ChangeDelivery> {
   const { after, before, findings } = compared;
   const changes = compared.changes.map(changeOf);
   const { overlaps, alreadyIn } = yield* overlapOf(state, changes);

@@ -155,6 +155,28 @@ test('a policy that turns vital signs off needs level 11', () => {
   expect(() => commandAtLevel(envelope, 10, new JournalState(), () => [])).toThrow('needs feature level 11');
 });
 
+test('the policy rollout, its limits, drain and together need level 14', () => {
+  const policies = [{ rollout: '1' }, { max_down: '1' }, { max_failed: '0' }, { healthy_seconds: 0 }].map(
+    (fields) =>
+      ({
+        type: 'SetPolicy',
+        author: anIdentity(),
+        policy: aPolicy('ml', fields),
+        vcluster_id: 'ml',
+      }) as const,
+  );
+  const commits = ['drain', 'together'].map((field) => {
+    const state_delta = parseStateDelta({
+      files: [{ action: 'Add', key: '/a', spec: { type: 'directory', [field]: true } }],
+    });
+    return { type: 'AppendEntry', entry: { ...aCommit(vcluster('ml')), state_delta } } as const;
+  });
+  for (const command of [...policies, ...commits])
+    expect(() => commandAtLevel(anEnvelope(command), 13, new JournalState(), () => [])).toThrow(
+      'needs feature level 14',
+    );
+});
+
 test('an initial content, a password and an exclusive group need level 12', async () => {
   const journal = new JournalState();
   const commit = (key: string, text: string, spec?: object) => {

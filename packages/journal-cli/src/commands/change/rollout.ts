@@ -1,6 +1,6 @@
 /** `pact-journal rollout`: shows, pauses, resumes and aborts staged rollouts. */
 import type { JournalClient } from '@pact-journal/journal-client';
-import { rolloutName } from '@pact-journal/journal-state/internal/rollouts';
+import { rolloutName, type RolloutStatus } from '@pact-journal/journal-state/internal/rollouts';
 import type { Command } from 'commander';
 import { withJournal } from '../../connection/journal.ts';
 import type { CliContext } from '../../context.ts';
@@ -26,7 +26,7 @@ export function register(program: Command, context: CliContext): void {
   const rollout = program
     .command('rollout')
     .description(
-      'Show, pause, resume and abort staged rollouts. Each command that changes nodes starts one with --rollout.',
+      'Show, pause, resume and abort staged rollouts. Each command that changes nodes starts one with --rollout, or if the policy has rollout.',
     );
 
   rollout
@@ -43,8 +43,15 @@ export function register(program: Command, context: CliContext): void {
           sequence,
           ended: flags.all === true ? ENDED_MAX : 1,
         });
-        const active = found.filter(({ ended_by, undo }) => ended_by === undefined || undo?.rebooting);
-        const shown = flags.all === true || active.length === 0 ? found : active;
+        const active = found.filter((status) => isOpen(status) || status.undo?.rebooting);
+        const shown =
+          flags.all === true
+            ? found
+            : found.filter(
+                (status, at) =>
+                  active.includes(status) ||
+                  (at === 0 && active.every(({ catch_up }) => catch_up !== undefined)),
+              );
         if (shown.length === 0 && !context.globals.json) context.out.line('no rollouts');
         await context.out.names.load(journal);
         for (const status of shown)
@@ -62,15 +69,18 @@ export function register(program: Command, context: CliContext): void {
     addAuthorOptions(command).action(
       (named: number | undefined, flags: AuthorFlags & { readonly message?: string }) =>
         withJournal(context, async (journal) => {
-          const sequence = named ?? (await onlyActive(journal));
+          const sequence = named ?? (await onlyActive(journal, action));
           const receipt = await journal.changes.rollouts.steer(
             sequence,
             action,
             authorOf(flags),
             flags.message,
           );
+          const [after] =
+            action === 'abort' ? await journal.changes.rollouts.list({ sequence }).catch(() => []) : [];
+          const outcome = after?.state === 'complete' ? 'stays committed; its catch-up has ended' : done;
           if (context.globals.json) context.out.json({ ...receipt, rollout: rolloutName(sequence) });
-          else context.out.line(`${rolloutName(sequence)} ${done} with entry ${String(receipt.sequence)}`);
+          else context.out.line(`${rolloutName(sequence)} ${outcome} with entry ${String(receipt.sequence)}`);
         }),
     );
   }
@@ -82,8 +92,17 @@ function parseName(text: string): number {
   throw new CliError('usage', `${JSON.stringify(text)} is not the name of a rollout, such as rollout-131`);
 }
 
-async function onlyActive(journal: JournalClient): Promise<number> {
-  const active = (await journal.changes.rollouts.list({})).filter(({ ended_by }) => ended_by === undefined);
+/** A catch-up that only waits for nodes that are off can last for months, so it does not count. */
+const isOpen = ({ ended_by, catch_up = 'resting' }: RolloutStatus): boolean =>
+  ended_by === undefined || catch_up !== 'resting';
+
+/** `resume` prefers the paused rollouts, and the other actions those that are not committed. */
+async function onlyActive(journal: JournalClient, action: (typeof ACTIONS)[number][0]): Promise<number> {
+  const open = (await journal.changes.rollouts.list({})).filter(isOpen);
+  const preferred = open.filter(({ state, catch_up }) =>
+    action === 'resume' ? (catch_up ?? state) === 'paused' : catch_up === undefined,
+  );
+  const active = preferred.length > 0 ? preferred : open;
   const [only, other] = active;
   if (only === undefined) throw new CliError('refused', 'no rollout is running or paused');
   if (other === undefined) return only.sequence;

@@ -79,7 +79,7 @@ function print(out: Output, report: ClusterReport): void {
   for (const [command, lines] of Object.entries({
     'emergency list': emergencies,
     'policy approvals': approvals,
-    'rollout status': report.rollouts.map(rolloutHeadline),
+    'rollout status': report.rollouts.filter(({ catch_up }) => catch_up !== 'resting').map(rolloutHeadline),
   })) {
     for (const line of lines.slice(0, SHOWN_MAX)) out.line(line);
     if (lines.length > SHOWN_MAX)

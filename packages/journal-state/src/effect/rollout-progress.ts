@@ -1,0 +1,27 @@
+/** The wording of a rollout's progress. The command line and the console share it. */
+import type { RolloutNodeState, RolloutStatus } from '../rollout-types.ts';
+import { inSiteWords } from './site-kinds.ts';
+
+/** In the order in which the console lists them. */
+export const NODE_STATE_WORDS: Readonly<Record<RolloutNodeState, string>> = {
+  failed: 'failed',
+  silent: 'silent',
+  aside: 'set aside',
+  passed: 'passed',
+  checking: 'checking',
+  waiting: 'waiting for a job',
+  off: 'off',
+  pending: 'pending',
+};
+
+export const isQueued = ({ plan, reason, state }: RolloutStatus): boolean =>
+  state === 'running' && plan.rolling?.queue === true && reason.startsWith('the end of rollout-');
+
+/** Returns what happens to the late nodes of a committed rollout, or undefined if there are none. */
+export function catchUpWords({ catch_up, ended_by, name, reason }: RolloutStatus): string | undefined {
+  if (catch_up === undefined) return undefined;
+  if (catch_up === 'resting') return 'the other nodes catch up when they are back';
+  if (catch_up === 'running')
+    return `late nodes are catching up${reason === '' ? '' : `; waits for ${inSiteWords(reason)}`}`;
+  return `the catch-up is paused${reason === '' ? '' : ` (${inSiteWords(reason)})`}: continue with "pact-journal rollout resume ${name}", or revert with "pact-journal rollback --change ${String(ended_by)}"`;
+}
