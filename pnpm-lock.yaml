@@ -36,6 +36,9 @@ catalogs:
     '@grpc/reflection':
       specifier: 1.0.4
       version: 1.0.4
+    '@huggingface/jinja':
+      specifier: 0.5.13
+      version: 0.5.13
     '@noble/hashes':
       specifier: 2.4.0
       version: 2.4.0
@@ -978,6 +981,9 @@ importers:
 
   packages/site-config:
     dependencies:
+      '@huggingface/jinja':
+        specifier: 'catalog:'
+        version: 0.5.13
       '@pact-journal/boot-files':
         specifier: workspace:*
         version: link:../boot-files
@@ -1518,6 +1524,10 @@ packages:
     resolution: {integrity: sha512-znA8v4AviOD3OPOxy11pxrtP8k8DanpefeTymS8iGW1fVr1U2cHuzfhYqDPHnVNDf4qvF9E25KtSihPy2DBWfQ==}
     peerDependencies:
       '@grpc/grpc-js': ^1.8.21
+
+  '@huggingface/jinja@0.5.13':
+    resolution: {integrity: sha512-jM17MqFily1iyT/1LD3r5w8/CZiyapVB0+7vOw48PfVtzyKsXStmHE4jVTyDAD05Tqv3un1xrS9ILUU1ugQAYQ==}
+    engines: {node: '>=18'}
 
   '@humanfs/core@0.19.2':
     resolution: {integrity: sha512-UhXNm+CFMWcbChXywFwkmhqjs3PRCmcSa/hfBgLIb7oQ5HNb1wS0icWsGtSAUNgefHeI+eBrA8I1fxmbHsGdvA==}
@@ -5051,6 +5061,8 @@ snapshots:
       '@grpc/grpc-js': 1.14.7
       '@grpc/proto-loader': 0.7.15
       protobufjs: 7.6.6
+
+  '@huggingface/jinja@0.5.13': {}
 
   '@humanfs/core@0.19.2':
     dependencies:

@@ -4,6 +4,7 @@ import { libraryOptions } from '../../tsup.base.ts';
 export default defineConfig({
   ...libraryOptions({
     index: 'src/index.ts',
+    'internal-ansible': 'src/internal/ansible.ts',
     'internal-diff': 'src/internal/diff.ts',
     'internal-plans': 'src/internal/plans.ts',
     'internal-protocol': 'src/internal/protocol.ts',

@@ -9,6 +9,7 @@ export default defineConfig(
     'internal-files': 'src/internal/files.ts',
     'internal-host-list': 'src/internal/host-list.ts',
     'internal-import': 'src/internal/import.ts',
+    'internal-readers': 'src/internal/readers.ts',
     'internal-text': 'src/internal/text.ts',
   }),
 );

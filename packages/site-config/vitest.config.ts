@@ -2,7 +2,7 @@ import { packageConfig, type SuiteRules } from '../../vitest.base.ts';
 
 /** All other tests are quick. */
 export const suites: SuiteRules = {
-  'system-cli': ['ansible-inventory', 'nodeset'],
+  'system-cli': ['ansible-inventory', 'jinja-oracle', 'nodeset'],
   'system-simulations': ['random-sites'],
 };
 

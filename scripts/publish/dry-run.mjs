@@ -26,7 +26,7 @@ import { PUBLISHED, manifestIn, publishPackages, stagePackages } from './stage.m
 
 /** The largest download of each package, in KiB. Raise a limit only if the package gets better by it. */
 const SIZE_KIB_MAX = {
-  'boot-files': 360,
+  'boot-files': 430,
   'boot-stream': 150,
   'host-capture': 115,
   journal: 500,
@@ -43,7 +43,7 @@ const SIZE_KIB_MAX = {
   'raft-core': 700,
   'raft-grpc': 250,
   'rpc-server': 200,
-  'site-config': 330,
+  'site-config': 430,
   utilities: 30,
   'wal-storage': 400,
   zstd: 50,

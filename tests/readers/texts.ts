@@ -5,10 +5,10 @@ import { groupsIn, nodesNamed, parseHostList } from '../../packages/site-config/
 import {
   Omissions,
   readHardwareList,
-  readSource,
   siteOf,
   wantedBy,
 } from '../../packages/site-config/src/internal/import.ts';
+import { readSource } from '../../packages/site-config/src/internal/readers.ts';
 import { planSite } from '../../packages/site-config/src/internal/plan.ts';
 import { NOTHING_PRESENT } from '../../packages/site-config/src/plan/present.ts';
 import { literalsOf, type Target } from './target.ts';

@@ -2,7 +2,14 @@ import { gunzipSync } from 'node:zlib';
 import { aCommit, aDelta, node, vcluster } from '@pact-journal/journal-state/testing';
 import { beforeEach, expect, it } from 'vitest';
 import { BootFiles } from '../src/index.ts';
-import { ArchiveCheck, problemOfContent, syntaxOf, templatesOf } from '../src/internal/translation.ts';
+import { toEnd } from '@pact-journal/journal-state/internal/config';
+import {
+  ArchiveCheck,
+  ignoredWordSteps,
+  problemOfContent,
+  syntaxOf,
+  templatesOf,
+} from '../src/internal/translation.ts';
 import { LIQUID, Site } from './site.ts';
 
 const HOSTS = '{% for n in nodes %}{{ n.address }} {{ n.name }}\n{% endfor %}';
@@ -81,6 +88,50 @@ it.each([
   ]),
 ])('refuses %j for every node', (template, problem) => {
   expect(problemOfContent(Buffer.from(template), LIQUID)).toBe(problem);
+});
+
+it.each([
+  ['{% for n in nodes | reverse %}{% endfor %}', '| reverse'],
+  ['{% for n in nodes if n.name %}{% endfor %}', 'if n.name'],
+  ['{% for n in nodes limt: 1 %}{% endfor %}', 'limt: 1'],
+  ['{{ node.name "b" }}', '"b"'],
+  ['{{ node.name, 1 }}', ', 1'],
+  ['{{ nodes[0:1].name }}', ':1].name'],
+  ['{{ "a" | upcase: 1 }}', '1'],
+  ['{{ 0 | default: 1, true }}', 'true'],
+  ['{{ nodes | where: "name == 1" | size }}', '"name == 1" | size'],
+  ['{% capture a | upcase %}{% endcapture %}', '| upcase'],
+  ['{% for n in nodes %}{% break if n %}{% endfor %}', 'if n'],
+  ['{% case 1 %}{% when 1 and 2 %}{% endcase %}', 'and 2'],
+  ['{% case 1 %}lost{% when 1 %}{% endcase %}', 'lost'],
+  ['{% unless 1 %}{% else if 2 %}{% endunless %}', 'if 2'],
+  ['{% unless 1 %}{% else %}{% else %}{% endunless %}', '{% else %}'],
+])('names the ignored words of %j, but still renders it once stored', (template, words) => {
+  expect(toEnd(ignoredWordSteps(Buffer.from(`\n${template}`)))).toContain(
+    `line 2: Liquid would ignore "${words}"`,
+  );
+  expect(rendered(template)).not.toMatch(/^line/u);
+});
+
+it.each([
+  '{% for n in (1..nodes.size) reversed, limit: 2 offset: continue -%}{% else %}{%- endfor %}',
+  '{% if not variables["a b"][0].c-d and 1.5 >= -2 %}{% elsif ["nodes"] contains "|" %}{% endif %}',
+  '{% case 1 %} {% # a, b %}{% when 1, 2 or "3" %}{% else %}{% endcase %}',
+  '{% comment %}{{ a b }}{% endcomment %}{% raw %}{{ a b }}{% endraw %}',
+  `{% assign a = nodes | where_exp: "n", "n.name != 'a'" | default: 1, allow_false: true %}`,
+])('finds no ignored words in %j', (template) => {
+  expect(toEnd(ignoredWordSteps(Buffer.from(template)))).toBeUndefined();
+});
+
+it.each([
+  ['{{ ntp_server }}', '{{variables.ntp_server}}'],
+  ['{{ variables.a | default(1) }}', '| filter: argument'],
+  ['{% if variables.a is defined %}{% endif %}', '!= nil'],
+  ['{% set a = 1 %}', 'assign'],
+])('points from %j to the converter', (template, form) => {
+  const problem = problemOfContent(Buffer.from(template), LIQUID);
+  expect(problem).toContain(form);
+  expect(problem).toContain('pact-journal convert');
 });
 
 it.each([

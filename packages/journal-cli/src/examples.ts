@@ -41,6 +41,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   ],
   init: ['init', 'init my-cluster'],
   check: ['check site', 'check site --strict'],
+  convert: ['convert chrony.conf.j2', 'convert roles/slurm/templates site/files/slurm'],
   edit: ['edit --vcluster ml-training', 'edit users --global'],
   set: [
     'set kernel vm.swappiness 10 --vcluster ml-training -m "less swapping"',

@@ -25,6 +25,7 @@ export type ServerCommands = Readonly<Record<string, () => Promise<CommandModule
 export const WITHOUT_CONTEXTS: readonly string[] = [
   'init',
   'check',
+  'convert',
   'serve',
   'dev',
   'config',
@@ -60,6 +61,7 @@ const GROUPS: Readonly<Record<string, readonly Row[]>> = {
     ['apply', 'commit what a site file declares', () => import('./commands/change/apply.ts')],
     ['init', 'write an example of a site', () => import('./commands/change/init.ts')],
     ['check', 'check a site without a server', () => import('./commands/change/check.ts')],
+    ['convert', 'convert Jinja templates of Ansible into Liquid', () => import('./commands/change/convert.ts')],
     ['edit', 'change configuration in an editor', () => import('./commands/change/edit.ts')],
     ['set', 'set one value', () => import('./commands/change/set.ts')],
     ['unset', "end a scope's own value", () => import('./commands/change/unset.ts')],

@@ -5,7 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { NewFiles } from '@pact-journal/site-config/internal/files';
-import { readSource, siteOf, wantedBy, Omissions } from '@pact-journal/site-config/internal/import';
+import { readSource } from '@pact-journal/site-config/internal/readers';
+import { siteOf, wantedBy, Omissions } from '@pact-journal/site-config/internal/import';
 import { itemsIn, NOTHING_PRESENT } from '@pact-journal/site-config/internal/plan';
 import { startJournal, type RunningJournal } from './journal-process.ts';
 import { failureLine, runHere, type CliResult } from './run-cli.ts';
@@ -110,7 +111,9 @@ function read(text: string, from?: readonly string[]): Seen {
   const seen = { vclusters: {} as Seen['nodes'], groups: {} as Seen['nodes'], nodes: {} as Seen['nodes'] };
   for (const { scope, delta } of siteOf(wanted, NOTHING_PRESENT, options).tables) {
     const values = Object.fromEntries(
-      itemsIn(delta).map(({ kind, item }) => [`${kind} ${item.key}`, item.value]),
+      itemsIn(delta)
+        .filter(({ item }) => !/ansible_(?:group_order|value_types)$/u.test(item.key))
+        .map(({ kind, item }) => [`${kind} ${item.key}`, item.value]),
     );
     if (scope === 'Global') continue;
     if ('VCluster' in scope) seen.vclusters[scope.VCluster] = values;
@@ -186,15 +189,23 @@ describe('an Ansible inventory', () => {
     ...{ g01: 'gpu', g02: 'gpu', g03: 'gpu', c1: 'cpu', c3: 'cpu', c5: 'cpu' },
   };
 
+  const variable = (name: string): object => ({
+    [`files /etc/pact/variables/${name}`]: expect.any(String) as unknown,
+  });
+  const sysctls = variable('sysctl_settings');
+
   test('in INI has ranges, groups of groups, and variables that replace wider ones', () => {
     const seen = read(INI, ['gpu', 'cpu']);
     expect(seen.assignments).toEqual(assignments);
-    const variable = (name: string): object => ({
-      [`files /etc/pact/variables/${name}`]: expect.any(String) as unknown,
-    });
     expect(seen.vclusters).toEqual({
-      gpu: { ...variable('domain'), 'kernel vm.swappiness': '1', 'mounts /home': 'nas:/home' },
-      cpu: { ...variable('domain'), 'kernel vm.swappiness': '10', 'kernel kernel.panic': '5' },
+      gpu: {
+        ...sysctls,
+        ...variable('nfs_mounts'),
+        ...variable('domain'),
+        'kernel vm.swappiness': '1',
+        'mounts /home': 'nas:/home',
+      },
+      cpu: { ...sysctls, ...variable('domain'), 'kernel vm.swappiness': '10', 'kernel kernel.panic': '5' },
     });
     const host = variable('ansible_host');
     expect(seen.nodes).toEqual({ g01: host, g02: host, g03: host });
@@ -211,9 +222,9 @@ describe('an Ansible inventory', () => {
     expect(seen.assignments).toEqual(assignments);
     expect(seen.vclusters['gpu']).toEqual({ 'mounts /home': 'nas:/home' });
     expect(seen.nodes).toEqual({
-      g01: { 'kernel vm.swappiness': '10', 'kernel kernel.panic': '5' },
-      g02: { 'kernel vm.swappiness': '10', 'kernel kernel.panic': '5' },
-      g03: { 'kernel vm.swappiness': '60' },
+      g01: { ...sysctls, 'kernel vm.swappiness': '10', 'kernel kernel.panic': '5' },
+      g02: { ...sysctls, 'kernel vm.swappiness': '10', 'kernel kernel.panic': '5' },
+      g03: { ...sysctls, 'kernel vm.swappiness': '60' },
     });
     expect(seen.omitted).toEqual({
       'passwords and other secrets': ['slurm_key', 'mounts /share'],

@@ -65,7 +65,7 @@ export async function readSiteFile(path: string): Promise<SiteFile> {
   const out = { warn: (text: string) => void warnings.push(text) };
   // Programs have always received values that no node can use.
   const { tables, members } = await readSite({ stdin: process.stdin, out }, path, files, { force: true });
-  const all = await files.checked({ missingContents: async (hashes) => hashes });
+  const all = await files.checkedForSecrets({ missingContents: async (hashes) => hashes });
   const contents = all.map(({ hash, path, content, secret = false }) => ({ hash, path, content, secret }));
   return { tables, members, contents, warnings };
 }

@@ -47,7 +47,7 @@ all:
 `,
   'README.md': 'Not an inventory.',
   'group_vars/all.yml':
-    'sysctl_file: {vm.all: 1}\nrack: 1\nusers: [{uid: 5, admin: False}]\nbig: True\ngpu: no\nword: "no"',
+    'sysctl_file: {vm.all: 1}\nrack: 1\nusers: [{admin: False, uid: 5}]\nbig: True\ngpu: no\nword: "no"',
   'group_vars/z/1.yml': 'sysctl_file: {vm.first: 1}\nrack: 2',
   'group_vars/z/2.json': '{"sysctl_file": {"vm.second": 2}}',
   'group_vars/one': 'sysctl: [{name: vm.listed, value: 4}]',
@@ -61,7 +61,12 @@ function hostsOf({ nodes }: Source): Record<string, { groups: readonly string[];
       name,
       {
         groups: groups.filter((group) => group !== 'ungrouped').sort(),
-        values: Object.fromEntries([...settings.values()].map(({ item }) => [item.key, item.value])),
+        // The printed form has the groups in another order.
+        values: Object.fromEntries(
+          [...settings.values()]
+            .filter(({ item }) => !item.key.endsWith('group_order'))
+            .map(({ item }) => [item.key, item.value]),
+        ),
       },
     ]),
   );

@@ -33,7 +33,7 @@ test.each<[Format, string, string]>([
   await expect(reading).rejects.toThrow(/^standard input: .*\(line 2\)$/u);
 });
 
-test('an import keeps the variables that are neither secret nor Jinja', () => {
+test('an import keeps the variables that are neither secret nor unresolved', () => {
   const text = `[a]
 n1 sockets=2 ansible_host=10.0.0.1 ansible_user=root rack="{{ other }}"
 [a:vars]
@@ -54,11 +54,12 @@ proxy=http://a:b@proxy.example/`;
   expect(Object.fromEntries(values)).toEqual({
     sockets: '2',
     ansible_host: '10.0.0.1',
-    users: '[{"admin":false,"room":"010","uid":5}]',
+    users: '[{"uid":5,"admin":false,"room":"010"}]',
+    ansible_value_types: expect.stringContaining('"bindpw":"omitted"') as unknown,
   });
   expect(omitted.lists.map(([, names]) => names.join())).toEqual([
     'admins,munge_key,bindpw,root,proxy',
-    'ansible_user',
     'rack',
+    'ansible_user',
   ]);
 });

@@ -247,7 +247,7 @@ describe('an import', () => {
   const device = (fields: string): string => `nodes: {n1: {network devices: {eth0: {${fields}}}}}`;
 
   test.each<[string, object]>([
-    [group('ansible_b: &b {vm.a: yes}, sysctl: {<<: *b, vm.b: ~}'), { key: 'vm.a', value: '1' }],
+    [group('ansible_user: &b {vm.a: yes}, sysctl: {<<: *b, vm.b: ~}'), { key: 'vm.a', value: '1' }],
     [group('mounts: [{path: /a, src: a, read_only: yes}]'), { spec: { read_only: true } }],
     [
       group('mounts: [{path: /a, src: a, opts: "hard, ro"}]'),

@@ -7,7 +7,14 @@ export type { AttributeName, AttributeType } from '../network/attributes.ts';
 export { parseInterface } from '../network/interface.ts';
 export { isSystemFolder, problemOfDeclaredPath } from '../paths.ts';
 export { Preparer } from '../templates/preparer.ts';
-export { excessOfData, problemOfContent, problemSteps, syntaxOf } from '../templates/syntax.ts';
+export {
+  excessOfData,
+  ignoredWordSteps,
+  isFromAnsible,
+  problemOfContent,
+  problemSteps,
+  syntaxOf,
+} from '../templates/syntax.ts';
 export { renderedSteps, templatesOf } from '../templates/templates.ts';
 export { fileSpecOf, type OmittedItem } from '../system-file.ts';
 export { COMMAND_LINE_PATH, problemOfCommandLine } from '../command-line.ts';

@@ -2,7 +2,7 @@
 import { TemplateError, type Steps } from '@pact-journal/journal-state/internal/config';
 import { foldSteps } from '@pact-journal/journal-state/internal/names';
 import { CaptureTag, Context, defaultOperators, filters, Liquid, toValue } from 'liquidjs';
-import type { Emitter, Template } from 'liquidjs';
+import type { Emitter, LiquidOptions, Template } from 'liquidjs';
 import { isList, jsonLength, limitOf, weightOf } from './filter-limits.ts';
 import { liquidSteps } from './steps.ts';
 
@@ -54,8 +54,8 @@ export class Rendering extends Context {
   /** Counts characters, and throws beyond the limit. */
   readonly allocate = this.memoryLimit.use.bind(this.memoryLimit);
 
-  constructor(values: object) {
-    super(values, liquid.options, { sync: true }, { liquid });
+  constructor(values: object, engine = liquid) {
+    super(values, engine.options, { sync: true }, { liquid: engine });
     // LiquidJS calls this before each step, to look at the clock.
     this.renderLimit.check = () => {
       this.charge(1);
@@ -251,7 +251,7 @@ const operators = Object.entries(defaultOperators).map(([name, operator]): [stri
   },
 ]);
 
-export const liquid = new Liquid({
+export const OPTIONS: LiquidOptions = {
   strictVariables: true,
   strictFilters: true,
   lenientIf: true,
@@ -262,7 +262,9 @@ export const liquid = new Liquid({
   // Replaces the file system.
   templates: {},
   locale: 'en-US',
-});
+};
+
+export const liquid = new Liquid(OPTIONS);
 
 for (const name of Object.keys(liquid.tags)) if (!TAGS.has(name)) Reflect.deleteProperty(liquid.tags, name);
 liquid.registerTag('capture', LimitedCapture);

@@ -4,7 +4,8 @@
  */
 import { TemplateError, type Steps } from '@pact-journal/journal-state/internal/config';
 import { analyzeSync, Parser, Token, Tokenizer, toValueSync, TypeGuards } from 'liquidjs';
-import type { Template, TopLevelToken, Variable } from 'liquidjs';
+import type { Liquid, Template, TopLevelToken, Variable } from 'liquidjs';
+import { ansibleLiquid, hasAnsibleHeader } from './ansible/rendering.ts';
 import { liquid } from './engine.ts';
 
 /** For new templates. Stored ones can be from a version without these limits. */
@@ -62,13 +63,19 @@ class QuickTokenizer extends Tokenizer {
   }
 }
 
-function* tokensOf(text: string, isLimited: boolean): Steps<{ tokens: TopLevelToken[]; words: number }> {
-  const tokenizer = new QuickTokenizer(text, liquid.options.operators);
+const engineFor = (text: string): Liquid => (hasAnsibleHeader(text) ? ansibleLiquid() : liquid);
+
+export function* tokensOf(
+  text: string,
+  isLimited: boolean,
+): Steps<{ tokens: TopLevelToken[]; words: number }> {
+  const { options } = engineFor(text);
+  const tokenizer = new QuickTokenizer(text, options.operators);
   if (isLimited) tokenizer.tagLengthMax = LIMITS.tagLength;
   const read: TopLevelToken[] = [];
   let words = 0;
   while (!tokenizer.end()) {
-    const token = tokenizer.readTopLevelToken(liquid.options);
+    const token = tokenizer.readTopLevelToken(options);
     read.push(token);
     if (!TypeGuards.isHTMLToken(token))
       words += Math.max(countIn(token.getText(), WORD, LIMITS.words), token.size() / WORD_LENGTH);
@@ -80,7 +87,7 @@ function* tokensOf(text: string, isLimited: boolean): Steps<{ tokens: TopLevelTo
     N: read.length,
     readTopLevelToken: () => read[trimmer.p++],
   });
-  return { tokens: trimmer.readTopLevelTokens(liquid.options), words };
+  return { tokens: trimmer.readTopLevelTokens(options), words };
 }
 
 /** `shift` of a long array moves all of its elements. */
@@ -125,7 +132,7 @@ export function* parseSteps(
   if (isLimited) check(countIn(text, /\n/gu, LIMITS.lines), LIMITS.lines, 'lines');
   if (isLimited) check(countIn(text, OPENING, LIMITS.words), LIMITS.words, WORDS);
   const { tokens, words } = yield* tokensOf(text, isLimited);
-  return { templates: yield* new BlockParser(liquid).steps(tokens, isLimited), words };
+  return { templates: yield* new BlockParser(engineFor(text)).steps(tokens, isLimited), words };
 }
 
 /** A name that a template reads. `offset`: its position in the text. */

@@ -9,6 +9,9 @@ import {
 import { toEnd, VARIABLES_FOLDER, type Steps } from '@pact-journal/journal-state/internal/config';
 import type { Template } from 'liquidjs';
 import type { Item } from '../system-file.ts';
+import { fail, LazyDict, type Dict } from './ansible/data.ts';
+import { GROUP_ORDER, hostGroups, hostVariables, type AnsibleHost } from './ansible/hosts.ts';
+import { AnsibleRendering, isAnsible } from './ansible/rendering.ts';
 import { Rendering, STEPS_PER_NODE } from './engine.ts';
 import { problemOf } from './syntax.ts';
 import { Roster, type ValueJournal, type Values } from './values.ts';
@@ -53,7 +56,7 @@ export function* runTemplate(
 ): Steps<RunResult> {
   const parsed = yield* parse();
   if (typeof parsed === 'string') return { file: { problem: parsed }, steps: 0, read: undefined };
-  const run = new Run(journal, values, target);
+  const run = new Run(journal, values, target, isAnsible(parsed));
   const { rendering } = run;
   rendering.stepsMax = target.stepsMax ?? rendering.stepsMax;
   const file = yield* run.render(parsed);
@@ -108,7 +111,7 @@ class Run {
   readonly #rights: RunTarget;
   #roster: Roster | undefined;
 
-  constructor(journal: ValueJournal, values: Values, rights: RunTarget) {
+  constructor(journal: ValueJournal, values: Values, rights: RunTarget, isFromAnsible: boolean) {
     const { nodeId } = rights;
     this.#journal = journal;
     this.#values = values;
@@ -124,14 +127,69 @@ class Run {
       vcluster: () => this.#vcluster(),
       variables: () => variables,
     });
-    this.rendering = new Rendering(
+    this.rendering = isFromAnsible
+      ? this.#ansibleRendering(node as AnsibleHost)
+      : new Rendering(
+          lazy({
+            node: () => node,
+            vcluster: () => ({ name: this.#vcluster() }),
+            variables: () => variables,
+            nodes: () => this.#visible().nodes,
+            groups: () => this.#visible().groups,
+          }),
+        );
+  }
+
+  #ansibleRendering(node: AnsibleHost): Rendering {
+    const values = this.#values;
+    const read = new Map<string, unknown>();
+    const declared = (name: string): unknown => {
+      if (!read.has(name))
+        read.set(
+          name,
+          values.variable(
+            name,
+            this.#ask(VARIABLES_FOLDER + name) as Item | undefined,
+            this.#rights.isSecret,
+            true,
+          ),
+        );
+      return read.get(name);
+    };
+    const variables = hostVariables(node, declared);
+    let groups: Dict | undefined;
+    let hosts: ReadonlyMap<string, AnsibleHost> | undefined;
+    const allGroups = (): Dict => (groups ??= hostGroups(this.#visible().nodes, declared(GROUP_ORDER)));
+    const hostvars = new LazyDict(
+      (name) => {
+        const host = (hosts ??= new Map(this.#visible().nodes.map((each) => [each.name, each]))).get(name);
+        return (
+          host &&
+          hostVariables(host, (variable) => {
+            this.rendering.charge(2);
+            return values.hostVariable(name, variable);
+          })
+        );
+      },
+      () => {
+        this.rendering.charge(this.#visible().nodes.length / 4);
+        return allGroups().get('all') as readonly string[];
+      },
+    );
+    return new AnsibleRendering(
       lazy({
-        node: () => node,
-        vcluster: () => ({ name: this.#vcluster() }),
+        node: () =>
+          new LazyDict((key) =>
+            key === 'name' || key === 'address' || key === 'groups' || key === 'vcluster'
+              ? node[key]
+              : fail(`a template from Ansible has no node.${key}`),
+          ),
+        vcluster: () => new Map([['name', node.vcluster]]),
         variables: () => variables,
-        nodes: () => this.#visible().nodes,
-        groups: () => this.#visible().groups,
+        nodes: () => hostvars,
+        groups: allGroups,
       }),
+      this.#rights.isSecret,
     );
   }
 

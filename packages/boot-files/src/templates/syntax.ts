@@ -3,11 +3,13 @@ import { isUtf8 } from 'node:buffer';
 import { createHash } from 'node:crypto';
 import { templateProblem, type FileSpec } from '@pact-journal/journal-state';
 import { TemplateError, toEnd, type Steps } from '@pact-journal/journal-state/internal/config';
-import { closest } from 'fastest-levenshtein';
+import { closest, distance } from 'fastest-levenshtein';
 import { LiquidError, UndefinedVariableError, type Template } from 'liquidjs';
 import { TOO_DEEP, tooDeepAt } from '@pact-journal/journal-state/internal/nesting';
 import { Cache, type Sized } from '../cache.ts';
-import { countIn, LIMITS, outsideNames, parseSteps, type NameUse } from './parser.ts';
+import { hasAnsibleHeader } from './ansible/rendering.ts';
+import { ignoredWords } from './ignored-words.ts';
+import { countIn, LIMITS, outsideNames, parseSteps, tokensOf, type NameUse } from './parser.ts';
 
 /** The names that a template sees, with their fields if these are fixed. */
 const NAMES: ReadonlyMap<string, readonly string[] | undefined> = new Map([
@@ -19,7 +21,7 @@ const NAMES: ReadonlyMap<string, readonly string[] | undefined> = new Map([
 ]);
 
 const TAG =
-  /\{%-?\s*(?:#|(?:end)?(?:assign|capture|case|comment|decrement|for|if|include|increment|raw|render|set|unless)\b)/u;
+  /\{%-?\s*(?:#|(?:end)?(?:ansible|assign|capture|case|comment|decrement|for|if|include|increment|raw|render|set|unless)\b)/u;
 
 /** Returns `liquid` if a new template needs it. A template with only the plain names does not, and keeps a text such as `{%s}`. */
 export function syntaxOf(template: Uint8Array): 'liquid' | undefined {
@@ -72,6 +74,9 @@ export function parserOf(read: () => Uint8Array, isNew: boolean): () => Steps<Te
   };
 }
 
+/** A name that differs more from the known ones is probably a variable. */
+const TYPOS_MAX = 2;
+
 function unknownName(uses: readonly NameUse[], text: string): string | undefined {
   for (const { segments, offset } of uses) {
     const [root, field] = segments;
@@ -83,7 +88,7 @@ function unknownName(uses: readonly NameUse[], text: string): string | undefined
     if (name === root && meant === field) continue;
     const [given, known] = [
       [root, field],
-      [name, meant],
+      distance(root.slice(0, 64), name) > TYPOS_MAX ? ['variables', root, field] : [name, meant],
     ].map((path) =>
       path
         .filter((each) => typeof each === 'string')
@@ -109,7 +114,44 @@ export function* problemSteps(
       excessOfData(content) ?? (parseData(content) === undefined ? 'the content is not JSON' : undefined)
     );
   const parsed = yield* parserOf(() => content, true)();
-  return typeof parsed === 'string' ? parsed : undefined;
+  return typeof parsed === 'string' ? withJinjaHint(parsed, Buffer.from(content).toString()) : undefined;
+}
+
+/** Returns which words of a valid Liquid template have no effect. Stored templates keep such words, and their output. */
+export function* ignoredWordSteps(content: Uint8Array): Steps<string | undefined> {
+  const text = Buffer.from(content).toString();
+  const problem = yield* ignoredWords((yield* tokensOf(text, false)).tokens, hasAnsibleHeader(text));
+  return problem && withJinjaHint(problem, text);
+}
+
+/** Returns true if a template needs the members to know `{% ansible %}`. */
+export const isFromAnsible = (content: Uint8Array): boolean =>
+  hasAnsibleHeader(Buffer.from(content.subarray(0, 64)).toString());
+
+/** Forms in a tag that only Jinja has, and how to write them in Liquid. */
+const JINJA_FORMS: readonly (readonly [form: RegExp, liquid?: string])[] = [
+  [/\|\s*\w+\(/u, '| filter: argument'],
+  [/\bis (?:not )?(?:un)?defined\b/u, '!= nil or == nil'],
+  [/^\{%-?\s*elif\b/u, 'elsif'],
+  [/^\{%-?\s*set\b/u, 'assign'],
+  [/\bloop\./u, 'forloop'],
+  [
+    /\w\(|[\w"')\]] (?:is|if|[~+*]) |\bif .* in |\bfor \w+,|\b(?:ansible_|hostvars|inventory_hostname|macro\b)|\.j2|\| ?(?:bool|int|length|lower|upper|trim|list|comment|to_\w*(?:json|yaml))\b/u,
+  ],
+];
+
+function withJinjaHint(problem: string, text: string): string {
+  if (hasAnsibleHeader(text)) return problem;
+  const start = text.slice(0, 65_536);
+  const tags = start.match(/\{[{%][^{}]{0,200}/gu) ?? [];
+  const found = JINJA_FORMS.find(([form]) => tags.some((tag) => form.test(tag)));
+  if (
+    found === undefined &&
+    !/\{#\s|^#jinja2:/u.test(start) &&
+    !/\{\{([\w.]+)\}\}.*\{\{variables\.\1\}/u.test(problem)
+  )
+    return problem;
+  return `${problem} (this looks like Jinja: ${found?.[1] === undefined ? '' : `write "${found[1]}", or `}run "pact-journal convert FILE")`;
 }
 
 const DATA_VALUES_MAX = 500_000;

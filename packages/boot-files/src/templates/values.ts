@@ -9,6 +9,8 @@ import {
 import type { ComputeNodeId, EffectiveItem, JournalState, VClusterId } from '@pact-journal/journal-state';
 import type { InventoryQueries } from '@pact-journal/journal-state/internal/history';
 import { fileSpecOf, type Item } from '../system-file.ts';
+import { fail } from './ansible/data.ts';
+import { parseExactly } from './ansible/formats.ts';
 import { excessOfValues, parseData, UnreadableContent } from './syntax.ts';
 
 export type TemplateInventory = Pick<
@@ -87,6 +89,7 @@ export class Values {
     { readonly name: ComputeNodeId; readonly items: ReadonlyMap<string, EffectiveItem> } | undefined;
   /** Neighbors in a list usually have the same variables. */
   #lastVariables: { readonly items: ReadonlyMap<string, Item>; readonly table: Table } | undefined;
+  #lastHost: { readonly node: ComputeNodeId; readonly items: ReadonlyMap<string, Item> } | undefined;
 
   /** `missing`: collects the hashes of variables whose contents the journal lacks. */
   constructor(journal: ValueJournal, inventory: ValueInventory, missing: Set<string>) {
@@ -138,25 +141,35 @@ export class Values {
     return { ...last.table };
   }
 
+  #isPublic(item: Item): boolean {
+    const { mode = READABLE_BY_ALL, template } = fileSpecOf(item);
+    return this.accessOf(item) === 'public' && (mode & READABLE_BY_ALL) !== 0 && template === undefined;
+  }
+
+  /** Returns a variable of another node, for a template from Ansible. */
+  hostVariable(node: ComputeNodeId, name: string): unknown {
+    if (this.#lastHost?.node !== node)
+      this.#lastHost = { node, items: this.#inventory.items(node, 'files', VARIABLES_FOLDER) };
+    const item = this.#lastHost.items.get(VARIABLES_FOLDER + name);
+    if (item === undefined) return undefined;
+    return this.#isPublic(item) ? this.#valueOf(item, true) : fail('hostvars has only public variables');
+  }
+
   #publicAmong(variables: ReadonlyMap<string, Item>): Table {
-    const items = [...variables].filter(([, item]) => {
-      const { mode = READABLE_BY_ALL, template } = fileSpecOf(item);
-      const isPublic = this.accessOf(item) === 'public';
-      return isPublic && (mode & READABLE_BY_ALL) !== 0 && template === undefined;
-    });
+    const items = [...variables].filter(([, item]) => this.#isPublic(item));
     return Object.fromEntries(
       items.map(([path, item]) => [path.slice(VARIABLES_FOLDER.length), this.#valueOf(item)]),
     );
   }
 
   /** Returns a variable for a template of the node itself. Throws a `TemplateError` if the template must not contain it. */
-  variable(name: string, item: Item | undefined, isSecretTemplate: boolean): unknown {
+  variable(name: string, item: Item | undefined, isSecretTemplate: boolean, isForAnsible = false): unknown {
     if (item === undefined) return undefined;
     if (fileSpecOf(item).template === true)
       throw new TemplateError(`the variable ${name} is a template itself: write its value`);
     if (this.accessOf(item) === 'secret' && !isSecretTemplate)
       throw new TemplateError(`the variable ${name} is secret: mark this template as secret too`);
-    return this.#valueOf(item);
+    return this.#valueOf(item, isForAnsible);
   }
 
   /** Returns who can read a variable, and notes if its content is missing. */
@@ -175,17 +188,20 @@ export class Values {
     }
   }
 
-  #valueOf(item: Item): unknown {
+  #valueOf(item: Item, isForAnsible = false): unknown {
     const { syntax = '' } = fileSpecOf(item);
-    const key = `${syntax} ${String(item.value)}`;
+    const key = `${syntax} ${String(isForAnsible)} ${String(item.value)}`;
     if (!this.#variables.has(key)) {
       const content = this.#content(item.value ?? '');
       const excess =
         syntax === 'json' && this.#journal.isDraft === true ? content && excessOfValues(content) : undefined;
       if (excess !== undefined) throw new TemplateError(excess);
+      const readJson = isForAnsible
+        ? (bytes: Uint8Array) => parseExactly(Buffer.from(bytes).toString())
+        : parseData;
       const read =
         syntax === 'json'
-          ? parseData
+          ? readJson
           : (bytes: Uint8Array) => typed(Buffer.from(bytes).toString().replace(/\n$/u, ''));
       this.#variables.set(key, content && read(content));
     }
@@ -280,7 +296,7 @@ function fieldsOf(name: string, value: string): Table {
 }
 
 /** Sorts `n2` before `n10`, in every locale. */
-function* naturally(names: readonly string[]): Steps<readonly string[]> {
+export function* naturally(names: readonly string[]): Steps<readonly string[]> {
   const keyed: { readonly name: string; readonly key: string }[] = [];
   for (const name of names) {
     const key = [name.replaceAll(/\d+/gu, (digits) => digits.padStart(20, '0')), name].join(' ');

@@ -31,7 +31,11 @@ export async function planImport(
     name,
     reason,
     flags,
-  }: { readonly name: string; readonly reason: CommitReason; readonly flags: RehearsalFlags },
+  }: {
+    readonly name: string;
+    readonly reason: CommitReason;
+    readonly flags: RehearsalFlags & { readonly plan?: boolean };
+  },
 ): Promise<ImportPlan> {
   const [known, present, level] = await Promise.all([
     knownVClusters(journal),
@@ -51,27 +55,28 @@ export async function planImport(
       force: flags.force === true,
     });
     const plan = planSite(site, present, { prune: false, hasSites: hasSites(level) });
-    await keepSecrets(journal, files, plan);
+    const keeping = keepSecrets(journal, files, plan);
+    await (flags.plan === true ? unlessDenied(keeping) : keeping);
     const rehearsal = await rehearseOn(journal, present, plan, files);
     checkRehearsal(rehearsal, flags);
     const steps = stepsOf(journal, rehearsal.plan, reason, level);
     return { created, rehearsal, steps, omitted, files };
   };
   const plan = await attempt(hasSites(level));
-  if (await isAllowed(plan)) return plan;
+  if ((await unlessDenied(checkSteps(plan.steps).then(() => true))) === true) return plan;
   // The administrator of a virtual cluster can import its nodes without the right to create groups.
   const plain = await attempt(false);
   await checkSteps(plain.steps);
   return plain;
 }
 
-/** Returns false if the caller lacks a right. Throws for every other refusal. */
-async function isAllowed({ steps }: ImportPlan): Promise<boolean> {
+/** Returns undefined if the caller lacks a right. Throws for every other refusal. */
+export async function unlessDenied<Result>(call: Promise<Result>): Promise<Result | undefined> {
   try {
-    await checkSteps(steps);
-    return true;
+    return await call;
   } catch (error) {
-    if (error instanceof Error && 'grpcCode' in error && error.grpcCode === PERMISSION_DENIED) return false;
+    if (error instanceof Error && 'grpcCode' in error && error.grpcCode === PERMISSION_DENIED)
+      return undefined;
     throw error;
   }
 }

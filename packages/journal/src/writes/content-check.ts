@@ -5,6 +5,8 @@ import {
   excessOfData,
   fileSpecOf,
   hasTakeoverField,
+  ignoredWordSteps,
+  isFromAnsible,
   problemOfAccountFile,
   problemSteps,
 } from '@pact-journal/boot-files/internal/translation';
@@ -15,7 +17,11 @@ import {
   type JournalCommand,
   type JournalState,
 } from '@pact-journal/journal-state';
-import { partsWithFiles, RULES_FOR_TAKEOVERS } from '@pact-journal/journal-state/internal/commands';
+import {
+  partsWithFiles,
+  RULES_FOR_BUSY_CLUSTERS,
+  RULES_FOR_TAKEOVERS,
+} from '@pact-journal/journal-state/internal/commands';
 import type { Steps } from '@pact-journal/journal-state/internal/config';
 import { validationError } from '../rpc/grpc-status.ts';
 import { runWithPauses } from '../rpc/pages.ts';
@@ -56,6 +62,12 @@ function* checkSteps(
       problem = content && (excessOfData(content) ?? problemOfAccountFile(item.key, content));
     else if (content === undefined) problem = 'store the content of a template before the entry';
     else problem = yield* problemSteps(content, spec);
+    if (spec.syntax === 'liquid' && content !== undefined) {
+      if (level < RULES_FOR_BUSY_CLUSTERS && isFromAnsible(content))
+        problem ??= `a converted template needs feature level ${String(RULES_FOR_BUSY_CLUSTERS)}: upgrade all members`;
+      if (command.type !== 'AppendEntry' || command.entry.entry_type !== 'Rollback')
+        problem ??= yield* ignoredWordSteps(content);
+    }
     // An older member would leave the whole account out of its bundles.
     if (
       level < RULES_FOR_TAKEOVERS &&

@@ -197,3 +197,23 @@ test('an initial content, a password and an exclusive group need level 12', asyn
     await expect(check(12)).resolves.toBeUndefined();
   }
 });
+
+test('the leader refuses a converted template below level 14, and ignored words except in a rollback', async () => {
+  const journal = new JournalState();
+  const check = async (text: string, level: number, entry_type: 'Commit' | 'Rollback' = 'Commit') => {
+    const data = Buffer.from(text).toString('base64');
+    journal.apply({ ...anEnvelope({ type: 'StoreContent', author: anIdentity(), data }), rules: 13 });
+    const file = { action: 'Add', key: '/f', value: `sha256:${hash('sha256', text)}` };
+    const state_delta = parseStateDelta({ files: [{ ...file, spec: { template: true, syntax: 'liquid' } }] });
+    return checkContents(
+      () => journal,
+      { type: 'AppendEntry', entry: { ...aCommit(vcluster('ml')), entry_type, state_delta } },
+      level,
+    );
+  };
+  await expect(check('{% ansible %}', 13)).rejects.toThrow('needs feature level 14');
+  await expect(check('{% ansible %}', 14)).resolves.toBeUndefined();
+  const loop = '{% for n in nodes | reverse %}{% endfor %}';
+  await expect(check(loop, 13)).rejects.toThrow('would ignore "| reverse"');
+  await expect(check(loop, 13, 'Rollback')).resolves.toBeUndefined();
+});

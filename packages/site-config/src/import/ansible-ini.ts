@@ -1,8 +1,8 @@
 /** Reads Ansible inventories in the INI format. */
-import { parse } from 'yaml';
 import { tooDeepAt } from '@pact-journal/journal-state/internal/nesting';
 import { SiteConfigError } from '../errors.ts';
 import { tooDeep, type InputText } from '../input/input.ts';
+import { pythonLiteral } from './ansible-values.ts';
 import type { AnsibleInventory } from './ansible.ts';
 
 export const FORMATS_READ =
@@ -27,7 +27,7 @@ export function readAnsibleIni({ name, text }: InputText, inventory: AnsibleInve
         );
       group = section;
       part = kind;
-      inventory.group(section);
+      inventory.addGroupVariables(section, {});
     } else if (part === 'vars') {
       inventory.addGroupVariables(group, Object.fromEntries([assignment(line, where)]));
     } else {
@@ -40,7 +40,7 @@ export function readAnsibleIni({ name, text }: InputText, inventory: AnsibleInve
             `${where}: expected a host or a [group]. ${FORMATS_READ}`,
           );
         const variables = others.map((each) =>
-          assignment(/^["']/u.test(each) ? unquoted(each) : each, where),
+          assignment(/^["']/u.test(each) ? unquoted(each) : each, where, unquoted),
         );
         inventory.addHosts(group, unquoted(word), Object.fromEntries(variables));
       }
@@ -48,33 +48,20 @@ export function readAnsibleIni({ name, text }: InputText, inventory: AnsibleInve
   }
 }
 
-function assignment(text: string, where: string): readonly [string, unknown] {
+/** `unwrap`: the line of a host has a layer of shell quotes. */
+function assignment(
+  text: string,
+  where: string,
+  unwrap = (value: string): string => value,
+): readonly [string, unknown] {
   const [, key, value] = /^([^=\s]+)\s*=\s*(.*)$/su.exec(text) ?? [];
   if (key === undefined || value === undefined)
     throw new SiteConfigError('invalidInput', `${where}: expected name=value`);
-  // Ansible ends a number or a quoted text at a comment. Any other text includes it.
-  const literal = /^(-?(?:0|[1-9]\d*)(?:\.\d+)?|True|False|"[^"]*"|'[^']*')\s*#/u.exec(value)?.[1];
-  return [key, valueOf(unquoted(literal ?? value), where)];
+  if (/^[[{]/u.test(unwrap(value)) && tooDeepAt(unwrap(value)) !== undefined) throw tooDeep(where);
+  return [key, pythonLiteral(unwrap(value))];
 }
 
 function unquoted(text: string): string {
   const [, quote, inner = text] = /^(["'])(.*)\1$/su.exec(text) ?? [];
   return quote === '"' ? inner.replace(/\\(["\\])/gu, '$1') : inner;
-}
-
-/** A value can be a list or a dictionary of Python, which YAML can usually read. */
-function valueOf(text: string, where: string): unknown {
-  if (!/^[[{]/u.test(text) || /\{[{%#]/u.test(text)) return text;
-  if (tooDeepAt(text) !== undefined) throw tooDeep(where);
-  try {
-    return parse(
-      text.replaceAll('\u00a0', ' '),
-      (_key, value) => (value === 'None' || value === 'null' ? null : value),
-      {
-        schema: 'failsafe',
-      },
-    ) as unknown;
-  } catch {
-    return text;
-  }
 }

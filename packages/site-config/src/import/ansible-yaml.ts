@@ -1,14 +1,16 @@
 /** Reads Ansible inventories in YAML, and the JSON of `ansible-inventory --list`. */
+import { isMap } from '@pact-journal/boot-files/internal/ansible';
 import { SiteConfigError } from '../errors.ts';
 import { text } from '../input/fields/values.ts';
 import { FORMATS_READ } from './ansible-ini.ts';
 import type { AnsibleInventory } from './ansible.ts';
-import { isEmpty, isList, isTable, tableOf, type Table } from './source.ts';
+import { asTexts, fieldsOf } from './ansible-values.ts';
+import { isEmpty, isList, type Table } from './source.ts';
 
 /** Hosts and children are a table in YAML, a list in JSON, or one name. */
 function namesIn(value: unknown, where: string, isPrinted: boolean): readonly (readonly [string, unknown])[] {
-  if (isPrinted && isList(value)) return value.map((name) => [text('n1')(name, where), null]);
-  return typeof value === 'string' && value !== '' ? [[value, null]] : Object.entries(tableOf(value, where));
+  if (isPrinted && isList(value)) return value.map((name) => [text('n1')(asTexts(name), where), null]);
+  return typeof value === 'string' && value !== '' ? [[value, null]] : Object.entries(fieldsOf(value, where));
 }
 
 /** Reads groups with `hosts`, `vars` and `children`. */
@@ -20,22 +22,22 @@ export function readAnsibleYaml({ _meta: meta, ...groups }: Table, inventory: An
     );
   const readGroup = (name: string, given: unknown): void => {
     // A script can print the hosts of a group alone.
-    const value = meta !== undefined && isList(given) ? { hosts: given } : given;
-    if (!isEmpty(value) && !isTable(value))
+    const value = meta !== undefined && isList(given) ? new Map([['hosts', given]]) : given;
+    if (!isEmpty(value) && !isMap(value))
       throw new SiteConfigError(
         'invalidInput',
         `${name}: expected a group with hosts, vars or children. ${FORMATS_READ}`,
       );
-    const { hosts, vars, children, ...unknown } = tableOf(value, name);
+    const { hosts, vars, children, ...unknown } = fieldsOf(value, name);
     const [field] = Object.keys(unknown);
     if (field !== undefined)
       throw new SiteConfigError(
         'invalidInput',
         `${name}: unknown field "${field}": a group has hosts, vars and children`,
       );
-    inventory.addGroupVariables(name, tableOf(vars, `${name}: vars`));
+    inventory.addGroupVariables(name, fieldsOf(vars, `${name}: vars`));
     for (const [pattern, variables] of namesIn(hosts, `${name}: hosts`, meta !== undefined))
-      inventory.addHosts(name, pattern, tableOf(variables, `${name}: hosts: ${pattern}`));
+      inventory.addHosts(name, pattern, fieldsOf(variables, `${name}: hosts: ${pattern}`));
     for (const [child, group] of namesIn(children, `${name}: children`, meta !== undefined)) {
       inventory.addChild(name, child);
       readGroup(child, group);
@@ -43,11 +45,11 @@ export function readAnsibleYaml({ _meta: meta, ...groups }: Table, inventory: An
   };
   for (const [name, group] of Object.entries(groups)) readGroup(name, group);
   // With `--export`, the groups keep their variables.
-  const isMerged = !Object.values(groups).some((group) => isTable(group) && 'vars' in group);
+  const isMerged = !Object.values(groups).some((group) => isMap(group) && group.has('vars'));
   for (const [name, given] of Object.entries(
-    tableOf(tableOf(meta, '_meta')['hostvars'], '_meta: hostvars'),
+    fieldsOf(fieldsOf(meta, '_meta')['hostvars'], '_meta: hostvars'),
   )) {
-    const variables = tableOf(given, `_meta: hostvars: ${name}`);
+    const variables = fieldsOf(given, `_meta: hostvars: ${name}`);
     if (isMerged) inventory.addMergedHost(name, variables);
     else inventory.addHosts('all', name, variables);
   }

@@ -4,28 +4,18 @@ import { SiteConfigError } from '../errors.ts';
 import { matching } from '../input/fields/values.ts';
 import { NodeBudget } from '../input/name-ranges.ts';
 import { expandHosts } from './ansible-hosts.ts';
-import {
-  settingsOf,
-  type Omissions,
-  type ImportedItem,
-  type Settings,
-  type Source,
-  type SourceNode,
-  type Table,
-} from './source.ts';
-import { ansibleVariable } from './ansible-variables.ts';
-import { isSecret, SECRETS, settingsIn } from './variables.ts';
-
-const CONNECTION = 'connection settings of Ansible';
+import type { Definition } from './ansible-references.ts';
+import { sourceOf, type MergedHost, type Variables } from './ansible-source.ts';
+import { asTexts } from './ansible-values.ts';
+import type { Omissions, Source, Table } from './source.ts';
 
 /** Groups that Ansible adds itself. They are no virtual clusters. */
 const IMPLICIT: ReadonlySet<string> = new Set(['all', 'ungrouped']);
 
-/** Settings by the variable that contains them. A variable replaces all settings of a wider one with its name. */
-type Variables = Map<string, readonly ImportedItem[]>;
-
 interface Group {
   readonly parents: Set<string>;
+  readonly children: Set<string>;
+  readonly hosts: Set<string>;
   /** Decides between groups of the same depth. */
   priority: number;
   readonly variables: Variables;
@@ -42,13 +32,21 @@ interface Host {
 
 const priorityOf = matching((digits) => /^-?\d+$/u.test(digits), 'a whole number such as 10');
 
-const flat = (...layers: readonly Variables[]): Settings =>
-  settingsOf([...new Map(layers.flatMap((layer) => [...layer])).values()].flat());
+const definitionsIn = (variables: Table): readonly (readonly [string, Definition])[] =>
+  Object.entries(variables).map(([name, value]) => [name, { value }]);
+
+const merge = (layers: readonly Variables[]): Variables => new Map(layers.flatMap((layer) => [...layer]));
 
 /** Collects groups and hosts, which the files can mention several times. */
 export class AnsibleInventory {
   readonly #groups = new Map<string, Group>();
   readonly #hosts = new Map<string, Host>();
+  readonly #roles: Readonly<Record<'defaults' | 'vars', Variables>> = {
+    defaults: new Map(),
+    vars: new Map(),
+  };
+  /** The groups in the order of their sections. A list of children can name them earlier. */
+  readonly #sections = new Set<string>();
   readonly #budget = new NodeBudget();
   readonly #omitted: Omissions;
 
@@ -67,6 +65,8 @@ export class AnsibleInventory {
   group(name: string): Group {
     const group = this.#groups.get(name) ?? {
       parents: new Set(),
+      children: new Set(),
+      hosts: new Set(),
       priority: 1,
       variables: new Map(),
       fromFiles: new Map(),
@@ -76,23 +76,24 @@ export class AnsibleInventory {
   }
 
   addChild(parent: string, child: string): void {
-    this.group(parent);
+    this.group(parent).children.add(child);
     this.group(child).parents.add(parent);
   }
 
   /** Adds the hosts of a pattern such as `n[001:512]` to a group. */
   addHosts(group: string, pattern: string, variables: Table): void {
     this.group(group);
-    const read = this.#read(variables);
+    const read = definitionsIn(variables);
     for (const name of expandHosts(pattern, this.#budget)) {
       if (name === 'localhost') {
         this.#omitted.add('hosts that are no compute nodes', name);
         continue;
       }
       const host = this.#hosts.get(name) ?? { groups: new Set(), variables: new Map(), isMerged: false };
+      if (group !== 'all' || host.groups.size === 0) this.group(group).hosts.add(name);
       host.groups.add(group);
       this.#hosts.set(name, host);
-      for (const [variable, items] of read) host.variables.set(variable, items);
+      for (const [variable, definition] of read) host.variables.set(variable, definition);
     }
   }
 
@@ -105,57 +106,70 @@ export class AnsibleInventory {
 
   addGroupVariables(name: string, { ansible_group_priority: priority, ...variables }: Table): void {
     const group = this.group(name);
+    this.#sections.add(name);
     if (priority !== undefined)
-      group.priority = Number(priorityOf(priority, `${name}: ansible_group_priority`));
-    for (const [variable, items] of this.#read(variables)) group.variables.set(variable, items);
+      group.priority = Number(priorityOf(asTexts(priority), `${name}: ansible_group_priority`));
+    for (const [variable, definition] of definitionsIn(variables)) group.variables.set(variable, definition);
   }
 
   /** Adds a file of `group_vars`. Ansible ignores a priority in it. */
   addGroupFile(name: string, variables: Table): void {
-    for (const [variable, items] of this.#read(variables)) this.group(name).fromFiles.set(variable, items);
+    for (const [variable, definition] of definitionsIn(variables))
+      this.group(name).fromFiles.set(variable, definition);
   }
 
-  /** Returns the kernel parameters or mounts in each variable, or else the variable itself. */
-  #read(variables: Table): Variables {
-    const read: Variables = new Map();
-    for (const [name, value] of Object.entries(variables)) {
-      if (name.startsWith('ansible_') && name !== 'ansible_host')
-        this.#omitted.add(isSecret(name, value) ? SECRETS : CONNECTION, name);
-      // Also a variable that is left out replaces a wider one.
-      else
-        read.set(name, settingsIn(name, value, this.#omitted) ?? ansibleVariable(name, value, this.#omitted));
-    }
-    return read;
+  /** The `defaults` of a role lose against the inventory, and its `vars` win. */
+  addRoleFile(part: 'defaults' | 'vars', variables: Table): void {
+    for (const [variable, definition] of definitionsIn(variables))
+      this.#roles[part].set(variable, definition);
   }
 
-  toSource(): Source {
+  /** `publicNames`: the variables that are no secrets. */
+  toSource(publicNames: readonly string[] = []): Source {
     const order = this.#order();
-    const merged = new Map<
-      string,
-      Omit<SourceNode, 'name' | 'settings'> & { readonly layers: readonly Variables[] }
-    >();
-    const nodes = Array.from(this.#hosts, ([name, host]): SourceNode => {
+    const { defaults, vars } = this.#roles;
+    const merged = new Map<string, Pick<MergedHost, 'groups' | 'candidates' | 'inherited'>>();
+    const hosts = Array.from(this.#hosts, ([name, host]): MergedHost => {
       const key = JSON.stringify([...host.groups].sort());
       let known = merged.get(key);
       if (known === undefined) {
-        const groups = [...this.#withParents(host.groups)].sort(order);
+        const named = [...host.groups].filter((group) => !IMPLICIT.has(group));
+        const groups = [...this.#withParents(named.length > 0 ? named : ['ungrouped'])].sort(order);
         const all = groups.map((group) => this.group(group));
         const parents = new Set(all.flatMap((group) => [...group.parents]));
         const layers = [...all.map(({ variables }) => variables), ...all.map(({ fromFiles }) => fromFiles)];
         const candidates = groups.filter((group) => !IMPLICIT.has(group) && !parents.has(group));
-        merged.set(key, (known = { groups, candidates, layers, shared: flat(...layers) }));
+        merged.set(key, (known = { groups, candidates, inherited: merge([defaults, ...layers, vars]) }));
       }
-      const { groups, candidates, layers, shared } = known;
-      const settings = host.variables.size === 0 ? shared : flat(...layers, host.variables);
-      return { name, groups, candidates, shared: host.isMerged ? settings : shared, settings };
+      const own = new Map([...host.variables].filter(([variable]) => !vars.has(variable)));
+      return { ...known, name, own, isMerged: host.isMerged };
     });
-    const names = [...this.#groups.keys()].filter((name) => !IMPLICIT.has(name)).sort(order);
-    return {
-      nodes,
-      groups: new Map(
-        names.map((name) => [name, flat(this.group(name).variables, this.group(name).fromFiles)]),
-      ),
-    };
+    const names = [...new Set([...this.#sections, ...this.#groups.keys()])].filter(
+      (name) => !IMPLICIT.has(name),
+    );
+    const ungrouped = hosts.filter(({ groups }) => groups.includes('ungrouped')).map(({ name }) => name);
+    const roots = names.filter((name) => this.group(name).parents.size === 0);
+    const members = new Map([
+      [
+        'all',
+        [...new Set([...ungrouped, ...this.#hostsIn(['all', ...this.group('all').children, ...roots])])],
+      ],
+      ['ungrouped', ungrouped],
+      ...names.map((name) => [name, this.#hostsIn([name])] as const),
+    ]);
+    const declared = new Map(
+      names
+        .sort(order)
+        .map((name) => [name, merge([this.group(name).variables, this.group(name).fromFiles])]),
+    );
+    return sourceOf({ hosts, members, declared }, publicNames, this.#omitted);
+  }
+
+  /** Ansible lists the hosts of a group first, and then the hosts of its children, level by level. */
+  #hostsIn(names: readonly string[]): readonly string[] {
+    const all = new Set(names);
+    for (const name of all) for (const child of this.group(name).children) all.add(child);
+    return [...new Set([...all].flatMap((name) => [...this.group(name).hosts]))];
   }
 
   #withParents(names: Iterable<string>): ReadonlySet<string> {

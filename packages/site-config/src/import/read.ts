@@ -1,13 +1,15 @@
 /** Reads the nodes of other systems. */
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { dirname, extname, join } from 'node:path';
+import { isMap, parseExactly } from '@pact-journal/boot-files/internal/ansible';
 import { SiteConfigError } from '../errors.ts';
 import { parseJson, readInput, withUnixLines, type InputContext, type InputText } from '../input/input.ts';
 import { parseYaml } from '../input/yaml.ts';
 import { FORMATS_READ, readAnsibleIni } from './ansible-ini.ts';
+import { asTexts, fieldsOf, withIndentedQuotes, yamlScalar } from './ansible-values.ts';
 import { readAnsibleYaml } from './ansible-yaml.ts';
 import { AnsibleInventory } from './ansible.ts';
-import { isTable, tableOf, type Omissions, type Source } from './source.ts';
+import { tableOf, type Omissions, type Source, type Table } from './source.ts';
 import { SECRETS } from './variables.ts';
 import { isWarewulf, readWarewulf } from './warewulf.ts';
 import { isStanzas } from './xcat-stanzas.ts';
@@ -28,8 +30,20 @@ export function readSource(input: InputText, omitted: Omissions): Source {
   return readInto(inventory, input, omitted) ?? naming(input.name, () => inventory.toSource());
 }
 
+export interface AnsibleOptions {
+  /** The folders of roles, whose `defaults` and `vars` all hosts get. */
+  readonly roles?: readonly string[] | undefined;
+  /** The variables that are no secrets. */
+  readonly publicNames?: readonly string[] | undefined;
+}
+
 /** Reads a file, standard input for `-`, or a folder of Ansible. An inventory gets its `group_vars` and `host_vars`. */
-export async function readSourceAt(context: InputContext, path: string, omitted: Omissions): Promise<Source> {
+export async function readSourceAt(
+  context: InputContext,
+  path: string,
+  omitted: Omissions,
+  { roles = [], publicNames = [] }: AnsibleOptions = {},
+): Promise<Source> {
   const inventory = new AnsibleInventory(omitted);
   const isWhole = path !== '-' && isFolder(path);
   const files = isWhole ? inventoriesIn(path, omitted) : [path];
@@ -40,6 +54,11 @@ export async function readSourceAt(context: InputContext, path: string, omitted:
     const input = await readInput(context, file);
     if (isWhole && input.text.trim() === '') continue;
     const other = readInto(inventory, input, omitted);
+    if (other !== undefined && roles.length + publicNames.length > 0)
+      throw new SiteConfigError(
+        'invalidInput',
+        `${file}: is no inventory of Ansible: leave out --ansible-role and --public`,
+      );
     if (other !== undefined && !isWhole) return other;
     if (other !== undefined)
       throw new SiteConfigError('invalidInput', `${file}: is no inventory of Ansible: pass this file alone`);
@@ -48,7 +67,8 @@ export async function readSourceAt(context: InputContext, path: string, omitted:
   // What Ansible prints contains these variables already.
   if (path !== '-' && !isPrinted)
     await addVariableFiles(context, inventory, isWhole ? path : dirname(path), omitted);
-  return naming(path === '-' ? 'standard input' : path, () => inventory.toSource());
+  for (const role of roles) await addRole(context, inventory, role, omitted);
+  return naming(path === '-' ? 'standard input' : path, () => inventory.toSource(publicNames));
 }
 
 /** Returns undefined for an inventory of Ansible, which it adds to `inventory`. */
@@ -60,11 +80,16 @@ function readInto(inventory: AnsibleInventory, given: InputText, omitted: Omissi
     if (isStanzas(input.text)) return readXcat(input, omitted);
     const document = isIni(input.text) ? undefined : parseDocument(input);
     if (document === undefined) readAnsibleIni(input, inventory);
-    else if (!isTable(document))
-      throw new SiteConfigError('invalidInput', `expected a table. ${FORMATS_READ}`);
-    else if (isWarewulf(document))
-      return readWarewulf(tableOf(parseDocument(input, 'inventory'), input.name), omitted);
-    else readAnsibleYaml(document, inventory);
+    else if (!isMap(document)) throw new SiteConfigError('invalidInput', `expected a table. ${FORMATS_READ}`);
+    else if (isWarewulf(asTexts(document) as Table))
+      return readWarewulf(
+        tableOf(
+          isJson(input) ? parseJson(input, 'an inventory', asText) : parseYaml(input, 'inventory'),
+          input.name,
+        ),
+        omitted,
+      );
+    else readAnsibleYaml(Object.fromEntries(document), inventory);
     return undefined;
   });
 }
@@ -81,17 +106,19 @@ function isIni(text: string): boolean {
   return !/^\s*(?:---|%YAML|- |\{|\[\s*(?:[{"]|$)|[^=[#]*:(?:\s|$))/u.test(first);
 }
 
-function parseDocument(input: InputText, purpose: 'inventory' | 'ansible' = 'ansible'): unknown {
-  return /^\s*\{\s*"/u.test(input.text)
-    ? parseJson(input, 'an inventory', asText)
-    : parseYaml(input, purpose);
+const isJson = ({ text }: InputText): boolean => /^\s*\{\s*"/u.test(text);
+
+function parseDocument(input: InputText, allowsRepeats = false): unknown {
+  if (!isJson(input))
+    return parseYaml({ ...input, text: withIndentedQuotes(input.text) }, yamlScalar, allowsRepeats);
+  // Only this parser reports errors with their lines.
+  parseJson(input, 'an inventory');
+  return parseExactly(input.text);
 }
 
-/** Gives JSON the texts that YAML has. Ansible prints encrypted values and values without templates as objects. */
-function asText(_key: string, value: unknown, context?: { readonly source?: string }): unknown {
-  if (typeof value === 'number' || typeof value === 'boolean') return context?.source ?? String(value);
-  return isTable(value) ? (value['__ansible_vault'] ?? value['__ansible_unsafe'] ?? value) : value;
-}
+/** Gives JSON the texts that YAML has. */
+const asText = (_key: string, value: unknown, context?: { readonly source?: string }): unknown =>
+  typeof value === 'number' || typeof value === 'boolean' ? (context?.source ?? String(value)) : value;
 
 function naming<Result>(name: string, read: () => Result): Result {
   try {
@@ -134,17 +161,40 @@ async function addVariableFiles(
       const isRead =
         isKnown && name === VARIABLE_FILES.map((end) => owner + end).find((each) => names.has(each));
       if (!isRead) omitted.add(SKIPPED, join(folder, name));
-      for (const file of isRead ? variableFilesAt(join(folder, name), omitted) : []) {
-        const input = withUnixLines(await readInput(context, file));
-        if (input.text.startsWith(VAULT)) omitted.add(SECRETS, file);
-        else
-          naming(file, () => {
-            const variables = tableOf(parseDocument(input), file);
-            if (isGroup) inventory.addGroupFile(owner, variables);
-            else inventory.addHosts('all', owner, variables);
-          });
-      }
+      else
+        for await (const variables of variablesAt(context, join(folder, name), omitted))
+          if (isGroup) inventory.addGroupFile(owner, variables);
+          else inventory.addHosts('all', owner, variables);
     }
+  }
+}
+
+async function addRole(
+  context: InputContext,
+  inventory: AnsibleInventory,
+  role: string,
+  omitted: Omissions,
+): Promise<void> {
+  if (!['defaults', 'vars', 'tasks', 'templates'].some((name) => isFolder(join(role, name))))
+    throw new SiteConfigError('invalidInput', `${role}: is no role: pass the folder that contains defaults`);
+  for (const part of ['defaults', 'vars'] as const) {
+    const folder = join(role, part);
+    const names = isFolder(folder) ? namesIn(folder) : [];
+    const main = ['main.yml', 'main.yaml', 'main.json', 'main'].find((name) => names.includes(name));
+    for (const name of names)
+      if (name !== main) omitted.add('files of roles that only a task reads', join(folder, name));
+      else
+        for await (const variables of variablesAt(context, join(folder, name), omitted))
+          inventory.addRoleFile(part, variables);
+  }
+}
+
+/** Reads a file of variables, or a folder of them. As in Ansible, the last value of a repeated name wins. */
+async function* variablesAt(context: InputContext, path: string, omitted: Omissions): AsyncGenerator<Table> {
+  for (const file of variableFilesAt(path, omitted)) {
+    const input = withUnixLines(await readInput(context, file));
+    if (input.text.startsWith(VAULT)) omitted.add(SECRETS, file);
+    else yield naming(file, () => fieldsOf(parseDocument(input, true), file));
   }
 }
 

@@ -9,6 +9,8 @@ export { isList, isTable, type Table } from '../input/fields/values.ts';
 export interface ImportedItem {
   readonly kind: DeltaKind;
   readonly item: DeltaItem;
+  /** The content is no secret, although the journal would take it for one. */
+  readonly isPublic?: boolean;
 }
 
 /** By `nameOfKey`. */
@@ -32,6 +34,8 @@ export interface SourceNode {
 
 export interface Source {
   readonly nodes: readonly SourceNode[];
+  /** Templates list the nodes of these groups, so each group must keep all of them. */
+  readonly listsGroups?: boolean;
   /** What each group or profile declares itself. The one whose values win comes last. */
   readonly groups: ReadonlyMap<string, Settings>;
 }

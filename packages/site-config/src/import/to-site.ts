@@ -133,7 +133,10 @@ function placedGroups(
     const stored = present.groups.find((each) => each.name === name);
     const others = stored?.nodes?.filter((node) => !wanted.nodes.has(node)) ?? [];
     const isFree =
-      stored !== undefined || (count < GROUPS_MAX && !vclusters.has(name) && /^[^\s,@[\]]+$/u.test(name));
+      stored !== undefined ||
+      (count < GROUPS_MAX &&
+        (!vclusters.has(name) || wanted.vclusters.has(name)) &&
+        /^[^\s,@[\]]+$/u.test(name));
     if (withGroups && isFree && group.nodes.length + others.length <= sizeLimits(level).listedNodes) {
       groups.set(name, { ...group, others });
       if (stored === undefined) count += 1;
@@ -150,7 +153,15 @@ function hashing({ files, name }: ImportOptions): (setting: ImportedItem) => Imp
     if (kind !== 'files') return setting;
     const text = JSON.stringify([item.key, item.value, item.spec]);
     if (!known.has(text)) {
-      const document = { files: { [item.key]: { ...item.spec, content: `${item.value ?? ''}\n` } } };
+      const document = {
+        files: {
+          [item.key]: {
+            ...item.spec,
+            ...(setting.isPublic === true && { secret: false }),
+            content: `${item.value ?? ''}\n`,
+          },
+        },
+      };
       for (const file of deltaOfDocument(files.takeFrom(document, '-', name), name).files)
         known.set(text, { kind, item: file });
     }

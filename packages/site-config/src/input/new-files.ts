@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import {
+  ignoredWordSteps,
   isPasswordHash,
   problemOfAccountFile,
   problemOfContent,
@@ -12,6 +13,7 @@ import {
 } from '@pact-journal/boot-files/internal/translation';
 import { canonicalKey } from '@pact-journal/journal-state';
 import { fileFieldsWith, SIZE_LIMITS } from '@pact-journal/journal-state/internal/commands';
+import { toEnd } from '@pact-journal/journal-state/internal/config';
 import { secretRefusal, signOfSecret } from '@pact-journal/host-capture/internal/secrets';
 import { SiteConfigError } from '../errors.ts';
 import { ACCOUNT_TABLES, filesOfAccounts, PASSWORDS } from './accounts.ts';
@@ -148,8 +150,20 @@ export class NewFiles {
       );
   }
 
-  /** Returns the contents to store. Throws if one of them looks like a secret. */
+  /** Like `checkedForSecrets`, but also throws if Liquid would ignore words of a template that the journal lacks. */
   async checked(journal: ContentHolder): Promise<readonly MissingFile[]> {
+    const missing = await this.checkedForSecrets(journal);
+    const problems = missing.flatMap(({ content, isPublic, path, syntax, template, where = path }) => {
+      const isNew = !isPublic && template === true && (syntax ?? syntaxOf(content)) === 'liquid';
+      const problem = isNew ? toEnd(ignoredWordSteps(content)) : undefined;
+      return problem === undefined ? [] : [`${where}: ${problem}`];
+    });
+    if (problems.length > 0) throw new SiteConfigError('invalidInput', problems.join('; '));
+    return missing;
+  }
+
+  /** Returns the contents to store. Throws if one of them looks like a secret. */
+  async checkedForSecrets(journal: ContentHolder): Promise<readonly MissingFile[]> {
     const missing = await this.missing(journal);
     for (const { content, secret, notSecret, ...file } of missing) {
       const sign = secret === true || notSecret === true ? undefined : looksSecret(file, content);

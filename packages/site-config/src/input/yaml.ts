@@ -28,11 +28,12 @@ const KNOWN_TAG = /^(?:!|tag:yaml\.org,2002:(?:str|int|float|bool|null|map|seq|m
 
 /**
  * Parses a document. A configuration has `Unquoted` values, and no tags of other programs. An inventory has only
- * texts, and can have tags such as `!vault`. Errors name the file.
+ * texts, and can have tags such as `!vault`. A function gives each scalar its value, and then tables are `Map`s. Errors name the file.
  */
 export function parseYaml(
   { name, text }: InputText,
-  purpose: 'configuration' | 'inventory' | 'ansible',
+  purpose: 'configuration' | 'inventory' | ((scalar: Scalar) => unknown),
+  allowsRepeats = false,
 ): unknown {
   const lineCounter = new LineCounter();
   // With `uniqueKeys`, the time grows with the square of the number of keys.
@@ -70,25 +71,34 @@ export function parseYaml(
     Seq: (place, node) => check(node, place === 'key'),
     Map: (place, node) => {
       check(node, place === 'key');
-      const key = repeatedKey(node);
+      // In Ansible, the merged keys come first.
+      const merge = node.items.findIndex((pair) => isScalar(pair.key) && pair.key.source === '<<');
+      if (typeof purpose === 'function' && merge > 0) node.items.unshift(...node.items.splice(merge, 1));
+      const key = allowsRepeats ? undefined : repeatedKey(node);
       if (key !== undefined) refuse(key.range?.[0], `the key "${key.source ?? ''}" is repeated: merge both`);
     },
-    Scalar: (place, node) => {
+    Scalar: (place, node, ancestors) => {
       check(node, false);
+      if (typeof purpose === 'function') {
+        if (
+          ancestors.some((each) => isCollection(each) && each.tag === '!unsafe') &&
+          node.source?.includes('{') === true
+        )
+          node.tag = '!unsafe';
+        if (place !== 'key') node.value = purpose(node);
+        return;
+      }
       if (place === 'key' || node.type !== 'PLAIN' || node.tag?.endsWith(':str') === true) return;
       const { source = '' } = node;
       if (/^(?:~|null|Null|NULL)$/u.test(source)) node.value = null;
       else if (purpose === 'configuration' && /^(?:\d*|[Tt]rue|TRUE|[Ff]alse|FALSE)$/u.test(source))
         node.value = new Unquoted(source);
-      // Ansible reads YAML 1.1.
-      else if (purpose === 'ansible' && /^(?:[Yy]es|YES|[Oo]n|ON|[Nn]o|NO|[Oo]ff|OFF)$/u.test(source))
-        node.value = String(/^y|^on/iu.test(source));
       else node.value = source;
     },
   });
   replaceAliases(document.contents, refuse);
   try {
-    return document.toJS();
+    return document.toJS({ mapAsMap: typeof purpose === 'function' });
   } catch (error) {
     const reason = error instanceof Error ? error.message : String(error);
     throw new SiteConfigError('invalidInput', `${name}: ${reason}; "<<: *base" needs a table with "&base"`, {

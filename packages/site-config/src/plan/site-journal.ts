@@ -33,7 +33,7 @@ export class SiteJournal extends Draft {
     };
     const wanted = planSite(site, present, { prune: false, hasSites: true });
     this.#keepSecrets(wanted, files);
-    const added = await files.checked({
+    const added = await files.checkedForSecrets({
       missingContents: async (hashes) => hashes.filter((hash) => !this.#contents.has(hash)),
     });
     const contents = new Map<string, KnownContent>([

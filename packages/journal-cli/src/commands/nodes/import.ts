@@ -1,11 +1,11 @@
 /** `pact-journal node import`: takes over the nodes of Warewulf, Ansible and xCAT. */
 import { basename } from 'node:path';
 import type { Command } from 'commander';
-import { readSourceAt, wantedBy, Omissions } from '@pact-journal/site-config/internal/import';
+import { wantedBy, Omissions } from '@pact-journal/site-config/internal/import';
 import { withJournal } from '../../connection/journal.ts';
 import type { CliContext } from '../../context.ts';
 import { CliError } from '../../errors.ts';
-import { planImport, type ImportPlan } from '../../import/plan.ts';
+import { planImport, unlessDenied, type ImportPlan } from '../../import/plan.ts';
 import { printImport } from '../../import/print-plan.ts';
 import { confirm } from '../../input/confirm.ts';
 import { storeContents } from '../../input/contents.ts';
@@ -20,6 +20,8 @@ interface ImportFlags extends AuthorFlags {
   readonly force?: boolean;
   readonly yes?: boolean;
   readonly vclusterFrom?: readonly string[];
+  readonly ansibleRole?: readonly string[];
+  readonly public?: readonly string[];
   readonly message?: string;
 }
 
@@ -40,16 +42,26 @@ export function registerImport(node: Command, context: CliContext): void {
         'skipped (default: the last profile or the innermost group of a node)',
       parseNames,
     )
+    .option('--ansible-role <folders>', 'also import the defaults and vars of these roles', addNames)
+    .option('--public <names>', 'variables of Ansible that only look like secrets', addNames)
     .option('--force', 'accept values that no node can use, and addresses that several nodes have')
     .option('-m, --message <text>', 'reason for the change');
   addAuthorOptions(command).action(async (file: string, flags: ImportFlags) => {
     const name = file === '-' ? 'standard input' : file;
     const omitted = new Omissions();
-    const wanted = wantedBy(await readSourceAt(context, file, omitted), flags.vclusterFrom, omitted);
+    const { readSourceAt } = await import('@pact-journal/site-config/internal/readers');
+    const source = await readSourceAt(context, file, omitted, {
+      roles: flags.ansibleRole,
+      publicNames: flags.public,
+    });
+    const wanted = wantedBy(source, flags.vclusterFrom, omitted);
     const reason = { author: authorOf(flags), message: flags.message ?? `imported from ${basename(name)}` };
     await withJournal(context, async (journal) => {
       const plan = await planImport(journal, wanted, { name, reason, flags });
-      const contents = await plan.files.missing(journal);
+      // A viewer can see the plan, but cannot ask which contents the journal has.
+      const contents =
+        (await unlessDenied(plan.files.missing(journal))) ??
+        (await plan.files.missing({ missingContents: (hashes) => Promise.resolve(hashes) }));
       context.out.contents.add(contents);
       const effect =
         flags.plan === true ? await effectOfPlan(journal, plan.rehearsal.plan, contents) : undefined;
@@ -73,6 +85,11 @@ const parseNames = (text: string): readonly string[] =>
     .split(',')
     .map((name) => name.trim())
     .filter((name) => name !== '');
+
+const addNames = (text: string, previous: readonly string[] = []): readonly string[] => [
+  ...previous,
+  ...parseNames(text),
+];
 
 function checkCreated({ created }: ImportPlan, { create }: ImportFlags): void {
   if (created.length === 0 || create === true) return;

@@ -1,0 +1,110 @@
+/** Presents the nodes of the journal as Ansible's hosts and groups. */
+import { isList } from '../filter-limits.ts';
+import { fail, Float, isMap, LazyDict, type Dict } from './data.ts';
+
+/** The variable in which an import records empty groups, and the order of groups and hosts unless they are sorted. */
+export const GROUP_ORDER = 'ansible_group_order';
+
+/**
+ * The variable in which an import records what the text of a variable does not show: `string`, `float` or `none`. With `omitted`,
+ * Ansible has a value that the journal lacks, so `default` must not replace it.
+ */
+export const VALUE_TYPES = 'ansible_value_types';
+
+function retyped(name: string, declared: (name: string) => unknown): unknown {
+  const value = declared(name);
+  const isTyped = typeof value === 'number' || typeof value === 'boolean';
+  if (
+    value !== undefined &&
+    !isTyped &&
+    (typeof value !== 'string' || !/^(?:-?\d+(?:\.\d+)?(?:e[-+]\d+)?)?$/u.test(value))
+  )
+    return value;
+  const types = declared(VALUE_TYPES);
+  const type = isMap(types) ? types.get(name) : undefined;
+  if (value === undefined)
+    return type === 'omitted' ? fail(`the import has left out the variable ${name}: declare it`) : value;
+  if (isTyped) return type === 'string' ? String(value) : value;
+  if (value === '') return type === 'none' ? null : value;
+  return type === 'float' ? new Float(Number(value)) : value;
+}
+
+const FACT =
+  /^ansible_(?:(?:distribution|processor|mem|swap|kernel|machine|bios|board|product|system|virtualization|python|selinux|user_|all_ipv|default_ipv|ssh_host_key_(?!checking)|eth\d|en[ops]\d|ib\d|bond\d)\w*|architecture|os_family|pkg_mgr|service_mgr|hostname|nodename|fqdn|domain|dns|interfaces|mounts|devices|lsb|lo|local|env|date_time|cmdline|apparmor|fips|facts)$/u;
+
+/** Returns true if Ansible gathers this variable from the running host. */
+export const isFact = (name: string): boolean => FACT.test(name) && name !== 'ansible_python_interpreter';
+
+export interface AnsibleHost {
+  readonly name: string;
+  readonly address: string | undefined;
+  readonly groups: readonly string[];
+  readonly vcluster: string | undefined;
+}
+
+function groupNames({ groups, vcluster }: AnsibleHost): readonly string[] {
+  const names = [...new Set(vcluster === undefined ? groups : [...groups, vcluster])].filter(
+    (name) => name !== 'all',
+  );
+  return names.length === 0 ? ['ungrouped'] : names.sort();
+}
+
+/** Ansible always has its facts, so `default` must not hide that one is missing. */
+const unknownFact = (name: string): never => fail(`the fact ${name} is unknown: declare it as a variable`);
+
+/** Returns the variables of a host. A declared variable overrides a fact. */
+export function hostVariables(host: AnsibleHost, declared: (name: string) => unknown): LazyDict {
+  const builtIn = (name: string): unknown => {
+    switch (name) {
+      case 'inventory_hostname':
+      case 'ansible_nodename':
+      case 'ansible_fqdn':
+        return host.name;
+      case 'inventory_hostname_short':
+      case 'ansible_hostname':
+        return /^[\d.]+$/u.test(host.name) ? host.name : host.name.split('.')[0];
+      case 'ansible_domain':
+        return host.name.split('.').slice(1).join('.');
+      case 'group_names':
+        return groupNames(host);
+      case 'groups':
+      case 'hostvars':
+        return fail(`${name} is no variable of one host: use it directly`);
+      case 'ansible_managed':
+        return 'Ansible managed';
+      case 'ansible_default_ipv4':
+        return new LazyDict((key) =>
+          key === 'address' && host.address?.includes('.') === true ? host.address : unknownFact(name),
+        );
+      case 'ansible_facts':
+        return new LazyDict((key) => get(`ansible_${key}`) ?? unknownFact(`ansible_${key}`));
+      default:
+        return isFact(name) ? unknownFact(name) : undefined;
+    }
+  };
+  const get = (name: string): unknown => {
+    const value = retyped(name, declared);
+    return value === undefined ? builtIn(name) : value;
+  };
+  return new LazyDict(get);
+}
+
+/** Returns the names of the hosts by group. Hosts that `order` does not list come last. */
+export function hostGroups(hosts: readonly AnsibleHost[], order: unknown): Dict {
+  const recorded: Dict = isMap(order) ? order : new Map();
+  const groups = new Map(
+    ['all', 'ungrouped', ...recorded.keys(), ...[...new Set(hosts.flatMap(groupNames))].sort()].map(
+      (name) => [name, new Set<unknown>()],
+    ),
+  );
+  for (const host of hosts) for (const name of ['all', ...groupNames(host)]) groups.get(name)?.add(host.name);
+  return new Map(
+    Array.from(groups, ([name, members]) => {
+      const first = recorded.get(name);
+      return [
+        name,
+        [...new Set([...(isList(first) ? first : []), ...members])].filter((each) => members.has(each)),
+      ];
+    }),
+  );
+}

@@ -1,0 +1,188 @@
+/** Evaluates the Jinja in the variables of an inventory, with the converter and the engine that files use. */
+import {
+  AnsibleRendering,
+  attempt,
+  DigitKey,
+  extentOf,
+  fail,
+  FailedValue,
+  fitting,
+  hostVariables,
+  isFact,
+  isMap,
+  LazyDict,
+  parserOf,
+  problemOf,
+  used,
+  type Dict,
+} from '@pact-journal/boot-files/internal/ansible';
+import { TemplateError, toEnd } from '@pact-journal/journal-state/internal/config';
+import { SiteConfigError } from '../errors.ts';
+import { convertJinja } from '../jinja/convert.ts';
+import { JinjaRefusal } from '../jinja/tree.ts';
+import { UNSAFE } from './ansible-values.ts';
+import { isList } from './source.ts';
+
+/** One place that gives a variable a value. Hosts share it. */
+export interface Definition {
+  readonly value: unknown;
+}
+
+export interface InventoryHost {
+  readonly name: string;
+  readonly groups: readonly string[];
+  readonly definition: (name: string) => Definition | undefined;
+}
+
+type Parsed = Parameters<AnsibleRendering['run']>[0];
+
+interface Evaluation {
+  readonly result: unknown;
+  /** The host's own variables that it has read. Another host with the same values gets the same result. */
+  readonly read: ReadonlyMap<string, unknown>;
+}
+
+const CHAIN_MAX = 64;
+const RESULTS_MAX = 100_000;
+/** For the whole inventory. */
+const STEPS_MAX = 3_000_000;
+const STEPS_PER_HOST = 5_000;
+const CHARACTERS_PER_STEP = 64;
+
+/** Ansible reports an undefined name in a value where the value is used, so `default` can handle it there. */
+const failureIn = (error: unknown): FailedValue =>
+  error instanceof Error && 'originalError' in error && error.originalError instanceof FailedValue
+    ? error.originalError
+    : new FailedValue(problemOf(error));
+
+function checkComplete(value: unknown): void {
+  if (used(value) instanceof LazyDict) fail('the value contains all variables of a host');
+  if (value instanceof DigitKey) value.toString();
+  if (isList(value) || isMap(value)) for (const each of value.values()) checkComplete(each);
+}
+
+export class References {
+  readonly #hosts: ReadonlyMap<string, InventoryHost>;
+  readonly #groups: Dict;
+  readonly #isSecret: (name: string, value: unknown) => boolean;
+  readonly #parsed = new Map<string, Parsed | string>();
+  readonly #last = new Map<Definition, Evaluation>();
+  readonly #results = new Map<string, unknown>();
+  readonly #chain = new Set<string>();
+  readonly #hidden = new FailedValue('the value needs a secret or a fact');
+  #stepsLeft: number;
+
+  constructor(
+    hosts: readonly InventoryHost[],
+    groups: Dict,
+    isSecret: (name: string, value: unknown) => boolean,
+  ) {
+    this.#hosts = new Map(hosts.map((host) => [host.name, host]));
+    this.#groups = groups;
+    this.#isSecret = isSecret;
+    this.#stepsLeft = STEPS_MAX + STEPS_PER_HOST * hosts.length;
+  }
+
+  /** Returns the value of a variable, a `FailedValue`, or undefined. A part of a list or dictionary can be a `FailedValue` too. */
+  value(host: InventoryHost, name: string): unknown {
+    const definition = host.definition(name);
+    if (definition === undefined) return undefined;
+    let last = this.#last.get(definition);
+    if (last?.read.size === 0) return last.result;
+    const key = `${host.name} ${name}`;
+    if (this.#results.has(key)) return this.#results.get(key);
+    if (this.#chain.has(key) || this.#chain.size >= CHAIN_MAX)
+      return new FailedValue('the references are circular');
+    if (this.#chain.size === 0 && this.#results.size > RESULTS_MAX) this.#results.clear();
+    this.#chain.add(key);
+    if (
+      last === undefined ||
+      [...last.read].some(([other, value]) => this.#referenced(host, other) !== value)
+    ) {
+      const read = new Map<string, unknown>();
+      const variable = (other: string): unknown => read.set(other, this.#referenced(host, other)).get(other);
+      last = { result: this.#bounded(definition.value, variable), read };
+      this.#last.set(definition, last);
+    }
+    this.#chain.delete(key);
+    this.#results.set(key, last.result);
+    return last.result;
+  }
+
+  /** No secret may get into another variable. An undefined name can be one from an encrypted file. */
+  #referenced(host: InventoryHost, name: string): unknown {
+    const value = this.value(host, name);
+    if (this.#isSecret(name, value) || (value === undefined && isFact(name))) return this.#hidden;
+    return value === undefined
+      ? attempt(() =>
+          hostVariables({ ...host, address: undefined, vcluster: undefined }, () => undefined).get(name),
+        )
+      : value;
+  }
+
+  #bounded(value: unknown, variable: LazyDict['get']): unknown {
+    try {
+      return fitting(this.#expanded(value, variable));
+    } catch (error) {
+      if (error instanceof TemplateError) return new FailedValue(error.message);
+      throw error;
+    }
+  }
+
+  #expanded(value: unknown, variable: LazyDict['get']): unknown {
+    if (isList(value)) return value.map((each) => this.#expanded(each, variable));
+    if (isMap(value))
+      return (
+        value.get(UNSAFE) ??
+        value.get('__ansible_vault') ??
+        new Map(
+          Array.from(value as ReadonlyMap<unknown, unknown>, ([key, each]) =>
+            typeof key === 'string' ? [key, this.#expanded(each, variable)] : fail('a key is no string'),
+          ),
+        )
+      );
+    return typeof value === 'string' && /\{[{%#]/u.test(value) ? this.#evaluated(value, variable) : value;
+  }
+
+  #evaluated(text: string, variable: LazyDict['get']): unknown {
+    if (this.#stepsLeft < 0)
+      throw new SiteConfigError(
+        'invalidInput',
+        'the templates in the variables need too many steps: remove their largest loops',
+      );
+    const parsed = this.#parsed.get(text) ?? this.#parse(text);
+    this.#parsed.set(text, parsed);
+    if (typeof parsed === 'string') return new FailedValue(parsed);
+    const variablesOf = (name: string): LazyDict | undefined => {
+      const host = this.#hosts.get(name);
+      return host && new LazyDict((other) => this.#referenced(host, other));
+    };
+    const rendering = new AnsibleRendering({
+      variables: new LazyDict(variable),
+      node: new LazyDict(() => variable('inventory_hostname')),
+      nodes: new LazyDict(variablesOf, () => [...this.#hosts.keys()]),
+      groups: this.#groups,
+    });
+    try {
+      const result = rendering.evaluate(parsed);
+      checkComplete(fitting(result));
+      this.#stepsLeft -= extentOf(result).size / CHARACTERS_PER_STEP;
+      return result;
+    } catch (error) {
+      return failureIn(error);
+    } finally {
+      this.#stepsLeft -= rendering.steps;
+    }
+  }
+
+  #parse(text: string): Parsed | string {
+    try {
+      const { liquid } = convertJinja(text, { isValue: true });
+      this.#stepsLeft -= liquid.length / 4;
+      return toEnd(parserOf(() => Buffer.from(liquid), true)());
+    } catch (error) {
+      if (error instanceof JinjaRefusal) return error.message;
+      throw error;
+    }
+  }
+}

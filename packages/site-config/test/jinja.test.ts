@@ -1,0 +1,141 @@
+/** What the converter and the import refuse. jinja-oracle.test.ts compares their results with Ansible. */
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { NewFiles } from '../src/input/new-files.ts';
+import { Omissions, wantedBy } from '../src/internal/import.ts';
+import { convertFile, readSource, readSourceAt } from '../src/internal/readers.ts';
+import { convertJinja } from '../src/jinja/convert.ts';
+import { ImportedSite } from './jinja/imported-site.ts';
+
+function folderWith(files: Readonly<Record<string, string>>): string {
+  const folder = mkdtempSync(join(tmpdir(), 'pact-role-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  for (const [name, text] of Object.entries(files)) {
+    mkdirSync(dirname(join(folder, name)), { recursive: true });
+    writeFileSync(join(folder, name), text);
+  }
+  return folder;
+}
+
+function converted(jinja: string): string {
+  const folder = folderWith({
+    outside: 'x',
+    'role/templates/a.j2': jinja,
+    'role/templates/part.j2': '<{{ i }}>\n',
+  });
+  symlinkSync(join(folder, 'outside'), join(folder, 'role/templates/link'));
+  return convertFile(join(folder, 'role/templates/a.j2')).liquid;
+}
+
+const siteWith = (variables: string, omitted = new Omissions()): ImportedSite =>
+  new ImportedSite(
+    readSource({ name: 'hosts', text: `a: {hosts: {n1: , n2: }, vars: {${variables}}}` }, omitted),
+  );
+
+const repeated = (length: number, part: (at: string, next: string) => string): string =>
+  Array.from({ length }, (_, at) => part(String(at), String(at + 1))).join('');
+
+test.each([
+  ['runs no code', '{{ lookup("pipe", "true") }}'],
+  ['attribute of Python', '{{ "".__class__ }}'],
+  ['filter random', '{{ 9 | random }}'],
+  ['filter unknown', '{{ a | map("unknown") }}'],
+  ['regular expression', '{{ a is match("(?=a)") }}'],
+  ['does not end', '{% if a %}'],
+  ['outside of the role', '{% include "../../outside" %}'],
+  ['outside of the role', '{% include "link" %}'],
+  ['uses itself', '{% include "a.j2" %}'],
+  ['uses itself', '{% macro m() %}{{ m() }}{% endmacro %}{{ m() }}'],
+  ['in place', '{% set a = [] %}{% set b = a %}{{ a.append(1) }}'],
+  ['too deeply', `{{ ${'('.repeat(10_000)} }}`],
+  ['too deeply', '{% if a %}'.repeat(10_000)],
+  [
+    'too large',
+    `{% macro m0() %}${'x'.repeat(9_999)}{% endmacro %}${repeated(8, (at, next) => `{% macro m${next}() %}${`{{ m${at}() }}`.repeat(9)}{% endmacro %}`)}{{ m8() }}`,
+  ],
+])('the converter refuses with the line: %s', (reason, jinja) => {
+  expect(() => converted(`text\n${jinja}`)).toThrow(new RegExp(`a.j2, line 2: .*${reason}.*: `, 'u'));
+});
+
+test('an included file sees the names around it', () => {
+  expect(
+    siteWith('a: 1').render(converted('{% for i in [1, 2] %}{% include "part.j2" %}{% endfor %}\n'), 'n1'),
+  ).toBe('<1><2>\n');
+});
+
+test.each([
+  ['{% if missing %}{% endif %}', 'no value for {{variables.missing}}'],
+  ['{{ db_password | default("") }}', 'has left out the variable db_password'],
+  ['{{ ansible_os_family | default("") }}', 'the fact ansible_os_family is unknown'],
+  ['{{ ports | sort }}', 'a number or a string'],
+  ['{{ "a" * 999999999 }}', 'more than 2000000 characters'],
+  ['{{ range(999999999) | list }}', 'more than 2000000 characters'],
+  [
+    '{% set n = namespace(a=1) %}{% for i in range(60) %}{% set n.a = [n.a, n.a] %}{% endfor %}',
+    'more than 2000000 characters',
+  ],
+  ['{{ ("a" * 50) is match("(a+)+b") }}', 'too many steps'],
+])('%s gives no file', (jinja, problem) => {
+  expect(siteWith('db_password: x, ports: {10: a, 9: b}').render(convertJinja(jinja).liquid, 'n1')).toContain(
+    problem,
+  );
+});
+
+test('hostvars does not show a private variable, and each node gets its own facts', () => {
+  const site = siteWith('a: 1');
+  site.declare({ Node: 'n2' }, '/etc/pact/variables/b', 'hidden', { mode: 0o600 });
+  expect(site.render(convertJinja('{{ hostvars.n2.b }}').liquid, 'n1')).toContain('only public variables');
+  expect([site.render(convertJinja('{{ ansible_hostname }}').liquid, 'n1'), site.text('n2')]).toEqual([
+    'n1',
+    'n2',
+  ]);
+});
+
+test('the import lists circular, oversized and secret references', () => {
+  const omitted = new Omissions();
+  const doubling = repeated(40, (at, next) => `v${next}: ["{{ v${at} }}", "{{ v${at} }}"], `);
+  siteWith(
+    `${doubling} v0: ${'a'.repeat(9_999)}, a: "{{ b }}", b: "{{ a }}", db_password: x, url: "u-{{ db_password | default(1) }}"`,
+    omitted,
+  );
+  expect(new Map(omitted.lists).get('values with a template')).toEqual(
+    expect.arrayContaining(['v40', 'a', 'b', 'url']),
+  );
+});
+
+test('the import keeps strings and groups, and resolves references with the precedence of a role', async () => {
+  const folder = folderWith({
+    'hosts.yml':
+      'compute: {hosts: {k1: {ansible_ssh_host: 10.7.0.2, fixed: host}}, children: {big: {hosts: k3}}}',
+    'group_vars/all.yml':
+      'root: /apps\nlocking: "FALSE"\nkeycloak_hostname: sso\nsort_key: name\nlong: "a\nb"',
+    'role/defaults/main.yml': 'root: /opt\nmodules: "{{ root }}/{{ inventory_hostname }}"',
+    'role/vars/main.yml': 'fixed: role',
+  });
+  const omitted = new Omissions();
+  const source = await readSourceAt(
+    { stdin: process.stdin, out: console },
+    join(folder, 'hosts.yml'),
+    omitted,
+    { roles: [join(folder, 'role')], publicNames: ['sort_key'] },
+  );
+  const { liquid } = convertJinja(
+    '{{ [modules, hostvars.k3.modules, fixed, locking, keycloak_hostname, sort_key, ansible_host, long] | join(",") }}',
+  );
+  expect(new ImportedSite(source).render(liquid, 'k1')).toBe(
+    '/apps/k1,/apps/k3,role,FALSE,sso,name,10.7.0.2,a b',
+  );
+  expect(wantedBy(source, undefined, omitted).groups.get('compute')?.nodes).toEqual(['k1', 'k3']);
+  expect(omitted.lists).toEqual([]);
+});
+
+test('a site can keep a stored template with ignored words, but cannot add one', async () => {
+  const files = new NewFiles();
+  files.take(['{% for n in nodes | reverse %}{% endfor %}'], { path: '/f', template: true });
+  await expect(files.checked({ missingContents: () => Promise.resolve([]) })).resolves.toEqual([]);
+  await expect(files.checked({ missingContents: (hashes) => Promise.resolve(hashes) })).rejects.toThrow(
+    'with assign',
+  );
+});
