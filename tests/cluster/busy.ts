@@ -105,13 +105,16 @@ export const BUSY: Checks = {
     await underJobs(cluster, ['cpu001'], async () => {
       const mtu = await admin.on('cpu001', MTU);
       await admin.run(
-        `sed -i '/^\\[vclusters.compute.network.eth0\\]/,/^$/s/^mtu = .*/mtu = 1400/' site/site.toml && ${APPLY} --reboot --silent-after 40s`,
+        `printf '[vclusters.compute.network.eth0]\\nmtu = 1400\\n' >>site/site.toml && ${APPLY} --reboot --silent-after 40s`,
       );
       await status(/cpu002: passed/u);
       await eventually(() => assertOn(cluster, ['ctl1'], 'sinfo -h -t drng -o %N', 'cpu[001,003]'));
       assert.match(await admin.run('pact-journal rollout status --json'), /"jobs_end_by": ?"\d{4}-/u);
-      await admin.run(`${addFile('"/etc/issue" = { content = "second" }')} && ${APPLY} --wait`);
-      await assertOn(cluster, NODE_NAMES, 'cat /etc/issue', 'second');
+      await admin.run(`${addFile('"/etc/issue" = { content = "second" }')} && ${APPLY}`);
+      await eventually(() => assertOn(cluster, NODE_NAMES, 'cat /etc/issue', 'second'));
+      await eventually(async () =>
+        assert.doesNotMatch(await admin.run('pact-journal rollout status'), /issue/u),
+      );
 
       await machines.cpu003.powerOff();
       const { leader_id } = JSON.parse(await admin.run('pact-journal status --json')) as {
