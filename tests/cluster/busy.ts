@@ -126,7 +126,7 @@ export const BUSY: Checks = {
       await awaitMembers(cluster);
       await status(/complete, committed[^]*cpu001: waiting/u);
       await admin.run('pact-journal set files /etc/urgent --content third --node cpu001 --now --wait');
-      await assertOn(cluster, ['cpu001'], `cat /etc/urgent; ${MTU}; pact-node diff`, `third${mtu}`);
+      await assertOn(cluster, ['cpu001'], `cat /etc/urgent; ${MTU}; pact-node diff`, `third\n${mtu}`);
     });
     await admin.on('ctl1', `scancel ${doomed}`);
     await powerOn(cluster, ['cpu003']);

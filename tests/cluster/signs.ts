@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { cpuSecondsOf } from './cgroups.ts';
 import { assertOn, commit, ROLLOUT, type Checks, type Cluster } from './cluster.ts';
 import { eventually } from './processes.ts';
+import { startJob } from './rollouts.ts';
 
 const NODE = 'cpu001';
 const KINDS = ['login', 'sudo', 'unit', 'port', 'mount', 'user', 'group', 'host', 'item'];
@@ -224,6 +225,11 @@ export const RETIREMENT: Checks = {
   async 'signs: a rollout can retire a running node'(cluster) {
     const { admin } = cluster;
     await admin.run(String.raw`sed -i 's/001-003/002-003/; s/\[1-3\]/[2-3]/' site/site.toml`);
+    const job = await startJob(cluster, NODE);
+    await admin.run('pact-journal apply site --prune');
+    await eventually(() => assertOn(cluster, ['ctl1'], 'sinfo -h -t drng -o %N', NODE));
+    assert.match(await admin.run('pact-journal rollout status'), /ctl1: pending/u);
+    await assertOn(cluster, ['ctl1'], `squeue -h -j ${job} -o %T && scancel ${job}`, 'RUNNING');
     await admin.run('pact-journal apply site --prune --wait');
     await assertOn(cluster, ['ctl1', NODE], `grep -c ${NODE} /etc/hosts || :`, '0');
   },

@@ -87,7 +87,7 @@ test('each node has the newest value that has reached it, now, after a restore, 
       );
       history.set(site.journal.entryCount - 1, expected);
       for (const journal of turn % 10 === 9
-        ? [site.journal, restoreFrom(site.journal.snapshot(), { sha256, replay: true })]
+        ? [site.journal, restoreFrom(site.journal.snapshot(), { sha256 })]
         : [site.journal])
         expect(
           each((Node, of) => journalOfWave(journal, Node).effectiveItem({ Node }, 'kernel', of)?.value),

@@ -8,29 +8,29 @@ import type {
   Surroundings,
 } from '../../../pact-node/src/follow/decide/model.ts';
 import { Machine } from './machine.ts';
-import type { Timeline } from './timeline.ts';
-import { HOUR, type Jobs, type Random } from './workload.ts';
+import type { SimulatedTime } from './timeline.ts';
+import { HOUR, type Jobs, type Draw } from './workload.ts';
 
 /** What a node can be given. A kernel takes effect at the next boot, and a file at once. */
-export type Item = 'file' | 'kernel';
+export type SimulatedItem = 'file' | 'kernel';
 
 /** A value says what it does to a node. `sickens-one-type` and `hangs-one-type` only affect one type of hardware. */
 export type Value =
   'old' | 'good' | 'sickens' | 'cuts-off' | 'sickens-one-type' | 'hangs-one-type' | 'crashes-later';
 
-export interface Bundle {
+export interface SimulatedBundle {
   readonly header: NonNullable<FollowState['header']>;
-  readonly values: Readonly<Record<Item, Value>>;
+  readonly values: Readonly<Record<SimulatedItem, Value>>;
 }
 
-export type Progress = FollowAction<'wait'>['progress'];
+export type WaitRequest = FollowAction<'wait'>['progress'];
 
 export interface World {
-  readonly time: Timeline;
+  readonly time: SimulatedTime;
   readonly jobs: Jobs;
-  bundleOf(name: string): Bundle;
+  bundleOf(name: string): SimulatedBundle;
   /** Receives the request with which a node waits. */
-  hear(agent: Agent, progress: Progress): void;
+  hear(agent: Agent, progress: WaitRequest): void;
 }
 
 export interface Traits {
@@ -54,7 +54,7 @@ const OUTCOME = {
 export class Agent {
   readonly name: string;
   readonly machine: Machine;
-  values: Bundle['values'] = { file: 'old', kernel: 'old' };
+  values: SimulatedBundle['values'] = { file: 'old', kernel: 'old' };
   runningKernel: Value = 'old';
   /** When a new value first took effect. */
   readonly changedAt = { file: Infinity, kernel: Infinity };
@@ -64,18 +64,18 @@ export class Agent {
   seenUntil = -Infinity;
   readonly #world: World;
   readonly #traits: Traits;
-  readonly #random: Random;
+  readonly #random: Draw;
   #state = firstState('watch');
   #disk: Stored = {};
   #memory: Stored = {};
   #idle: IdleCause | undefined;
-  #fetched: Bundle | undefined;
+  #fetched: SimulatedBundle | undefined;
   #wait: { readonly action: FollowAction<'wait'>; readonly since: number } | undefined;
   #lastReport = '';
   /** Counts the steps of the process, so that an outdated timer does nothing. */
   #step = 0;
 
-  constructor(name: string, world: World, traits: Traits, random: Random) {
+  constructor(name: string, world: World, traits: Traits, random: Draw) {
     this.name = name;
     this.#world = world;
     this.#traits = traits;
@@ -140,7 +140,7 @@ export class Agent {
   }
 
   /** Returns how long that takes. */
-  #take({ header, values }: Bundle): number {
+  #take({ header, values }: SimulatedBundle): number {
     const changed = (['kernel', 'file'] as const).find((item) => values[item] !== this.values[item]);
     this.values = values;
     this.#disk.appliedRollout = header.rollout?.id;

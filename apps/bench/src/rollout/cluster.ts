@@ -18,8 +18,15 @@ import {
 } from '@pact-journal/journal-state/internal/rollouts';
 import { nativeSha256 as sha256 } from '@pact-journal/journal-state/node';
 import { aCommit, anIdentity, restoreFrom, vcluster } from '@pact-journal/journal-state/testing';
-import { Agent, type Bundle, type Item, type Progress, type Value, type World } from './agent.ts';
-import { Timeline } from './timeline.ts';
+import {
+  Agent,
+  type SimulatedBundle,
+  type SimulatedItem,
+  type WaitRequest,
+  type Value,
+  type World,
+} from './agent.ts';
+import { SimulatedTime } from './timeline.ts';
 import { outagesOf, seeded, type Faults, type Jobs } from './workload.ts';
 
 export interface ClusterOptions {
@@ -40,7 +47,7 @@ const STEPS_PER_ROUND = 4;
 const HANDOVER_SECONDS = 25;
 
 export class Cluster implements World {
-  readonly time = new Timeline();
+  readonly time = new SimulatedTime();
   readonly jobs: Jobs;
   readonly agents: readonly Agent[];
   journal = new JournalState({ sha256 });
@@ -50,8 +57,8 @@ export class Cluster implements World {
   readonly #byName: ReadonlyMap<string, Agent>;
   readonly #names: readonly string[];
   readonly #kinds: ReadonlyMap<string, NodeKind>;
-  readonly #bundles = new Map<string, Bundle>();
-  readonly #requests = new Map<Agent, Progress>();
+  readonly #bundles = new Map<string, SimulatedBundle>();
+  readonly #requests = new Map<Agent, WaitRequest>();
   readonly #verdicts = new Map<number, RolloutVerdict>();
   #leader = { sightings: new Map<string, Sighting & { seenMs: number }>(), since: 0 };
   #hasNews = false;
@@ -84,7 +91,7 @@ export class Cluster implements World {
   }
 
   /** Starts a rollout, or commits without a plan. Returns the entry. */
-  change(item: Item, value: Value, rollout?: RolloutPlan): number {
+  change(item: SimulatedItem, value: Value, rollout?: RolloutPlan): number {
     const entry = aCommit(vcluster('compute'), { kernel: { [`vm.${item}`]: value } });
     this.apply({ type: 'AppendEntry', entry, ...(rollout && { rollout }) });
     return this.journal.entryCount - 1;
@@ -127,11 +134,11 @@ export class Cluster implements World {
     return false;
   }
 
-  bundleOf(Node: string): Bundle {
+  bundleOf(Node: string): SimulatedBundle {
     const known = this.#bundles.get(Node);
     if (known !== undefined) return known;
     const view = journalOfWave(this.journal, Node);
-    const valueOf = (item: Item): Value =>
+    const valueOf = (item: SimulatedItem): Value =>
       view.effectiveItem({ Node }, 'kernel', `vm.${item}`)?.value as Value;
     const [values, duty] = [
       { file: valueOf('file'), kernel: valueOf('kernel') },
@@ -147,7 +154,7 @@ export class Cluster implements World {
     return bundle;
   }
 
-  hear(agent: Agent, progress: Progress): void {
+  hear(agent: Agent, progress: WaitRequest): void {
     const [{ name, machine }, { sightings }, { check, turn }] = [agent, this.#leader, progress];
     const earlier = sightings.get(name);
     const request = { seenMs: EPOCH_MS + this.time.now * 1000, check, turn, boot: String(machine.boots) };

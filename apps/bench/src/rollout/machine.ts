@@ -1,6 +1,6 @@
 /** A simulated machine and its scheduler. It shares no code with the product, and records what users would notice. */
-import type { Timeline } from './timeline.ts';
-import type { Jobs, Outage, Random } from './workload.ts';
+import type { SimulatedTime } from './timeline.ts';
+import type { Jobs, Outage, Draw } from './workload.ts';
 
 export const BOOT_SECONDS = 600;
 const BUSY_SHARE = 0.9;
@@ -28,14 +28,14 @@ export class Machine {
   /** Since when it has been drained and without a job. */
   unusedSince = Infinity;
   job: { readonly ends: number; readonly limit: number } | undefined;
-  readonly #time: Timeline;
+  readonly #time: SimulatedTime;
   readonly #jobs: Jobs;
-  readonly #random: Random;
+  readonly #random: Draw;
   readonly #events: MachineEvents;
   /** Counts the changes of plan, so that an outdated timer does nothing. */
   #plan = 0;
 
-  constructor(time: Timeline, jobs: Jobs, random: Random, events: MachineEvents) {
+  constructor(time: SimulatedTime, jobs: Jobs, random: Draw, events: MachineEvents) {
     this.#time = time;
     this.#jobs = jobs;
     this.#random = random;

@@ -6,9 +6,9 @@
  */
 import { readOptions } from '../options.ts';
 import { median, percentile, print, round, type BenchReport } from '../report.ts';
-import type { Item, Value } from './agent.ts';
+import type { SimulatedItem, Value } from './agent.ts';
 import type { ClusterOptions } from './cluster.ts';
-import { rollingPlan, rollOut, strictPlan, type Outcome } from './trial.ts';
+import { rollingPlan, rollOut, strictPlan, type TrialResult } from './trial.ts';
 import { generateFaults, HOUR, loadFaults, loadJobs } from './workload.ts';
 
 type Figures = Readonly<Record<string, number>>;
@@ -18,7 +18,12 @@ const DOWN_SHARE = 0.04;
 /** A strict rollout takes weeks of simulated time. */
 const PEER_SEEDS_MAX = 10;
 
-const attempt = (cluster: ClusterOptions, item: Item, value: Value, planOf = rollingPlan): Outcome =>
+const attempt = (
+  cluster: ClusterOptions,
+  item: SimulatedItem,
+  value: Value,
+  planOf = rollingPlan,
+): TrialResult =>
   rollOut(
     cluster,
     item,

@@ -1,5 +1,5 @@
 /** Simulated time, in whole seconds. */
-export class Timeline {
+export class SimulatedTime {
   now = 0;
   readonly #due = new Map<number, (() => void)[]>();
 

@@ -1,6 +1,6 @@
 /** Rolls one change out on a simulated cluster, and reads the result from its machines. */
 import { countOf, ROLLING_DEFAULTS, type RolloutPlan } from '@pact-journal/journal-state/internal/rollouts';
-import type { Item, Value } from './agent.ts';
+import type { SimulatedItem, Value } from './agent.ts';
 import { Cluster, type ClusterOptions } from './cluster.ts';
 import { BOOT_SECONDS } from './machine.ts';
 import { DAY } from './workload.ts';
@@ -31,7 +31,7 @@ export function strictPlan(nodeCount: number, maxDown?: number): RolloutPlan {
   return { ...plan, timeout_seconds: 7 * DAY };
 }
 
-export interface Outcome {
+export interface TrialResult {
   /** The change is committed, and in effect on each machine that has not broken. None of these is drained. */
   readonly isComplete: boolean;
   /** The change was undone, or its catch-up was stopped. */
@@ -48,7 +48,12 @@ export interface Outcome {
   readonly work: Cluster['work'];
 }
 
-export function rollOut(options: ClusterOptions, item: Item, value: Value, plan: RolloutPlan): Outcome {
+export function rollOut(
+  options: ClusterOptions,
+  item: SimulatedItem,
+  value: Value,
+  plan: RolloutPlan,
+): TrialResult {
   const cluster = new Cluster(options);
   const { agents, journal, time } = cluster;
   const firstJobs = new Map(agents.map((agent) => [agent, agent.machine.job?.ends ?? 0]));

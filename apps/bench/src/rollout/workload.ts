@@ -5,7 +5,7 @@ import { readFileSync } from 'node:fs';
 export const [HOUR, DAY] = [3_600, 86_400];
 
 /** Returns numbers between 0 and 1. */
-export type Random = () => number;
+export type Draw = () => number;
 
 export interface Outage {
   readonly from: number;
@@ -27,12 +27,12 @@ interface Job {
 const TRACED_SERVERS = 400;
 const MODULUS = 2_147_483_647;
 
-export function seeded(...seed: readonly (number | string)[]): Random {
+export function seeded(...seed: readonly (number | string)[]): Draw {
   let state = 1 + (createHash('sha256').update(seed.join()).digest().readUInt32BE() % (MODULUS - 1));
   return () => (state = (state * 48_271) % MODULUS) / MODULUS;
 }
 
-function weighted(jobs: readonly Job[], weightOf: (job: Job) => number): (random: Random) => number {
+function weighted(jobs: readonly Job[], weightOf: (job: Job) => number): (random: Draw) => number {
   let total = 0;
   const sums = jobs.map((job) => (total += weightOf(job)));
   return (random) => {
@@ -49,8 +49,8 @@ function weighted(jobs: readonly Job[], weightOf: (job: Job) => number): (random
 
 /** Draws the durations of jobs as one node sees them: a large job is on more nodes, and a long one is found running more often. */
 export interface Jobs {
-  readonly next: (random: Random) => number;
-  readonly running: (random: Random) => number;
+  readonly next: (random: Draw) => number;
+  readonly running: (random: Draw) => number;
 }
 
 /** Reads a file in the Standard Workload Format. Without a path, jobs take between a minute and a day. */
@@ -120,7 +120,7 @@ export function loadFaults(path: string): Faults {
 export function outagesOf(
   { servers, seconds }: Faults,
   nodeCount: number,
-  random: Random,
+  random: Draw,
 ): readonly (readonly Outage[])[] {
   const nodes: (readonly Outage[])[] = [];
   while (nodes.length < nodeCount) {

@@ -7,7 +7,7 @@ set -e
 # The checks that have succeeded before the change, one per line. Only these can fail it.
 # Two lines only note a fact: "drained" for this rollout, and slurmd "was-dead" before that.
 CHECKS=/run/pact-slurm-checks
-# The nodes that were in service before the change: all of them on a controller, and otherwise those of this machine.
+# The nodes that were in service before the change: all of them on a controller, and otherwise this machine's nodes.
 IN_SERVICE=/run/pact-slurm-nodes
 # Slurm drains a node for these reasons if its configuration is wrong.
 CONFIG_REASONS='Low |gres/|(Prolog|Epilog) error|(CoreSpec|MemSpec) differ|SlurmdSpoolDir|batch job complete failure'

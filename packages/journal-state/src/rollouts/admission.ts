@@ -14,7 +14,7 @@ import type { NodeKind } from './facts.ts';
 
 type Nodes = readonly ComputeNodeId[];
 
-export type Admission =
+export type NextNodes =
   | { readonly step: 'wave'; readonly nodes: Nodes; readonly off: Nodes; readonly canaries?: Nodes }
   | { readonly step: 'enlist' | 'prepare' | 'invite'; readonly nodes: Nodes }
   /** `isPatient`: jobs or the timeouts of single nodes end this wait, so it has no limit. */
@@ -28,23 +28,23 @@ const UNSURE_SHARE = 0.01;
 /** How many busy nodes drain for each place of `maxDown`, and for a canary. A time limit does not tell which job really ends first. */
 const INVITED_PER = { place: 32, canary: 8 };
 
-const wait = (waitsFor: string, isPatient = false): Admission => ({ step: 'wait', waitsFor, isPatient });
+const wait = (waitsFor: string, isPatient = false): NextNodes => ({ step: 'wait', waitsFor, isPatient });
 
-const waitForUnsure = (unsure: Nodes): Admission =>
+const waitForUnsure = (unsure: Nodes): NextNodes =>
   wait(`nodes that are not connected, until they count as off: ${foldNames(unsure).slice(0, 200)}`);
 
-const waitForAny = ({ by, facts }: Census): Admission =>
+const waitForAny = ({ by, facts }: Census): NextNodes =>
   wait(
     `a connected node ${by.off.some(facts.isInEmergency) ? 'without an emergency' : 'that can try the change'}`,
   );
 
-const waitForWave = ({ rollout, settings }: Census): Admission =>
+const waitForWave = ({ rollout, settings }: Census): NextNodes =>
   wait(`the nodes of wave ${String(rollout.waves.length)}`, settings.tracksNodes);
 
 const mustDrain = ({ rollout }: Census, nodeId: ComputeNodeId): boolean =>
   rollout.waiting?.get(nodeId)?.task === 'drain';
 
-export function* admit(census: Census): Steps<Admission> {
+export function* admit(census: Census): Steps<NextNodes> {
   const { by, checking, facts, remaining, rollout, settings } = census;
   if (by.unlisted.length > 0) return { step: settings.isTogether ? 'prepare' : 'enlist', nodes: by.unlisted };
   if (checking.length > 0 && (!settings.tracksNodes || remaining.length === 0)) return waitForWave(census);
@@ -62,7 +62,7 @@ export function* admit(census: Census): Steps<Admission> {
   return remaining.length === 0 ? { step: 'complete' } : yield* wholeWave(census);
 }
 
-function allAtOnce(census: Census): Admission {
+function allAtOnce(census: Census): NextNodes {
   const { elsewhere, off, ready, soon, unsure } = census.by;
   if (soon.length > 0) return wait('the nodes to prepare');
   if (unsure.length > UNSURE_SHARE * census.remaining.length) return waitForUnsure(unsure);
@@ -72,7 +72,7 @@ function allAtOnce(census: Census): Admission {
 }
 
 /** All earlier nodes have passed. Nodes that are off come last, because they test nothing. */
-function* wholeWave(census: Census): Steps<Admission> {
+function* wholeWave(census: Census): Steps<NextNodes> {
   const { by, nodes, remaining, rollout } = census;
   const [{ plan, reached }, { off, ready, unsure }] = [rollout, by];
   const size = waveSizes(plan.waves, nodes.size).find((each) => each > reached.size) ?? nodes.size;
@@ -147,10 +147,16 @@ function* withinLimits(
 }
 
 /** Gives each free place to a node that is ready, or invites an idle one. Returns undefined if no node can take a step. */
-function* oneByOne(census: Census): Steps<Admission | undefined> {
+function* oneByOne(census: Census): Steps<NextNodes | undefined> {
   const { by, facts, passed, rollout } = census;
   const isNewKind = newKindTest(census);
-  const chosen = new Set(yield* withinLimits(census, [...by.ready, ...by.arriving, ...by.idle], isNewKind));
+  const isLeaving = (nodeId: ComputeNodeId): boolean => kindOf(census, nodeId).isLeaving === true;
+  const { off: _off, ...running } = by;
+  const hasLeavers = [census.checking, ...Object.values(running)].some((list) => list.some(isLeaving));
+  const candidates = [...by.ready, ...by.arriving, ...by.idle].filter(
+    (nodeId) => !hasLeavers || isLeaving(nodeId),
+  );
+  const chosen = new Set(yield* withinLimits(census, candidates, isNewKind));
   const nodes = by.ready.filter((nodeId) => chosen.has(nodeId));
   if (nodes.length > 0) {
     const hasNewValue = rollout.end === undefined ? facts.trials?.untriedAfter(passed) : undefined;
@@ -191,7 +197,7 @@ function busyToInvite(census: Census, isNewKind: (nodeId: ComputeNodeId) => bool
  * No node can take a step now. The change is committed if every running kind of node and at least half of the running nodes have passed,
  * and the others wait for a job or for another rollout.
  */
-function afterTheOthers(census: Census): Admission {
+function afterTheOthers(census: Census): NextNodes {
   const { by, checking, facts, nodes, passed, rollout } = census;
   const { change, end, plan, reached, waiting } = rollout;
   if (checking.length > 0) return waitForWave(census);
@@ -209,7 +215,8 @@ function afterTheOthers(census: Census): Admission {
     (rearranges(change) && draining.length > 0);
   if (late.length > 0 && mustWait) {
     if (hasJobs) return wait('running jobs', true);
-    return late.length > by.busy.length
+    if (by.busy.length + by.elsewhere.length === 0 && by.unsure.length > 0) return waitForUnsure(by.unsure);
+    return by.busy.length === 0
       ? wait('another rollout', true)
       : wait('a node that can drain', passed.length > 0);
   }

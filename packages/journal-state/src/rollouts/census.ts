@@ -1,6 +1,6 @@
 /** Sorts the nodes of a rollout by what they do now, in one pass. */
 import type { Steps } from '../steps.ts';
-import type { Turn } from '../tables/rollout-nodes.ts';
+import type { NodeTurn } from '../tables/rollout-nodes.ts';
 import type { ActiveRollout } from '../tables/rollouts.ts';
 import type { ComputeNodeId } from '../types.ts';
 import {
@@ -95,7 +95,11 @@ function readinessOf(census: Census, nodeId: ComputeNodeId): Readiness {
   return facts.nowMs - seenMs <= CONNECTED_MS && (!plan.reboot || boot) ? reported : 'unsure';
 }
 
-function reportedFor({ facts, rollout }: Census, nodeId: ComputeNodeId, { invited, task }: Turn): Readiness {
+function reportedFor(
+  { facts, rollout }: Census,
+  nodeId: ComputeNodeId,
+  { invited, task }: NodeTurn,
+): Readiness {
   const report = facts.sightings.get(nodeId)?.turn;
   if (task === 'prepare')
     return report?.state === 'prepared' && report.entry === rollout.id ? 'ready' : 'soon';

@@ -8,7 +8,7 @@ import type { Tables } from '../tables/tables.ts';
 import type { Change, ComputeNodeId, NewConfigEntry } from '../types.ts';
 
 /** How a change would be made. Without a field, it is a plain commit. */
-export interface Proposal {
+export interface ChangeMethod {
   readonly plan?: RolloutPlan | undefined;
   /** The rollback of whole scopes. Its change lists no keys. */
   readonly rollback?: Pick<NewConfigEntry, 'parent' | 'scope'>;
@@ -22,7 +22,12 @@ const movedBy = ({ moves }: Change): ReadonlySet<ComputeNodeId> =>
 
 export const movesSameNode = (a: Change, b: Change): boolean => meet(movedBy(a), movedBy(b));
 
-export function conflicts(tables: Tables, change: Change, proposal: Proposal, other: ActiveRollout): boolean {
+export function conflicts(
+  tables: Tables,
+  change: Change,
+  proposal: ChangeMethod,
+  other: ActiveRollout,
+): boolean {
   const { plan, rollback } = proposal;
   const isRearranged = rearranges(change) || rearranges(other.change);
   // An approver sees the nodes where they are now. A move could carry a change into a virtual cluster that never approved it.
@@ -58,7 +63,7 @@ function rearrangeAlike(a: Change, b: Change): boolean {
   );
 }
 
-function restoredBy(tables: Tables, { parent, scope }: NonNullable<Proposal['rollback']>): Change {
+function restoredBy(tables: Tables, { parent, scope }: NonNullable<ChangeMethod['rollback']>): Change {
   const [now, then] = [new Moment(tables), new Moment(tables, parent ?? -1)];
   const values = scopesIn(scope).map((each) => ({ scope: each, state_delta: now.difference(then, each) }));
   return { groups: [], moves: [], values };

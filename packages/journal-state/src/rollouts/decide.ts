@@ -10,7 +10,7 @@ import { toEnd, type Steps } from '../steps.ts';
 import type { ActiveRollout } from '../tables/rollouts.ts';
 import { timestampToMs } from '../timestamp.ts';
 import type { ComputeNodeId } from '../types.ts';
-import { admit, type Admission } from './admission.ts';
+import { admit, type NextNodes } from './admission.ts';
 import { excuseOutage, reasonToStop } from './blame.ts';
 import { cannotReboot, isDisturbed, takeCensus, type Census } from './census.ts';
 import { NOT_REBOOTED, unseenMs, type RolloutFacts, type RolloutVerdict } from './facts.ts';
@@ -126,7 +126,7 @@ function refusalOf(census: Census): Decision | undefined {
   };
 }
 
-function timeoutOf(census: Census, next: Admission): Decision | undefined {
+function timeoutOf(census: Census, next: NextNodes): Decision | undefined {
   const { checking, facts, passed, rollout, settings } = census;
   const isStuck =
     next.step === 'wait' && next.isPatient !== true && passed.length === 0 && rollout.end === undefined;
@@ -144,7 +144,7 @@ function timeoutOf(census: Census, next: Admission): Decision | undefined {
   };
 }
 
-function stepFor(census: Census, next: Admission): Decision {
+function stepFor(census: Census, next: NextNodes): Decision {
   const { by, facts, passed, rollout, settings } = census;
   if (next.step === 'wait') return next.waitsFor;
   if (next.step === 'complete') {

@@ -1,13 +1,13 @@
 /** Decides which items of a change would disturb running jobs. The leader and the plan of a command both use this. */
 import type { DeltaItem, DeltaKind } from '../types.ts';
 
-export interface Versions {
+export interface SpecChange {
   readonly previous_spec?: object | undefined;
   readonly spec?: object | undefined;
 }
 
 /** Returns true if the file has this field before or after the change, so that its revert is treated alike. */
-export const asksFor = (field: 'drain' | 'together', { previous_spec, spec }: Versions): boolean =>
+export const asksFor = (field: 'drain' | 'together', { previous_spec, spec }: SpecChange): boolean =>
   [spec, previous_spec].some((each) => each !== undefined && Reflect.get(each, field) === true);
 
 /**
@@ -16,7 +16,7 @@ export const asksFor = (field: 'drain' | 'together', { previous_spec, spec }: Ve
  */
 export function disruptionBy(
   kind: DeltaKind,
-  item: Versions & Pick<DeltaItem, 'action' | 'value'>,
+  item: SpecChange & Pick<DeltaItem, 'action' | 'value'>,
   managesPackages: boolean,
 ): string | undefined {
   const isNew = item.action === 'Add';

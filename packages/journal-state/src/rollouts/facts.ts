@@ -47,6 +47,8 @@ export interface NodeKind {
   readonly drains: boolean;
   /** At most one other node runs the same services, as with a controller. Others can depend on it, so it reboots alone. */
   readonly isServer: boolean;
+  /** It drains and loses a service, as when it retires. It goes first, because a controller that forgets a node ends its jobs. */
+  readonly isLeaving?: boolean;
 }
 
 /** What another rollout does with a node: a short check, or something that keeps the node out of service. */

@@ -8,11 +8,11 @@ import type { Tables } from '../tables/tables.ts';
 import type { Change, ComputeNodeId, NewConfigEntry, VClusterId } from '../types.ts';
 import type { RolloutPlan } from '../rollout-types.ts';
 import { rolloutName } from '../parse/step-in.ts';
-import { conflicts, movesSameNode, type Proposal } from './conflicts.ts';
+import { conflicts, movesSameNode, type ChangeMethod } from './conflicts.ts';
 import { waveSizes } from '../parse/waves.ts';
 
 /** @throws JournalStateError `rolloutActive` */
-export function checkOverlap(tables: Tables, change: Change, proposal: Proposal = {}): void {
+export function checkOverlap(tables: Tables, change: Change, proposal: ChangeMethod = {}): void {
   const { active, returning } = tables.rollouts;
   const { plan } = proposal;
   for (const other of [...active.values(), ...(plan ? returning.values() : [])]) {

@@ -28,7 +28,7 @@ export interface Place {
 }
 
 /** What a node must do before its wave. */
-export interface Turn {
+export interface NodeTurn {
   readonly task: 'drain' | 'prepare';
   /** The newest entry that has asked the node to drain, and its time. */
   readonly invited?: { readonly entry: EntrySeq; readonly atMs: number };
@@ -68,7 +68,7 @@ export function addBoots(
 /** Applies a step of a rolling plan to its nodes. For a wave, call `addWave` first. */
 export function followNodes(
   reached: Map<ComputeNodeId, Place>,
-  waiting: Map<ComputeNodeId, Turn>,
+  waiting: Map<ComputeNodeId, NodeTurn>,
   { scope, sequence, timestamp }: ConfigEntry,
   { canaries, failures = [], off, step }: RolloutStep,
 ): void {

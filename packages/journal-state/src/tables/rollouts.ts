@@ -5,7 +5,7 @@ import type { Change, ComputeNodeId, ConfigEntry, EntrySeq, Timestamp } from '..
 import type { RolloutPlan } from '../rollout-types.ts';
 import { isNodeStep } from '../parse/step-in.ts';
 import { timestampToMs } from '../timestamp.ts';
-import { addBoots, addWave, followNodes, isLate, type Place, type Turn } from './rollout-nodes.ts';
+import { addBoots, addWave, followNodes, isLate, type Place, type NodeTurn } from './rollout-nodes.ts';
 
 /** The entries of a rollout. */
 export interface RolloutRecord {
@@ -38,7 +38,7 @@ export interface ActiveRollout extends RolloutRecord {
   /** The nodes that get the change. */
   readonly reached: ReadonlyMap<ComputeNodeId, Place>;
   /** The nodes that must drain or prepare before their wave. Only a rolling plan has this field. */
-  readonly waiting?: ReadonlyMap<ComputeNodeId, Turn>;
+  readonly waiting?: ReadonlyMap<ComputeNodeId, NodeTurn>;
   /** The catch-up no longer watches the nodes that have passed, and `reached` omits them. */
   readonly isResting?: boolean;
   /** Why the leader has paused the catch-up. */
@@ -56,14 +56,14 @@ const ENDED_KEPT = 4;
 type Mutable = { -readonly [Name in keyof ActiveRollout]: ActiveRollout[Name] } & {
   readonly waves: EntrySeq[];
   readonly reached: Map<ComputeNodeId, Place>;
-  readonly waiting?: Map<ComputeNodeId, Turn>;
+  readonly waiting?: Map<ComputeNodeId, NodeTurn>;
 };
 
 type RolloutsRow =
   | RolloutRecord
   | (Omit<ActiveRollout, 'reached' | 'waiting'> & {
       readonly reached: readonly (readonly [ComputeNodeId, Place])[];
-      readonly waiting?: readonly (readonly [ComputeNodeId, Turn])[];
+      readonly waiting?: readonly (readonly [ComputeNodeId, NodeTurn])[];
     });
 
 /** Returns what stays in memory when a rollout is over. */

@@ -8,7 +8,7 @@ import {
   RolloutTrials,
   type ActiveRollout,
   type RolloutFacts,
-  type Versions,
+  type SpecChange,
 } from '@pact-journal/journal-state/internal/rollouts';
 import { TimeSlicer } from '@pact-journal/utilities/internal/timing';
 import type { WaveFiles } from '../boots/wave-files.ts';
@@ -31,7 +31,10 @@ const SERVERS_MAX = 2;
 
 /** Groups the nodes of a rolling plan. See `RolloutFacts.kinds`. */
 class Kinds {
-  readonly ofNodes = new Map<string, { drains: boolean; isServer: boolean; role: string }>();
+  readonly ofNodes = new Map<
+    string,
+    { drains: boolean; isLeaving: boolean; isServer: boolean; role: string }
+  >();
   isTogether = false;
   readonly #options: AffectedOptions;
   readonly #byName: Kinds['ofNodes'] = new Map();
@@ -43,7 +46,7 @@ class Kinds {
   }
 
   /** `templates`: the files that only get another output. */
-  add(nodeId: string, effect: StateDelta, templates: readonly Versions[]): void {
+  add(nodeId: string, effect: StateDelta, templates: readonly SpecChange[]): void {
     const journal = this.#options.journal();
     const vcluster = journal.assignment(nodeId);
     const manages = journal.policy(vcluster ?? '').manage_packages === true;
@@ -64,7 +67,10 @@ class Kinds {
       drains,
       DELTA_KINDS.map((kind) => effect[kind].map(({ key }) => key)),
     ]);
-    const known = this.#byName.get(name) ?? { drains, isServer: false, role };
+    const isLeaving =
+      drains &&
+      effect.services.some(({ value }) => value === null || value === 'disabled' || value === 'masked');
+    const known = this.#byName.get(name) ?? { drains, isLeaving, isServer: false, role };
     this.#byName.set(name, known);
     this.#roleSizes.set(role, (this.#roleSizes.get(role) ?? 0) + 1);
     this.ofNodes.set(nodeId, known);
@@ -76,7 +82,7 @@ class Kinds {
       kind.isServer = this.#roleSizes.size > 1 && (this.#roleSizes.get(kind.role) ?? 0) <= SERVERS_MAX;
   }
 
-  /** Counts and sizes are left out, so a node that has lost a memory module is not a kind of its own. */
+  /** Counts and sizes are left out, so a node that has lost a memory module is not a separate kind. */
   #modelOf(nodeId: string): string {
     const text = this.#options.hardwareFacts.get(nodeId)?.text ?? '';
     if (!this.#models.has(text)) {
@@ -92,7 +98,7 @@ async function demandingTemplates(
   { files, journal }: AffectedOptions,
   rollout: ActiveRollout,
   nodeId: string,
-): Promise<readonly Versions[]> {
+): Promise<readonly SpecChange[]> {
   const demanding = [...journal().inventory.items(nodeId, 'files')].filter(
     ([, item]) =>
       item.spec !== undefined &&

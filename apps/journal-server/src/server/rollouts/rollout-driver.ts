@@ -138,7 +138,7 @@ export class RolloutDriver {
       await this.#submit(memory, await runWithPauses(wayBackSteps(rollout, { ...facts, watchedSinceMs })));
   }
 
-  /** Other commits can change which nodes a rolling plan affects. Returns true if the knowledge was computed anew. */
+  /** Other commits can change which nodes a rolling plan affects. Returns true if the knowledge was computed again. */
   async #learn({ watched }: Memory, rollout: ActiveRollout, isUrgent = false): Promise<boolean> {
     const { clock, journal } = this.#options;
     const [known, state, startedMs] = [watched.get(rollout), journal(), performance.now()];
