@@ -21,17 +21,10 @@ const WITH_ITS_PYTHON = 'exec $(sed -n "1s/^#!//p" "$(command -v ansible-invento
 function renderWithAnsible(inventory: string, texts: readonly string[]): readonly (string | null)[] {
   const home = mkdtempSync(join(tmpdir(), 'pact-jinja-'));
   onTestFinished(() => rmSync(home, { recursive: true }));
-  writeFileSync(join(home, 'hosts.yml'), inventory);
+  writeFileSync(join(home, 'hosts'), inventory);
   const output = execFileSync(
     'sh',
-    [
-      '-c',
-      WITH_ITS_PYTHON,
-      'sh',
-      join(import.meta.dirname, 'jinja/render.py'),
-      join(home, 'hosts.yml'),
-      HOST,
-    ],
+    ['-c', WITH_ITS_PYTHON, 'sh', join(import.meta.dirname, 'jinja/render.py'), join(home, 'hosts'), HOST],
     {
       input: JSON.stringify(texts),
       encoding: 'utf8',
@@ -62,3 +55,39 @@ test.for([0, 1, 2])(
     expect(compared.length).toBeGreaterThan(0.75 * texts.length);
   },
 );
+
+test.for([
+  {
+    format: 'YAML',
+    text: `all:
+  hosts: {${HOST}: }
+  vars:
+    numbered: {10: a, 9: b, 0: c, 0644: d}
+    quoted: {"9": a}
+    copy: "{{ numbered }}"
+    people: [{until: 2020-01-02}]
+    huge: 18446744073692774399
+    long: 1234567890123456
+    namespace: hpc
+    merged: {k: 1, <<: [{z: 1, a: 2}, {y: 1, z: 9}]}`,
+    texts: [
+      '{{ numbered }} {{ numbered | dictsort | map("first") | list }} {{ copy[9] }} {{ numbered | to_nice_json }}',
+      '{{ numbered["9"] | default("-") }} {{ "9" in numbered }} {{ quoted }} {{ {1: 2, "1": 3} | length }}',
+      '{% for key in numbered if key %}{{ key + 1 }}{% endfor %}',
+      '{{ people[0].until }} {{ people[0].until is string }} {{ people | to_json }} {{ huge | to_json }} {{ long + 1 }}',
+      '{{ namespace }} {{ merged }} {{ (1, 2) + (3,) == [1, 2, 3] }} {{ ["1:30.5", ".1_0"] | to_nice_yaml }}',
+      '{% set d = {"a": 1, "b": 2} %}{% set _ = d.update({"b": 2, "a": 1}) %}{{ d }}',
+    ],
+  },
+  {
+    format: 'INI',
+    text: `${HOST} a=0x1f b=1_000 c=+5 d=.5 e=1e3 f=010 g=1-3 h=10.0.0.1 i=1:30 j=(1) k={1:2} l=a,b ports=80,443`,
+    texts: ['{{ [a, b, c, d, e, f, g, h, i, j, k, l] }} {{ ports | join(" ") }}'],
+  },
+])('keys and values of $format keep their types', { timeout: 120_000 }, ({ text, texts }, context) => {
+  needs(context, 'ansible-inventory');
+  const site = new ImportedSite(readSource({ name: 'hosts', text }, new Omissions()));
+  expect(texts.map((jinja) => site.render(convertJinja(jinja).liquid, HOST))).toEqual(
+    renderWithAnsible(text, texts),
+  );
+});

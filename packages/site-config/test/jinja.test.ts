@@ -43,6 +43,8 @@ test.each([
   ['filter random', '{{ 9 | random }}'],
   ['filter unknown', '{{ a | map("unknown") }}'],
   ['regular expression', '{{ a is match("(?=a)") }}'],
+  ['is a namespace', '{% set n = namespace() %}{{ n is mapping }}'],
+  ['escapes HTML', '{{ a | tojson + "<" }}'],
   ['does not end', '{% if a %}'],
   ['outside of the role', '{% include "../../outside" %}'],
   ['outside of the role', '{% include "link" %}'],
@@ -69,7 +71,17 @@ test.each([
   ['{% if missing %}{% endif %}', 'no value for {{variables.missing}}'],
   ['{{ db_password | default("") }}', 'has left out the variable db_password'],
   ['{{ ansible_os_family | default("") }}', 'the fact ansible_os_family is unknown'],
-  ['{{ ports | sort }}', 'a number or a string'],
+  ['{{ {"9": 1}[9] | default(0) }}', 'has it as a string'],
+  ['{{ day == "2020-01-02" }}', 'can only be printed'],
+  ['{{ day.year | default(0) }}', 'attribute of Python'],
+  ['{{ {}["items"] is defined }}', 'attribute of Python'],
+  ['{{ range(3)[1:] ~ "" }}', 'no numbers for a range'],
+  ['{{ namespace | default("") }}', 'Ansible defines namespace itself'],
+  ['{{ hostvars.n2.inventory_dir is defined }}', 'Ansible defines inventory_dir itself'],
+  ['{{ hostvars.n2.ansible_port | default(22) }}', 'does not keep the variable ansible_port'],
+  ['{{ mounts | default([]) }}', 'does not keep the variable mounts'],
+  ['{{ hostvars.localhost.a | default(0) }}', 'localhost is not a node'],
+  ['{{ missing | mandatory | default(0) }}', 'no value for {{variables.missing}}'],
   ['{{ "a" * 999999999 }}', 'more than 2000000 characters'],
   ['{{ range(999999999) | list }}', 'more than 2000000 characters'],
   [
@@ -78,9 +90,9 @@ test.each([
   ],
   ['{{ ("a" * 50) is match("(a+)+b") }}', 'too many steps'],
 ])('%s gives no file', (jinja, problem) => {
-  expect(siteWith('db_password: x, ports: {10: a, 9: b}').render(convertJinja(jinja).liquid, 'n1')).toContain(
-    problem,
-  );
+  expect(
+    siteWith('db_password: x, day: 2020-01-02, ansible_port: 2222').render(convertJinja(jinja).liquid, 'n1'),
+  ).toContain(problem);
 });
 
 test('hostvars does not show a private variable, and each node gets its own facts', () => {
@@ -91,6 +103,23 @@ test('hostvars does not show a private variable, and each node gets its own fact
     'n1',
     'n2',
   ]);
+});
+
+test.each(['2020-01-02T10:00:00Z', '[.inf]', '{yes: a}', '{1.10: a}', '{~: a}', '{7: a, "8": b}'])(
+  'the import lists %s, whose type it cannot store',
+  (value) => {
+    const omitted = new Omissions();
+    expect(
+      siteWith(`v: ${value}`, omitted).render(convertJinja('{{ v | default(0) }}').liquid, 'n1'),
+    ).toContain('has left out');
+    expect(omitted.lists).toEqual([[expect.stringContaining('needs quotes'), ['v']]]);
+  },
+);
+
+test('a group stays a group if it equals its virtual cluster, and names keep their spelling', () => {
+  const omitted = new Omissions();
+  const source = readSource({ name: 'hosts', text: 'on: {hosts: {010: , 1.10: }}' }, omitted);
+  expect(wantedBy(source, undefined, omitted).groups.get('on')?.nodes).toEqual(['010', '1.10']);
 });
 
 test('the import lists circular, oversized and secret references', () => {

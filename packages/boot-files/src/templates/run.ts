@@ -10,7 +10,7 @@ import { toEnd, VARIABLES_FOLDER, type Steps } from '@pact-journal/journal-state
 import type { Template } from 'liquidjs';
 import type { Item } from '../system-file.ts';
 import { fail, LazyDict, type Dict } from './ansible/data.ts';
-import { GROUP_ORDER, hostGroups, hostVariables, type AnsibleHost } from './ansible/hosts.ts';
+import { GROUP_ORDER, hostGroups, hostVariables, unknownHost, type AnsibleHost } from './ansible/hosts.ts';
 import { AnsibleRendering, isAnsible } from './ansible/rendering.ts';
 import { Rendering, STEPS_PER_NODE } from './engine.ts';
 import { problemOf } from './syntax.ts';
@@ -163,13 +163,12 @@ class Run {
     const hostvars = new LazyDict(
       (name) => {
         const host = (hosts ??= new Map(this.#visible().nodes.map((each) => [each.name, each]))).get(name);
-        return (
-          host &&
-          hostVariables(host, (variable) => {
-            this.rendering.charge(2);
-            return values.hostVariable(name, variable);
-          })
-        );
+        return host === undefined
+          ? unknownHost(name)
+          : hostVariables(host, (variable) => {
+              this.rendering.charge(2);
+              return values.hostVariable(name, variable);
+            });
       },
       () => {
         this.rendering.charge(this.#visible().nodes.length / 4);

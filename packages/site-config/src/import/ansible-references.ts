@@ -2,7 +2,6 @@
 import {
   AnsibleRendering,
   attempt,
-  DigitKey,
   extentOf,
   fail,
   FailedValue,
@@ -10,9 +9,12 @@ import {
   hostVariables,
   isFact,
   isMap,
+  isNeverImported,
+  isRange,
   LazyDict,
   parserOf,
   problemOf,
+  unknownHost,
   used,
   type Dict,
 } from '@pact-journal/boot-files/internal/ansible';
@@ -20,7 +22,7 @@ import { TemplateError, toEnd } from '@pact-journal/journal-state/internal/confi
 import { SiteConfigError } from '../errors.ts';
 import { convertJinja } from '../jinja/convert.ts';
 import { JinjaRefusal } from '../jinja/tree.ts';
-import { UNSAFE } from './ansible-values.ts';
+import { TypedKey, UNSAFE, UNSTORABLE } from './ansible-values.ts';
 import { isList } from './source.ts';
 
 /** One place that gives a variable a value. Hosts share it. */
@@ -57,8 +59,14 @@ const failureIn = (error: unknown): FailedValue =>
 
 function checkComplete(value: unknown): void {
   if (used(value) instanceof LazyDict) fail('the value contains all variables of a host');
-  if (value instanceof DigitKey) value.toString();
+  if (isRange(value)) fail('the value is a range');
   if (isList(value) || isMap(value)) for (const each of value.values()) checkComplete(each);
+}
+
+function storableKey(given: unknown): string | number {
+  const key = given instanceof TypedKey ? given.value : given;
+  if (typeof key === 'string' || typeof key === 'number') return key;
+  throw given instanceof TypedKey ? UNSTORABLE : new FailedValue('a key is no string');
 }
 
 export class References {
@@ -113,7 +121,7 @@ export class References {
   #referenced(host: InventoryHost, name: string): unknown {
     const value = this.value(host, name);
     if (this.#isSecret(name, value) || (value === undefined && isFact(name))) return this.#hidden;
-    return value === undefined
+    return value === undefined && !isNeverImported(name)
       ? attempt(() =>
           hostVariables({ ...host, address: undefined, vcluster: undefined }, () => undefined).get(name),
         )
@@ -124,6 +132,7 @@ export class References {
     try {
       return fitting(this.#expanded(value, variable));
     } catch (error) {
+      if (error === UNSTORABLE) return error;
       if (error instanceof TemplateError) return new FailedValue(error.message);
       throw error;
     }
@@ -136,9 +145,10 @@ export class References {
         value.get(UNSAFE) ??
         value.get('__ansible_vault') ??
         new Map(
-          Array.from(value as ReadonlyMap<unknown, unknown>, ([key, each]) =>
-            typeof key === 'string' ? [key, this.#expanded(each, variable)] : fail('a key is no string'),
-          ),
+          Array.from(value as ReadonlyMap<unknown, unknown>, ([key, each]) => [
+            storableKey(key),
+            this.#expanded(each, variable),
+          ]),
         )
       );
     return typeof value === 'string' && /\{[{%#]/u.test(value) ? this.#evaluated(value, variable) : value;
@@ -155,7 +165,7 @@ export class References {
     if (typeof parsed === 'string') return new FailedValue(parsed);
     const variablesOf = (name: string): LazyDict | undefined => {
       const host = this.#hosts.get(name);
-      return host && new LazyDict((other) => this.#referenced(host, other));
+      return host === undefined ? unknownHost(name) : new LazyDict((other) => this.#referenced(host, other));
     };
     const rendering = new AnsibleRendering({
       variables: new LazyDict(variable),

@@ -65,6 +65,7 @@ export function sourceOf(
   const isSecret = secretTest(publicNames);
   const references = new References(hosts, inventory.members, isSecret);
   const itemsOf = remembering((name, value) => ansibleItems(name, value, isSecret(name, value), omitted));
+  const typeOf = remembering((name, value) => hiddenType(name, value, itemsOf(name, value)) ?? false);
   const typesItem = remembering((json) =>
     publicVariable(VALUE_TYPES, new Map(JSON.parse(json) as [string, string][])),
   );
@@ -82,8 +83,8 @@ export function sourceOf(
       if (host.isMerged || host.inherited.has(name)) for (const item of items) shared.push(item);
       if (name === 'ansible_ssh_host' && host.definition('ansible_host') === undefined)
         all.push(...itemsOf('ansible_host', value));
-      const type = hiddenType(name, value, items);
-      if (type !== undefined) types.push([name, type]);
+      const type = typeOf(name, value);
+      if (type !== false) types.push([name, type]);
     }
     if (types.length > 0)
       for (const items of [shared, all]) items.push(typesItem(JSON.stringify(types.sort()), null));

@@ -1,16 +1,22 @@
 /** Turns a variable of Ansible into one for templates. Everybody can read it, so a doubt leaves it out. */
+import { isDeepStrictEqual } from 'node:util';
 import { problemOfContent } from '@pact-journal/boot-files/internal/translation';
-import { Float, isMap, Undefined } from '@pact-journal/boot-files/internal/ansible';
+import {
+  CONNECTION_SETTING,
+  FailedValue,
+  Float,
+  isMap,
+  ONLY_SETTINGS,
+  Printable,
+  Undefined,
+  withoutQuotes,
+} from '@pact-journal/boot-files/internal/ansible';
 import { hasSecret, signOfSecret } from '@pact-journal/host-capture/internal/secrets';
 import { VARIABLES_FOLDER } from '@pact-journal/journal-state/internal/config';
-import { asJson, asTexts, hasFailure } from './ansible-values.ts';
+import { asJson, asTexts, hasPart, UNSTORABLE } from './ansible-values.ts';
 import { isList, type ImportedItem, type Omissions } from './source.ts';
 import { isSecret, SECRETS, settingOf, settingsIn, TEMPLATES } from './variables.ts';
 
-const CONNECTION =
-  /^ansible_(?!ssh_host$|ssh_host_key_\w+_public)(?:ssh|scp|sftp|become|su|sudo|winrm|psrp|paramiko|httpapi|network|shell|user$|port|pass\w*|connection|private_key|pipelining|timeout|remote|host_key|group_priority|\w+_interpreter)(?:_|$)/u;
-/** Settings with any other name also stay a variable, because the templates of a role can read it. */
-const ONLY_SETTINGS = /^(?:sysctl|mounts|fstab)$/u;
 /** Such a name is about a secret, but its value is none. */
 const HARMLESS_NAME =
   /_(?:hostname|host|methods?|types?|groups?|mode|provider|port|version|dir|directory|enabled|size|length|timeout|retries|tries)$/iu;
@@ -29,7 +35,8 @@ const telling = (name: string): string =>
 /** Returns each name and each text in a value. A text comes with the nearest name. */
 function textsIn(name: string, value: unknown): readonly (readonly [name: string, text: string])[] {
   if (isList(value)) return value.flatMap((each) => textsIn(name, each));
-  if (isMap(value)) return [[telling(name), ''], ...[...value].flatMap((entry) => textsIn(...entry))];
+  if (isMap(value))
+    return [[telling(name), ''], ...[...value].flatMap(([key, each]) => textsIn(String(key), each))];
   if (typeof value === 'boolean' || value === null || value === '') return [];
   const text = typeof value === 'string' ? value : '';
   return [
@@ -45,18 +52,38 @@ const looksSecret = ([name, text]: readonly [string, string]): boolean =>
   (KEY_NAME.test(name) && !PUBLIC_KEY.test(text) && !/^(?:true|false|yes|no)$/iu.test(text));
 
 const contentOf = (value: unknown): string =>
-  typeof value === 'string' ? value : value === null ? '' : asJson(value);
+  typeof value === 'string'
+    ? value
+    : value === null
+      ? ''
+      : value instanceof Printable
+        ? value.text
+        : asJson(value);
 const isRefused = (name: string, value: unknown): boolean =>
   signOfSecret(VARIABLES_FOLDER + name, Buffer.from(`${contentOf(value)}\n`)) !== undefined;
+
+/** Returns true if the journal stores a part of the value as a string, although it is none. */
+const getsQuotes = (value: unknown): boolean =>
+  (typeof value === 'number' && Math.abs(value) >= 1e15) ||
+  hasPart(value, (part, isKey) => part instanceof Printable || (isKey && typeof part === 'number'));
+
+/** A variable has one mark for all its parts, so it cannot have both the keys 7 and "8". */
+const isStorable = (value: unknown): boolean =>
+  !hasPart(
+    value,
+    (part, isKey) => part === UNSTORABLE || (isKey && typeof part === 'number' && Math.abs(part) >= 1e15),
+  ) &&
+  (!getsQuotes(value) || isDeepStrictEqual(withoutQuotes(value), value));
 
 /** Returns the type of a value whose stored text would be read as another type, or `omitted` if `items` lack it. */
 export function hiddenType(
   name: string,
   value: unknown,
   items: readonly ImportedItem[],
-): 'string' | 'float' | 'none' | 'omitted' | undefined {
-  if (CONNECTION.test(name) || value instanceof Undefined) return undefined;
+): 'string' | 'float' | 'none' | 'unquoted' | 'omitted' | undefined {
+  if (CONNECTION_SETTING.test(name) || value instanceof Undefined) return undefined;
   if (items.at(-1)?.kind !== 'files') return ONLY_SETTINGS.test(name) ? undefined : 'omitted';
+  if (getsQuotes(value)) return 'unquoted';
   if (value === null) return 'none';
   if (value instanceof Float) return 'float';
   return typeof value === 'string' && /^(?:true|false|0|-?[1-9]\d{0,14})$/u.test(value)
@@ -109,14 +136,16 @@ export function ansibleItems(
   isHidden: boolean,
   omitted: Omissions,
 ): readonly ImportedItem[] {
-  if (CONNECTION.test(name)) {
+  if (CONNECTION_SETTING.test(name)) {
     omitted.add(isSecret(name, value) ? SECRETS : 'connection settings of Ansible', name);
     return [];
   }
   const settings = settingsIn(name, asTexts(value), omitted);
   if (settings !== undefined && ONLY_SETTINGS.test(name)) return settings;
   if (isHidden) omitted.add(SECRETS, name);
-  else if (hasFailure(value)) omitted.add(TEMPLATES, name);
+  else if (!isStorable(value))
+    omitted.add('variables with a key or a value that needs quotes, such as a timestamp', name);
+  else if (hasPart(value, (part) => part instanceof FailedValue)) omitted.add(TEMPLATES, name);
   else if (
     !/^[\w-]+$/u.test(name) ||
     problemOfContent(Buffer.from(asJson(value)), { syntax: 'json' }) !== undefined

@@ -127,6 +127,10 @@ function placedGroups(
   { level = RULES_NEWEST, omitted, withGroups }: ImportOptions,
 ): ReadonlyMap<string, PlacedGroup> {
   const vclusters = new Set(present.assignments.values());
+  // A group with such a name would hide these nodes from `@NAME`.
+  const withOtherNodes = new Set(
+    [...present.assignments].filter(([node]) => !wanted.assignments.has(node)).map(([, name]) => name),
+  );
   const groups = new Map<string, PlacedGroup>();
   let count = present.groups.length;
   for (const [name, group] of wanted.groups) {
@@ -135,7 +139,7 @@ function placedGroups(
     const isFree =
       stored !== undefined ||
       (count < GROUPS_MAX &&
-        (!vclusters.has(name) || wanted.vclusters.has(name)) &&
+        (!vclusters.has(name) || (wanted.vclusters.has(name) && !withOtherNodes.has(name))) &&
         /^[^\s,@[\]]+$/u.test(name));
     if (withGroups && isFree && group.nodes.length + others.length <= sizeLimits(level).listedNodes) {
       groups.set(name, { ...group, others });

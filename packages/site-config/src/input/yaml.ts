@@ -2,9 +2,11 @@
 import {
   isAlias,
   isCollection,
+  isMap,
   isNode,
   isPair,
   isScalar,
+  isSeq,
   LineCounter,
   parseDocument,
   visit,
@@ -32,7 +34,7 @@ const KNOWN_TAG = /^(?:!|tag:yaml\.org,2002:(?:str|int|float|bool|null|map|seq|m
  */
 export function parseYaml(
   { name, text }: InputText,
-  purpose: 'configuration' | 'inventory' | ((scalar: Scalar) => unknown),
+  purpose: 'configuration' | 'inventory' | ((scalar: Scalar, isKey: boolean) => unknown),
   allowsRepeats = false,
 ): unknown {
   const lineCounter = new LineCounter();
@@ -61,19 +63,20 @@ export function parseYaml(
   const [problem] = document.errors;
   if (problem !== undefined) refuse(problem.pos[0], problem.message.split(' at line')[0] ?? '');
   const check = (node: Node, isKey: boolean): void => {
+    if (typeof purpose === 'function' && /:(?:omap|pairs|set)$/u.test(node.tag ?? ''))
+      refuse(node.range?.[0], '!!omap, !!pairs and !!set are not supported: write a list or a table');
     if (purpose !== 'configuration') return;
     if (node.tag !== undefined && !KNOWN_TAG.test(node.tag))
       refuse(node.range?.[0], `the tag ${node.tag} is not supported: write the value itself, in quotes`);
     if (isKey && isCollection(node))
       refuse(node.range?.[0], 'write a text with braces in quotes, such as "{{node.name}}"');
   };
+  const unmerged = new Set<YAMLMap>();
   visit(document, {
     Seq: (place, node) => check(node, place === 'key'),
     Map: (place, node) => {
       check(node, place === 'key');
-      // In Ansible, the merged keys come first.
-      const merge = node.items.findIndex((pair) => isScalar(pair.key) && pair.key.source === '<<');
-      if (typeof purpose === 'function' && merge > 0) node.items.unshift(...node.items.splice(merge, 1));
+      if (typeof purpose === 'function') unmerged.add(node);
       const key = allowsRepeats ? undefined : repeatedKey(node);
       if (key !== undefined) refuse(key.range?.[0], `the key "${key.source ?? ''}" is repeated: merge both`);
     },
@@ -85,7 +88,7 @@ export function parseYaml(
           node.source?.includes('{') === true
         )
           node.tag = '!unsafe';
-        if (place !== 'key') node.value = purpose(node);
+        if (place !== 'key' || node.source !== '<<') node.value = purpose(node, place === 'key');
         return;
       }
       if (place === 'key' || node.type !== 'PLAIN' || node.tag?.endsWith(':str') === true) return;
@@ -97,6 +100,7 @@ export function parseYaml(
     },
   });
   replaceAliases(document.contents, refuse);
+  for (const table of unmerged) mergeAsAnsible(table, unmerged);
   try {
     return document.toJS({ mapAsMap: typeof purpose === 'function' });
   } catch (error) {
@@ -105,6 +109,20 @@ export function parseYaml(
       cause: error,
     });
   }
+}
+
+/** Ansible puts the merged keys first, beginning with the last table. */
+function mergeAsAnsible(table: YAMLMap, unmerged: Set<YAMLMap>): YAMLMap['items'] {
+  if (!unmerged.delete(table)) return table.items;
+  const merged: YAMLMap[][] = [];
+  const own = table.items.filter(({ key, value }) => {
+    if (!isScalar(key) || key.source !== '<<' || key.type !== 'PLAIN') return true;
+    const sources = isSeq(value) ? value.items.toReversed() : [value];
+    if (!sources.every(isMap)) return true;
+    merged.push(sources);
+    return false;
+  });
+  return (table.items = [...merged.flat().flatMap((source) => mergeAsAnsible(source, unmerged)), ...own]);
 }
 
 /** An alias counts with the levels of its anchor. */

@@ -61,6 +61,16 @@ class Converter implements ExpressionContext {
     return binding?.code;
   }
 
+  isNamespace(name: string): boolean {
+    return this.#scope.find(name)?.isNamespace === true;
+  }
+
+  /** The import prints no warnings for the value of a variable. */
+  #mayDiffer(text: string): void {
+    if (this.#dialect.isValue) refuse(text);
+    this.warn(text);
+  }
+
   warn(text: string): void {
     if (!this.warnings.has(text)) this.warnings.set(text, this.line);
   }
@@ -105,7 +115,7 @@ class Converter implements ExpressionContext {
 
   #noteCapture(name: string, body: Block): void {
     if (!body.some(({ type }) => type === 'StringLiteral'))
-      this.warn(`${name} is always a string here, but Ansible 2.19 keeps the type of a single output`);
+      this.#mayDiffer(`${name} is always a string here, but Ansible 2.19 keeps the type of a single output`);
   }
 
   #captured(name: string, write: () => void): Code {
@@ -297,16 +307,18 @@ class Converter implements ExpressionContext {
       const parts = this.#scope.fresh('parts');
       this.#assign(parts, code);
       for (const [at, name] of targetsOf(assignee).entries())
-        this.#bind(name, item(parts, literal(at)), false);
-    } else this.#bind(nameOf(assignee), code, value !== null && isNewValue(value));
+        this.#bind(name, item(parts, literal(at)), null);
+    } else this.#bind(nameOf(assignee), code, value);
   }
 
-  #bind(name: string, value: Code, isNew: boolean): void {
+  #bind(name: string, value: Code, source: Expression | null): void {
+    const isNew = source !== null && isNewValue(source);
     const known = this.#scope.names.get(name);
     if (known === undefined && this.#scope.hidesEarlier(name))
-      this.warn(`in Ansible, this set hides a variable ${name} from the loops above: rename it`);
+      this.#mayDiffer(`in Ansible, this set hides a variable ${name} from the loops above: rename it`);
     const binding = known ?? this.#scope.define(name);
     const isReplaced = this.#unassigned.delete(binding) || known === undefined || this.#conditions === 0;
+    binding.isNamespace = source !== null && isCallOf(source, 'namespace');
     binding.isShared = !isNew || (binding.isShared && !isReplaced);
     this.#assign(binding.code, value);
   }
@@ -342,7 +354,7 @@ class Converter implements ExpressionContext {
       owner,
       method === 'extend'
         ? piped(owner, 'plus', piped(value, 'list'))
-        : piped(owner, method === 'append' ? 'push' : 'combine', value),
+        : piped(owner, method === 'append' ? 'push' : method, value),
     );
     return true;
   }

@@ -1,8 +1,14 @@
 /** Translates the expressions of Jinja. */
-import { isFact } from '@pact-journal/boot-files/internal/ansible';
+import {
+  DICT_ATTRIBUTE,
+  isFact,
+  OF_PLAYBOOK,
+  ONLY_SETTINGS,
+} from '@pact-journal/boot-files/internal/ansible';
 import { filtered, type Arguments } from './calls.ts';
 import { collection, compared, item, literal, logical, path, piped, type Code } from './liquid.ts';
 import {
+  mentions,
   nameOf,
   PARENTHESES,
   refuse,
@@ -19,6 +25,7 @@ export interface ExpressionContext {
   local(name: string): Code | undefined;
   /** Returns the output of a macro, or undefined if there is none with this name. */
   expand(name: string, values: () => Arguments): Code | undefined;
+  isNamespace(name: string): boolean;
   warn(text: string): void;
 }
 
@@ -33,9 +40,6 @@ const CONSTANTS: ReadonlyMap<string, Code> = new Map([
     vars: 'variables',
   }).map(([name, text]) => [name, path(text)] as const),
 ]);
-
-const OF_PLAYBOOK =
-  /^(?:omit|play_hosts|playbook_dir|role_(?:names?|path)|inventory_(?:dir|file)|template_(?:host|uid|path|fullpath|destpath|run_date|mtime)|ansible_(?:play_\w+|date_time|version|check_mode|diff_mode|run_tags|skip_tags|role_names?|inventory_sources|verbosity)|varargs|kwargs|caller)$/u;
 
 const ARITHMETIC: Readonly<Record<string, string>> = {
   '+': 'plus',
@@ -52,6 +56,7 @@ const LOOP_FIELD = /^(?:(?:rev)?index0?|first|last|length)$/u;
 /** Methods that equal the filter with their name. */
 const METHOD =
   /^(?:items|keys|values|get|index|find|split|splitlines|lower|upper|capitalize|[lr]strip|[lr]just|zfill|replace|startswith|endswith)$/u;
+const ROLE_IN_HOSTVARS = 'unlike in Ansible, hostvars includes the defaults and vars of imported roles';
 const LENGTH_MAX = 32_000;
 const DEPTH_MAX = 150;
 
@@ -107,6 +112,8 @@ export class Expressions {
           [...node.value].flat().map((each) => this.value(each)),
         );
       case 'Identifier':
+        if (this.#around.isNamespace(node.value))
+          refuse(`${node.value} is a namespace: use one of its fields`);
         return this.name(node.value);
       case 'MemberExpression':
         return this.#member(node);
@@ -140,17 +147,20 @@ export class Expressions {
     if (local?.text === 'forloop')
       refuse('loop has only index, index0, revindex, revindex0, first, last and length: use one of them');
     if (local !== undefined) return local;
+    if (/^(?:self|varargs|kwargs|caller)$/u.test(name))
+      refuse(`${name} is not supported: use a macro with named parameters`);
     if (OF_PLAYBOOK.test(name))
       refuse(`${name} exists only while a playbook runs: use a variable or a group instead`);
     if (name === 'groups' || name === 'hostvars')
       this.#around.warn(
         'only a global template sees the nodes of other virtual clusters in groups and hostvars',
       );
+    if (name === 'hostvars') this.#around.warn(ROLE_IN_HOSTVARS);
     if (name === 'item')
       this.#around.warn('item comes from the loop of a task: set it at the top of the template');
     if (/^ansible_(?!managed$)/u.test(name) && !isFact(name))
       this.#around.warn(`${name} has a value only if you declare it as a variable`);
-    if (/^(?:sysctl|mounts|fstab)$/u.test(name))
+    if (ONLY_SETTINGS.test(name))
       this.#around.warn(`an import turns ${name} into settings: declare it as a variable too`);
     this.#noteFact(name);
     return CONSTANTS.get(name) ?? item(path('variables'), literal(name));
@@ -202,6 +212,8 @@ export class Expressions {
     if (sign === 'and' || sign === 'or') return logical(sign, a, b);
     if (sign === 'in') return compared(b, 'contains', a);
     if (sign === 'not in') return piped(compared(b, 'contains', a), 'not');
+    if (sign === '+' && [a, b].some(({ text }) => text.endsWith('| tojson')))
+      refuse('next to tojson, + escapes HTML: use ~');
     const filter = ARITHMETIC[sign];
     return filter === undefined ? compared(a, sign, b) : piped(a, filter, b);
   }
@@ -232,11 +244,15 @@ export class Expressions {
       object.value === 'hostvars' &&
       key.text === 'node.name' &&
       !this.#around.local('hostvars')
-    )
+    ) {
+      this.#around.warn(ROLE_IN_HOSTVARS);
       return path('variables');
-    if (!computed && /^(?:items|keys|values|get|update|pop|copy|clear|__\w*)$/u.test(field))
+    }
+    if (!computed && DICT_ATTRIBUTE.test(field))
       refuse(`.${field} is an attribute of Python: write ['${field}'] for a key`);
-    const owner = this.value(object);
+    if (field === 'ansible_managed' && mentions(object, 'hostvars'))
+      refuse('hostvars has no ansible_managed: use it directly');
+    const owner = object.type === 'Identifier' ? this.name(object.value) : this.value(object);
     this.#noteFact(owner.text.endsWith('ansible_facts') ? `ansible_${field}` : field);
     return item(owner, key);
   }

@@ -8,6 +8,8 @@ export interface NameBinding {
   isShared: boolean;
   /** A method such as `append` changes it. In Liquid, that creates a copy, which other names would not see. */
   isChanged: boolean;
+  /** In Liquid, a namespace is a dictionary, so only its fields behave as in Jinja. */
+  isNamespace?: boolean;
 }
 
 export class NameScope {

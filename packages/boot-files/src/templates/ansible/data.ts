@@ -58,8 +58,8 @@ export class LazyDict {
   }
 }
 
-/** A key such as 7. JSON does not show whether it was a number or a string, so it works only where both give the same result. */
-export class DigitKey {
+/** A date, or an integer with more than 15 digits. A template can print it, and every other use fails. */
+export class Printable {
   readonly text: string;
 
   constructor(text: string) {
@@ -67,7 +67,7 @@ export class DigitKey {
   }
 
   toString(): never {
-    return fail('a key of a dictionary can be a number or a string: convert it with int or string');
+    return fail('a date or a very large integer can only be printed: convert it with string');
   }
 
   toJSON(): never {
@@ -75,9 +75,8 @@ export class DigitKey {
   }
 }
 
-export const keyValue = (key: string): unknown => (/^(?:0|-?[1-9]\d*)$/u.test(key) ? new DigitKey(key) : key);
-
-export type Dict = ReadonlyMap<string, unknown>;
+export type DictKey = string | number;
+export type Dict = ReadonlyMap<DictKey, unknown>;
 export const isMap = (value: unknown): value is Dict => value instanceof Map;
 export const isDict = (value: unknown): value is Dict | LazyDict => isMap(value) || value instanceof LazyDict;
 export const isNumeric = (value: unknown): boolean =>
@@ -90,8 +89,22 @@ export function tuple(...elements: unknown[]): readonly unknown[] {
   return elements;
 }
 
+/** Python's `range` has the elements of a list, but does not print or compare like one. */
+const ranges = new WeakSet<object>();
+export const isRange = (value: unknown): boolean => isList(value) && ranges.has(value);
+export function asRange(elements: readonly unknown[]): readonly unknown[] {
+  ranges.add(elements);
+  return elements;
+}
+
+/** Makes new elements a tuple or a range if `model` is one. */
+export function sequenceLike(model: unknown, elements: readonly unknown[]): readonly unknown[] {
+  if (isTuple(model)) tuples.add(elements);
+  return isRange(model) ? asRange(elements) : elements;
+}
+
 function expected(what: string, value: unknown): never {
-  if (used(value) instanceof DigitKey) String(value);
+  if (used(value) instanceof Printable) String(value);
   return fail(`expected ${what}: check the type of the value`);
 }
 
@@ -99,8 +112,19 @@ export const stringOf = (value: unknown): string =>
   typeof value === 'string' ? value : expected('a string', value);
 export const integerOf = (value: unknown): number =>
   Number.isSafeInteger(value) ? (value as number) + 0 : expected('an integer below 2^53', value);
-export const keyOf = (value: unknown): string =>
-  value instanceof DigitKey ? value.text : typeof value === 'number' ? String(value) : stringOf(value);
+export const keyOf = (value: unknown): DictKey => (typeof value === 'number' ? value : stringOf(value));
+
+/** Returns undefined if the dictionary lacks the key. */
+export function valueAt(owner: Dict | LazyDict, given: unknown): unknown {
+  if (given === null) return undefined;
+  const key = keyOf(given);
+  if (typeof key === 'string') return owner.get(key);
+  if (isMap(owner) && owner.has(key)) return owner.get(key);
+  // JSON and site files turn the key 7 into "7", so Ansible may have found it.
+  return owner.get(String(key)) === undefined
+    ? undefined
+    : fail('the key is a number, but the dictionary has it as a string: convert it with string');
+}
 
 export function numberOf(value: unknown): number {
   if (value instanceof Float) return value.value;
@@ -111,36 +135,38 @@ export function numberOf(value: unknown): number {
 export function listOf(value: unknown): readonly unknown[] {
   if (isList(value)) return value;
   if (typeof value === 'string') return Array.from(fitting(value));
-  return isDict(value) ? Array.from(value.keys(), keyValue) : expected('a list', value);
+  return isDict(value) ? [...value.keys()] : expected('a list', value);
 }
 
-export function entriesOf(value: unknown): (readonly [string, unknown])[] {
-  return isDict(value)
-    ? Array.from(value.keys(), (key) => [key, value.get(key)])
-    : expected('a dictionary', value);
+export function entriesOf(value: unknown): (readonly [DictKey, unknown])[] {
+  if (value instanceof LazyDict) return value.keys().map((key) => [key, value.get(key)]);
+  return isMap(value) ? [...value] : expected('a dictionary', value);
 }
 
-/** For results that depend on the types of the keys. JSON stores the keys 1 and "1" alike. */
-export function namedEntriesOf(value: unknown): (readonly [string, unknown])[] {
-  const entries = entriesOf(value);
-  return entries.some(([key]) => keyValue(key) !== key)
-    ? fail('a dictionary has a number as a key: use a loop')
-    : entries;
-}
+/** If a value has no item with such a name, Jinja finds Python's attribute. */
+export const DICT_ATTRIBUTE =
+  /^(?:items|keys|values|get|update|pop|popitem|setdefault|fromkeys|copy|clear|__\w+__)$/u;
+const LIST_ATTRIBUTE = /^(?:count|index|sort|reverse|append|extend|insert|remove|pop|copy|clear)$/u;
+const STRING_ATTRIBUTE =
+  /^(?:count|r?(?:index|find|split|partition)|[lr]?strip|[lr]just|(?:is)?(?:title|lower|upper)|is(?:alnum|alpha|ascii|decimal|digit|identifier|numeric|printable|space)|(?:starts|ends)with|remove(?:pre|suf)fix|format(?:_map)?|replace|join|capitalize|casefold|center|encode|expandtabs|maketrans|splitlines|swapcase|translate|zfill)$/u;
 
-const METHOD =
-  /^(?:count|index|title|format|split|replace|join|sort|reverse|append|remove|lower|upper|partition)$/u;
+function isAttribute(owner: unknown, key: string): boolean {
+  if (isDict(owner)) return DICT_ATTRIBUTE.test(key);
+  if (isList(owner)) return isRange(owner) || LIST_ATTRIBUTE.test(key);
+  if (isNumeric(owner)) return /^(?:real|imag|numerator|denominator|hex)$/u.test(key);
+  return typeof owner === 'string' ? STRING_ATTRIBUTE.test(key) : owner instanceof Printable;
+}
 
 /** Returns `owner[key]`. `name` describes the item if it is undefined. */
 export function itemOf(owner: unknown, key: unknown, name?: () => string): unknown {
   if (owner instanceof FailedValue) return owner;
   let item: unknown;
   if (used(key) === null) item = undefined;
-  else if (isDict(owner)) item = owner.get(keyOf(key));
-  else if (isList(owner) || typeof owner === 'string') {
-    if (typeof key !== 'string') item = listOf(owner).at(integerOf(key));
-    else if (METHOD.test(key)) fail(`${key} is a method of Python: test whether the value is a mapping`);
-  }
+  else if (isDict(owner)) item = valueAt(owner, key);
+  else if ((isList(owner) || typeof owner === 'string') && typeof key !== 'string')
+    item = listOf(owner).at(integerOf(key));
+  if (item === undefined && typeof key === 'string' && isAttribute(owner, key))
+    fail('the key names an attribute of Python: test whether the value is a mapping, and use get');
   return item === undefined
     ? new Undefined(`the node has no value for ${name?.() ?? 'an item of a list or dictionary'}`)
     : item;
@@ -155,7 +181,8 @@ export function isTrue(value: unknown): boolean {
 /** Returns a string that equal values share. */
 export function identityOf(value: unknown): string {
   if (isNumeric(value)) return String(numberOf(value));
-  if (isList(value)) return `${isTuple(value) ? 'tuple' : ''}[${value.map(identityOf).join()}]`;
+  if (isList(value))
+    return `${isTuple(value) ? 'tuple' : isRange(value) ? 'range' : ''}[${value.map(identityOf).join()}]`;
   return isDict(value) ? `{${entriesOf(value).map(identityOf).sort().join()}}` : JSON.stringify(used(value));
 }
 
@@ -171,11 +198,7 @@ export function compare(a: unknown, b: unknown): number {
 
 export function contains(whole: unknown, part: unknown): boolean {
   if (typeof whole === 'string') return whole.includes(stringOf(part));
-  if (isDict(whole))
-    return (
-      (typeof used(part) === 'string' || typeof part === 'number' || part instanceof DigitKey) &&
-      used(whole.get(keyOf(part))) !== undefined
-    );
+  if (isDict(whole)) return used(valueAt(whole, part)) !== undefined;
   const identity = identityOf(part);
   return listOf(whole).some((each) =>
     typeof each === 'string' ? each === part : identityOf(each) === identity,

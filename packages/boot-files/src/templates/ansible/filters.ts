@@ -6,7 +6,6 @@ import {
   checkSize,
   compare,
   contains,
-  DigitKey,
   extentOf,
   fail,
   fitting,
@@ -17,6 +16,8 @@ import {
   isTrue,
   isTuple,
   numberOf,
+  Printable,
+  sequenceLike,
   stringOf,
   Undefined,
   used,
@@ -38,12 +39,12 @@ function times(a: unknown, b: unknown): unknown {
   if (isNumeric(a)) return isNumeric(b) ? calculate(a, b, (x, y) => x * y) : times(b, a);
   const length = Math.max(0, integerOf(b));
   checkSize(length * Math.max(1, extentOf(a).size));
-  return isList(a) ? Array.from({ length }, () => a).flat() : stringOf(a).repeat(length);
+  return isList(a) ? sequenceLike(a, Array.from({ length }, () => a).flat()) : stringOf(a).repeat(length);
 }
 
 function parsed(value: unknown): number | undefined {
   if (isNumeric(value)) return numberOf(value);
-  if (value instanceof DigitKey) return Number(value.text);
+  if (value instanceof Printable) value.toString();
   const text = typeof value === 'string' ? value.trim().replaceAll(/(?<=\d)_(?=\d)/gu, '') : '';
   if (/^[-+]?(?:inf|infinity|nan)$/iu.test(text)) fail('the result is not a number');
   return /^[-+]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[-+]?\d+)?$/iu.test(text) ? Number(text) : undefined;
@@ -60,7 +61,7 @@ const isDefined = (value: unknown): boolean => !(value instanceof Undefined) && 
 
 const NUMBER_FILTERS: Filters = {
   plus: binary((a, b) => {
-    if (isList(a) && isList(b)) return [...a, ...b];
+    if (isList(a) && isList(b)) return sequenceLike(a, [...a, ...b]);
     return typeof a === 'string' ? a + stringOf(b) : calculate(a, b, (x, y) => x + y);
   }),
   minus: binary((a, b) => calculate(a, b, (x, y) => x - y)),
@@ -97,7 +98,9 @@ const LOGIC_FILTERS: Filters = {
   default: filter({ default_value: '', boolean: false }, ([value, otherwise, ifFalse]) =>
     isDefined(value) && (!isTrue(ifFalse) || isTrue(value)) ? value : otherwise,
   ),
-  mandatory: filter({ msg: null }, ([value]) => value),
+  mandatory: filter({ msg: null }, ([value]) =>
+    isDefined(value) ? value : fail((value as Undefined).message),
+  ),
   ternary: filter({ true_val: REQUIRED, false_val: REQUIRED, none_val: null }, ([value, yes, no, none]) =>
     isTrue(value) ? yes : value === null ? (none ?? no) : no,
   ),
@@ -172,7 +175,7 @@ export function filterName(given: string): string {
 }
 
 /** These filters decide themselves which of their arguments they use. */
-const LAZY = /^(?:default|ternary|and|or|get|is_(?:un)?defined|\w+_of)$/u;
+const LAZY = /^(?:default|mandatory|ternary|and|or|get|is_(?:un)?defined|\w+_of)$/u;
 /** Their cost does not depend on the size of a list or a dictionary. */
 const CHEAP =
   /^(?:default|ternary|and|or|not|get|item|extract|is_(?:(?:un)?defined|none|mapping|string|iterable))$/u;
@@ -188,7 +191,7 @@ export function callerOf(charge: FilterCaller['charge']): FilterCaller {
     if (found.parameters !== undefined && (values.length > defaults.length + 1 || values.includes(REQUIRED)))
       fail(`the filter ${name} has the wrong number of arguments`);
     if (!LAZY.test(name)) values.forEach(used);
-    if (/^is_(?:string|number|integer)$/u.test(name) && values[0] instanceof DigitKey) values[0].toString();
+    if (/^is_(?:number|integer)$/u.test(name) && values[0] instanceof Printable) values[0].toString();
     const isCheap = CHEAP.test(name) || (CHEAP_FOR_LISTS.test(name) && isList(values[0]));
     charge(
       extentOf(fitting(isCheap ? values.filter((each) => typeof each === 'string') : values)).size /

@@ -4,7 +4,6 @@ import { isList } from '../filter-limits.ts';
 import {
   checkSize,
   compare,
-  DigitKey,
   entriesOf,
   extentOf,
   fail,
@@ -14,24 +13,27 @@ import {
   integerOf,
   isDict,
   isMap,
+  isRange,
   isTuple,
   itemOf,
-  namedEntriesOf,
   numberOf,
+  Printable,
   used,
+  type DictKey,
 } from './data.ts';
 
 /** Python's `str`. */
 export const textOf = (value: unknown): string =>
-  typeof value === 'string' ? value : value instanceof DigitKey ? value.text : reprOf(value);
+  typeof value === 'string' ? value : value instanceof Printable ? value.text : reprOf(value);
 
 function reprOf(value: unknown): string {
   if (used(value) === null) return 'None';
   if (typeof value === 'boolean') return value ? 'True' : 'False';
+  if (isRange(value)) fail('Ansible prints no numbers for a range: add | list');
   if (isTuple(value)) fail('versions of Ansible print a tuple differently: use join');
   if (isList(value)) return `[${value.map(reprOf).join(', ')}]`;
   if (isDict(value))
-    return `{${namedEntriesOf(value)
+    return `{${entriesOf(value)
       .map((entry) => entry.map(reprOf).join(': '))
       .join(', ')}}`;
   if (typeof value !== 'string') return String(value);
@@ -41,13 +43,16 @@ function reprOf(value: unknown): string {
   return value.includes("'") && !value.includes('"') ? `"${inner}"` : `'${inner.replaceAll("'", "\\'")}'`;
 }
 
-const sortedEntries = (value: unknown): (readonly [string, unknown])[] =>
-  namedEntriesOf(value).sort(([a], [b]) => compare(a, b));
+const sortedEntries = (value: unknown): (readonly [DictKey, unknown])[] =>
+  entriesOf(value).sort(([a], [b]) => compare(a, b));
+
+const printableJson = ({ text }: Printable): string => (/^-?\d+$/u.test(text) ? text : `"${text}"`);
 
 export function jsonOf(root: unknown, indent: number | null, isSorted: boolean): string {
   checkSize(indent ?? 0);
   const print = (value: unknown, margin: string): string => {
     if (value instanceof Float) return String(value);
+    if (value instanceof Printable) return printableJson(value);
     if (!isList(value) && !isDict(value))
       return JSON.stringify(used(value)).replaceAll(/[^ -~]/gu, (character) =>
         character
@@ -59,8 +64,8 @@ export function jsonOf(root: unknown, indent: number | null, isSorted: boolean):
     checkSize((inner.length * extentOf(root).size) / 64);
     const parts = isList(value)
       ? value.map((each) => print(each, inner))
-      : (isSorted ? sortedEntries : entriesOf)(value).map((entry) =>
-          entry.map((each) => print(each, inner)).join(': '),
+      : (isSorted ? sortedEntries : entriesOf)(value).map(
+          ([key, each]) => `${print(String(key), inner)}: ${print(each, inner)}`,
         );
     const body =
       indent === null || parts.length === 0 ? parts.join(', ') : inner + parts.join(`,${inner}`) + margin;
@@ -70,7 +75,7 @@ export function jsonOf(root: unknown, indent: number | null, isSorted: boolean):
 }
 
 /** Parses JSON. Unlike `JSON.parse`, it keeps the order of all keys, and distinguishes 1.0 from 1. */
-export function parseExactly(json: string): unknown {
+export function parseExactly(json: string, readKey = (key: string): DictKey => key): unknown {
   if (tooDeepAt(json) !== undefined) return new FailedValue('the JSON is nested too deeply');
   try {
     JSON.parse(json);
@@ -83,12 +88,12 @@ export function parseExactly(json: string): unknown {
   const restore = (value: unknown): unknown => {
     if (isList(value)) return value.map(restore);
     if (typeof value === 'object' && value !== null)
-      return new Map(Object.entries(value).map(([key, each]) => [key.slice(1), restore(each)]));
+      return new Map(Object.entries(value).map(([key, each]) => [readKey(key.slice(1)), restore(each)]));
     if (typeof value !== 'string') return value;
     const text = value.slice(1);
     if (value.startsWith('s')) return text;
     if (/[.e]/iu.test(text)) return Number.isFinite(Number(text)) ? new Float(Number(text)) : text;
-    return Number.isSafeInteger(Number(text)) ? Number(text) : text;
+    return Number.isSafeInteger(Number(text)) ? Number(text) : new Printable(text);
   };
   return restore(JSON.parse(marked));
 }
@@ -96,7 +101,7 @@ export function parseExactly(json: string): unknown {
 const YAML_WORD =
   /^(?:|~|=|<<|[Nn]ull|NULL|[Tt]rue|TRUE|[Ff]alse|FALSE|[Yy]es|YES|[Nn]o|NO|[Oo]n|ON|[Oo]ff|OFF)$/u;
 const YAML_NUMBER =
-  /^(?:[-+]?(?:0b[01_]+|0x[\da-fA-F_]+|0[0-7_]*|[1-9][\d_]*(?::[0-5]?\d)*|\d[\d_]*\.[\d_]*(?:[eE][-+]\d+)?)|\.\d+|\d{4}-\d\d-\d\d)$/u;
+  /^(?:[-+]?(?:0b[01_]+|0x[\da-fA-F_]+|0[0-7_]*|[1-9][\d_]*(?::[0-5]?\d)*|\d[\d_]*\.[\d_]*(?:[eE][-+]\d+)?)|[-+]?\d[\d_]*(?::[0-5]?\d)+\.[\d_]*|\.\d[\d_]*(?:[eE][-+]\d+)?|\d{4}-\d\d-\d\d)$/u;
 const YAML_SYNTAX = /^[ #,[\]{}&*!|>'"%@`]|^[-?](?: |$)|^---|^\.\.\.|:(?: |$)| #| $/u;
 const YAML_UNSUPPORTED = /[^ -~]|^\d{4}-\d\d?-\d\d?[Tt ]|^[-+]?\.(?:inf|nan)$/iu;
 
@@ -110,7 +115,7 @@ export function yamlOf(
 ): string {
   const refuse = (): never => fail('this value has no simple form in YAML: use to_json or a loop');
   const seen = new Set<unknown>();
-  const entries = isSorted ? sortedEntries : namedEntriesOf;
+  const entries = isSorted ? sortedEntries : entriesOf;
   const isCollection = (value: unknown): boolean => isList(value) || isDict(value);
   const scalar = (value: unknown, isInFlow = false): string => {
     if (typeof value !== 'string')
@@ -138,7 +143,7 @@ export function yamlOf(
           (each) => `- ${inline(each, column + 2) ?? ' '.repeat(indent - 2) + block(each, column + indent)}`,
         )
       : entries(value).map(([key, each]) => {
-          const name = key === '' || key.length > 120 ? refuse() : scalar(key);
+          const name = key === '' || String(key).length > 120 ? refuse() : scalar(key);
           const short = inline(each, column + name.length + 2);
           const inner = isList(each) ? column : column + indent;
           return short === undefined

@@ -1,32 +1,55 @@
 /** Presents the nodes of the journal as Ansible's hosts and groups. */
 import { isList } from '../filter-limits.ts';
-import { fail, Float, isMap, LazyDict, type Dict } from './data.ts';
+import { fail, Float, isMap, LazyDict, Printable, type Dict } from './data.ts';
 
 /** The variable in which an import records empty groups, and the order of groups and hosts unless they are sorted. */
 export const GROUP_ORDER = 'ansible_group_order';
 
 /**
- * The variable in which an import records what the text of a variable does not show: `string`, `float` or `none`. With `omitted`,
- * Ansible has a value that the journal lacks, so `default` must not replace it.
+ * The variable in which an import records what the text of a variable does not show: `string`, `float`, `none` or `unquoted`.
+ * With `omitted`, Ansible has a value that the journal lacks, so `default` must not replace it.
  */
 export const VALUE_TYPES = 'ansible_value_types';
 
+const PRINTABLE = /^(?:\d{4}-\d\d-\d\d|-?[1-9]\d{15,})$/u;
+const unquotedValues = new WeakMap<object, unknown>();
+
+/** Restores the dates, long integers and integer keys that the journal stores as strings. */
+export function withoutQuotes(value: unknown): unknown {
+  if (typeof value === 'string' && PRINTABLE.test(value))
+    return Number.isSafeInteger(Number(value)) ? Number(value) : new Printable(value);
+  if (!isList(value) && !isMap(value)) return value;
+  const result =
+    unquotedValues.get(value) ??
+    (isList(value)
+      ? value.map(withoutQuotes)
+      : new Map(
+          Array.from(value, ([key, each]) => [
+            /^(?:0|-?[1-9]\d{0,14})$/u.test(String(key)) ? Number(key) : key,
+            withoutQuotes(each),
+          ]),
+        ));
+  unquotedValues.set(value, result);
+  return result;
+}
+
 function retyped(name: string, declared: (name: string) => unknown): unknown {
   const value = declared(name);
-  const isTyped = typeof value === 'number' || typeof value === 'boolean';
   if (
-    value !== undefined &&
-    !isTyped &&
-    (typeof value !== 'string' || !/^(?:-?\d+(?:\.\d+)?(?:e[-+]\d+)?)?$/u.test(value))
+    typeof value === 'string' &&
+    !PRINTABLE.test(value) &&
+    !/^(?:-?\d+(?:\.\d+)?(?:e[-+]\d+)?)?$/u.test(value)
   )
     return value;
   const types = declared(VALUE_TYPES);
   const type = isMap(types) ? types.get(name) : undefined;
+  if (type === 'unquoted') return withoutQuotes(value);
   if (value === undefined)
     return type === 'omitted' ? fail(`the import has left out the variable ${name}: declare it`) : value;
-  if (isTyped) return type === 'string' ? String(value) : value;
+  if (typeof value === 'number' || typeof value === 'boolean')
+    return type === 'string' ? String(value) : value;
   if (value === '') return type === 'none' ? null : value;
-  return type === 'float' ? new Float(Number(value)) : value;
+  return type === 'float' && typeof value === 'string' ? new Float(Number(value)) : value;
 }
 
 const FACT =
@@ -34,6 +57,26 @@ const FACT =
 
 /** Returns true if Ansible gathers this variable from the running host. */
 export const isFact = (name: string): boolean => FACT.test(name) && name !== 'ansible_python_interpreter';
+
+/** Variables that Ansible sets while it runs. */
+export const OF_PLAYBOOK =
+  /^(?:omit|play_hosts|playbook_dir|role_(?:names?|path|uuid)|inventory_(?:dir|file)|template_(?:host|uid|path|fullpath|destpath|run_date|mtime)|ansible_(?:play_\w+|playbook_python|config_file|forks|search_path|date_time|version|check_mode|diff_mode|run_tags|skip_tags|(?:dependent_)?role_names?|inventory_sources|verbosity))$/u;
+/** Without a variable of such a name, Ansible finds a built-in function or object. */
+const PREDEFINED = /^(?:range|dict|namespace|lipsum|cycler|joiner|lookup|query|q|now|undef|environment)$/u;
+
+export const CONNECTION_SETTING =
+  /^ansible_(?!ssh_host$|ssh_host_key_\w+_public)(?:ssh|scp|sftp|become|su|sudo|winrm|psrp|paramiko|httpapi|network|shell|user$|port|pass\w*|connection|private_key|pipelining|timeout|remote|host_key|group_priority|\w+_interpreter)(?:_|$)/u;
+/** An import turns these into settings. Settings with any other name also stay a variable. */
+export const ONLY_SETTINGS = /^(?:sysctl|mounts|fstab)$/u;
+/** The journal cannot tell whether the inventory had such a variable. */
+export const isNeverImported = (name: string): boolean =>
+  CONNECTION_SETTING.test(name) || ONLY_SETTINGS.test(name);
+
+/** For `hostvars`. Ansible knows `localhost` even if the inventory lacks it. */
+export const unknownHost = (name: string): undefined =>
+  /^(?:localhost|127\.0\.0\.1|::1)$/u.test(name)
+    ? fail('localhost is not a node: declare its values as variables')
+    : undefined;
 
 export interface AnsibleHost {
   readonly name: string;
@@ -79,6 +122,9 @@ export function hostVariables(host: AnsibleHost, declared: (name: string) => unk
       case 'ansible_facts':
         return new LazyDict((key) => get(`ansible_${key}`) ?? unknownFact(`ansible_${key}`));
       default:
+        if (OF_PLAYBOOK.test(name) || PREDEFINED.test(name))
+          fail(`Ansible defines ${name} itself: declare it as a variable, or use another name`);
+        if (isNeverImported(name)) fail(`an import does not keep the variable ${name}: declare it`);
         return isFact(name) ? unknownFact(name) : undefined;
     }
   };

@@ -2,6 +2,7 @@
 import { foldNames } from '@pact-journal/journal-state';
 import { isList } from '../filter-limits.ts';
 import {
+  asRange,
   checkSize,
   compare,
   ELEMENT_SIZE,
@@ -12,17 +13,16 @@ import {
   integerOf,
   isDict,
   isTrue,
-  isTuple,
   itemOf,
   keyOf,
-  keyValue,
   listOf,
-  namedEntriesOf,
   pushed,
+  sequenceLike,
   stringOf,
   tuple,
   Undefined,
   used,
+  valueAt,
   type Dict,
 } from './data.ts';
 import {
@@ -40,8 +40,8 @@ import { joined, textOf } from './formats.ts';
 /** Follows a path such as `disks.0.name`. */
 function attributeOf(value: unknown, path: unknown, { charge }: FilterCaller): unknown {
   if (path === null) return value;
-  charge(1 + keyOf(path).length / 16);
-  return keyOf(path)
+  charge(1 + textOf(path).length / 16);
+  return textOf(path)
     .split('.')
     .reduce((owner, key) => itemOf(owner, /^\d+$/u.test(key) ? Number(key) : key), value);
 }
@@ -113,7 +113,7 @@ function range(given: readonly unknown[]): number[] {
 }
 
 const itemsOf = (value: unknown): (readonly unknown[])[] =>
-  entriesOf(value).map(([key, each]) => tuple(keyValue(key), each));
+  entriesOf(value).map(([key, each]) => tuple(key, each));
 
 const BY_KEY = { case_sensitive: false, attribute: null };
 const ITEM_NAMES = { key_name: 'key', value_name: 'value' };
@@ -142,11 +142,12 @@ export const LIST_FILTERS: Filters = {
   is_any: unary((list) => listOf(list).some(isTrue)),
   is_all: unary((list) => listOf(list).every(isTrue)),
   is_subset: filter({ b: REQUIRED }, (values, { call }) => !isTrue(call('difference', values))),
-  range: variadic(range),
+  range: variadic((values) => asRange(range(values))),
   item: binary(itemOf),
   get: filter({ key: REQUIRED, default: null }, ([owner, key, otherwise]) => {
-    const item = isDict(used(owner)) ? itemOf(owner, key) : fail('get needs a dictionary');
-    return item instanceof Undefined ? otherwise : item;
+    used(owner);
+    const item = isDict(owner) ? valueAt(owner, key) : fail('get needs a dictionary');
+    return item === undefined || item instanceof Undefined ? otherwise : item;
   }),
   extract: filter({ container: REQUIRED, morekeys: null }, ([key, container, more], { charge }) => {
     const keys = [key, more ?? []].flat();
@@ -155,8 +156,7 @@ export const LIST_FILTERS: Filters = {
   }),
   between: filter({ start: REQUIRED, stop: null }, ([value, start, stop]) => {
     const part = listOf(value).slice(integerOf(start ?? 0), stop === null ? undefined : integerOf(stop));
-    if (isTuple(value)) return tuple(...part);
-    return typeof value === 'string' ? part.join('') : part;
+    return typeof value === 'string' ? part.join('') : sequenceLike(value, part);
   }),
   index: binary((list, value) => {
     const at = isList(list) ? list.map(identityOf).indexOf(identityOf(value)) : -1;
@@ -223,10 +223,7 @@ export const LIST_FILTERS: Filters = {
   dictsort: filter(
     { case_sensitive: false, by: 'key', reverse: false },
     ([value, keepsCase, by, reverse], caller) =>
-      sorted(
-        [namedEntriesOf(value).map((entry) => tuple(...entry)), reverse, keepsCase, Number(by === 'value')],
-        caller,
-      ),
+      sorted([itemsOf(value), reverse, keepsCase, Number(by === 'value')], caller),
   ),
   dict2items: filter(ITEM_NAMES, ([value, ...names]) =>
     itemsOf(value).map((entry) => new Map(names.map((name, at) => [stringOf(name), entry[at]]))),
@@ -236,6 +233,7 @@ export const LIST_FILTERS: Filters = {
     ([list, key, value]) =>
       new Map(listOf(list).map((each) => [keyOf(itemOf(each, key)), used(itemOf(each, value))])),
   ),
+  update: binary((old, added) => new Map([...entriesOf(old), ...entriesOf(added)])),
   combine: combining(false),
   combine_recursive: combining(true),
 };

@@ -1,7 +1,7 @@
 /** Ansible's filters for strings, and Python's methods of strings. */
 import { createHash } from 'node:crypto';
 import { isList } from '../filter-limits.ts';
-import { checkSize, fail, integerOf, isTrue, itemOf, listOf, stringOf } from './data.ts';
+import { checkSize, fail, integerOf, isTrue, itemOf, listOf, stringOf, tuple } from './data.ts';
 import {
   binary,
   filter,
@@ -145,7 +145,11 @@ export const TEXT_FILTERS: Filters = {
   append: binary((a, b) => textOf(a) + textOf(b)),
   lower: ofText((text) => text.toLowerCase()),
   upper: ofText((text) => text.toUpperCase()),
-  capitalize: ofText(capitalized),
+  capitalize: ofText((text) =>
+    text.charAt(0).toUpperCase().length > 1
+      ? fail('this letter has no single capital: use replace')
+      : capitalized(text),
+  ),
   title: ofText((text) => text.replaceAll(/[^-\s({[<]+/gu, capitalized)),
   trim: stripping('both'),
   lstrip: stripping('left'),
@@ -239,7 +243,7 @@ export const TEXT_FILTERS: Filters = {
   regex_search: filter(SEARCH, (values, caller) => search(values, caller).next().value?.groups[0] ?? null),
   regex_findall: filter({ pattern: REQUIRED }, (values, caller) =>
     Array.from(search(values, caller), ({ groups }) =>
-      groups.length > 2 ? groups.slice(1).map((group) => group ?? '') : (groups.at(-1) ?? ''),
+      groups.length > 2 ? tuple(...groups.slice(1).map((group) => group ?? '')) : (groups.at(-1) ?? ''),
     ),
   ),
   urlencode: unary((text) =>
