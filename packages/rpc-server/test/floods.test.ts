@@ -428,7 +428,7 @@ describe('a connection', () => {
       clinging(address);
       await clock.waitFor(() => expect(server.stats().connections).toBe(1));
       await clock.advance(149);
-      if (clock.isFake) expect(server.stats().connections).toBe(1);
+      expect(server.stats().connections).toBe(1);
       await clock.advance(26);
       await clock.waitFor(() => expect(server.stats().connections).toBe(0));
       expect(await knock(address)).toBe(true);

@@ -85,7 +85,7 @@ describe.each([UNARY_PATH, STREAM_PATH, CHAT_PATH])('an unfinished request to %s
       await new Promise((resolve) => opened.once('remoteSettings', resolve));
       expect(statusIn(await clock.run(answer))).toBe(status.DEADLINE_EXCEEDED);
       expect(clock.elapsedMs).toBeGreaterThanOrEqual(300);
-      if (clock.isFake) expect(clock.elapsedMs).toBeLessThan(1_000);
+      expect(clock.elapsedMs).toBeLessThan(1_000);
       // Other calls can still use the connection.
       expect(statusIn(await begin(opened, path).finish())).toBe(status.OK);
       opened.close();

@@ -228,7 +228,7 @@ describe('the listener', () => {
       await clock.waitFor(() => expect(server.stats().connections).toBe(2));
       await clock.run(new Promise((resolve) => mute.once('close', resolve)));
       expect(clock.elapsedMs).toBeGreaterThanOrEqual(150);
-      if (clock.isFake) expect(clock.elapsedMs).toBeLessThan(300);
+      expect(clock.elapsedMs).toBeLessThan(300);
       expect((await post(alive, REQUEST)).trailers['grpc-status']).toBe('0');
       await clock.waitFor(() => expect(server.stats().connections).toBe(1));
       expect(alive.destroyed).toBe(false);
@@ -252,7 +252,7 @@ describe('the listener', () => {
       void call(client, '/test.Test/Wait');
       await clock.waitFor(() => expect(server.stats().connections).toBe(2));
       await clock.advance(299);
-      if (clock.isFake) expect(server.stats().connections).toBe(2);
+      expect(server.stats().connections).toBe(2);
       await clock.advance(26);
       await clock.waitFor(() => expect(server.stats().connections).toBe(1));
       expect((await call(client, ECHO_PATH)).message?.toString()).toBe('x');

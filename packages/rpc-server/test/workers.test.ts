@@ -2,12 +2,16 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { expect, it, vi } from 'vitest';
+import { withClock } from '../../../tests/support/clock.ts';
 import type { GetRequest } from '../src/index.ts';
+import { PREFACE } from '../src/testing/index.ts';
 import { Worker } from '../src/workers/worker.ts';
 import { cleanups, FOLLOW_PATH, IN_WORKER, start } from './support/server.ts';
 import { answerOf, framed, post, session } from './support/wire-client.ts';
 
 const REQUEST = framed(Buffer.from('x'));
+/** The headers of the HTTP/2 frames, in hexadecimal. Eight bytes follow each. */
+const [PING_HEADER, PONG_HEADER] = ['000008060000000000', '000008060100000000'];
 
 const statusOf = async (address: string) => (await post(session(address), REQUEST)).trailers['grpc-status'];
 
@@ -179,39 +183,47 @@ it('a worker that relays calls stays, although its answers to the checks are lat
   expect([tell.mock.calls.length, failures]).toEqual([10, []]);
 });
 
-it('a worker sends no pings while its server is silent', async () => {
-  const { address } = await start({ workers: IN_WORKER, keepAliveIntervalMs: 100 });
-  const opened = session(address);
-  await post(opened, REQUEST);
-  let pings = 0;
-  opened.on('ping', () => (pings += 1));
-  const tell = vi.spyOn(Worker.prototype, 'tell').mockReturnValue();
-  cleanups.push(() => tell.mockRestore());
-  await vi.waitUntil(() => pings > 0, 60_000);
-  const takePings = (): number => pings - (pings = 0);
-  await vi.waitUntil(() => takePings() === 0, { interval: 1_000, timeout: 60_000 });
-  tell.mockRestore();
-  await vi.waitUntil(() => pings > 0, 60_000);
-  expect((await post(opened, REQUEST)).trailers['grpc-status']).toBe('0');
-});
+it(
+  'a worker sends no pings while its server is silent',
+  withClock(async (clock) => {
+    const { address } = await start({ workers: IN_WORKER, keepAliveIntervalMs: 100 });
+    const opened = session(address);
+    await post(opened, REQUEST);
+    let pings = 0;
+    opened.on('ping', () => (pings += 1));
+    const tell = vi.spyOn(Worker.prototype, 'tell').mockReturnValue();
+    cleanups.push(() => tell.mockRestore());
+    await clock.advanceUntil(() => expect(pings).toBeGreaterThan(0));
+    for (let seconds = 0; seconds < 11; seconds += 1) await clock.advance(1_000);
+    pings = 0;
+    await clock.advance(3_000);
+    expect(pings).toBe(0);
+    tell.mockRestore();
+    await clock.advanceUntil(() => expect(pings).toBeGreaterThan(0));
+    expect((await post(opened, REQUEST)).trailers['grpc-status']).toBe('0');
+  }),
+);
 
-onLinux.each([
-  ['the server', {}],
-  ['a worker', { workers: IN_WORKER }],
-])('%s does not count its own pause against the answer to a ping', async (_, options) => {
-  const { address } = await start({ ...options, keepAliveIntervalMs: 100, keepAliveTimeoutMs: 1_000 });
-  const alive = session(address);
-  // The answer is sent after this listener, and so after the timeout. A worker that ran meanwhile would rightly drop the client.
-  alive.once('ping', () => {
-    for (const pid of children()) process.kill(pid, 'SIGSTOP');
-    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1_500);
-    for (const pid of children()) process.kill(pid, 'SIGCONT');
-  });
-  let pings = 0;
-  alive.on('ping', () => (pings += 1));
-  await expect.poll(() => pings > 1 || alive.destroyed).toBe(true);
-  expect(alive.destroyed).toBe(false);
-});
+for (const [who, options] of Object.entries({ 'the server': {}, 'a worker': { workers: IN_WORKER } }))
+  it(
+    `${who} does not count its own pause against the answer to a ping`,
+    withClock(async (clock) => {
+      const { address } = await start({ ...options, keepAliveIntervalMs: 100, keepAliveTimeoutMs: 1_000 });
+      const [host, port] = address.split(':');
+      const client = connect(Number(port), host).on('error', () => undefined);
+      cleanups.push(() => client.destroy());
+      let received = '';
+      client.setEncoding('hex').on('data', (data: string) => (received += data));
+      const pings = (): string[] => received.split(PING_HEADER).slice(1);
+      client.write(PREFACE);
+      await clock.advanceUntil(() => expect(pings()).toHaveLength(1));
+      await clock.pause(1_500);
+      await clock.advance(100);
+      expect(client.destroyed).toBe(false);
+      client.write(PONG_HEADER + (pings()[0] ?? '').slice(0, 16), 'hex');
+      await clock.advanceUntil(() => expect(pings()).toHaveLength(2));
+    }),
+  );
 
 it('the server serves a wave itself if no worker can start', async () => {
   vi.stubEnv('NODE_OPTIONS', '--no-such-option');
