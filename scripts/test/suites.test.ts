@@ -81,7 +81,7 @@ it('a named suite fails if it cannot run', () => {
   expect([status, stderr]).toEqual([1, expect.stringContaining('the suite conformance cannot run')]);
 });
 
-it('--changed reuses a passed result, but a named suite always runs', () => {
+it('--changed reuses a pass until the suite fails, and a named suite always runs', () => {
   const expectVote = (result: string) =>
     writeFileSync(join(raftScripts, 'vote.txt'), `vote cfg=(1) votes=(y)\n----\n${result}\n`);
   expectVote('VoteWon');
@@ -95,5 +95,6 @@ it('--changed reuses a passed result, but a named suite always runs', () => {
   expectVote('VoteLost');
   const failed = ci(['conformance']);
   expect([failed.status, failed.lines.at(-1)]).toEqual([1, '0 passed, 1 failed']);
+  expect(ci(['--list', '--changed', 'HEAD']).lines).toContain('conformance');
   expect(selectedBy('packages/raft-core/src/index.ts')).toContain('conformance');
 });

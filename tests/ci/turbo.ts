@@ -1,15 +1,20 @@
 /** Asks turbo which tasks a run needs, and lets it run them. */
 import { command, run, workspaceEnv } from '../../scripts/lib/workspace.mjs';
+import { hasFailed } from './failures.ts';
 
 const PREFIX = 'ci:';
 
 interface DryRun {
-  readonly tasks: readonly { readonly task: string; readonly cache: { readonly status: string } }[];
+  readonly tasks: readonly {
+    readonly task: string;
+    readonly hash: string;
+    readonly cache: { readonly status: string };
+  }[];
 }
 
 export interface PlannedTask {
   readonly name: string;
-  /** It has passed with the same inputs before. */
+  /** Its latest run with the same inputs has passed. */
   readonly isCached: boolean;
 }
 
@@ -28,7 +33,10 @@ export function plan(names: readonly string[], base?: string): PlannedTask[] {
   ) as DryRun;
   return tasks
     .filter(({ task }) => task.startsWith(PREFIX))
-    .map(({ task, cache }) => ({ name: task.slice(PREFIX.length), isCached: cache.status === 'HIT' }));
+    .map(({ task, hash, cache }) => ({
+      name: task.slice(PREFIX.length),
+      isCached: cache.status === 'HIT' && !hasFailed(hash),
+    }));
 }
 
 /** Runs the tasks whatever the cache says, and records those that pass. A failure does not stop the others. */
