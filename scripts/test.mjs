@@ -16,7 +16,7 @@ if (['undo', 'campaign', 'linux', 'takeover'].includes(tier))
 const isPath = (arg, at) =>
   !arg.startsWith('-') && (!/^-[^=]*$/.test(args[at - 1] ?? '') || arg.endsWith('.test.ts'));
 const namesFiles = tier !== 'cluster' && args.some(isPath);
-if (!namesFiles) process.env.PACT_TEST_BUNDLE = bundleProgram();
+if (!namesFiles) process.env.PACT_TEST_BUNDLE ??= bundleProgram();
 if (tier === 'cluster') process.exit(await run(pinnedNode(), sourceArgs('tests/cluster/main.ts', ...args)));
 
 const suite = args.find((arg) => arg.startsWith('--suite='))?.slice('--suite='.length) ?? tier;
@@ -39,7 +39,7 @@ function filterFor(path) {
   return relative(root, resolve(path)) + (statSync(path).isDirectory() ? '/' : '');
 }
 
-/** Each run has its own bundle, because several can run at the same time. Building one takes under a second. */
+/** Each run has its own bundle, because several can run at the same time. CI builds one for all system tests. */
 function bundleProgram() {
   const bundles = join(root, 'node_modules', '.cache', 'bundles');
   mkdirSync(bundles, { recursive: true });

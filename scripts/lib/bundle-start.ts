@@ -17,20 +17,26 @@ const cache = `${folder}/${process.argv.includes('serve') ? 'server' : 'commands
 const saved = fs.existsSync(cache) ? fs.readFileSync(cache) : undefined;
 const script = new Script(fs.readFileSync(filename, 'utf8'), { filename, cachedData: saved?.subarray(1) });
 const runs = saved?.[0] ?? 0;
+
+function saveCache(): void {
+  if (cachedDataVersionTag() !== tag) return;
+  // Containers share the folder, so a process ID would not be unique.
+  const temporary = `${cache}.${Math.random()}`;
+  try {
+    fs.writeFileSync(temporary, Buffer.concat([Buffer.of(runs + 1), script.createCachedData()]));
+    fs.renameSync(temporary, cache);
+  } catch {
+    // Some tests take the disk or the file descriptors away.
+  }
+}
+
+// Most tests kill their members, so the first run also saves as soon as it has loaded its modules.
+if (runs === 0) setImmediate(saveCache);
 if (runs < RUNS_MAX)
   process.once('exit', () => {
     // A server changes this flag while it runs.
     setFlagsFromString('--heap-growing-percent=0');
-    if (cachedDataVersionTag() !== tag) return;
-    try {
-      fs.writeFileSync(
-        `${cache}.${process.pid}`,
-        Buffer.concat([Buffer.of(runs + 1), script.createCachedData()]),
-      );
-      fs.renameSync(`${cache}.${process.pid}`, cache);
-    } catch {
-      // Some tests take the disk or the file descriptors away.
-    }
+    saveCache();
   });
 const start = script.runInThisContext() as (
   require: unknown,

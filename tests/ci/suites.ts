@@ -12,7 +12,7 @@ import { debianRoot, debianWith, ROOT_TOOLS } from '../support/debian-root.ts';
 import type { Lane } from './lanes.ts';
 import { asUser, copyOf, home, machine, offline } from './machines.ts';
 import { inRun, setting } from './run-directory.ts';
-import { compileZstd, installPrograms, onTestMachine } from './test-machine.ts';
+import { bundleProgram, compileZstd, installPrograms, onTestMachine } from './test-machine.ts';
 
 export interface Suite {
   readonly lane: Lane;
@@ -82,6 +82,7 @@ export const SUITES: Readonly<Record<string, Suite>> = {
   'first-start': { lane: 'setup', command: () => asUser(pristine('user'), '.ci/first-start.sh .') },
   'test-programs': { lane: 'setup', kind: 'preparation', command: installPrograms },
   zstd: { lane: 'setup', kind: 'preparation', command: compileZstd },
+  bundle: { lane: 'setup', kind: 'preparation', command: bundleProgram },
   'failed-starts': {
     lane: 'setup',
     command: () => offline(`${PREREQUISITES} && missing_after_installation ${pristine('user')}`),

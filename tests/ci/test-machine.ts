@@ -20,6 +20,9 @@ const SMALL_DISKS = [
   '--setenv=PACT_TEST_SMALL_DISKS=/disks',
 ];
 
+/** The suites test one commit, so they share this bundle, and the code that V8 compiles for it. */
+const BUNDLE = `${CHECKOUT}/node_modules/.cache/bundles/ci/pact-journal.mjs`;
+
 const image = (): string => debianWith([...new Set(Object.values(PACKAGES)), 'g++', 'git', 'make']);
 
 const zstdPackage = (): string => realpathSync(join(root, 'packages/zstd/node_modules/zstd-napi'));
@@ -50,6 +53,10 @@ export function compileZstd(): string {
     { ${loads(own)} || { ${loads(compiled)} && install -D ${compiled} ${own}; } || ${compile}; }`;
 }
 
+/** Returns the shell command that builds the bundle. */
+export const bundleProgram = (): string =>
+  asUser(machine(image(), home('user')), `node_modules/.bin/node scripts/lib/bundle-program.ts ${BUNDLE}`);
+
 /** Returns the shell command that runs `script` on the test machine. */
 export function onTestMachine(script: string): string {
   mkdirSync(BUILT_RELEASES, { recursive: true });
@@ -60,6 +67,7 @@ export function onTestMachine(script: string): string {
       `--bind-ro=${inRun('minio/bin/minio')}:/usr/bin/minio`,
       `--bind-ro=${BUILT_RELEASES}:/releases`,
       '--setenv=PACT_BUILT_RELEASES=/releases',
+      `--setenv=PACT_TEST_BUNDLE=${BUNDLE}`,
       // For a directory in /tmp, pnpm would start a second store and download every package again.
       '--setenv=npm_config_store_dir=/home/user/.local/share/pnpm/store',
     ]),

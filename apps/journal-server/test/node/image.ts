@@ -14,13 +14,19 @@ import {
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, expect, onTestFinished } from 'vitest';
+import { buildOnce } from '../../../../scripts/testing/build-once.ts';
 import { runHere } from '../cli/run-cli.ts';
 import type { SecuredCluster } from '../support/secured-cluster.ts';
 
 /** The present sources, built and laid out as in the package. */
 const installed = mkdtempSync(join(tmpdir(), 'pact-node-'));
 export const PACT_NODE = join(installed, 'bin/pact-node');
-execFileSync(process.execPath, [join(import.meta.dirname, '../../../pact-node/bundle.ts'), installed]);
+/** The files of one run share a build. Each gets a copy, which it may change. */
+const built = `${process.env['PACT_TEST_BUNDLE'] ?? join(installed, 'own')}.pact-node`;
+buildOnce(built, () =>
+  execFileSync(process.execPath, [join(import.meta.dirname, '../../../pact-node/bundle.ts'), built]),
+);
+cpSync(built, installed, { recursive: true });
 cpSync(join(import.meta.dirname, '../../../pact-node/deploy/pact-node'), PACT_NODE);
 symlinkSync(process.execPath, join(installed, 'bin/node'));
 afterAll(() => rmSync(installed, { recursive: true }));
