@@ -33,6 +33,16 @@ const PROJECTS = {
   upgrade: { ...LOADED_BY_NODE, globalSetup: ['scripts/lib/release-setup.ts'], testTimeout: 600_000 },
 };
 
+/**
+ * Backups allocate many short-lived buffers, and by default V8 responds with full collections, which take about 30 % of
+ * these tests. Other suites gain little, and would no longer share their compiled code with the programs that they start.
+ */
+const RARE_COLLECTIONS = [
+  '--initial-old-space-size=512',
+  '--min-semi-space-size=32',
+  '--external-memory-accounted-in-global-limit',
+];
+
 /** In the other suites, servers run inside the tests and leave signal handlers and timers behind. */
 const SHARING_SUITES = ['quick', 'system-simulations'];
 
@@ -93,7 +103,10 @@ export function testConfig(files: SuiteFiles, prefix: string): ViteUserConfig {
       // Servers in the tests often wait, so two processors are enough for three files.
       maxWorkers: 3,
       // Worker threads that the code under test starts load the sources too, because they inherit the conditions.
-      execArgv: ['--conditions=@pact-journal/source'],
+      execArgv: [
+        '--conditions=@pact-journal/source',
+        ...(prefix === 'system-backup' ? RARE_COLLECTIONS : []),
+      ],
       passWithNoTests: false,
     },
   };

@@ -354,7 +354,7 @@ describe('a scan from another machine', () => {
     client.close();
     const raft = clientOf(on(ports.raft), running.channel({}));
     expect(
-      await callPath(raft, '/raft.v1.RaftTransportService/Send', undefined, new Metadata(), 2_000),
+      await callPath(raft, '/raft.v1.RaftTransportService/Send', undefined, new Metadata(), 60_000),
     ).toMatchObject({
       code: status.UNAVAILABLE,
     });

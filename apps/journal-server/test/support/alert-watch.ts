@@ -14,7 +14,7 @@ const LOWERED: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   PactSubscribersCutOff: { '> 0.1': '> 0' },
 };
 
-const WAIT = { timeout: 60_000, interval: 200 };
+const WAIT = { timeout: 60_000, interval: 500 };
 
 /** Returns the rules without `for` and with lower thresholds. */
 async function quickRules(): Promise<string> {

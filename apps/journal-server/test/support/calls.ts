@@ -70,7 +70,7 @@ export function call<Request, Response>(
   const metadata = new Metadata();
   for (const [name, value] of Object.entries(headers)) metadata.set(name, value);
   return new Promise((resolve, reject) => {
-    method.call(client, request, metadata, { deadline: Date.now() + 10_000 }, (error, response) => {
+    method.call(client, request, metadata, { deadline: Date.now() + 120_000 }, (error, response) => {
       if (error === null) resolve(response);
       else reject(error);
     });

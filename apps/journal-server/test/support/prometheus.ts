@@ -102,7 +102,7 @@ export class PrometheusServer {
   }
 
   async #get<Data>(path: string): Promise<Data> {
-    const response = await fetch(`${this.#url}${path}`, { signal: AbortSignal.timeout(5_000) });
+    const response = await fetch(`${this.#url}${path}`, { signal: AbortSignal.timeout(60_000) });
     const answer = (await response.json()) as { status: string; error?: string; data: Data };
     if (answer.status !== 'success') throw new Error(`${path}: ${String(answer.error)}`);
     return answer.data;

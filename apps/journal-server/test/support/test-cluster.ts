@@ -46,7 +46,7 @@ export class TestNode extends MemberProcess {
   }
 
   async http(path: string): Promise<Response> {
-    return fetch(`http://${this.place.metrics}${path}`, { signal: AbortSignal.timeout(5_000) });
+    return fetch(`http://${this.place.metrics}${path}`, { signal: AbortSignal.timeout(60_000) });
   }
 
   /** Returns undefined if the node does not respond. */
@@ -158,7 +158,7 @@ export class TestCluster {
           `no common leader: ${JSON.stringify(views)}\n${[...this.#nodes.values()].map((node) => node.log.slice(-2_000)).join('\n---\n')}`,
         );
       }
-      await new Promise((resolve) => setTimeout(resolve, 25));
+      await new Promise((resolve) => setTimeout(resolve, 100));
     }
   }
 

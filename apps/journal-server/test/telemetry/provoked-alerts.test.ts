@@ -10,7 +10,7 @@ import { MIN_SEQUENCE_KEY } from '@pact-journal/boot-stream';
 import { journal } from '@pact-journal/journal-proto';
 import { aCommit, vcluster } from '@pact-journal/journal-state/testing';
 import { JournalClient } from '@pact-journal/journal-client';
-import { afterAll, beforeEach, expect, test } from 'vitest';
+import { afterAll, beforeEach, expect, test, type TestContext } from 'vitest';
 import { initCerts } from '@pact-journal/journal-auth';
 import { localSocketPath } from '@pact-journal/utilities/internal/system';
 import { DEFECT_MESSAGE } from '@pact-journal/journal/internal/member';
@@ -35,6 +35,8 @@ const SERVE_AS = fileURLToPath(new URL('../support/serve-as.ts', import.meta.url
 const TIMEOUT_MS = 240_000;
 const LARGE = 'x'.repeat(100_000);
 
+type OnFinished = TestContext['onTestFinished'];
+
 const cleanups: (() => unknown)[] = [];
 const directory = mkdtempSync(join(tmpdir(), 'pact-provoked-'));
 
@@ -42,7 +44,7 @@ beforeEach((context) => {
   needs(context, 'prometheus', 'faketime');
 });
 
-// Stop everything at the end, because `stop` of one cluster kills the nodes of all.
+// Delete the clusters at the end, because `stop` of one cluster kills the nodes of all.
 afterAll(async () => {
   for (const cleanup of cleanups.reverse()) await cleanup();
   rmSync(directory, { recursive: true, force: true });
@@ -54,9 +56,13 @@ async function prepare(options: TestClusterOptions): Promise<TestCluster> {
   return cluster;
 }
 
-async function watch(cluster: TestCluster): Promise<AlertWatch> {
+/** Stops Prometheus and the members with their test, because they would keep the CPU busy during the other tests. */
+async function watch(cluster: TestCluster, onTestFinished: OnFinished): Promise<AlertWatch> {
   const alerts = await AlertWatch.start(cluster.places.map(({ metrics }) => metrics));
-  cleanups.push(() => alerts.stop());
+  onTestFinished(async () => {
+    await alerts.stop();
+    await cluster.stopAll('SIGKILL');
+  });
   return alerts;
 }
 
@@ -76,7 +82,7 @@ function faultsIn(name: string) {
 }
 
 /** Starts a single node in which a test can cause faults. */
-async function breakable(name: string, flags: readonly string[]) {
+async function breakable(onTestFinished: OnFinished, name: string, flags: readonly string[]) {
   const { env, ...faults } = faultsIn(name);
   const cluster = await prepare({ flags, env });
   const node = cluster.startNode(1);
@@ -89,7 +95,7 @@ async function breakable(name: string, flags: readonly string[]) {
     cluster,
     node,
     client,
-    alerts: await watch(cluster),
+    alerts: await watch(cluster, onTestFinished),
     ...faults,
   };
 }
@@ -108,10 +114,10 @@ function meanwhile(work: () => Promise<unknown>): () => Promise<void> {
 
 test.concurrent(
   'members that are missing, slow or incompatible',
-  async ({ expect }) => {
+  async ({ expect, onTestFinished }) => {
     const { env, breaks } = faultsIn('members');
     const cluster = await prepare({ nodes: 3, flags: ['--digest-interval', '200ms'], env });
-    const alerts = await watch(cluster);
+    const alerts = await watch(cluster, onTestFinished);
     const cli = (...args: readonly string[]): Promise<CliResult> =>
       runHere([...cluster.running.flatMap(({ place }) => ['--endpoint', place.grpc]), ...args]);
 
@@ -121,7 +127,8 @@ test.concurrent(
 
     await alerts.provokes(['PactLeaderChangesOften'], async () => {
       for (let change = 0; change < 5; change += 1) {
-        expect(await cli('member', 'transfer')).toMatchObject({ code: 0 });
+        const { code, stderr } = await cli('member', 'transfer');
+        expect(code, stderr).toBe(0);
         await cluster.leader();
       }
     });
@@ -193,9 +200,9 @@ test.concurrent(
 
 test.concurrent(
   'a slow machine with a slow and full disk',
-  async () => {
+  async ({ onTestFinished }) => {
     const flags = ['--max-pending-size', '1MiB', '--snapshot-interval-entries', '100'];
-    const { node, client, alerts, breaks, repairs } = await breakable('disk', [
+    const { node, client, alerts, breaks, repairs } = await breakable(onTestFinished, 'disk', [
       ...flags,
       ...['--retained-entries', '0'],
     ]);
@@ -248,10 +255,10 @@ test.concurrent(
 
 test.concurrent(
   'boots, subscribers, quotas and Loki',
-  async ({ expect }) => {
+  async ({ expect, onTestFinished }) => {
     const loki = await LokiReceiver.start();
     cleanups.push(() => loki.close());
-    const { cluster, node, client, alerts, breaks, repairs } = await breakable('boots', [
+    const { cluster, node, client, alerts, breaks, repairs } = await breakable(onTestFinished, 'boots', [
       ...['--max-concurrent-boot-streams', '1', '--loki-url', loki.url, '--loki-batch-wait', '10ms'],
     ]);
     const boot = (nodeId: string, headers = new Metadata()) =>
@@ -349,7 +356,7 @@ test.concurrent(
 
 test.concurrent(
   'time, certificates, credentials and backups',
-  async ({ expect }) => {
+  async ({ expect, onTestFinished }) => {
     const s3 = await S3Server.start();
     cleanups.push(() => s3.close());
     const collector = await CollectorStandIn.start();
@@ -396,7 +403,7 @@ test.concurrent(
       await cluster.startNode(1).ready();
     };
     await cluster.startNode(1).ready();
-    const alerts = await watch(cluster);
+    const alerts = await watch(cluster, onTestFinished);
 
     await alerts.provokes(['PactAuthFailures', 'PactTracesFail', 'PactProviderUnavailable'], async () => {
       collector.status = 401;
@@ -461,11 +468,11 @@ test.concurrent(
 
 test.concurrent(
   'more subscribers than one member can hold',
-  async () => {
+  async ({ onTestFinished }) => {
     const cluster = await prepare({ nodes: 2, flags: ['--max-subscribers', '1'] });
     const members = [1, 2].map((id) => cluster.startNode(id));
     await cluster.leader();
-    const alerts = await watch(cluster);
+    const alerts = await watch(cluster, onTestFinished);
     await alerts.provokes(['PactNoRoomForNodes'], async () => {
       for (const { place } of members) {
         const client = stubs(place.grpc);
@@ -484,8 +491,8 @@ test.concurrent(
 
 test(
   'a node that goes silent with a change',
-  async () => {
-    const { node, alerts } = await breakable('undo', []);
+  async ({ onTestFinished }) => {
+    const { node, alerts } = await breakable(onTestFinished, 'undo', []);
     const cli = (line: string): Promise<CliResult> =>
       runHere(['--endpoint', node.place.grpc, ...line.split(' ')]);
     await cli('node assign n1 ml --create');

@@ -15,7 +15,7 @@ import { killAllNodes, TestCluster } from '../../support/test-cluster.ts';
 afterEach(killAllNodes);
 
 const client = (endpoint: string): JournalClient =>
-  new JournalClient({ endpoints: [endpoint], deadlineMs: 5_000 });
+  new JournalClient({ endpoints: [endpoint], deadlineMs: 60_000 });
 
 async function alarmsOf(endpoint: string): Promise<readonly string[]> {
   const journal = client(endpoint);

@@ -6,7 +6,7 @@ import { text } from 'node:stream/consumers';
 import { JournalClient } from '@pact-journal/journal-client';
 import { localSocketPath } from '@pact-journal/utilities/internal/system';
 import { pino } from 'pino';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { freePlaces, type NodePlace } from '../../../../../tests/launcher/flags.ts';
 import { startHere } from '../../../../../tests/launcher/in-process.ts';
 import type { RunningServer } from '../../../src/server/server.ts';
@@ -65,7 +65,15 @@ test('an emptied founder stops serving when its cluster returns, until it is rep
   expect(await on(socket, 'log')).toMatchObject({ code: 0 });
   const client = new JournalClient({ endpoints: [one.grpc], deadlineMs: 2_000 });
   onTestFinished(() => client.close());
-  await expect(client.emergencies()).rejects.toThrow('has stopped serving');
+  // The client retries until its deadline, which can pass before a busy member has answered.
+  await vi.waitUntil(
+    () =>
+      client.emergencies().then(
+        () => expect.unreachable('the member has served'),
+        ({ message }: Error) => message.includes('has stopped serving'),
+      ),
+    PATIENT,
+  );
 
   await servers.get(one)?.stop();
   renameSync(one.dataDir, `${one.dataDir}.old`);

@@ -96,6 +96,18 @@ test('a member without a majority refuses clients that have seen more, and warns
     doing: 'reading a configuration',
   });
   const short = { deadlineMs: 4_000 };
+  // A client retries until its deadline, which can pass before a busy member has answered. A result ends the wait.
+  const refusal = (...args: Parameters<typeof read>) =>
+    expect(
+      vi.waitUntil(
+        () =>
+          read(...args).then(
+            (value) => ({ value }),
+            (error: { code: string }) => error.code === 'noLeader' && error,
+          ),
+        60_000,
+      ),
+    ).resolves;
   const behind = {
     code: 'noLeader',
     message: expect.stringContaining('behind what the client has seen') as string,
@@ -104,8 +116,8 @@ test('a member without a majority refuses clients that have seen more, and warns
     cli(other, 'get', 'kernel', KEY, '--vcluster', 'ml'),
     cli(other, 'status'),
     cli(other, '--linearizable', 'whoami'),
-    ...[writer, reader, watcher].map((client) => expect(read(client, short)).rejects.toMatchObject(behind)),
-    expect(read(fresh, { ...short, consistency: 'linearizable' })).rejects.toMatchObject({
+    ...[writer, reader, watcher].map((client) => refusal(client, short).toMatchObject(behind)),
+    refusal(fresh, { ...short, consistency: 'linearizable' }).toMatchObject({
       code: 'noLeader',
     }),
   ]);
