@@ -8,7 +8,7 @@ import { Image } from './image.ts';
 let cluster: SecuredCluster;
 
 beforeAll(async () => {
-  cluster = await SecuredCluster.start({ nodes: 1, computeNodes: ['a1', 'a2', 'b1', 'c1'] });
+  cluster = await SecuredCluster.start({ nodes: 1, computeNodes: ['a1', 'a2', 'b1', 'c1', 'd1', 'd2'] });
 });
 
 afterAll(() => cluster.stop());
@@ -109,4 +109,18 @@ it('says that nothing will be reverted without the policy, and follows a policy 
   expect(await pact('set variables port 8 --vcluster c --plan')).toContain(
     'together because of variables port',
   );
+});
+
+it('keeps the new output of a template with `drain` from a busy node, and does not call it applied', async () => {
+  const template = file('driver', '{{variables.version}}', ', template = true, drain = true');
+  const site = (version: string): string =>
+    apply('d[1-2]', POLICY, `variables.version = "${version}"`, template);
+  await pact(site('1'));
+  const [busy, idle] = await Promise.all([watching('d1'), watching('d2')]);
+  busy.put('/etc/pact/hooks/jobs', '#!/bin/sh\necho running\n', 0o755);
+  expect(await pact(`${site('2')} --plan`, 6)).toContain('will drain because of files /etc/driver');
+  expect(await pact(`${site('2')} --wait`)).toContain('d1: waiting for a job');
+  await pact('set files /etc/motd --content new --vcluster d --now --wait-timeout 1m');
+  expect([busy.read('/etc/driver'), idle.read('/etc/driver')]).toEqual(['1', '2']);
+  expect(await pact(`${site('2')} --wait-timeout 1s`, 1)).toContain('d1: the node waits until it is idle');
 });

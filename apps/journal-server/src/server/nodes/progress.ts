@@ -74,12 +74,20 @@ export async function progressOf(
   const change = { first, last, ...effectOf(context.journal(), sequences) };
   const found = new Map<string, Progress>();
   const unreported = unreportedIn(context.journal(), sequences);
+  // A node that waits for its jobs follows the journal, but lacks the commit of that rollout.
+  const isHeld = (nodeId: string): boolean =>
+    context
+      .journal()
+      .rollouts.stagingOf(nodeId)
+      .some(({ end }) => end !== undefined && (sequences.length === 0 || sequences.includes(end)));
   for (const [nodeId, follower] of waits.followers()) {
     const own = progressOfFollower(nodeId, follower, change);
     const client = isOlderNode(follower) ? 'older' : 'present';
     found.set(
       nodeId,
-      own.progress === NodeProgress.APPLIED ? withProblem(own, unreported?.(nodeId, client)) : own,
+      own.progress === NodeProgress.APPLIED
+        ? withProblem(own, isHeld(nodeId) ? textOf({ code: 'busy' }) : unreported?.(nodeId, client))
+        : own,
     );
   }
   for (const nodeId of contacts.subscribers()) found.set(nodeId, NEEDS_REBOOT);

@@ -13,6 +13,7 @@ import {
 import { TimeSlicer } from '@pact-journal/utilities/internal/timing';
 import type { WaveFiles } from '../boots/wave-files.ts';
 import type { FactTable } from '../hardware/fact-table.ts';
+import { isTemplateInput, itemsIn } from './own-items.ts';
 
 export type Affected = Pick<
   RolloutFacts,
@@ -117,6 +118,12 @@ export async function affectedBy(options: AffectedOptions, rollout: ActiveRollou
   const journal = options.journal();
   const { inventory, rollouts } = journal;
   const reachesTemplates = rollouts.reachesTemplates(rollout);
+  const { groups, moves, values } = rollout.change;
+  // `reachesTemplates` covers only Liquid. A simple template reads the values of its own node.
+  const changesInputs =
+    reachesTemplates ||
+    groups.length + moves.length > 0 ||
+    [...itemsIn(values.map(({ state_delta }) => state_delta))].some(isTemplateInput);
   const leaving = new Set(rollout.change.moves.flatMap(({ nodes, to }) => (to === null ? nodes : [])));
   const byVCluster = new Map<string | undefined, string[]>();
   const slicer = new TimeSlicer(TURN_MS);
@@ -138,7 +145,7 @@ export async function affectedBy(options: AffectedOptions, rollout: ActiveRollou
     )
       continue;
     trials.add(nodeId, vcluster, effect);
-    kinds?.add(nodeId, effect, reachesTemplates ? await demandingTemplates(options, rollout, nodeId) : []);
+    kinds?.add(nodeId, effect, changesInputs ? await demandingTemplates(options, rollout, nodeId) : []);
     const alike = byVCluster.get(vcluster) ?? [];
     alike.push(nodeId);
     byVCluster.set(vcluster, alike);
