@@ -186,3 +186,12 @@ test('nodes switch and revert together, and a queued change follows', () => {
   expect(cluster.status(id)).toMatchObject({ state: 'undone', wave: 1 });
   expect(new Set(cluster.agents.map(({ changedAt }) => changedAt.file)).size).toBe(1);
 });
+
+test('a late node never gets a change that was reverted while it waited', () => {
+  const cluster = new Cluster(sound());
+  cluster.run(DAY, hasEnded(cluster, cluster.change('kernel', 'good', KERNEL)));
+  const late = cluster.agents.filter(({ machine }) => machine.boots === 1 && machine.job);
+  cluster.change('kernel', 'old', KERNEL);
+  expectToSettle(cluster, 'old', 'old');
+  expect(new Set(late.map(({ changedAt }) => changedAt.kernel))).toEqual(new Set([Infinity]));
+});

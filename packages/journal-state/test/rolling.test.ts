@@ -2,7 +2,10 @@ import { expect, test } from 'vitest';
 import { SYSTEM_IDENTITY, type JournalCommand, type NewConfigEntry } from '../src/index.ts';
 import { nativeSha256 as sha256 } from '../src/node/index.ts';
 import type { RolloutStep } from '../src/rollout-types.ts';
+import { decideRollout } from '../src/rollouts/decide.ts';
 import { disruptionBy } from '../src/rollouts/disruptions.ts';
+import type { RolloutFacts, Sighting } from '../src/rollouts/facts.ts';
+import { RolloutTrials } from '../src/rollouts/trials.ts';
 import { journalOfWave } from '../src/staged-journal.ts';
 import {
   aCommit,
@@ -46,12 +49,12 @@ class Site extends JournalFixture {
     return this.outcome({ type: 'AppendEntry', entry, ...(rollout && { rollout }) });
   }
 
-  step(id: number, step: RolloutStep['step'], nodes?: readonly string[]): void {
+  step(id: number, step: RolloutStep['step'], nodes?: readonly string[], fields = {}): void {
     expect(
       this.outcome({
         type: 'StepRollout',
         author: SYSTEM_IDENTITY,
-        rollout: { id, step },
+        rollout: { id, step, ...fields },
         ...(nodes && { nodes }),
       }),
     ).toBe('ok');
@@ -149,4 +152,55 @@ test.each([
   ['packages', 'Remove', null, true],
 ] as const)('%s: %s of %s drains: %s', (kind, action, value, drains) => {
   expect(disruptionBy(kind, { action, value }, true) !== undefined).toBe(drains);
+});
+
+/** Starts a rollout for which all nodes must drain, and lets n1 pass. */
+function afterCanary() {
+  const site = new Site();
+  const id = site.journal.entryCount;
+  site.commit(set('vm.a', 'new'), PLAN);
+  site.step(id, 'enlist', NODES);
+  for (const step of ['wave', 'pass'] as const) site.step(id, step, ['n1']);
+  const rollout = site.journal.rollouts.active[0] ?? expect.fail('no rollout');
+  const decide = (reports: Record<string, Partial<Sighting>>, facts: Partial<RolloutFacts> = {}) => {
+    const nowMs = Date.parse(rollout.since);
+    const sightings = new Map(NODES.map((name) => [name, { seenMs: nowMs, ...reports[name] }]));
+    return decideRollout(rollout, {
+      nowMs,
+      watchedSinceMs: 0,
+      affected: NODES,
+      sightings,
+      isInEmergency: () => false,
+      ...facts,
+    });
+  };
+  return { site, id, rollout, decide };
+}
+
+test('a node in an emergency keeps the earlier values, because it can have jobs', () => {
+  const { command } = afterCanary().decide({}, { isInEmergency: (name) => name !== 'n1' });
+  expect(command).toMatchObject({ rollout: { step: 'invite' }, nodes: ['n2', 'n3'] });
+});
+
+test('a node that returns with a job waits for it, and leaves its place to another node', () => {
+  const { site, id, decide } = afterCanary();
+  site.step(id, 'invite', ['n2']);
+  site.step(id, 'wave', ['n3'], { off: ['n3'] });
+  site.step(id, 'complete');
+  const { command, nodes } = decide({
+    n2: { turn: { entry: id, state: 'drained' } },
+    n3: { check: { rollout: id, state: 'checking', output: 'waits until it is idle' } },
+  });
+  expect(command).toMatchObject({ rollout: { step: 'wave' }, nodes: ['n2'] });
+  expect(nodes.get('n3')?.state).toBe('waiting');
+});
+
+test('the first node with a value is a canary even after the commit', () => {
+  const { site, id, rollout, decide } = afterCanary();
+  site.step(id, 'invite', ['n2', 'n3']);
+  site.step(id, 'complete');
+  const trials = new RolloutTrials(rollout.change);
+  for (const name of NODES) trials.add(name, 'hpc', set('vm.a', name).state_delta ?? expect.fail('no delta'));
+  const { command } = decide({ n2: { turn: { entry: id, state: 'drained' } } }, { trials });
+  expect(command).toMatchObject({ rollout: { step: 'wave', canaries: ['n2'] } });
 });

@@ -191,6 +191,7 @@ export class Cluster implements World {
           ...seen,
           affected: this.#names,
           kinds: this.#kinds,
+          open: open(),
           blocker: rollouts.blockerOf(rollout),
           isReplaced: rollouts.isReplaced(rollout),
           occupationOf: (name) =>

@@ -159,7 +159,7 @@ function* oneByOne(census: Census): Steps<NextNodes | undefined> {
   const chosen = new Set(yield* withinLimits(census, candidates, isNewKind));
   const nodes = by.ready.filter((nodeId) => chosen.has(nodeId));
   if (nodes.length > 0) {
-    const hasNewValue = rollout.end === undefined ? facts.trials?.untriedAfter(passed) : undefined;
+    const hasNewValue = rollout.isResting === true ? undefined : facts.trials?.untriedAfter(passed);
     return {
       step: 'wave',
       nodes,
@@ -225,7 +225,11 @@ function afterTheOthers(census: Census): NextNodes {
   if (passed.length === 0 && nodes.size > 0) return waitForAny(census);
   // An invitation makes a node keep the earlier values after the commit.
   const isInvited = (nodeId: ComputeNodeId): boolean => waiting?.get(nodeId)?.invited !== undefined;
-  const uninvited = draining.filter((nodeId) => !isInvited(nodeId));
+  // Unlike a node that is really off, a node in an emergency can have jobs.
+  const inEmergency = rearranges(change)
+    ? []
+    : by.off.filter((nodeId) => mustDrain(census, nodeId) && facts.isInEmergency(nodeId));
+  const uninvited = [...draining, ...inEmergency].filter((nodeId) => !isInvited(nodeId));
   if (uninvited.length > 0) return { step: 'invite', nodes: uninvited };
   const keepsTurn = (nodeId: ComputeNodeId): boolean =>
     mustDrain(census, nodeId) && (plan.reboot ? !cannotReboot(facts, nodeId) : isInvited(nodeId));

@@ -1,4 +1,5 @@
 /** Sorts the nodes of a rollout by what they do now, in one pass. */
+import { keysOf } from '../policy/reach.ts';
 import type { Steps } from '../steps.ts';
 import type { NodeTurn } from '../tables/rollout-nodes.ts';
 import type { ActiveRollout } from '../tables/rollouts.ts';
@@ -53,6 +54,7 @@ const VERDICTS: Readonly<Partial<Record<Readiness, NodeVerdict>>> = {
   idle: { state: 'pending', output: 'waits for its turn' },
   elsewhere: { state: 'pending', output: 'waits for another rollout' },
 };
+const CAN_GO: readonly Readiness[] = ['ready', 'arriving', 'idle'];
 const ANY_KIND: NodeKind = { drains: false, isServer: false };
 
 export const kindOf = ({ facts }: Census, nodeId: ComputeNodeId): NodeKind =>
@@ -123,6 +125,17 @@ function pendingVerdict(
   return state === 'failed' ? CANNOT_DRAIN : { state: 'waiting', output: WAITS_FOR_JOBS.output, endsAt };
 }
 
+/** Returns the newer rollouts that change every key of a committed one, as its revert does. */
+function successorsOf(
+  { change, end, id }: ActiveRollout,
+  { open = [] }: RolloutFacts,
+): readonly ActiveRollout[] {
+  if (end === undefined) return [];
+  return open.filter(
+    (other) => other.id > id && [...keysOf(change)].every((key) => keysOf(other.change).has(key)),
+  );
+}
+
 export function* takeCensus(rollout: ActiveRollout, facts: RolloutFacts): Steps<Census> {
   const { end, plan, reached, waiting } = rollout;
   const settings = settingsOf(plan, facts.isTogether);
@@ -147,17 +160,21 @@ export function* takeCensus(rollout: ActiveRollout, facts: RolloutFacts): Steps<
     if (state === 'passed') census.passed.push(nodeId);
     else if (state === 'failed' || state === 'silent') census.failed.push(nodeId);
     else if (state === 'checking' && !(settings.tracksNodes && place.wasOff)) census.checking.push(nodeId);
-    const isDrained = place.drains === true && (state === 'checking' || state === 'waiting');
+    const isDrained = place.drains === true && !place.wasOff && (state === 'checking' || state === 'waiting');
     if (isDrained || facts.occupationOf?.(nodeId) === 'down') census.down.push(nodeId);
     if (nodes.set(nodeId, verdict).size % NODES_PER_STEP === 0) yield;
   }
+  const successors = successorsOf(rollout, facts);
   for (const nodeId of end === undefined ? facts.affected : (waiting?.keys() ?? [])) {
     if (reached.has(nodeId)) continue;
     if (end !== undefined && facts.isGone?.(nodeId) === true) {
       nodes.set(nodeId, UNCHECKED);
       continue;
     }
-    const readiness = readinessOf(census, nodeId);
+    const own = readinessOf(census, nodeId);
+    // The newer values go first and hide these, so the node never runs a change that was reverted while it waited.
+    const yields = CAN_GO.includes(own) && successors.some((other) => other.waiting?.has(nodeId));
+    const readiness = yields ? 'soon' : own;
     remaining.push(nodeId);
     census.by[readiness].push(nodeId);
     if (readiness === 'elsewhere') census.down.push(nodeId);

@@ -1,5 +1,6 @@
 /** What the decision about a rollout gets besides the journal, and what it returns. */
 import type { RolloutNodeState } from '../rollout-types.ts';
+import type { ActiveRollout } from '../tables/rollouts.ts';
 import type { ComputeNodeId, JournalCommand } from '../types.ts';
 import type { RolloutTrials } from './trials.ts';
 
@@ -76,6 +77,8 @@ export interface RolloutFacts {
   /** Returns true for a removed or decommissioned node. */
   readonly isGone?: (nodeId: ComputeNodeId) => boolean;
   readonly occupationOf?: (nodeId: ComputeNodeId) => Occupation;
+  /** All rollouts that are uncommitted or catching up. */
+  readonly open?: readonly ActiveRollout[];
   /** The rollout for which this one is queued. */
   readonly blocker?: number | undefined;
   /** The change is committed, and later commits have replaced all of it. */

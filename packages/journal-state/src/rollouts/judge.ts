@@ -94,7 +94,8 @@ export function judge(
       return excused(textOf({ code: 'wasUnhealthy' }));
     return seen.output.startsWith('the hook idle') ? excused(seen.output) : seen;
   }
-  if (wasOff) return isOlder === true && drains !== true ? UNCHECKED : seen;
+  if (wasOff && isOlder === true && drains !== true) return UNCHECKED;
+  if (wasOff) return seen.output.startsWith(DRAINING) ? WAITS_FOR_JOBS : seen;
   if (
     unseenMs(facts, nodeId) >= rollout.plan.silent_seconds * 1000 &&
     lacksChange(rollout, facts, nodeId, place)

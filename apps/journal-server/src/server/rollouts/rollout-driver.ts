@@ -179,6 +179,7 @@ export class RolloutDriver {
       const facts: RolloutFacts = {
         ...seen,
         ...known,
+        open,
         occupationOf: (nodeId) =>
           others.some(({ reached }) => reached.has(nodeId))
             ? occupationOf(rollouts.dutyOf(nodeId), rollout, seen.sightings.get(nodeId))
