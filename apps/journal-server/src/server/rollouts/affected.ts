@@ -12,7 +12,6 @@ import {
 } from '@pact-journal/journal-state/internal/rollouts';
 import { TimeSlicer } from '@pact-journal/utilities/internal/timing';
 import type { WaveFiles } from '../boots/wave-files.ts';
-import type { FactTable } from '../hardware/fact-table.ts';
 import { isTemplateInput, itemsIn } from './own-items.ts';
 
 export type Affected = Pick<
@@ -23,7 +22,7 @@ export type Affected = Pick<
 export interface AffectedOptions {
   readonly journal: () => JournalState;
   readonly files: Pick<WaveFiles, 'changedNames' | 'changesOutputs'>;
-  readonly hardwareFacts: Pick<FactTable, 'get'>;
+  readonly hardwareFacts: { get(nodeId: string): { readonly text: string } | undefined };
 }
 
 const TURN_MS = 5;

@@ -3,7 +3,7 @@ import { journal } from '@pact-journal/journal-proto';
 import { byPath } from '@pact-journal/journal/internal/member';
 import type { Followers } from '../boots/followers.ts';
 import type { Fleet } from '../fleet/fleet.ts';
-import type { FactTable } from '../hardware/fact-table.ts';
+import type { AffectedOptions } from './affected.ts';
 import type { Feature, ServerMember } from '../member.ts';
 import type { FailureOutputs } from '../secrets/failure-outputs.ts';
 import { RolloutDriver } from './rollout-driver.ts';
@@ -15,7 +15,7 @@ export function rollouts(
   nodes: Followers,
   fleet: Fleet,
   outputs: FailureOutputs,
-  hardwareFacts: FactTable,
+  hardwareFacts: AffectedOptions['hardwareFacts'],
 ): Feature {
   const driver = new RolloutDriver({ ...member, ...nodes, outputs, hardwareFacts });
   const undos = new UndoWatch({ ...member, ...nodes, fleet });
