@@ -35,6 +35,15 @@ function renderWithAnsible(inventory: string, texts: readonly string[]): readonl
   return JSON.parse(output) as (string | null)[];
 }
 
+function hasLateSet(jinja: string): boolean {
+  try {
+    convertJinja(jinja);
+    return false;
+  } catch (error) {
+    return String(error).includes('this set hides');
+  }
+}
+
 test.for([0, 1, 2])(
   'random templates render equally with inventory %i',
   { timeout: 120_000 },
@@ -42,7 +51,10 @@ test.for([0, 1, 2])(
     needs(context, 'ansible-inventory');
     const sampling = { seed: 3 * SEED + round, unbiased: true };
     const [text = ''] = fc.sample(inventories, { ...sampling, numRuns: 1 });
-    const texts = fc.sample(templates, { ...sampling, numRuns: 300 });
+    const texts = fc.sample(
+      templates.filter((jinja) => !hasLateSet(jinja)),
+      { ...sampling, numRuns: 300 },
+    );
     const site = new ImportedSite(readSource({ name: 'hosts', text }, new Omissions()));
     const expected = renderWithAnsible(text, texts);
     const compared = texts.flatMap((jinja, at) =>

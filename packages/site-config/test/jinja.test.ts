@@ -3,6 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
+import { LIQUID } from '../../boot-files/test/site.ts';
 import { NewFiles } from '../src/input/new-files.ts';
 import { Omissions, wantedBy } from '../src/internal/import.ts';
 import { convertFile, readSource, readSourceAt } from '../src/internal/readers.ts';
@@ -44,6 +45,8 @@ test.each([
   ['filter unknown', '{{ a | map("unknown") }}'],
   ['regular expression', '{{ a is match("(?=a)") }}'],
   ['is a namespace', '{% set n = namespace() %}{{ n is mapping }}'],
+  ['hides a variable a', '{% for i in [1] %}{{ a | default(0) }}{% endfor %}{% set a = 1 %}'],
+  ['block undefined', '{% set a %}{{ 1 if b }}{% endset %}'],
   ['escapes HTML', '{{ a | tojson + "<" }}'],
   ['does not end', '{% if a %}'],
   ['outside of the role', '{% include "../../outside" %}'],
@@ -72,6 +75,7 @@ test.each([
   ['{{ db_password | default("") }}', 'has left out the variable db_password'],
   ['{{ ansible_os_family | default("") }}', 'the fact ansible_os_family is unknown'],
   ['{{ {"9": 1}[9] | default(0) }}', 'has it as a string'],
+  ['{{ [443, 80] | union([22]) | join | length }}', 'add | sort'],
   ['{{ day == "2020-01-02" }}', 'can only be printed'],
   ['{{ day.year | default(0) }}', 'attribute of Python'],
   ['{{ {}["items"] is defined }}', 'attribute of Python'],
@@ -116,10 +120,48 @@ test.each(['2020-01-02T10:00:00Z', '[.inf]', '{yes: a}', '{1.10: a}', '{~: a}', 
   },
 );
 
-test('a group stays a group if it equals its virtual cluster, and names keep their spelling', () => {
+test('no group hides a virtual cluster with the same nodes from @NAME, and names keep their spelling', () => {
   const omitted = new Omissions();
   const source = readSource({ name: 'hosts', text: 'on: {hosts: {010: , 1.10: }}' }, omitted);
-  expect(wantedBy(source, undefined, omitted).groups.get('on')?.nodes).toEqual(['010', '1.10']);
+  const { assignments, groups } = wantedBy(source, undefined, omitted);
+  expect(Object.fromEntries(assignments)).toEqual({ '010': 'on', '1.10': 'on' });
+  expect(groups.size).toBe(0);
+});
+
+// The outputs are those of ansible-core 2.19. Older versions give only strings from macros.
+test.each([
+  ['{% macro m(x) %}{{ x }}{% endmacro %}{{ [m(1), m([1]), m(none), m("")] }}', "[1, [1], None, '']"],
+  ['{% set a %}{{ 1 }}{% endset %}{% set b %}1{% endset %}{{ [a, b] }}', "[1, '1']"],
+  ['{{ [3, 1] | union([2]) | list | sort }} {{ [1, 2] is subset([3]) }}', '[1, 2, 3] False'],
+])('%s gives %s', (jinja, output) => {
+  expect(siteWith('a: 1').render(convertJinja(jinja).liquid, 'n1')).toBe(output);
+});
+
+test('the import warns about a set of strings, and leaves out a set of numbers', () => {
+  const omitted = new Omissions();
+  const text = `a: {hosts: {n1: {names: "{{ ['a'] | union(['b']) }}", ids: "{{ [3] | union([1]) }}"}}}`;
+  expect(readSource({ name: 'hosts', text }, omitted).warnings).toEqual([
+    expect.stringMatching(/^names: .*random order/u),
+  ]);
+  expect(omitted.lists).toEqual([['values with a template', ['ids']]]);
+});
+
+test.each([
+  ['groups.a', "['n1']"],
+  ['groups.missing | default(0)', '0'],
+  ['hostvars.n1.v', '1'],
+  ...[
+    'groups.all',
+    'groups.b | default([])',
+    'groups | list',
+    'hostvars | list',
+    'hostvars.n2 is defined',
+  ].map((each) => [each, 'in the global scope']),
+])('outside of the global scope, %s gives %s', (expression, output) => {
+  const text = '[a]\nn1 v=1\n[b]\nn2 v=2';
+  const site = new ImportedSite(readSource({ name: 'hosts', text }, new Omissions()));
+  site.declare({ Node: 'n1' }, '/f', convertJinja(`{{ ${expression} }}`).liquid, LIQUID);
+  expect(site.text('n1').slice(-output.length)).toBe(output);
 });
 
 test('the import lists circular, oversized and secret references', () => {
@@ -141,7 +183,8 @@ test('the import keeps strings and groups, and resolves references with the prec
     'group_vars/all.yml':
       'root: /apps\nlocking: "FALSE"\nkeycloak_hostname: sso\nsort_key: name\nlong: "a\nb"',
     'role/defaults/main.yml': 'root: /opt\nmodules: "{{ root }}/{{ inventory_hostname }}"',
-    'role/vars/main.yml': 'fixed: role',
+    'role/vars/main.yml':
+      'fixed: role\nseen: "{{ hostvars[inventory_hostname].fixed | default(0) }}{{ hostvars.k3.modules | default(0) }}"',
   });
   const omitted = new Omissions();
   const source = await readSourceAt(
@@ -151,11 +194,13 @@ test('the import keeps strings and groups, and resolves references with the prec
     { roles: [join(folder, 'role')], publicNames: ['sort_key'] },
   );
   const { liquid } = convertJinja(
-    '{{ [modules, hostvars.k3.modules, fixed, locking, keycloak_hostname, sort_key, ansible_host, long] | join(",") }}',
+    '{{ [modules, hostvars.k3.root, seen, fixed, locking, keycloak_hostname, sort_key, ansible_host, long] | join(",") }}',
   );
   expect(new ImportedSite(source).render(liquid, 'k1')).toBe(
-    '/apps/k1,/apps/k3,role,FALSE,sso,name,10.7.0.2,a b',
+    '/apps/k1,/apps,host0,role,FALSE,sso,name,10.7.0.2,a b',
   );
+  for (const jinja of ['{{ hostvars.k3.modules | default(0) }}', '{{ hostvars[inventory_hostname].fixed }}'])
+    expect(new ImportedSite(source).render(convertJinja(jinja).liquid, 'k1')).toContain('depends on a role');
   expect(wantedBy(source, undefined, omitted).groups.get('compute')?.nodes).toEqual(['k1', 'k3']);
   expect(omitted.lists).toEqual([]);
 });

@@ -19,6 +19,7 @@ export { filterName, FILTERS } from '../templates/ansible/filters.ts';
 export { parseExactly } from '../templates/ansible/formats.ts';
 export {
   CONNECTION_SETTING,
+  FROM_ROLES,
   GROUP_ORDER,
   hostVariables,
   isFact,

@@ -229,7 +229,7 @@ function* distinctNames(nodes: readonly unknown[]): Generator<string, void, unde
 }
 
 /** The text of a capture does not pass the limit of the output. */
-class LimitedCapture extends CaptureTag {
+export class LimitedCapture extends CaptureTag {
   override *render(context: Rendering): Generator<unknown, void, string> {
     const output = new Output();
     yield this.liquid.renderer.renderTemplates(this.templates, context, output);

@@ -10,7 +10,16 @@ import { toEnd, VARIABLES_FOLDER, type Steps } from '@pact-journal/journal-state
 import type { Template } from 'liquidjs';
 import type { Item } from '../system-file.ts';
 import { fail, LazyDict, type Dict } from './ansible/data.ts';
-import { GROUP_ORDER, hostGroups, hostVariables, unknownHost, type AnsibleHost } from './ansible/hosts.ts';
+import {
+  completeGroups,
+  GROUP_ORDER,
+  hostGroups,
+  hostVariables,
+  inventoryVariables,
+  outsideOfScope,
+  unknownHost,
+  type AnsibleHost,
+} from './ansible/hosts.ts';
 import { AnsibleRendering, isAnsible } from './ansible/rendering.ts';
 import { Rendering, STEPS_PER_NODE } from './engine.ts';
 import { problemOf } from './syntax.ts';
@@ -160,19 +169,22 @@ class Run {
     let groups: Dict | undefined;
     let hosts: ReadonlyMap<string, AnsibleHost> | undefined;
     const allGroups = (): Dict => (groups ??= hostGroups(this.#visible().nodes, declared(GROUP_ORDER)));
+    const allHosts = (): readonly AnsibleHost[] => toEnd(values.roster(undefined)).nodes;
+    const seesAll = (): boolean => this.#visible().nodes.length >= allHosts().length;
     const hostvars = new LazyDict(
       (name) => {
         const host = (hosts ??= new Map(this.#visible().nodes.map((each) => [each.name, each]))).get(name);
+        if (host === undefined && !seesAll()) outsideOfScope();
         return host === undefined
           ? unknownHost(name)
-          : hostVariables(host, (variable) => {
-              this.rendering.charge(2);
+          : inventoryVariables(host, (variable) => {
+              this.rendering.charge(1);
               return values.hostVariable(name, variable);
             });
       },
       () => {
         this.rendering.charge(this.#visible().nodes.length / 4);
-        return allGroups().get('all') as readonly string[];
+        return seesAll() ? (allGroups().get('all') as readonly string[]) : outsideOfScope();
       },
     );
     return new AnsibleRendering(
@@ -181,12 +193,14 @@ class Run {
           new LazyDict((key) =>
             key === 'name' || key === 'address' || key === 'groups' || key === 'vcluster'
               ? node[key]
-              : fail(`a template from Ansible has no node.${key}`),
+              : key === 'variables'
+                ? inventoryVariables(node, declared)
+                : fail(`a template from Ansible has no node.${key}`),
           ),
         vcluster: () => new Map([['name', node.vcluster]]),
         variables: () => variables,
         nodes: () => hostvars,
-        groups: allGroups,
+        groups: () => (seesAll() ? allGroups() : completeGroups(allGroups(), allHosts())),
       }),
       this.#rights.isSecret,
     );

@@ -21,6 +21,7 @@ import {
 import { TemplateError, toEnd } from '@pact-journal/journal-state/internal/config';
 import { SiteConfigError } from '../errors.ts';
 import { convertJinja } from '../jinja/convert.ts';
+import { RANDOM_ORDER } from '../jinja/expressions.ts';
 import { JinjaRefusal } from '../jinja/tree.ts';
 import { TypedKey, UNSAFE, UNSTORABLE } from './ansible-values.ts';
 import { isList } from './source.ts';
@@ -70,13 +71,19 @@ function storableKey(given: unknown): string | number {
 }
 
 export class References {
+  readonly warnings = new Set<string>();
+  /** The same inventory without its roles. */
+  readonly #hostvars: References;
+  /** The texts that use a set operation. */
+  readonly #withSets = new Set<string>();
   readonly #hosts: ReadonlyMap<string, InventoryHost>;
   readonly #groups: Dict;
   readonly #isSecret: (name: string, value: unknown) => boolean;
   readonly #parsed = new Map<string, Parsed | string>();
   readonly #last = new Map<Definition, Evaluation>();
   readonly #results = new Map<string, unknown>();
-  readonly #chain = new Set<string>();
+  /** The names of the variables that are being evaluated. */
+  readonly #chain = new Map<string, string>();
   readonly #hidden = new FailedValue('the value needs a secret or a fact');
   #stepsLeft: number;
 
@@ -84,7 +91,9 @@ export class References {
     hosts: readonly InventoryHost[],
     groups: Dict,
     isSecret: (name: string, value: unknown) => boolean,
+    hostvars?: References,
   ) {
+    this.#hostvars = hostvars ?? this;
     this.#hosts = new Map(hosts.map((host) => [host.name, host]));
     this.#groups = groups;
     this.#isSecret = isSecret;
@@ -102,7 +111,7 @@ export class References {
     if (this.#chain.has(key) || this.#chain.size >= CHAIN_MAX)
       return new FailedValue('the references are circular');
     if (this.#chain.size === 0 && this.#results.size > RESULTS_MAX) this.#results.clear();
-    this.#chain.add(key);
+    this.#chain.set(key, name);
     if (
       last === undefined ||
       [...last.read].some(([other, value]) => this.#referenced(host, other) !== value)
@@ -164,12 +173,17 @@ export class References {
     this.#parsed.set(text, parsed);
     if (typeof parsed === 'string') return new FailedValue(parsed);
     const variablesOf = (name: string): LazyDict | undefined => {
-      const host = this.#hosts.get(name);
-      return host === undefined ? unknownHost(name) : new LazyDict((other) => this.#referenced(host, other));
+      const host = this.#hostvars.#hosts.get(name);
+      return host === undefined
+        ? unknownHost(name)
+        : new LazyDict((other) => this.#hostvars.#referenced(host, other));
     };
     const rendering = new AnsibleRendering({
       variables: new LazyDict(variable),
-      node: new LazyDict(() => variable('inventory_hostname')),
+      node: new LazyDict((key) => {
+        const name = variable('inventory_hostname');
+        return key === 'variables' ? variablesOf(String(name)) : name;
+      }),
       nodes: new LazyDict(variablesOf, () => [...this.#hosts.keys()]),
       groups: this.#groups,
     });
@@ -177,6 +191,8 @@ export class References {
       const result = rendering.evaluate(parsed);
       checkComplete(fitting(result));
       this.#stepsLeft -= extentOf(result).size / CHARACTERS_PER_STEP;
+      if (this.#withSets.has(text))
+        this.warnings.add(`${String([...this.#chain.values()].at(-1))}: a set operation ${RANDOM_ORDER}`);
       return result;
     } catch (error) {
       return failureIn(error);
@@ -187,7 +203,8 @@ export class References {
 
   #parse(text: string): Parsed | string {
     try {
-      const { liquid } = convertJinja(text, { isValue: true });
+      const { liquid, warnings } = convertJinja(text, { isValue: true });
+      if (warnings.some((each) => each.endsWith(RANDOM_ORDER))) this.#withSets.add(text);
       this.#stepsLeft -= liquid.length / 4;
       return toEnd(parserOf(() => Buffer.from(liquid), true)());
     } catch (error) {

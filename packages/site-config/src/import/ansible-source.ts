@@ -1,5 +1,6 @@
 /** Turns the merged variables of an inventory into the settings of each node and group. */
-import { GROUP_ORDER, naturally, VALUE_TYPES } from '@pact-journal/boot-files/internal/ansible';
+import { isDeepStrictEqual } from 'node:util';
+import { FROM_ROLES, GROUP_ORDER, naturally, VALUE_TYPES } from '@pact-journal/boot-files/internal/ansible';
 import { toEnd } from '@pact-journal/journal-state/internal/config';
 import { References, type Definition, type InventoryHost } from './ansible-references.ts';
 import { ansibleItems, hiddenType, publicVariable, remembering, secretTest } from './ansible-variables.ts';
@@ -17,12 +18,14 @@ export type Variables = Map<string, Definition>;
 export interface MergedHost extends Pick<SourceNode, 'name' | 'groups' | 'candidates'> {
   readonly inherited: Variables;
   readonly own: Variables;
+  readonly withoutRoles: InventoryHost['definition'];
   /** Ansible has merged the variables of its groups into its own. */
   readonly isMerged: boolean;
 }
 
 interface MergedInventory {
   readonly hosts: readonly MergedHost[];
+  readonly hasRoles: boolean;
   /** The hosts of each group, in Ansible's order. */
   readonly members: ReadonlyMap<string, readonly string[]>;
   /** The variables of each group. The one whose values win comes last. */
@@ -63,11 +66,18 @@ export function sourceOf(
     definition: (name) => host.own.get(name) ?? host.inherited.get(name),
   }));
   const isSecret = secretTest(publicNames);
-  const references = new References(hosts, inventory.members, isSecret);
+  const hostvars = inventory.hasRoles
+    ? new References(
+        hosts.map((host) => ({ ...host, definition: host.withoutRoles })),
+        inventory.members,
+        isSecret,
+      )
+    : undefined;
+  const references = new References(hosts, inventory.members, isSecret, hostvars);
   const itemsOf = remembering((name, value) => ansibleItems(name, value, isSecret(name, value), omitted));
   const typeOf = remembering((name, value) => hiddenType(name, value, itemsOf(name, value)) ?? false);
-  const typesItem = remembering((json) =>
-    publicVariable(VALUE_TYPES, new Map(JSON.parse(json) as [string, string][])),
+  const tableItem = remembering((name, json) =>
+    publicVariable(name, new Map(JSON.parse(String(json)) as [string, unknown][])),
   );
   const order = orderItems(inventory.members);
   /** A definition can give each host another value. Its group gets the first one. */
@@ -75,6 +85,7 @@ export function sourceOf(
   const [sharedOf, allOf] = [sharing(), sharing()];
   const nodes = hosts.map((host): SourceNode => {
     const [shared, all, types] = [[...order], [...order], new Array<[string, string]>()];
+    const fromRoles: [string, true][] = [];
     for (const name of new Set([...host.inherited.keys(), ...host.own.keys()])) {
       const value = references.value(host, name);
       const items = itemsOf(name, value);
@@ -83,11 +94,18 @@ export function sourceOf(
       if (host.isMerged || host.inherited.has(name)) for (const item of items) shared.push(item);
       if (name === 'ansible_ssh_host' && host.definition('ansible_host') === undefined)
         all.push(...itemsOf('ansible_host', value));
+      if (
+        hostvars !== undefined &&
+        !isDeepStrictEqual(value, hostvars.value({ ...host, definition: host.withoutRoles }, name))
+      )
+        fromRoles.push([name, true]);
       const type = typeOf(name, value);
       if (type !== false) types.push([name, type]);
     }
     if (types.length > 0)
-      for (const items of [shared, all]) items.push(typesItem(JSON.stringify(types.sort()), null));
+      for (const items of [shared, all]) items.push(tableItem(VALUE_TYPES, JSON.stringify(types.sort())));
+    if (inventory.hasRoles)
+      for (const items of [shared, all]) items.push(tableItem(FROM_ROLES, JSON.stringify(fromRoles.sort())));
     return {
       name: host.name,
       groups: host.groups,
@@ -101,5 +119,5 @@ export function sourceOf(
     ([name, variables]) =>
       [name, settingsOf([...variables.values()].flatMap((each) => firstItems.get(each) ?? []))] as const,
   );
-  return { nodes, groups: new Map(groups), listsGroups: true };
+  return { nodes, groups: new Map(groups), listsGroups: true, warnings: [...references.warnings] };
 }

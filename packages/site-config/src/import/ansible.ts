@@ -128,7 +128,10 @@ export class AnsibleInventory {
   toSource(publicNames: readonly string[] = []): Source {
     const order = this.#order();
     const { defaults, vars } = this.#roles;
-    const merged = new Map<string, Pick<MergedHost, 'groups' | 'candidates' | 'inherited'>>();
+    const merged = new Map<
+      string,
+      Pick<MergedHost, 'groups' | 'candidates' | 'inherited'> & { readonly ofGroups: Variables }
+    >();
     const hosts = Array.from(this.#hosts, ([name, host]): MergedHost => {
       const key = JSON.stringify([...host.groups].sort());
       let known = merged.get(key);
@@ -139,10 +142,21 @@ export class AnsibleInventory {
         const parents = new Set(all.flatMap((group) => [...group.parents]));
         const layers = [...all.map(({ variables }) => variables), ...all.map(({ fromFiles }) => fromFiles)];
         const candidates = groups.filter((group) => !IMPLICIT.has(group) && !parents.has(group));
-        merged.set(key, (known = { groups, candidates, inherited: merge([defaults, ...layers, vars]) }));
+        const ofGroups = merge(layers);
+        merged.set(
+          key,
+          (known = { groups, candidates, ofGroups, inherited: merge([defaults, ofGroups, vars]) }),
+        );
       }
       const own = new Map([...host.variables].filter(([variable]) => !vars.has(variable)));
-      return { ...known, name, own, isMerged: host.isMerged };
+      const { ofGroups, ...shared } = known;
+      return {
+        ...shared,
+        name,
+        own,
+        isMerged: host.isMerged,
+        withoutRoles: (variable) => host.variables.get(variable) ?? ofGroups.get(variable),
+      };
     });
     const names = [...new Set([...this.#sections, ...this.#groups.keys()])].filter(
       (name) => !IMPLICIT.has(name),
@@ -162,7 +176,11 @@ export class AnsibleInventory {
         .sort(order)
         .map((name) => [name, merge([this.group(name).variables, this.group(name).fromFiles])]),
     );
-    return sourceOf({ hosts, members, declared }, publicNames, this.#omitted);
+    return sourceOf(
+      { hosts, members, declared, hasRoles: defaults.size + vars.size > 0 },
+      publicNames,
+      this.#omitted,
+    );
   }
 
   /** Ansible lists the hosts of a group first, and then the hosts of its children, level by level. */

@@ -43,7 +43,9 @@ export function wantedBy(source: Source, from: readonly string[] | undefined, om
     vclusters.get(assignments.get(name) ?? '');
   const groups = new Map<string, WantedGroup>();
   for (const [name, group] of inGroups) {
-    if (vclusters.has(name) && source.listsGroups !== true) continue;
+    // A group with this name changes what `@NAME` selects, so it exists only if the virtual cluster lacks some of its nodes.
+    if (vclusters.has(name) && (source.listsGroups !== true || members.get(name)?.length === group.length))
+      continue;
     if (group.length === 0) omitted.add('groups without imported nodes', name);
     else
       groups.set(name, {

@@ -36,6 +36,8 @@ export interface Source {
   readonly nodes: readonly SourceNode[];
   /** Templates list the nodes of these groups, so each group must keep all of them. */
   readonly listsGroups?: boolean;
+  /** About values that are imported. */
+  readonly warnings?: readonly string[];
   /** What each group or profile declares itself. The one whose values win comes last. */
   readonly groups: ReadonlyMap<string, Settings>;
 }

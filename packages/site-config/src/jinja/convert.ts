@@ -42,6 +42,8 @@ class Converter implements ExpressionContext {
   #scope = new NameScope();
   /** The scope around the macro or included file that is being expanded. */
   #outside: NameScope | undefined;
+  /** The open macro or block has no fixed text, so one output can be its result. */
+  #keepsType = false;
   #conditions = 0;
   #work = 0;
 
@@ -65,12 +67,6 @@ class Converter implements ExpressionContext {
     return this.#scope.find(name)?.isNamespace === true;
   }
 
-  /** The import prints no warnings for the value of a variable. */
-  #mayDiffer(text: string): void {
-    if (this.#dialect.isValue) refuse(text);
-    this.warn(text);
-  }
-
   warn(text: string): void {
     if (!this.warnings.has(text)) this.warnings.set(text, this.line);
   }
@@ -79,9 +75,8 @@ class Converter implements ExpressionContext {
     const home = this.#scope.withMacro(name);
     const macro = home?.macros.get(name);
     if (macro === undefined) return undefined;
-    this.#noteCapture(name, macro.body);
     const { positional, named } = values();
-    return this.#captured(name, () =>
+    return this.#captured(name, macro.body, () =>
       this.#expansion(`the macro ${name}`, home, () => {
         for (const [at, parameter] of macro.args.entries()) {
           const hasDefault = parameter.type === 'KeywordArgumentExpression';
@@ -113,15 +108,13 @@ class Converter implements ExpressionContext {
     this.#scope = previous;
   }
 
-  #noteCapture(name: string, body: Block): void {
-    if (!body.some(({ type }) => type === 'StringLiteral'))
-      this.#mayDiffer(`${name} is always a string here, but Ansible 2.19 keeps the type of a single output`);
-  }
-
-  #captured(name: string, write: () => void): Code {
+  #captured(name: string, body: Block, write = (): void => this.#block(body)): Code {
     const result = this.#scope.fresh(`${name}-text`);
     this.out.tag(`capture ${result.text}`);
+    const outer = this.#keepsType;
+    this.#keepsType = !body.some((node) => node.type === 'StringLiteral' && node.value !== '');
     this.#inScope(write);
+    this.#keepsType = outer;
     this.out.tag('endcapture');
     return result;
   }
@@ -159,18 +152,15 @@ class Converter implements ExpressionContext {
       this.#scope.macros.set(node.name.value, node);
       this.#macroNames.add(node.name.value);
     } else if (node.type === 'FilterStatement')
-      this.out.output(
-        this.#expressions.filter(
-          this.#captured('block', () => this.#block(node.body)),
-          node.filter,
-        ),
-      );
+      this.out.output(this.#expressions.filter(this.#captured('block', node.body), node.filter));
     else this.#output(node);
   }
 
   #output(node: Expression): void {
     const args = node.type === 'CallExpression' ? node.args : [];
     if (isCallOf(node, 'range')) refuse('Ansible prints no numbers for a range: add | list');
+    if (this.#keepsType && mentions(node, 'SelectExpression'))
+      refuse(`this inline condition can leave a macro or a block undefined: add else ''`);
     if (isCallOf(node, INCLUDE)) this.#include(args);
     else if (isCallOf(node, DO)) {
       if (!args.every((each) => this.#changeInPlace(each)))
@@ -291,8 +281,7 @@ class Converter implements ExpressionContext {
 
   #set({ assignee, value, body }: SetTag): void {
     let code = literal(null);
-    if (value === null) this.#noteCapture(nameOf(assignee), body);
-    if (value === null) code = this.#captured(nameOf(assignee), () => this.#block(body));
+    if (value === null) code = this.#captured(nameOf(assignee), body);
     else if (!this.#changeInPlace(value)) {
       code = this.#value(value);
       this.#scope.share(value);
@@ -315,7 +304,7 @@ class Converter implements ExpressionContext {
     const isNew = source !== null && isNewValue(source);
     const known = this.#scope.names.get(name);
     if (known === undefined && this.#scope.hidesEarlier(name))
-      this.#mayDiffer(`in Ansible, this set hides a variable ${name} from the loops above: rename it`);
+      refuse(`in Ansible, this set hides a variable ${name} from the loops above: rename it`);
     const binding = known ?? this.#scope.define(name);
     const isReplaced = this.#unassigned.delete(binding) || known === undefined || this.#conditions === 0;
     binding.isNamespace = source !== null && isCallOf(source, 'namespace');

@@ -56,7 +56,7 @@ const LOOP_FIELD = /^(?:(?:rev)?index0?|first|last|length)$/u;
 /** Methods that equal the filter with their name. */
 const METHOD =
   /^(?:items|keys|values|get|index|find|split|splitlines|lower|upper|capitalize|[lr]strip|[lr]just|zfill|replace|startswith|endswith)$/u;
-const ROLE_IN_HOSTVARS = 'unlike in Ansible, hostvars includes the defaults and vars of imported roles';
+export const RANDOM_ORDER = 'gives strings a random order in Ansible, but keeps their order here';
 const LENGTH_MAX = 32_000;
 const DEPTH_MAX = 150;
 
@@ -155,7 +155,6 @@ export class Expressions {
       this.#around.warn(
         'only a global template sees the nodes of other virtual clusters in groups and hostvars',
       );
-    if (name === 'hostvars') this.#around.warn(ROLE_IN_HOSTVARS);
     if (name === 'item')
       this.#around.warn('item comes from the loop of a task: set it at the top of the template');
     if (/^ansible_(?!managed$)/u.test(name) && !isFact(name))
@@ -175,8 +174,7 @@ export class Expressions {
 
   filter(input: Code, filter: Expression): Code {
     const name = nameOf(filter.type === 'CallExpression' ? filter.callee : filter);
-    if (/(?:union|intersect|difference)$/u.test(name))
-      this.#around.warn(`${name} keeps the order of its input here, but has no fixed order in Ansible`);
+    if (/(?:union|intersect|difference)$/u.test(name)) this.#around.warn(`${name} ${RANDOM_ORDER}`);
     return filtered(input, name, this.arguments(filter.type === 'CallExpression' ? filter.args : []));
   }
 
@@ -244,10 +242,8 @@ export class Expressions {
       object.value === 'hostvars' &&
       key.text === 'node.name' &&
       !this.#around.local('hostvars')
-    ) {
-      this.#around.warn(ROLE_IN_HOSTVARS);
-      return path('variables');
-    }
+    )
+      return path('node.variables');
     if (!computed && DICT_ATTRIBUTE.test(field))
       refuse(`.${field} is an attribute of Python: write ['${field}'] for a key`);
     if (field === 'ansible_managed' && mentions(object, 'hostvars'))

@@ -11,6 +11,16 @@ export class FailedValue extends TemplateError {}
 /** The only failure that `default` and `is defined` handle. */
 export class Undefined extends FailedValue {}
 
+/** A set of numbers. Their order in Ansible follows from Python's hash table, so only filters that ignore it get the elements. */
+export class Unordered extends FailedValue {
+  readonly elements: readonly unknown[];
+
+  constructor(elements: readonly unknown[]) {
+    super('union, intersect and difference order numbers differently in Ansible: add | sort');
+    this.elements = elements;
+  }
+}
+
 export function fail(reason: string): never {
   throw new FailedValue(reason);
 }
@@ -159,6 +169,7 @@ function isAttribute(owner: unknown, key: string): boolean {
 
 /** Returns `owner[key]`. `name` describes the item if it is undefined. */
 export function itemOf(owner: unknown, key: unknown, name?: () => string): unknown {
+  if (owner instanceof Unordered) fail(owner.message);
   if (owner instanceof FailedValue) return owner;
   let item: unknown;
   if (used(key) === null) item = undefined;

@@ -8,6 +8,7 @@ import {
   contains,
   extentOf,
   fail,
+  FailedValue,
   fitting,
   Float,
   integerOf,
@@ -20,6 +21,7 @@ import {
   sequenceLike,
   stringOf,
   Undefined,
+  Unordered,
   used,
 } from './data.ts';
 import { binary, filter, REQUIRED, unary, type FilterCaller, type Filter, type Filters } from './filter.ts';
@@ -182,12 +184,20 @@ const CHEAP =
 const CHEAP_FOR_LISTS = /^(?:length|first|last|push)$/u;
 export const CHARACTERS_PER_STEP = 64;
 
+const IGNORES_ORDER =
+  /^(?:sort|length|min|max|sum|not|union|intersect|difference|is_(?:in|contains|subset))$/u;
+
+function argumentOf(name: string, value: unknown): unknown {
+  if (!(value instanceof Unordered) || name === 'list') return value;
+  return IGNORES_ORDER.test(name) ? value.elements : new FailedValue(value.message);
+}
+
 export function callerOf(charge: FilterCaller['charge']): FilterCaller {
   const run = (name: string, given: readonly unknown[]): unknown => {
     charge(1);
     const found = FILTERS.get(name) ?? fail(`undefined filter: ${name}`);
     const defaults = Object.values(found.parameters ?? {});
-    const values = [...given, ...defaults.slice(given.length - 1)];
+    const values = [...given.map((each) => argumentOf(name, each)), ...defaults.slice(given.length - 1)];
     if (found.parameters !== undefined && (values.length > defaults.length + 1 || values.includes(REQUIRED)))
       fail(`the filter ${name} has the wrong number of arguments`);
     if (!LAZY.test(name)) values.forEach(used);

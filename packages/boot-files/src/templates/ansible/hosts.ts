@@ -11,6 +11,9 @@ export const GROUP_ORDER = 'ansible_group_order';
  */
 export const VALUE_TYPES = 'ansible_value_types';
 
+/** The variable in which an import records the names whose values depend on a role. Ansible's `hostvars` knows no roles. */
+export const FROM_ROLES = 'ansible_from_roles';
+
 const PRINTABLE = /^(?:\d{4}-\d\d-\d\d|-?[1-9]\d{15,})$/u;
 const unquotedValues = new WeakMap<object, unknown>();
 
@@ -133,6 +136,35 @@ export function hostVariables(host: AnsibleHost, declared: (name: string) => unk
     return value === undefined ? builtIn(name) : value;
   };
   return new LazyDict(get);
+}
+
+/** Returns what `hostvars` has for a host. */
+export const inventoryVariables = (host: AnsibleHost, declared: (name: string) => unknown): LazyDict =>
+  hostVariables(host, (name) => {
+    const fromRoles = declared(FROM_ROLES);
+    return isMap(fromRoles) && fromRoles.has(name)
+      ? fail(
+          `${name} depends on a role, and hostvars has no variables of roles: read it directly, or move it into the inventory and import again`,
+        )
+      : declared(name);
+  });
+
+export const outsideOfScope = (): never =>
+  fail(
+    'groups or hostvars needs nodes outside of this virtual cluster: declare the template in the global scope',
+  );
+
+const groupsOfSite = new WeakMap<readonly AnsibleHost[], Dict>();
+
+/** For a template that sees only some of `allHosts`. It can read the groups that have no other hosts. */
+export function completeGroups(visible: Dict, allHosts: readonly AnsibleHost[]): LazyDict {
+  const whole = groupsOfSite.get(allHosts) ?? hostGroups(allHosts, undefined);
+  groupsOfSite.set(allHosts, whole);
+  const size = (hosts: unknown): number => (isList(hosts) ? hosts.length : 0);
+  return new LazyDict(
+    (name) => (size(visible.get(name)) < size(whole.get(name)) ? outsideOfScope() : visible.get(name)),
+    outsideOfScope,
+  );
 }
 
 /** Returns the names of the hosts by group. Hosts that `order` does not list come last. */

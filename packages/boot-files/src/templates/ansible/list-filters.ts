@@ -9,10 +9,12 @@ import {
   entriesOf,
   extentOf,
   fail,
+  fitting,
   identityOf,
   integerOf,
   isDict,
   isTrue,
+  isTuple,
   itemOf,
   keyOf,
   listOf,
@@ -21,6 +23,7 @@ import {
   stringOf,
   tuple,
   Undefined,
+  Unordered,
   used,
   valueAt,
   type Dict,
@@ -65,8 +68,21 @@ function distinct(list: readonly unknown[], key = (value: unknown): unknown => v
   return list.filter((each) => seen.size < seen.add(identityOf(key(each))).size);
 }
 
-const comparing = (keepsCommon: boolean): Filter =>
+const isHashable = (value: unknown): boolean =>
+  isTuple(value) ? value.every(isHashable) : !isList(value) && !isDict(value);
+const hasString = (value: unknown): boolean =>
+  isList(value) ? value.some(hasString) : typeof value === 'string';
+
+/** Ansible keeps the order of lists and dictionaries, and gives strings a random one. Other values follow their hashes. */
+const setOperation = (compute: (list: unknown, other: unknown) => readonly unknown[]): Filter =>
   binary((list, other) => {
+    const result = fitting(compute(list, other));
+    const isSet = listOf(list).every(isHashable) && listOf(other).every(isHashable);
+    return isSet && result.filter((each) => !hasString(each)).length > 1 ? new Unordered(result) : result;
+  });
+
+const comparing = (keepsCommon: boolean): Filter =>
+  setOperation((list, other) => {
     const others = new Set(listOf(other).map(identityOf));
     return distinct(listOf(list)).filter((each) => others.has(identityOf(each)) === keepsCommon);
   });
@@ -141,7 +157,10 @@ export const LIST_FILTERS: Filters = {
   dict_kv: binary((value, key) => new Map([[keyOf(key), value]])),
   is_any: unary((list) => listOf(list).some(isTrue)),
   is_all: unary((list) => listOf(list).every(isTrue)),
-  is_subset: filter({ b: REQUIRED }, (values, { call }) => !isTrue(call('difference', values))),
+  is_subset: filter(
+    { b: REQUIRED },
+    (values, { call }) => !isTrue(call('length', [call('difference', values)])),
+  ),
   range: variadic((values) => asRange(range(values))),
   item: binary(itemOf),
   get: filter({ key: REQUIRED, default: null }, ([owner, key, otherwise]) => {
@@ -184,7 +203,7 @@ export const LIST_FILTERS: Filters = {
   unique: filter(BY_KEY, ([list, keepsCase, path], caller) =>
     distinct(listOf(list), (each) => folded(attributeOf(each, path, caller), keepsCase)),
   ),
-  union: binary((a, b) => distinct([...listOf(a), ...listOf(b)])),
+  union: setOperation((a, b) => distinct([...listOf(a), ...listOf(b)])),
   intersect: comparing(true),
   difference: comparing(false),
   flatten: filter({ levels: null }, ([list, levels]) =>

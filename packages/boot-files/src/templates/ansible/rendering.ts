@@ -2,7 +2,7 @@
 import { toEnd, type Steps } from '@pact-journal/journal-state/internal/config';
 import { evalToken, ForTag, IfTag, Liquid, Output, Tag, toValue, TypeGuards } from 'liquidjs';
 import type { Context, Emitter, Template } from 'liquidjs';
-import { liquid, OPTIONS, Rendering } from '../engine.ts';
+import { LimitedCapture, liquid, OPTIONS, Rendering } from '../engine.ts';
 import { attempt, fitting, Float, isTrue, itemOf, listOf, used } from './data.ts';
 import { callerOf, CHARACTERS_PER_STEP, FILTERS } from './filters.ts';
 import { textOf } from './formats.ts';
@@ -31,7 +31,7 @@ export class AnsibleRendering extends Rendering {
   readonly caller = callerOf((steps) => {
     this.charge(steps);
   });
-  /** The value of the last output. */
+  /** The value of the last output. Ansible skips None. */
   printed: unknown;
   outputs = 0;
   /** Only the value of the output is needed. Some values cannot be printed. */
@@ -73,7 +73,12 @@ export class AnsibleRendering extends Rendering {
       .filter((each) => !TypeGuards.isHTMLToken(each.token) || each.token.getContent() !== '');
     this.isQuiet = only instanceof Output && others.length === 0;
     const content = toEnd(this.run(templates));
-    if (this.isQuiet && typeof this.printed !== 'string') return this.printed;
+    if (this.isQuiet && typeof this.printed !== 'string') return this.printed ?? null;
+    return this.resultOf(content);
+  }
+
+  /** Returns the text that was printed, or the value of a single output. */
+  resultOf(content: Uint8Array): unknown {
     return this.#isSingleValue(content) ? (this.printed ?? null) : Buffer.from(content).toString();
   }
 
@@ -85,6 +90,18 @@ export class AnsibleRendering extends Rendering {
       !this.isQuiet &&
       Buffer.from(textOf(this.printed ?? '')).equals(content)
     );
+  }
+}
+
+/** The result of a macro or a `set` block keeps the type of a single output. */
+class PythonCapture extends LimitedCapture {
+  override *render(context: AnsibleRendering): Generator<unknown, void, string> {
+    const { printed, outputs } = context;
+    Object.assign(context, { printed: undefined, outputs: 0 });
+    yield* super.render(context);
+    const names = context.bottom() as Record<string, unknown>;
+    names[this.variable] = context.resultOf(Buffer.from(String(names[this.variable])));
+    Object.assign(context, { printed, outputs });
   }
 }
 
@@ -115,6 +132,7 @@ const call = (context: unknown, name: string, values: readonly unknown[]): unkno
 
 function print(this: { readonly context: AnsibleRendering }, given: unknown): string {
   const value = used(fromLiquid(given));
+  if (value === null) return '';
   this.context.printed = value;
   this.context.outputs += 1;
   if (typeof value === 'string') return value;
@@ -140,7 +158,12 @@ export function ansibleLiquid(): Liquid {
   for (const table of [engine.tags, engine.filters])
     for (const name of Object.keys(table)) Reflect.deleteProperty(table, name);
   const { case: _case, unless: _unless, ...tags } = liquid.tags;
-  Object.assign(engine.tags, tags, { ansible: HeaderTag, if: PythonIf, for: PythonFor });
+  Object.assign(engine.tags, tags, {
+    ansible: HeaderTag,
+    capture: PythonCapture,
+    if: PythonIf,
+    for: PythonFor,
+  });
   for (const name of FILTERS.keys())
     engine.registerFilter(name, function (...values: unknown[]) {
       return call(this.context, name, values);

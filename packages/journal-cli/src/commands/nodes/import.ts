@@ -54,6 +54,7 @@ export function registerImport(node: Command, context: CliContext): void {
       roles: flags.ansibleRole,
       publicNames: flags.public,
     });
+    for (const warning of source.warnings ?? []) context.out.warn(`${name}, ${warning}`);
     const wanted = wantedBy(source, flags.vclusterFrom, omitted);
     const reason = { author: authorOf(flags), message: flags.message ?? `imported from ${basename(name)}` };
     await withJournal(context, async (journal) => {
