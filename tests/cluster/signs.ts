@@ -150,7 +150,7 @@ export const SIGNS: Checks = {
     const closed = { files: { '/etc/nologin': { content: 'closed\n' } } };
     await assert.rejects(admin.run(commit(NODE, closed, '--wait')), /login:ada: failed: ada could log in/u);
     await eventually(async () =>
-      assert.match(await admin.run('pact-journal node list'), /misses login:ada/u),
+      assert.match(await admin.run('pact-journal node list'), /ada can no longer log in/u),
     );
     assert.doesNotMatch(
       await admin.on(NODE, 'journalctl --cursor-file=/run/cursor'),
