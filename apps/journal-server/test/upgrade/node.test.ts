@@ -197,11 +197,11 @@ it('pact-node enrolls at a member of the release, and follows it', async () => {
   // The member is upgraded while the node waits for a job in its wave.
   image.put(
     '/etc/pact/hooks/idle',
-    '#!/bin/sh\necho >"$0.waits"; until [ -e "$0.done" ]; do sleep 0.2; done\n',
+    '#!/bin/sh\necho yes >"$0.waits"; until [ -e "$0.done" ]; do sleep 0.2; done\n',
     0o755,
   );
   await pact('set files /etc/motd --content 3 --vcluster a --rollout 1 --healthy-for 0s --silent-after 10m');
-  await expect.poll(() => image.read('/etc/pact/hooks/idle.waits')).toBe('\n');
+  await expect.poll(() => image.read('/etc/pact/hooks/idle.waits')).toBe('yes');
   await member.kill('SIGTERM');
   await old.startNode(1, { flags }).ready();
   image.put('/etc/pact/hooks/idle.done', '');
