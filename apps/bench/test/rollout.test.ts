@@ -148,6 +148,20 @@ test('a node that stays off keeps only its newest rollout open, and is checked w
   expect([off.values.file, namesIn(cluster, ids[2] ?? 0, 'aside')]).toEqual(['good', [off.name]]);
 });
 
+test('a node that was off at the commit returns with the old kernel, and reboots once in its turn', () => {
+  const cluster = new Cluster(sound());
+  const off = agentAt(cluster, 7);
+  off.machine.break();
+  const id = cluster.change('kernel', 'good', KERNEL);
+  cluster.run(DAY, hasEnded(cluster, id));
+  cluster.change('file', 'good');
+  off.machine.repair();
+  cluster.run(HOUR, () => off.machine.isUp);
+  expect(off.values).toEqual({ file: 'good', kernel: 'old' });
+  expectToSettle(cluster, 'good', 'good');
+  expect(off.machine.boots).toBe(3);
+});
+
 test('a power cut that also hits nodes without the change does not undo it', () => {
   const cluster = new Cluster(sound());
   const id = cluster.change('kernel', 'good', KERNEL);

@@ -190,6 +190,7 @@ export class Cluster implements World {
         const verdict = decideRollout(rollout, {
           ...seen,
           affected: this.#names,
+          followers: this.#byName,
           kinds: this.#kinds,
           open: open(),
           blocker: rollouts.blockerOf(rollout),

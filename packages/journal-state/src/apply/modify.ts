@@ -5,7 +5,7 @@ import { layersOf } from '../config/layers-of.ts';
 import { JournalStateError, assert } from '../errors.ts';
 import { changesConfiguration } from '../parse/entry.ts';
 import { show } from '../parse/fields.ts';
-import { checkManagedFields, normalSpec } from '../parse/file-spec.ts';
+import { checkManagedFields, fileFieldsWith, normalSpec } from '../parse/file-spec.ts';
 import { formatScope, scopesIn } from '../parse/scope.ts';
 import type { Tables } from '../tables/tables.ts';
 import { DELTA_KINDS } from '../types.ts';
@@ -143,12 +143,11 @@ function wholeFile(item: DeltaItem, present: EffectiveItem | undefined): FileSpe
     timeout,
     wait_for: named.wait_for ?? (run?.length ? old.wait_for : undefined),
   };
-  const { drain, together } = { ...old, ...named };
+  const merged = { ...old, ...named };
   return normalSpec({
+    ...Object.fromEntries(fileFieldsWith('lasting').map((name) => [name, merged[name]])),
     ...basic,
     ...commands,
-    drain,
-    together,
     after,
     before,
     comment,

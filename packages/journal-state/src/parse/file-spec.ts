@@ -59,8 +59,9 @@ const parseArguments = linesOf('a list of a program and its arguments, such as [
  * - `directory`: a directory can have the field.
  * - `reaction`: it describes what happens around a change, so a manual commit keeps it, and the links in a source folder get it.
  * - `quoted`: plans print it as `name=JSON`.
+ * - `lasting`: a `Modify` keeps it, whatever else it changes.
  */
-type Trait = 'option' | 'directory' | 'reaction' | 'quoted';
+type Trait = 'lasting' | 'option' | 'directory' | 'reaction' | 'quoted';
 
 interface FileField<Value> {
   readonly parse: Parser<Value | undefined>;
@@ -107,8 +108,8 @@ const FIELDS: { readonly [Name in keyof FileSpec]-?: FileField<FileSpec[Name]> }
     level: 10,
     traits: ['option', 'directory', 'reaction', 'quoted'],
   },
-  drain: { parse: boolean, level: 14, traits: ['directory', 'reaction', 'quoted'] },
-  together: { parse: boolean, level: 14, traits: ['directory', 'reaction', 'quoted'] },
+  drain: { parse: boolean, level: 14, traits: ['lasting', 'directory', 'reaction', 'quoted'] },
+  together: { parse: boolean, level: 14, traits: ['lasting', 'directory', 'reaction', 'quoted'] },
 };
 
 const NAMES = Object.keys(FIELDS) as readonly (keyof FileSpec)[];

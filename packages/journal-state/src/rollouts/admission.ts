@@ -225,11 +225,13 @@ function afterTheOthers(census: Census): NextNodes {
   if (passed.length === 0 && nodes.size > 0) return waitForAny(census);
   // An invitation makes a node keep the earlier values after the commit.
   const isInvited = (nodeId: ComputeNodeId): boolean => waiting?.get(nodeId)?.invited !== undefined;
-  // Unlike a node that is really off, a node in an emergency can have jobs.
-  const inEmergency = rearranges(change)
-    ? []
-    : by.off.filter((nodeId) => mustDrain(census, nodeId) && facts.isInEmergency(nodeId));
-  const uninvited = [...draining, ...inEmergency].filter((nodeId) => !isInvited(nodeId));
+  // A node that seems to be off can still run jobs.
+  const canReturn = (nodeId: ComputeNodeId): boolean =>
+    mustDrain(census, nodeId) &&
+    facts.subscribers?.has(nodeId) !== true &&
+    (facts.sightings.has(nodeId) || facts.followers?.has(nodeId) === true);
+  const absent = rearranges(change) ? [] : [...by.off, ...by.unsure].filter(canReturn);
+  const uninvited = [...draining, ...absent].filter((nodeId) => !isInvited(nodeId));
   if (uninvited.length > 0) return { step: 'invite', nodes: uninvited };
   const keepsTurn = (nodeId: ComputeNodeId): boolean =>
     mustDrain(census, nodeId) && (plan.reboot ? !cannotReboot(facts, nodeId) : isInvited(nodeId));

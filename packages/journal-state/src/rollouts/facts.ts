@@ -74,6 +74,8 @@ export interface RolloutFacts {
   /** The nodes that are connected without `pact-node`. They apply values only at a boot, so they test nothing. */
   readonly subscribers?: ReadonlySet<ComputeNodeId>;
   readonly isInEmergency: (nodeId: ComputeNodeId) => boolean;
+  /** The nodes that have ever waited for changes at a running member. Any other node might never ask for its turn. */
+  readonly followers?: Pick<ReadonlySet<ComputeNodeId>, 'has'>;
   /** Returns true for a removed or decommissioned node. */
   readonly isGone?: (nodeId: ComputeNodeId) => boolean;
   readonly occupationOf?: (nodeId: ComputeNodeId) => Occupation;

@@ -12,16 +12,18 @@ import {
 } from '@pact-journal/journal-state/internal/rollouts';
 import { TimeSlicer } from '@pact-journal/utilities/internal/timing';
 import type { WaveFiles } from '../boots/wave-files.ts';
+import type { Fleet } from '../fleet/fleet.ts';
 import { isTemplateInput, itemsIn } from './own-items.ts';
 
 export type Affected = Pick<
   RolloutFacts,
-  'affected' | 'installsPackages' | 'isTogether' | 'kinds' | 'trials'
+  'affected' | 'followers' | 'installsPackages' | 'isTogether' | 'kinds' | 'trials'
 >;
 
 export interface AffectedOptions {
   readonly journal: () => JournalState;
   readonly files: Pick<WaveFiles, 'changedNames' | 'changesOutputs'>;
+  readonly fleet: Pick<Fleet, 'byName'>;
   readonly hardwareFacts: { get(nodeId: string): { readonly text: string } | undefined };
 }
 
@@ -109,6 +111,13 @@ async function demandingTemplates(
   return demanding.flatMap(([path, item]) => (names?.includes(`files ${path}`) === false ? [] : item));
 }
 
+async function followersIn({ fleet }: AffectedOptions): Promise<ReadonlySet<string>> {
+  const followers = new Set<string>();
+  for (const [nodeId, { contact }] of await fleet.byName())
+    if (contact?.lastPoll !== undefined) followers.add(nodeId);
+  return followers;
+}
+
 /** Lists the nodes in the order of their waves. Works in short turns. */
 export async function affectedBy(options: AffectedOptions, rollout: ActiveRollout): Promise<Affected> {
   if (rollout.isResting === true) return { affected: [] };
@@ -159,6 +168,10 @@ export async function affectedBy(options: AffectedOptions, rollout: ActiveRollou
     affected,
     trials,
     installsPackages,
-    ...(kinds && { kinds: kinds.ofNodes, isTogether: kinds.isTogether }),
+    ...(kinds && {
+      kinds: kinds.ofNodes,
+      isTogether: kinds.isTogether,
+      followers: await followersIn(options),
+    }),
   };
 }

@@ -17,7 +17,7 @@ export function rollouts(
   outputs: FailureOutputs,
   hardwareFacts: AffectedOptions['hardwareFacts'],
 ): Feature {
-  const driver = new RolloutDriver({ ...member, ...nodes, outputs, hardwareFacts });
+  const driver = new RolloutDriver({ ...member, ...nodes, fleet, outputs, hardwareFacts });
   const undos = new UndoWatch({ ...member, ...nodes, fleet });
   return {
     methods: byPath(
