@@ -64,6 +64,35 @@ test.each([
   expect(() => converted(`text\n${jinja}`)).toThrow(new RegExp(`a.j2, line 2: .*${reason}.*: `, 'u'));
 });
 
+function namesOfRole(role: string): string {
+  const folder = folderWith({
+    'checkout/galaxy.yml': 'namespace: "lab" # ours\nname: hpc\n',
+    'broken/galaxy.yml': 'name: hpc\n',
+    [`${role}/tasks/main.yml`]: '',
+    [`${role}/templates/etc/a.j2`]: '{{ role_name }} {{ ansible_role_name }} {{ [ansible_collection_name] }}',
+  });
+  return siteWith('role_name: other').render(
+    convertFile(join(folder, role, 'templates/etc/a.j2')).liquid,
+    'n1',
+  );
+}
+
+test.each([
+  ['roles/ntp', 'ntp ntp [None]'],
+  ['lab.ntp', 'lab.ntp lab.ntp [None]'],
+  ['ansible_collections/lab/hpc/roles/ntp', "ntp lab.hpc.ntp ['lab.hpc']"],
+  ['checkout/roles/ntp', "ntp lab.hpc.ntp ['lab.hpc']"],
+])('the role in %s has the names %s', (role, names) => {
+  expect(namesOfRole(role)).toBe(names);
+});
+
+test('a name that does not follow from the folder is refused', () => {
+  expect(() => namesOfRole('roles/base/ntp')).toThrow('nested role');
+  expect(() => namesOfRole('broken/roles/ntp')).toThrow('no plain namespace');
+  expect(() => converted('{{ role_name }}')).toThrow('needs a role');
+  expect(() => convertJinja('{{ ansible_collection_name }}')).toThrow('while a playbook runs');
+});
+
 test('an included file sees the names around it', () => {
   expect(
     siteWith('a: 1').render(converted('{% for i in [1, 2] %}{% include "part.j2" %}{% endfor %}\n'), 'n1'),

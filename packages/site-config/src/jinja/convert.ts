@@ -16,6 +16,8 @@ const EXPANSION_DEPTH_MAX = 10;
 export interface ConvertOptions {
   /** Returns the text of an included template, or throws a `JinjaRefusal`. */
   readonly include?: (name: string) => string;
+  /** Returns the value of a variable that names the role, or undefined for any other variable. */
+  readonly ofRole?: ExpressionContext['ofRole'];
   /** The text is the value of a variable. */
   readonly isValue?: boolean;
 }
@@ -61,6 +63,10 @@ class Converter implements ExpressionContext {
     const binding = this.#scope.find(name);
     if (binding === undefined) this.#scope.noteVariable(name);
     return binding?.code;
+  }
+
+  ofRole(name: string): string | null | undefined {
+    return this.#options.ofRole?.(name);
   }
 
   isNamespace(name: string): boolean {

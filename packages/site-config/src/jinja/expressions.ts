@@ -25,6 +25,7 @@ export interface ExpressionContext {
   local(name: string): Code | undefined;
   /** Returns the output of a macro, or undefined if there is none with this name. */
   expand(name: string, values: () => Arguments): Code | undefined;
+  ofRole(name: string): string | null | undefined;
   isNamespace(name: string): boolean;
   warn(text: string): void;
 }
@@ -149,6 +150,13 @@ export class Expressions {
     if (local !== undefined) return local;
     if (/^(?:self|varargs|kwargs|caller)$/u.test(name))
       refuse(`${name} is not supported: use a macro with named parameters`);
+    const ofRole = this.#around.ofRole(name);
+    if (ofRole !== undefined) {
+      this.#around.warn(
+        `${name} becomes ${ofRole ?? 'none'}: set it if your playbook names the role differently`,
+      );
+      return literal(ofRole);
+    }
     if (OF_PLAYBOOK.test(name))
       refuse(`${name} exists only while a playbook runs: use a variable or a group instead`);
     if (name === 'groups' || name === 'hostvars')

@@ -5,15 +5,13 @@ import { basename, dirname, join, resolve, sep } from 'node:path';
 import { problemOfContent } from '@pact-journal/boot-files/internal/translation';
 import { SiteConfigError } from '../errors.ts';
 import { convertJinja, SOURCE_BYTES_MAX, type Converted } from './convert.ts';
+import { isRole, ROLE_VARIABLE, roleVariable } from './role-names.ts';
 import { JinjaRefusal, refuse } from './tree.ts';
 
 /** Returns the folder above `templates` if that is a role, or else the folder of the templates. */
 function roleOf(file: string): string {
   for (let folder = dirname(file); folder !== dirname(folder); folder = dirname(folder))
-    if (basename(folder) === 'templates')
-      return ['tasks', 'defaults', 'meta'].some((name) => existsSync(join(folder, '..', name)))
-        ? dirname(folder)
-        : folder;
+    if (basename(folder) === 'templates') return isRole(dirname(folder)) ? dirname(folder) : folder;
   return dirname(file);
 }
 
@@ -43,8 +41,17 @@ export function convertFile(path: string): Converted {
     included.set(name, text);
     return text;
   };
+  const names = new Map<string, string | null>();
+  const ofRole = (name: string): string | null | undefined => {
+    if (ROLE_VARIABLE.test(name) && !names.has(name))
+      names.set(
+        name,
+        roleVariable(name, role, (folder, file) => readInside(folder, join(folder, file), file)),
+      );
+    return names.get(name);
+  };
   try {
-    const converted = convertJinja(readInside(role, path, 'the file'), { include });
+    const converted = convertJinja(readInside(role, path, 'the file'), { include, ofRole });
     const problem = problemOfContent(Buffer.from(converted.liquid), { template: true, syntax: 'liquid' });
     return problem === undefined ? converted : refuse(`in Liquid, ${problem}`);
   } catch (error) {

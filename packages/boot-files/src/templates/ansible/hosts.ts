@@ -63,7 +63,7 @@ export const isFact = (name: string): boolean => FACT.test(name) && name !== 'an
 
 /** Variables that Ansible sets while it runs. */
 export const OF_PLAYBOOK =
-  /^(?:omit|play_hosts|playbook_dir|role_(?:names?|path|uuid)|inventory_(?:dir|file)|template_(?:host|uid|path|fullpath|destpath|run_date|mtime)|ansible_(?:play_\w+|playbook_python|config_file|forks|search_path|date_time|version|check_mode|diff_mode|run_tags|skip_tags|(?:dependent_)?role_names?|inventory_sources|verbosity))$/u;
+  /^(?:omit|play_hosts|playbook_dir|role_(?:names?|path|uuid)|inventory_(?:dir|file)|template_(?:host|uid|path|fullpath|destpath|run_date|mtime)|ansible_(?:play_\w+|playbook_python|collection_name|config_file|forks|search_path|date_time|version|check_mode|diff_mode|run_tags|skip_tags|(?:dependent_)?role_names?|inventory_sources|verbosity))$/u;
 /** Without a variable of such a name, Ansible finds a built-in function or object. */
 const PREDEFINED = /^(?:range|dict|namespace|lipsum|cycler|joiner|lookup|query|q|now|undef|environment)$/u;
 
