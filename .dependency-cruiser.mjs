@@ -254,7 +254,8 @@ export default {
     {
       name: 'pact-node-exports-nothing',
       severity: 'error',
-      from: { path: '^apps/(?!pact-node/)[^/]+/src/' },
+      // The simulated node of a benchmark runs the real decisions. It is never published.
+      from: { path: '^apps/(?!pact-node/)[^/]+/src/', pathNot: '^apps/bench/src/rollout/agent\\.ts$' },
       to: { path: '^apps/pact-node/' },
     },
     {
