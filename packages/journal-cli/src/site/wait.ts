@@ -62,8 +62,11 @@ export async function waitForNodes(
   { wait, waitTimeout }: WaitFlags,
 ): Promise<void> {
   const started = committed.find(({ rollout }) => rollout !== undefined)?.sequence;
+  const checkHistory = journal.pinHistory();
   if (started !== undefined) await warnAboutSubscribers(context, journal, started);
   if (wait !== true && waitTimeout === undefined) return;
+  // The warning ignores errors, and its requests can be the first to reach a restored cluster.
+  checkHistory();
   if (committed.some(({ pending_approval }) => pending_approval === true))
     throw new CliError('failed', '--wait: no node gets the change before a second person has approved it');
   if (started !== undefined) return followRollout(context, journal, started, waitTimeout);
