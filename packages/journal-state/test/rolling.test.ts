@@ -1,6 +1,8 @@
+import { createHash } from 'node:crypto';
 import { expect, test } from 'vitest';
 import { SYSTEM_IDENTITY, type JournalCommand, type NewConfigEntry } from '../src/index.ts';
 import { nativeSha256 as sha256 } from '../src/node/index.ts';
+import { parseChange } from '../src/parse/change.ts';
 import type { RolloutStep } from '../src/rollout-types.ts';
 import { decideRollout } from '../src/rollouts/decide.ts';
 import { disruptionBy } from '../src/rollouts/disruptions.ts';
@@ -36,7 +38,7 @@ const set = (key: string, value: string, scope = vcluster('hpc')) =>
 
 class Site extends JournalFixture {
   constructor() {
-    super({ sha256 });
+    super({ sha256, rules: 'newest' });
     this.outcome({ type: 'AssignNodes', author: anIdentity(), node_ids: NODES, vcluster_id: 'hpc' });
   }
 
@@ -138,6 +140,22 @@ test('only a change of the same value conflicts with a rolling plan', () => {
     group('second'),
   ];
   expect(new Set(refused)).toEqual(new Set(['rolloutActive']));
+});
+
+test('a required rollout covers the inputs of the first template before that is committed', () => {
+  const site = new Site();
+  const policy = aPolicy('hpc', { required_rollout: '1' });
+  site.outcome({ type: 'SetPolicy', author: anIdentity(), vcluster_id: 'hpc', policy });
+  const text = Buffer.from('{{ nodes | size }}');
+  const hash = `sha256:${createHash('sha256').update(text).digest('hex')}`;
+  const data = text.toString('base64');
+  expect(site.outcome({ type: 'StoreContent', author: anIdentity(), data })).toBe('ok');
+  const files = [
+    { action: 'Add', key: '/etc/list', value: hash, spec: { syntax: 'liquid', template: true } },
+  ];
+  const change = parseChange({ values: [{ scope: 'Global', state_delta: { files } }] });
+  expect(site.outcome({ type: 'CommitChange', author: anIdentity(), change, rollout: PLAN })).toBe('ok');
+  expect(site.commit(set('vm.a', '1', node('new')))).toBe('rolloutRequired');
 });
 
 test.each([

@@ -1,5 +1,5 @@
 /** Changes of groups of nodes (`SetGroup`). */
-import { hasLiquid } from '../policy/liquid.ts';
+import { deliversLiquid } from '../policy/reach.ts';
 import { JournalStateError } from '../errors.ts';
 import { GROUPS_MAX } from '../limits.ts';
 import { foldNames } from '../parse/fold-names.ts';
@@ -33,7 +33,7 @@ export function setGroup(tables: Tables, command: SetGroup): Appended | { readon
   // The nodes get other values, or other output of a template, so this is a change of their configuration.
   if (
     tables.scopes.groups.get(name)?.allCells().length ||
-    (wantsApproval(tables, change) && hasLiquid(tables.scopes)) ||
+    (wantsApproval(tables, change) && deliversLiquid(tables)) ||
     protectedReaders(tables, () => true).length > 0
   )
     return commitChange(tables, { author, change, message: text, type: 'CommitChange' });
@@ -65,7 +65,7 @@ export function checkGroup(tables: Tables, { author, name, node_ids }: SetGroup)
   if (groups.changedBy({ name, nodes: node_ids }).length > 0) {
     checkOverlap(tables, change);
     const hasValues = (scopes.groups.get(name)?.allCells().length ?? 0) > 0;
-    if (tables.policies.requiredRollouts.size > 0 && (hasValues || hasLiquid(scopes)))
+    if (tables.policies.requiredRollouts.size > 0 && (hasValues || deliversLiquid(tables)))
       checkRequired(tables, change, undefined);
   }
   if (node_ids === null || groups.size < GROUPS_MAX || groups.get(name) !== undefined) return;

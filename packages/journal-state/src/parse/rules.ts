@@ -33,6 +33,7 @@
  *   A global template that a rollback keeps counts for approvals and required rollouts.
  * - 14: a rollout can be rolling: it tracks each node, shares nodes with other rollouts, and lets late nodes catch up after its commit.
  *   A policy can make that the default. A file can ask for a drain, or to arrive on all nodes together.
+ *   A template in a rollout counts for approvals and required rollouts, even if no committed file is a Liquid template.
  */
 export const RULES_NEWEST = 14;
 

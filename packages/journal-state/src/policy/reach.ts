@@ -1,5 +1,9 @@
 /** Finds the nodes that a change reaches: through its scopes, and through templates. Approvals and rollouts both depend on it. */
-import { RULES_FOR_KEPT_ORIGINS, RULES_FOR_TEMPLATE_APPROVALS } from '../parse/rules.ts';
+import {
+  RULES_FOR_BUSY_CLUSTERS,
+  RULES_FOR_KEPT_ORIGINS,
+  RULES_FOR_TEMPLATE_APPROVALS,
+} from '../parse/rules.ts';
 import { canListNodes, hasLiquid } from './liquid.ts';
 import { VARIABLES_FOLDER } from '../config/template.ts';
 import { Moment } from '../moment/moment.ts';
@@ -107,9 +111,17 @@ export function entryChangesInputs(tables: Tables, entry: Requested): boolean {
   return scopesIn(scope).some((each) => hasInputs(now.difference(then, each)));
 }
 
+/** Returns true if a node can get a Liquid template. A site's first one can still be in its rollout. */
+export const deliversLiquid = ({ rollouts, rules, scopes }: Tables): boolean =>
+  hasLiquid(scopes) ||
+  (rules >= RULES_FOR_BUSY_CLUSTERS &&
+    [...rollouts.active.values()].some(({ change }) =>
+      change.values.some(({ state_delta }) => state_delta.files.some((declared) => isLiquid({ declared }))),
+    ));
+
 /** Returns true if a change can alter the output of templates on nodes outside of its scopes. */
 export const reachesTemplates = (tables: Tables, change: Change): boolean =>
-  changesInputs(tables, change) && hasLiquid(tables.scopes);
+  changesInputs(tables, change) && deliversLiquid(tables);
 
 /** Returns the virtual clusters in which a rollback keeps a global template that can list nodes. */
 function keepersOfListings(tables: Tables): ReadonlySet<VClusterId | null> {
