@@ -44,13 +44,15 @@ function goodChanges(clusters: readonly ClusterOptions[], planOf: typeof rolling
   return {
     seeds: clusters.length,
     file_complete: doneFiles.length,
-    file_minutes: round(median(doneFiles.map((each) => each.seconds / 60))),
+    ...(doneFiles.length > 0 && { file_minutes: round(median(doneFiles.map((each) => each.seconds / 60))) }),
     file_drains: sum(files.map((each) => each.drains)),
     kernel_complete: doneKernels.length,
-    kernel_hours: round(median(doneKernels.map((each) => each.seconds / HOUR))),
-    kernel_times_limit: round(median(ratios)),
-    kernel_times_limit_p90: round(percentile(ratios, 0.9)),
-    kernel_times_limit_worst: round(percentile(ratios, 1)),
+    ...(doneKernels.length > 0 && {
+      kernel_hours: round(median(doneKernels.map((each) => each.seconds / HOUR))),
+      kernel_times_limit: round(median(ratios)),
+      kernel_times_limit_p90: round(percentile(ratios, 0.9)),
+      kernel_times_limit_worst: round(percentile(ratios, 1)),
+    }),
     kernel_most_down: Math.max(...kernels.map((each) => each.mostDown)),
     lost_jobs: sum([...files, ...kernels].map((each) => each.lostJobs)),
   };
