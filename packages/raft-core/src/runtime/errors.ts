@@ -14,7 +14,7 @@ import type { NodeId } from '../core/types.ts';
  * - `quorumWouldBeLost`: the responding members would not be a majority after the change
  * - `learnerNotCaughtUp`: the learner lags too far behind to be promoted
  * - `transferInProgress`: a leadership transfer is in progress, and proposals are rejected until it ends
- * - `transferTimeout`: the leadership transfer failed; this node is still the leader
+ * - `transferTimeout`: the transferee has not become the leader in time
  * - `readTimeout`: no quorum confirmed the read in time
  * - `stopped`: the node was stopped
  * - `storageFull`: a store has no space left; nothing was changed, retry when there is space

@@ -330,7 +330,7 @@ export class NodeLoop<Result> implements TransportHandler, NodeParts<Result> {
       this.core.reportUnreachable(peer);
       // The peer may have restarted during the transfer of a snapshot and lost track of it.
       this.core.reportSnapshot(peer, 'failed');
-      if (this.transfer.targetLost(peer)) this.core.transferLeader(this.options.id);
+      if (this.transfer.targetLost(peer)) this.#directTransfer();
     });
   }
 
@@ -402,12 +402,22 @@ export class NodeLoop<Result> implements TransportHandler, NodeParts<Result> {
     this.proposals.expire();
     this.membership.expire(now, this.options.proposalTimeoutMs);
     this.reads.tick(this.#ask);
-    if (this.transfer.expire(now)) this.core.transferLeader(this.options.id);
+    if (this.transfer.expire(now) || this.transfer.target !== undefined) this.#directTransfer();
     this.appendWorker.flushHint();
     if (this.leadership.role === 'leader') this.leaderTasks.tick();
     this.#comparison.tick();
     this.warnings.tick();
     this.repair.tick();
+  }
+
+  /**
+   * Makes the core try again until the caller's deadline, because it gives up after an election timeout. Without a caller, it
+   * cancels the transfer. A follower would forward either request, and take the leadership from its successor.
+   */
+  #directTransfer(): void {
+    const { role, transferTarget } = this.core.basicStatus();
+    const target = this.transfer.target ?? this.options.id;
+    if (role === 'leader' && transferTarget !== target) this.core.transferLeader(target);
   }
 
   #stepAll(): void {

@@ -177,8 +177,8 @@ export class RaftNode<Result> {
 
   /**
    * Transfers the leadership to a voter (thesis 3.10) and resolves when it is leader. Default: the responding voter
-   * with the longest log. Proposals are rejected meanwhile. If it fails with `transferTimeout` after `deadlineMs`
-   * milliseconds (default: an election timeout), this node remains leader.
+   * with the longest log. Proposals are rejected meanwhile. It tries for `deadlineMs` milliseconds (default: an
+   * election timeout), and then fails with `transferTimeout`. A slow transferee can still take over after that.
    */
   async transferLeadership(to?: NodeId, deadlineMs?: number): Promise<void> {
     const { electionTicks, tickIntervalMs, clock } = this.#options;

@@ -227,6 +227,19 @@ describe('the outcome of a proposal', () => {
     await cluster.stopAll();
   });
 
+  it('repeats a transfer of leadership until its deadline', async () => {
+    const cluster = await Cluster.start();
+    const leader = await cluster.leader();
+    const follower = cluster.follower(leader);
+    cluster.network.block(leader.id, follower.id);
+    const transfer = leader.transferLeadership(follower.id, 10_000);
+    await cluster.clock.advance(3_000);
+    cluster.network.heal();
+    await cluster.clock.resolve(transfer);
+    expect((await cluster.leader()).id).toBe(follower.id);
+    await cluster.stopAll();
+  });
+
   it('is transferInProgress during a transfer of leadership', async () => {
     const cluster = await Cluster.start();
     const leader = await cluster.leader();

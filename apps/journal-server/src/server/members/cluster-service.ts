@@ -15,6 +15,9 @@ import type { DataProtection } from '../data-protection/data-protection.ts';
 import type { Handover } from './handover.ts';
 import type { ServerMember } from '../member.ts';
 
+/** A busy member can need longer than an election timeout to take over. Writes wait meanwhile. */
+const TRANSFER_MS = 5_000;
+
 const methods = journal.ClusterServiceDefinition;
 
 export interface ClusterParts {
@@ -60,7 +63,10 @@ export function clusterService(
       move({ leaving: requiredNodeId(oldId, 'old_id'), coming: requiredNodeId(newId, 'new_id') }, acceptLoss),
     ),
     transferLeadership: rpc.writeOnce(methods.transferLeadership, async ({ to }) => {
-      await group.transferLeadership(to === 0 ? undefined : to);
+      await group.transferLeadership(
+        to === 0 ? undefined : to,
+        Math.max(TRANSFER_MS, config.raft.electionTimeout),
+      );
       const { leaderId, term } = facts();
       return { leaderId, term };
     }),

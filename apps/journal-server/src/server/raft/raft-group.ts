@@ -7,6 +7,7 @@ import { COMMAND_SIZE_BYTES_MAX } from '@pact-journal/journal-state/internal/com
 import {
   RaftNode,
   toLogIndex,
+  isRaftError,
   toNodeId,
   toTerm,
   type Member,
@@ -327,10 +328,17 @@ export class RaftGroup extends JournalGroup {
     });
   }
 
-  /** Does nothing if `to` is already the leader. */
-  async transferLeadership(to: number | undefined): Promise<void> {
+  /** Does nothing if `to` is already the leader. Without `to`, any successor counts. */
+  async transferLeadership(to: number | undefined, deadlineMs?: number): Promise<void> {
     if (to === this.#self.id && this.whoLeads() === undefined) return;
-    await this.node.transferLeadership(to === undefined ? undefined : toNodeId(to));
+    try {
+      await this.node.transferLeadership(to === undefined ? undefined : toNodeId(to), deadlineMs);
+    } catch (error) {
+      const { leaderId = 0 } = this.node.status();
+      const hasSuccessor =
+        isRaftError(error, 'transferTimeout') && leaderId !== 0 && leaderId !== this.#self.id;
+      if (to !== undefined || !hasSuccessor) throw error;
+    }
   }
 
   async snapshot(): Promise<SnapshotFacts> {

@@ -15,6 +15,11 @@ interface Transfer {
 export class LeadershipTransfer {
   #transfers: Transfer[] = [];
 
+  /** The transferee of the newest pending call. */
+  get target(): NodeId | undefined {
+    return this.#transfers.at(-1)?.to;
+  }
+
   start(to: NodeId, deadline: number): Promise<void> {
     return new Promise((resolve, reject) => {
       this.#transfers.push({ to, deadline, resolve, reject });
