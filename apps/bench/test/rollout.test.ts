@@ -209,3 +209,31 @@ test('a late node never gets a change that was reverted while it waited', () => 
   expectToSettle(cluster, 'old', 'old');
   expect(new Set(late.map(({ changedAt }) => changedAt.kernel))).toEqual(new Set([Infinity]));
 });
+
+test.each(SEEDS)(
+  'an undo waits for the jobs of each node that has drained for the change, with seed %i',
+  (seed) => {
+    const cluster = new Cluster(sound(seed));
+    const id = cluster.change('kernel', 'good', {
+      ...FILE,
+      rolling: { max_down: 2, max_failed: 1, drain: true },
+    });
+    const busy = () =>
+      cluster.agents.filter(
+        ({ machine, values }) =>
+          values.kernel === 'good' && (machine.job?.ends ?? 0) > cluster.time.now + 200,
+      );
+    cluster.run(DAY, () => busy().length > 3);
+    const late = busy();
+    steer(cluster, id, 'undo');
+    cluster.change('file', 'good');
+    cluster.changeLeader();
+    cluster.run(150);
+    expect(new Set(late.map(({ values }) => `${values.file} ${values.kernel}`))).toEqual(
+      new Set(['good good']),
+    );
+    expectToSettle(cluster, 'good', 'old');
+    expect(new Set(cluster.agents.map(({ values }) => values.kernel))).toEqual(new Set(['old']));
+    expect(cluster.mostDown).toBeLessThanOrEqual(2);
+  },
+);

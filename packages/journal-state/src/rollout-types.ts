@@ -51,8 +51,9 @@ export interface RolloutStep {
   readonly off?: readonly ComputeNodeId[];
   /** For `undo`, for a `settle` that a person has caused, and for a `pause` that failures have caused. */
   readonly reason?: string;
-  /** After the undo of a rollout with reboots, `reboot` lets some nodes reboot again, and `settle` ends this. */
-  readonly step: 'wave' | 'pause' | 'resume' | 'complete' | 'undo' | 'reboot' | 'settle' | 'rest' | NodeStep;
+  /** After an undo, `revert` takes the change from drained nodes, `reboot` lets some nodes reboot again, and `settle` ends both. */
+  readonly step:
+    'wave' | 'pause' | 'resume' | 'complete' | 'undo' | 'revert' | 'reboot' | 'settle' | 'rest' | NodeStep;
 }
 
 /** These steps record the progress of nodes in a rolling plan. docs/internals/rollouts.md explains them. @internal */
@@ -95,6 +96,8 @@ export interface RolloutStatus {
     readonly total: number;
     /** The nodes still reboot into the old configuration. */
     readonly rebooting?: true;
+    /** Some nodes keep the change until they have drained. */
+    readonly draining?: true;
     readonly others: readonly { readonly reason: string; readonly count: number; readonly names: string }[];
   };
   /** A host list of the affected nodes whose `pact-node` is too old to check its vital signs. Missing after an undo. */

@@ -66,18 +66,20 @@ class Site extends JournalFixture {
 test('each node has the newest value that has reached it, now, after a restore, and in the history', () => {
   for (let seed = 1; seed <= 30; seed += 1) {
     const [site, random] = [new Site(), seeded(seed)];
-    const writes: { id: number; key: string; lacking: Set<string>; isOpen: boolean }[] = [];
+    const writes: { id: number; key: string; lacking: Set<string>; isOpen: boolean; isUndone?: boolean }[] =
+      [];
     const each = <Value>(read: (Node: string, key: string) => Value) =>
       NODES.flatMap((name) => KEYS.map((key) => read(name, key)));
     const history = new Map<number, unknown>();
     for (let turn = 0; turn < 30; turn += 1) {
       const [id, key, name] = [site.journal.entryCount, random.pick(KEYS), random.pick(NODES)];
       const open = writes.find((write) => write.key === key && write.isOpen);
-      const late = writes.filter(({ lacking }) => lacking.has(name));
+      const late = writes.filter(({ lacking, isUndone = false }) => lacking.has(name) !== isUndone);
       if (late.length > 0 && random.chance(0.4)) {
         const write = random.pick(late);
-        site.step(write.id, 'wave', [name]);
-        write.lacking.delete(name);
+        for (const step of write.isUndone ? (['revert'] as const) : (['wave', 'pass'] as const))
+          site.step(write.id, step, [name]);
+        write.lacking[write.isUndone ? 'add' : 'delete'](name);
       } else if (open === undefined) {
         const isOpen = random.chance(0.8);
         expect(site.commit(set(key, String(id)), isOpen ? PLAN : undefined)).toBe('ok');
@@ -86,7 +88,10 @@ test('each node has the newest value that has reached it, now, after a restore, 
       } else if (random.chance(0.7)) {
         site.step(open.id, 'complete');
         open.isOpen = false;
-      } else site.step(writes.splice(writes.indexOf(open), 1)[0]?.id ?? 0, 'undo');
+      } else {
+        site.step(open.id, 'undo');
+        Object.assign(open, { isOpen: false, isUndone: true });
+      }
       const expected = each((Node, of) =>
         writes.findLast((write) => write.key === of && !write.lacking.has(Node))?.id.toString(),
       );

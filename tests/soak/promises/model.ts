@@ -46,7 +46,11 @@ export interface Entry {
     readonly pending: number;
     readonly by: { readonly principal: string };
   };
-  readonly rollout?: { readonly step: string; readonly id?: number };
+  readonly rollout?: {
+    readonly step: string;
+    readonly id?: number;
+    readonly failures?: readonly { readonly nodes: readonly string[] }[];
+  };
   readonly change?: {
     readonly undoes?: number;
     readonly groups: readonly Group[];
@@ -85,7 +89,7 @@ export class Model {
   readonly emergencies = new Set<string>();
   readonly #policies = new Map<string, Policy>();
   readonly #vclusters = new Map<string, string | null>();
-  /** By rollout: the nodes that were draining before its commit, and have not got its change. */
+  /** By rollout: the nodes that drain before they follow its commit or its undo. */
   readonly #invited = new Map<number, readonly string[]>();
   readonly #groups = new Map<string, Group>();
   readonly #layers = new Map<string, Map<string, Value>>();
@@ -135,15 +139,31 @@ export class Model {
       .find((value) => value !== undefined);
   }
 
+  /** Returns the nodes that have drained for a rollout and passed it, so that they must drain for its undo too. */
+  #keepersAfter(undo: Entry, id: number): readonly string[] {
+    const { groups = [], moves = [] } = this.entries[id]?.change ?? {};
+    const failed = undo.rollout?.failures?.flatMap(({ nodes }) => nodes) ?? [];
+    return nodesOf(undo.scope).filter((node) => {
+      const steps = this.entries
+        .slice(id)
+        .flatMap(({ rollout, scope }) =>
+          rollout?.id === id && nodesOf(scope).includes(node) ? rollout.step : [],
+        );
+      const hasPassed = steps.lastIndexOf('pass') > steps.lastIndexOf('aside') && !failed.includes(node);
+      return groups.length + moves.length === 0 && steps.includes('enlist') && hasPassed;
+    });
+  }
+
   #followRollout(entry: Entry, step: string, id: number): void {
     const [nodes, invited = []] = [nodesOf(entry.scope), this.#invited.get(id)];
     if (step === 'invite' && this.rollouts.has(id)) this.#invited.set(id, [...invited, ...nodes]);
-    if (step === 'wave')
+    if (step === 'wave' || step === 'revert')
       this.#invited.set(
         id,
         invited.filter((node) => !nodes.includes(node)),
       );
-    if (step === 'undo' || step === 'settle') this.#invited.delete(id);
+    if (step === 'settle') this.#invited.delete(id);
+    if (step === 'undo') this.#invited.set(id, this.#keepersAfter(entry, id));
     if (step === 'start' || (step === 'wave' && this.rollouts.has(id)))
       this.rollouts.set(id, [...(this.rollouts.get(id) ?? []), ...nodesOf(entry.scope)]);
     if (step === 'undo' || step === 'complete') this.rollouts.delete(id);

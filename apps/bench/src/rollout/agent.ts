@@ -142,6 +142,7 @@ export class Agent {
   /** Returns how long that takes. */
   #take({ header, values }: SimulatedBundle): number {
     const changed = (['kernel', 'file'] as const).find((item) => values[item] !== this.values[item]);
+    if (changed === 'kernel' && this.machine.bootedAt < this.#world.time.now) this.machine.disturb();
     this.values = values;
     this.#disk.appliedRollout = header.rollout?.id;
     if (values.file !== 'old') this.changedAt.file = Math.min(this.changedAt.file, this.#world.time.now);

@@ -21,7 +21,7 @@ export class Machine {
   /** The scheduler starts no job on it. That outlasts a reboot. */
   isDrained = false;
   drains = 0;
-  /** The jobs that a reboot has ended. */
+  /** The jobs that a reboot or a change has ended. */
   lostJobs = 0;
   /** When it first broke. */
   brokeAt = Infinity;
@@ -66,6 +66,11 @@ export class Machine {
     this.lostJobs += Number(this.job !== undefined);
     this.#goDown();
     this.#later(BOOT_SECONDS, () => this.#comeUp());
+  }
+
+  /** Replaces something that a running job needs, such as a driver. */
+  disturb(): void {
+    this.lostJobs += Number(this.job !== undefined);
   }
 
   drain(): void {

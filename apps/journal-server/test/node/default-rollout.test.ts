@@ -8,7 +8,10 @@ import { Image } from './image.ts';
 let cluster: SecuredCluster;
 
 beforeAll(async () => {
-  cluster = await SecuredCluster.start({ nodes: 1, computeNodes: ['a1', 'a2', 'b1', 'c1', 'd1', 'd2'] });
+  cluster = await SecuredCluster.start({
+    nodes: 1,
+    computeNodes: ['a1', 'a2', 'b1', 'c1', 'd1', 'd2', 'e1', 'e2', 'e3'],
+  });
 });
 
 afterAll(() => cluster.stop());
@@ -82,6 +85,7 @@ it('plans drains, refuses what cannot work, and recognizes the change of a runni
   expect(await pact(`${site(key)} --plan`, 6)).toMatch(
     /together because of files \/etc\/port.*--prune: files \/etc\/motd/su,
   );
+  expect(await pact('set network eth0 mtu=9000 --vcluster b --ttl 1h', 4)).toMatch(/must drain.*add --now/u);
   expect(await pact(site(key, driver), 4)).toContain('make two changes');
   expect(await pact(site('network.eth0.addresses = ["10.0.0.1/24"]'), 4)).toMatch(/--reboot.*--now/u);
 
@@ -123,4 +127,33 @@ it('keeps the new output of a template with `drain` from a busy node, and does n
   await pact('set files /etc/motd --content new --vcluster d --now --wait-timeout 1m');
   expect([busy.read('/etc/driver'), idle.read('/etc/driver')]).toEqual(['1', '2']);
   expect(await pact(`${site('2')} --wait-timeout 1s`, 1)).toContain('d1: the node waits until it is idle');
+});
+
+it('reverts a file with `drain` only after the job that has started since', async () => {
+  const site = (version: string): string =>
+    apply('e[1-3]', POLICY, file('driver', version, ', drain = true'));
+  await pact(site('1'));
+  const [first, ...others] = await Promise.all([watching('e1'), watching('e2'), watching('e3')]);
+  for (const node of others) node.put('/etc/pact/hooks/jobs', '#!/bin/sh\necho running\n', 0o755);
+  first.put(
+    '/etc/pact/hooks/idle',
+    '#!/bin/sh\nwhile [ -s "${0%/pact/*}/job" ]; do sleep 0.2; done\n',
+    0o755,
+  );
+  first.put('/etc/pact/hooks/undone', '#!/bin/sh\ncd "${0%/pact/*}" && cp driver seen\n', 0o755);
+  const [name] = /rollout-\d+/u.exec(await pact(site('2'))) ?? [''];
+  const shows = (line: string, text: string): Promise<void> =>
+    vi.waitFor(async () => expect(await pact(line)).toContain(text), { timeout: 60_000, interval: 300 });
+  await shows(`rollout status ${name}`, 'waits for running jobs');
+
+  first.put('/etc/job', 'running');
+  await pact(`rollout abort ${name}`);
+  await pact('set files /etc/motd --content new --node e1 --now --wait-timeout 1m');
+  expect([first.read('/etc/driver'), first.read('/etc/motd')]).toEqual(['2', 'new']);
+  expect(await pact(`rollout status ${name}`)).toContain('e1: waits until it is idle');
+
+  first.put('/etc/job', '');
+  await shows(`rollout status ${name}`, 'undone on 1 of 1');
+  expect([first.read('/etc/driver'), first.read('/etc/seen')]).toEqual(['1', '1']);
+  expect(await pact('history files /etc/driver --node e1')).toContain('undone after a drain');
 });

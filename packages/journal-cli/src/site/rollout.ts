@@ -196,9 +196,9 @@ export async function followRollout(
     const { name, state } = status;
     const hasEnded = state === 'complete' || state === 'undone';
     const isLate = performance.now() - startedMs >= timeoutS * 1_000;
-    const { others = [], rebooting = false } = status.undo ?? {};
+    const { others = [], rebooting = false, draining = false } = status.undo ?? {};
     const codes = others.map(({ reason }) => reasonIn(reason).code);
-    if (!isLate && (rebooting || codes.some((code) => TRANSIENT.includes(code)))) {
+    if (!isLate && (rebooting || draining || codes.some((code) => TRANSIENT.includes(code)))) {
       if (undoneMs === undefined && !context.globals.json)
         context.out.line(`${name}: waits for the nodes to confirm the undo`);
       if (undoneMs === undefined || codes.includes('rebooting')) undoneMs = performance.now();

@@ -26,7 +26,7 @@ export function* fileUses(tables: Tables): Generator<FileUse, void, undefined> {
     Array.from(filesIn(entry), ({ key, value }) => ({ hash: value ?? '', path: key, where: () => where }));
   for (const { sequence } of tables.approvals.all())
     yield* planned(tables.entries.get(sequence), `of the waiting request ${String(sequence)}`);
-  for (const rollout of tables.rollouts.active.values())
+  for (const rollout of tables.rollouts.uncommitted)
     yield* planned(rollout, `of the rollout ${String(rollout.id)}`);
 }
 

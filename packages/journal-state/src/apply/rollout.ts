@@ -48,9 +48,9 @@ export function rolloutOfEntry(tables: Tables, entry: NewConfigEntry, rollout: R
 
 /** @throws JournalStateError with the code of the broken rule. Then nothing has changed */
 export function stepRollout(tables: Tables, command: StepRollout): Appended {
-  const { change, end, id, reached, waves } = checkStep(tables, command);
+  const { change, end, id, plan, reached, waves } = checkStep(tables, command);
   const { author, nodes = [] } = command;
-  // A second abort ends the reboots of the undo. After the commit, an abort ends the catch-up.
+  // A second abort ends the drains and reboots of the undo. After the commit, an abort ends the catch-up.
   const rollout: RolloutStep =
     end !== undefined && command.rollout.step === 'undo'
       ? { id, reason: command.rollout.reason ?? 'aborted', step: 'settle' }
@@ -84,17 +84,26 @@ export function stepRollout(tables: Tables, command: StepRollout): Appended {
         return append({
           message: `${name} waits for no more nodes: ${rollout.reason ?? 'all have caught up'}`,
         });
-      return append({ message: `${name} reboots no more nodes: ${rollout.reason ?? 'all are back'}` });
+      return append({
+        message: `${name} ${plan.reboot ? 'reboots' : 'drains'} no more nodes: ${rollout.reason ?? 'all are back'}`,
+      });
     case 'complete': {
       const { author: starter, message = name, policy_ref } = tables.entries.get(id);
       return append({ author: starter, entry_type: 'Commit', message, policy_ref }, { change });
     }
+    case 'revert':
     case 'undo': {
-      const message = undoMessage(rollout);
+      const isLate = rollout.step === 'revert';
+      const message = isLate ? `${name}: undone after a drain` : undoMessage(rollout);
       if (reached.size === 0) return append({ message });
       // The change was never committed, so going back to the entry before only ends the rollout for these nodes.
       const parent = entrySeq(tables.entries.length - 1);
-      return append({ entry_type: 'Rollback', message, parent, scope: scopeOfNodes(reached.keys()) });
+      return append({
+        entry_type: 'Rollback',
+        message,
+        parent,
+        scope: scopeOfNodes(isLate ? nodes : reached.keys()),
+      });
     }
   }
 }
@@ -123,13 +132,15 @@ export function checkStep(tables: Tables, { after, author, nodes, rollout }: Ste
   const wrong = (what: string): never => {
     throw new JournalStateError('rolloutChanged', `${rolloutName(id)} ${what}`);
   };
-  const isAfterUndo = step === 'reboot' || step === 'settle';
+  const isAfterUndo = step === 'reboot' || step === 'revert' || step === 'settle';
   const catchingUp =
-    step === 'reboot' || step === 'complete' ? undefined : tables.rollouts.catchingUp.get(id);
+    step === 'reboot' || step === 'revert' || step === 'complete'
+      ? undefined
+      : tables.rollouts.catchingUp.get(id);
   const active =
     tables.rollouts.active.get(id) ??
     catchingUp ??
-    (isAfterUndo || step === 'undo' ? tables.rollouts.returning.get(id) : undefined);
+    (isAfterUndo || step === 'undo' || step === 'invite' ? tables.rollouts.returning.get(id) : undefined);
   const end = tables.rollouts.all.get(id)?.end;
   if (active === undefined)
     return wrong(end === undefined ? 'does not exist' : `has ended with entry ${String(end)}`);
@@ -147,6 +158,10 @@ export function checkStep(tables: Tables, { after, author, nodes, rollout }: Ste
     throw new JournalStateError('principalNotAllowed', 'author: only the journal lets a rollout continue');
   if (step === 'reboot' && nodes?.every((name) => active.reached.has(name)) !== true)
     refuse('nodes', 'nodes of its waves', nodes?.length);
+  if (step === 'revert' || (step === 'invite' && tables.rollouts.returning.has(id)))
+    return nodes?.every((name) => active.waiting?.has(name)) === true
+      ? active
+      : refuse('nodes', 'nodes that still have its change', nodes?.length);
   if (isAfterUndo) return active;
   if (step === 'rest') return catchingUp ?? wrong('is not committed');
   if (isNodeStep(step)) {

@@ -13,6 +13,18 @@ export interface Staged {
   readonly id: EntrySeq;
   readonly change: Change;
   readonly end?: EntrySeq;
+  /** The node still has the change after this undo, except for the keys that later commits have changed. */
+  readonly undone?: EntrySeq;
+}
+
+const keptChanges = new WeakMap<ActiveRollout, Staged>();
+
+/** Returns the same object each time, so that the nodes share their moment. */
+function keptOf(rollout: ActiveRollout): Staged {
+  const { id, change, end: undone = id } = rollout;
+  const kept = keptChanges.get(rollout) ?? { id, change, undone };
+  keptChanges.set(rollout, kept);
+  return kept;
 }
 
 const NONE: readonly Staged[] = [];
@@ -27,18 +39,20 @@ export function stagingOf(
   nodeId: ComputeNodeId,
   without?: ActiveRollout,
 ): readonly Staged[] {
-  if (rollouts.active.size + rollouts.catchingUp.size === 0) return NONE;
+  if (rollouts.active.size + rollouts.catchingUp.size + rollouts.returning.size === 0) return NONE;
   const staging: Staged[] = [];
   for (const each of rollouts.active.values())
     if (each !== without && each.reached.has(nodeId)) staging.push(each);
   for (const each of rollouts.catchingUp.values())
     if (each === without || each.waiting?.get(nodeId)?.isHeld === true) staging.push(each);
+  for (const each of rollouts.returning.values())
+    if (each.waiting?.has(nodeId) === true) staging.push(keptOf(each));
   return inOrder(staging);
 }
 
 /** Like `stagingOf`, right after an entry. Other scopes than nodes never differ. `records`: the rollouts that can matter. */
 export function stagingAt(
-  { entries, rollouts }: Tables,
+  { entries, rollouts, scopes }: Tables,
   scope: LayerScope,
   at = Number.MAX_SAFE_INTEGER,
   records: Iterable<RolloutRecord> = rollouts.all.values(),
@@ -46,17 +60,23 @@ export function stagingAt(
   if (scope === 'Global' || !('Node' in scope)) return NONE;
   const staging: Staged[] = [];
   for (const record of records) {
-    const { id, end, held, settled = Infinity } = record;
+    const { id, end, held, reverts, settled = Infinity } = record;
     const hasEnded = end !== undefined && end <= at;
     if (id >= at || (hasEnded && (settled <= at || held?.includes(scope.Node) !== true))) continue;
     const { change, reached } = rollouts.reachOf(record, entries);
+    if (hasEnded && reverts !== undefined) {
+      const own = scopes.find(scope)?.number ?? -1;
+      if (!reverts.some((each) => each <= at && entries.isOfScope(each, own)))
+        staging.push({ id, change, undone: end });
+      continue;
+    }
     const hasChange = (reached.get(scope.Node)?.wave ?? Infinity) <= at;
     if (hasChange !== hasEnded) staging.push({ id, change, ...(hasEnded && { end }) });
   }
   return inOrder(staging);
 }
 
-/** Returns the items of the commit `end` that no later entry up to `at` has replaced. The commits in `ignored` do not count. */
+/** Returns the items of a change that no entry after `end` and up to `at` has replaced. The commits in `ignored` do not count. */
 function lastingItems(
   { scopes }: Tables,
   { scope, delta }: { readonly scope: LayerScope; readonly delta: StateDelta },
@@ -103,16 +123,20 @@ const entryWith = (change: Change): Proposed => ({
 /** Returns one part of a staging as an entry. */
 export function proposalOf(
   tables: Tables,
-  { change, end }: Staged,
+  { change, end, undone }: Staged,
   staging: readonly Staged[],
   at?: number,
 ): Proposed {
-  if (end === undefined) return entryWith(change);
+  const last = end ?? undone;
+  if (last === undefined) return entryWith(change);
   const parts = Array.from(partsOf(change), (part) => ({
     ...part,
-    delta: lastingItems(tables, part, end, staging, at),
+    delta: lastingItems(tables, part, last, staging, at),
   }));
-  return entryWith({ groups: [], moves: [], undoes: end, values: packParts(parts) });
+  return entryWith({
+    ...(end === undefined ? change : { groups: [], moves: [], undoes: end }),
+    values: packParts(parts),
+  });
 }
 
 /** Returns the uncommitted changes as one, for the nodes, moves and groups that they name. */
@@ -133,13 +157,14 @@ class StagedMoment extends Moment {
   constructor(tables: Tables, staging: readonly Staged[], at?: number) {
     super(tables, at, staging[0] && { ...entryWith(joined(staging)), sequence: staging[0].id });
     const frozen = staging.map(({ id, change, end }) => ({ id, change, ...(end !== undefined && { end }) }));
-    this.#writers = frozen.map(({ id, change, end }) => {
+    this.#writers = staging.map(({ id, change, end, undone }) => {
+      const last = end ?? undone;
       const write = this.writerOf(entryWith(end === undefined ? change : { ...change, undoes: end }));
       return (layer) => {
         const delta = deltaIn(change, layer.scope);
         if (delta === undefined) return;
-        if (end === undefined) write(layer, delta, id);
-        else write(layer, lastingItems(tables, { scope: layer.scope, delta }, end, frozen, at), end);
+        if (last === undefined) write(layer, delta, id);
+        else write(layer, lastingItems(tables, { scope: layer.scope, delta }, last, frozen, at), end ?? id);
       };
     });
   }

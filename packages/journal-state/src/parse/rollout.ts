@@ -77,6 +77,7 @@ export const parseRolloutStep: Parser<RolloutStep> = objectOf<RolloutStep>({
       'resume',
       'complete',
       'undo',
+      'revert',
       'reboot',
       'settle',
       'rest',
@@ -102,5 +103,5 @@ export function usesReboots(command: JournalCommand): boolean {
 export function usesRolling(command: JournalCommand): boolean {
   if (command.type !== 'StepRollout') return 'rollout' in command && command.rollout.rolling !== undefined;
   const { canaries, step } = command.rollout;
-  return canaries !== undefined || step === 'rest' || isNodeStep(step);
+  return canaries !== undefined || step === 'rest' || step === 'revert' || isNodeStep(step);
 }

@@ -25,7 +25,7 @@ export function undoMessage({ failures = [], id, reason = 'aborted' }: RolloutSt
 export function stepIn(entry: ConfigEntry, scope: Scope): ConfigEntry {
   const { rollout: whole } = entry;
   if (whole === undefined || whole.step === 'start') return entry;
-  if (whole.step === 'reboot' || isNodeStep(whole.step))
+  if (whole.step === 'reboot' || whole.step === 'revert' || isNodeStep(whole.step))
     return { ...entry, rollout: { id: whole.id, step: whole.step }, scope };
   if ((whole.step !== 'wave' && whole.step !== 'undo') || entry.scope === 'Global') return entry;
   const own = scope !== 'Global' && 'Node' in scope ? scope.Node : undefined;

@@ -115,7 +115,7 @@ export function entryChangesInputs(tables: Tables, entry: Requested): boolean {
 export const deliversLiquid = ({ rollouts, rules, scopes }: Tables): boolean =>
   hasLiquid(scopes) ||
   (rules >= RULES_FOR_BUSY_CLUSTERS &&
-    [...rollouts.active.values()].some(({ change }) =>
+    rollouts.uncommitted.some(({ change }) =>
       change.values.some(({ state_delta }) => state_delta.files.some((declared) => isLiquid({ declared }))),
     ));
 
@@ -207,7 +207,7 @@ function readersOfAll(tables: Tables): ((vcluster: VClusterId | null) => boolean
   const { contents, rollouts, scopes } = tables;
   const committed = scopes.global.cells('files').filter(isLiquid);
   if (tables.rules < RULES_FOR_TEMPLATE_APPROVALS) return committed.length === 0 ? undefined : () => true;
-  const staged = [...rollouts.active.values()].flatMap(({ change }) =>
+  const staged = rollouts.uncommitted.flatMap(({ change }) =>
     change.values.flatMap(({ scope, state_delta }) => (scope === 'Global' ? state_delta.files : [])),
   );
   const keys = [

@@ -95,8 +95,8 @@ export class Secrecy {
     const { contents, rollouts } = this.#tables;
     if (contents.secretCount === 0) return false;
     const rolledOut = (this.#rolledOut ??= new Set(
-      [...[...rollouts.all].slice(-RECENT_ROLLOUTS), ...rollouts.active].flatMap(([id, record]) =>
-        this.#secretsOf(record, id).flatMap(({ scopes }) => scopes),
+      [...[...rollouts.all.values()].slice(-RECENT_ROLLOUTS), ...rollouts.uncommitted].flatMap((record) =>
+        this.#secretsOf(record, record.id).flatMap(({ scopes }) => scopes),
       ),
     ));
     const declaresOne = (layer: Layer): boolean => {
@@ -167,7 +167,7 @@ export class Secrecy {
     const { approvals, rollouts } = this.#tables;
     return (this.#waiting ??= plannedBy([
       ...[...approvals.all()].flatMap((request) => this.#secretsOf(request, request.sequence)),
-      ...[...rollouts.active].flatMap(([id, rollout]) => this.#secretsOf(rollout, id)),
+      ...rollouts.uncommitted.flatMap((rollout) => this.#secretsOf(rollout, rollout.id)),
     ]));
   }
 

@@ -92,19 +92,20 @@ function readinessOf(census: Census, nodeId: ComputeNodeId): Readiness {
   if (occupation === 'down') return 'elsewhere';
   if (unseenMs(facts, nodeId) >= plan.silent_seconds * 1000) return 'off';
   if (occupation === 'checking') return 'soon';
-  const reported = turn === undefined || isOlder ? 'ready' : reportedFor(census, nodeId, turn);
+  const reported = turn === undefined || isOlder ? 'ready' : reportedFor(facts, rollout.id, nodeId, turn);
   if (reported === 'busy' || reported === 'arriving') return reported;
   return facts.nowMs - seenMs <= CONNECTED_MS && (!plan.reboot || boot) ? reported : 'unsure';
 }
 
-function reportedFor(
-  { facts, rollout }: Census,
+/** Returns what the report of a node says about its turn in the rollout `id`. */
+export function reportedFor(
+  facts: Pick<RolloutFacts, 'nowMs' | 'sightings'>,
+  id: number,
   nodeId: ComputeNodeId,
   { invited, task }: NodeTurn,
 ): Readiness {
   const report = facts.sightings.get(nodeId)?.turn;
-  if (task === 'prepare')
-    return report?.state === 'prepared' && report.entry === rollout.id ? 'ready' : 'soon';
+  if (task === 'prepare') return report?.state === 'prepared' && report.entry === id ? 'ready' : 'soon';
   if (report === undefined || report.state === 'prepared') return 'soon';
   if (report.state === 'drained') return 'ready';
   if (report.state === 'busy' || report.state === 'failed') return 'busy';

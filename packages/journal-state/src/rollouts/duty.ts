@@ -57,9 +57,9 @@ function turnIn({ id, isPaused, waiting }: ActiveRollout, nodeId: ComputeNodeId)
 }
 
 function wayBackOf({ returning }: RolloutTable, nodeId: ComputeNodeId): Duty['reboot'] {
-  for (const { end = 0, reached } of [...returning.values()].sort((a, b) => a.id - b.id)) {
+  for (const { end = 0, reached, waiting } of [...returning.values()].sort((a, b) => a.id - b.id)) {
     const { boot, bootBack } = reached.get(nodeId) ?? {};
-    if (boot !== undefined)
+    if (boot !== undefined && waiting?.has(nodeId) !== true)
       return { id: end, phase: bootBack === undefined ? 'wait' : 'back', boot: bootBack ?? boot };
   }
   return undefined;
@@ -67,7 +67,8 @@ function wayBackOf({ returning }: RolloutTable, nodeId: ComputeNodeId): Duty['re
 
 export function dutyOf(table: RolloutTable, nodeId: ComputeNodeId): Duty {
   if (table.active.size + table.catchingUp.size + table.returning.size === 0) return NO_DUTY;
-  const rollouts = [...table.active.values(), ...table.catchingUp.values()];
+  const undone = [...table.returning.values()].filter(({ waiting }) => waiting?.has(nodeId));
+  const rollouts = [...table.active.values(), ...table.catchingUp.values(), ...undone];
   const [first, ...others] = rollouts
     .flatMap((rollout) => checkIn(rollout, nodeId) ?? [])
     .sort(

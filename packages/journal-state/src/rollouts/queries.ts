@@ -35,7 +35,7 @@ export class RolloutQueries {
     return [...this.#tables.rollouts.active.values()];
   }
 
-  /** The undone rollouts whose nodes still reboot into the old configuration. */
+  /** The undone rollouts whose nodes still drain or reboot for the old configuration. */
   get returning(): readonly ActiveRollout[] {
     return [...this.#tables.rollouts.returning.values()];
   }
@@ -63,6 +63,13 @@ export class RolloutQueries {
   /** See `RolloutRecord.notes`. */
   notesOf(id: number): readonly number[] {
     return this.#tables.rollouts.all.get(id)?.notes ?? [];
+  }
+
+  /** Returns the entry with which a node has followed an undo after its drain, if there is one. */
+  lateUndoOf(id: number, Node: ComputeNodeId): number | undefined {
+    const { entries, rollouts, scopes } = this.#tables;
+    const own = scopes.find({ Node })?.number ?? -1;
+    return rollouts.all.get(id)?.reverts?.find((at) => entries.isOfScope(at, own));
   }
 
   /** See `RolloutRecord.skipped`. */

@@ -17,6 +17,8 @@ export interface Place {
   readonly sinceMs?: number;
   /** The node stays drained until it has passed. */
   readonly drains?: boolean;
+  /** The node has passed after a drain, so an undo needs another one. */
+  readonly hasDrained?: boolean;
   /** Any failure before it has passed stops the rollout. */
   readonly isCanary?: boolean;
   /** Missing during its first check. */
@@ -27,7 +29,7 @@ export interface Place {
   readonly failedMs?: number;
 }
 
-/** What a node must do before its wave. */
+/** What a node must do before its wave, or before it reverts. */
 export interface NodeTurn {
   readonly task: 'drain' | 'prepare';
   /** The newest entry that has asked the node to drain, and its time. */
@@ -65,6 +67,20 @@ export function addBoots(
   }
 }
 
+/** Returns the nodes that must drain before they follow an undo. A node that has failed reverts at once, because that can repair it. */
+export function turnsAfterUndo(
+  reached: ReadonlyMap<ComputeNodeId, Place>,
+  { sequence, timestamp }: ConfigEntry,
+  { failures = [] }: RolloutStep,
+): Map<ComputeNodeId, NodeTurn> {
+  const failed = new Set(failures.flatMap(({ nodes }) => nodes));
+  const turn = { task: 'drain', invited: { entry: sequence, atMs: timestampToMs(timestamp) ?? 0 } } as const;
+  const turns = new Map<ComputeNodeId, NodeTurn>();
+  for (const [nodeId, { hasDrained, result }] of reached)
+    if (hasDrained === true && result === 'passed' && !failed.has(nodeId)) turns.set(nodeId, turn);
+  return turns;
+}
+
 /** Applies a step of a rolling plan to its nodes. For a wave, call `addWave` first. */
 export function followNodes(
   reached: Map<ComputeNodeId, Place>,
@@ -81,13 +97,21 @@ export function followNodes(
       waiting.set(nodeId, { task: step === 'enlist' ? 'drain' : step });
     else if (step === 'invite')
       waiting.set(nodeId, { ...turn, task: 'drain', invited: { entry: sequence, atMs } });
+    else if (step === 'revert') waiting.delete(nodeId);
     else if (place === undefined) continue;
     else if (step === 'wave') {
       const drains = turn?.task === 'drain';
       reached.set(nodeId, { ...place, sinceMs: atMs, drains, isCanary: first.has(nodeId) });
       waiting.delete(nodeId);
     } else if (step === 'pass')
-      reached.set(nodeId, { ...place, drains: false, isCanary: false, result: 'passed', output });
+      reached.set(nodeId, {
+        ...place,
+        ...(place.drains === true && { hasDrained: true }),
+        drains: false,
+        isCanary: false,
+        result: 'passed',
+        output,
+      });
     else if (step === 'aside')
       reached.set(nodeId, {
         ...place,

@@ -2,10 +2,18 @@ import { assert } from '../errors.ts';
 import type { EntryLog } from '../log/entry-log.ts';
 import { nodesIn } from '../parse/scope.ts';
 import type { Change, ComputeNodeId, ConfigEntry, EntrySeq, Timestamp } from '../types.ts';
-import type { RolloutPlan } from '../rollout-types.ts';
+import type { RolloutPlan, RolloutStep } from '../rollout-types.ts';
 import { isNodeStep } from '../parse/step-in.ts';
 import { timestampToMs } from '../timestamp.ts';
-import { addBoots, addWave, followNodes, isLate, type Place, type NodeTurn } from './rollout-nodes.ts';
+import {
+  addBoots,
+  addWave,
+  followNodes,
+  isLate,
+  turnsAfterUndo,
+  type Place,
+  type NodeTurn,
+} from './rollout-nodes.ts';
 
 /** The entries of a rollout. */
 export interface RolloutRecord {
@@ -18,9 +26,11 @@ export interface RolloutRecord {
   readonly skipped?: readonly ComputeNodeId[];
   /** The steps before or after its end that contain the output of nodes. */
   readonly notes?: readonly EntrySeq[];
-  /** The nodes that still had to drain at its commit. Each keeps the earlier values until its wave, or until `settled`. */
+  /** The nodes that had to drain at its commit or undo. Each keeps its values until its `wave` or `revert`, or until `settled`. */
   readonly held?: readonly ComputeNodeId[];
-  /** The entry that has ended the catch-up. */
+  /** The steps `revert`. Only an undone rollout with `held` has this field. */
+  readonly reverts?: readonly EntrySeq[];
+  /** The entry that has ended the wait for late nodes. */
   readonly settled?: EntrySeq;
   /** The nodes that have left the catch-up without passing. Only a committed rolling plan has this field. */
   readonly unchecked?: readonly ComputeNodeId[];
@@ -37,7 +47,7 @@ export interface ActiveRollout extends RolloutRecord {
   readonly since: Timestamp;
   /** The nodes that get the change. */
   readonly reached: ReadonlyMap<ComputeNodeId, Place>;
-  /** The nodes that must drain or prepare before their wave. Only a rolling plan has this field. */
+  /** The nodes that must drain or prepare before their wave, or before they revert. Only a rolling plan has this field. */
   readonly waiting?: ReadonlyMap<ComputeNodeId, NodeTurn>;
   /** The catch-up no longer watches the nodes that have passed, and `reached` omits them. */
   readonly isResting?: boolean;
@@ -67,12 +77,16 @@ type RolloutsRow =
     });
 
 /** Returns what stays in memory when a rollout is over. */
-const recordOf = ({ id, waves, notes, held, unchecked }: RolloutRecord, end: EntrySeq): RolloutRecord => ({
+const recordOf = (
+  { id, waves, notes, held, reverts, unchecked }: RolloutRecord,
+  end: EntrySeq,
+): RolloutRecord => ({
   id,
   waves,
   end,
   ...(notes && { notes }),
   ...(held && { held }),
+  ...(reverts && { reverts }),
   ...(unchecked && { unchecked }),
 });
 
@@ -95,7 +109,7 @@ export class RolloutTable {
     return this.#active;
   }
 
-  /** The undone rollouts whose nodes still reboot into the old configuration. */
+  /** The undone rollouts whose nodes still drain or reboot for the old configuration. */
   get returning(): ReadonlyMap<number, ActiveRollout> {
     return this.#returning;
   }
@@ -103,6 +117,14 @@ export class RolloutTable {
   /** The committed rollouts with nodes that have not passed yet. The order differs after a restore. */
   get catchingUp(): ReadonlyMap<number, ActiveRollout> {
     return this.#catchingUp;
+  }
+
+  /** The rollouts whose change is not committed, but can be on a node. */
+  get uncommitted(): readonly ActiveRollout[] {
+    return [
+      ...this.#active.values(),
+      ...[...this.#returning.values()].filter(({ waiting }) => waiting?.size),
+    ];
   }
 
   get all(): ReadonlyMap<number, RolloutRecord> {
@@ -179,9 +201,11 @@ export class RolloutTable {
     } else if (rollout.step === 'complete' || rollout.step === 'undo') {
       this.#active.delete(active.id);
       this.#all.set(active.id, recordOf(active, sequence));
-      if (rollout.step === 'undo' && active.plan.reboot !== undefined && active.reached.size > 0)
-        this.#returning.set(active.id, { ...active, end: sequence });
+      if (rollout.step === 'undo') this.#beginReturn(active, entry, rollout);
       if (rollout.step === 'complete' && active.waiting) this.#beginCatchUp(active, sequence);
+    } else if (rollout.step === 'revert') {
+      active.reverts = [...(active.reverts ?? []), sequence];
+      this.#all.set(active.id, recordOf(active, active.end ?? sequence));
     } else if (rollout.step === 'reboot') {
       addBoots(active.reached, nodesIn(entry.scope), 'bootBack', rollout.boots);
     } else if (rollout.step === 'rest') {
@@ -190,15 +214,33 @@ export class RolloutTable {
       if (this.#catchingUp.has(active.id)) return this.#endCatchUp(active, sequence);
       const { id, end = sequence, reached } = active;
       this.#returning.delete(id);
-      if (rollout.reason === undefined) return;
       const skipped = [...reached].flatMap(([name, { boot, bootBack }]) => (boot && !bootBack ? name : []));
-      this.#all.set(id, { ...recordOf(active, end), skipped });
+      this.#all.set(id, {
+        ...recordOf(active, end),
+        ...(rollout.reason !== undefined && { skipped }),
+        ...(active.held && { settled: sequence }),
+      });
     }
     if (active.waiting) followNodes(active.reached, active.waiting, entry, rollout);
   }
 
   #stepping(id: number): Mutable | undefined {
     return this.#active.get(id) ?? this.#returning.get(id) ?? this.#catchingUp.get(id);
+  }
+
+  #beginReturn(rollout: Mutable, entry: ConfigEntry, undo: RolloutStep): void {
+    const { change, id, plan, reached } = rollout;
+    // A node can keep values, but not a virtual cluster or a group that it has left.
+    const waiting = turnsAfterUndo(
+      change.moves.length + change.groups.length > 0 ? new Map() : reached,
+      entry,
+      undo,
+    );
+    if (waiting.size === 0 && (plan.reboot === undefined || reached.size === 0)) return;
+    const late = waiting.size > 0 && { held: [...waiting.keys()], reverts: [] };
+    const undone = { ...rollout, end: entry.sequence, ...(plan.rolling && { waiting }), ...late };
+    this.#returning.set(id, undone);
+    this.#all.set(id, recordOf(undone, undone.end));
   }
 
   #beginCatchUp(rollout: Mutable, end: EntrySeq): void {

@@ -18,7 +18,7 @@ import {
 import type { Compared, Reader } from './describe.ts';
 import { nodesAmong } from './findings.ts';
 import type { NodeContacts } from './notes.ts';
-import { refusalOf } from './rollout-notes.ts';
+import { refusalOf, refusalWithoutDrain } from './rollout-notes.ts';
 
 const UNPROTECTED =
   'nothing will be reverted if this change breaks a node: add policy.rollout = "1,10%,100%" to the virtual cluster, or pass --rollout';
@@ -127,6 +127,9 @@ export function* deliveryOf(
     };
   if (has_policy && options.waves === undefined) {
     if (nodes.size === 0) return { has_policy };
+    const harm =
+      options.obstacle && (yield* refusalWithoutDrain(compared, options.obstacle, (id) => available.has(id)));
+    if (harm) return { has_policy, refusal: harm };
     const mustWait =
       overlaps ||
       [...vclusters].some((id) => id !== undefined && state.policy(id).required_rollout !== undefined);

@@ -69,6 +69,19 @@ export function* rolloutNotes(compared: Compared, plan: RolloutPlan, contacts: N
   ];
 }
 
+/** Returns why a change that cannot be a rollout must not be committed unasked, or undefined. */
+export function* refusalWithoutDrain(
+  compared: Compared,
+  obstacle: string,
+  isRunning: (id: ComputeNodeId) => boolean,
+): Steps<string | undefined> {
+  const [drain] = yield* demanded(compared, 'drain', isRunning);
+  return (
+    drain &&
+    `${drain.nodes} must drain because of ${drain.text}, but this change cannot be a rollout, because ${obstacle}: add --now to make it under running jobs`
+  );
+}
+
 /** Returns why a rolling plan cannot work, or undefined. */
 export function* refusalOf(
   compared: Compared,

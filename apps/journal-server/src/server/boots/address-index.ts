@@ -54,6 +54,7 @@ export class AddressIndex {
     return [
       inventory.revision,
       ...[...rollouts.active, ...rollouts.catchingUp].map(({ id, waves }) => waves.at(-1) ?? id),
+      ...rollouts.returning.map(({ id, reverts }) => reverts?.at(-1) ?? id),
     ].join();
   }
 

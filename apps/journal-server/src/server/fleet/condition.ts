@@ -29,7 +29,7 @@ export interface NodeFacts {
   readonly bootRefusal?: number | undefined;
   /** The rollout whose wave contains it. */
   readonly rollout?: number | undefined;
-  /** A committed rollout whose change it gets only after a drain. */
+  /** A rollout whose commit or undo it gets only after a drain. */
   readonly heldBy?: number | undefined;
 }
 

@@ -185,6 +185,6 @@ function factsOf(
     contact: contact?.agoMs === NEVER_MS ? undefined : contact,
     bootRefusal: contact?.follows === true ? undefined : contact?.bootRefusal,
     rollout: (state.rollouts.dutyOf(id).check?.rollout ?? state.rollouts.of(id))?.id,
-    heldBy: state.rollouts.stagingOf(id).find(({ end }) => end !== undefined)?.id,
+    heldBy: state.rollouts.stagingOf(id).find(({ end, undone }) => (end ?? undone) !== undefined)?.id,
   };
 }

@@ -32,7 +32,11 @@ export function isPackageSet(
     const { entry_type, expires, parent, rollout } = state.entry(sequence) ?? {};
     const isRollback = entry_type === 'Rollback' && expires === undefined;
     const target =
-      rollout?.step === 'undo' ? rollout.id : isRollback ? (parent ?? -1) : stagedTargetOf(state, sequence);
+      rollout?.step === 'undo' || rollout?.step === 'revert'
+        ? rollout.id
+        : isRollback
+          ? (parent ?? -1)
+          : stagedTargetOf(state, sequence);
     if (target === undefined) return true;
     // A return to the middle of a rollout also reverts its waves.
     newest = state.rollouts.stagedAt({ Node }, target)?.id ?? target;

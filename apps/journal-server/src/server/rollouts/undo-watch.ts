@@ -64,7 +64,8 @@ export class UndoWatch {
   ): Promise<RolloutStatus['undo']> {
     const undo = this.#undoOf(this.#options.journal(), id);
     if (undo === undefined) return undefined;
-    const rebooting = undo.returning !== undefined;
+    const { plan, waiting } = undo.returning ?? {};
+    const [rebooting, draining] = [plan?.reboot !== undefined, (waiting?.size ?? 0) > 0];
     const byReason = new Map<string, string[]>();
     let [confirmed, total] = [0, 0];
     const add = ({ summary: { node_id } }: NodeFacts, doubt: Doubt | undefined): void => {
@@ -84,7 +85,7 @@ export class UndoWatch {
       count: alike.length,
       names: foldNames(alike.sort()),
     }));
-    return { confirmed, total, others, ...(rebooting && { rebooting }) };
+    return { confirmed, total, others, ...(rebooting && { rebooting }), ...(draining && { draining }) };
   }
 
   #undoOf(state: JournalState, id: number): Undo | undefined {

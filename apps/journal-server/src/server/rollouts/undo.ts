@@ -65,14 +65,20 @@ export class Undo {
     this.#reachesTemplates = change !== undefined && state.rollouts.reachesTemplates({ change });
   }
 
-  /** The rollout, as long as its nodes reboot into the old configuration. */
+  /** The rollout, as long as its nodes drain or reboot for the old configuration. */
   get returning(): ActiveRollout | undefined {
     return this.#state.rollouts.returning.find(({ id }) => id === this.id);
   }
 
   /** Returns undefined if the node has confirmed the undo. */
   doubtAbout(facts: NodeFacts): Doubt | undefined {
+    if (this.returning?.waiting?.has(facts.summary.node_id) === true) return doubt('draining', 'harmless');
     return this.#doubtAboutReboot(facts) ?? this.#doubtAboutItems(facts);
+  }
+
+  /** Returns the entry that has taken the change from a node. */
+  #endFor(nodeId: string): number {
+    return this.#state.rollouts.lateUndoOf(this.id, nodeId) ?? this.#end;
   }
 
   #doubtAboutReboot({ contact, summary: { node_id } }: NodeFacts): Doubt | undefined {
@@ -96,22 +102,22 @@ export class Undo {
     const { wave = Infinity, wasOff = true } = this.reached.get(nodeId) ?? {};
     const hadChange = !wasOff || reported >= wave || this.#failed.has(nodeId);
     const weight = hadChange ? 'open' : 'harmless';
-    const poll = lastPollOf(contact);
-    if (poll !== undefined && poll.entryCount > this.#end) {
+    const [poll, end] = [lastPollOf(contact), this.#endFor(nodeId)];
+    if (poll !== undefined && poll.entryCount > end) {
       const held = poll.problems.find(({ text }) => isHeldBack(text));
-      if (held !== undefined && reported < this.#end) return { reason: held.text, weight };
+      if (held !== undefined && reported < end) return { reason: held.text, weight };
       const reason = this.#problemIn(poll, facts);
       return reason === undefined
         ? undefined
         : { reason, weight: isFailure(reasonIn(reason)) ? 'failed' : 'open' };
     }
-    if (contact?.follows === true) return doubt('applying', weight);
-    if (reported >= this.#end) return this.#leftOver(facts);
+    if (contact?.follows === true) return doubt('applying', end > this.#end ? 'harmless' : weight);
+    if (reported >= end) return this.#leftOver(facts);
     // Only a boot changes a node without pact-node. One that reports also fetches its configuration to compare it.
     const hasBooted = contact?.subscribes === true || (wasOff && poll === undefined && reported < 0);
     const booted = hasBooted ? contact?.entryCount : undefined;
     if (booted !== undefined)
-      return booted > wave && booted <= this.#end ? doubt('needsReboot', 'open') : undefined;
+      return booted > wave && booted <= end ? doubt('needsReboot', 'open') : undefined;
     if (!hadChange) return { reason: 'took no part in the rollout', weight };
     const onlyReports = wasOff && poll === undefined && contact?.hasLeft === false;
     return doubt(onlyReports ? 'needsReboot' : 'absent', weight);
@@ -133,7 +139,7 @@ export class Undo {
   #counts({ since, text }: journal.NodeProblem, booted: number | undefined, facts: NodeFacts): boolean {
     const [Node, name] = [facts.summary.node_id, nameIn(text)];
     const isOwn = this.#isOwn(Node, name);
-    const [from, to] = [entrySeq(this.#end), entrySeq(Math.min(since, this.#state.entryCount - 1))];
+    const [from, to] = [entrySeq(this.#endFor(Node)), entrySeq(Math.min(since, this.#state.entryCount - 1))];
     if (to > from && facts.version > from) {
       const between = { scope: { Node }, from_sequence: entrySeq(from + 1), to_sequence: to };
       for (const { rollout } of this.#state.entries({ ...between, entry_types: ['Commit'] }))
@@ -167,7 +173,7 @@ export class Undo {
   }
 
   #isOwn(nodeId: string, name: string): boolean {
-    const effect = this.#state.rollouts.effect(this.#end, nodeId, null);
+    const effect = this.#state.rollouts.effect(this.#endFor(nodeId), nodeId, null);
     return (
       itemsIn(effect ? [effect] : []).has(name) ||
       (this.#reachesTemplates && isTemplate(this.#state, nodeId, name))

@@ -43,7 +43,9 @@ export function register(program: Command, context: CliContext): void {
           sequence,
           ended: flags.all === true ? ENDED_MAX : 1,
         });
-        const active = found.filter((status) => isOpen(status) || status.undo?.rebooting);
+        const active = found.filter(
+          (status) => isOpen(status) || (status.undo?.rebooting ?? status.undo?.draining),
+        );
         const shown =
           flags.all === true
             ? found
