@@ -8,7 +8,7 @@ import { declaring } from '../node/declaring.ts';
 import { PACT_NODE, run } from '../node/image.ts';
 import { inside, installDebian } from './debian.ts';
 
-const { applies, commit, ends, image, name, pact } = declaring(36);
+const { applies, commit, ends, image, name, pact } = declaring(45);
 const BOB = 4321;
 const SETTINGS = '/home/bob/tool/file';
 const SWAPPER = join(import.meta.dirname, 'swapper.ts');
@@ -140,6 +140,41 @@ it.each([
   await commit(settings('new'));
   expect(await ends('apply', 1)).toMatch(/\/home\/bob\/tool is (?:a symbolic link|private)/u);
   expect([outside(), image().read('/etc/motd')]).toEqual([before, name()]);
+});
+
+it.each([
+  ['file', { owner: 'bob:bob' }],
+  ['file', { mode: '0644' }],
+  ['file', { lines: ['added'], owner: 'bob:bob' }],
+  ['purged', { directory: true, owner: 'bob:bob' }],
+])('exposes no private path that was renamed before the first run: %s %o', async (source, fields) => {
+  shell(`cp -r srv/private/tool/${source} home/bob/x; chmod go= home/bob/x`);
+  asBob('mv home/bob/x home/bob/y');
+  await commit({ files: { '/home/bob/y': fields } });
+  expect(await ends('apply', 1)).toContain('to gain access');
+  await ends('apply', 1);
+  expect(asBob('grep -rs classified home/bob || true')).toBe('');
+  expect(await image().run('apply', ['--accept-loss', 'item:/home/bob/y'])).toMatchObject({ code: 0 });
+  await ends('diff', 0);
+});
+
+it('exposes no renamed file when a declaration ends', async () => {
+  shell('install -m 600 srv/private/tool/file home/bob/x');
+  await applies({ files: { [SETTINGS]: { owner: 'bob:bob', mode: '0600' } } });
+  asBob('mv home/bob/x home/bob/tool/file');
+  await pact('unset', 'files', SETTINGS, `--vcluster=${name()}`);
+  expect(await ends('apply', 1)).toContain('to gain access');
+  expect(asBob('grep -rs classified home/bob || true')).toBe('');
+});
+
+it('opens the paths in a home again that a declaration has made private', async () => {
+  const files = (mode: string) => ({
+    files: { [SETTINGS]: { owner: '0:0', mode }, '/home/bob/tool/purged': { directory: true, mode } },
+  });
+  const undo = await applies(files('0700'));
+  await applies(files('0750'));
+  await undo();
+  expect(asBob('cat home/bob/tool/file home/bob/tool/purged/a')).toBe('mine\nmine\n');
 });
 
 it('notices a renamed directory even if it could not write its list to the disk', async () => {

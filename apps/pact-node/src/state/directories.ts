@@ -23,6 +23,7 @@ export const loadDirectories = (host: Host, acceptedLosses: readonly string[]): 
   new MoveGuard(
     host,
     readSightings(host).filter(([path]) => !acceptedLosses.includes(`item:${path}`)),
+    acceptedLosses,
   );
 
 /** A directory stays known while an item can lead through it, so that a user gains nothing by removing it for one run. */

@@ -5,6 +5,7 @@ import { canUsersReplace } from '../../system/trees.ts';
 import { NotApplied, unless, type ItemKind } from '../kind.ts';
 import { subjectOf } from '../mounts/covers.ts';
 import { ATTRIBUTE_FIELDS, CHANGED, pathObserver, type OwnedPath, type PathFacts } from './attributes.ts';
+import { refuseExposure } from './exposure.ts';
 import { touch } from './labels.ts';
 import { modeFor, unknownOwner, type OwnerIds } from './owners.ts';
 import { circumstancesOf, prepareFolder } from './places.ts';
@@ -32,20 +33,31 @@ export const directoryKind: ItemKind<OwnedPath, PathFacts, DirectoryOriginal, It
       ? { ...found, newFolders: [path, ...found.newFolders] }
       : found;
   },
-  put({ declared: { path, mode, owner }, observed: { ids }, scene }) {
+  async put(sight) {
+    const {
+      declared: { path, mode, owner },
+      observed: { ids },
+      scene,
+    } = sight;
     const folder = scene.host.root + path;
     prepareFolder(scene, path);
     touch(scene.host, path);
     if (statOf(folder) === undefined) makeDirectory(folder);
     const stat = statOf(folder);
     if (stat?.isDirectory() !== true) throw new Error('the path is not a directory');
+    await refuseExposure(sight, stat, { ...ids, mode: modeFor(mode, ids) });
     changeAttributes(folder, stat, ids, modeFor(mode, ids));
     if (ids === undefined) throw new NotApplied(unknownOwner(owner));
   },
-  restore({ declared: { path }, scene }, [original]) {
+  async restore(sight, [original]) {
+    const {
+      declared: { path },
+      scene,
+    } = sight;
     const stat = statOf(scene.host.root + path);
     if (!original || stat?.isDirectory() !== true) return;
     prepareFolder(scene, path);
+    await refuseExposure(sight, stat, original);
     changeAttributes(scene.host.root + path, stat, original, original.mode);
   },
 };

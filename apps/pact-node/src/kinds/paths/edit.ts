@@ -26,6 +26,7 @@ import { formerFields, NotApplied, presentFields, unless, type ItemKind, type Si
 import { subjectOf } from '../mounts/covers.ts';
 import { NOT_OUR_STORE } from '../storage/store.ts';
 import { CHANGED } from './attributes.ts';
+import { refuseExposure } from './exposure.ts';
 import { edited, unedited, type EditedText } from './lines.ts';
 import { findOwners, setAttributes, unknownOwner } from './owners.ts';
 import { circumstancesOf, prepareFolder, removeTemporary, replacePath } from './places.ts';
@@ -103,6 +104,7 @@ async function write(
   prepareFolder(scene, path);
   if (stat !== undefined && host.isRoot && gainsSetId(stat, wanted) && canUsersReplace(file))
     throw new Error('a user controls this file, so it cannot become setuid or setgid for another owner');
+  if (stat !== undefined) await refuseExposure(sight, stat, wanted);
   if (stat !== undefined && text === present) return setOn(host, file, stat, wanted);
   const fill: FileWork<void> = (calls, descriptor) => {
     const made = calls.fstat(descriptor);

@@ -39,6 +39,10 @@ export function beginFileAccess(
 /** Throws if a user can have moved this open directory to its path. The resolver does the same for those that it enters. */
 export const refuseMoved: MoveGuard['check'] = (...args) => settings.moves?.check(...args);
 
+/** Returns true if the administrator has accepted whatever is at this declared path. */
+export const isMoveAccepted = (path: string): boolean =>
+  settings.moves?.acceptedLosses.includes(`item:${path}`) === true;
+
 /** Drops all resolved paths, and closes their descriptors, which would keep a mount busy. */
 export function forgetPaths(): void {
   isOutdated = depth > 0;

@@ -37,6 +37,7 @@ export class MoveGuard {
   /** The keys are real paths without the root of an image. */
   readonly sightings: Map<string, KnownDir>;
   readonly visited: Set<string> = new Set();
+  readonly acceptedLosses: readonly string[];
   readonly #root: string;
   readonly #clock: NodeClock;
   readonly #ownFolders: readonly string[];
@@ -44,7 +45,9 @@ export class MoveGuard {
   constructor(
     { root, state, run, clock }: Readonly<Record<'root' | 'state' | 'run', string> & { clock: NodeClock }>,
     sightings: Iterable<readonly [string, KnownDir]> = [],
+    acceptedLosses: readonly string[] = [],
   ) {
+    this.acceptedLosses = acceptedLosses;
     this.#root = root;
     this.#clock = clock;
     this.#ownFolders = [state, run];

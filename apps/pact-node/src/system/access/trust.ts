@@ -6,6 +6,7 @@ export type Controller = undefined | number | 'several';
 
 const [OWN_UID, OWN_GID] = [process.getuid?.() ?? 0, process.getgid?.() ?? 0];
 const [STICKY, GROUP_WRITE, OTHERS_WRITE] = [0o1000, 0o020, 0o002];
+const [FIRST_REGULAR_ID, USERS_GID] = [1_000, 100];
 /** NFS shows these owners for a squashed root, and for names that it cannot map. */
 const ANONYMOUS_UIDS = [99, 65_534, 2 ** 32 - 2];
 
@@ -36,6 +37,14 @@ export function controllerOf(directory: Stats, entry: Stats): Controller {
 /** Returns true if a user other than its owner can rename this entry. A mount point cannot be renamed. */
 export const canOthersMove = (directory: Stats, entry: Stats): boolean =>
   entry.dev === directory.dev && (controllerOf(directory, entry) ?? entry.uid) !== entry.uid;
+
+/** Returns true if a regular user other than `owner` can rename the entries. Packages give many directories to system accounts. */
+export function canRegularUsersRename(directory: Stats, owner: number): boolean {
+  const { mode, uid, gid } = directory;
+  if (uid >= FIRST_REGULAR_ID && uid !== owner && !canBeSquashedRoot(directory)) return true;
+  const isForUsers = (mode & OTHERS_WRITE) !== 0 || gid >= FIRST_REGULAR_ID || gid === USERS_GID;
+  return isForUsers && canOthersWrite(directory) && (mode & STICKY) === 0;
+}
 
 /** Returns true if the user can certainly pass through the directory. Groups are not looked up. */
 export const canEnter = (user: Controller, directory: Stats): boolean =>
