@@ -80,7 +80,9 @@ export class NodeView {
    * it has replaced, so every member knows about a restore. If it does not know how many entries were kept, all numbers are ambiguous.
    */
   get ambiguousFrom(): number {
-    const restoreCount = this.#options.groupId().split('/').length - 1;
+    const groups = this.#options.groupId().split('/');
+    // A replaced group without an ID is not listed, but its successor has the founding mark of a restore.
+    const restoreCount = groups.length - (/-r\d+(?:@|$)/u.test(groups.at(-1) ?? '') ? 0 : 1);
     if (restoreCount > 1) return 0;
     return this.#restoredEntries ?? (restoreCount === 0 ? Infinity : 0);
   }
