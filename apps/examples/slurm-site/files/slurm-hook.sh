@@ -7,6 +7,8 @@ set -e
 # The checks that have succeeded before the change, one per line. Only these can fail it.
 # Two lines only note a fact: "drained" for this rollout, and slurmd "was-dead" before that.
 CHECKS=/run/pact-slurm-checks
+# The warning about the other checks, which pact-node adds to this node's result.
+UNCHECKED=/run/pact-slurm-unchecked
 # The nodes that were in service before the change: all of them on a controller, and otherwise this machine's nodes.
 IN_SERVICE=/run/pact-slurm-nodes
 # Slurm drains a node for these reasons if its configuration is wrong.
@@ -14,7 +16,9 @@ CONFIG_REASONS='Low |gres/|(Prolog|Epilog) error|(CoreSpec|MemSpec) differ|Slurm
 PATIENCE_SECONDS=20
 # A directory server can hang. What takes longer than this before a change counts as broken.
 LOOKUP_SECONDS=10
+skipped='' cause=''
 
+print_unchecked() { [ ! -e "$UNCHECKED" ] || cat "$UNCHECKED"; }
 fail() { echo "$*" >&2 && exit 1; }
 runs_slurmd() { pgrep -x slurmd >/dev/null; }
 is_compute_node() { runs_slurmd || systemctl --quiet is-enabled slurmd 2>/dev/null; }
@@ -136,20 +140,31 @@ record() {
   working=$(present_states | awk '$2 !~ /^inval/ && ($3 == "none" || $3 == "pact-rollout") { print $1 }')
   echo "$working" | sed '/^$/d' >"$IN_SERVICE"
   for each; do
-    if (check "$each") >/dev/null 2>&1; then echo "$each"; fi
+    if problem=$(check "$each" 2>&1); then
+      echo "$each"
+    else
+      each=${each#once:}
+      skipped=$skipped,${each%%=*} cause=${cause:-$(echo "$problem" | tail -n 1)}
+    fi
   done >"$CHECKS"
+  if [ -n "$skipped" ]; then
+    echo "slurm:${skipped#,} is not checked: before the change: ${cause:-Slurm did not name this node}"
+  fi >"$UNCHECKED"
 }
 
 before() {
+  # This stays if the hook ends early or times out.
+  echo 'slurm is not checked: it did not answer before the change' >"$UNCHECKED"
   nodes=
   # If Slurm does not answer, the change can be its repair.
-  if is_compute_node; then nodes=$(own_nodes) || :; fi
+  if is_compute_node; then nodes=$(own_nodes) || skipped=node; fi
   if ! runs_slurmd && grep -qsx was-dead "$CHECKS"; then record was-dead; else record; fi
 }
 
 # The node has passed. An outage of the controller, or the broken hardware of another node, must not fail it now.
 watch() {
   if is_compute_node; then patiently check accepted; fi
+  print_unchecked
 }
 
 health() {
@@ -166,6 +181,7 @@ health() {
   LOOKUP_SECONDS=$PATIENCE_SECONDS
   while read -r each; do patiently check "$each"; done <"$CHECKS"
   sed -i /^once:/d "$CHECKS"
+  print_unchecked
 }
 
 resume() {

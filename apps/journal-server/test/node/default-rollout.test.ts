@@ -52,7 +52,11 @@ it('commits the first site at once, and later reverts a bad change without any f
   const nodes = [await watching('a1'), await watching('a2')];
   const texts = (): unknown => nodes.map((node) => node.read('/etc/motd'));
   for (const node of nodes)
-    node.put('/etc/pact/hooks/health', '#!/bin/sh\n! grep bad "${0%/pact/*}/motd"\n', 0o755);
+    node.put(
+      '/etc/pact/hooks/health',
+      '#!/bin/sh\necho "slurm:node,users is not checked: no answer"\n! grep bad "${0%/pact/*}/motd"\n',
+      0o755,
+    );
 
   expect(await pact(`${site('bad')} --plan`, 6)).toMatch(
     /a rollout in the waves 1,100%.*at most 2 nodes out of service, and 0 set aside.*no node will drain.*loss of login:root/su,
@@ -61,6 +65,7 @@ it('commits the first site at once, and later reverts a bad change without any f
   await vi.waitFor(() => expect(texts()).toEqual(['old', 'old']), 60_000);
 
   const done = await pact(`${site('new')} --wait`);
+  expect(done).toContain('slurm:node,users is not checked: no answer');
   expect(done).toContain('[accept-loss: login:root]');
   expect(texts()).toEqual(['new', 'new']);
   expect(await pact(`rollback --change ${String(/as entry (\d+)/u.exec(done)?.[1])} --wait`)).toContain(

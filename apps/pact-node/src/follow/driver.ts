@@ -228,11 +228,12 @@ export class Driver implements Handlers<Exclude<ActionType, BootAction>> {
   async checkHealth({ wave }: FollowAction<'checkHealth'>): Done<'checkHealth'> {
     const phase = this.fetched?.download.bundle.header.rollout?.phase;
     const options = inPhase(phase === undefined || phase === 'watch' ? phase : 'check');
-    return { failure: await runHook(this.host, 'health', options), wave };
+    const { failure, unchecked = [] } = await runHook(this.host, 'health', options);
+    return { failure, unchecked, wave };
   }
 
   async recordHealth({ id }: FollowAction<'recordHealth'>): Done<'recordHealth'> {
-    return { id, isHealthy: (await runHook(this.host, 'health', inPhase('before'))) === undefined };
+    return { id, isHealthy: (await runHook(this.host, 'health', inPhase('before'))).failure === undefined };
   }
 
   async askJobs(): Done<'askJobs'> {
@@ -240,7 +241,7 @@ export class Driver implements Handlers<Exclude<ActionType, BootAction>> {
   }
 
   async finishUndo(): Done<'finishUndo'> {
-    const failure = await runHook(this.host, 'undone');
+    const { failure } = await runHook(this.host, 'undone');
     if (failure === undefined) rmSync(`${this.host.run}/undone`, { force: true });
     return { failure };
   }

@@ -1,6 +1,7 @@
 /** The programs that a site can provide in /etc/pact/hooks for rollouts: jobs, idle, health, resume, recover and undone. */
 import { cpSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { uncheckedLinesIn } from '@pact-journal/boot-files/internal/protocol';
 import { readText } from '@pact-journal/host-capture/internal/readers';
 import { messageOf, say } from '../messages.ts';
 import { statOf } from '../system/files.ts';
@@ -16,17 +17,20 @@ const pathOf = ({ root }: Host, name: HookName): string => `${root}/etc/pact/hoo
 
 export const hasHook = (host: Host, name: HookName): boolean => statOf(pathOf(host, name)) !== undefined;
 
-/** If the hook fails, returns its status and the end of its output. */
+/** `failure` has the status and the end of the output. `unchecked` has the lines in which the hook names what it could not check. */
 export async function runHook(
   host: Host,
   name: HookName,
   options: ProgramOptions = {},
-): Promise<string | undefined> {
-  if (!hasHook(host, name)) return undefined;
+): Promise<{ readonly failure?: string; readonly unchecked?: readonly string[] }> {
+  if (!hasHook(host, name)) return {};
   const { status, output } = await host.programs.run(pathOf(host, name), [], { ...options, onlyTail: true });
   return status === 0
-    ? undefined
-    : `the hook ${name} has ended with status ${String(status)}\n${output.slice(-OUTPUT_LENGTH_MAX)}`.trimEnd();
+    ? { unchecked: uncheckedLinesIn(output) }
+    : {
+        failure:
+          `the hook ${name} has ended with status ${String(status)}\n${output.slice(-OUTPUT_LENGTH_MAX)}`.trimEnd(),
+      };
 }
 
 /** Returns the options that tell a hook where in a rolling plan it runs. */
@@ -67,7 +71,7 @@ export function noteDueHook(host: Host, name: 'recover' | 'resume'): void {
 /** Returns false if it must be tried again. */
 export async function resumeNode(host: Host): Promise<boolean> {
   await resumeAsDrained(host);
-  const failure = await runHook(host, dueHook(host) === 'recover' ? 'recover' : 'resume');
+  const { failure } = await runHook(host, dueHook(host) === 'recover' ? 'recover' : 'resume');
   if (failure === undefined) rmSync(`${host.state}/drained`);
   else process.stderr.write(`${failure}\n`);
   return failure === undefined;
@@ -103,11 +107,12 @@ export class IdleHook {
           force: false,
           verbatimSymlinks: true,
         });
-      this.failure = await runHook(host, 'idle', {
+      const { failure } = await runHook(host, 'idle', {
         ...options,
         timeoutMs: Infinity,
         signal: this.#abort.signal,
       });
+      this.failure = failure;
     } catch (error) {
       this.failure = messageOf(error);
     }

@@ -86,10 +86,8 @@ function actionsAfter(turn: Turn, event: FollowEvent): FollowActions {
       return afterReport(turn, event);
     case 'checkUnits':
       return afterUnits(turn, event);
-    case 'checkHealth': {
-      const obstacle = event.failure === undefined ? undefined : failed(event.failure);
-      return event.wave ? judgeWave(turn, event.wave, obstacle) : conclude(turn, obstacle ?? PASSED);
-    }
+    case 'checkHealth':
+      return afterHealth(turn, event);
     case 'recordHealth':
       state.baseline = { id: event.id, isHealthy: event.isHealthy };
       return state.header?.rollout?.id === event.id ? applyWhenIdle(turn) : afterHooks(turn);
@@ -166,6 +164,14 @@ function afterReport(turn: Turn, { isReported }: ResultOf<'report'>): FollowActi
     known(state.outcome).hasOwnJobs && !hasEmergency(turn) ? [{ type: 'runOwnJobs' }] : [];
   const isUndone = turn.facts.undoneAt !== undefined && !hasEmergency(turn);
   return [...jobs, ...(isUndone ? [{ type: 'finishUndo' } as const] : afterHooks(turn))];
+}
+
+function afterHealth(turn: Turn, { failure, unchecked = [], wave }: ResultOf<'checkHealth'>): FollowActions {
+  const { state } = turn;
+  const warnings = new Set([...(state.outcome?.uncheckedSigns ?? []), ...unchecked]);
+  state.outcome &&= { ...state.outcome, uncheckedSigns: [...warnings] };
+  const obstacle = failure === undefined ? undefined : failed(failure);
+  return wave ? judgeWave(turn, wave, obstacle) : conclude(turn, obstacle ?? PASSED);
 }
 
 const afterHooks = (turn: Turn): FollowActions =>

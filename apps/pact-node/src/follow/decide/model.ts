@@ -163,7 +163,10 @@ interface Signatures {
     { obstacle: WaveCheck | undefined; wave: WaveMemory },
   ];
   /** The result has the same `wave`. */
-  checkHealth: [{ wave?: WaveMemory }, { failure: string | undefined; wave: WaveMemory | undefined }];
+  checkHealth: [
+    { wave?: WaveMemory },
+    { failure: string | undefined; unchecked?: readonly string[]; wave: WaveMemory | undefined },
+  ];
   /** Runs the hook `health` before the change of a rollout. The result has the same `id`. */
   recordHealth: [{ id: number }, { id: number; isHealthy: boolean }];
   askJobs: [object, { jobs: JobReport }];
