@@ -1,4 +1,4 @@
-/** The administrator's shell: it has `pact-journal`, a token, and `ssh` to each node. */
+/** The administrator's shell: it has `pact-journal`, a context with a certificate, and `ssh` to each node. */
 import { execFile } from 'node:child_process';
 import { appendFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -54,15 +54,16 @@ export class Admin {
       PATH: `${bin}:/usr/sbin:/usr/bin:/sbin:/bin`,
       HOME: directory,
       NODE_COMPILE_CACHE: process.env['NODE_COMPILE_CACHE'],
-      PACT_ENDPOINT: MEMBERS.map((address) => `${address}:9443`).join(','),
-      PACT_CA: join(directory, 'certs/server-ca.pem'),
     };
     this.#options = { cwd: directory, env };
-  }
-
-  /** A token expires after an hour, and a slow machine needs longer for all checks. */
-  logIn(token: string): void {
-    this.#options.env['PACT_TOKEN'] = token;
+    // These are the only credentials that secured-cluster.md gives its reader.
+    const context = [
+      `--endpoint=${MEMBERS.map((address) => `${address}:9443`).join(',')}`,
+      '--ca=certs/server-ca.pem',
+      '--cert=certs/user-ada/client.pem',
+      '--key=certs/user-ada/client.key',
+    ];
+    command(join(bin, 'pact-journal'), ['context', 'set', 'room', ...context], this.#options);
   }
 
   /** Runs commands until the first one fails, and notes them in admin.log. */
@@ -91,7 +92,7 @@ export class Admin {
   /** Runs a block of the guide. Its variables stay for the later blocks. */
   follow(name: BlockName): Promise<string> {
     this.unusedBlocks.delete(name);
-    return this.run(`set -a; . ./variables\n${guideBlock(name)}unset PACT_TOKEN; export -p >variables`);
+    return this.run(`set -a; . ./variables\n${guideBlock(name)}export -p >variables`);
   }
 
   async openShell(): Promise<void> {

@@ -1,18 +1,16 @@
-/** The secured members and their OpenID provider. Each member has its own address on the bridge. */
+/** The secured members. As in the guide, they have no OpenID provider. Each member has its own address on the bridge. */
 import { join } from 'node:path';
-import { command, pinnedNode, sourceArgs } from '../../scripts/lib/workspace.mjs';
+import { command, pinnedNode } from '../../scripts/lib/workspace.mjs';
 import { argsOf, groupFlags, placeOn, protection, type NodePlace } from '../launcher/flags.ts';
 import { MemberProcess } from '../launcher/processes.ts';
 import { MAIN } from '../launcher/program.ts';
 import { BRIDGE, ip, PREFIX_LENGTH } from './network.ts';
-import { eventually, OWN_CPU_SHARE, startLogged } from './processes.ts';
+import { OWN_CPU_SHARE } from './processes.ts';
 
 /** The arguments with which Node runs `pact-journal`. */
 export const PROGRAM = ['--conditions=@pact-journal/source', MAIN];
 export const MEMBERS = ['10.0.3.1', '10.0.3.2', '10.0.3.3'] as const;
 const PLACES = MEMBERS.map((address, at) => placeOn(at + 1, `member-${at + 1}`, address));
-const ISSUER = 'http://127.0.0.1:9080';
-const ROLE = 'pact-platform-admin';
 /** With slower heartbeats, idle members use less CPU time, and a busy host causes fewer elections. */
 const TIMING = { 'heartbeat-interval': '400ms', 'election-timeout': '2s' };
 
@@ -26,6 +24,9 @@ export function writeCertificates(directory: string): void {
   const hosts = MEMBERS.map((address) => `--host=${address}`);
   const init = ['certs', 'init', '--dir=certs', '--cluster-id=room', '--members=3', ...hosts];
   command(pinnedNode(), [...PROGRAM, ...init], { cwd: directory });
+  command(pinnedNode(), [...PROGRAM, 'certs', 'issue', 'ada', '--dir=certs', '--role=pact-platform-admin'], {
+    cwd: directory,
+  });
 }
 
 export class Members {
@@ -33,27 +34,10 @@ export class Members {
   readonly #places: readonly NodePlace[];
   readonly #servers = new Map<string, MemberProcess>();
 
-  /** Starts only the provider. `directory` must have the folder `certs`. A single member listens on all three addresses. */
+  /** `directory` must have the folder `certs`. A single member listens on all three addresses. */
   constructor(directory: string, count: 1 | 3) {
     this.#places = PLACES.slice(0, count);
     this.#directory = directory;
-    startLogged(
-      join(directory, 'provider.log'),
-      pinnedNode(),
-      sourceArgs('apps/examples/src/openid-provider.ts'),
-    );
-  }
-
-  /** Returns the token of an administrator. */
-  token(): Promise<string> {
-    return eventually(async () => {
-      const response = await fetch(`${ISSUER}/token`, {
-        method: 'POST',
-        headers: { authorization: `Basic ${btoa(`${ROLE}:secret-of-${ROLE}`)}` },
-        body: new URLSearchParams({ grant_type: 'client_credentials', resource: 'urn:pact-journal' }),
-      });
-      return ((await response.json()) as { readonly access_token: string }).access_token;
-    });
   }
 
   start(address: string): void {
@@ -64,7 +48,7 @@ export class Members {
     const grpc = this.#places.length === 1 ? '0.0.0.0:9443' : place.grpc;
     const flags = {
       'cluster-id': 'room',
-      'auth-issuer': ISSUER,
+      'tls-user-ca': 'certs/user-ca.pem',
       ...TIMING,
       ...groupFlags(this.#places),
       ...protection('certs', id),

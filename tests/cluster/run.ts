@@ -51,7 +51,6 @@ process.on(
 
 async function respond(request: Request): Promise<Response> {
   try {
-    cluster.admin.logIn(await members.token());
     if (request === 'shell') await cluster.admin.openShell();
     else
       await (group.setup[request.title] ?? group.checks[request.title] ?? assert.fail('unknown check'))(

@@ -22,6 +22,7 @@ export const USAGE = `Usage: pact-node COMMAND [OPTION]...
   --bundle FILE  for apply: use this download instead of asking the journal
   --offline      for apply: the system has not started yet, as in a chroot of the initramfs
   --accept-loss SIGN  for apply: this lost vital sign is no longer a problem. Repeatable
+  --print        for commit: print the change for "pact-journal node commit", which needs no token on this node
   --token-file FILE  for commit: your token. Default: the variable PACT_TOKEN, or else a login with a code
   --secret, --no-secret  for commit: who can read the content. Default: secret unless every user can read the file
 
@@ -43,6 +44,8 @@ export interface Invocation {
   readonly accepts?: readonly string[];
   readonly message?: string | undefined;
   readonly tokenFile?: string | undefined;
+  /** Prints the change instead of sending it to the journal. */
+  readonly prints?: boolean;
   /** Who can read a committed content. */
   readonly access?: 'secret' | 'public' | undefined;
 }
@@ -57,6 +60,7 @@ export function parseArguments(args: readonly string[]): readonly [Subcommand, I
   const values = new Map<string, string | undefined>();
   const [paths, accepts]: [string[], string[]] = [[], []];
   let [root, isOffline, wantsHelp] = ['', false, ['--help', '-h', 'help'].includes(name)];
+  let prints = false;
   let access: Invocation['access'];
   for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
     if (WITH_VALUE.includes(word)) {
@@ -68,6 +72,7 @@ export function parseArguments(args: readonly string[]): readonly [Subcommand, I
     } else if (word === '--help' || word === '-h') wantsHelp = true;
     else if (word === '--secret') access = 'secret';
     else if (word === '--no-secret') access = 'public';
+    else if (word === '--print' && name === 'commit') prints = true;
     else if (word === '--offline') isOffline = true;
     else paths.push(pathOf(word));
   }
@@ -87,6 +92,7 @@ export function parseArguments(args: readonly string[]): readonly [Subcommand, I
       accepts,
       message,
       tokenFile,
+      prints,
       access,
     },
   ];

@@ -95,6 +95,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   'node show': ['node show n0001'],
   'node set-state': ['node set-state n[001-016] Committed'],
   'node facts': ['node facts @rack7', 'node facts --differing'],
+  'node commit': ['node commit n0001 -f change.txt'],
   'node adopt': ['node adopt @ml-training --plan'],
   'node unknown': ['node unknown', 'node unknown 10.0.1.[4-6] --register n[0004-0006]'],
   'node import': ['node import nodes.conf --plan'],

@@ -15,7 +15,8 @@ beforeEach((context) => {
 beforeAll(async () => {
   cluster = await SecuredCluster.start({
     nodes: 3,
-    computeNodes: ['a1', 'b1', 'c1', 'e1', 'f1', 'g1'],
+    computeNodes: ['a1', 'b1', 'c1', 'e1', 'f1', 'g1', 'p1'],
+    users: true,
   });
 });
 
@@ -178,4 +179,33 @@ it('secured members share the key of secrets, and an encrypted one survives a re
   expect(code, output).toBe(0);
   expect((await boot('g1', 2)).read('/etc/key')).toBe('only for root');
   expect(await pact('secret', 'status')).toMatch(/contents with key \w+ +[1-9].*without encryption +0/su);
+});
+
+it('a certificate is enough to commit what a node prints, through any member', async () => {
+  await pact('node', 'assign', 'p1', 'p', '--create');
+  await pact('certs', 'issue', 'ada', '--role=pact-ops-p', `--dir=${cluster.folder}`);
+  await pact('certs', 'issue', 'vera', '--role=pact-viewer-p', `--dir=${cluster.folder}`);
+  const image = await boot('p1', 1);
+  const commitAs = (user: string, printed: string, node = 'p1', member = 1) => {
+    image.put('/printed', printed);
+    return runHere([
+      ...['node', 'commit', node, '-f', image.at('/printed')],
+      `--endpoint=${cluster.node(member).grpc}`,
+      `--ca=${cluster.file('server-ca.pem')}`,
+      `--cert=${cluster.file(`user-${user}/client.pem`)}`,
+      `--key=${cluster.file(`user-${user}/client.key`)}`,
+    ]);
+  };
+  const content = 'by hand\n'.repeat(20_000);
+  image.put('/etc/kept', content);
+  const { output } = await image.run('commit', ['/etc/kept', '-m', 'keep it', '--print']);
+  expect((await commitAs('vera', output)).code).toBe(4);
+  expect((await commitAs('ada', output.slice(0, 1_000))).code).toBe(2);
+  expect((await commitAs('ada', output, 'a1')).stderr).toContain('come from node p1');
+  for (const member of [1, 2, 3]) {
+    const { stdout, stderr } = await commitAs('ada', output, 'p1', member);
+    expect(stdout + stderr).toMatch(/^\/etc\/kept\ncommitted \d+ to node p1\n$/u);
+  }
+  expect(await pact('log', '--node', 'p1')).toMatch(/cert:ada .*keep it/u);
+  expect((await boot('p1', 1)).read('/etc/kept')).toBe(content);
 });

@@ -32,12 +32,17 @@ export async function commandCommit(invocation: Invocation): Promise<number> {
   beginFileAccess(host, () => declaredDirectories(bundle));
   let body = `commit ${access} ${base64(message)}\n`;
   for (const path of paths) body += `${await describe(host, path)}\n`;
-  const token = await findToken(tokenFile, members);
+  const token = invocation.prints === true ? undefined : await findToken(tokenFile, members);
   try {
     // The applier must not take these versions for the state before the commit.
     writeFile(`${host.state}/committed`, `${paths.join('\n')}\n`, { appends: true });
   } catch (error) {
     say(messageOf(error));
+  }
+  if (token === undefined) {
+    // The last line lets the receiver detect a truncated change.
+    await new Promise((resolve) => process.stdout.write(`node ${node}\n${body}end\n`, resolve));
+    return 0;
   }
   // The ID lets the next member repeat the request safely.
   const headers = { authorization: `Bearer ${token}`, 'x-pact-request-id': randomBytes(16).toString('hex') };

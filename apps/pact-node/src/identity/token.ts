@@ -25,7 +25,10 @@ async function logIn(members: MemberList): Promise<string> {
   const { body } = await members.request({ path: '/auth/discovery' });
   const facts = JSON.parse(body.toString()) as ProviderFacts;
   if ((facts.issuer ?? '') === '')
-    throw new ExitError(2, 'the journal has no login provider: pass --token-file FILE');
+    throw new ExitError(
+      2,
+      'the journal has no login provider: run "ssh NODE pact-node commit PATH -m WHY --print | pact-journal node commit NODE" on your own machine, or pass --token-file FILE',
+    );
   const { isRefusal, loginWithCode, providerError } =
     await import('@pact-journal/journal-cli/internal/login');
   let failure = 'the provider refuses the login';

@@ -93,7 +93,12 @@ export async function withMember<Result>(
 }
 
 /** Prefers the local socket. It needs no token, so root can always use it on a member. */
-function usualEndpoints({ endpoints, hasDefaultEndpoint, token, tls }: GlobalOptions): readonly string[] {
+export function usualEndpoints({
+  endpoints,
+  hasDefaultEndpoint,
+  token,
+  tls,
+}: GlobalOptions): readonly string[] {
   if (!hasDefaultEndpoint || token !== undefined || tls !== undefined) return endpoints;
   const socket = localSocketPath(DEFAULT_DATA_DIR);
   try {

@@ -39,6 +39,7 @@ import { addWatchOption, printOrWatch, type WatchFlags } from '../../output/watc
 import { checkNewNames } from '../../input/new-names.ts';
 import { checkVCluster, createVCluster, remarkVCluster } from '../../input/unknown-vcluster.ts';
 import { registerAdopt } from './adopt.ts';
+import { registerCommit } from './commit.ts';
 import { registerFacts } from './facts.ts';
 import { registerImport } from './import.ts';
 import { registerRegistry } from './registry.ts';
@@ -132,6 +133,7 @@ export function register(program: Command, context: CliContext): void {
 
   registerFacts(node, context);
   registerAdopt(node, context);
+  registerCommit(node, context);
   registerImport(node, context);
   registerRemove(node, context);
   registerRegistry(node, context);
