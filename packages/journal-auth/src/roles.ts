@@ -43,6 +43,7 @@ import {
   configAt,
   describing,
   entryAt,
+  entryPartAt,
   filtered,
   knownNode,
   listed,
@@ -301,7 +302,7 @@ export const ROLES: readonly Row[] = [
   row(overlays.rebuildOverlay, 'write', { on: ({ vclusterId }) => vcluster(vclusterId) }),
   row(overlays.listOverlays, 'read'),
 
-  row(query.getJournalEntry, 'follow', { on: entryAt, node: true }),
+  row(query.getJournalEntry, 'follow', { on: entryPartAt, node: true }),
   row(query.listJournalEntries, 'follow', { on: (request) => listed(request.scope), node: true }),
   row(query.getEffectiveConfig, 'read', {
     on: (request, view) => configAt(request.scope, request.asOf, view),

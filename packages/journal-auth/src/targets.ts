@@ -70,6 +70,17 @@ export const entryAt = (
   return entry === undefined ? [] : readingTargets(entry, view);
 };
 
+/** Like `entryAt`, but an entry with several scopes has no targets. The service must call `readableEntryAt`, which checks each part. */
+export const entryPartAt = (
+  request: { readonly sequence: number },
+  view: JournalView,
+): readonly CallTarget[] => {
+  const entry = view.entry(request.sequence as EntrySeq);
+  return entry === undefined || entry.change !== undefined || nodesIn(entry.scope).length > 1
+    ? []
+    : readingTargets(entry, view);
+};
+
 /**
  * Returns the targets of reading an entry or a pending approval. The people of both virtual clusters can read the move of a
  * compute node, its request, and the decision about it.
@@ -237,7 +248,7 @@ export const describing = (
   { between, changes, entries, policy, sequence, vclusterId }: journal.DescribeEffectRequest,
   view: JournalView,
 ): readonly CallTarget[] => [
-  ...(sequence === undefined ? [] : entryAt({ sequence }, view)),
+  ...(sequence === undefined ? [] : entryPartAt({ sequence }, view)),
   ...(between === undefined ? [] : configAt(between.leftScope, between.leftAsOf, view)),
   ...(between === undefined ? [] : configAt(between.rightScope, between.rightAsOf, view)),
   ...changes.flatMap((change) => ofChange(changeIn({ change }), view)),

@@ -122,7 +122,7 @@ test('a user has fields, and one command says who gave a user sudo', async () =>
   expect(await done('get users oncall --node gpu001')).toBe('uid=2005 groups=ops,sudo,adm\n');
   for (const scope of [['--global'], []])
     expect(await done('history users oncall', ...scope)).toContain('~ oncall groups: ops -> ops, sudo\n');
-  expect(await done('log --grep SUDO --patch')).toMatch(
+  expect(await done('log --grep groups=SUDO --patch')).toMatch(
     new RegExp(
       `^ +${String(sequence)} .* bob .*\n.*\n +users \\(1\\)\n +~ oncall groups: ops -> ops, sudo\n +reaches .*\n$`,
       'u',

@@ -70,6 +70,8 @@ export interface EntryFilter {
 }
 
 export interface EntryFilterWithMoves extends EntryFilter {
+  /** With `scopes`: adds all entries that can have several scopes, so that the caller can select its part. @internal */
+  readonly with_shared?: boolean;
   /** If the scope is a virtual cluster, also returns the entries about moves of nodes into it and out of it. */
   readonly with_moves?: boolean;
   /** Adds the entries that pause, resume or undo the rollouts of `scope`. @internal */

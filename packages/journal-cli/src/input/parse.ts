@@ -83,3 +83,11 @@ function hint(text: string, names: readonly string[]): string {
   const nearest = closest(text.toLowerCase(), [...names]);
   return distance(text.toLowerCase(), nearest) <= 3 ? `; did you mean ${nearest}?` : '';
 }
+
+/** With the other filters, this fits into the 64 KiB of a request. */
+const SEARCH_BYTES_MAX = 63 * 1024;
+
+export function parseSearchText(text: string): string {
+  if (Buffer.byteLength(text) <= SEARCH_BYTES_MAX) return text;
+  throw new CliError('usage', '--grep: the text is longer than 63 KiB: search for a part of it');
+}

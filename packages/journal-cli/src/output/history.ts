@@ -5,6 +5,7 @@ import { isJournalClientError, type JournalClient } from '@pact-journal/journal-
 import {
   emptyDelta,
   formatScope,
+  nodesIn,
   scopesIn,
   type ConfigEntry,
   type DeltaItem,
@@ -30,7 +31,11 @@ interface FollowedKey extends NamedKey {
   readonly limit: number | undefined;
 }
 
-type KeyEntry = ConfigEntry & { readonly in_effect?: ValueInEffect | null };
+type KeyEntry = ConfigEntry & {
+  readonly in_effect?: ValueInEffect | null;
+  /** Set if only the output of a template has changed. */
+  readonly output?: Pick<ItemEffect, 'diff' | 'left_out' | 'note'>;
+};
 
 const NOTHING = new Uint8Array();
 
@@ -49,8 +54,9 @@ export async function printHistory(
 ): Promise<boolean> {
   const { kind, limit } = followed;
   const manual = [...(await manualChanges(out, journal, followed))];
+  const isOfNode = nodesIn(followed.scope ?? 'Global').length > 0;
   const ofGroups = new Map<string, DeltaItem>();
-  let isEmpty = true;
+  let [isEmpty, hasOnlySource] = [true, false];
   for await (const entry of entries) {
     const earlier = manual.splice(0, manual.findLastIndex(({ time }) => time < entry.timestamp) + 1);
     if (!isEmpty || limit === undefined) for (const row of earlier) printRow(out, row);
@@ -62,7 +68,8 @@ export async function printHistory(
     await out.names.load(journal, entry.sequence);
     const [added, modified] = [Number(item.action === 'Add'), Number(item.action === 'Modify')];
     printEntryLine(out, { ...entry, counts: { added, modified, removed: 1 - added - modified } });
-    const change = { ...item, kind, ...(kind === 'files' && (await diffOf(out, item))) };
+    const change = { ...item, kind, ...(kind === 'files' && (entry.output ?? (await diffOf(out, item)))) };
+    hasOnlySource ||= 'template' in (item.spec ?? {}) && !(isOfNode && entry.in_effect !== undefined);
     const lines = changeLines(change, await wordingFor(out, [change]));
     printLines(
       out,
@@ -72,6 +79,8 @@ export async function printHistory(
     out.contents.clear();
   }
   for (const row of manual) printRow(out, row);
+  if (hasOnlySource)
+    out.note('this is a template: to see the changes of its output too, pass --node NAME without --own');
   return !isEmpty || manual.length > 0;
 }
 

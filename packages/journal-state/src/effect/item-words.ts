@@ -95,7 +95,7 @@ function plainContent({ spec = {}, value }: StoredItem, { contents }: Wording): 
   return Object.keys(spec).every((name) => name === 'syntax') ? contents?.get(value ?? '') : undefined;
 }
 
-function fieldsOf(item: StoredItem, wording: Wording): Fields | undefined {
+export function fieldsOf(item: StoredItem, wording: Wording): Fields | undefined {
   if (!['users', 'unix_groups'].includes(siteKey(item).kind)) return undefined;
   try {
     const json: unknown = JSON.parse(plainContent(item, wording) ?? '');
@@ -158,7 +158,7 @@ export function describeItem(item: StoredItem, wording: Wording = {}, lengthMax 
   return item.kind === 'files' && value === FILE ? name : `${name} = ${value}`;
 }
 
-const formerOf = ({ key, kind, previous, previous_spec }: ItemEffect): StoredItem => ({
+export const formerOf = ({ key, kind, previous, previous_spec }: ItemEffect): StoredItem => ({
   key,
   kind,
   value: previous,

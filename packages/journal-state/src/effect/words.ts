@@ -113,13 +113,13 @@ export function policyWords({ field, from, to }: PolicyChange): string {
   return `${field}: ${declared(from)} -> ${declared(to)}`;
 }
 
-function moveWords({ nodes, from, to, removed }: MoveEffect): string {
+export function moveWords({ nodes, from, to, removed }: MoveEffect): string {
   if (removed === true) return `remove ${nodes}${from === null ? '' : ` from ${from}`}`;
   if (to === null) return `take ${nodes} out of ${String(from)}`;
   return from === null ? `assign ${nodes} to ${to}` : `move ${nodes} from ${from} to ${to}`;
 }
 
-function groupWords({ name, joining, leaving, order, removed }: GroupEffect): string {
+export function groupWords({ name, joining, leaving, order, removed }: GroupEffect): string {
   const changes = [
     ...(joining.node_count === 0 ? [] : [`gains ${joining.nodes}`]),
     ...(leaving.node_count === 0 ? [] : [`loses ${leaving.nodes}`]),

@@ -2,3 +2,4 @@ export type { Effect, EffectPart, GroupEffect, Hosts, ItemEffect, NodeAction } f
 export * from '../effect/words.ts';
 export * from '../effect/item-words.ts';
 export * from '../effect/site-kinds.ts';
+export * from '../effect/searched-lines.ts';

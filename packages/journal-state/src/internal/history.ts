@@ -7,4 +7,4 @@ export type { Shortlist, Stretch } from '../query/scan.ts';
 export type { SealedRecords } from '../query/sealed.ts';
 export { timelineOf, type TimelineRow } from '../query/timeline.ts';
 export type { ValueChange, ValueInEffect, ValueSearch } from '../query/value-history.ts';
-export { mentions } from '../query/search.ts';
+export { hasKind, mentions } from '../query/search.ts';

@@ -239,6 +239,11 @@ export class EntryLog {
       : number === scope;
   }
 
+  /** Returns true if the entry has a change or a list of nodes. */
+  isShared(sequence: number): boolean {
+    return this.#field(sequence, SCOPE) === SEVERAL_NODES.number || this.isChange(sequence);
+  }
+
   /** Returns true if the entry belongs only to wanted scopes. `wanted` has a 1 for the number of each of them. */
   isWithin(sequence: number, wanted: Uint8Array): boolean {
     const number = this.#field(sequence, SCOPE);

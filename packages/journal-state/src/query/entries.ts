@@ -177,7 +177,7 @@ function* newestOfNode(
  */
 export function conditionOf(
   tables: Tables,
-  filter: EntryFilter,
+  filter: EntryFilterWithMoves,
 ): ((sequence: number) => boolean) | undefined {
   const { entries } = tables;
   const scope = filter.scope === undefined ? undefined : tables.scopes.find(filter.scope)?.number;
@@ -189,7 +189,7 @@ export function conditionOf(
   const isWithin = filter.scopes === undefined ? undefined : within(tables, filter.scopes);
   return (sequence) =>
     (scope === undefined || entries.isOfScope(sequence, scope)) &&
-    isWithin?.(sequence) !== false &&
+    (isWithin?.(sequence) !== false || (filter.with_shared === true && entries.isShared(sequence))) &&
     (author === undefined || entries.authorNumberOf(sequence) === author) &&
     (types === undefined || types.has(entries.typeOf(sequence)));
 }

@@ -59,7 +59,7 @@ export interface EntrySearchHost {
   readonly effect: (sequence: EntrySeq, scope: Scope) => StateDelta;
   /** Gets the entry as the search would return it. */
   readonly isAllowed: (entry: ConfigEntry, isInherited: boolean) => boolean;
-  /** Decides about the text in place of the search. It gets the entries that have the text, or files. */
+  /** In a search for a text, decides about the text and the kinds, because the effect of an entry can have more than its delta. */
   readonly confirmText?: ((entry: ConfigEntry) => Steps<boolean>) | undefined;
 }
 
@@ -83,11 +83,9 @@ export function* searchEntries(
       layersOf(tables, scope, sequence).some(({ number }) => entries.isOfScope(sequence, number)));
   const confirm = text === undefined ? undefined : host.confirmText;
   const mayMatch = (entry: ConfigEntry): boolean =>
-    mentions(entry, text) || (confirm !== undefined && hasKind(entry, ['files']));
+    confirm !== undefined || (hasKind(entry, kinds) && mentions(entry, text));
   const matching = (entry: ConfigEntry | undefined, isInherited: boolean): ConfigEntry | undefined =>
-    entry && hasKind(entry, kinds) && mayMatch(entry) && host.isAllowed(entry, isInherited)
-      ? entry
-      : undefined;
+    entry && mayMatch(entry) && host.isAllowed(entry, isInherited) ? entry : undefined;
   const read = (sequence: number): ConfigEntry | undefined => {
     const stored = entries.get(sequence);
     if (scope === undefined) return matching(stored, false);
@@ -144,7 +142,10 @@ function asInherited(entry: ConfigEntry, scope: Scope, { effect }: EntrySearchHo
   };
 }
 
-function hasKind({ change, state_delta }: ConfigEntry, kinds: readonly SiteKind[] | undefined): boolean {
+export function hasKind(
+  { change, state_delta }: ConfigEntry,
+  kinds: readonly SiteKind[] | undefined,
+): boolean {
   if (kinds === undefined) return true;
   const deltas = [state_delta, ...(change?.values ?? []).map((part) => part.state_delta)];
   const has = (delta: StateDelta | null, kind: SiteKind): boolean =>

@@ -23,6 +23,9 @@ export interface Touched {
   readonly rearranges: boolean;
   /** False if the change certainly leaves the interfaces and variables of these nodes alone. */
   readonly mayChangeInputs: boolean;
+  /** See `Reader` for these two. */
+  readonly focus?: Scope | undefined;
+  readonly readsGroup?: ((name: string) => boolean) | undefined;
 }
 
 /** The nodes with the same virtual clusters and groups on both sides. */
@@ -117,7 +120,7 @@ export class SideComparison {
 
   /** Compares all nodes and scopes that the change can affect. Nodes after `isLate` are only listed. `only`: compares just these nodes. */
   *ofChange(isLate: () => boolean, only?: readonly ComputeNodeId[]): Steps {
-    const { mayChangeInputs, nodes, scopes } = this.#touched;
+    const { focus = 'Global', mayChangeInputs, nodes, scopes } = this.#touched;
     const [before, after] = [this.#before.version, this.#after.version];
     for (const scope of scopes) this.#hasNewInputs ||= (yield* this.#changedIn(scope)).some(isTemplateInput);
     for (const Node of nodes) {
@@ -128,11 +131,15 @@ export class SideComparison {
       yield;
     }
     const visit = (id: ComputeNodeId): Steps | readonly [] => {
-      if (!this.#before.isReadable(id) || !this.#after.isReadable(id)) return [];
+      if (!this.#showsNode(id)) return [];
       if (!isLate()) return this.#ofNode(id);
       this.findings.skip(id);
       return [];
     };
+    if (only === undefined && focus !== 'Global' && 'Node' in focus) {
+      yield* visit(focus.Node);
+      return;
+    }
     const named = new Set<ComputeNodeId>();
     for (const id of only ?? nodes) {
       const { size } = named;
@@ -145,6 +152,10 @@ export class SideComparison {
         if (!named.has(id) && (after.hasNode(id) || before.hasNode(id))) yield* visit(id);
         yield;
       }
+    yield* this.#ofDeclarations(scopes.filter((scope) => this.#showsScope(scope)));
+  }
+
+  *#ofDeclarations(scopes: Touched['scopes']): Steps {
     for (const scope of scopes) {
       const places = this.#placesOf(scope);
       for (const key of yield* this.#changedIn(scope)) {
@@ -155,11 +166,28 @@ export class SideComparison {
     }
   }
 
-  /** Compares the whole configurations of two scopes. */
-  *ofScopes(left: Scope, right: Scope): Steps {
+  #showsNode(id: ComputeNodeId): boolean {
+    const { focus = 'Global' } = this.#touched;
+    if (!this.#before.isReadable(id) || !this.#after.isReadable(id)) return false;
+    if (focus === 'Global') return true;
+    return 'Node' in focus
+      ? focus.Node === id
+      : [this.#before, this.#after].some(({ version }) => version.assignment(id) === focus.VCluster);
+  }
+
+  #showsScope(scope: Scope | GroupScope): boolean {
+    const { focus = 'Global', readsGroup } = this.#touched;
+    if (scope === 'Global') return true;
+    if (focus !== 'Global') return formatScope(scope) === formatScope(focus);
+    return !('Group' in scope) || readsGroup?.(scope.Group) !== false;
+  }
+
+  /** Compares the whole configurations of two scopes, or one key. */
+  *ofScopes(left: Scope, right: Scope, only?: NamedKey): Steps {
     const places = this.#placesOf(left, right);
     const keys: Keys = new Map();
-    for (const layer of places.flatMap(({ config }) => config.layers)) addAll(keys, layer.listedKeys());
+    if (only !== undefined) addAll(keys, [only]);
+    else for (const layer of places.flatMap(({ config }) => config.layers)) addAll(keys, layer.listedKeys());
     for (const key of keys.values()) {
       const found = yield* compareKey(this.#files, places, key);
       if (found !== undefined) this.findings.addToScope('', found, formatScope(left) === formatScope(right));

@@ -6,6 +6,8 @@ import {
   type EntrySeq,
   type GroupScope,
   type JournalState,
+  type NamedKey,
+  type NodesMove,
   type Scope,
 } from '@pact-journal/journal-state';
 import type { ConfigVersion, Proposed, Steps } from '@pact-journal/journal-state/internal/config';
@@ -22,6 +24,10 @@ const LISTED_MAX = 100;
 export interface Reader {
   readonly state: JournalState;
   readonly rights: Rights;
+  /** Returns false if the caller can read the values of a group only through some of its nodes. */
+  readonly readsGroup?: (name: string) => boolean;
+  /** Limits the items to those of this node or virtual cluster. */
+  readonly focus?: Scope | undefined;
   /** Returns false if the change restores values that the caller cannot read. */
   readonly readsRestored: (change: Proposed) => Steps<boolean>;
   /** Returns true when the remaining nodes must only be listed. */
@@ -128,7 +134,7 @@ function* outcomeOf({ state, rights }: Reader, id: number): Steps<Pick<Effect, '
 
 /** A wave gives the change of a rollout to its nodes, and an undoing step takes it from them. */
 function* stepEffect(
-  { state, rights, isLate, renderer }: Reader,
+  { state, rights, focus, isLate, renderer }: Reader,
   entry: ConfigEntry,
   id: number,
 ): Steps<Effect> {
@@ -141,22 +147,23 @@ function* stepEffect(
   const staged = new Side(state, yield* state.config.versionAfter(at), rights);
   yield* staged.version.propose(start);
   const [before, after] = entry.entry_type === 'Rollback' ? [staged, plain] : [plain, staged];
-  const comparison = new SideComparison(before, after, touchedBy([start]), renderer);
+  const comparison = new SideComparison(before, after, { ...touchedBy([start]), focus }, renderer);
   yield* comparison.ofChange(isLate, nodes);
   return { ...NO_EFFECT, ...(yield* comparison.findings.arrange()), ...restriction(rights) };
 }
 
-/** Describes the differences between two configurations. */
+/** Describes the differences between two configurations, or only those of one key. */
 export function* effectBetween(
   { state, rights, renderer }: Reader,
   left: Point,
   right: Point,
+  only?: NamedKey,
 ): Steps<Effect> {
   const before = new Side(state, yield* versionAt(state, left), rights);
   const after = new Side(state, yield* versionAt(state, right), rights);
   const touched = { scopes: [], nodes: [], rearranges: false, mayChangeInputs: false };
   const comparison = new SideComparison(before, after, touched, renderer);
-  yield* comparison.ofScopes(left.scope, right.scope);
+  yield* comparison.ofScopes(left.scope, right.scope, only);
   const [from, to] = [vclusterOf(left.scope), vclusterOf(right.scope)];
   const policy =
     from !== undefined && from === to
@@ -180,7 +187,7 @@ const restriction = ({ readsEverything }: Rights): Pick<Effect, 'restricted'> =>
   readsEverything ? {} : { restricted: true };
 
 function* effectOf(
-  { rights, isLate, onCompared, reboots, renderer }: Reader,
+  { rights, focus, isLate, onCompared, readsGroup, reboots, renderer }: Reader,
   before: Side,
   after: Side,
   changes: readonly Described[],
@@ -189,7 +196,7 @@ function* effectOf(
   const scopes = touched.scopes.filter((scope) =>
     rights.readsScope(scope !== 'Global' && 'Group' in scope ? 'Global' : scope),
   );
-  const comparison = new SideComparison(before, after, { ...touched, scopes }, renderer);
+  const comparison = new SideComparison(before, after, { ...touched, scopes, focus, readsGroup }, renderer);
   yield* comparison.ofChange(isLate);
   const found = yield* comparison.findings.arrange();
   const policy = changes.flatMap(({ policy: { vcluster_id: id } = { vcluster_id: undefined } }) =>
@@ -197,9 +204,11 @@ function* effectOf(
       ? policyChanges(before.version.policy(id), after.version.policy(id))
       : [],
   );
-  const allMoves = changes.flatMap(({ assignment, change, scope }) =>
-    assignment === undefined ? (change?.moves ?? []) : [{ ...assignment, nodes: nodesIn(scope) }],
-  );
+  const allMoves = changes
+    .flatMap(({ assignment, change, scope }) =>
+      assignment === undefined ? (change?.moves ?? []) : [{ ...assignment, nodes: nodesIn(scope) }],
+    )
+    .flatMap((move) => readableMove(move, rights));
   const moves: Effect['moves'][number][] = [];
   for (const { nodes, ...move } of allMoves.slice(0, LISTED_MAX))
     moves.push({ ...move, ...(yield* hostsOf(nodes)) });
@@ -231,6 +240,14 @@ function* effectOf(
     groups,
     ...restriction(rights),
   };
+}
+
+/** The readers of both virtual clusters see a whole move. Others see only their own nodes in it. */
+function readableMove(move: NodesMove, rights: Rights): readonly NodesMove[] {
+  const readsEnd = (VCluster: string | null): boolean => VCluster !== null && rights.readsScope({ VCluster });
+  if (rights.readsEverything || readsEnd(move.from) || readsEnd(move.to)) return [move];
+  const nodes = move.nodes.filter((id) => rights.readsNode(id, undefined));
+  return nodes.length === 0 ? [] : [{ ...move, nodes }];
 }
 
 function touchedBy(changes: readonly Described[]): Touched {

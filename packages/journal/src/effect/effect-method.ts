@@ -1,12 +1,11 @@
 /** `ChangeService.DescribeEffect`: reads the request and the rights of the caller. The folder `effect` does the work. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { status } from '@grpc/grpc-js';
-import { changeIn, restoringTargets } from '@pact-journal/journal-auth/internal/roles';
-import type { Caller } from '@pact-journal/journal-auth/internal/access';
+import { changeIn } from '@pact-journal/journal-auth/internal/roles';
 import { fromJson, journal, scopeFromWire, toJson } from '@pact-journal/journal-proto';
-import { isNodeList, parsePolicy, scopeOfNodes } from '@pact-journal/journal-state';
+import { parsePolicy } from '@pact-journal/journal-state';
 import { mapKinds, type Proposed, type Steps } from '@pact-journal/journal-state/internal/config';
-import type { EntryScope, EntrySeq, JournalState, NewConfigEntry } from '@pact-journal/journal-state';
+import type { EntrySeq, JournalState, NewConfigEntry } from '@pact-journal/journal-state';
 import type { Effect } from '@pact-journal/journal-state/internal/effect';
 import { nativeSha256 } from '@pact-journal/journal-state/node';
 import { RpcError } from '@pact-journal/rpc-server';
@@ -20,7 +19,9 @@ import {
 } from './describe.ts';
 import { nodesAmong } from './findings.ts';
 import { unsupportedNotes, type NodeContacts } from './notes.ts';
-import type { ContentToStore, Rights } from './side.ts';
+import type { ContentToStore } from './side.ts';
+import { readerFor } from './reader.ts';
+import { readableEntryAt } from '../services/readable-part.ts';
 import type { ServiceMethods } from '../rpc/rpc.ts';
 import { noEntry, invalid, notFound } from '../rpc/errors.ts';
 import type { JournalMember } from '../member/member.ts';
@@ -46,17 +47,17 @@ const NOTE_MS_MAX = 200;
 const RECONNECT_MS = 120_000;
 const NO_ANSWER: NodeContacts = Object.assign(new Map(), { isPartial: true });
 const DEADLINE_SHARE = 0.7;
-const NODES_PER_STEP = 10_000;
 
 export function effectMethod(
   context: JournalMember,
   contacts: () => Promise<NodeContacts>,
 ): ServiceMethods<typeof methods>['describeEffect'] {
-  const { access, rendererFor, rpc } = context;
+  const { rendererFor, rpc } = context;
   let running = 0;
   const createdMs = performance.now();
   return rpc.unary(methods.describeEffect, async (request, { caller, call }) => {
     const state = context.journal();
+    if (request.sequence !== undefined) readableEntryAt(request.sequence, caller, context, 'read');
     const { onlyDelivery = false, rolloutOptions } = request;
     const options =
       rolloutOptions && parseRolloutOptions(fromJson(rolloutOptions, 'rollout_options'), 'rollout_options');
@@ -87,20 +88,11 @@ export function effectMethod(
     const endMs =
       startMs +
       Math.min(isOnlyNote ? NOTE_MS_MAX : COMPARING_MS_MAX, (call.deadlineMs - startMs) * DEADLINE_SHARE);
-    const rights = rightsOf(caller, context);
     const comparisons: Compared[] = [];
     const reader: Reader = {
       onCompared: (compared) => void comparisons.push(compared),
-      state,
-      rights,
+      ...readerFor(caller, context),
       reboots: request.reboot,
-      *readsRestored(change) {
-        for (const scope of rights.readsEverything ? [] : inSlices(change.scope)) {
-          if (!access.canRead(caller, restoringTargets({ ...change, scope }, state))) return false;
-          yield;
-        }
-        return true;
-      },
       renderer: () => rendererFor(state, 'questions'),
       isLate: () => isCancelled || performance.now() > endMs,
     };
@@ -132,13 +124,6 @@ export function effectMethod(
       running -= 1;
     }
   });
-}
-
-function* inSlices(scope: EntryScope): Generator<EntryScope, void, undefined> {
-  if (!isNodeList(scope)) yield scope;
-  else
-    for (let at = 0; at < scope.Nodes.length; at += NODES_PER_STEP)
-      yield scopeOfNodes(scope.Nodes.slice(at, at + NODES_PER_STEP));
 }
 
 function* stepsOf(reader: Reader, request: journal.DescribeEffectRequest): Steps<Effect> {
@@ -194,29 +179,4 @@ function contentOf({ hash, content, secret }: journal.ProposedContent): readonly
   if (content !== undefined && `sha256:${String(nativeSha256(content))}` !== hash)
     throw invalid('contents: a content does not match its hash');
   return [hash, { content, secret }];
-}
-
-/** A node needs a role for its present virtual cluster, and for the one in the version. */
-function rightsOf(caller: Caller, { access, journal: state }: JournalMember): Rights {
-  const readsEverything = access.canRead(caller, [{ kind: 'everything' }]);
-  const known = new Map<string, boolean>();
-  const readsVCluster = (id: string): boolean => {
-    if (!known.has(id)) known.set(id, access.canRead(caller, [{ kind: 'vcluster', id }]));
-    return known.get(id) === true;
-  };
-  return {
-    readsEverything,
-    readsScope: (scope) =>
-      scope !== 'Global' && 'VCluster' in scope
-        ? readsVCluster(scope.VCluster)
-        : access.canRead(caller, [{ kind: 'global' }]),
-    readsNode: (id, vcluster) => {
-      if (readsEverything) return true;
-      const present = state().assignment(id);
-      if (caller.kind === 'node' && caller.nodeId !== id) return false;
-      return (
-        present !== undefined && readsVCluster(present) && (vcluster === undefined || readsVCluster(vcluster))
-      );
-    },
-  };
 }

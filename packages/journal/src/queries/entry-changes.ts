@@ -86,7 +86,7 @@ function fieldLines(json: Buffer): Buffer {
   }
 }
 
-/** Finds the entries that add, remove or change a line with a text. It never reads a secret content. */
+/** Finds the entries that add, remove or change a line with a text, even beyond the size limits of an effect. It never reads a secret content. */
 export class LineSearch {
   readonly #state: JournalState;
   readonly #text: string;

@@ -27,7 +27,7 @@ import {
 } from '@pact-journal/journal-state';
 import { parseRolloutPlan } from '@pact-journal/journal-state/internal/rollouts';
 import type { Caller } from '@pact-journal/journal-auth/internal/access';
-import { noEntry, notFound, requiredId, unknownNode, unknownVCluster } from '../rpc/errors.ts';
+import { requiredId, unknownNode, unknownVCluster } from '../rpc/errors.ts';
 import type { JournalMember } from '../member/member.ts';
 import { map, PAUSE, pages, pausing, runWithPauses, take, withPauses, type Pause } from '../rpc/pages.ts';
 import { entryInSteps, previewSteps } from '../effect/preview.ts';
@@ -38,6 +38,7 @@ import {
   readableEntries,
   readableScopes,
 } from '../services/readable.ts';
+import { readableEntryAt } from '../services/readable-part.ts';
 import { filterOf, searchMethods } from './search-methods.ts';
 import { listMethod } from './query-lists.ts';
 import { withBothForms } from '../rpc/client-forms.ts';
@@ -65,8 +66,7 @@ export function queryService(context: JournalMember): ServiceMethods<typeof meth
   return {
     ...searchMethods(context),
     getJournalEntry: rpc.unary(withBothForms(methods.getJournalEntry), ({ sequence }, { caller, call }) => {
-      const entry = state().entry(sequence as EntrySeq);
-      if (entry === undefined) throw notFound(noEntry(sequence, state().entryCount));
+      const entry = readableEntryAt(sequence, caller, context, 'follow');
       const ownValues = valuesThatMove(context, entry, caller);
       const { bytes, first } = forms.single(call, firstRelease.entry, entry);
       return { entry: bytes, first, ownValues: ownValues && toJson(ownValues) };

@@ -17,10 +17,11 @@ import {
   type DeltaItem,
   type EntryFilterWithMoves,
   type EntrySearch,
+  type GroupScope,
   type JournalState,
   type Scope,
 } from '@pact-journal/journal-state';
-import type { ValueChange, ValueSearch } from '@pact-journal/journal-state/internal/history';
+import type { ValueSearch } from '@pact-journal/journal-state/internal/history';
 import { stepIn } from '@pact-journal/journal-state/internal/rollouts';
 import type { Caller } from '@pact-journal/journal-auth/internal/access';
 import type { ServiceMethods } from '../rpc/rpc.ts';
@@ -34,7 +35,11 @@ import { readableBy } from '../services/readable.ts';
 import { withLimits } from '../rpc/request-limits.ts';
 import { hasEffect, isFileTable, storedKind } from '@pact-journal/journal-state/internal/effect';
 import type { Steps } from '@pact-journal/journal-state/internal/config';
-import { mentions } from '@pact-journal/journal-state/internal/history';
+import { hasKind, mentions } from '@pact-journal/journal-state/internal/history';
+import { readerFor } from '../effect/reader.ts';
+import { readablePart } from '../services/readable-part.ts';
+import { effectHasText } from './effect-search.ts';
+import { changesWithOutput, type OutputChange } from './output-history.ts';
 import { countChanges, LineSearch } from './entry-changes.ts';
 
 const methods = withLimits(journal.JournalQueryServiceDefinition, {
@@ -53,7 +58,6 @@ export function searchMethods(context: JournalMember): Pick<ServiceMethods<typeo
       const given = filterOf(filter ?? journal.ListJournalEntriesRequest.create(), state());
       const { scope } = given;
       if (scope !== undefined && !hasExisted(state(), scope)) return [];
-      const isReadable = readableBy(caller, context) ?? (() => true);
       const mayReadAt = pastReadableBy(caller, scope, context);
       const search: EntrySearch = {
         ...{ ...given, text, until },
@@ -63,17 +67,20 @@ export function searchMethods(context: JournalMember): Pick<ServiceMethods<typeo
             ? undefined
             : kinds.map((kind) => (isFileTable(kind) ? kind : deltaKindFromWire(kind))),
       };
-      const shownOf = (entry: ConfigEntry): ConfigEntry =>
-        scope === undefined ? entry : stepIn(entry, scope);
+      const shownOf = (entry: ConfigEntry): ConfigEntry | undefined =>
+        scope === undefined ? readablePart(entry, caller, context) : stepIn(entry, scope);
       const found = state().search.entries(
         search,
         (entry, isInherited) => {
-          if (scope === undefined) return isReadable(entry);
+          if (scope === undefined) {
+            const part = shownOf(entry);
+            return part !== undefined && (text !== undefined || hasKind(part, search.kinds));
+          }
           return !isInherited || (mayReadAt(entry.sequence - 1) && mayReadAt(entry.sequence));
         },
-        index?.entries({ ...search, kinds: search.kinds?.map(storedKind) }),
+        index?.entries({ ...search, kinds: text === undefined ? search.kinds?.map(storedKind) : undefined }),
         // A search must not find the text that the response leaves out.
-        text === undefined ? undefined : textCheck(text, shownOf, caller, context),
+        text === undefined ? undefined : textCheck(text, search, shownOf, caller, context),
       );
       function* encoded(): Generator<Uint8Array | Pause> {
         for (const entry of withPauses(found)) {
@@ -82,6 +89,7 @@ export function searchMethods(context: JournalMember): Pick<ServiceMethods<typeo
             continue;
           }
           const step = shownOf(entry);
+          if (step === undefined) continue;
           const isCounted = request.withCounts === true && hasEffect(step) && step.entry_type !== 'Rollback';
           const counts = isCounted ? yield* pausing(countChanges(state(), step)) : undefined;
           const isFolded = scope !== undefined && request.withoutNodeLists === true && isNodeList(step.scope);
@@ -118,7 +126,8 @@ export function searchMethods(context: JournalMember): Pick<ServiceMethods<typeo
       };
       if (!hasExisted(state(), search.scope)) return [];
       const mayReadAt = pastReadableBy(caller, search.scope, context);
-      const found = map(withPauses(state().search.valueChanges(search)), (change) => {
+      const changes = changesWithOutput(readerFor(caller, context), search, mayReadAt);
+      const found = map(withPauses(changes), (change) => {
         const [before, after] = [change.sequence - 1, change.sequence].map(mayReadAt);
         if (after !== true) return [];
         return [
@@ -158,22 +167,26 @@ export function filterOf(
 /** Only callers who can fetch contents can search them. */
 function textCheck(
   text: string,
-  shownOf: (entry: ConfigEntry) => ConfigEntry,
+  { kinds, scope: focus }: EntrySearch,
+  shownOf: (entry: ConfigEntry) => ConfigEntry | undefined,
   caller: Caller,
   context: JournalMember,
 ): (entry: ConfigEntry) => Steps<boolean> {
   const lines = context.access.canRead(caller, [{ kind: 'global' }])
     ? new LineSearch(context.journal(), text)
     : undefined;
+  const reader = { ...readerFor(caller, context), focus };
   return function* (entry) {
     const shown = shownOf(entry);
-    if (mentions(shown, text)) return true;
+    if (shown === undefined) return false;
+    const isOfKind = hasKind(shown, kinds);
+    if (isOfKind && mentions(shown, text)) return true;
     if (lines === undefined || !hasEffect(shown)) return false;
-    return yield* lines.isChangedBy(
-      shown,
-      (scope) =>
-        scope === 'Global' || 'Group' in scope || pastReadableBy(caller, scope, context)(shown.sequence - 1),
-    );
+    const readsBefore = (scope: Scope | GroupScope): boolean =>
+      scope === 'Global' || 'Group' in scope || pastReadableBy(caller, scope, context)(shown.sequence - 1);
+    if (isOfKind && (yield* lines.isChangedBy(shown, readsBefore))) return true;
+    const stored = focus === undefined ? entry : reader.state.entry(entry.sequence);
+    return stored !== undefined && (yield* effectHasText(reader, stored, text, kinds));
   };
 }
 
@@ -200,8 +213,8 @@ function pastReadableBy(
 }
 
 /** Returns the entry with only this key in its delta, and without the other scopes that it has changed. */
-function entryOfValue(state: JournalState, { key, kind, scope }: ValueSearch, change: ValueChange): object {
-  const { after, before, sequence, written = scope } = change;
+function entryOfValue(state: JournalState, { key, kind, scope }: ValueSearch, change: OutputChange): object {
+  const { after, before, output, sequence, written = scope } = change;
   const entry = state.entry(entrySeq(sequence));
   if (entry === undefined) throw new Error(`assertion failed: entry ${String(sequence)} exists`);
   const item: DeltaItem = {
@@ -218,5 +231,5 @@ function entryOfValue(state: JournalState, { key, kind, scope }: ValueSearch, ch
     written !== 'Global' && 'Group' in written
       ? { scope: 'Global', change: { groups: [], moves: [], values: [{ scope: written, state_delta }] } }
       : { scope: written };
-  return { ...plain, ...place, state_delta, in_effect: after };
+  return { ...plain, ...place, state_delta, in_effect: after, ...(output && { output }) };
 }

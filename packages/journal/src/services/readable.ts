@@ -17,6 +17,7 @@ import type { Caller } from '@pact-journal/journal-auth/internal/access';
 import { LRUCache } from 'lru-cache';
 import type { JournalMember } from '../member/member.ts';
 import { map, PAUSE, take, TURN_MS, withPauses, type Pause } from '../rpc/pages.ts';
+import { readablePart } from './readable-part.ts';
 
 /** The number of entries that are read in one step backward. */
 const ENTRIES_PER_STEP = 500;
@@ -106,10 +107,13 @@ export function* readableEntries(
     return;
   }
   const scopes = readableScopes(caller, state);
-  const narrow = scopes === undefined ? filter : { ...filter, scopes };
-  if (filter.limit === undefined)
-    yield* take(withPauses(state.search.entrySteps(narrow)), Infinity, isReadable);
-  else yield* newestEntries(state, narrow, filter.limit, isReadable);
+  const narrow = scopes === undefined ? filter : { ...filter, scopes, with_shared: caller.kind === 'user' };
+  const partOf = (entry: ConfigEntry): ConfigEntry | undefined => readablePart(entry, caller, context);
+  const found =
+    filter.limit === undefined
+      ? withPauses(state.search.entrySteps(narrow))
+      : newestEntries(state, narrow, filter.limit, (entry) => partOf(entry) !== undefined);
+  for (const part of map(found, partOf)) if (part !== undefined) yield part;
 }
 
 /** Returns the operations that match the filter and that the caller can read. `limit` counts only these. */
@@ -134,7 +138,7 @@ function* newestEntries(
   state: JournalState,
   filter: EntryFilter,
   limit: number,
-  isReadable: Readable,
+  isReadable: (entry: ConfigEntry) => boolean,
 ): Generator<ConfigEntry | Pause> {
   const newestFirst: EntrySeq[] = [];
   let before: number | undefined;

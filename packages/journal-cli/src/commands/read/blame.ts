@@ -1,5 +1,7 @@
 /** `pact-journal blame`: shows which entry set each key. */
-import type { EntrySeq } from '@pact-journal/journal-state';
+import { isJournalClientError, type JournalClient } from '@pact-journal/journal-client';
+import type { BlamedItem } from '@pact-journal/journal-proto';
+import { nodesIn, type ConfigEntry, type EntrySeq, type Scope } from '@pact-journal/journal-state';
 import type { Command } from 'commander';
 import { markSpaces } from '@pact-journal/site-config/internal/text';
 import type { CliContext } from '../../context.ts';
@@ -20,6 +22,8 @@ interface BlameFlags extends ScopeFlags {
   readonly kind?: readonly SiteKind[];
   readonly asOf?: EntrySeq;
 }
+
+type Origin = Pick<ConfigEntry, 'author' | 'sequence' | 'timestamp'>;
 
 export function register(program: Command, context: CliContext): void {
   const command = program
@@ -44,18 +48,46 @@ export function register(program: Command, context: CliContext): void {
       const items = (await all(journal.effectiveConfig(scope, flags.asOf))).filter(
         (item) => kinds.has(item.kind) || kinds.has(siteKey(item).kind),
       );
-      if (context.globals.json) return items.forEach((item) => out.json(item));
+      const outputs = await outputChanges(journal, items, scope, flags.asOf);
+      if (context.globals.json)
+        return items.forEach((item) => out.json({ ...item, output_changed_by: outputs.get(item)?.sequence }));
       const wording = await wordingFor(out, items);
+      const print = async ({ author, sequence, timestamp }: Origin, text: string): Promise<void> => {
+        await out.names.load(journal, sequence);
+        const name = markSpaces(out.names.of(author.principal)).padEnd(12);
+        out.line(
+          [out.colors.yellow(String(sequence).padStart(6)), formatTime(timestamp), name, text].join('  '),
+        );
+      };
       for (const kind of SITE_KINDS)
         for (const item of items.filter((each) => siteKey(each).kind === kind)) {
-          await out.names.load(journal, item.set_by);
-          const origin = [
-            out.colors.yellow(String(item.set_by).padStart(6)),
-            formatTime(item.set_at),
-            markSpaces(out.names.of(item.set_author.principal)).padEnd(12),
-          ];
-          out.line(`${origin.join('  ')}  ${kind} ${describeItem(item, wording)}`);
+          const origin = { author: item.set_author, sequence: item.set_by, timestamp: item.set_at };
+          await print(origin, `${kind} ${describeItem(item, wording)}`);
+          const output = outputs.get(item);
+          if (output !== undefined)
+            await print(output, `${kind} ${markSpaces(siteKey(item).key)} (last change of its output)`);
         }
     });
   });
+}
+
+/** Returns the entry that last changed the output of each template of a node, unless that entry set the template. */
+async function outputChanges(
+  journal: JournalClient,
+  items: readonly BlamedItem[],
+  scope: Scope,
+  asOf: EntrySeq | undefined,
+): Promise<ReadonlyMap<BlamedItem, Origin>> {
+  const found = new Map<BlamedItem, Origin>();
+  if (nodesIn(scope).length === 0) return found;
+  for (const item of items.filter(({ spec = {} }) => 'template' in spec)) {
+    const search = { kind: item.kind, key: item.key, scope, to_sequence: asOf, limit: 1 };
+    try {
+      for await (const entry of journal.search.values(search)) if ('output' in entry) found.set(item, entry);
+    } catch (error) {
+      // A compute node cannot search, and an old server has no search.
+      if (!isJournalClientError(error, 'refused')) throw error;
+    }
+  }
+  return found;
 }

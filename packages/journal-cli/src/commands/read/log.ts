@@ -15,15 +15,16 @@ import { untilInterrupted } from '../../interruption.ts';
 import { isJournalClientError, type JournalClient } from '@pact-journal/journal-client';
 import { withJournal } from '../../connection/journal.ts';
 import { addScopeOptions, parseSequence, scopeOf, type ScopeFlags } from '../../options.ts';
-import { parseChoice, parseCount, parseKinds, parseSince } from '../../input/parse.ts';
+import { parseChoice, parseCount, parseKinds, parseSearchText, parseSince } from '../../input/parse.ts';
 import { printEntryLine } from '../../output/render.ts';
 import { remarkUnknown } from '../../input/unknown-scope.ts';
 import { printOthers } from '../../output/timeline.ts';
 import {
-  changeLines,
   hasEffect,
+  isOfKinds,
+  itemHasText,
   SITE_KINDS,
-  siteKey,
+  structureHasText,
   type Effect,
   type SiteKind,
 } from '@pact-journal/journal-state/internal/effect';
@@ -65,7 +66,11 @@ export function register(program: Command, context: CliContext): void {
     )
     .option('--since <time>', 'only entries since then: 7d, 2h or 2026-12-31', parseSince('--since'))
     .option('--until <time>', 'only entries before then', parseSince('--until'))
-    .option('--grep <text>', 'only entries with this text in their message, keys, values or changed lines')
+    .option(
+      '--grep <text>',
+      'only entries with this text in their message, keys, values or changed lines',
+      parseSearchText,
+    )
     .option(
       '-p, --patch',
       'also show what each entry has changed; with --grep or --kind, only the items that match',
@@ -158,20 +163,15 @@ async function matchingPart(
   { kinds, text }: EntrySearch,
 ): Promise<Effect> {
   if ((kinds ?? text) === undefined) return effect;
-  const ofKinds = itemsOfEffect(effect).filter(
-    (item) => kinds?.some((kind) => kind === item.kind || kind === siteKey(item).kind) ?? true,
-  );
+  const ofKinds = itemsOfEffect(effect).filter((item) => isOfKinds(item, kinds));
   const wording = await wordingFor(out, ofKinds);
-  const withText = ofKinds.filter((item) =>
-    changeLines(item, wording).some(
-      (line) => line.style !== 'plain' && line.text.toLowerCase().includes(text?.toLowerCase() ?? ''),
-    ),
-  );
+  const withText = ofKinds.filter((item) => itemHasText(item, wording, text ?? ''));
+  const structure = text !== undefined && structureHasText(effect, text) ? {} : { groups: [], moves: [] };
   const shown = new Set(withText.length > 0 ? withText : ofKinds);
   const parts = effect.parts
     .map((part) => ({ ...part, items: part.items.filter((item) => shown.has(item)) }))
     .filter(({ items }) => items.length > 0);
-  return parts.length === 0 ? effect : { ...effect, parts, actions: [], groups: [], moves: [], notes: [] };
+  return parts.length === 0 ? effect : { ...effect, parts, ...structure, actions: [], notes: [] };
 }
 
 async function remarkInherited(

@@ -4,7 +4,7 @@ import type { Command } from 'commander';
 import { withJournal } from '../../connection/journal.ts';
 import type { CliContext } from '../../context.ts';
 import { selectScope } from '../../input/nodes.ts';
-import { parseChoice, parseCount, parseSince } from '../../input/parse.ts';
+import { parseChoice, parseCount, parseSince, parseSearchText } from '../../input/parse.ts';
 import { addScopeOptions, type ScopeFlags } from '../../options.ts';
 import { printRow, readTimeline, type TimelineFilter } from '../../output/timeline.ts';
 
@@ -22,7 +22,7 @@ export function register(program: Command, context: CliContext): void {
     .option('--author <principal>', 'only this person: a name or a subject')
     .option('--since <time>', 'only since then: 7d, 2h or 2026-12-31', parseSince('--since'))
     .option('--until <time>', 'only before then', parseSince('--until'))
-    .option('--grep <text>', 'only commands, messages, keys or values with this text')
+    .option('--grep <text>', 'only commands, messages, keys or values with this text', parseSearchText)
     .option(
       '-n, --limit <n>',
       `only the newest n lines (default without --since: ${String(DEFAULT_ROWS)})`,

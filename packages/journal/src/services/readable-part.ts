@@ -1,0 +1,84 @@
+/** Reduces an entry that changes several scopes to the part that a user can read. */
+import { status } from '@grpc/grpc-js';
+import type { Caller } from '@pact-journal/journal-auth/internal/access';
+import { readingTargets } from '@pact-journal/journal-auth/internal/roles';
+import { nodesIn, scopeOfNodes } from '@pact-journal/journal-state';
+import type { Change, ConfigEntry, EntrySeq, NodeMove } from '@pact-journal/journal-state';
+import { packParts, partsOf } from '@pact-journal/journal-state/internal/commands';
+import { stepIn } from '@pact-journal/journal-state/internal/rollouts';
+import { RpcError } from '@pact-journal/rpc-server';
+import type { JournalMember } from '../member/member.ts';
+import { noEntry, notFound } from '../rpc/errors.ts';
+
+type Context = Pick<JournalMember, 'access' | 'journal'>;
+type CanRead = (item: Parameters<typeof readingTargets>[0]) => boolean;
+
+/** Returns the entry itself if the caller can read all of it, and undefined if no part concerns the caller. */
+export function readablePart(
+  entry: ConfigEntry,
+  caller: Caller,
+  context: Context,
+  action: 'follow' | 'read' = 'follow',
+): ConfigEntry | undefined {
+  const { access, journal } = context;
+  const canRead: CanRead = (item) => access.canRead(caller, readingTargets(item, journal()), action);
+  if (access.canRead(caller, [{ kind: 'everything' }]) || canRead(entry)) return entry;
+  if (caller.kind !== 'user') return undefined;
+  if (entry.change !== undefined) {
+    const change = partOfChange(entry.change, canRead, context);
+    return change && { ...entry, change };
+  }
+  const nodes = nodesIn(entry.scope).filter((Node) => canRead({ scope: { Node } }));
+  // For the global scope, `stepIn` removes the names and outputs of all nodes.
+  return nodes.length === 0 ? undefined : { ...stepIn(entry, 'Global'), scope: scopeOfNodes(nodes) };
+}
+
+/** Returns the caller's part of an entry. Throws NOT_FOUND or PERMISSION_DENIED. */
+export function readableEntryAt(
+  sequence: number,
+  caller: Caller,
+  context: Context,
+  action: 'follow' | 'read',
+): ConfigEntry {
+  const entry = context.journal().entry(sequence as EntrySeq);
+  if (entry === undefined) throw notFound(noEntry(sequence, context.journal().entryCount));
+  const part = readablePart(entry, caller, context, action);
+  if (part !== undefined) return part;
+  throw new RpcError(
+    status.PERMISSION_DENIED,
+    `you are not allowed to read entry ${String(sequence)}: it belongs to other scopes`,
+  );
+}
+
+/** The values of a group need permission for all its nodes. With permission for some, the entry is listed, and its effect shows what they got. */
+function partOfChange(change: Change, canRead: CanRead, { journal }: Context): Change | undefined {
+  const readsNode = (Node: string): boolean => canRead({ scope: { Node } });
+  const readsMove = ({ from, to }: NodeMove): boolean =>
+    [from, to].some((VCluster) => VCluster !== null && canRead({ scope: { VCluster } }));
+  const values = change.values.flatMap((value) => {
+    const nodes = nodesIn(value.scope);
+    if (nodes.length === 0)
+      return canRead({ scope: 'Global', change: { groups: [], moves: [], values: [value] } }) ? [value] : [];
+    const own = new Set(nodes.filter(readsNode));
+    if (own.size === 0) return [];
+    if (own.size === nodes.length) return [value];
+    return packParts(
+      [...partsOf({ values: [value] })].filter(({ scope }) => nodesIn(scope).some((id) => own.has(id))),
+    );
+  });
+  const moves = change.moves
+    .map((move) => (readsMove(move) ? move : { ...move, nodes: move.nodes.filter(readsNode) }))
+    .filter(({ nodes }) => nodes.length > 0);
+  const groups = change.groups
+    .map((group) => ({ ...group, nodes: group.nodes?.filter(readsNode) ?? [] }))
+    .filter(({ nodes }) => nodes.length > 0);
+  const isConcerned =
+    values.length + moves.length + groups.length > 0 ||
+    change.values.some(
+      ({ scope }) =>
+        scope !== 'Global' && 'Group' in scope && journal().nodeGroups.nodesOf(scope.Group).some(readsNode),
+    );
+  return isConcerned
+    ? { groups, moves, ...(change.undoes !== undefined && { undoes: change.undoes }), values }
+    : undefined;
+}
