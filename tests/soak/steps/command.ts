@@ -71,9 +71,11 @@ function valueOf(ledger: Ledger, args: readonly string[]): string | undefined {
   return ledger.remember(`${text}\n`, args.includes('--secret') || inherits);
 }
 
-async function planOf({ site }: Run, args: readonly string[]): Promise<Effect | undefined> {
+async function planOf({ ledger, site }: Run, args: readonly string[]): Promise<Effect | undefined> {
   const question = args[1] === 'approve' ? ['show', args[2] ?? '', '--effect'] : [...args, '--plan'];
-  return rowsOf<{ effect?: Effect }>(await site.run(['--json', ...question]))[0]?.effect;
+  const result = await site.run(['--json', ...question]);
+  checkPublic(ledger, 'a plan', result.output);
+  return rowsOf<{ effect?: Effect }>(result)[0]?.effect;
 }
 
 /** Compares a plan with the nodes, if its change is now in effect and is the only one. */
@@ -125,7 +127,13 @@ function acknowledge(
     ledger.records.set(optionIn([name, ...options], 'detail') ?? '', ledger.length);
 }
 
-function checkAnswer({ ledger, site }: Run, person: string, { code, output }: Result): void {
+function checkAnswer({ ledger, site }: Run, person: string, { code, output, stdout }: Result): void {
+  // Administrators can ask for a secret, but must not get one in a warning or a refusal, such as a conflict.
+  checkPublic(
+    ledger,
+    'a message of a command',
+    code === 0 ? output.slice(0, output.length - stdout.length) : output,
+  );
   if (!ADMINISTRATORS.includes(person))
     checkPublic(ledger, 'an answer to a caller without the right', output);
   demand(code !== 5, `a command reports damage: ${output}`);

@@ -1,36 +1,16 @@
 /** The checks that read everything: during a run, and after its faults have ended. */
 import { readdirSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { FILES, NODES } from '../names.ts';
+import { NODES } from '../names.ts';
 import { demand } from '../promises/ledger.ts';
 import { entriesOf, observe } from '../promises/observe.ts';
 import { bytesOf, checkFiles, checkPublic, filesIn } from '../promises/secrecy.ts';
 import { checkAllPoints, createPoint, putBack } from './backups.ts';
 import { command } from './command.ts';
 import { alarmsOf, checkVerify, heal, pass, stopAll } from './members.ts';
+import { checkReadings } from './readings.ts';
 import { follow, withNodes } from './rollouts.ts';
 import type { Run, Step } from './step.ts';
-
-/** Even root gets a secret only by asking for its file, and no search finds one. */
-async function checkReadings({ ledger, site }: Run): Promise<void> {
-  if (ledger.secrets.size === 0) return;
-  const ofNodes = NODES.slice(0, 3).flatMap((node) =>
-    [
-      'blame',
-      'get variables rack',
-      'history variables rack',
-      `history files ${FILES}/s`,
-      'export --effective',
-    ].map((line) => `${line} --node=${node}`),
-  );
-  for (const line of ['log --patch -n 15', 'export', `history files ${FILES}/s`, ...ofNodes])
-    checkPublic(ledger, `an answer for people: ${line}`, (await site.run(line.split(' '))).output);
-  for (const marker of [...ledger.secrets].slice(-5)) {
-    const { stdout } = await site.run(['--json', 'log', `--grep=${marker}`]);
-    demand(stdout === '', `a search finds a secret: ${marker}`);
-    ledger.count('searches for secrets');
-  }
-}
 
 /** `search`: looks for secrets in the answers for people, and in all files of the members. */
 export const search: Step = async (run) => {
