@@ -122,11 +122,12 @@ function createCalls(
   });
   const lag = new LagGuard(node);
   const parts = { access, lag, leaderClient, leaderHold: new LeaderHold({ ...base, node }) };
+  const duplicate = watchDuplicate(node);
   const readGate = new ReadGate({
     raft: () => node.status(),
     entryCount: () => journal().entryCount,
     lag,
-    refusal: watchDuplicate(node),
+    refusal: (call) => base.removal?.() ?? duplicate(call),
   });
   const rpc = new RpcHost({ ...base, ...parts, readGate, requestSizeBytesMax: maxMessageBytes });
   return { ...parts, rpc, forms: new ClientForms(base.plainMounts) };

@@ -241,6 +241,7 @@ export class RunningServer {
           membership.state === 'joining' && history.isPreviewing() ? undefined : membership.refusal;
         return features().reduce((reason, { refusal }) => reason ?? refusal?.(), outsider) ?? isolation();
       },
+      removal: () => (membership.state === 'removed' ? membership.refusal : undefined),
       restart: (between) => this.#restart({ between }),
       isStopping: () => this.#stopped !== undefined,
       fatal: () => this.#fatal,

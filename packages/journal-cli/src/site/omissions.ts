@@ -17,6 +17,7 @@ import type { CliContext } from '../context.ts';
 import { CliError } from '../errors.ts';
 import { counted, formatCount, shorten } from '../output/tables.ts';
 import { readContents, readPresent } from './present.ts';
+import { withSharedSecrets, type NotedRehearsal } from './shared-secrets.ts';
 import { siteKey } from '@pact-journal/journal-state/internal/effect';
 
 const KEYS_SHOWN = 5;
@@ -34,12 +35,12 @@ export async function rehearseOn(
   present: Present,
   plan: Plan,
   files?: NewFiles,
-): Promise<Rehearsal> {
+): Promise<NotedRehearsal> {
   const contents = await readContents(journal, present, plan, files).catch(ifUnimplemented(undefined));
   const rehearsal = await located(rehearse(present, plan, contents ?? new Map()), files);
   return contents === undefined
     ? { ...rehearsal, omissions: rehearsal.omissions.filter(({ kind }) => kind !== 'files') }
-    : rehearsal;
+    : withSharedSecrets(journal, rehearsal, files);
 }
 
 /** Adds the line of the site file to the first objection. */
@@ -59,11 +60,11 @@ export function checkRehearsal(
 /** Prints the objections and the omissions. */
 export function reportRehearsal(
   context: CliContext,
-  { objections, omissions }: Pick<Rehearsal, 'objections' | 'omissions'>,
+  { objections, omissions, warnings = [] }: Pick<NotedRehearsal, 'objections' | 'omissions' | 'warnings'>,
   { plan, dryRun }: RehearsalFlags,
 ): void {
   const isPreview = plan === true || dryRun === true;
-  for (const objection of objections) context.out.warn(objection);
+  for (const text of [...objections, ...warnings]) context.out.warn(text);
   // Programs that pass --json can treat any text on stderr as a failure.
   if (isPreview || !context.globals.json) warnOfOmissions(context, omissions);
 }

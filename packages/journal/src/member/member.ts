@@ -50,6 +50,8 @@ export interface MemberHost {
   readonly isStopping: () => boolean;
   /** Returns why this member must neither boot compute nodes nor run the leader's jobs, or undefined. */
   readonly refusal: () => string | undefined;
+  /** Returns a message if this member was removed from the cluster. It then refuses reads too. */
+  readonly removal?: () => string | undefined;
   /** Returns another thread for templates, or undefined to render them in this one. */
   readonly rendererFor: (state: JournalState, purpose?: 'questions') => RemoteRenderer | undefined;
   readonly observer: CallObserver;

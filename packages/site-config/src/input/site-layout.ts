@@ -8,6 +8,7 @@ import type { InputContext } from './input.ts';
 import { NodeBudget } from './name-ranges.ts';
 import { fromPactTables } from './pact-tables.ts';
 import { isSignName } from '@pact-journal/journal-state/internal/signs';
+import { checkPolicyLimits } from './site-limits.ts';
 
 /** The nodes of a virtual cluster or a group. */
 export interface SiteMembers {
@@ -84,6 +85,7 @@ export function layoutOf(site: unknown, file: string, { out }: InputContext): Si
       }
     }
   }
+  checkPolicyLimits(policies, file);
   return {
     name: name === undefined ? undefined : siteName(name, `${file}: name`),
     acceptedLosses: (isList(accept_loss) ? accept_loss : [accept_loss]).map((each) =>

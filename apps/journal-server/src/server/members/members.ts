@@ -42,6 +42,10 @@ export function members(
       ...byPath(journal.MemberServiceDefinition, holdingsMethods(member, holdings)),
     },
     jobs: [{ start: () => group.persistAddresses() }],
-    alarms: () => [...leader.alarms(Date.now()), ...silent.alarms(group.silentMembers(), Date.now())],
+    // A removed member has no leader by design, and its own alarm says what to do.
+    alarms: () =>
+      member.membership.state === 'removed'
+        ? []
+        : [...leader.alarms(Date.now()), ...silent.alarms(group.silentMembers(), Date.now())],
   };
 }

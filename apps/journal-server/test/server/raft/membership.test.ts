@@ -100,6 +100,10 @@ describe('membership', () => {
       })
       .toMatchObject([{ code: 'removed', nodeId: 2 }]);
     expect(await bootAt(again)).toBe(status.UNAVAILABLE);
+    const log = await runCli(['--endpoint', place.grpc, 'log']);
+    expect(log.stderr).toContain('member 2 was removed');
+    expect(log).toMatchObject({ code: 3, stdout: '' });
+    expect((await runCli(['--endpoint', place.grpc, 'status'])).stdout).toContain('member 2 was removed');
     await once.kill('SIGTERM');
     await append(founder, commitOf('vm.x', '3'));
     expect((await listing(founder)).length).toBe(502);
