@@ -62,11 +62,13 @@ it('an operator changes a group only if all of its nodes are theirs, and never i
 });
 
 it('an operator reads their own part of a change, and nothing of other virtual clusters', async () => {
-  await refused('open', 'show 0');
+  expect(await done('open', 'show 0')).toContain('of-open');
   await refused('open', 'rollback --change 0 --dry-run');
   expect(await done('open', 'log --vcluster open --json')).toContain('of-open');
   for (const line of [
     'log',
+    'log --patch',
+    'show 0 --effect',
     'log --vcluster open',
     'log --node o1',
     'log --global',

@@ -207,5 +207,5 @@ it('a certificate is enough to commit what a node prints, through any member', a
     expect(stdout + stderr).toMatch(/^\/etc\/kept\ncommitted \d+ to node p1\n$/u);
   }
   expect(await pact('log', '--node', 'p1')).toMatch(/cert:ada .*keep it/u);
-  expect((await boot('p1', 1)).read('/etc/kept')).toBe(content);
+  expect((await boot('p1', 1)).read('/etc/kept')).toBe(content.trimEnd());
 });

@@ -41,7 +41,7 @@ export async function commandCommit(invocation: Invocation): Promise<number> {
   }
   if (token === undefined) {
     // The last line lets the receiver detect a truncated change.
-    await new Promise((resolve) => process.stdout.write(`node ${node}\n${body}end\n`, resolve));
+    process.stdout.write(`node ${node}\n${body}end\n`);
     return 0;
   }
   // The ID lets the next member repeat the request safely.

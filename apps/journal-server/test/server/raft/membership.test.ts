@@ -122,6 +122,7 @@ describe('membership', () => {
     const back = new TestNode(place, FLAGS);
     await back.ready();
     await expect.poll(() => bootAt(removed), { timeout: 60_000 }).toBe(status.UNAVAILABLE);
+    expect((await runCli(['--endpoint', place.grpc, 'status'])).stdout).not.toMatch(/noLeader|firewall/u);
     await back.kill('SIGTERM');
     removed.close();
   });
