@@ -61,13 +61,13 @@ export async function reportCluster(context: CliContext, journal: JournalClient)
   if (!first.members.some(({ id }) => id === first.node_id)) alarms.push(...first.alarms);
   // Such a member can refuse all reads, and their retries would delay the alarm.
   const isIsolated = first.leader_id === 0 && first.alarms.some(({ code }) => code === 'otherJournal');
+  const isRemoved = first.alarms.some(({ code }) => code === 'removed');
+  const call = { deadlineMs: MEMBER_TIMEOUT_MS };
   const [nodes, emergencies, listed, rollouts] = await Promise.all([
-    isIsolated ? undefined : reportNodes(journal),
-    journal.emergencies(undefined, { deadlineMs: MEMBER_TIMEOUT_MS }).catch(() => []),
-    journal.approvals(undefined, { deadlineMs: MEMBER_TIMEOUT_MS }).catch(() => []),
-    first.leader_id === 0
-      ? []
-      : journal.changes.rollouts.list({}, { deadlineMs: MEMBER_TIMEOUT_MS }).catch(() => []),
+    isIsolated || isRemoved ? undefined : reportNodes(journal),
+    journal.emergencies(undefined, call).catch(() => []),
+    journal.approvals(undefined, call).catch(() => []),
+    first.leader_id === 0 ? [] : journal.changes.rollouts.list({}, call).catch(() => []),
   ]);
   const approvals = listed.filter(({ status }) => status === 'pending');
   if (approvals.length > 0) await context.out.names.load(journal);

@@ -100,10 +100,7 @@ describe('membership', () => {
       })
       .toMatchObject([{ code: 'removed', nodeId: 2 }]);
     expect(await bootAt(again)).toBe(status.UNAVAILABLE);
-    const log = await runCli(['--endpoint', place.grpc, 'log']);
-    expect(log.stderr).toContain('member 2 was removed');
-    expect(log).toMatchObject({ code: 3, stdout: '' });
-    expect((await runCli(['--endpoint', place.grpc, 'status'])).stdout).toContain('member 2 was removed');
+    await expect(listing(again)).rejects.toThrow('member 2 was removed');
     await once.kill('SIGTERM');
     await append(founder, commitOf('vm.x', '3'));
     expect((await listing(founder)).length).toBe(502);
@@ -122,7 +119,9 @@ describe('membership', () => {
     const back = new TestNode(place, FLAGS);
     await back.ready();
     await expect.poll(() => bootAt(removed), { timeout: 60_000 }).toBe(status.UNAVAILABLE);
-    expect((await runCli(['--endpoint', place.grpc, 'status'])).stdout).not.toMatch(/noLeader|firewall/u);
+    const { stdout, stderr } = await runCli(['--endpoint', place.grpc, 'status']);
+    expect(stdout).not.toMatch(/noLeader|firewall/u);
+    expect(stderr).toContain('member 3 was removed');
     await back.kill('SIGTERM');
     removed.close();
   });

@@ -118,7 +118,9 @@ const WAITING: ReadonlySet<string> = new Set([
 ]);
 
 /** Reports the number of missing voters and what to do. */
-function noLeader({ members, alarms }: ClusterReport): CliError {
+function noLeader({ members, alarms, node_id }: ClusterReport): CliError {
+  if (alarms.some((alarm) => alarm.code === 'removed' && alarm.node_id === node_id))
+    return new CliError('unreachable', `member ${String(node_id)} was removed: use another member`);
   if (alarms.some(({ code }) => WAITING.has(code)))
     return new CliError('unreachable', 'there is no leader: the alarms show what the members wait for');
   const voters = members.filter(({ role }) => role !== 'learner');
