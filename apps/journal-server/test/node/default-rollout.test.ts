@@ -10,7 +10,7 @@ let cluster: SecuredCluster;
 beforeAll(async () => {
   cluster = await SecuredCluster.start({
     nodes: 1,
-    computeNodes: ['a1', 'a2', 'b1', 'c1', 'd1', 'd2', 'e1', 'e2', 'e3'],
+    computeNodes: ['a1', 'a2', 'b1', 'c1', 'd1', 'd2', 'h1', 'e1', 'e2', 'e3'],
   });
 });
 
@@ -161,4 +161,18 @@ it('reverts a file with `drain` only after the job that has started since', asyn
   await shows(`rollout status ${name}`, 'undone on 1 of 1');
   expect([first.read('/etc/driver'), first.read('/etc/seen')]).toEqual(['1', '1']);
   expect(await pact('history files /etc/driver --node e1')).toContain('undone after a drain');
+});
+
+it('shows why a node cannot drain', async () => {
+  await pact(apply('h1', POLICY, file('motd', 'old')));
+  const node = await watching('h1');
+  node.put('/etc/pact/hooks/idle', '#!/bin/sh\necho no controller >&2; exit 3\n', 0o755);
+  const [name] = /rollout-\d+/u.exec(
+    await pact(apply('h1', POLICY, file('motd', 'new', ', drain = true'))),
+  ) ?? [''];
+  await vi.waitFor(
+    async () =>
+      expect(await pact(`rollout status ${name}`)).toMatch(/cannot drain.*status 3.*no controller/su),
+    60_000,
+  );
 });

@@ -86,32 +86,50 @@ export interface BundleWishes {
 const PROBLEMS_MAX = 6;
 const PROBLEM_LENGTH_MAX = 500;
 const OUTPUT_BYTES_MAX = 900;
+const TURN_OUTPUT_BYTES_MAX = 300;
 const CHECK_LENGTH_MAX = 1_400;
 
 export const encodeCheck = ({ rollout, state, output }: WaveReport): string =>
   `${String(rollout)} ${state} ${Buffer.from(output).subarray(0, OUTPUT_BYTES_MAX).toString('base64')}`.trimEnd();
 
+/** The output gets onto terminals. */
+const decodeOutput = (encoded: string): string =>
+  Buffer.from(encoded, 'base64')
+    .toString()
+    .replaceAll('\t', ' ')
+    .replaceAll(/[^ -~\n]/gu, '?')
+    .trim();
+
 export function decodeCheck(header: string): WaveReport | undefined {
   const [, id, state, encoded = ''] =
     /^(\d{1,15}) (checking|passed|failed)(?: ([\w+/=]*))?$/u.exec(header) ?? [];
   if (state === undefined) return undefined;
-  // The output gets onto terminals.
-  const output = Buffer.from(encoded, 'base64')
-    .toString()
-    .replaceAll('\t', ' ')
-    .replaceAll(/[^ -~\n]/gu, '?');
-  return { rollout: Number(id), state: state as WaveReport['state'], output: output.trim() };
+  return { rollout: Number(id), state: state as WaveReport['state'], output: decodeOutput(encoded) };
 }
 
-const TURN = /^(\d{1,15}) (unknown|idle|busy|drained|prepared|failed)(?: (\d{1,11}))?$/u;
+const TURN =
+  /^(\d{1,15}) (unknown|idle|busy|drained|prepared|failed)(?: (\d{1,11})| output=([\w+/=]{1,400}))?$/u;
 
-const encodeTurn = ({ entry, state, endsAt }: TurnReport): string =>
-  [entry, state, endsAt].join(' ').trimEnd();
+const encodeTurn = ({ entry, state, endsAt, output = '' }: TurnReport): string =>
+  [
+    entry,
+    state,
+    output === ''
+      ? endsAt
+      : `output=${Buffer.from(output).subarray(-TURN_OUTPUT_BYTES_MAX).toString('base64')}`,
+  ]
+    .join(' ')
+    .trimEnd();
 
 export function decodeTurn(header = ''): TurnReport | undefined {
-  const [, entry, state, endsAt] = TURN.exec(header) ?? [];
+  const [, entry, state, endsAt, encoded] = TURN.exec(header) ?? [];
   if (state === undefined) return undefined;
-  return { entry: Number(entry), state: state as TurnReport['state'], endsAt: Number(endsAt) || undefined };
+  return {
+    entry: Number(entry),
+    state: state as TurnReport['state'],
+    endsAt: Number(endsAt) || undefined,
+    ...(encoded !== undefined && { output: decodeOutput(encoded) }),
+  };
 }
 
 /** The start names the item, and a program prints the cause last. */

@@ -48,7 +48,7 @@ export interface Census {
 }
 
 const PENDING: NodeVerdict = { state: 'pending', output: '' };
-const CANNOT_DRAIN: NodeVerdict = { state: 'pending', output: 'cannot drain: the hook idle fails' };
+const CANNOT_DRAIN = 'cannot drain: the hook idle fails';
 const VERDICTS: Readonly<Partial<Record<Readiness, NodeVerdict>>> = {
   off: OFF,
   idle: { state: 'pending', output: 'waits for its turn' },
@@ -122,8 +122,10 @@ function pendingVerdict(
   if (facts.subscribers?.has(nodeId) === true) return SUBSCRIBER;
   if (!settings.tracksNodes) return PENDING;
   if (readiness !== 'busy') return VERDICTS[readiness] ?? PENDING;
-  const { endsAt, state } = facts.sightings.get(nodeId)?.turn ?? {};
-  return state === 'failed' ? CANNOT_DRAIN : { state: 'waiting', output: WAITS_FOR_JOBS.output, endsAt };
+  const { endsAt, state, output = '' } = facts.sightings.get(nodeId)?.turn ?? {};
+  return state === 'failed'
+    ? { state: 'pending', output: `${CANNOT_DRAIN}\n${output}`.trimEnd() }
+    : { state: 'waiting', output: WAITS_FOR_JOBS.output, endsAt };
 }
 
 /** Returns the newer rollouts that change every key of a committed one, as its revert does. */

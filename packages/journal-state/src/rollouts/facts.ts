@@ -25,6 +25,8 @@ export interface TurnReport {
   readonly state: 'unknown' | 'idle' | 'busy' | 'drained' | 'prepared' | 'failed';
   /** When its jobs end at the latest, in seconds since 1970. */
   readonly endsAt?: number | undefined;
+  /** The status and the output of the failed hook. */
+  readonly output?: string | undefined;
 }
 
 /** The last contact of a node with any member. */

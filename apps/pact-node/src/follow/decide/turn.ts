@@ -85,7 +85,7 @@ export function takeTurn(turn: Turn): FollowActions {
   const released = { keepsDrain: false, nextAsk: facts.now + JOBS_SECONDS };
   if (idle.failure !== undefined)
     return update(
-      { ...released, report: { state: 'failed' } },
+      { ...released, report: { state: 'failed', output: idle.failure } },
       { type: 'endIdle' },
       { type: 'say', message: idle.failure },
     );
