@@ -49,6 +49,12 @@ export const textOf = ({ code, detail = '' }: Reason): string => WORDS[code].rep
 /** The node has tried, and it has not worked. */
 export const isFailure = ({ code }: Reason): boolean => WORDS[code].startsWith('failed');
 
+/** Returns the name of the hook whose failure the output of a node's check reports. */
+export const failedHookIn = (output: string): string | undefined => /^the hook (\w+) /u.exec(output)?.[1];
+
+/** Returns true if the output of a failed check reports the loss of a login or of sudo. */
+export const isLockout = (output: string): boolean => /^(?:login|sudo):/u.test(output);
+
 const PATTERNS = Object.entries(WORDS).map(([code, words]) => {
   const [start = '', end] = words.split('%');
   return { code: code as ReasonCode, start, end };
@@ -115,7 +121,7 @@ function summaryPattern(): RegExp {
     String.raw`the hook (?:idle|health|resume) ${status}|[\w:.@\\-]+ (?:does not run|starts)|silent for \d+ s`,
     `cannot change packages(?:: ${WORDS.tooOld})?|waits until it is idle|is healthy so far|reboots|was not rebooted`,
     'the hook health failed before the change too|never got the change|lost contact, like nodes without the change',
-    'waits for (?:its jobs|its turn|another rollout)|cannot drain: the hook idle fails|was not checked',
+    'waits for (?:its jobs|its turn|another rollout)|cannot drain: a hook fails|was not checked',
     'applies the change|did not pass in time|other output|took no part in the rollout',
   ];
   const ofItem = [

@@ -138,8 +138,9 @@ it('reverts a file with `drain` only after the job that has started since', asyn
   const site = (version: string): string =>
     apply('e[1-3]', POLICY, file('driver', version, ', drain = true'));
   await pact(site('1'));
-  const [first, ...others] = await Promise.all([watching('e1'), watching('e2'), watching('e3')]);
-  for (const node of others) node.put('/etc/pact/hooks/jobs', '#!/bin/sh\necho running\n', 0o755);
+  const [first, busy, unsure] = await Promise.all([watching('e1'), watching('e2'), watching('e3')]);
+  unsure.put('/etc/pact/hooks/jobs', '#!/bin/sh\necho no scheduler; exit 1\n', 0o755);
+  busy.put('/etc/pact/hooks/jobs', '#!/bin/sh\necho running\n', 0o755);
   first.put(
     '/etc/pact/hooks/idle',
     '#!/bin/sh\nwhile [ -s "${0%/pact/*}/job" ]; do sleep 0.2; done\n',
@@ -150,6 +151,7 @@ it('reverts a file with `drain` only after the job that has started since', asyn
   const shows = (line: string, text: string): Promise<void> =>
     vi.waitFor(async () => expect(await pact(line)).toContain(text), { timeout: 60_000, interval: 300 });
   await shows(`rollout status ${name}`, 'waits for running jobs');
+  await shows(`rollout status ${name}`, 'no scheduler');
 
   first.put('/etc/job', 'running');
   await pact(`rollout abort ${name}`);

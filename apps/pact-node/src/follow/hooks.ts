@@ -17,6 +17,9 @@ const pathOf = ({ root }: Host, name: HookName): string => `${root}/etc/pact/hoo
 
 export const hasHook = (host: Host, name: HookName): boolean => statOf(pathOf(host, name)) !== undefined;
 
+const failureOf = (name: HookName, status: number, output: string): string =>
+  `the hook ${name} has ended with status ${String(status)}\n${output.slice(-OUTPUT_LENGTH_MAX)}`.trimEnd();
+
 /** `failure` has the status and the end of the output. `unchecked` has the lines in which the hook names what it could not check. */
 export async function runHook(
   host: Host,
@@ -27,10 +30,7 @@ export async function runHook(
   const { status, output } = await host.programs.run(pathOf(host, name), [], { ...options, onlyTail: true });
   return status === 0
     ? { unchecked: uncheckedLinesIn(output) }
-    : {
-        failure:
-          `the hook ${name} has ended with status ${String(status)}\n${output.slice(-OUTPUT_LENGTH_MAX)}`.trimEnd(),
-      };
+    : { failure: failureOf(name, status, output) };
 }
 
 /** Returns the options that tell a hook where in a rolling plan it runs. */
@@ -40,7 +40,9 @@ export const inPhase = (phase: 'drain' | 'before' | 'check' | 'watch' | undefine
 /** The hook prints one line per job: its latest end in seconds since 1970, or another word if it has no time limit. */
 export async function askJobs(host: Host): Promise<JobReport> {
   const result = hasHook(host, 'jobs') ? await host.programs.run(pathOf(host, 'jobs'), []) : undefined;
-  if (result?.status !== 0) return { state: 'unknown' };
+  if (result === undefined) return { state: 'unknown' };
+  if (result.status !== 0)
+    return { state: 'failed', output: failureOf('jobs', result.status, result.output) };
   const ends = result.stdout
     .match(/\S+/gu)
     ?.map((word) => (/^\d{1,11}$/u.test(word) ? Number(word) : Infinity));

@@ -1,4 +1,5 @@
 /** Tells a bad change from broken hardware. */
+import { isLockout } from '../reasons.ts';
 import type { ComputeNodeId } from '../types.ts';
 import { kindOf, type Census } from './census.ts';
 import type { NodeKind } from './facts.ts';
@@ -9,8 +10,6 @@ const WINDOW_MS = 86_400_000;
 const PATTERN = { count: 5, share: 0.2 };
 /** If this many canaries could not try the change, further ones are unlikely to. */
 const EXCUSED_CANARIES_MAX = 3;
-/** Hardware does not take away one login, and an administrator could not repair such a node. */
-const LOCKOUT = /^(?:login|sudo):/u;
 
 /** Excuses the silence of nodes that have passed, if nodes without the change have just lost contact at a similar rate. */
 export function excuseOutage({ facts, failed, nodes, passed, remaining, rollout }: Census): void {
@@ -39,7 +38,8 @@ export function reasonToStop(census: Census): string | undefined {
   const isStrict = (nodeId: ComputeNodeId): boolean =>
     !settings.tracksNodes ||
     reached.get(nodeId)?.isCanary === true ||
-    LOCKOUT.test(nodes.get(nodeId)?.output ?? '');
+    // Hardware does not take away one login, and an administrator could not repair such a node.
+    isLockout(nodes.get(nodeId)?.output ?? '');
   if ([...suspects].some(isStrict)) return `wave ${String(waves.length)} failed`;
   if (suspects.size === 0) {
     const isUntried = end === undefined && passed.length + census.checking.length === 0;

@@ -48,7 +48,7 @@ export interface Census {
 }
 
 const PENDING: NodeVerdict = { state: 'pending', output: '' };
-const CANNOT_DRAIN = 'cannot drain: the hook idle fails';
+const CANNOT_DRAIN = 'cannot drain: a hook fails';
 const VERDICTS: Readonly<Partial<Record<Readiness, NodeVerdict>>> = {
   off: OFF,
   idle: { state: 'pending', output: 'waits for its turn' },

@@ -21,7 +21,7 @@ export interface TurnOrder {
 /** The response to a `TurnOrder`. */
 export interface TurnReport {
   readonly entry: number;
-  /** `idle`: the node has no job, but accepts them. `unknown`: it cannot tell yet. `failed`: its hook `idle` fails. */
+  /** `idle`: the node has no job, but accepts them. `unknown`: it cannot tell yet. `failed`: a hook keeps it from draining. */
   readonly state: 'unknown' | 'idle' | 'busy' | 'drained' | 'prepared' | 'failed';
   /** When its jobs end at the latest, in seconds since 1970. */
   readonly endsAt?: number | undefined;

@@ -1,5 +1,5 @@
 /** Judges one node that has joined a wave. */
-import { textOf } from '../reasons.ts';
+import { failedHookIn, textOf } from '../reasons.ts';
 import type { Place } from '../tables/rollout-nodes.ts';
 import type { ActiveRollout } from '../tables/rollouts.ts';
 import type { ComputeNodeId } from '../types.ts';
@@ -90,9 +90,9 @@ export function judge(
   }
   const own = accepted?.rollout === rollout.id ? accepted : undefined;
   if (seen.state === 'failed') {
-    if (own?.wasUnhealthy === true && seen.output.startsWith('the hook health'))
+    if (own?.wasUnhealthy === true && failedHookIn(seen.output) === 'health')
       return excused(textOf({ code: 'wasUnhealthy' }));
-    return seen.output.startsWith('the hook idle') ? excused(seen.output) : seen;
+    return failedHookIn(seen.output) === 'idle' ? excused(seen.output) : seen;
   }
   if (wasOff && isOlder === true && drains !== true) return UNCHECKED;
   if (wasOff) return seen.output.startsWith(DRAINING) ? WAITS_FOR_JOBS : seen;

@@ -48,12 +48,14 @@ export function noteJobs(turn: Turn, { jobs }: ResultOf<'askJobs'>): void {
   const hasWithdrawn = state.waiting?.hasWithdrawn === true && jobs.state !== 'busy';
   const seconds = order.task === 'drain' && !hasWithdrawn ? DRAINING_SECONDS : JOBS_SECONDS;
   const nextAsk = facts.now + seconds;
+  // The hook `idle` finds the jobs by itself. Without it, nothing shows that the node is idle.
+  const report = jobs.state === 'failed' && facts.hasIdleHook ? ({ state: 'unknown' } as const) : jobs;
   state.waiting = {
     ...state.waiting,
     order,
     hasWithdrawn,
     nextAsk,
-    report: hasWithdrawn ? { state: 'idle' } : jobs,
+    report: hasWithdrawn ? { state: 'idle' } : report,
   };
 }
 
@@ -71,7 +73,7 @@ export function takeTurn(turn: Turn): FollowActions {
   };
   if (!facts.hasIdleHook)
     return update(
-      waiting.report.state === 'busy'
+      waiting.report.state === 'busy' || waiting.report.state === 'failed'
         ? { nextAsk: Math.min(waiting.nextAsk, facts.now + JOBS_SECONDS) }
         : { report: { state: 'drained' } },
     );
