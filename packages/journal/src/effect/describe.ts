@@ -26,7 +26,7 @@ export interface Reader {
   readonly rights: Rights;
   /** Returns false if the caller can read the values of a group only through some of its nodes. */
   readonly readsGroup?: (name: string) => boolean;
-  /** Limits the items to those of this node or virtual cluster. */
+  /** Limits the description to this node or virtual cluster. */
   readonly focus?: Scope | undefined;
   /** Returns false if the change restores values that the caller cannot read. */
   readonly readsRestored: (change: Proposed) => Steps<boolean>;
@@ -152,7 +152,7 @@ function* stepEffect(
   return { ...NO_EFFECT, ...(yield* comparison.findings.arrange()), ...restriction(rights) };
 }
 
-/** Describes the differences between two configurations, or only those of one key. */
+/** Describes the differences between two configurations, or compares only one key. */
 export function* effectBetween(
   { state, rights, renderer }: Reader,
   left: Point,
