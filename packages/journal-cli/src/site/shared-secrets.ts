@@ -46,19 +46,25 @@ export async function withSharedSecrets(
   for (const draft of [ifPublic, ifSecret]) draft.commit(plan);
 
   const planned = plannedFiles(plan);
+  const written = new Set(plan.parts.flatMap(({ delta }) => delta.files.map(({ value }) => value)));
+  // If a site only marks an item as secret, its hash stays the same, so the plan omits it.
+  const marked = new Set([...exposed].flatMap(([hash, path]) => (written.has(hash) ? [] : path)));
   const others = present.declarations.flatMap(({ group, item: { key, value }, kind, scope: own }) => {
     const scope = group === undefined ? own : { Group: group };
-    if (kind !== 'files' || !exposed.has(value ?? '') || planned.has(`${formatScope(scope)} ${key}`))
+    if (
+      kind !== 'files' ||
+      !exposed.has(value ?? '') ||
+      marked.has(key) ||
+      planned.has(`${formatScope(scope)} ${key}`)
+    )
       return [];
     const nodes = [...ifSecret.nodesIn(scope)].filter(
       (Node) => ifSecret.effectiveItem({ Node }, kind, key)?.value === value,
     );
     return `${itemName({ kind, key })} of ${formatScope(scope)} (on ${hosts(nodes)})`;
   });
-  const warnings =
-    others.length === 0
-      ? []
-      : [`these items have the same content, and become secret permanently: ${listed(others)}`];
+  if (others.length === 0) return rehearsal;
+  const warnings = [`these items have the same content, and become secret permanently: ${listed(others)}`];
   const nodes = [...present.assignments.keys()];
   const losses = lossesBetween(omissionsOf(ifPublic, nodes, []), omissionsOf(ifSecret, nodes, []));
   if (losses.length === 0) return { ...rehearsal, warnings };
@@ -69,14 +75,17 @@ export async function withSharedSecrets(
   return { ...rehearsal, objections: [objection, ...objections] };
 }
 
-/** Returns the hashes of the new secrets that the journal has as public contents. */
+/** Returns the paths of the new secrets that the journal has as public contents, by hash. */
 async function publicAmongSecrets(
   journal: JournalClient,
   files: NewFiles | undefined,
-): Promise<ReadonlySet<string>> {
-  const secrets = [...(files?.contents ?? [])].flatMap(([hash, { secret }]) => (secret === true ? hash : []));
-  const missing = new Set(secrets.length === 0 ? [] : await journal.missingContents(secrets));
-  return new Set(secrets.filter((hash) => !missing.has(hash)));
+): Promise<ReadonlyMap<string, string>> {
+  if (files === undefined || ![...files.contents.values()].some(({ secret }) => secret === true))
+    return new Map();
+  const exposed = (await files.missing(journal)).filter(
+    ({ isPublic, secret }) => isPublic && secret === true,
+  );
+  return new Map(exposed.map(({ hash, path }) => [hash, path]));
 }
 
 const plannedFiles = ({ parts }: Plan): ReadonlySet<string> =>

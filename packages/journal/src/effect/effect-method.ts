@@ -21,7 +21,7 @@ import { nodesAmong } from './findings.ts';
 import { unsupportedNotes, type NodeContacts } from './notes.ts';
 import type { ContentToStore } from './side.ts';
 import { readerFor } from './reader.ts';
-import { readableEntryAt } from '../services/readable-part.ts';
+import { readableEntryAt } from './readable-part.ts';
 import type { ServiceMethods } from '../rpc/rpc.ts';
 import { noEntry, invalid, notFound } from '../rpc/errors.ts';
 import type { JournalMember } from '../member/member.ts';

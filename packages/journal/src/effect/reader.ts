@@ -3,7 +3,6 @@ import type { Caller } from '@pact-journal/journal-auth/internal/access';
 import { restoringTargets } from '@pact-journal/journal-auth/internal/roles';
 import { isNodeList, scopeOfNodes, type EntryScope } from '@pact-journal/journal-state';
 import type { JournalMember } from '../member/member.ts';
-import { groupsReadableBy } from '../services/readable.ts';
 import type { Reader } from './describe.ts';
 import type { Rights } from './side.ts';
 
@@ -57,5 +56,26 @@ function rightsOf(caller: Caller, { access, journal: state }: JournalMember): Ri
         present !== undefined && readsVCluster(present) && (vcluster === undefined || readsVCluster(vcluster))
       );
     },
+  };
+}
+
+/** Returns a function that tells if the caller can read the values of a group: it has nodes, and the caller can read all of them. */
+export function groupsReadableBy(
+  caller: Caller,
+  { access, journal }: Pick<JournalMember, 'access' | 'journal'>,
+): (group: string) => boolean {
+  if (access.canRead(caller, [{ kind: 'everything' }])) return () => true;
+  const known = new Map<string, boolean>();
+  return (group) => {
+    const nodes = journal().nodeGroups.nodesOf(group);
+    const isReadable =
+      known.get(group) ??
+      (nodes.length > 0 &&
+        access.canRead(
+          caller,
+          nodes.map((id) => ({ kind: 'node', id })),
+        ));
+    known.set(group, isReadable);
+    return isReadable;
   };
 }

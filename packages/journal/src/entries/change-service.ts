@@ -8,7 +8,7 @@ import type { JournalMember } from '../member/member.ts';
 import { effectMethod } from '../effect/effect-method.ts';
 import type { NodeContacts } from '../effect/notes.ts';
 import { map, pages, runWithPauses, take } from '../rpc/pages.ts';
-import { groupsReadableBy } from '../services/readable.ts';
+import { groupsReadableBy } from '../effect/reader.ts';
 import { withLimits } from '../rpc/request-limits.ts';
 
 const methods = withLimits(journal.ChangeServiceDefinition, {

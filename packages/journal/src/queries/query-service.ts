@@ -31,14 +31,9 @@ import { requiredId, unknownNode, unknownVCluster } from '../rpc/errors.ts';
 import type { JournalMember } from '../member/member.ts';
 import { map, PAUSE, pages, pausing, runWithPauses, take, withPauses, type Pause } from '../rpc/pages.ts';
 import { entryInSteps, previewSteps } from '../effect/preview.ts';
-import {
-  groupsReadableBy,
-  newest,
-  readableBy,
-  readableEntries,
-  readableScopes,
-} from '../services/readable.ts';
-import { readableEntryAt } from '../services/readable-part.ts';
+import { newest, readableBy, readableEntries, readableScopes } from '../services/readable.ts';
+import { groupsReadableBy } from '../effect/reader.ts';
+import { readableEntryAt } from '../effect/readable-part.ts';
 import { filterOf, searchMethods } from './search-methods.ts';
 import { listMethod } from './query-lists.ts';
 import { withBothForms } from '../rpc/client-forms.ts';

@@ -37,7 +37,7 @@ import { hasEffect, isFileTable, storedKind } from '@pact-journal/journal-state/
 import type { Steps } from '@pact-journal/journal-state/internal/config';
 import { hasKind, mentions } from '@pact-journal/journal-state/internal/history';
 import { readerFor } from '../effect/reader.ts';
-import { readablePart } from '../services/readable-part.ts';
+import { readablePart } from '../effect/readable-part.ts';
 import { effectHasText } from './effect-search.ts';
 import { changesWithOutput, type OutputChange } from './output-history.ts';
 import { countChanges, LineSearch } from './entry-changes.ts';

@@ -17,7 +17,7 @@ import type { Caller } from '@pact-journal/journal-auth/internal/access';
 import { LRUCache } from 'lru-cache';
 import type { JournalMember } from '../member/member.ts';
 import { map, PAUSE, take, TURN_MS, withPauses, type Pause } from '../rpc/pages.ts';
-import { readablePart } from './readable-part.ts';
+import { readablePart } from '../effect/readable-part.ts';
 
 /** The number of entries that are read in one step backward. */
 const ENTRIES_PER_STEP = 500;
@@ -51,27 +51,6 @@ export function readableBy(
     return list === undefined
       ? access.canRead(caller, readingTargets(item, journal()), action)
       : readsOneOf(item.scope, list);
-  };
-}
-
-/** Returns a function that tells if the caller can read the values of a group: it has nodes, and the caller can read all of them. */
-export function groupsReadableBy(
-  caller: Caller,
-  { access, journal }: Pick<JournalMember, 'access' | 'journal'>,
-): (group: string) => boolean {
-  if (access.canRead(caller, [{ kind: 'everything' }])) return () => true;
-  const known = new Map<string, boolean>();
-  return (group) => {
-    const nodes = journal().nodeGroups.nodesOf(group);
-    const isReadable =
-      known.get(group) ??
-      (nodes.length > 0 &&
-        access.canRead(
-          caller,
-          nodes.map((id) => ({ kind: 'node', id })),
-        ));
-    known.set(group, isReadable);
-    return isReadable;
   };
 }
 
