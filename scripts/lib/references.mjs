@@ -13,7 +13,7 @@ const FILE_CELL = /^`([\w./-]+\.(?:ts|mjs))`$/;
 const withoutCodeBlocks = (text) =>
   text.replace(/^( *)```[\s\S]*?^\1```$/gm, (code) => code.replace(/[^\n]+/g, ''));
 
-/** Returns the anchors that GitHub gives to the headings of a page. */
+/** Returns the anchors that GitHub gives to the headings of a page, and those that renamed headings have kept. */
 function anchorsOf(text) {
   const headings = withoutCodeBlocks(text).matchAll(/^#+ (.+)$/gm);
   const slug = (heading) =>
@@ -21,7 +21,8 @@ function anchorsOf(text) {
       .toLowerCase()
       .replace(/[^\p{L}\p{N}\s_-]/gu, '')
       .replace(/\s/g, '-');
-  return new Set(Array.from(headings, ([, heading]) => slug(heading)));
+  const kept = Array.from(withoutCodeBlocks(text).matchAll(/^<a id="(.+)"><\/a>$/gm), ([, id]) => id);
+  return new Set([...Array.from(headings, ([, heading]) => slug(heading)), ...kept]);
 }
 
 /** Returns the functions, classes, types and constants of a source file, and their members as `Class.member`. */

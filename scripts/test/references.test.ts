@@ -37,6 +37,11 @@ it('finds links to sections that do not exist', () => {
   expect(check('[disk](page.md#a-full-disk)')).toEqual(['README.md:1: page.md has no section #a-full-disk']);
 });
 
+it('accepts the previous anchor of a renamed heading', () => {
+  writeFileSync(join(root, 'page.md'), '<a id="damage"></a>\n\n## Corruption\n');
+  expect(check('[old](page.md#damage) and [new](page.md#corruption)')).toEqual([]);
+});
+
 it('finds functions that the file in the cell before does not declare', () => {
   expect(check('| opens | `packages/a.ts` | `open`, `LIMIT`, `Log.write`, `Log.#sync` |')).toEqual([]);
   expect(check('| opens | `packages/a.ts` | `close`, `Log.open` |')).toEqual([

@@ -11,10 +11,10 @@ export const USAGE = `Usage: pact-node COMMAND [OPTION]...
   commit PATH... -m WHY  commit files as they are on this node, under your own identity
   signs                  list what works on this node now. Changes nothing
   check                  list what will not work on this system, and why. Changes nothing, and needs no journal
-  apply                  fetch the configuration, apply it, and undo manual changes
+  apply                  fetch the configuration, apply it, and revert manual changes
   boot                   the same while the node boots. It waits for the journal, and activates the network
   fetch                  for the initramfs: only wait for the configuration, and leave it in /run/pact-node/download
-  guard                  for the early boot: if the node does not come up with a change, go back and reboot
+  guard                  for the early boot: if the node does not come up with a change, revert it and reboot
   watch                  apply each commit when it arrives. The policy decides about manual changes
 
   --config FILE  the settings. Default: /etc/pact/node.conf
@@ -28,7 +28,7 @@ export const USAGE = `Usage: pact-node COMMAND [OPTION]...
 
 For apply, GPUs and packages that the node only compares do not count as differences, unless a package must be absent.
 Exit status: 0 if nothing differs, 1 if something differs or check finds a limit, 2 for wrong arguments or settings,
-3 if the journal does not answer or refuses.`;
+3 if the journal does not respond or refuses.`;
 
 const COMMANDS = ['diff', 'commit', 'signs', 'check', 'apply', 'boot', 'fetch', 'guard', 'watch'] as const;
 export type Subcommand = (typeof COMMANDS)[number];

@@ -99,7 +99,7 @@ export async function createProgram(
     .option('--ca <file>', 'use TLS, and trust these certificate authorities, PEM (PACT_CA)')
     .option('--cert <file>', 'client certificate of a user or a compute node, PEM (PACT_CERT)')
     .option('--key <file>', 'private key of the certificate, PEM (PACT_KEY)')
-    .option('--linearizable', 'fail if no majority confirms a read (default: answer with a warning)')
+    .option('--linearizable', 'fail if no majority confirms a read (default: respond with a warning)')
     .option('--left-out', 'list each item that a node would not get, with the reason')
     .option('--json', 'print only JSON on stdout')
     .addOption(
@@ -161,7 +161,7 @@ blame, log, timeline and watch take a compute node as an argument: blame n1.
 Exit status:
   0 done                      3 not reachable or no leader: try again
   1 the operation failed      4 refused: login, permission, or a wrong name or value
-  2 usage or configuration    5 damage found
+  2 usage or configuration    5 corruption found
   6 apply or node import found changes with --plan or --dry-run
 `;
 

@@ -31,7 +31,7 @@ export const limitsSettings = {
     integer(0, 1_000_000),
     'max-subscribers',
     0,
-    'waiting nodes, and also subscriptions, at the same time; 0 allows one per 200 KiB of memory, from 20,000 to 150,000',
+    'connected nodes (long polls), and also subscriptions, at the same time; 0 allows one per 200 KiB of memory, from 20,000 to 150,000',
   ),
   maxMessageSize: setting(
     size(2 ** 16, 2 ** 30),
@@ -85,7 +85,7 @@ export const limitsSettings = {
     networkList(),
     'gateway',
     [],
-    'addresses or networks of balancers and gateways that many clients share; no limit per address applies to them',
+    'addresses or networks of load balancers and gateways that many clients share; no limit per address applies to them',
   ),
   maxSessionMemory: setting(
     size(2 ** 20, 2 ** 36),

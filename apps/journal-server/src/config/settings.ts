@@ -164,7 +164,7 @@ export const settings = {
       integer(1, 1_000_000),
       'entries-per-file',
       1_000_000,
-      'entries per log file; a file also ends at 16 MiB; 1 writes one file per entry, which is slower',
+      'entries per log file; a new file also starts after 16 MiB; 1 writes one file per entry, which is slower',
     ),
     snapshotIntervalEntries: setting(
       integer(100, 1_000_000_000),

@@ -55,7 +55,7 @@ export function addWayOptions(
     .option('--dry-run', planned)
     .option(
       '--accept-loss <sign>',
-      'this change may end a vital sign, such as port:tcp/22; repeatable',
+      'accept the loss of a vital sign (a built-in health check), such as port:tcp/22; repeatable',
       addLoss,
     )
     .hook('preAction', () => {

@@ -69,13 +69,21 @@ export function addRolloutOptions(command: Command): Command {
     .addOption(
       new Option(
         '--rollout <waves>',
-        'give the change to one wave at a time, such as 1,10%,100%; undo it if a node fails',
+        'give the change to one wave at a time, such as 1,10%,100%, canaries first; revert it if a node fails',
       ).conflicts(['ttl', 'parent', 'bootConfig']),
     )
-    .addOption(duration('--healthy-for', 'how long each node must stay healthy (default: 30s)'))
+    .addOption(
+      duration(
+        '--healthy-for',
+        'the observation period, in which each node must stay healthy (default: 30s)',
+      ),
+    )
     .addOption(duration('--silent-after', 'a node fails if it is not connected for this long (default: 90s)'))
     .addOption(
-      duration('--wave-timeout', 'undo the change if a wave takes longer (default: 1h, with --reboot 7d)'),
+      duration(
+        '--wave-timeout',
+        'time limit per node, or per wave if the rollout is strict (default: 1h; strict with --reboot: 7d)',
+      ),
     )
     .option('--reboot', 'for a rollout: drain, reboot, check and resume each node')
     .option(

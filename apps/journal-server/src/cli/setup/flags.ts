@@ -9,7 +9,8 @@ export interface FolderFlags {
   readonly days: number;
 }
 
-export const dirOption = (): Option => new Option('--dir <dir>', 'the folder').default('certs');
+export const dirOption = (): Option =>
+  new Option('--dir <dir>', 'the directory with the certificates').default('certs');
 
 export const daysOption = (): Option =>
   new Option('--days <n>', 'how long certificates are valid').argParser(parseCount('--days', 1)).default(365);

@@ -30,18 +30,18 @@ export function registerUserCommands(certs: Command, context: CliContext): void 
     .argument('<name>', 'the user; the log shows cert:NAME as the author')
     .requiredOption('--role <role>', 'such as pact-platform-admin or pact-ops-VCLUSTER; repeatable', collect)
     .addOption(dirOption())
-    .option('--cluster-id <id>', 'name of the cluster (default: the one of the folder)')
+    .option('--cluster-id <id>', 'name of the cluster (default: the name stored in --dir)')
     .addOption(daysOption())
     .action((name: string, flags: IssueFlags) => issue(context, checkedUser(name), flags));
   const command = certs
     .command('revoke')
     .description(
-      'make all certificates with a name invalid for good, also later ones, and end their connections',
+      'permanently revoke all certificates with a name, including future ones, and close their connections',
     )
     .argument('<name>', 'the user')
     .option('-m, --message <text>', 'the reason, for the log', '')
     .addOption(dirOption())
-    .option('--force', 'revoke the name even if the folder has no such user');
+    .option('--force', 'revoke the name even if the directory has no such user');
   addAuthorOptions(command).action((name: string, flags: RevokeFlags) =>
     revoke(context, checkedUser(certifiedName(name) ?? name), flags),
   );

@@ -53,7 +53,7 @@ export class ServerMetrics {
     ]);
     this.#callSeconds = histogram(
       'pact_grpc_request_duration_seconds',
-      'Time from a call to its response, or to the end of its stream.',
+      'Latency from a call to its response, or to the end of its stream.',
       LATENCY_BUCKETS,
       ['method'],
     );

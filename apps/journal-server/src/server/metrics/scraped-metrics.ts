@@ -178,7 +178,7 @@ function registerJournalMetrics(
   counted(
     registry,
     'pact_journal_subscribers_cut_off_total',
-    'Subscriptions that ended because the client read too slowly.',
+    'Subscriptions that were closed because the client read too slowly.',
     [],
     (counter) => {
       counter.inc(boots().cutOff);

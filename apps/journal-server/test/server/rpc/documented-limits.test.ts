@@ -87,8 +87,8 @@ test('the page of limits contains the current limits on connections and messages
     'time for the handshake or the request': [...handshakes, REQUEST_TIMEOUT_MS, REQUEST_TIMEOUT_MS].map(
       seconds,
     ),
-    'unfinished requests and unread answers per caller': [mib(CALLER_MEMORY_BYTES)],
-    'message with a policy, an operation, a host list, or a question about an entry': [
+    'unfinished requests and unread responses per caller': [mib(CALLER_MEMORY_BYTES)],
+    'message with a policy, an operation, a host list, or a query about an entry': [
       mib(size(policyMethods.evaluate)),
     ],
     'other messages': [kib(size(configMethods.getEntry))],

@@ -7,7 +7,9 @@ import type { CliContext } from '../../context.ts';
 export function register(program: Command, context: CliContext): void {
   program
     .command('logout')
-    .description('Delete the token of `pact-journal login` for this --endpoint, and end it at the provider.')
+    .description(
+      'Delete the token of `pact-journal login` for this --endpoint, and revoke it at the provider.',
+    )
     .action(async () => {
       const removed = await new SavedLogins(context.env).remove(context.globals.endpoints);
       const { revoke } = await import('../../connection/openid.ts');

@@ -20,7 +20,7 @@ export function register(program: Command, context: CliContext): void {
   program
     .command('capture')
     .description(
-      'Print the present configuration of this machine as a state delta: mounts, files in /etc, network interfaces, services, ' +
+      'Print the current configuration of this machine as a state delta: mounts, files in /etc, network interfaces, services, ' +
         'sysctls, packages and GPUs. Unreadable, volatile and secret items are skipped, and counted on stderr. So are ' +
         "the host's own items: names, ids and addresses that no other machine may have.",
     )

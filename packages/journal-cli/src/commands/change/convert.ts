@@ -15,10 +15,10 @@ export function register(program: Command, { globals, out }: CliContext): void {
     .description(
       'Convert Jinja templates of Ansible into Liquid templates with the same output. It needs no server, and refuses what it cannot convert, with the line.',
     )
-    .argument('<source>', 'a template, or a folder such as a role')
+    .argument('<source>', 'a template, or a directory such as a role')
     .argument(
       '[target]',
-      'a new or empty folder for the results, without .j2 in their names (default: print one template)',
+      'a new or empty directory for the results, without .j2 in their names (default: print one template)',
     )
     .action(async (source: string, target: string | undefined) => {
       const { convertFile, templatesIn } = await import('@pact-journal/site-config/internal/readers');

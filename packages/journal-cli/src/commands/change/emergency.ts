@@ -31,7 +31,7 @@ export function register(program: Command, context: CliContext): void {
     .command('start')
     .description(
       'Start an emergency. The journal does not enforce the configuration of these nodes until you end it. Commits to single ' +
-        'nodes end after the time limit of the emergency, unless they have another --ttl.',
+        'nodes expire after the time limit of the emergency, unless they have another --ttl.',
     )
     .requiredOption('-m, --message <reason>', 'why', parseReason);
   addNodesOptions(start, 'an emergency for');
@@ -48,7 +48,7 @@ export function register(program: Command, context: CliContext): void {
 
   emergency
     .command('list')
-    .description('List emergencies that have not ended.')
+    .description('List active emergencies.')
     .option('--stale', 'only those that have lasted longer than planned')
     .action((flags: { readonly stale?: boolean }) =>
       withJournal(context, async (journal) => {

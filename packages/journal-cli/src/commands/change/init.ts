@@ -19,7 +19,7 @@ export function register(program: Command, { globals, out }: CliContext): void {
   program
     .command('init')
     .description('Write a complete, commented site for a Slurm cluster to start from, with a new munge key.')
-    .argument('[folder]', 'a new or empty folder', 'site')
+    .argument('[folder]', 'a new or empty directory', 'site')
     .action(async (folder: string) => {
       await makeEmptyFolder(folder);
       await cp(examplePath(), folder, { recursive: true });

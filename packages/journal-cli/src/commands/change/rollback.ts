@@ -55,7 +55,7 @@ export function register(program: Command, context: CliContext): void {
     .addOption(
       new Option(
         '--change <sequence>',
-        'undo this commit or apply in all of its scopes, with its moves and groups',
+        'revert this commit or apply in all of its scopes, with its moves and groups',
       )
         .argParser(parseSequence('--change'))
         .conflicts(['to', 'only', 'vcluster', 'node', 'global', 'all']),

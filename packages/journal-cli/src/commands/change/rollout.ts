@@ -13,12 +13,12 @@ import { followRollout } from '../../site/rollout.ts';
 const ENDED_MAX = 100;
 
 const ACTIONS = [
-  ['pause', 'paused', 'Start no further wave. A node that fails still undoes the change.'],
+  ['pause', 'paused', 'Give the change to no further node. A node that fails still undoes the change.'],
   ['resume', 'resumed', 'Continue a paused rollout.'],
   [
     'abort',
     'undone',
-    'Undo the change on all nodes that have it, and end the rollout. After an undo with reboots: stop these.',
+    'Stop the rollout, and revert the change on all nodes that have it. After an undo, cancel the remaining drains and reboots.',
   ],
 ] as const;
 
@@ -31,12 +31,10 @@ export function register(program: Command, context: CliContext): void {
 
   rollout
     .command('status')
-    .description(
-      'Show the rollouts that have not ended, or else the newest one, with the state of each node.',
-    )
+    .description('Show the unfinished rollouts, or else the newest one, with the state of each node.')
     .argument('[name]', 'only this rollout, such as rollout-131', parseName)
-    .option('--all', `also show the ${String(ENDED_MAX)} newest ones that have ended`)
-    .option('--wait', 'wait for the end; exit with 1 if the change is undone')
+    .option('--all', `also show the ${String(ENDED_MAX)} newest finished ones`)
+    .option('--wait', 'wait for the result; exit with 1 if the change is undone')
     .action((sequence: number | undefined, flags: { readonly all?: boolean; readonly wait?: boolean }) =>
       withJournal(context, async (journal) => {
         const found = await journal.changes.rollouts.list({
@@ -66,7 +64,7 @@ export function register(program: Command, context: CliContext): void {
     const command = rollout
       .command(action)
       .description(description)
-      .argument('[name]', 'the rollout (default: the only one that has not ended)', parseName);
+      .argument('[name]', 'the rollout (default: the only unfinished one)', parseName);
     if (action === 'abort') command.option('-m, --message <text>', 'why');
     addAuthorOptions(command).action(
       (named: number | undefined, flags: AuthorFlags & { readonly message?: string }) =>

@@ -15,7 +15,7 @@ export function register(program: Command, context: CliContext): void {
     .description('Manage the export to Loki. The leader sends new entries automatically.')
     .command('resend')
     .description(
-      'Send entries to Loki again, for example after Loki has lost data. The command ends when Loki has confirmed them. ' +
+      'Send entries to Loki again, for example after Loki has lost data. The command returns when Loki has confirmed them. ' +
         'Exits with 1 if some are too old or too long for Loki.',
     )
     .requiredOption('--from <sequence>', 'the first entry', parseSequence('--from'))

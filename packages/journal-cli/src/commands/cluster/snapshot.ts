@@ -8,7 +8,7 @@ export function register(program: Command, context: CliContext): void {
   program
     .command('snapshot')
     .description(
-      'Take a snapshot on the member that receives the request. The command ends when it is on disk.',
+      'Take a snapshot on the member that receives the request. The command returns when it is on disk.',
     )
     .action(() =>
       withJournal(context, async (journal) => {

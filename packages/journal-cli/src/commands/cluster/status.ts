@@ -31,7 +31,7 @@ export function register(program: Command, context: CliContext): void {
   const status = program
     .command('status')
     .description(
-      'Show the leader, all members, drifted nodes, emergencies, waiting approvals, rollouts and all alarms. It asks every member, and shows why one does not answer. ' +
+      'Show the leader, all members, drifted nodes, emergencies, waiting approvals, rollouts and all alarms. It asks every member, and shows why one does not respond. ' +
         'It exits with 3 if there is no leader.',
     );
   addWatchOption(status).action((flags: WatchFlags) =>

@@ -22,7 +22,7 @@ export function register(program: Command, context: CliContext): void {
   const group = program
     .command('group')
     .description(
-      'Name lists of compute nodes. In a host list, @NAME stands for the nodes of the group. "set --group NAME" gives values to its present and future nodes.',
+      'Name lists of compute nodes. In a host list, @NAME stands for the nodes of the group. "set --group NAME" gives values to its current and future nodes.',
     );
 
   const set = group

@@ -32,7 +32,10 @@ export function registerImport(node: Command, context: CliContext): void {
       'Take over nodes, their virtual clusters, groups, kernel parameters, mounts and network devices from nodes.conf of ' +
         'Warewulf 4, an Ansible inventory or xCAT stanzas. Each node then boots with the values of the file. Secrets are never imported.',
     )
-    .argument('<file>', 'nodes.conf, stanzas, or an inventory as a file or a folder; - reads standard input')
+    .argument(
+      '<file>',
+      'nodes.conf, stanzas, or an inventory as a file or a directory; - reads standard input',
+    )
     .option('--plan', 'only show the changes; exit with 6 if there are any')
     .option('--create', 'create virtual clusters that do not exist')
     .option('--yes', 'import without asking')

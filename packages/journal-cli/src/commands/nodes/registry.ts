@@ -50,7 +50,7 @@ export function registerRegistry(node: Command, context: CliContext): void {
 
   node
     .command('decommission')
-    .description('Make all certificates of compute nodes invalid, and end their connections.')
+    .description('Revoke all certificates of compute nodes, and close their connections.')
     .argument('<nodes>', NODES_HELP, parseNodes)
     .option('--force', 'also nodes that are connected now')
     .action((names: readonly string[], { force = false }: { readonly force?: boolean }) =>

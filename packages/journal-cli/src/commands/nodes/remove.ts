@@ -20,7 +20,7 @@ export function registerRemove(node: Command, context: CliContext): void {
   const command = node
     .command('remove')
     .description(
-      'Remove compute nodes that no longer exist: their values end, and they are listed no more. Their history stays.',
+      'Remove compute nodes that no longer exist: their values are removed, and they are no longer listed. Their history stays.',
     )
     .argument('<nodes>', NODES_HELP, parseNodes)
     .option('-m, --message <text>', 'why');

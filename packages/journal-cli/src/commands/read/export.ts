@@ -41,10 +41,10 @@ export function register(program: Command, context: CliContext): void {
     .command('export')
     .description(
       'Print what a scope declares, for "commit -f". Without a scope, print what all scopes declare, for "apply -f". A file has only its hash there. ' +
-        'With a folder, write the whole site there: also the nodes of virtual clusters and groups, and the contents of files.',
+        'With a directory, write the whole site there: also the nodes of virtual clusters and groups, and the contents of files.',
     )
-    .argument('[folder]', 'a new or empty folder')
-    .option('--secrets', 'also write secret contents into the folder (default: only their hashes)')
+    .argument('[folder]', 'a new or empty directory')
+    .option('--secrets', 'also write secret contents into the directory (default: only their hashes)')
     .option(
       '--effective',
       'print the values in effect now, also those from wider scopes and those with a TTL',

@@ -108,7 +108,7 @@ function registerStatus(backup: Command, context: CliContext): void {
 function registerList(backup: Command, context: CliContext): void {
   backup
     .command('list')
-    .description('List the restore points and the end of a backup.')
+    .description('List the restore points and the last entry of a backup.')
     .argument('[url]', URL_HELP)
     .action((url: string | undefined) =>
       withRepository(context, url, async (repository) => {

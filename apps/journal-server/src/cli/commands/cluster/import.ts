@@ -41,7 +41,7 @@ export function register(program: Command, context: CliContext): void {
     )
     .argument('<dir>', 'the data directory of the Rust journal')
     .option('--dry-run', 'show what would be imported and what not; write nothing')
-    .option('--incomplete', 'import the rest if files are missing or damaged')
+    .option('--incomplete', 'import the rest if files are missing or corrupt')
     .option('--uncommitted', 'also import the log entries after the last committed one');
   addSettingFlags(command, SECTIONS).action(
     (dir: string, flags: ImportFlags & Readonly<Record<string, unknown>>) => run(context, dir, flags),

@@ -72,7 +72,7 @@ export function register(program: Command, context: CliContext): void {
     .addOption(new Option('--as-new-cluster').hideHelp())
     .addOption(new Option('--same-cluster-id').hideHelp())
     .option('--from-cluster <id>', 'refuse a backup of any other cluster')
-    .option('--only-needed', 'ignore damage in objects that this restore does not need')
+    .option('--only-needed', 'ignore corruption in objects that this restore does not need')
     .option('--dry-run', 'check everything and show what would be restored; write nothing');
   addSettingFlags(command, SETTINGS).action((flags: RestoreFlags & Readonly<Record<string, unknown>>) =>
     run(context, flags),

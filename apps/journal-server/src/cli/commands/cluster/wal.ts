@@ -128,12 +128,12 @@ function registerRepair(wal: Command, context: CliContext): void {
   wal
     .command('repair')
     .description(
-      'Replace missing and damaged log entries with copies from other members. Only committed entries are copied. The damaged log is kept.',
+      'Replace missing and corrupt log entries with copies from other members. Only committed entries are copied. The corrupt log is kept.',
     )
     .argument('<dir>', 'the data directory, as in node.data_dir; stop its server first')
     .option(
       '--config <file>',
-      'configuration of the damaged member, with the other members and the certificates',
+      'configuration of the member to repair, with the other members and the certificates',
     )
     .option('--peer <id=host:port...>', 'running members with their Raft addresses')
     .option('--from <dir...>', 'data directories of other stopped members, or copies of them')

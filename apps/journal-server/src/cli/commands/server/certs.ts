@@ -21,7 +21,7 @@ export function register(program: Command, context: CliContext): void {
   registerUserCommands(certs, context);
   certs
     .command('init')
-    .description('create certificate authorities and certificates in a folder; existing files are kept')
+    .description('create certificate authorities and certificates in a directory; existing files are kept')
     .addOption(dirOption())
     .option('--cluster-id <id>', 'name of the cluster, as in cluster.id', 'pact')
     .addOption(
@@ -49,7 +49,7 @@ export function register(program: Command, context: CliContext): void {
   certs
     .command('renew')
     .description(
-      'renew the certificates of members and compute nodes in a folder; names and keys stay the same, so only the .pem files change',
+      'renew the certificates of members and compute nodes in a directory; names and keys stay the same, so only the .pem files change',
     )
     .argument(
       '[names...]',

@@ -15,8 +15,8 @@ export function register(program: Command, context: CliContext): void {
   program
     .command('dev-node')
     .description(
-      'Run pact-node on the folder .pact-journal/nodes/NODE, in the background, until the journal of "dev" stops. ' +
-        'It starts no services, but runs checks and hooks on this machine, with your rights.',
+      'Run pact-node on the directory .pact-journal/nodes/NODE, in the background, until the journal of "dev" stops. ' +
+        'It starts no services, but runs checks and hooks on this machine, with your permissions.',
     )
     .argument('<node>', 'a compute node of the journal')
     .action(async (node: string) => {

@@ -20,7 +20,7 @@ export function register(program: Command, context: CliContext): void {
   const serve = program
     .command('serve')
     .description(
-      'Run one journal server until SIGINT or SIGTERM. A second signal ends it at once. Without a terminal, SIGHUP reads the certificates again. Settings come from the TOML file, then ' +
+      'Run one journal server until SIGINT or SIGTERM. A second signal stops it at once. Without a terminal, SIGHUP reads the certificates again. Settings come from the TOML file, then ' +
         'PACT_JOURNAL_* variables, then flags; the last one wins. Logs go to stdout. With --json, they go to stderr, and stdout gets one line when the server is ready.',
     );
   addSettingFlags(serve).action(async (options: Readonly<Record<string, unknown>>) => {
