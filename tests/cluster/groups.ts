@@ -15,7 +15,7 @@ import { RETIREMENT, SIGNS, SIGNS_COST } from './signs.ts';
 import { SITE_LIFE } from './site-life.ts';
 import { VERDICTS } from './verdicts.ts';
 import { VM_CHECKS, VM_NODE } from './vm-checks.ts';
-import { WAYS_BACK } from './ways-back.ts';
+import { OUTAGE, WAYS_BACK } from './ways-back.ts';
 
 export interface Group {
   readonly name: string;
@@ -65,7 +65,7 @@ export const GROUPS: readonly Group[] = [
     name: 'rollouts',
     members: 3,
     setup: quickStart(NODE_NAMES),
-    checks: { ...ROLLOUTS, ...MEMBER_LOSS, ...REBOOTS },
+    checks: { ...OUTAGE, ...ROLLOUTS, ...MEMBER_LOSS, ...REBOOTS },
   },
 ];
 

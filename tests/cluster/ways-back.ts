@@ -122,7 +122,10 @@ export const WAYS_BACK: Checks = {
     await checkWentBack(cluster, 'cpu003');
     await reboot(cluster, 'cpu003');
   },
+};
 
+/** This needs three members, because they answer the node again before they have elected a leader. */
+export const OUTAGE: Checks = {
   async 'outage: if all members fail right after a commit, the node goes back, then forward, and stays there'(
     cluster,
   ) {
