@@ -121,6 +121,6 @@ export class Room {
       mkdirSync(dirname(join(folder, path)), { recursive: true });
       writeFileSync(join(folder, path), text, 'latin1');
     }
-    return this.member.command(['apply', folder, '--prune', ...flags]);
+    return this.member.command(['apply', folder, '--prune', '--overwrite', '--restore-secrets', ...flags]);
   }
 }

@@ -145,9 +145,9 @@ const REPORTS: ReadonlySet<config.EntryType> = new Set([
   config.EntryType.SERVICE_LIFECYCLE,
 ]);
 
-/** The nodes of a group decide who gets its values, so only administrators change them. */
-function actionOfChange({ groups, moves }: Change): Action {
-  if (groups.length > 0) return 'administer';
+/** The nodes of a group decide who gets its values, so only administrators change them. The same goes for policies. */
+function actionOfChange({ groups, moves, policies = [] }: Change): Action {
+  if (groups.length + policies.length > 0) return 'administer';
   return moves.length > 0 ? 'assign' : 'write';
 }
 

@@ -330,7 +330,7 @@ role_bindings = [{ role = "support", principals = ["ann"], allowed_actions = ["r
 
   test('is printed as the site declares it', async () => {
     const { stdout } = await run(
-      'apply --plan',
+      'apply --plan --create',
       file(
         'new.toml',
         '[vclusters.new.policy]\nrecord_sessions = true\nmanage_packages = true\nignored_signs = ["sudo"]\nrequired_rollout = "1"\n',

@@ -115,7 +115,9 @@ describe('apply', () => {
     await done('set kernel vm.t 1 --node n15 --ttl 15m');
     await run('emergency start --node n15 -m fans');
     const sequence = String(await entryCount());
-    expect(await done('apply', site)).toContain(`committed ${sequence} `);
+    const { stdout, stderr } = await run('apply', site);
+    expect(stdout).toContain(`committed ${sequence} `);
+    expect(stderr).toContain('this site overwrites kernel vm.t (node n15)');
     expect(JSON.parse(await done(`show ${sequence} --json`))).toMatchObject({ ttl_seconds: null });
     expect(await done('blame --node n15 --json')).not.toContain('expires_at');
     expect(await done('apply --plan', site)).toBe('nothing to change\n');

@@ -12,6 +12,7 @@ import type { Calls } from './calls.ts';
 import type { CallOptions, WriteOptions } from './options.ts';
 import { entryReceiptOf, RolloutCalls, timeoutsFor } from './rollouts.ts';
 import type { ConfigPoint, EntryReceipt } from './types.ts';
+import type { Holding, Replaced } from '@pact-journal/journal-state/internal/commands';
 
 const changes = journal.ChangeServiceDefinition;
 
@@ -153,6 +154,26 @@ export class ChangeCalls {
       { site },
       options,
       ({ names }) => names,
+    );
+  }
+
+  /** Returns the entries whose work a change would replace. It needs feature level 14. @internal */
+  async replaced(change: Change): Promise<Replaced> {
+    const request = { change: toJson(change), author: undefined, onlyReplaced: true };
+    const call = { ...timeoutsFor(request.change), doing: 'checking a change', repeat: 'read' } as const;
+    return await this.#calls.unary(changes.previewChange, request, call, ({ replaced = new Uint8Array() }) =>
+      fromJson<Replaced>(replaced, 'replaced'),
+    );
+  }
+
+  /** Returns what a site has set, apart from its groups and its unchanged values. It needs feature level 14. @internal */
+  siteHoldings(site: string): AsyncGenerator<Holding, void> {
+    return this.#calls.list(
+      'listing what a site has set',
+      changes.listSiteGroups,
+      { site, holdings: true },
+      {},
+      ({ holdings }) => holdings?.texts.map((text) => JSON.parse(text) as Holding) ?? [],
     );
   }
 

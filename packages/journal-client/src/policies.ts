@@ -53,7 +53,10 @@ export class PolicyCalls extends OverlayCalls {
     policy: VClusterPolicy,
     author: Identity,
     message: string,
-    options: WriteOptions = {},
+    options: WriteOptions & {
+      /** Changes only these fields, from feature level 14 on. */
+      readonly fields?: readonly string[];
+    } = {},
   ): Promise<PolicyReceipt> {
     const doing = `replacing the policy of ${vclusterId}`;
     const wire = {
@@ -64,7 +67,13 @@ export class PolicyCalls extends OverlayCalls {
       ignoredSigns: { texts: [] },
       ...policyToWire(policy),
     };
-    const request = { vclusterId, policy: wire, author: identityToWire(author), message };
+    const request = {
+      vclusterId,
+      policy: wire,
+      author: identityToWire(author),
+      message,
+      fields: options.fields && { texts: [...options.fields] },
+    };
     return await this.#calls.write(
       doing,
       policies.updatePolicy,

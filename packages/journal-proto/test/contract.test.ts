@@ -104,7 +104,7 @@ const messages: Readonly<Record<string, string>> = {
     'waves=1 ?string; max_down=2 ?string; max_failed=3 ?string; healthy_seconds=4 ?uint32',
   'pact.policy.RoleBinding': 'role=1 string; principals=2 *string; allowed_actions=3 *string',
   'pact.policy.UpdatePolicyRequest':
-    'vcluster_id=1 string; policy=2 pact.policy.VClusterPolicy; author=3 pact.config.Identity; message=4 string',
+    'vcluster_id=1 string; policy=2 pact.policy.VClusterPolicy; author=3 pact.config.Identity; message=4 string; fields=100 ?pact.config.TextList',
   'pact.policy.UpdatePolicyResponse': 'success=1 bool; policy_ref=2 string; error=3 ?string',
   'pact.policy.ListApprovalsRequest': 'scope_filter=1 ?string',
   'pact.policy.ListApprovalsResponse': 'approvals=1 *pact.policy.PendingApprovalEntry',

@@ -8,6 +8,7 @@ import type { SecretCommand } from './secret-types.ts';
 import type { ArchivedRange } from './archive-types.ts';
 import type { ComputeNodeId, Identity, Timestamp, VClusterId } from './basic-types.ts';
 import type { GroupScope, NodeGroup, NodesMove } from './change-types.ts';
+import type { Intent, PolicyFields } from './intent-types.ts';
 import type { VClusterPolicy } from './policy-types.ts';
 import type {
   EnrollmentProof,
@@ -151,6 +152,8 @@ export interface NewConfigEntry {
   readonly message?: string;
   /** For the Rollback that ends a TTL: the expired entry. */
   readonly expires?: EntrySeq;
+  /** @internal */
+  readonly intent?: Intent;
 }
 
 export interface ConfigEntry extends NewConfigEntry {
@@ -199,7 +202,11 @@ export interface ScopeChange {
 /** Values, moves and groups that take effect together. A scope, a node or a group appears at most once in its list. */
 export interface Change {
   readonly groups: readonly NodeGroup[];
+  /** Only in a command. The journal stores it in the entry. @internal */
+  readonly intent?: Intent;
   readonly moves: readonly NodesMove[];
+  /** @internal */
+  readonly policies?: readonly PolicyFields[];
   /** The entry that this change undoes. */
   readonly undoes?: EntrySeq;
   readonly values: readonly ScopeChange[];
@@ -329,6 +336,8 @@ export type JournalCommand =
       readonly type: 'SetPolicy';
       readonly vcluster_id: VClusterId;
       readonly policy: VClusterPolicy;
+      /** Changes only these fields. @internal */
+      readonly fields?: readonly string[];
       readonly author: Identity;
       readonly message?: string;
     }

@@ -8,10 +8,20 @@ import { OverlayLimit } from './writes/overlay-limit.ts';
 import { precheckOf } from './writes/precheck.ts';
 import { checkWithdrawnTemplates } from './writes/withdrawn-templates.ts';
 import type { CommitCheck } from './writes/writer.ts';
+import { refuseNewApproval } from './writes/approvers.ts';
 
 type Checked = Pick<
   JournalMember,
-  'diskCheck' | 'featureLevel' | 'journal' | 'leads' | 'levelWait' | 'machine' | 'memoryCheck' | 'secrecy'
+  | 'diskCheck'
+  | 'featureLevel'
+  | 'journal'
+  | 'leads'
+  | 'levelWait'
+  | 'machine'
+  | 'memoryCheck'
+  | 'secrecy'
+  | 'security'
+  | 'hasProvider'
 >;
 
 /** A follower forwards the command, so it leaves the checks that need the newest state to the leader. */
@@ -21,6 +31,9 @@ export function commitChecks(member: Checked, compressor: OverlayCompressor): re
   return [
     { ofCallers: (command) => checkNodes(command, (name) => journal().nodeState(name) !== undefined) },
     { ofCallers: checkMounts },
+    member.security.enforced && !member.hasProvider
+      ? { ofCallers: (command) => refuseNewApproval(command, journal) }
+      : {},
     { ofCallers: (command) => (leads() ? checkWithdrawnTemplates(command, journal) : undefined) },
     { first: (command) => (leads() || featureLevel() > FIRST_LEVEL ? levelWait.before(command) : undefined) },
     { first: (command) => (leads() ? overlayLimit.check(command) : undefined) },

@@ -18,11 +18,10 @@ import { nodeService, type ReportCheck } from './services/node-service.ts';
 import { policyService } from './services/policy-service.ts';
 import { Expirer } from './writes/expirer.ts';
 
-/** `contacts`: the programs that the nodes run, for the notes of a plan. `hasProvider`: users can log in at an OpenID provider. */
+/** `contacts`: the programs that the nodes run, for the notes of a plan. */
 export function journalFeature(
   member: JournalMember,
   contacts: () => Promise<NodeContacts>,
-  hasProvider: boolean,
   checkReports?: ReportCheck,
 ): Required<Omit<JournalFeature, 'stop'>> & { readonly raiser: LevelRaiser } {
   const { level } = member.group;
@@ -42,7 +41,7 @@ export function journalFeature(
       ...byPath(journal.ConfigServiceDefinition, configService(member)),
       ...byPath(journal.ChangeServiceDefinition, changeService(member, contacts)),
       ...byPath(journal.NodeServiceDefinition, nodeService(member, checkReports)),
-      ...byPath(policy.PolicyServiceDefinition, policyService(member, hasProvider)),
+      ...byPath(policy.PolicyServiceDefinition, policyService(member)),
       ...byPath(journal.AuditServiceDefinition, auditService(member)),
       ...byPath(journal.FileServiceDefinition, fileService(member)),
       ...byPath(journal.JournalQueryServiceDefinition, queryService(member)),

@@ -93,7 +93,7 @@ export function startJournal(options: JournalOptions): RunningJournal {
     startedMs: performance.now(),
   });
   const features: readonly JournalFeature[] = [
-    journalFeature(member, () => Promise.resolve(new Map()), false),
+    journalFeature(member, () => Promise.resolve(new Map())),
     bootFeature(member),
     { methods: byPath(journal.ClusterServiceDefinition, cluster) },
   ];

@@ -46,6 +46,12 @@ export interface Site extends Pick<SiteFile, 'tables' | 'members'> {
   readonly id: string | undefined;
   /** True for a folder, and for a site with a name. A plain file can be rewritten for other scopes, so it covers only those that it has. */
   readonly isWhole?: boolean;
+  /** Deleting a line removes its value, without `--prune`. */
+  readonly isComplete?: boolean;
+  /** `apply` refuses to overwrite a change that the site has never contained. */
+  readonly refusesConflicts?: boolean;
+  /** The site file, unless it is a pipe. */
+  readonly file?: string;
   /** The declared fields of policies, by virtual cluster. */
   readonly policies?: ReadonlyMap<string, object>;
   /** The vital signs that a change of the site may end. */
@@ -94,7 +100,7 @@ export function siteIn(
   const document = parseFormat(input, format, 'a site file');
   files.withLine = (message) => withLine(input, format, message);
   return withLines(input, format, () => {
-    const { name, acceptedLosses, members, policies, scopes } = layoutOf(document, input.name, context);
+    const { name, scopes, ...layout } = layoutOf(document, input.name, context);
     const tables = scopes.map(({ scope, document: table, where }) => {
       const delta = deltaOfDocument(files.takeFrom(table, path, where), where);
       if (options.force !== true) checkWellFormed(delta, where);
@@ -102,7 +108,13 @@ export function siteIn(
       return { scope, where, delta };
     });
     const id = name === undefined ? idOfPath(path) : `site:${name}`;
-    return { id, isWhole: name !== undefined || isFolder, acceptedLosses, members, policies, tables };
+    return {
+      ...layout,
+      id,
+      isWhole: name !== undefined || isFolder,
+      tables,
+      ...(isFile(path) && { file: path }),
+    };
   });
 }
 
@@ -117,8 +129,11 @@ export function siteFileAt(path: string): string {
   throw new SiteConfigError('invalidInput', `${path}: ${problem}`);
 }
 
+const isFile = (path: string): boolean =>
+  path !== '-' && statSync(path, { throwIfNoEntry: false })?.isFile() === true;
+
 /** Two files with the same name in different folders are different sites. A pipe has no lasting path. */
 function idOfPath(path: string): string | undefined {
-  if (path === '-' || !statSync(path).isFile()) return undefined;
+  if (!isFile(path)) return undefined;
   return `site:${basename(path)}#${createHash('sha256').update(realpathSync(path)).digest('hex').slice(0, 8)}`;
 }

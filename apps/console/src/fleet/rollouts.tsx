@@ -6,7 +6,7 @@ import { count } from '../format.ts';
 import { Name } from '../names.tsx';
 import { Badge, Loaded, Time } from '../parts.tsx';
 import { linkTo } from '../route.ts';
-import { inSiteWords } from '../../../../packages/journal-state/src/effect/site-kinds.ts';
+import { inSiteWords } from '../../../../packages/journal-state/src/config/site-kinds.ts';
 import {
   catchUpWords,
   isQueued,

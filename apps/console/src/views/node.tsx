@@ -8,7 +8,7 @@ import { count, counted, duration } from '../format.ts';
 import { Name } from '../names.tsx';
 import { Loaded, Time } from '../parts.tsx';
 import { linkTo } from '../route.ts';
-import { inSiteWords } from '../../../../packages/journal-state/src/effect/site-kinds.ts';
+import { inSiteWords } from '../../../../packages/journal-state/src/config/site-kinds.ts';
 
 const EVERY_MS = 3_000;
 

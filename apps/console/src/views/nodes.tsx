@@ -9,7 +9,7 @@ import { count } from '../format.ts';
 import { Badge, Filters, Loaded, Table, type Field } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 import { lastContact } from './node.tsx';
-import { inSiteWords } from '../../../../packages/journal-state/src/effect/site-kinds.ts';
+import { inSiteWords } from '../../../../packages/journal-state/src/config/site-kinds.ts';
 
 const STATES: readonly ConfigState[] = ['Committed', 'Converging', 'Drifted', 'Emergency', 'ObserveOnly'];
 const FIELDS: readonly Field[] = [

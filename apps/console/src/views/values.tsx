@@ -6,7 +6,7 @@ import {
   type StoredItem,
   type Wording,
 } from '../../../../packages/journal-state/src/effect/item-words.ts';
-import { siteKey } from '../../../../packages/journal-state/src/effect/site-kinds.ts';
+import { siteKey } from '../../../../packages/journal-state/src/config/site-kinds.ts';
 import type { ContentAnswer, WithContents } from '../answers.ts';
 import { pathWith, useApi } from '../api.ts';
 import { Loaded } from '../parts.tsx';

@@ -45,7 +45,6 @@ export function createFeatures(member: ServerMember): Features {
     journalFeature(
       member,
       () => fleet.contacts(),
-      member.config.auth.issuer !== '',
       (command) => checkReports({ ...member, fleet, view: nodes.view }, command),
     ),
   );

@@ -226,6 +226,7 @@ export class RunningServer {
       clock: this.#clock,
       signal: this.#signal,
       startedMs: this.#startedMs,
+      hasProvider: config.auth.issuer !== '',
       keys: new KeyRing(config.storage.secretKeyDir || join(dataDir, 'secret-keys')),
       usage: new DiskUsage(dataDir, () => group.logStore.shortage === 'diskFull'),
       maxMessageBytes: config.limits.maxMessageSize,

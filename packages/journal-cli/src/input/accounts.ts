@@ -21,7 +21,16 @@ export function storedAs(kind: SiteKind, key: string): readonly [DeltaKind, stri
   return isAccountTable(kind) ? ['files', accountPath(kind, key, `${kind} ${key}`)] : [kind, key];
 }
 
-/** Changes only the given fields of the account in effect. An empty text removes a field. */
+/** Returns the stored fields that these options change. Deleting an account replaces all of it. */
+export const namedFields = (given: Table): readonly string[] | undefined =>
+  given['absent'] === true
+    ? undefined
+    : Object.keys(given).map((name) => (name === 'password' ? 'password_variable' : name));
+
+/**
+ * Returns the account in effect with the given fields, for checks and plans. An empty text removes a field. From feature level 14 on, the
+ * journal takes only the named fields from it.
+ */
 export async function accountDelta(
   journal: JournalClient,
   scope: ChangedScope,

@@ -5,7 +5,7 @@ import {
   type EntrySeq,
   type StateDelta,
 } from '@pact-journal/journal-state';
-import { filePlanOf } from '@pact-journal/journal-state/internal/commands';
+import { filePlanOf, RULES_FOR_INTENTS } from '@pact-journal/journal-state/internal/commands';
 import { mapKinds } from '@pact-journal/journal-state/internal/config';
 import type { JournalClient } from '@pact-journal/journal-client';
 import { Option, type Command } from 'commander';
@@ -31,6 +31,7 @@ import type { ChangedScope } from './present-files.ts';
 import { readableSecrets } from './secret-modes.ts';
 import { addWayOptions, carryOut, changeOfEntries, reasonIn, type WayFlags } from '../site/carry-out.ts';
 import { withDelivery } from '../site/delivery.ts';
+import { namedAttributes } from './network-attributes.ts';
 
 export interface ChangeFlags extends NodesFlags, CreateFlags, SecretFlags, WayFlags {
   readonly group?: string;
@@ -39,6 +40,8 @@ export interface ChangeFlags extends NodesFlags, CreateFlags, SecretFlags, WayFl
   readonly bootConfig?: boolean;
   readonly force?: boolean;
   readonly replace?: boolean;
+  /** The fields of the account that the command changes. */
+  readonly fields?: readonly string[] | undefined;
 }
 
 /** Adds the options that all commands have that commit a change. */
@@ -79,9 +82,11 @@ export async function commitChange(
         ? ((await selectScope(context, journal, flags)) ?? 'Global')
         : { Group: flags.group };
     const read = typeof given === 'function' ? await given(journal, scope) : given;
-    const delta = flags.force === true ? withoutPrevious(read) : read;
+    const fields = flags.fields ?? namedAttributes(read);
+    const intent = fields && (await levelOf(journal)) >= RULES_FOR_INTENTS ? { fields } : undefined;
+    const delta = flags.force === true || (intent && flags.fields) ? withoutPrevious(read) : read;
     if (scope !== 'Global' && 'Group' in scope)
-      return commitToGroup(context, journal, { scope, delta }, files, flags);
+      return commitToGroup(context, journal, { scope, delta, intent }, files, flags);
     const entry = checkedEntry({
       entry_type: flags.bootConfig === true ? 'BootConfig' : 'Commit',
       scope,
@@ -91,6 +96,7 @@ export async function commitChange(
       policy_ref: null,
       ttl_seconds: flags.ttl ?? null,
       emergency_reason: null,
+      ...(intent && { intent }),
       ...(flags.message === undefined ? {} : { message: flags.message }),
     });
     await checkNewNames(journal, [entry.scope], flags);
@@ -98,13 +104,13 @@ export async function commitChange(
     const options = flags.replace === true ? { replace: true } : {};
     for (const note of await keepSecrets(journal, files, filePlanOf(entry))) context.out.warn(note);
     const contents = await files.checked(journal);
-    const { entries, ...rehearsal } = await rehearsedEntries(
-      journal,
-      { ...entry, state_delta: delta },
-      files,
-      flags,
-    );
+    const {
+      entries,
+      hidden = [],
+      ...rehearsal
+    } = await rehearsedEntries(journal, { ...entry, state_delta: delta }, files, flags);
     checkRehearsal(rehearsal, flags);
+    for (const warning of hidden) context.out.warn(warning);
     for (const { path, secret, isPublic } of contents)
       if (secret === true && isPublic)
         context.out.warn(`${path}: its content was public. All files with this content become secret`);
@@ -136,7 +142,7 @@ export async function commitChange(
         isPlain &&
         needsChange && {
           commit: undefined,
-          steps: async () => stepsOf(journal, plan, reasonIn(decided), await levelOf(journal)),
+          steps: async () => stepsOf(journal, plan, { ...reasonIn(decided), intent }, await levelOf(journal)),
         }),
       hasPackages: delta.packages.length > 0,
       remark: () => reportRehearsal(context, rehearsal, decided),

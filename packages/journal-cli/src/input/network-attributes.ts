@@ -3,6 +3,7 @@
  * changes only the attributes that it names.
  */
 import {
+  deltaSize,
   formatScope,
   scopesIn,
   type DeltaItem,
@@ -68,4 +69,12 @@ export function withWholeInterfaces(
       });
       return { scope: each, delta: { ...delta, network } };
     });
+}
+
+/** Returns the attributes that a change of one interface names. */
+export function namedAttributes(delta: StateDelta): readonly string[] | undefined {
+  const [item] = delta.network;
+  return item && deltaSize(delta) === 1 && namesAttributes(item)
+    ? [...new Set(item.value?.match(/(?<!\S)[\w.-]+(?==)/gu))]
+    : undefined;
 }

@@ -10,7 +10,7 @@ import {
   restoredKeys,
   type StateDelta,
 } from '@pact-journal/journal-state';
-import { formatChange } from '@pact-journal/journal-state/internal/commands';
+import { formatChange, gitVersionOf } from '@pact-journal/journal-state/internal/commands';
 import {
   decisionWords,
   type Effect,
@@ -91,7 +91,9 @@ export function printEntryLine(out: Output, entry: ConfigEntry & { readonly coun
   const drift = entry.entry_type === 'DriftDetected' && delta !== null ? itemsOfDelta(delta) : [];
   const keys = drift.map(itemName).join(', ');
   const text = [entryWords(entry, { ...WHOLE, nameOf: out.names.of }), keys].filter(Boolean).join(': ');
-  const words = text === '' && entry.entry_type === 'PolicyUpdate' ? 'sets the policy' : text;
+  const words =
+    gitPrefix(gitVersionOf(entry)) +
+    (text === '' && entry.entry_type === 'PolicyUpdate' ? 'sets the policy' : text);
   const columns = [
     colors.yellow(String(entry.sequence).padStart(6)),
     formatTime(entry.timestamp),
@@ -107,6 +109,10 @@ export function printEntryLine(out: Output, entry: ConfigEntry & { readonly coun
     out.line(`        ${shorten(words === '' ? author : `${author}: ${words}`, out.columns - 8)}`);
   }
 }
+
+/** Returns the abbreviated Git commit in brackets, or an empty string. */
+export const gitPrefix = (version: string | undefined): string =>
+  version === undefined ? '' : `[${version.replace(/(?<=^.{8})[\da-f]+/u, '')}] `;
 
 /** Returns the name of an author, for example `alice` or `alice (by n17)` if a node reported what she did there. */
 export function authorName(out: Output, { principal, reported_by }: Author): string {
@@ -143,6 +149,8 @@ export function printEntry(out: Output, entry: ConfigEntry, decision: Effect['de
   if (entry.parent !== null) fields.push(['parent', String(entry.parent)]);
   if (entry.policy_ref !== null && entry.policy_ref !== words)
     fields.push([entry.policy_ref.startsWith('site:') ? 'source' : 'policy', entry.policy_ref]);
+  const git = gitVersionOf(entry);
+  if (git !== undefined) fields.push(['git', git]);
   if (entry.ttl_seconds !== null) fields.push(['ttl', `${String(entry.ttl_seconds)} s`]);
   if (entry.expires !== undefined) fields.push(['expires', `entry ${String(entry.expires)}`]);
   const { proposal } = entry;

@@ -6,7 +6,12 @@ import {
   type Identity,
   type NewConfigEntry,
 } from '@pact-journal/journal-state';
-import { changeWords, formatChange, partsOf } from '@pact-journal/journal-state/internal/commands';
+import {
+  changeWords,
+  formatChange,
+  partsOf,
+  type Intent,
+} from '@pact-journal/journal-state/internal/commands';
 import { rolloutName, type RolloutPlan } from '@pact-journal/journal-state/internal/rollouts';
 import type { AssignReceipt, JournalClient } from '@pact-journal/journal-client';
 import { changesOf, type Plan } from '@pact-journal/site-config/internal/plan';
@@ -24,6 +29,7 @@ export interface CommitReason {
   readonly message?: string | undefined;
   /** The ID of a site. */
   readonly policyRef?: string | undefined;
+  readonly intent?: Intent | undefined;
   readonly rollout?: RolloutPlan | undefined;
 }
 
@@ -46,17 +52,20 @@ export function stepsOf(
   level: number,
   isInEmergency = false,
 ): readonly Step[] {
-  const { rollout, ...why } = reason;
+  const { intent, rollout, ...why } = reason;
   if (rollout !== undefined) {
     const changes = changesOf(plan);
     if (changes.length > 1)
       throw new CliError('refused', '--rollout: the change is too large for one entry: split it');
-    return changes.map((change) => rolloutStep(journal, { ...why, change }, rollout));
+    return changes.map((change) =>
+      rolloutStep(journal, { ...why, change: { ...change, ...(intent && { intent }) } }, rollout),
+    );
   }
   return changesOf(plan, level).flatMap((change) => {
     const [only, ...others] = change.values;
     const isOrdinary =
       !isInEmergency &&
+      change.policies === undefined &&
       change.groups.length + change.moves.length + others.length === 0 &&
       only?.node_values === undefined;
     const hasGroupValues = change.values.some(({ scope }) => scope !== 'Global' && 'Group' in scope);
@@ -68,9 +77,10 @@ export function stepsOf(
 
 export function changeStep(
   journal: JournalClient,
-  change: Change,
-  { author, ...options }: CommitReason,
+  bare: Change,
+  { author, intent, ...options }: CommitReason,
 ): Step {
+  const change = { ...bare, ...(intent && { intent }) };
   const { text, isCount } = changeWords(change);
   return {
     where: text,
@@ -100,7 +110,7 @@ export function rolloutStep(
 function separateSteps(
   journal: JournalClient,
   { groups, moves, values }: Change,
-  { author, message, policyRef }: CommitReason,
+  { author, intent, message, policyRef }: CommitReason,
   level: number,
 ): readonly Step[] {
   const words = { author, ...(message === undefined ? {} : { message }) };
@@ -133,6 +143,7 @@ function separateSteps(
         : [
             entryStep(journal, {
               ...commitEntry({ scope, delta, author, message }),
+              ...(intent && { intent }),
               policy_ref: policyRef ?? null,
             }),
           ],

@@ -11,11 +11,12 @@ import type { CreateFlags } from '../input/new-names.ts';
 import { similar } from '../input/suggestions.ts';
 import { DRY_RUN, effectOfPlan, NEEDS_APPROVAL, previewOfPlan, printPreview } from '../output/preview.ts';
 import { formatCount } from '../output/tables.ts';
-import { checkSteps, stepsOf } from './commit-plan.ts';
+import { checkSteps, stepsOf, type CommitReason } from './commit-plan.ts';
 import { checkRehearsal, rehearseOn, reportRehearsal, type RehearsalFlags } from './omissions.ts';
 import { levelOf, readPresent } from './present.ts';
 import { carryOut, reasonIn, type WayFlags } from './carry-out.ts';
 import { withDelivery } from './delivery.ts';
+import { hiddenAccounts } from './hidden-accounts.ts';
 
 interface GroupFlags extends CreateFlags, RehearsalFlags, WayFlags {
   readonly replace?: boolean;
@@ -24,7 +25,11 @@ interface GroupFlags extends CreateFlags, RehearsalFlags, WayFlags {
 export async function commitToGroup(
   context: CliContext,
   journal: JournalClient,
-  { scope, delta }: { readonly scope: GroupScope; readonly delta: StateDelta },
+  {
+    scope,
+    delta,
+    intent,
+  }: Pick<CommitReason, 'intent'> & { readonly scope: GroupScope; readonly delta: StateDelta },
   files: NewFiles,
   flags: GroupFlags,
 ): Promise<void> {
@@ -68,8 +73,9 @@ export async function commitToGroup(
   );
   checkRehearsal(rehearsal, flags);
   const decided = await withDelivery(journal, flags, { plan: rehearsal.plan, contents });
-  const steps = stepsOf(journal, rehearsal.plan, reasonIn(decided), await levelOf(journal));
+  const steps = stepsOf(journal, rehearsal.plan, { ...reasonIn(decided), intent }, await levelOf(journal));
   const isWaiting = decided.delivery.already_in === undefined && (await checkSteps(steps));
+  for (const warning of hiddenAccounts(present, rehearsal.plan.parts)) context.out.warn(warning);
   reportRehearsal(context, rehearsal, decided);
   await carryOut(context, journal, decided, {
     contents,

@@ -1,10 +1,22 @@
 /** The fields of policies that a site declares. */
 import { isJournalClientError, type JournalClient } from '@pact-journal/journal-client';
-import { defaultPolicy, parsePolicy, type VClusterPolicy } from '@pact-journal/journal-state';
+import {
+  defaultPolicy,
+  parsePolicy,
+  type ConfigEntry,
+  type VClusterPolicy,
+} from '@pact-journal/journal-state';
 import { policyChanges, policyWords } from '@pact-journal/journal-state/internal/effect';
 import type { Site, Table } from '@pact-journal/site-config/internal/files';
 import type { CliContext } from '../context.ts';
 import { all } from './present.ts';
+import {
+  fieldsOfPolicy,
+  policyAfter,
+  withFields,
+  type Holding,
+  type PolicyFields,
+} from '@pact-journal/journal-state/internal/commands';
 
 /** Returns the limit of recording, if the policy names a group. The nodes check the shell of root themselves. */
 export const recordingNotes = ({ record_sessions }: VClusterPolicy): readonly string[] =>
@@ -12,38 +24,79 @@ export const recordingNotes = ({ record_sessions }: VClusterPolicy): readonly st
     ? ['ssh commands are recorded only for the login shells bash, zsh, tcsh and fish: sh and ksh leave a gap']
     : [];
 
-interface ChangedPolicy {
+export interface ChangedPolicy {
+  readonly changed: PolicyFields;
   readonly present: VClusterPolicy;
   readonly wanted: VClusterPolicy;
   /** Lines for people. */
   readonly notes: readonly string[];
 }
 
-/** Returns the policies that the site changes. A field that it does not declare keeps its value. */
+/**
+ * Returns the policies that the site changes, on top of the `staged` rollouts. An undeclared field keeps its value, unless a complete site
+ * has set it. With `held`, the site also adopts the declared fields that another command has set.
+ */
 export async function changedPolicies(
   journal: JournalClient,
-  { policies }: Site,
+  { id, isComplete, policies }: Site,
+  staged: readonly ConfigEntry[],
+  held: readonly Holding[] | undefined,
 ): Promise<readonly ChangedPolicy[]> {
+  const own = [
+    ...(held ?? []).flatMap((each) => ('field' in each ? each : [])),
+    ...staged
+      .flatMap(({ change, policy_ref }) => (policy_ref === id ? (change?.policies ?? []) : []))
+      .flatMap(({ fields, vcluster_id }) =>
+        Object.keys(fields).map((field) => ({
+          scope: { VCluster: vcluster_id },
+          field,
+          isOverridden: false,
+        })),
+      ),
+  ];
   const changed = [];
-  for (const [vcluster, fields] of policies ?? []) {
-    const present = await journal.policy(vcluster);
-    const wanted = parsePolicy(withoutGivenId({ ...present, ...fields }, vcluster));
+  for (const vcluster of new Set([...(policies?.keys() ?? []), ...own.map(({ scope }) => scope.VCluster)])) {
+    const present = staged.reduce(
+      (policy, { change = {} }) => policyAfter(policy, change),
+      await journal.policy(vcluster),
+    );
+    const [fields, owned] = [
+      policies?.get(vcluster) ?? {},
+      own.filter(({ scope }) => scope.VCluster === vcluster),
+    ];
+    const defaults = fieldsOfPolicy(
+      defaultPolicy(vcluster),
+      isComplete === true ? owned.map(({ field }) => field) : [],
+    );
+    const wanted = withFields(present, { ...defaults, ...fields });
     const changes = policyChanges(present, wanted);
+    const settled = new Set(
+      [...changes, ...owned.filter(({ isOverridden }) => !isOverridden)].map(({ field }) => field),
+    );
+    const isSet = (name: string): boolean =>
+      [...owned, ...policyChanges(defaultPolicy(vcluster), present)].some(({ field }) => field === name);
+    const adopted = held ? Object.keys(fields).filter((name) => !settled.has(name) && isSet(name)) : [];
     const notes = [
-      `policy of ${vcluster}: ${changes.map(policyWords).join(', ')}`,
+      `policy of ${vcluster}: ${[...changes.map(policyWords), ...adopted.map((name) => `${name} now belongs to the site`)].join(', ')}`,
       ...(changes.some(({ field }) => field === 'record_sessions') ? recordingNotes(wanted) : []),
-      // The effect of the values is computed with the present policy.
       ...(wanted.manage_packages === true && present.manage_packages !== true
         ? [`with this policy, the nodes of ${vcluster} install and remove the declared packages`]
         : []),
     ];
-    if (changes.length > 0) changed.push({ present, wanted, notes });
+    const names = [...changes.map(({ field }) => field), ...adopted];
+    if (names.length > 0)
+      changed.push({
+        changed: { fields: fieldsOfPolicy(wanted, names), vcluster_id: vcluster },
+        present,
+        wanted,
+        notes,
+      });
   }
   return changed;
 }
 
 /**
- * Returns the policies to set before and after the values of the site. The values were checked against the present rules for
+ * For a cluster below feature level 14: returns the policies to set before and after the values of the site. The values were checked against the present rules for
  * approvals and rollouts, so new rules begin after them.
  */
 export function aroundValues(

@@ -14,12 +14,15 @@ import {
 import { withWholeInterfaces } from '../input/network-attributes.ts';
 import { rehearseOn, type RehearsalFlags } from './omissions.ts';
 import { hasSites, levelOf, readPresent, seesOtherNodes } from './present.ts';
+import { hiddenAccounts } from './hidden-accounts.ts';
 
 type Entry = NewConfigEntry & { readonly state_delta: StateDelta };
 
 export interface RehearsedEntries extends Pick<Rehearsal, 'objections' | 'omissions'> {
   /** One entry per set of nodes that get the same values. */
   readonly entries: readonly NewConfigEntry[];
+  /** Warnings of accounts that a narrower scope hides. */
+  readonly hidden?: readonly string[];
   /** The same with complete items, if the rehearsal was possible. */
   readonly plan?: Rehearsal['plan'];
 }
@@ -59,7 +62,7 @@ export async function rehearsedEntries(
     if (isSiteConfigError(error) && error.code === 'refused') return NOTHING_FOUND;
     throw error;
   });
-  return { entries, ...rehearsal };
+  return { entries, hidden: hiddenAccounts(present, parts), ...rehearsal };
 }
 
 function entriesOf(entry: Entry, parts: readonly ChangePart[]): readonly NewConfigEntry[] {

@@ -11,7 +11,7 @@ export async function stagedEntries(journal: JournalClient, level: number): Prom
   return Promise.all(open.reverse().map(({ sequence }) => journal.entry(entrySeq(sequence))));
 }
 
-const nameOf = ({ group, scope, kind, item }: Declaration): string =>
+export const nameOf = ({ group, scope, kind, item }: Declaration): string =>
   `${formatScope(group === undefined ? scope : { Group: group })} ${nameOfKey(kind, item.key)}`;
 
 /** Returns what the journal will declare after the commit of a rollout. */

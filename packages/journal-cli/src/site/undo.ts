@@ -20,7 +20,7 @@ export async function undo(
 ): Promise<void> {
   const change = await journal.changes.inverse(sequence);
   const plan = { ...change, parts: [...partsOf(change)] };
-  if (plan.parts.length + plan.moves.length + plan.groups.length === 0)
+  if (plan.parts.length + plan.moves.length + plan.groups.length === 0 && change.policies === undefined)
     throw new CliError('refused', `nothing to undo: entry ${String(sequence)} has no effect that is left`);
   await warnAboutPlan(context, journal, plan);
   const why = wordsOf(flags);

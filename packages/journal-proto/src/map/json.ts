@@ -35,4 +35,6 @@ export interface BlamedItem {
   readonly set_by: EntrySeq;
   readonly set_at: Timestamp;
   readonly set_author: Identity;
+  /** The Git commit of the site that set it. The suffix `-dirty` means that the site had uncommitted edits. */
+  readonly git?: string;
 }

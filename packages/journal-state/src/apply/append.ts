@@ -14,12 +14,17 @@ import type {
   EntryType,
   Identity,
   NewConfigEntry,
+  VClusterPolicy,
 } from '../types.ts';
 import { proposalOf } from './approval.ts';
 import { NO_VCLUSTERS } from './outcome.ts';
 import type { StateChanges } from './outcome.ts';
 import { checkPending } from './quota.ts';
 import { RULES_FOR_KEPT_ORIGINS, RULES_FOR_LASTING_DRIFT } from '../parse/rules.ts';
+import { withFields } from '../intent/policies.ts';
+import { entrySeq } from '../parse/fields.ts';
+import { sameRequest } from './merged.ts';
+import { parseIntent } from '../parse/intent.ts';
 
 /** The state of a node after an entry in its scope. Other entry types do not change it. */
 const STATE_AFTER: Partial<Readonly<Record<EntryType, ConfigState>>> = {
@@ -48,6 +53,8 @@ export function ask(
   type: EntryType,
   carried: Pick<EntryExtras, 'assignment' | 'change' | 'policy' | 'rollout'> = {},
 ): Appended {
+  const sequence = sameRequest(tables, entry, carried);
+  if (sequence !== undefined) return { sequence, pending: true, changes: { staleOverlays: NO_VCLUSTERS } };
   checkPending(tables, entry.author);
   const extras = { ...carried, proposal: proposalOf(tables, type) };
   return { ...appendSpecial(tables, { ...entry, entry_type: 'PendingApproval' }, extras), pending: true };
@@ -86,7 +93,39 @@ export const appendNotice = (tables: Tables, author: Identity, message: string):
     {},
   );
 
+/** Applies a policy. If it has no ID, it gets one that contains the present time. */
+export function appendPolicy(
+  tables: Tables,
+  entry: NewConfigEntry,
+  given: VClusterPolicy,
+  extras: EntryExtras,
+): Appended {
+  const { vcluster_id } = given;
+  const sequence = entrySeq(tables.entries.length);
+  const policy_id = given.policy_id === '' ? `${vcluster_id}@${String(sequence)}` : given.policy_id;
+  const parent = tables.policies.version(vcluster_id) ?? null;
+  const policy = { ...given, policy_id, updated_at: tables.clock };
+  const { appended } = append(tables, { ...entry, parent, policy_ref: policy_id }, { ...extras, policy });
+  return { sequence, changes: { entry: appended, staleOverlays: [vcluster_id], policy: vcluster_id } };
+}
+
+/** Each policy of a change gets its own entry in the same command, because subscribers expect a policy as a `PolicyUpdate`. */
+function appendPolicies(tables: Tables, entry: NewConfigEntry, { policies = [] }: Change): void {
+  for (const { fields, vcluster_id } of policies) {
+    const site = entry.policy_ref?.startsWith('site:') === true ? entry.policy_ref : undefined;
+    const intent = parseIntent({ ...entry.intent, fields: Object.keys(fields), site }, 'intent') ?? {};
+    const policy = withFields(tables.policies.get(vcluster_id), fields);
+    appendPolicy(
+      tables,
+      { ...entry, entry_type: 'PolicyUpdate', intent, scope: { VCluster: vcluster_id } },
+      policy,
+      {},
+    );
+  }
+}
+
 function appendChange(tables: Tables, given: NewConfigEntry, extras: EntryExtras, change: Change): Appended {
+  if (changesConfiguration(given.entry_type)) appendPolicies(tables, given, change);
   const entry = tables.entries.append(given, tables.clock, SEVERAL_NODES, extras);
   const { sequence } = entry;
   const layers = tables.layersFor(entry);

@@ -22,6 +22,7 @@ export function reachOf({ groups }: Pick<Tables, 'groups'>, change: Change): rea
     ...change.values.flatMap(({ scope }) =>
       scope !== 'Global' && 'Group' in scope ? membersOf(scope.Group) : scopesIn(scope),
     ),
+    ...(change.policies ?? []).map(({ vcluster_id }) => ({ VCluster: vcluster_id })),
     ...change.groups.flatMap(({ name }) => membersOf(name)),
     ...change.moves.flatMap((move) => [
       ...nodes(move.nodes),

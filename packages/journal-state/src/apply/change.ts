@@ -21,6 +21,7 @@ import { inverseSteps } from './inverse.ts';
 import { checkErasedIn } from './secrets.ts';
 import { checkHistory, checkItems, checkNames, checkPending } from './quota.ts';
 import { itemsOf, sizeLimits } from '../parse/sizes.ts';
+import { merged, withContents, type Merged } from './merged.ts';
 
 const KEY_WORDS_LENGTH_MAX = 200;
 
@@ -28,15 +29,26 @@ export type CommitChange = Extract<JournalCommand, { readonly type: 'CommitChang
 
 /** @throws JournalStateError with the code of the broken rule. Then nothing has changed */
 export function commitChange(tables: Tables, command: CommitChange): Appended {
-  const { author, change, policy_ref = null, rollout } = command;
+  const { isWaiting, ...result } = checkCommitChange(tables, command);
+  const { entry, extras } = result;
+  return withContents(tables, result, () =>
+    isWaiting ? ask(tables, entry, entry.entry_type, extras) : appendSpecial(tables, entry, extras),
+  );
+}
+
+function entryOf(tables: Tables, command: CommitChange): Merged {
+  const { author, policy_ref = null, rollout } = command;
+  const { intent, ...bare } = command.change;
+  // Caches recognize a change by its identity.
+  const change = intent === undefined ? command.change : bare;
   const message = command.message ?? (rollout && keyWords(change)) ?? summaryOf(change);
-  const isWaiting = checkCommitChange(tables, command);
   const { undoes } = change;
   const entry: NewConfigEntry = {
     author,
     emergency_reason: null,
     // The Commit of a rollout comes at its end.
     entry_type: rollout !== undefined ? 'PolicyUpdate' : undoes === undefined ? 'Commit' : 'Rollback',
+    ...(intent && { intent }),
     message,
     parent: undoes === undefined || undoes === 0 ? null : entrySeq(undoes - 1),
     policy_ref,
@@ -45,11 +57,15 @@ export function commitChange(tables: Tables, command: CommitChange): Appended {
     ttl_seconds: null,
   };
   const extras = { change, ...(rollout && { rollout: { plan: rollout, step: 'start' as const } }) };
-  return isWaiting ? ask(tables, entry, entry.entry_type, extras) : appendSpecial(tables, entry, extras);
+  return merged(tables, entry, extras);
 }
 
-/** Returns true if a second person must approve the change. @throws JournalStateError with the code of the broken rule */
-export function checkCommitChange(tables: Tables, { author, change, rollout }: CommitChange): boolean {
+/** Returns the entry, and whether a second person must approve it. @throws JournalStateError with the code of the broken rule */
+export function checkCommitChange(
+  tables: Tables,
+  command: CommitChange,
+): Merged & { readonly isWaiting: boolean } {
+  const { author, change, rollout } = command;
   if (rollout !== undefined && change.undoes !== undefined)
     refuse('change.undoes', 'left out in a rollout', change.undoes);
   checkChange(tables, author, change, rollout);
@@ -59,7 +75,7 @@ export function checkCommitChange(tables: Tables, { author, change, rollout }: C
       checkSecretFiles(tables, { author, entry_type: 'Commit', state_delta: delta });
   const isWaiting = wantsApproval(tables, change);
   if (isWaiting) checkPending(tables, author);
-  return isWaiting;
+  return { ...entryOf(tables, command), isWaiting };
 }
 
 /** Checks a change against the present state. `asked`: the request, if the change is being approved. */
@@ -106,7 +122,7 @@ export function checkChange(
     );
 }
 
-function checkSize(tables: Tables, { groups, moves, values }: Change): void {
+function checkSize(tables: Tables, { groups, moves, policies = [], values }: Change): void {
   const { listedItems, listedNodes } = sizeLimits(tables.rules);
   checkAtMost(itemsOf({ values }), listedItems, 'items in one change');
   const listed = [...moves, ...groups].flatMap(({ nodes }) => nodes ?? []);
@@ -119,6 +135,7 @@ function checkSize(tables: Tables, { groups, moves, values }: Change): void {
   const scopes = values.flatMap(({ scope }) => (scope === 'Global' ? [] : [scope]));
   const vclusters = [
     ...scopes.flatMap((scope) => ('VCluster' in scope ? [scope.VCluster] : [])),
+    ...policies.map(({ vcluster_id }) => vcluster_id),
     ...moves.flatMap(({ to }) => to ?? []),
   ];
   const counted = countedIn(tables);
@@ -150,21 +167,23 @@ function checkAtMost(count: number, limit: number, what: string): void {
 }
 
 /** Returns the first keys of a change. Returns undefined if its scopes have different ones, because all their readers see the message. */
-function keyWords({ groups, moves, values }: Change): string | undefined {
+function keyWords({ groups, moves, policies = [], values }: Change): string | undefined {
   const [only] = values;
-  if (only === undefined || groups.length + moves.length + values.length > 1) return undefined;
+  if (only === undefined || groups.length + moves.length + policies.length + values.length > 1)
+    return undefined;
   const keys = DELTA_KINDS.flatMap((kind) => only.state_delta[kind].map(({ key }) => `${kind} ${key}`));
   const text = keys.slice(0, 2).join(', ') + (keys.length > 2 ? ` and ${String(keys.length - 2)} more` : '');
   return text !== '' && text.length <= KEY_WORDS_LENGTH_MAX ? text : undefined;
 }
 
 /** Returns the message of the entry, for programs that show only messages. */
-function summaryOf({ groups, moves, undoes, values }: Change): string {
+function summaryOf({ groups, moves, policies = [], undoes, values }: Change): string {
   if (undoes !== undefined) return `undoes ${String(undoes)}`;
   const counts = {
     'scopes with new values': values.reduce((sum, { scope }) => sum + Math.max(1, nodesIn(scope).length), 0),
     'moved nodes': moves.reduce((sum, { nodes }) => sum + nodes.length, 0),
     'changed groups': groups.length,
+    'changed policies': policies.length,
   };
   return Object.entries(counts)
     .flatMap(([what, count]) => (count === 0 ? [] : [`${what}: ${String(count)}`]))

@@ -66,6 +66,8 @@ import {
   updateNodeState,
 } from './stored.ts';
 import { checkUserRevocation, revokeUser } from './users.ts';
+import { parseFieldNames } from '../parse/intent.ts';
+import { mergedPolicy } from './merged.ts';
 
 export type CommandOf<Type> = Extract<JournalCommand, { readonly type: Type }>;
 
@@ -101,6 +103,7 @@ const trueOrNothing = (json: unknown, path: string): true | undefined =>
 
 const policyCommand = objectOf<CommandOf<'SetPolicy'>>({
   author: parseIdentity,
+  fields: parseFieldNames,
   message: wordsOrNothing,
   policy: (json, path) => parsePolicy(json, undefined, path),
   type: () => 'SetPolicy',
@@ -154,12 +157,13 @@ const COMMANDS: { readonly [Type in JournalCommand['type']]: CommandRow<CommandO
   SetPolicy: {
     parse: (json, path) =>
       policyCommand({ ...json, policy: withName(json['policy'], json['vcluster_id']) }, path),
-    check(tables, { vcluster_id, policy, author }) {
+    check(tables, { vcluster_id, policy, author, fields }) {
       checkPolicyCommand(tables, vcluster_id, policy, author);
+      mergedPolicy(tables, policy, fields);
       if (tables.policies.twoPersons.has(vcluster_id)) checkPending(tables, author);
     },
-    apply: (tables, { vcluster_id, policy, author, message }) =>
-      entryAppended(setPolicy(tables, vcluster_id, policy, author, message)),
+    apply: (tables, { vcluster_id, policy, author, message, fields }) =>
+      entryAppended(setPolicy(tables, vcluster_id, policy, author, message, fields)),
     author: ({ author }) => author,
   },
   SetOverlay: {

@@ -19,9 +19,8 @@ type StoreContent = Extract<JournalCommand, { readonly type: 'StoreContent' }>;
 /** Stores a content. Changes nothing if it is already stored. @throws JournalStateError */
 export function storeContent(tables: Tables, command: StoreContent): void {
   const { hash, record } = checkContent(tables, command);
-  const { contents, contentUsage, history } = tables;
-  if (record !== undefined) history.add(record.author, record.timestamp, contents.add(record));
-  if (record?.data !== undefined) contentUsage.stored(contents.sizeOf(hash));
+  const { contents } = tables;
+  if (record !== undefined) addContent(tables, record);
   const { keyId } = contents;
   // The key was set or changed while this command was on its way.
   if (keyId !== undefined && command.sealed?.key_id !== keyId && contents.access(hash) === 'secret')
@@ -96,4 +95,9 @@ function checkRoom(tables: Tables, data: string, sizeBytes: number): void {
   const room = USED_CONTENTS_SIZE_BYTES_MAX - sizeBytes;
   if (tables.contentUsage.sizeBytes(tables.contents, fileUses(tables), room + 1) > room)
     throw full(`those in use may have ${String(USED_CONTENTS_SIZE_BYTES_MAX)} bytes; unset some first`);
+}
+
+export function addContent({ contents, contentUsage, history }: Tables, record: ContentRecord): void {
+  history.add(record.author, record.timestamp, contents.add(record));
+  if (record.data !== undefined) contentUsage.stored(contents.sizeOf(record.hash));
 }

@@ -12,21 +12,25 @@ import { checkPending } from './quota.ts';
 import { replacingEntry } from './replace.ts';
 import { rolloutOfEntry } from './rollout.ts';
 import { withStoredSpellings } from './spelling.ts';
+import { merged, withContents } from './merged.ts';
 
 type AppendEntry = Extract<JournalCommand, { readonly type: 'AppendEntry' }>;
 
 export function applyAppend(tables: Tables, command: AppendEntry): Appended {
   const entry = withStoredSpellings(tables, command.entry);
   if (command.check_previous === true) checkPrevious(tables, entry);
-  const whole = command.replace === true ? replacingEntry(tables, entry) : entry;
-  return command.rollout === undefined
-    ? appendEntry(tables, whole)
-    : commitChange(tables, rolloutOfEntry(tables, whole, command.rollout));
+  const result = merged(tables, command.replace === true ? replacingEntry(tables, entry) : entry);
+  return withContents(tables, result, () =>
+    command.rollout === undefined
+      ? appendEntry(tables, result.entry)
+      : commitChange(tables, rolloutOfEntry(tables, result.entry, command.rollout)),
+  );
 }
 
 export function checkAppend(tables: Tables, command: AppendEntry): void {
   const entry = withStoredSpellings(tables, command.entry);
   if (command.check_previous === true) checkPrevious(tables, entry);
+  merged(tables, entry);
   if (command.rollout !== undefined) {
     const whole = command.replace === true ? replacingEntry(tables, entry) : entry;
     checkCommitChange(tables, rolloutOfEntry(tables, whole, command.rollout));

@@ -3,16 +3,15 @@
  * DecideApproval.
  */
 import { JournalStateError } from '../errors.ts';
-import { entrySeq, refuse } from '../parse/fields.ts';
+import { refuse } from '../parse/fields.ts';
 import { formatScope, namesNode, nodesIn, sameScope, singleScope } from '../parse/scope.ts';
-import type { EntryExtras } from '../log/entry-log.ts';
 import type { Tables } from '../tables/tables.ts';
 import { enforcedObjection } from '../policy/converging.ts';
 import { checkEntryAgainstRollouts, checkMovedAgainstRollouts } from '../rollouts/guards.ts';
 import { assignedTo } from '../tables/nodes.ts';
 import { timestampToMs } from '../timestamp.ts';
 import type { EntrySeq, Identity, NewConfigEntry, Scope, VClusterId, VClusterPolicy } from '../types.ts';
-import { append, appendSpecial, ask, changesOf } from './append.ts';
+import { append, appendPolicy, appendSpecial, ask, changesOf } from './append.ts';
 import type { Appended } from './append.ts';
 import { checkApprovedMove } from './assignment.ts';
 import { checkChange } from './change.ts';
@@ -27,6 +26,7 @@ import { checkHistory, checkName, checkQuotas } from './quota.ts';
 import { checkErased } from './secrets.ts';
 import { isSystem, SYSTEM_IDENTITY } from '../policy/system.ts';
 import { RECORD_TYPES } from '../parse/entry.ts';
+import { merged, withContents, type Merged } from './merged.ts';
 
 /**
  * Appends an entry in its normal form. @throws JournalStateError with the code of the broken rule. Then nothing has
@@ -58,7 +58,7 @@ export function decideApproval(tables: Tables, command: DecideApproval): Appende
   if (entry.entry_type === 'PolicyUpdate' && policy !== undefined)
     return appendPolicy(tables, entry, policy, extras);
   const ending = proposal === undefined ? withEmergencyTtl(tables, entry) : entry;
-  const appended = appendSpecial(tables, ending, extras);
+  const appended = withContents(tables, decided, () => appendSpecial(tables, ending, extras));
   return proposal === undefined ? appended : { ...appended, pending: true };
 }
 
@@ -66,21 +66,22 @@ export function decideApproval(tables: Tables, command: DecideApproval): Appende
  * Returns the entry that follows from a decision, after checking it against the present state. @throws
  * JournalStateError with the code of the broken rule
  */
-export function checkDecision(tables: Tables, command: DecideApproval): ReturnType<typeof decisionEntry> {
+export function checkDecision(tables: Tables, command: DecideApproval): Merged | EntrySeq {
   const decided = decisionEntry(tables, command);
   if (typeof decided === 'number') return decided;
   const { entry, extras } = decided;
   if (extras.change !== undefined) {
     const plan = extras.rollout?.step === 'start' ? extras.rollout.plan : undefined;
     checkChange(tables, entry.author, extras.change, plan, command.pending);
-    return decided;
+    return merged(tables, entry, extras, command.pending);
   }
   const { assignment } = extras;
   if (assignment !== undefined) checkMovedAgainstRollouts(tables, nodesIn(entry.scope), assignment.to);
   checkEntry(tables, entry, assignment !== undefined);
   if (assignment !== undefined)
     for (const id of nodesIn(entry.scope)) checkApprovedMove(tables, id, assignment, command.pending);
-  return { entry: wholeEntry(tables, entry), extras };
+  const result = merged(tables, entry, extras, command.pending);
+  return { ...result, entry: wholeEntry(tables, result.entry) };
 }
 
 /**
@@ -128,12 +129,14 @@ export function setPolicy(
   given: VClusterPolicy,
   author: Identity,
   message: string | undefined,
+  fields?: readonly string[],
 ): Appended {
   checkPolicyCommand(tables, vclusterId, given, author);
   const entry: NewConfigEntry = {
     author,
     emergency_reason: null,
     entry_type: 'PolicyUpdate',
+    ...(fields && { intent: { fields } }),
     ...(message === undefined ? {} : { message }),
     parent: null,
     policy_ref: null,
@@ -141,26 +144,11 @@ export function setPolicy(
     state_delta: null,
     ttl_seconds: null,
   };
+  const { policy = given } = merged(tables, entry, { policy: given }).extras;
   // If one person could turn off the approval, that person could then change everything.
   return twoPersonVCluster(tables, entry.scope) === undefined
-    ? appendPolicy(tables, entry, given, {})
-    : ask(tables, entry, 'PolicyUpdate', { policy: given });
-}
-
-/** Applies a policy. If it has no ID, it gets one that contains the present time. */
-function appendPolicy(
-  tables: Tables,
-  entry: NewConfigEntry,
-  given: VClusterPolicy,
-  extras: EntryExtras,
-): Appended {
-  const { vcluster_id } = given;
-  const sequence = entrySeq(tables.entries.length);
-  const policy_id = given.policy_id === '' ? `${vcluster_id}@${String(sequence)}` : given.policy_id;
-  const parent = tables.policies.version(vcluster_id) ?? null;
-  const policy = { ...given, policy_id, updated_at: tables.clock };
-  const { appended } = append(tables, { ...entry, parent, policy_ref: policy_id }, { ...extras, policy });
-  return { sequence, changes: { entry: appended, staleOverlays: [vcluster_id], policy: vcluster_id } };
+    ? appendPolicy(tables, entry, policy, {})
+    : ask(tables, entry, 'PolicyUpdate', { policy });
 }
 
 /** Checks SetPolicy against the present state. @throws JournalStateError with the code of the broken rule */

@@ -188,6 +188,12 @@ const FEATURES: readonly Feature[] = [
   feature(12, 'use wait_for, initial or part', hasFile(hasFieldsSince(12))),
 
   feature(14, 'roll out a change under running jobs', usesRolling),
+  feature(14, 'merge a change, or to commit policies with it', (command) =>
+    command.type === 'CommitChange'
+      ? (command.change.intent ?? command.change.policies) !== undefined
+      : (command.type === 'AppendEntry' && command.entry.intent !== undefined) ||
+        (command.type === 'SetPolicy' && command.fields !== undefined),
+  ),
   feature(14, 'use drain or together', hasFile(hasFieldsSince(14))),
   feature(
     14,

@@ -9,6 +9,7 @@ import { changesConfiguration } from '../parse/entry.ts';
 import { nodesIn } from '../parse/scope.ts';
 import type { Tables } from '../tables/tables.ts';
 import type { Change, ComputeNodeId, ConfigEntry, EntrySeq, NodesMove, VClusterId } from '../types.ts';
+import { policiesBefore } from '../intent/policies.ts';
 
 /**
  * Returns the change that restores all keys, nodes and groups that an entry has changed. Later entries do not change the
@@ -47,6 +48,7 @@ export function* inverseSteps(tables: Tables, undoes: EntrySeq): Steps<Change> {
   return {
     groups,
     moves: change.moves.flatMap((move) => movesBack(tables, move)),
+    ...(change.policies && { policies: policiesBefore(tables, change.policies, undoes) }),
     undoes,
     values: packParts(parts),
   };

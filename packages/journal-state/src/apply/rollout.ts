@@ -38,7 +38,7 @@ export function rolloutOfEntry(tables: Tables, entry: NewConfigEntry, rollout: R
   );
   return {
     author,
-    change: parseChange({ values: [{ scope, state_delta }] }),
+    change: parseChange({ intent: entry.intent, values: [{ scope, state_delta }] }),
     ...(message === undefined ? {} : { message }),
     ...(policy_ref === null ? {} : { policy_ref }),
     rollout,
@@ -88,8 +88,11 @@ export function stepRollout(tables: Tables, command: StepRollout): Appended {
         message: `${name} ${plan.reboot ? 'reboots' : 'drains'} no more nodes: ${rollout.reason ?? 'all are back'}`,
       });
     case 'complete': {
-      const { author: starter, message = name, policy_ref } = tables.entries.get(id);
-      return append({ author: starter, entry_type: 'Commit', message, policy_ref }, { change });
+      const { author: starter, intent, message = name, policy_ref } = tables.entries.get(id);
+      return append(
+        { author: starter, entry_type: 'Commit', ...(intent && { intent }), message, policy_ref },
+        { change },
+      );
     }
     case 'revert':
     case 'undo': {

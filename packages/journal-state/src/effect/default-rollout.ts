@@ -23,7 +23,7 @@ export interface RolloutOptions {
   readonly queue?: boolean | undefined;
   /** Why the change cannot be a rollout. */
   readonly obstacle?: string | undefined;
-  /** The policies that the command sets before the change. */
+  /** The policies after the change, for the first request, which does not contain the change. */
   readonly policies?: readonly VClusterPolicy[] | undefined;
 }
 

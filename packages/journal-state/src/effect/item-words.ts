@@ -1,6 +1,6 @@
 /** Describes one item, and a change of it, as a site file declares it. No text has the hash of a content. */
 import type { DeltaItem, DeltaKind } from '../types.ts';
-import { isFileTable, siteKey } from './site-kinds.ts';
+import { isFileTable, siteKey } from '../config/site-kinds.ts';
 import type { ItemEffect } from './types.ts';
 import { fileFieldsWith } from '../parse/file-spec.ts';
 

@@ -1,6 +1,6 @@
 /** The wording of a rollout's progress. The command line and the console share it. */
 import type { RolloutNodeState, RolloutStatus } from '../rollout-types.ts';
-import { inSiteWords } from './site-kinds.ts';
+import { inSiteWords } from '../config/site-kinds.ts';
 
 /** In the order in which the console lists them. */
 export const NODE_STATE_WORDS: Readonly<Record<RolloutNodeState, string>> = {

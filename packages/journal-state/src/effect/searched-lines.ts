@@ -1,6 +1,6 @@
 /** Defines which text of a change a search reads. The server selects entries with it, and `log --patch` selects their items. */
 import { fieldsOf, formerOf, type StoredItem, type Wording } from './item-words.ts';
-import { itemName, siteKey, type SiteKind } from './site-kinds.ts';
+import { itemName, siteKey, type SiteKind } from '../config/site-kinds.ts';
 import type { Effect, ItemEffect } from './types.ts';
 import { changeLines, groupWords, moveWords, policyWords } from './words.ts';
 

@@ -10,7 +10,6 @@ import type { MomentLayer } from '../moment/layer.ts';
 import { Moment, type Proposed } from '../moment/moment.ts';
 import { mapKinds } from '../parse/delta.ts';
 import { entrySeq } from '../parse/fields.ts';
-import { defaultPolicy } from '../parse/policy.ts';
 import { isNodeList, nodesIn, scopeKey } from '../parse/scope.ts';
 import type { Steps } from '../steps.ts';
 import { byOrder, type GroupVersion } from '../tables/groups.ts';
@@ -26,6 +25,7 @@ import type {
   VClusterId,
   VClusterPolicy,
 } from '../types.ts';
+import { policyAt, withFields } from '../intent/policies.ts';
 
 const NAMES_PER_STEP = 1_000;
 
@@ -65,7 +65,7 @@ export class ConfigVersion extends Moment {
 
   /** Returns the version right before an entry. */
   static *before(tables: Tables, { assignment, change, scope, sequence }: ConfigEntry): Steps<ConfigVersion> {
-    const version = new ConfigVersion(tables, sequence - 1, sequence);
+    const version = new ConfigVersion(tables, sequence - 1 - (change?.policies?.length ?? 0), sequence);
     for (const { from, nodes } of change?.moves ??
       (assignment ? [{ ...assignment, nodes: nodesIn(scope) }] : []))
       yield* version.#move(nodes, from);
@@ -94,10 +94,7 @@ export class ConfigVersion extends Moment {
   }
 
   policy(id: VClusterId): VClusterPolicy {
-    const { tables, at: sequence } = this;
-    const setBy = tables.policies.history(id).findLast((each) => each <= sequence);
-    const stored = setBy === undefined ? undefined : tables.entries.get(setBy).policy;
-    return this.#policies.get(id) ?? stored ?? defaultPolicy(id);
+    return this.#policies.get(id) ?? policyAt(this.tables, id, this.at);
   }
 
   /** Returns the names of all nodes that the journal has ever had. See `hasNode`. */
@@ -118,6 +115,8 @@ export class ConfigVersion extends Moment {
     const { assignment, change, policy, scope } = entry;
     for (const { nodes, to } of change?.moves ?? []) yield* this.#move(nodes, to);
     if (change !== undefined && change.groups.length > 0) yield* this.#setGroups(change.groups);
+    for (const { fields, vcluster_id: id } of change?.policies ?? [])
+      this.#policies.set(id, withFields(this.policy(id), fields));
     if (policy === undefined) yield* this.#addParts(entry);
     else this.#policies.set(policy.vcluster_id, policy);
     this.forgetDrafts();

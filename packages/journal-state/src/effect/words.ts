@@ -17,7 +17,7 @@ import type {
   RolloutEffect,
 } from './types.ts';
 import { isSaidInFull, itemWords, line, type EffectLine, type Wording } from './item-words.ts';
-import { inSiteWords, itemName, SITE_KINDS, siteKey } from './site-kinds.ts';
+import { inSiteWords, itemName, SITE_KINDS, siteKey } from '../config/site-kinds.ts';
 
 export interface EffectSection {
   readonly title?: string;

@@ -1,5 +1,5 @@
 export type { Effect, EffectPart, GroupEffect, Hosts, ItemEffect, NodeAction } from '../effect/types.ts';
 export * from '../effect/words.ts';
 export * from '../effect/item-words.ts';
-export * from '../effect/site-kinds.ts';
+export * from '../config/site-kinds.ts';
 export * from '../effect/searched-lines.ts';

@@ -82,12 +82,13 @@ export function formatChange(change: Change): string {
   return changeWords(change).text;
 }
 
-export function changeWords({ groups, moves, values }: Change): {
+export function changeWords({ groups, moves, policies = [], values }: Change): {
   readonly text: string;
   readonly isCount: boolean;
 } {
   const scopes = [
     ...values.map(({ scope }) => scope),
+    ...policies.map(({ vcluster_id }) => ({ VCluster: vcluster_id })),
     ...groups.map(({ name }) => ({ Group: name })),
     ...moves.map(({ nodes }) => scopeOfNodes(nodes)),
   ];

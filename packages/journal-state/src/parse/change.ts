@@ -7,6 +7,7 @@ import { parseStateDelta } from './delta.ts';
 import { entrySeqOrNull, id, integer, isRecord, oneOf, refuse } from './fields.ts';
 import { objectOf, orNull, textOf, type Parser } from './object.ts';
 import { parseEntryScope, parseNodes, scopeKey } from './scope.ts';
+import { parseIntent, parsePolicyFields } from './intent.ts';
 
 /** Host lists contain the names of groups. */
 export function parseGroupName(json: unknown, path: string): string {
@@ -85,6 +86,8 @@ const change = objectOf<Change>({
     }),
   ),
   moves: listOf(objectOf<NodesMove>({ from: orNull(id), nodes: parseMembers, to: orNull(id) })),
+  intent: parseIntent,
+  policies: (json, path) => (json === undefined ? undefined : listOf(parsePolicyFields)(json, path)),
   undoes: (json, path) => entrySeqOrNull(json, path) ?? undefined,
   values: listOf(parseScopeChange),
 });
@@ -96,12 +99,16 @@ const normalForms = new WeakSet<object>();
 export function parseChange(json: unknown, path = 'change'): Change {
   if (isRecord(json) && normalForms.has(json)) return json as unknown as Change;
   const parsed = change(json, path);
-  const { groups, moves, values } = parsed;
-  if (groups.length + moves.length + values.length === 0)
+  const { groups, moves, policies = [], values } = parsed;
+  if (groups.length + moves.length + policies.length + values.length === 0)
     refuse(path, 'at least one value, move or group', json);
   checkOnce(
     groups.map(({ name }) => name),
     `${path}.groups`,
+  );
+  checkOnce(
+    policies.map(({ vcluster_id }) => vcluster_id),
+    `${path}.policies`,
   );
   // One list has no repeats.
   if (moves.length > 1)

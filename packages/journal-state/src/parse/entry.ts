@@ -6,6 +6,7 @@ import { entrySeqOrNull, id, oneOf, refuse, show, text, textOrNull } from './fie
 import { objectOf, orNull } from './object.ts';
 import type { FieldParsers } from './object.ts';
 import { parseEntryScope } from './scope.ts';
+import { parseIntent } from './intent.ts';
 
 /** All entry types, in the order of their numbers in the `.proto` file. */
 export const ENTRY_TYPES: readonly EntryType[] = [
@@ -90,6 +91,7 @@ const NEW_ENTRY_FIELDS: FieldParsers<NewConfigEntry> = {
   emergency_reason: textOrNothing,
   entry_type: (json, path) => oneOf(json, path, ENTRY_TYPES),
   expires: (json, path) => entrySeqOrNull(json, path) ?? undefined,
+  intent: parseIntent,
   message: (json, path) => textOrNothing(json, path) || undefined,
   parent: entrySeqOrNull,
   policy_ref: textOrNothing,

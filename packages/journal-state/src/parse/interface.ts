@@ -22,7 +22,7 @@ export function mergeAttributes(present: string, change: string): readonly strin
   return [...new Map([...byName(present), ...byName(change)]).values()].flat();
 }
 
-function byName(value: string): ReadonlyMap<string, readonly string[]> {
+export function byName(value: string): ReadonlyMap<string, readonly string[]> {
   const attributes = new Map<string, string[]>();
   for (const part of value.match(/\S+/gu) ?? []) {
     const name = part.slice(0, part.indexOf('='));

@@ -76,6 +76,9 @@ export const RULES_FOR_KEPT_ORIGINS = 13;
 /** Version 14. A `pact-node` with this level checks a change without a drain, and reports its jobs. @internal */
 export const RULES_FOR_BUSY_CLUSTERS = 14;
 
+/** From this version on, the journal merges a change at its commit, and a change can contain policies. @internal */
+export const RULES_FOR_INTENTS = 14;
+
 /** Returns the feature level that a version of the rules belongs to. Every release that knows version 1 also knows 3. */
 export function levelOfRules(rules: number): number {
   return rules === 0 ? 0 : Math.max(rules, RULES_FOR_SEVERAL_NODES);

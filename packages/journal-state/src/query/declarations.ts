@@ -55,7 +55,7 @@ export function* declarations(
   }
 }
 
-function* allScopes(scopes: ScopeTable): Generator<Scope, void, undefined> {
+export function* allScopes(scopes: ScopeTable): Generator<Scope, void, undefined> {
   yield 'Global';
   for (const name of [...scopes.vclusterIds()].sort()) yield { VCluster: name };
   for (const name of [...scopes.nodeIds()].sort()) yield { Node: name };

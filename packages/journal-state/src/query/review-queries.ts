@@ -21,7 +21,13 @@ import type {
   Scope,
   StateDelta,
   VClusterId,
+  VClusterPolicy,
 } from '../types.ts';
+import { merged } from '../apply/merged.ts';
+import { JournalStateError } from '../errors.ts';
+import { policyAfter } from '../intent/policies.ts';
+import { stagingOf } from '../moment/staged.ts';
+import { SiteOrigins } from './site-origins.ts';
 
 export class ReviewQueries {
   readonly #tables: Tables;
@@ -61,6 +67,35 @@ export class ReviewQueries {
   /** See `keptListings`. @internal */
   keptListings(change: Change, target: number): readonly KeptListing[] {
     return keptListings(this.#tables, change, target);
+  }
+
+  /** @internal */
+  siteOrigins(): SiteOrigins {
+    return new SiteOrigins(this.#tables);
+  }
+
+  /** Returns the policy that a node follows, with the fields of the uncommitted rollouts that have reached it. @internal */
+  policyOfNode(nodeId: string): VClusterPolicy | undefined {
+    const vcluster = this.#tables.nodes.assignment(nodeId);
+    if (vcluster === null) return undefined;
+    return stagingOf(this.#tables, nodeId).reduce(
+      (policy, { change, end }) => (end === undefined ? policyAfter(policy, change) : policy),
+      this.#tables.policies.get(vcluster),
+    );
+  }
+
+  /** Returns what an approval would commit now. A request with a conflict stays as it is. @internal */
+  asApproved(request: ConfigEntry): {
+    readonly entry: ConfigEntry;
+    readonly contents?: ReadonlyMap<string, Uint8Array> | undefined;
+  } {
+    try {
+      const { contents, entry, extras } = merged(this.#tables, request, request, request.sequence);
+      return { entry: { ...request, ...extras, state_delta: entry.state_delta }, contents };
+    } catch (error) {
+      if (error instanceof JournalStateError) return { entry: request };
+      throw error;
+    }
   }
 
   wantsApproval(change: Change): boolean {

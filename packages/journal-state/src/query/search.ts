@@ -22,7 +22,7 @@ import type { EntryFilter } from '../view.ts';
 import { conditionOf, firstSteps, rolloutStepsOf } from './entries.ts';
 import { placeOf } from './place.ts';
 import { scan, type Shortlist } from './scan.ts';
-import { isFileTable, itemName, siteKey, type SiteKind } from '../effect/site-kinds.ts';
+import { isFileTable, itemName, siteKey, type SiteKind } from '../config/site-kinds.ts';
 
 interface Conditions {
   /** Exclusive. */

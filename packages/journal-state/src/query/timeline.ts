@@ -1,6 +1,6 @@
 /** Merges entries and audit records into the rows of a timeline. */
 import type { Wording } from '../effect/item-words.ts';
-import { inSiteWords } from '../effect/site-kinds.ts';
+import { inSiteWords } from '../config/site-kinds.ts';
 import { entryKeys, entryWords, itemsOfDelta } from '../effect/words.ts';
 import { activityOf, recordTypeOf } from '../parse/activity.ts';
 import { formatChange } from '../parse/change-parts.ts';

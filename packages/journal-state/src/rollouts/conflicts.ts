@@ -6,6 +6,7 @@ import type { RolloutPlan } from '../rollout-types.ts';
 import type { ActiveRollout } from '../tables/rollouts.ts';
 import type { Tables } from '../tables/tables.ts';
 import type { Change, ComputeNodeId, NewConfigEntry } from '../types.ts';
+import { setSamePolicyField } from '../intent/policies.ts';
 
 /** How a change would be made. Without a field, it is a plain commit. */
 export interface ChangeMethod {
@@ -29,6 +30,8 @@ export function conflicts(
   other: ActiveRollout,
 ): boolean {
   const { plan, rollback } = proposal;
+  if (other.end === undefined && setSamePolicyField(change, other.change)) return true;
+  if (change.policies !== undefined && change.values.length === 0 && !rearranges(change)) return false;
   const isRearranged = rearranges(change) || rearranges(other.change);
   // An approver sees the nodes where they are now. A move could carry a change into a virtual cluster that never approved it.
   const isGuarded = isRearranged && tables.policies.twoPersons.size > 0;

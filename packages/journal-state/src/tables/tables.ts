@@ -164,6 +164,7 @@ export class Tables {
     if (change === undefined) return this.scopes.layersFor(scope);
     const scopes = [
       ...Array.from(keysOf(change), (part) => part.scope),
+      ...(change.policies ?? []).map(({ vcluster_id }) => ({ VCluster: vcluster_id })),
       ...change.groups.map(({ name }) => ({ Group: name })),
       ...change.moves.flatMap(({ from, to }) =>
         [from, to].flatMap((VCluster) => (VCluster === null ? [] : [{ VCluster }])),

@@ -47,6 +47,9 @@ const changeOf = ({ change, scope, state_delta }: Proposed): Change =>
 function* settingsIn(change: Change): Generator<readonly [string, string]> {
   for (const { name, nodes, order } of change.groups)
     yield [`members ${name}`, JSON.stringify([nodes, order])];
+  for (const { fields, vcluster_id } of change.policies ?? [])
+    for (const [name, value] of Object.entries(fields))
+      yield [`policy ${vcluster_id} ${name}`, JSON.stringify(value)];
   for (const { nodes, to } of change.moves) for (const id of nodes) yield [`move ${id}`, to ?? ''];
   for (const { scope, delta } of partsOf(change))
     for (const kind of DELTA_KINDS)
@@ -109,10 +112,9 @@ export function* deliveryOf(
   }
   const policies = [...vclusters]
     .filter((id) => id !== undefined)
-    .map(
-      (id) =>
-        options.policies?.find((each) => each.vcluster_id === id && each.rollout !== undefined) ??
-        state.policy(id),
+    // A change that turns rollouts on or off is a rollout itself.
+    .map((id) =>
+      after.version.policy(id).rollout === undefined ? state.policy(id) : after.version.policy(id),
     );
   const has_policy =
     nodes.size === 0

@@ -97,7 +97,9 @@ export function* storedEffect(reader: Reader, entry: ConfigEntry): Steps<Effect>
   if (proposal !== undefined) {
     const closing = state.review.decisionOn(sequence);
     if (closing !== undefined) return yield* storedEffect(reader, closing);
-    return yield* proposedEffect(reader, [{ ...entry, entry_type: proposal.entry_type }]);
+    const { entry: approved, contents = [] } = state.review.asApproved(entry);
+    const merged = new Map(Array.from(contents, ([hash, content]) => [hash, { content, secret: false }]));
+    return yield* proposedEffect(reader, [{ ...approved, entry_type: proposal.entry_type }], merged);
   }
   const decided = decision === undefined ? {} : { decision: { ...decision, sequence, timestamp } };
   const request = decision?.outcome === 'approved' ? undefined : decision && state.entry(decision.pending);
@@ -199,11 +201,15 @@ function* effectOf(
   const comparison = new SideComparison(before, after, { ...touched, scopes, focus, readsGroup }, renderer);
   yield* comparison.ofChange(isLate);
   const found = yield* comparison.findings.arrange();
-  const policy = changes.flatMap(({ policy: { vcluster_id: id } = { vcluster_id: undefined } }) =>
-    id !== undefined && rights.readsScope({ VCluster: id })
-      ? policyChanges(before.version.policy(id), after.version.policy(id))
-      : [],
-  );
+  const policy = changes
+    .flatMap((each): readonly { readonly vcluster_id: string }[] =>
+      each.policy ? [each.policy] : (each.change?.policies ?? []),
+    )
+    .flatMap(({ vcluster_id: id }) =>
+      rights.readsScope({ VCluster: id })
+        ? policyChanges(before.version.policy(id), after.version.policy(id))
+        : [],
+    );
   const allMoves = changes
     .flatMap(({ assignment, change, scope }) =>
       assignment === undefined ? (change?.moves ?? []) : [{ ...assignment, nodes: nodesIn(scope) }],

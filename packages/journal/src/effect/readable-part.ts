@@ -72,13 +72,21 @@ function partOfChange(change: Change, canRead: CanRead, { journal }: Context): C
   const groups = change.groups
     .map((group) => ({ ...group, nodes: group.nodes?.filter(readsNode) ?? [] }))
     .filter(({ nodes }) => nodes.length > 0);
+  const policies =
+    change.policies?.filter(({ vcluster_id }) => canRead({ scope: { VCluster: vcluster_id } })) ?? [];
   const isConcerned =
-    values.length + moves.length + groups.length > 0 ||
+    policies.length + values.length + moves.length + groups.length > 0 ||
     change.values.some(
       ({ scope }) =>
         scope !== 'Global' && 'Group' in scope && journal().nodeGroups.nodesOf(scope.Group).some(readsNode),
     );
   return isConcerned
-    ? { groups, moves, ...(change.undoes !== undefined && { undoes: change.undoes }), values }
+    ? {
+        groups,
+        moves,
+        ...(policies.length > 0 && { policies }),
+        ...(change.undoes !== undefined && { undoes: change.undoes }),
+        values,
+      }
     : undefined;
 }

@@ -7,8 +7,9 @@ import type { ServiceMethods } from '../rpc/rpc.ts';
 import type { JournalMember } from '../member/member.ts';
 import { effectMethod } from '../effect/effect-method.ts';
 import type { NodeContacts } from '../effect/notes.ts';
-import { map, pages, runWithPauses, take } from '../rpc/pages.ts';
 import { groupsReadableBy } from '../effect/reader.ts';
+import { map, pages, pausing, runWithPauses, take } from '../rpc/pages.ts';
+import { readableBy } from '../services/readable.ts';
 import { withLimits } from '../rpc/request-limits.ts';
 
 const methods = withLimits(journal.ChangeServiceDefinition, {
@@ -31,6 +32,10 @@ export function changeService(
       return { receipt: { index, term }, sequence, pendingApproval };
     }),
     previewChange: rpc.unary(methods.previewChange, async (request) => {
+      if (request.onlyReplaced === true) {
+        const replaced = await runWithPauses(state().review.siteOrigins().replacedBy(changeIn(request)));
+        return { refusal: '', wantsApproval: false, replaced: toJson(replaced) };
+      }
       const command = await commandOf(request, undefined);
       await context.checkLevel(command);
       const result = state().check(command);
@@ -41,10 +46,22 @@ export function changeService(
     getInverse: rpc.unary(methods.getInverse, async ({ sequence }) => ({
       change: toJson(await runWithPauses(state().config.inverseSteps(sequence as EntrySeq))),
     })),
-    listSiteGroups: rpc.stream(methods.listSiteGroups, ({ site }) => {
+    listSiteGroups: rpc.stream(methods.listSiteGroups, function* ({ holdings, site }, caller) {
+      if (holdings === true) {
+        const [readsGroup, reads] = [groupsReadableBy(caller, context), readableBy(caller, context)];
+        const held = yield* pausing(state().review.siteOrigins().heldBy(site));
+        const shown = take(held, Infinity, ({ scope }) =>
+          scope !== 'Global' && 'Group' in scope ? readsGroup(scope.Group) : reads?.({ scope }) !== false,
+        );
+        yield* map(pages(map(shown, toJson), ITEMS_PER_MESSAGE), (page) => ({
+          names: [],
+          holdings: { texts: page.map((each) => Buffer.from(each).toString()) },
+        }));
+        return;
+      }
       const ownerOf = state().nodeGroups.owners();
       const found = take(state().groups(), Infinity, ({ name }) => ownerOf(name) === site);
-      return map(found, ({ name }) => ({ names: [name] }));
+      yield* map(found, ({ name }) => ({ names: [name] }));
     }),
     listGroupValues: rpc.stream(methods.listGroupValues, (_request, caller) => {
       const isReadable = groupsReadableBy(caller, context);

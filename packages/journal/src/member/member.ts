@@ -44,6 +44,8 @@ export interface MemberHost {
   readonly clock: JournalClock;
   readonly log: MemberLog;
   readonly security: Pick<Security, 'enforced' | 'memberChannel' | 'refused'>;
+  /** Users can log in at an OpenID provider. */
+  readonly hasProvider?: boolean;
   readonly keys: SecretKeys;
   readonly maxMessageBytes: number;
   readonly rebuildDelayMs: number;

@@ -39,6 +39,7 @@ import { listMethod } from './query-lists.ts';
 import { withBothForms } from '../rpc/client-forms.ts';
 import type { ServiceMethods } from '../rpc/rpc.ts';
 import { withLimits } from '../rpc/request-limits.ts';
+import { gitVersionOf } from '@pact-journal/journal-state/internal/commands';
 
 const methods = withLimits(journal.JournalQueryServiceDefinition, {
   previewEntry: { size: 'large', hasManyItems: true },
@@ -232,16 +233,17 @@ function* configSteps(
 }
 
 function* effectiveItems(state: JournalState, config: EffectiveConfig): Generator<BlamedItem> {
-  const entries = new Map<EntrySeq, Pick<ConfigEntry, 'timestamp' | 'author'>>();
+  const entries = new Map<EntrySeq, Pick<ConfigEntry, 'timestamp' | 'author' | 'intent'>>();
   for (const kind of DELTA_KINDS) {
     for (const [key, { value, spec, set_by }] of config[kind]) {
       const entry = entries.get(set_by) ?? state.entry(set_by);
       if (entry === undefined)
         throw new Error(`assertion failed: ${kind} ${key} was set by an entry that exists`);
-      const { author, timestamp } = entry;
-      entries.set(set_by, { author, timestamp });
+      const { author, intent = {}, timestamp } = entry;
+      const git = gitVersionOf(entry);
+      entries.set(set_by, { author, intent, timestamp });
       const set = { set_at: entry.timestamp, set_author: entry.author, set_by };
-      yield { key, kind, ...set, ...(spec === undefined ? {} : { spec }), value };
+      yield { ...(git && { git }), key, kind, ...set, ...(spec === undefined ? {} : { spec }), value };
     }
   }
 }

@@ -24,7 +24,11 @@ import {
   type JournalState,
   type VClusterPolicy,
 } from '@pact-journal/journal-state';
-import { formatChange, RULES_FOR_LONG_HISTORIES } from '@pact-journal/journal-state/internal/commands';
+import {
+  formatChange,
+  RULES_FOR_INTENTS,
+  RULES_FOR_LONG_HISTORIES,
+} from '@pact-journal/journal-state/internal/commands';
 import { certifiedName, couldBeAnyone } from '@pact-journal/journal-state/internal/names';
 import { RpcError } from '@pact-journal/rpc-server';
 import { approvalScopes, readingTargets } from '@pact-journal/journal-auth/internal/roles';
@@ -33,6 +37,7 @@ import { invalid, notFound, notPossible, requiredId } from '../rpc/errors.ts';
 import type { JournalMember } from '../member/member.ts';
 import type { ServiceMethods } from '../rpc/rpc.ts';
 import { withLimits } from '../rpc/request-limits.ts';
+import { noApprovers } from '../writes/approvers.ts';
 
 export const methods: typeof policy.PolicyServiceDefinition = withLimits(policy.PolicyServiceDefinition, {
   evaluate: { size: 'large' },
@@ -40,17 +45,23 @@ export const methods: typeof policy.PolicyServiceDefinition = withLimits(policy.
 });
 const TWO_PERSON = 'two_person';
 
-export function policyService(
-  { access, rpc, writer, journal: state, now }: JournalMember,
-  hasProvider: boolean,
-): ServiceMethods<typeof methods> {
+export function policyService({
+  access,
+  featureLevel,
+  hasProvider,
+  rpc,
+  writer,
+  journal: state,
+  now,
+}: JournalMember): ServiceMethods<typeof methods> {
   return {
     getEffectivePolicy: rpc.unary(methods.getEffectivePolicy, (request) =>
       policyToWire(state().policy(requiredId(request.vclusterId, 'vcluster_id'))),
     ),
     updatePolicy: rpc.write(methods.updatePolicy, async (request, { requestId, author }) => {
       const present = state().policy(request.vclusterId);
-      const command = setPolicyOf(request, author, present);
+      const fields = featureLevel() >= RULES_FOR_INTENTS ? request.fields?.texts : undefined;
+      const command = { ...setPolicyOf(request, author, present), ...(fields && { fields }) };
       const turnsOn = command.policy.two_person_approval && !present.two_person_approval;
       if (turnsOn && author !== undefined && !hasProvider) throw noApprovers();
       const { sequence, pendingApproval } = await writer.append(command, requestId);
@@ -108,13 +119,6 @@ function noSecondPerson({ principal }: Identity): RpcError {
   return new RpcError(
     status.PERMISSION_DENIED,
     `${principal} cannot approve a change, because root on a member or the owner of a certificate could be the same person as its author: log in with a token`,
-  );
-}
-
-/** Turning the approval off needs an approval too, so the virtual cluster could never change again. */
-function noApprovers(): RpcError {
-  return notPossible(
-    'two_person_approval needs an OpenID provider, because only people with tokens can approve changes: set auth.issuer on all members first',
   );
 }
 

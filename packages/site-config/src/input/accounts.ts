@@ -22,6 +22,7 @@ import {
   type Table,
   type ValueParser,
 } from './fields/values.ts';
+import { accountText } from '@pact-journal/journal-state/internal/commands';
 
 const id = wholeNumber('a number such as 4001');
 
@@ -82,8 +83,6 @@ export function accountPath(table: AccountTable, name: string, where: string, fi
   return `${table === 'users' ? USERS_FOLDER : GROUPS_FOLDER}${name}`;
 }
 
-const textOf = (fields: Table): string => `${JSON.stringify(fields, Object.keys(fields).sort(), 2)}\n`;
-
 /** `files`: the table of the files in the same scope. */
 export function filesOfAccounts(
   table: AccountTable,
@@ -111,7 +110,7 @@ export function filesOfAccounts(
     if (Object.hasOwn(files, path))
       throw new SiteConfigError('invalidInput', `${where}: the file ${path} declares it too: remove one`);
     return [
-      { path, where, file: { content: textOf(fields) } },
+      { path, where, file: { content: accountText(fields) } },
       ...(isTable(secret) ? [{ path: variable, where: `${where}: password`, file: secret }] : []),
     ];
   });

@@ -57,6 +57,8 @@ export interface SecretFlags {
   readonly allowSecret?: boolean;
   /** Accepts lines of sysusers.d that no node can use. */
   readonly force?: boolean;
+  /** Accepts a `source` with `secret = true` that does not exist. */
+  readonly allowAbsent?: boolean;
 }
 
 /** `cp FILE FOLDER/` keeps the name of the file, so such a path is a mistake. */
@@ -72,10 +74,16 @@ export class NewFiles {
   readonly #files = new Map<string, NewFile>();
   readonly allowsSecrets: boolean;
   readonly #isForced: boolean;
+  readonly #allowsAbsent: boolean;
+  /** The hash of each `source` that was read, by its path. */
+  readonly sources = new Map<string, string>();
+  /** The secret files that do not exist, by the hashes of their placeholders. A placeholder must never be stored. */
+  readonly absent = new Map<string, string>();
   /** Adds the line to a message that begins with the `where` of a content. */
   withLine = (message: string): Promise<string> => Promise.resolve(message);
 
-  constructor({ allowSecret = false, force = false }: SecretFlags = {}) {
+  constructor({ allowAbsent = false, allowSecret = false, force = false }: SecretFlags = {}) {
+    this.#allowsAbsent = allowAbsent;
     this.#isForced = force;
     this.allowsSecrets = allowSecret;
   }
@@ -110,6 +118,15 @@ export class NewFiles {
   /** The contents that were read, by their hashes. */
   get contents(): ReadonlyMap<string, Pick<NewFile, 'content' | 'notSecret' | 'secret' | 'where'>> {
     return this.#files;
+  }
+
+  sourceOf(hash: string): string | undefined {
+    return [...this.sources].find(([, each]) => each === hash)?.[0];
+  }
+
+  /** Removes a content, so that it is not stored. */
+  forget(hash: string): void {
+    this.#files.delete(hash);
   }
 
   /** Makes a content secret if it replaces a secret in any of its files, unless the author has stated otherwise. */
@@ -188,11 +205,6 @@ export class NewFiles {
       );
     if (given.length > 1)
       throw new SiteConfigError('invalidInput', `${where}: pass only one of content, source and hash`);
-    checkFilePath(path, where);
-    const bytes =
-      source === undefined
-        ? Buffer.from(content ?? fragment ?? '')
-        : readSource(resolve(folder, source), where);
     const {
       content: _content,
       source: _source,
@@ -201,7 +213,12 @@ export class NewFiles {
       block: _block,
       ...rest
     } = file;
-    return {
+    const from = source === undefined ? undefined : resolve(folder, source);
+    if (from !== undefined && secret === true && this.#allowsAbsent && isAbsent(from))
+      return { ...rest, hash: this.#addPlaceholder(from, path, where) };
+    checkFilePath(path, where);
+    const bytes = from === undefined ? Buffer.from(content ?? fragment ?? '') : readSource(from, where);
+    const hashed = {
       ...rest,
       ...(fragment === undefined ? {} : { edit: lines === undefined ? 'block' : 'lines' }),
       ...(template === true && syntax === undefined && syntaxOf(bytes) !== undefined
@@ -218,6 +235,21 @@ export class NewFiles {
         where,
       ),
     };
+    if (from !== undefined) this.sources.set(from, hashed.hash);
+    return hashed;
+  }
+
+  /** The content is valid as text and as JSON. For a password, it is the hash that matches none. */
+  #addPlaceholder(source: string, path: string, where: string): string {
+    const hash = `sha256:${createHash('sha256').update(`absent ${source}`).digest('hex')}`;
+    this.absent.set(hash, source);
+    this.#files.set(hash, {
+      path,
+      content: Buffer.from(path.startsWith(PASSWORDS) ? '*\n' : '0\n'),
+      secret: true,
+      where,
+    });
+    return hash;
   }
 
   #add(content: Uint8Array, options: FileOptions, where: string): string {
@@ -293,6 +325,15 @@ function looksSecret({ path, template }: FileOptions, content: Uint8Array): stri
   if (template !== true) return signOfSecret(path, content);
   const text = Buffer.from(content).toString('latin1');
   return signOfSecret(path, Buffer.from(text.replaceAll(/\{\{\s*variables\.[^}]*\}\}/gu, 'value'), 'latin1'));
+}
+
+/** A file that exists but cannot be read is still an error. */
+function isAbsent(path: string): boolean {
+  try {
+    return statSync(path, { throwIfNoEntry: false }) === undefined;
+  } catch {
+    return false;
+  }
 }
 
 function readSource(path: string, where: string): Uint8Array {

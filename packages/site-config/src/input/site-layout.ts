@@ -2,7 +2,7 @@
 import { isJournalStateError, parsePolicy, UINT32_MAX, type GroupScope } from '@pact-journal/journal-state';
 import { SiteConfigError } from '../errors.ts';
 import { typedPolicyFields } from './fields/policy.ts';
-import { isList, isTable, matching, meantBy, text, type Table } from './fields/values.ts';
+import { boolean, isList, isTable, matching, meantBy, text, type Table } from './fields/values.ts';
 import { parseHostList } from './host-list.ts';
 import type { InputContext } from './input.ts';
 import { NodeBudget } from './name-ranges.ts';
@@ -29,15 +29,18 @@ interface ScopeTable {
 
 export interface SiteLayout {
   readonly name: string | undefined;
+  readonly isComplete: boolean;
+  readonly refusesConflicts: boolean;
   readonly acceptedLosses: readonly string[];
   readonly members: readonly SiteMembers[];
   readonly policies: ReadonlyMap<string, Table>;
   readonly scopes: readonly ScopeTable[];
 }
 
-const PARTS = ['name', 'accept_loss', 'global', 'vclusters', 'groups', 'nodes'];
+const PARTS = ['name', 'accept_loss', 'complete', 'on_conflict', 'global', 'vclusters', 'groups', 'nodes'];
 
 const siteName = matching((name) => /^[\w.-]{1,64}$/u.test(name), 'a name such as "hpc-east"');
+const reaction = matching((word) => word === 'warn' || word === 'refuse', '"warn" or "refuse"');
 const signName = matching(isSignName, 'a vital sign such as "login:root" or "port"');
 const groupName = matching(
   (name) => /^[^\s,@[\]]+$/u.test(name),
@@ -54,7 +57,14 @@ export function layoutOf(site: unknown, file: string, { out }: InputContext): Si
   const scopes: ScopeTable[] = [];
   const policies = new Map<string, Table>();
   const budget = new NodeBudget();
-  const { name, accept_loss = [], ...parts } = tableAt(site, file);
+  const { name, accept_loss = [], complete = false, on_conflict = 'warn', ...parts } = tableAt(site, file);
+  const isComplete = boolean(complete, `${file}: complete`);
+  const refusesConflicts = reaction(on_conflict, `${file}: on_conflict`) === 'refuse';
+  if ((isComplete || refusesConflicts) && name === undefined)
+    throw new SiteConfigError(
+      'invalidInput',
+      `${file}: ${isComplete ? 'complete' : 'on_conflict'}: the journal recognizes a site by its name: add name = "NAME"`,
+    );
   for (const [part, content] of Object.entries(parts)) {
     const place = `${file}: ${part}`;
     if (part === 'global') {
@@ -91,6 +101,8 @@ export function layoutOf(site: unknown, file: string, { out }: InputContext): Si
     acceptedLosses: (isList(accept_loss) ? accept_loss : [accept_loss]).map((each) =>
       signName(each, `${file}: accept_loss`),
     ),
+    isComplete,
+    refusesConflicts,
     members,
     policies,
     scopes,

@@ -6,13 +6,17 @@ import type { Plan } from './present.ts';
 /** Room for the author, the message and the other fields of an entry. */
 const OTHER_FIELDS_BYTES = 80 * 1024;
 
-/** Returns one change, or several if the plan is too large for one entry at this feature level. The moves come first. */
-export function changesOf({ groups, moves, parts }: Plan, level = RULES_NEWEST): readonly Change[] {
+/** Returns one change, or several if the plan is too large for one entry at this feature level. The moves come first, and the policies last. */
+export function changesOf(
+  { groups, moves, parts, policies = [] }: Plan,
+  level = RULES_NEWEST,
+): readonly Change[] {
   const limits = sizeLimits(level);
   const pieces: readonly Change[] = [
     ...moves.map((move) => ({ groups: [], moves: [move], values: [] })),
     ...groups.map((group) => ({ groups: [group], moves: [], values: [] })),
     ...fitting(parts, limits).map((value) => ({ groups: [], moves: [], values: [value] })),
+    ...(policies.length === 0 ? [] : [{ groups: [], moves: [], policies, values: [] }]),
   ];
   const batches: { readonly pieces: Change[]; readonly nodes: Set<string>; bytes: number; items: number }[] =
     [];
@@ -40,6 +44,7 @@ export function changesOf({ groups, moves, parts }: Plan, level = RULES_NEWEST):
   return batches.map((batch) => ({
     groups: batch.pieces.flatMap((piece) => piece.groups),
     moves: batch.pieces.flatMap((piece) => piece.moves),
+    ...(policies.length > 0 && batch === batches.at(-1) && { policies }),
     values: batch.pieces.flatMap((piece) => piece.values),
   }));
 }

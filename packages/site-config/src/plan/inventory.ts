@@ -9,12 +9,19 @@ import type { Present } from './present.ts';
 export class Inventory {
   readonly #present: Present;
   readonly #prune: boolean;
+  readonly #ownNodes: ReadonlySet<ComputeNodeId>;
   readonly #groups = new Map<string, SiteMembers>();
   readonly #vclusters = new Map<VClusterId, SiteMembers>();
   readonly #resolved = new Map<SiteMembers, readonly ComputeNodeId[] | 'resolving'>();
 
-  /** With `prune`, a virtual cluster that lists its nodes loses all others. */
-  constructor(members: readonly SiteMembers[], present: Present, prune: boolean) {
+  /** With `prune`, a virtual cluster that lists its nodes loses all others. The `ownNodes` leave in any case, unless they are listed. */
+  constructor(
+    members: readonly SiteMembers[],
+    present: Present,
+    prune: boolean,
+    ownNodes: ReadonlySet<ComputeNodeId> = new Set(),
+  ) {
+    this.#ownNodes = ownNodes;
     this.#present = present;
     this.#prune = prune;
     for (const each of members)
@@ -44,6 +51,7 @@ export class Inventory {
     if (this.#prune)
       for (const [node, from] of this.#present.assignments)
         if (from !== null && this.#vclusters.has(from) && !wanted.has(node)) wanted.set(node, null);
+    for (const node of this.#ownNodes) if (!wanted.has(node)) wanted.set(node, null);
     const moves = new Map<string, NodesMove & { readonly nodes: ComputeNodeId[] }>();
     for (const [node, to] of wanted) {
       const from = this.#present.assignments.get(node) ?? null;
@@ -86,7 +94,9 @@ export class Inventory {
     );
     const leaving = new Set(assigned.length === 0 ? [] : elsewhere.flatMap((each) => this.#listed(each)));
     const staying =
-      vcluster !== undefined && this.#prune ? [] : assigned.filter((node) => !leaving.has(node));
+      vcluster !== undefined && this.#prune
+        ? []
+        : assigned.filter((node) => !leaving.has(node) && !this.#ownNodes.has(node));
     return [...staying, ...(vcluster === undefined ? [] : this.#listed(vcluster))];
   }
 

@@ -9,6 +9,7 @@ import { storedInterface } from './interfaces.ts';
 import { Inventory } from './inventory.ts';
 import { byScope, type ScopeDeclarations, type Plan, type Present } from './present.ts';
 import { wantedBy, type WantedScope } from './wanted.ts';
+import { keepSecrets } from './kept-secrets.ts';
 
 /** The variable of `node adopt`. It describes one machine, and comes from no site. */
 export const FACTS_PATH = `${VARIABLES_FOLDER}facts`;
@@ -23,12 +24,18 @@ export interface PlanOptions {
   readonly hasSites: boolean;
   /** The groups whose nodes this site has set. `prune` removes no others. */
   readonly ownGroups?: ReadonlySet<string>;
+  /** The nodes that a complete site has assigned. */
+  readonly ownNodes?: ReadonlySet<string>;
+  /** The hashes of missing or outdated secrets. Their files keep the contents that the journal has. */
+  readonly keptSecrets?: ReadonlySet<string>;
 }
 
 export function planSite(site: Site, present: Present, options: PlanOptions): Plan {
-  const inventory = new Inventory(site.members, present, options.prune);
+  const inventory = new Inventory(site.members, present, options.prune, options.ownNodes);
+  const removes = options.prune || site.isComplete === true;
   const wanted = wantedBy(site.tables, inventory);
   const declaring = byScope(present.declarations);
+  if (options.keptSecrets?.size) keepSecrets(wanted, declaring, options.keptSecrets);
   const parts: ChangePart[] = [];
   for (const [name, { scope }] of new Map<string, WantedScope | ScopeDeclarations>([
     ...wanted,
@@ -37,14 +44,14 @@ export function planSite(site: Site, present: Present, options: PlanOptions): Pl
     const items = wanted.get(name)?.items ?? NO_ITEMS;
     const declared = declaring.get(name)?.declared ?? NO_DECLARATIONS;
     const isCovered = site.isWhole === true || wanted.has(name);
-    const pruned = options.prune && isCovered ? prunedKeys(items, declared, site.id) : [];
+    const pruned = removes && isCovered ? prunedKeys(items, declared, site.id, options.prune) : [];
     const delta = deltaFrom([
       ...changedItems(items, declared, options.hasSites && scope !== 'Global'),
       ...pruned,
     ]);
     if (deltaSize(delta) > 0) parts.push({ scope, delta });
   }
-  const dropped = (options.prune && site.isWhole === true ? present.groups : [])
+  const dropped = (removes && site.isWhole === true ? present.groups : [])
     .filter(({ name }) => options.ownGroups?.has(name) === true && !wanted.has(formatScope({ Group: name })))
     .map(({ name }): NodeGroup => ({ name, nodes: null }));
   return { moves: inventory.moves(), groups: [...inventory.groups(options.hasSites), ...dropped], parts };
@@ -89,13 +96,14 @@ function prunedKeys(
   items: WantedScope['items'],
   declared: ScopeDeclarations['declared'],
   id: string | undefined,
+  withOthers: boolean,
 ): readonly KindItem[] {
   const kinds = new Set(Array.from(items.values(), ({ kind }) => kind));
   return [...declared]
     .filter(
       ([name, { kind, item, site }]) =>
         !items.has(name) &&
-        ((kinds.has(kind) && item.key !== FACTS_PATH) || (site !== undefined && site === id)),
+        ((withOthers && kinds.has(kind) && item.key !== FACTS_PATH) || (site !== undefined && site === id)),
     )
     .map(([, { kind, item }]) => ({
       kind,

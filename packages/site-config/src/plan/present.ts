@@ -8,7 +8,7 @@ import type {
   NodesMove,
   VClusterId,
 } from '@pact-journal/journal-state';
-import type { ChangePart } from '@pact-journal/journal-state/internal/commands';
+import type { ChangePart, PolicyFields } from '@pact-journal/journal-state/internal/commands';
 
 export interface Present {
   readonly declarations: readonly Declaration[];
@@ -22,6 +22,7 @@ export interface Plan {
   readonly moves: readonly NodesMove[];
   readonly groups: readonly NodeGroup[];
   readonly parts: readonly ChangePart[];
+  readonly policies?: readonly PolicyFields[];
 }
 
 export type PartScope = ChangePart['scope'];

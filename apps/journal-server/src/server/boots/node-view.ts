@@ -324,9 +324,7 @@ export class NodeView {
 
   /** Returns what the policy turns on. */
   #duties(nodeId: string): Pick<BundleHeader, 'managesPackages' | 'recordedGroups' | 'ignoredSigns'> {
-    const journal = this.#options.journal();
-    const vcluster = journal.assignment(nodeId);
-    const policy = vcluster === undefined ? undefined : journal.policy(vcluster);
+    const policy = this.#options.journal().review.policyOfNode(nodeId);
     return {
       managesPackages: policy?.manage_packages === true,
       recordedGroups: policy?.record_sessions,
@@ -337,7 +335,6 @@ export class NodeView {
   #mode(nodeId: string): EnforcementMode | 'emergency' {
     const journal = this.#options.journal();
     if (journal.nodeState(nodeId) === 'Emergency') return 'emergency';
-    const vcluster = journal.assignment(nodeId);
-    return vcluster === undefined ? 'observe' : journal.policy(vcluster).enforcement_mode;
+    return journal.review.policyOfNode(nodeId)?.enforcement_mode ?? 'observe';
   }
 }

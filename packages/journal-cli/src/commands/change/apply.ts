@@ -3,7 +3,7 @@ import { nodesIn, scopeOfNodes, type EntryScope, type VClusterPolicy } from '@pa
 import type { JournalClient } from '@pact-journal/journal-client';
 import type { Command } from 'commander';
 import { NewFiles, type Site } from '@pact-journal/site-config/internal/files';
-import { planSite, type Plan, type Present } from '@pact-journal/site-config/internal/plan';
+import type { Plan } from '@pact-journal/site-config/internal/plan';
 import { withJournal } from '../../connection/journal.ts';
 import type { CliContext } from '../../context.ts';
 import { CliError } from '../../errors.ts';
@@ -15,17 +15,18 @@ import { counted } from '../../output/tables.ts';
 import { printPending } from '../../policy/approvals.ts';
 import { checkSteps, commitSteps, stepsOf } from '../../site/commit-plan.ts';
 import { checkRehearsal, rehearseOn, reportRehearsal } from '../../site/omissions.ts';
-import { ownGroups } from '../../site/own-groups.ts';
-import { aroundValues, changedPolicies } from '../../site/policies.ts';
-import { hasSites, levelOf, readPresent } from '../../site/present.ts';
+import { checkoutOf } from '../../site/checkout.ts';
+import { aroundValues } from '../../site/policies.ts';
+import { hasSites } from '../../site/present.ts';
 import { addSiteOptions, siteAt, type SiteFlags } from '../../site/read-site.ts';
-import { touchesEmergency, withTtls } from '../../site/temporary.ts';
+import { touchesEmergency } from '../../site/temporary.ts';
 import { addWayOptions, carryOut, reasonIn, type WayFlags } from '../../site/carry-out.ts';
 import { inSiteWords } from '@pact-journal/journal-state/internal/effect';
 import { printPlan, printShortPlan } from '../../output/plan.ts';
 import { withDelivery } from '../../site/delivery.ts';
-import { leftoverNotes } from '../../site/leftovers.ts';
-import { rolloutsWith, stagedEntries, withStaged } from '../../site/staged.ts';
+import { hiddenAccounts } from '../../site/hidden-accounts.ts';
+import { sitePlanOf, type PlanFlags } from '../../site/site-plan.ts';
+import { RULES_FOR_INTENTS } from '@pact-journal/journal-state/internal/commands';
 import { rolloutName } from '@pact-journal/journal-state/internal/rollouts';
 import {
   acceptedLossesIn,
@@ -33,9 +34,8 @@ import {
   withAcceptedLosses,
 } from '@pact-journal/journal-state/internal/signs';
 
-interface ApplyFlags extends CreateFlags, SiteFlags, WayFlags {
+interface ApplyFlags extends CreateFlags, PlanFlags, SiteFlags, WayFlags {
   readonly file?: string;
-  readonly prune?: boolean;
   readonly full?: boolean;
 }
 
@@ -48,6 +48,8 @@ export function register(program: Command, context: CliContext): void {
     )
     .argument('[site]', 'site file, or a folder with site.toml; - reads standard input')
     .option('-f, --file <file>', 'the same')
+    .option('--overwrite', 'replace newer changes that the site does not contain')
+    .option('--restore-secrets', 'let an earlier version of a secret file replace the present one')
     .option('--full', 'list every item that changes, not only a summary')
     .option(
       '--prune',
@@ -58,7 +60,7 @@ export function register(program: Command, context: CliContext): void {
     'only show the changes; exit with 6 if there are any',
   );
   command.action(async (named: string | undefined, flags: ApplyFlags) => {
-    const files = new NewFiles(flags);
+    const files = new NewFiles({ ...flags, allowAbsent: true });
     const site = await siteAt(context, onlyFile(named, flags.file), files, flags);
     await withJournal(context, (journal) => apply(context, journal, site, files, flags));
   });
@@ -77,36 +79,43 @@ export async function apply(
   files: NewFiles,
   flags: ApplyFlags,
 ): Promise<void> {
-  const level = await levelOf(journal);
-  // A rollout that is committed between these two reads is in both, which is harmless.
-  const staged = await stagedEntries(journal, level);
-  const stored = await readPresent(journal);
-  const present = { ...stored, declarations: await withTtls(journal, stored.declarations, level) };
-  const options = {
-    prune: flags.prune === true,
-    hasSites: hasSites(level),
-    ...(flags.prune === true ? { ownGroups: await ownGroups(journal, site, present, level) } : {}),
-  };
-  const expected = staged.reduce<Present>(withStaged, present);
-  const wanted = planSite(site, expected, options);
-  const running = staged.length === 0 ? [] : rolloutsWith(staged, planSite(site, present, options), wanted);
-  await checkNames(journal, wanted, flags);
+  const checkout =
+    site.file === undefined
+      ? undefined
+      : await checkoutOf(site.file, files.sources.keys(), (text) => context.out.warn(text));
+  const { intent, level, policies, present, running, wanted, ...remarks } = await sitePlanOf(
+    journal,
+    site,
+    files,
+    flags,
+    checkout,
+  );
+  const changed = policies.map((each) => each.changed);
+  await checkNames(journal, { ...wanted, policies: changed }, flags);
   // Unchanged files count too: a site need not state that a file has become secret.
   const declared = present.declarations.filter(({ kind }) => kind === 'files');
   for (const note of await keepSecrets(journal, files, wanted, declared)) context.out.warn(note);
   const rehearsal = await rehearseOn(journal, present, wanted, files);
   checkRehearsal(rehearsal, flags);
   const contents = await files.checked(journal);
-  const policies = await changedPolicies(journal, site);
-  const decided = await withDelivery(journal, withLossesOf(site, flags), {
-    plan: rehearsal.plan,
-    contents,
-    policies: policies.map((each) => each.wanted),
-  });
+  const isAtomic = level >= RULES_FOR_INTENTS;
+  const plan = isAtomic ? { ...rehearsal.plan, policies: changed } : rehearsal.plan;
+  const scopes = wanted.parts.length + wanted.groups.length + wanted.moves.length;
+  // A policy alone changes no value that a node could try.
+  const now = scopes === 0 && policies.length > 0 && flags.queue !== true;
+  const decided = await withDelivery(
+    journal,
+    { ...withLossesOf(site, flags), ...(now && { now }) },
+    {
+      plan,
+      contents,
+      policies: policies.map((each) => each.wanted),
+    },
+  );
   const steps = stepsOf(
     journal,
-    rehearsal.plan,
-    { ...reasonIn(decided), policyRef: site.id },
+    plan,
+    { ...reasonIn(decided), intent, policyRef: site.id },
     level,
     hasSites(level) && (await touchesEmergency(journal, wanted, present)),
   );
@@ -115,11 +124,16 @@ export async function apply(
   // The journal can have the hash of a file, but not its content. It does not tell everyone which secrets it has.
   const missing = contents.filter(({ secret, isPublic }) => (secret === true) === isPublic);
   const effect =
-    decided.dryRun === true ? await effectOfPlan(journal, rehearsal.plan, contents, decided) : undefined;
+    decided.dryRun === true && scopes > 0 ? await effectOfPlan(journal, plan, contents, decided) : undefined;
   const items = effect?.parts.flatMap((part) => part.items) ?? [];
   const shown = new Set(
     [...items, ...rehearsal.shown.flatMap(({ delta }) => delta.files)].map(({ key }) => key),
   );
+  const foreign = present.declarations.filter((each) => each.site !== site.id);
+  const warnings = [
+    ...remarks.warnings,
+    ...hiddenAccounts({ ...present, declarations: foreign }, wanted.parts),
+  ];
   const notes = [
     ...new Set(policies.flatMap((each) => each.notes)),
     ...missing.flatMap(({ path, isPublic }) => {
@@ -133,7 +147,8 @@ export async function apply(
     ...(steps.length > 0 && site.acceptedLosses?.length
       ? [`accepts the loss of ${site.acceptedLosses.join(', ')}`]
       : []),
-    ...(options.prune ? [] : leftoverNotes(site, expected, wanted)),
+    ...remarks.notes,
+    ...(flags.markdown === true ? warnings : []),
     ...((isWaiting || policies.some(({ present: now }) => now.two_person_approval)) && decided.dryRun === true
       ? [NEEDS_APPROVAL]
       : []),
@@ -150,9 +165,10 @@ export async function apply(
     decided,
     previewOfPlan(context, { ...wanted, parts: rehearsal.shown }, effect, notes, print),
   );
+  if (flags.markdown !== true) for (const warning of warnings) context.out.warn(warning);
   reportRehearsal(context, rehearsal, decided);
   const setPolicies = async (list: readonly VClusterPolicy[]): Promise<void> => {
-    for (const policy of decided.dryRun === true ? [] : list) {
+    for (const policy of decided.dryRun === true || isAtomic ? [] : list) {
       const outcome = await journal.setPolicy(
         policy.vcluster_id,
         policy,
@@ -173,7 +189,6 @@ export async function apply(
     steps: () => steps,
     commit: () => commitSteps(context, steps, false),
     plan: () => {
-      const scopes = wanted.parts.length + wanted.groups.length + wanted.moves.length;
       if (scopes > 0) throw new CliError('changes', `${counted(scopes, 'scopes')} would change`);
       if (policies.length > 0) throw new CliError('changes', 'a policy would change');
       if (missing.length > 0)
@@ -199,7 +214,7 @@ function withLossesOf({ acceptedLosses = [] }: Site, flags: ApplyFlags): ApplyFl
 /** A site that assigns nodes introduces their names. Other new names are probably misspelled. */
 async function checkNames(
   journal: JournalClient,
-  { groups, moves, parts }: Plan,
+  { groups, moves, parts, policies = [] }: Plan,
   flags: CreateFlags,
 ): Promise<void> {
   const assigned = new Set(moves.flatMap(({ nodes }) => nodes));
@@ -209,7 +224,10 @@ async function checkNames(
   ];
   await checkPatterns(journal, [...assigned, ...named]);
   const nodes = named.filter((node) => !assigned.has(node));
-  const vclusters = parts.flatMap(({ scope }): readonly EntryScope[] =>
+  const vclusters = [
+    ...parts,
+    ...policies.map(({ vcluster_id }) => ({ scope: { VCluster: vcluster_id } })),
+  ].flatMap(({ scope }): readonly EntryScope[] =>
     scope !== 'Global' && 'VCluster' in scope && !moves.some(({ to }) => to === scope.VCluster)
       ? [scope]
       : [],

@@ -37,7 +37,7 @@ export function register(program: Command, context: CliContext): void {
     .option('--strict', 'fail if a node with pact-node would not get an item')
     .option('--manage-packages', 'assume that the policy lets nodes install and remove packages');
   addSiteOptions(command).action(async (path: string, flags: CheckFlags) => {
-    const files = new NewFiles(flags);
+    const files = new NewFiles({ ...flags, allowAbsent: true });
     const site = await siteAt(context, path, files, flags);
     await files.checked({ missingContents: (hashes) => Promise.resolve(hashes) });
     const plan = planSite(site, NOTHING_PRESENT, { prune: false, hasSites: true });
@@ -59,6 +59,9 @@ export function register(program: Command, context: CliContext): void {
       context.out.warn(
         'packages are only compared, unless the policy has manage_packages: declare it, or pass --manage-packages',
       );
+    if (!context.globals.json)
+      for (const source of files.absent.values())
+        context.out.note(`not checked: the secret ${source} does not exist`);
     const counts = {
       nodes: plan.moves.reduce((sum, { nodes }) => sum + nodes.length, 0),
       groups: plan.groups.length,

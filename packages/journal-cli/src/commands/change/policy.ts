@@ -90,7 +90,13 @@ export function register(program: Command, context: CliContext): void {
         for (const note of recordingNotes(wanted)) context.out.note(note);
       if (flags.dryRun === true) return previewPolicy(context, journal, wanted, flags);
       if (wanted.manage_packages) await notePackagePolicy(context, journal, { policy: wanted });
-      const outcome = await journal.setPolicy(vcluster, wanted, authorOf(flags), flags.message ?? '');
+      const outcome = await journal.setPolicy(
+        vcluster,
+        wanted,
+        authorOf(flags),
+        flags.message ?? '',
+        given === undefined ? { fields: Object.keys(changes) } : {},
+      );
       if (context.globals.json) context.out.json(outcome);
       else if ('pending_approval' in outcome) printPending(context, outcome.approval_id);
       else context.out.line(`policy of ${vcluster} set (${outcome.policy_ref})`);

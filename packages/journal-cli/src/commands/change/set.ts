@@ -18,7 +18,7 @@ import {
 } from '@pact-journal/site-config/internal/files';
 import type { CliContext } from '../../context.ts';
 import { CliError } from '../../errors.ts';
-import { accountDelta } from '../../input/accounts.ts';
+import { accountDelta, namedFields } from '../../input/accounts.ts';
 import { addChangeOptions, commitChange, type ChangeFlags } from '../../input/change.ts';
 import { addSecretOption } from '../../input/contents.ts';
 import { presentFiles } from '../../input/present-files.ts';
@@ -123,7 +123,8 @@ export function register(program: Command, context: CliContext): void {
     if (kind !== 'files' && kind !== 'variables' && (flags.from ?? flags.content) !== undefined)
       throw new CliError('usage', `${kind} ${key}: only files have contents: pass a value`);
     checkOptions(kind, flags, context);
-    await commitChange(context, flags, (files) => {
+    const fields = isAccountTable(kind) ? namedFields(fieldsIn(flags, accountFields(kind))) : undefined;
+    await commitChange(context, { ...flags, fields }, (files) => {
       if (isAccountTable(kind)) {
         const account = { table: kind, name: key, given: fieldsIn(flags, accountFields(kind)) };
         return (journal, scope) => accountDelta(journal, scope, files, account);

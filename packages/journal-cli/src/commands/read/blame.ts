@@ -8,7 +8,7 @@ import type { CliContext } from '../../context.ts';
 import { withJournal } from '../../connection/journal.ts';
 import { addScopeOptions, parseSequence, requiredScope, type ScopeFlags } from '../../options.ts';
 import { parseKinds } from '../../input/parse.ts';
-import { formatTime } from '../../output/render.ts';
+import { formatTime, gitPrefix } from '../../output/render.ts';
 import {
   describeItem,
   SITE_KINDS,
@@ -62,7 +62,7 @@ export function register(program: Command, context: CliContext): void {
       for (const kind of SITE_KINDS)
         for (const item of items.filter((each) => siteKey(each).kind === kind)) {
           const origin = { author: item.set_author, sequence: item.set_by, timestamp: item.set_at };
-          await print(origin, `${kind} ${describeItem(item, wording)}`);
+          await print(origin, `${gitPrefix(item.git)}${kind} ${describeItem(item, wording)}`);
           const output = outputs.get(item);
           if (output !== undefined)
             await print(output, `${kind} ${markSpaces(siteKey(item).key)} (last change of its output)`);

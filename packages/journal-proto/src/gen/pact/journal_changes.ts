@@ -18,7 +18,7 @@ import {
   type ServiceError,
   type UntypedServiceImplementation,
 } from "@grpc/grpc-js";
-import { Identity } from "./config.ts";
+import { Identity, TextList } from "./config.ts";
 import { DiffRequest } from "./journal_query.ts";
 import { CommandReceipt } from "./journal_receipt.ts";
 
@@ -55,7 +55,11 @@ export interface PreviewChangeRequest {
   /** The change as JSON. */
   change: Uint8Array;
   /** The author. With authentication, the token decides. */
-  author: Identity | undefined;
+  author:
+    | Identity
+    | undefined;
+  /** Returns only `replaced`. Servers before 0.17.0 ignore this field. */
+  onlyReplaced?: boolean | undefined;
 }
 
 /** What would happen to the change. */
@@ -64,6 +68,8 @@ export interface PreviewChangeResponse {
   refusal: string;
   /** It would need approval by a second person. */
   wantsApproval: boolean;
+  /** The entries that have last changed what the change would replace, as JSON. */
+  replaced?: Uint8Array | undefined;
 }
 
 /** What to describe: a stored entry, two configurations, or a proposed change. */
@@ -146,12 +152,16 @@ export interface ListGroupValuesResponse {
 export interface ListSiteGroupsRequest {
   /** The `policy_ref` of the site's changes. */
   site: string;
+  /** Returns `holdings` in place of `names`. Servers before 0.17.0 ignore this field. */
+  holdings?: boolean | undefined;
 }
 
 /** Some of the groups. */
 export interface ListSiteGroupsResponse {
   /** The groups whose nodes were last set by this site. Each message continues the one before. */
   names: string[];
+  /** The nodes, the fields of policies and the overridden values that the site has set, as JSON. */
+  holdings?: TextList | undefined;
 }
 
 function createBaseCommitChangeRequest(): CommitChangeRequest {
@@ -329,7 +339,7 @@ export const CommitChangeResponse: MessageFns<CommitChangeResponse> = {
 };
 
 function createBasePreviewChangeRequest(): PreviewChangeRequest {
-  return { change: new Uint8Array(0), author: undefined };
+  return { change: new Uint8Array(0), author: undefined, onlyReplaced: undefined };
 }
 
 export const PreviewChangeRequest: MessageFns<PreviewChangeRequest> = {
@@ -339,6 +349,9 @@ export const PreviewChangeRequest: MessageFns<PreviewChangeRequest> = {
     }
     if (message.author !== undefined) {
       Identity.encode(message.author, writer.uint32(18).fork()).join();
+    }
+    if (message.onlyReplaced !== undefined) {
+      writer.uint32(24).bool(message.onlyReplaced);
     }
     return writer;
   },
@@ -372,6 +385,14 @@ export const PreviewChangeRequest: MessageFns<PreviewChangeRequest> = {
             message.author = Identity.decode(reader, reader.uint32());
             continue;
           }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.onlyReplaced = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -393,12 +414,13 @@ export const PreviewChangeRequest: MessageFns<PreviewChangeRequest> = {
     message.author = (object.author !== undefined && object.author !== null)
       ? Identity.fromPartial(object.author)
       : undefined;
+    message.onlyReplaced = object.onlyReplaced ?? undefined;
     return message;
   },
 };
 
 function createBasePreviewChangeResponse(): PreviewChangeResponse {
-  return { refusal: "", wantsApproval: false };
+  return { refusal: "", wantsApproval: false, replaced: undefined };
 }
 
 export const PreviewChangeResponse: MessageFns<PreviewChangeResponse> = {
@@ -408,6 +430,9 @@ export const PreviewChangeResponse: MessageFns<PreviewChangeResponse> = {
     }
     if (message.wantsApproval !== false) {
       writer.uint32(16).bool(message.wantsApproval);
+    }
+    if (message.replaced !== undefined) {
+      writer.uint32(26).bytes(message.replaced);
     }
     return writer;
   },
@@ -441,6 +466,14 @@ export const PreviewChangeResponse: MessageFns<PreviewChangeResponse> = {
             message.wantsApproval = reader.bool();
             continue;
           }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.replaced = reader.bytes();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -460,6 +493,7 @@ export const PreviewChangeResponse: MessageFns<PreviewChangeResponse> = {
     const message = createBasePreviewChangeResponse();
     message.refusal = object.refusal ?? "";
     message.wantsApproval = object.wantsApproval ?? false;
+    message.replaced = object.replaced ?? undefined;
     return message;
   },
 };
@@ -996,13 +1030,16 @@ export const ListGroupValuesResponse: MessageFns<ListGroupValuesResponse> = {
 };
 
 function createBaseListSiteGroupsRequest(): ListSiteGroupsRequest {
-  return { site: "" };
+  return { site: "", holdings: undefined };
 }
 
 export const ListSiteGroupsRequest: MessageFns<ListSiteGroupsRequest> = {
   encode(message: ListSiteGroupsRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     if (message.site !== "") {
       writer.uint32(10).string(message.site);
+    }
+    if (message.holdings !== undefined) {
+      writer.uint32(16).bool(message.holdings);
     }
     return writer;
   },
@@ -1028,6 +1065,14 @@ export const ListSiteGroupsRequest: MessageFns<ListSiteGroupsRequest> = {
             message.site = reader.string();
             continue;
           }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.holdings = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1046,18 +1091,22 @@ export const ListSiteGroupsRequest: MessageFns<ListSiteGroupsRequest> = {
   fromPartial(object: DeepPartial<ListSiteGroupsRequest>): ListSiteGroupsRequest {
     const message = createBaseListSiteGroupsRequest();
     message.site = object.site ?? "";
+    message.holdings = object.holdings ?? undefined;
     return message;
   },
 };
 
 function createBaseListSiteGroupsResponse(): ListSiteGroupsResponse {
-  return { names: [] };
+  return { names: [], holdings: undefined };
 }
 
 export const ListSiteGroupsResponse: MessageFns<ListSiteGroupsResponse> = {
   encode(message: ListSiteGroupsResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     for (const v of message.names ?? []) {
       writer.uint32(10).string(v!);
+    }
+    if (message.holdings !== undefined) {
+      TextList.encode(message.holdings, writer.uint32(18).fork()).join();
     }
     return writer;
   },
@@ -1083,6 +1132,14 @@ export const ListSiteGroupsResponse: MessageFns<ListSiteGroupsResponse> = {
             message.names.push(reader.string());
             continue;
           }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.holdings = TextList.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1101,6 +1158,9 @@ export const ListSiteGroupsResponse: MessageFns<ListSiteGroupsResponse> = {
   fromPartial(object: DeepPartial<ListSiteGroupsResponse>): ListSiteGroupsResponse {
     const message = createBaseListSiteGroupsResponse();
     message.names = object.names?.map((e) => e) || [];
+    message.holdings = (object.holdings !== undefined && object.holdings !== null)
+      ? TextList.fromPartial(object.holdings)
+      : undefined;
     return message;
   },
 };

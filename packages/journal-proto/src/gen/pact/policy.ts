@@ -176,6 +176,8 @@ export interface UpdatePolicyRequest {
     | undefined;
   /** A message from the author. */
   message: string;
+  /** Changes only these fields. Below feature level 14, or if it is missing, the policy is replaced. */
+  fields?: TextList | undefined;
 }
 
 /** The result of UpdatePolicy. */
@@ -1106,7 +1108,7 @@ export const RoleBinding: MessageFns<RoleBinding> = {
 };
 
 function createBaseUpdatePolicyRequest(): UpdatePolicyRequest {
-  return { vclusterId: "", policy: undefined, author: undefined, message: "" };
+  return { vclusterId: "", policy: undefined, author: undefined, message: "", fields: undefined };
 }
 
 export const UpdatePolicyRequest: MessageFns<UpdatePolicyRequest> = {
@@ -1122,6 +1124,9 @@ export const UpdatePolicyRequest: MessageFns<UpdatePolicyRequest> = {
     }
     if (message.message !== "") {
       writer.uint32(34).string(message.message);
+    }
+    if (message.fields !== undefined) {
+      TextList.encode(message.fields, writer.uint32(802).fork()).join();
     }
     return writer;
   },
@@ -1171,6 +1176,14 @@ export const UpdatePolicyRequest: MessageFns<UpdatePolicyRequest> = {
             message.message = reader.string();
             continue;
           }
+          case 100: {
+            if (tag !== 802) {
+              break;
+            }
+
+            message.fields = TextList.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1196,6 +1209,9 @@ export const UpdatePolicyRequest: MessageFns<UpdatePolicyRequest> = {
       ? Identity.fromPartial(object.author)
       : undefined;
     message.message = object.message ?? "";
+    message.fields = (object.fields !== undefined && object.fields !== null)
+      ? TextList.fromPartial(object.fields)
+      : undefined;
     return message;
   },
 };

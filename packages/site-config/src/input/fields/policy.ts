@@ -1,7 +1,17 @@
 /** Parses the fields of a policy, from a file or from `--set`. The default of a field determines its type. */
 import { defaultPolicy, DELTA_KINDS } from '@pact-journal/journal-state';
 import { SiteConfigError } from '../../errors.ts';
-import { boolean, Fraction, isList, misspells, refuse, spellingOf, type Table } from './values.ts';
+import {
+  boolean,
+  Fraction,
+  isBoolean,
+  isList,
+  misspells,
+  refuse,
+  spellingOf,
+  truthOf,
+  type Table,
+} from './values.ts';
 
 const DEFAULTS: Table = { ...defaultPolicy('any'), manage_packages: false, ignored_signs: [] };
 const EXAMPLES: Readonly<Record<string, string>> = {
@@ -28,6 +38,7 @@ function typed(field: string, value: unknown, where: string): unknown {
     return isNumber ? Number(given) : refuse(value, where, `a number such as ${String(usual)}`);
   }
   if (field.endsWith('_categories')) return categories(value, where);
+  if (['required_rollout', 'rollout'].includes(field) && isBoolean(value) && !truthOf(value)) return '';
   if (['required_rollout', 'rollout', 'max_down', 'max_failed'].includes(field))
     return spellingOf(value) ?? value;
   if (!isList(usual) || isList(value)) return value;

@@ -1,5 +1,5 @@
 /** The tables of a site file. The journal stores three of them as files below `/etc/pact`. */
-import { VARIABLES_FOLDER } from '../config/template.ts';
+import { VARIABLES_FOLDER } from './template.ts';
 import { DELTA_KINDS, type DeltaKind } from '../types.ts';
 
 const STORED_AS_FILES = {

@@ -1,0 +1,159 @@
+/** Compares a site with the journal, and decides what `apply` changes. */
+import type { JournalClient } from '@pact-journal/journal-client';
+import { formatScope, nodesIn, type Declaration } from '@pact-journal/journal-state';
+import { RULES_FOR_INTENTS, type Holding, type Intent } from '@pact-journal/journal-state/internal/commands';
+import { inSiteWords } from '@pact-journal/journal-state/internal/effect';
+import type { NewFiles, Site } from '@pact-journal/site-config/internal/files';
+import { nameOfKey, planSite, type Plan, type Present } from '@pact-journal/site-config/internal/plan';
+import { CliError } from '../errors.ts';
+import type { Checkout } from './checkout.ts';
+import { checkConflicts, replacedBy } from './conflicts.ts';
+import { leftoverNotes } from './leftovers.ts';
+import { ownGroups } from './own-groups.ts';
+import { changedPolicies, type ChangedPolicy } from './policies.ts';
+import { all, hasSites, levelOf, readPresent } from './present.ts';
+import { nameOf, rolloutsWith, stagedEntries, withStaged } from './staged.ts';
+import { withTtls } from './temporary.ts';
+
+export interface PlanFlags {
+  readonly dryRun?: boolean;
+  readonly overwrite?: boolean;
+  readonly prune?: boolean;
+  readonly restoreSecrets?: boolean;
+}
+
+interface SitePlan {
+  readonly level: number;
+  readonly present: Present;
+  readonly wanted: Plan;
+  readonly policies: readonly ChangedPolicy[];
+  /** The rollouts that already contain a part of the site. */
+  readonly running: readonly number[];
+  readonly intent: Intent | undefined;
+  readonly notes: readonly string[];
+  readonly warnings: readonly string[];
+}
+
+export async function sitePlanOf(
+  journal: JournalClient,
+  site: Site,
+  files: NewFiles,
+  flags: PlanFlags,
+  checkout: Checkout | undefined,
+): Promise<SitePlan> {
+  const level = await levelOf(journal);
+  const hasIntents = level >= RULES_FOR_INTENTS;
+  const [prune, isComplete] = [flags.prune === true, site.isComplete === true];
+  const isProtected = site.refusesConflicts === true && flags.overwrite !== true;
+  // A rollout that is committed between these two reads is in both, which is harmless.
+  const staged = await stagedEntries(journal, level);
+  const [stored, held] = await Promise.all([
+    readPresent(journal),
+    hasIntents && site.id !== undefined && (isComplete || site.refusesConflicts === true)
+      ? all(journal.changes.siteHoldings(site.id))
+      : undefined,
+  ]);
+  const present = { ...stored, declarations: await withTtls(journal, stored.declarations, level) };
+  const compared = held
+    ? { ...present, declarations: claimed(present.declarations, site, held, isProtected) }
+    : present;
+  const expected = staged.reduce<Present>(withStaged, compared);
+  const policies = await changedPolicies(journal, site, staged, held);
+  const ownNodes = [
+    ...(held ?? []).flatMap((each) => ('key' in each ? [] : nodesIn(each.scope))),
+    ...staged
+      .flatMap(({ change, policy_ref }) => (policy_ref === site.id ? (change?.moves ?? []) : []))
+      .flatMap(({ nodes }) => nodes),
+  ];
+  const options = {
+    prune,
+    hasSites: hasSites(level),
+    keptSecrets: new Set(files.absent.keys()),
+    ...((prune || isComplete) && { ownGroups: await ownGroups(journal, site, present, level) }),
+    ...(isComplete && { ownNodes: new Set(ownNodes) }),
+  };
+
+  const intent =
+    hasIntents && (site.isWhole === true || checkout?.version.git_commit !== undefined)
+      ? checkout?.version
+      : undefined;
+  const isFirst =
+    expected.declarations.length + policies.length === 0 && !isProtected && intent?.git_commit === undefined;
+  const ask = async (plan: Plan): ReturnType<typeof replacedBy> =>
+    hasIntents && site.id !== undefined && !isFirst
+      ? replacedBy(journal, { ...plan, policies: policies.map(({ changed }) => changed) })
+      : [];
+  let wanted = planSite(site, expected, options);
+  let replaced = await ask(wanted);
+  const warnings =
+    isProtected && !hasIntents
+      ? [`on_conflict has no effect before feature level ${String(RULES_FOR_INTENTS)}: finish the upgrade`]
+      : [];
+  for (const hash of flags.restoreSecrets === true
+    ? []
+    : replaced.flatMap(({ old_secrets }) => old_secrets)) {
+    const source = files.sourceOf(hash);
+    if (source === undefined) continue;
+    options.keptSecrets.add(hash);
+    warnings.push(
+      `${source} is an old secret, so the journal keeps the newer one: delete your copy, or pass --restore-secrets`,
+    );
+  }
+  if (options.keptSecrets.size > files.absent.size) {
+    wanted = planSite(site, expected, options);
+    replaced = await ask(wanted);
+  }
+  if (flags.overwrite !== true) warnings.push(...(await checkConflicts(replaced, site, checkout)));
+  warnings.push(...checkSecrets(wanted, files, options.keptSecrets, flags));
+
+  const base = isProtected && replaced.length > 0 ? Math.min(...replaced.map((each) => each.base)) : -1;
+  return {
+    ...{ level, present, wanted, policies, warnings },
+    running: staged.length === 0 ? [] : rolloutsWith(staged, planSite(site, compared, options), wanted),
+    intent: base < 0 ? intent : { ...intent, base },
+    notes: prune || isComplete ? [] : leftoverNotes(site, expected, wanted),
+  };
+}
+
+/**
+ * Returns the declarations for a site that tracks its own values. A manual value counts as undeclared, so the site adopts it once it has
+ * the same one. A protected site is compared with what follows a TTL, so a temporary change stays in effect.
+ */
+function claimed(
+  declarations: readonly Declaration[],
+  { id = '' }: Site,
+  held: readonly Holding[],
+  isProtected: boolean,
+): readonly Declaration[] {
+  const overridden = new Set(
+    held.flatMap((each) =>
+      'key' in each ? `${formatScope(each.scope)} ${nameOfKey(each.kind, each.key)}` : [],
+    ),
+  );
+  return declarations.flatMap((declaration): Declaration | readonly never[] => {
+    if (declaration.site !== undefined) return declaration;
+    const { lasting, ...each } = { ...declaration, ...(overridden.has(nameOf(declaration)) && { site: id }) };
+    if (lasting === undefined || !isProtected) return { ...each, kept: true };
+    return lasting.action === 'Unset' ? [] : { ...each, item: lasting };
+  });
+}
+
+/** Keeps these secrets from being uploaded. Throws if the journal has nothing in their place. A plan returns warnings instead. */
+function checkSecrets(
+  { parts }: Plan,
+  files: NewFiles,
+  kept: ReadonlySet<string>,
+  { dryRun }: PlanFlags,
+): readonly string[] {
+  const needed = new Map(parts.flatMap(({ delta }) => delta.files).map(({ key, value }) => [value, key]));
+  return [...kept].flatMap((hash) => {
+    const [key, source] = [needed.get(hash), files.absent.get(hash)];
+    if (key === undefined) {
+      files.forget(hash);
+      return [];
+    }
+    const problem = `${inSiteWords(key)}: ${source === undefined ? 'its secret is outdated' : `${source} does not exist`}, and the journal has no secret to keep: provide the file for this change`;
+    if (dryRun !== true) throw new CliError('usage', problem);
+    return [problem];
+  });
+}

@@ -1,0 +1,203 @@
+/** Finds the entries whose work a site would replace, and everything that a site has set. */
+import { VersionReader } from '../config/resolve.ts';
+import { cellAt, declaredAs, isSame, placeName, stagedAt, type ScopedKey } from '../intent/fields.ts';
+import {
+  differingFields,
+  fieldHistory,
+  policyAt,
+  setSamePolicyField,
+  withFields,
+} from '../intent/policies.ts';
+import { partsOf } from '../parse/change-parts.ts';
+import type { Steps } from '../steps.ts';
+import type { Tables } from '../tables/tables.ts';
+import { DELTA_KINDS } from '../types.ts';
+import type { Change, ComputeNodeId, DeltaItem, VClusterId } from '../types.ts';
+import type { Intent } from '../intent-types.ts';
+import { allScopes } from './declarations.ts';
+import { defaultPolicy } from '../parse/policy.ts';
+
+const NAMES_MAX = 5;
+
+export interface ReplacedEntry extends Omit<Intent, 'base' | 'fields'> {
+  readonly sequence: number;
+  readonly author: string;
+  /** The first keys, groups, nodes and fields of policies that the change would replace. */
+  readonly names: readonly string[];
+  readonly count: number;
+}
+
+export interface Replaced {
+  /** The newest entry at the time of the query. It is -1 in an empty journal. */
+  readonly base: number;
+  readonly entries: readonly ReplacedEntry[];
+  /** The hashes of secrets in the change that their files had before they got a newer one. */
+  readonly old_secrets: readonly string[];
+}
+
+/** Something that a site has set. `isOverridden`: another command has changed it since. */
+export type Holding =
+  | { readonly scope: { readonly Node: ComputeNodeId } }
+  | {
+      readonly scope: { readonly VCluster: VClusterId };
+      readonly field: string;
+      readonly isOverridden: boolean;
+    }
+  | ScopedKey;
+
+type Origin = Omit<ReplacedEntry, 'count' | 'names'> & { readonly hasExpired: boolean };
+
+/** Keeps the entries that it has read, so create one per query. */
+export class SiteOrigins {
+  readonly #tables: Tables;
+  readonly #reader: VersionReader;
+  readonly #origins = new Map<number, Origin>();
+
+  constructor(tables: Tables) {
+    this.#tables = tables;
+    this.#reader = new VersionReader(tables.entries);
+  }
+
+  /** The result names only parts of the change itself, so everyone who can read their scopes can get it. */
+  *replacedBy(change: Change): Steps<Replaced> {
+    const tables = this.#tables;
+    const base = tables.entries.length - 1;
+    const found = new Map<number, ReplacedEntry>();
+    const oldSecrets = new Set<string>();
+    // Adopting a manual value replaces nothing. It still needs a checkout that contains the site's previous value.
+    const note = (name: string, history: Iterable<number>, isAdopted = false): void => {
+      for (const sequence of history) {
+        const { hasExpired, ...origin } = this.#originOf(sequence);
+        if (hasExpired || (isAdopted && origin.site === undefined)) continue;
+        const { names = [], count = 0 } = found.get(sequence) ?? {};
+        found.set(sequence, { ...origin, names: [...names, name].slice(0, NAMES_MAX), count: count + 1 });
+        return;
+      }
+    };
+    const staged = (test: (other: Change) => boolean): readonly number[] =>
+      [...tables.rollouts.active.values()].reverse().flatMap((each) => (test(each.change) ? each.id : []));
+    for (const { scope, delta } of partsOf(change)) {
+      for (const kind of DELTA_KINDS)
+        for (const item of delta[kind]) {
+          const place = { scope, kind, key: item.key };
+          const newest = stagedAt(tables, place)[0] ?? cellAt(tables, place);
+          if (newest === undefined) continue;
+          const isAdopted =
+            isSame(newest.declared, declaredAs(item)) && tables.expiryOf(newest.seq) === undefined;
+          note(placeName(place), this.#historyOf(place), isAdopted);
+          if (kind === 'files' && this.#isOldSecret(place, item)) oldSecrets.add(item.value ?? '');
+        }
+      yield;
+    }
+    for (const { name, nodes } of change.groups) {
+      const history = [
+        ...staged(({ groups }) => groups.some((each) => each.name === name)),
+        tables.groups.at(name).sequence,
+      ];
+      note(
+        `group ${name}`,
+        history.filter((sequence) => sequence >= 0),
+        tables.groups.changedBy({ name, nodes }).length === 0,
+      );
+    }
+    for (const node of change.moves.flatMap(({ nodes }) => nodes)) {
+      note(`node ${node}`, this.#moveOf(node));
+      yield;
+    }
+    for (const { fields, vcluster_id } of change.policies ?? []) {
+      const [history, present] = [fieldHistory(tables, vcluster_id), tables.policies.get(vcluster_id)];
+      const changed = differingFields(present, withFields(present, fields));
+      for (const name of Object.keys(fields)) {
+        const one = { ...change, policies: [{ fields: { [name]: null }, vcluster_id }] };
+        const setters = [...staged((other) => setSamePolicyField(one, other)), ...(history.get(name) ?? [])];
+        note(`policy ${name} (vcluster ${vcluster_id})`, setters, !changed.includes(name));
+      }
+    }
+    return { base, entries: [...found.values()], old_secrets: [...oldSecrets] };
+  }
+
+  /** Lists the site's nodes and fields of policies. Of its values, it lists only the overridden ones, because declarations name their site. */
+  *heldBy(site: string): Steps<readonly Holding[]> {
+    const tables = this.#tables;
+    const held: Holding[] = [];
+    const siteOf = (sequence: number): string | undefined => this.#originOf(sequence).site;
+    for (const { vcluster_id: VCluster } of tables.policies.stored())
+      for (const [field, history] of fieldHistory(tables, VCluster)) {
+        const sites = history.map(siteOf);
+        const newest = history[sites.findIndex(Boolean)];
+        // A site gives a field up by returning it to its default.
+        if (
+          newest === undefined ||
+          !differingFields(defaultPolicy(VCluster), policyAt(tables, VCluster, newest)).includes(field)
+        )
+          continue;
+        if (siteOf(newest) === site)
+          held.push({ scope: { VCluster }, field, isOverridden: sites[0] !== site });
+      }
+    for (const { node_id: Node } of tables.nodes.records()) {
+      if (this.#moveOf(Node).map(siteOf).includes(site)) held.push({ scope: { Node } });
+      yield;
+    }
+    for (const scope of [
+      ...allScopes(tables.scopes),
+      ...Array.from(tables.scopes.groups.keys(), (Group) => ({ Group })),
+    ])
+      for (const cell of tables.scopes.find(scope)?.allCells() ?? [])
+        for (const { seq, setBy, isKept } of cell.versions()) {
+          yield;
+          if (setBy < 0 || isKept === true) break;
+          if (siteOf(setBy) === site && seq !== cell.seq)
+            held.push({ scope, kind: cell.of.kind, key: cell.of.key });
+          if (siteOf(setBy) !== undefined) break;
+        }
+    return held;
+  }
+
+  *#historyOf(place: ScopedKey): Generator<number, void, undefined> {
+    for (const { seq } of stagedAt(this.#tables, place)) yield seq;
+    for (const { seq, isKept } of cellAt(this.#tables, place)?.versions() ?? [])
+      if (isKept !== true) yield seq;
+  }
+
+  #isOldSecret(place: ScopedKey, { value }: DeltaItem): boolean {
+    const { contents } = this.#tables;
+    const cell = cellAt(this.#tables, place);
+    if (
+      value === null ||
+      cell === undefined ||
+      (contents.access(value) !== 'secret' && !contents.isErased(value))
+    )
+      return false;
+    const hashes = [
+      ...stagedAt(this.#tables, place).map(({ declared }) => declared?.value),
+      ...Array.from(cell.versions(), (version) => this.#reader.read(cell, version)?.value),
+    ];
+    return Boolean(hashes[0]) && hashes.lastIndexOf(value) > hashes.lastIndexOf(hashes[0]);
+  }
+
+  /** Returns the entry that has last moved a node, if there is one. */
+  #moveOf(node: ComputeNodeId): readonly number[] {
+    const { entries, nodes } = this.#tables;
+    return nodes
+      .assignmentsOf(node)
+      .slice(-1)
+      .flatMap(({ at }) => (at >= 0 && at < entries.length ? at : []));
+  }
+
+  #originOf(sequence: number): Origin {
+    const known = this.#origins.get(sequence);
+    if (known !== undefined) return known;
+    const { author, expires, intent = {}, policy_ref, ttl_seconds } = this.#tables.entries.get(sequence);
+    const { base: _base, fields: _fields, ...source } = intent;
+    const origin = {
+      ...source,
+      ...(policy_ref?.startsWith('site:') === true && { site: policy_ref }),
+      sequence,
+      author: this.#tables.names.shown(author.principal),
+      hasExpired:
+        expires !== undefined || (ttl_seconds !== null && this.#tables.expiryOf(sequence) === undefined),
+    };
+    this.#origins.set(sequence, origin);
+    return origin;
+  }
+}
