@@ -50,7 +50,7 @@ export function addChangeOptions(command: Command): Command {
     .option('--ttl <duration>', 'roll back automatically after this time, 15m to 10d', parseTtl)
     .option('--parent <sequence>', 'earlier entry that this one continues', parseSequence('--parent'));
   addNodesOptions(command, 'commit to').addOption(
-    new Option('--group <name>', 'commit to a group: its present and future nodes get the values').conflicts([
+    new Option('--group <name>', 'commit to a group: its current and future nodes get the values').conflicts([
       'vcluster',
       'node',
       'global',

@@ -46,7 +46,7 @@ export function register(program: Command, context: CliContext): void {
       'Commit what a site declares and the journal does not, as one change. A site file has the tables [global], [vclusters.NAME], ' +
         '[groups.NAME] and [nodes."n[001-512]"], with one table per kind in each. Files of the Rust journal with [vcluster.NAME.sysctl] work too.',
     )
-    .argument('[site]', 'site file, or a folder with site.toml; - reads standard input')
+    .argument('[site]', 'site file, or a directory with site.toml; - reads standard input')
     .option('-f, --file <file>', 'the same')
     .option('--overwrite', 'replace newer changes that the site does not contain')
     .option('--restore-secrets', 'let an earlier version of a secret file replace the present one')

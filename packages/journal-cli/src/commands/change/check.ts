@@ -33,7 +33,7 @@ export function register(program: Command, context: CliContext): void {
     .description(
       'Check a site without a server, for example in a pull request. It applies the site to an empty journal in memory, and warns of items that a node would not get.',
     )
-    .argument('<site>', 'site file, or a folder with site.toml; - reads standard input')
+    .argument('<site>', 'site file, or a directory with site.toml; - reads standard input')
     .option('--strict', 'fail if a node with pact-node would not get an item')
     .option('--manage-packages', 'assume that the policy lets nodes install and remove packages');
   addSiteOptions(command).action(async (path: string, flags: CheckFlags) => {

@@ -69,7 +69,7 @@ export function register(program: Command, context: CliContext): void {
     .description('Replace the policy with a file, or change some of its fields.')
     .argument('<vcluster>', 'the virtual cluster')
     .option('-f, --file <file>', 'policy as JSON; - reads standard input')
-    .option('--set <field=value>', 'change one field, repeatable; the value is JSON or text', collect)
+    .option('--set <field=value>', 'change one field, repeatable; the value is JSON or a string', collect)
     .option('--dry-run', 'show the changes; commit nothing')
     .option('-m, --message <text>', 'why');
   addAuthorOptions(addCreateOption(addMarkdownOption(set)));

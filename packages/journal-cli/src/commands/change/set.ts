@@ -87,7 +87,7 @@ export function register(program: Command, context: CliContext): void {
     )
     .option('--mode <octal>', 'permissions such as 0644', (text) => FILE_FIELDS.mode(text, '--mode'))
     .option('--owner <user:group>', 'owner', (text) => FILE_FIELDS.owner(text, '--owner'))
-    .option('--from <file>', 'file with the new content, at most 16 MiB, or a folder of such files')
+    .option('--from <file>', 'file with the new content, at most 16 MiB, or a directory of such files')
     .option('--content <text>', 'the new content itself')
     .option('--template', 'the content has names such as {{node.name}}, or Liquid tags')
     .option('--syntax <name>', 'liquid or plain for a template, json for a variable', (text) =>
