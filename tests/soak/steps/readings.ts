@@ -1,4 +1,5 @@
-/** Checks that the history and its searches reveal neither secrets nor the contents of other virtual clusters. */
+/** Checks that the history, its searches and conflicts reveal neither secrets nor the contents of other virtual clusters. */
+import { writeFileSync } from 'node:fs';
 import { FILES, markersIn, NODES } from '../names.ts';
 import { demand, type Ledger } from '../promises/ledger.ts';
 import { checkPublic } from '../promises/secrecy.ts';
@@ -44,8 +45,33 @@ function foreignMarkers({ contents, model }: Ledger): readonly string[] {
   );
 }
 
+/** Plans a site that would overwrite the files of a scope, as root and as the operator of `v`. */
+async function checkConflicts({ ledger, site }: Run, foreign: readonly string[]): Promise<void> {
+  const path = site.path('conflicting.json');
+  const files = Object.fromEntries(
+    ['a', 'b', 's', 't'].map((name) => [`${FILES}/${name}`, { content: 'other' }]),
+  );
+  for (const scope of [
+    { global: { files } },
+    { vclusters: { v: { files } } },
+    { vclusters: { w: { files } } },
+  ]) {
+    writeFileSync(path, JSON.stringify({ name: 'conflicting', on_conflict: 'refuse', ...scope }));
+    for (const person of ['root', 'olga']) {
+      const { output } = await site.run(['apply', path, '--plan', '--create'], person);
+      checkPublic(ledger, 'a conflict', output);
+      if (!output.includes('would overwrite')) continue;
+      const isForeign =
+        output.includes('(vcluster w)') || markersIn(output).some((each) => foreign.includes(each));
+      demand(person === 'root' || !isForeign, `a conflict reveals another virtual cluster: ${output}`);
+      ledger.count('conflicts');
+    }
+  }
+}
+
 /** Even root gets a secret only by asking for its file, and no search finds one. */
-export async function checkReadings({ ledger, site }: Run): Promise<void> {
+export async function checkReadings(run: Run): Promise<void> {
+  const { ledger, site } = run;
   const foreign = foreignMarkers(ledger);
   for (const person of ['root', VIEWER]) {
     const hidden = person === VIEWER ? foreign : [];
@@ -68,4 +94,5 @@ export async function checkReadings({ ledger, site }: Run): Promise<void> {
           ledger.count(isSecret ? 'searches for secrets' : 'searches in other virtual clusters');
       }
   }
+  if (ledger.secrets.size + foreign.length > 0) await checkConflicts(run, foreign);
 }
