@@ -46,6 +46,12 @@ const STEPS_PER_ROUND = 4;
 /** A drained node that finds no free place resumes within this time. */
 const HANDOVER_SECONDS = 25;
 
+/** Unlike the elapsed time, this does not include other programs. */
+function cpuMs(): number {
+  const { system, user } = process.cpuUsage();
+  return (system + user) / 1000;
+}
+
 export class Cluster implements World {
   readonly time = new SimulatedTime();
   readonly jobs: Jobs;
@@ -186,7 +192,7 @@ export class Cluster implements World {
     const open = (): readonly ActiveRollout[] => [...rollouts.catchingUp, ...rollouts.active];
     for (const rollout of open())
       for (let left = STEPS_PER_ROUND; left > 0 && open().includes(rollout); left -= 1) {
-        const [isAlone, startedMs] = [open().length + rollouts.returning.length === 1, performance.now()];
+        const [isAlone, startedMs] = [open().length + rollouts.returning.length === 1, cpuMs()];
         const verdict = decideRollout(rollout, {
           ...seen,
           affected: this.#names,
@@ -199,7 +205,7 @@ export class Cluster implements World {
             isAlone ? undefined : occupationOf(rollouts.dutyOf(name), rollout, sightings.get(name)),
         });
         this.work.decisions += 1;
-        this.work.ms += performance.now() - startedMs;
+        this.work.ms += cpuMs() - startedMs;
         this.#verdicts.set(rollout.id, verdict);
         if (verdict.command === undefined) break;
         this.apply(verdict.command);
