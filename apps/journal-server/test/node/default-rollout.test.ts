@@ -10,7 +10,7 @@ let cluster: SecuredCluster;
 beforeAll(async () => {
   cluster = await SecuredCluster.start({
     nodes: 1,
-    computeNodes: ['a1', 'a2', 'b1', 'c1', 'd1', 'd2', 'h1', 'e1', 'e2', 'e3'],
+    computeNodes: ['a1', 'a2', 'b1', 'c1', 'd1', 'd2', 'h1', 'e1', 'e2', 'e3', 'p1'],
   });
 });
 
@@ -176,5 +176,20 @@ it('shows why a node cannot drain', async () => {
     async () =>
       expect(await pact(`rollout status ${name}`)).toMatch(/cannot drain.*status 3.*no controller/su),
     60_000,
+  );
+});
+
+it('drains for a package if the same change turns on the management of packages', async () => {
+  await pact(apply('p1', POLICY, file('motd', 'old')));
+  (await watching('p1')).put('/etc/pact/hooks/jobs', '#!/bin/sh\necho running\n', 0o755);
+  const managed = apply(
+    'p1',
+    POLICY.replace('{', '{ manage_packages = true,'),
+    'packages.munge = "0.5.15-2"',
+  );
+  const [name] = /rollout-\d+/u.exec(await pact(managed)) ?? [''];
+  await vi.waitFor(
+    async () => expect(await pact(`rollout status ${name}`)).toContain('p1: waiting for a job'),
+    { timeout: 60_000, interval: 300 },
   );
 });

@@ -2,6 +2,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { factsIn } from '@pact-journal/host-capture/internal/readers';
 import { DELTA_KINDS, deltaSize, type JournalState, type StateDelta } from '@pact-journal/journal-state';
+import { policyAfter } from '@pact-journal/journal-state/internal/commands';
 import {
   asksFor,
   disruptionBy,
@@ -48,10 +49,9 @@ class Kinds {
   }
 
   /** `templates`: the files that only get another output. */
-  add(nodeId: string, effect: StateDelta, templates: readonly SpecChange[]): void {
+  add(nodeId: string, effect: StateDelta, templates: readonly SpecChange[], manages: boolean): void {
     const journal = this.#options.journal();
     const vcluster = journal.assignment(nodeId);
-    const manages = journal.policy(vcluster ?? '').manage_packages === true;
     const drains =
       templates.some((item) => asksFor('drain', item)) ||
       DELTA_KINDS.some((kind) =>
@@ -145,15 +145,22 @@ export async function affectedBy(options: AffectedOptions, rollout: ActiveRollou
     if (state === 'Revoked' || (state === undefined && (vcluster === undefined || leaving.has(nodeId))))
       continue;
     const effect = rollouts.changeFor(rollout, nodeId);
-    installsPackages ||=
-      effect.packages.length > 0 && journal.policy(vcluster ?? '').manage_packages === true;
+    const manages =
+      effect.packages.length > 0 &&
+      policyAfter(journal.policy(vcluster ?? ''), rollout.change).manage_packages === true;
+    installsPackages ||= manages;
     if (
       deltaSize(effect) === 0 &&
       !(reachesTemplates && (await options.files.changesOutputs(rollout, nodeId)))
     )
       continue;
     trials.add(nodeId, vcluster, effect);
-    kinds?.add(nodeId, effect, changesInputs ? await demandingTemplates(options, rollout, nodeId) : []);
+    kinds?.add(
+      nodeId,
+      effect,
+      changesInputs ? await demandingTemplates(options, rollout, nodeId) : [],
+      manages,
+    );
     const alike = byVCluster.get(vcluster) ?? [];
     alike.push(nodeId);
     byVCluster.set(vcluster, alike);
