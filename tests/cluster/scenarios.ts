@@ -24,11 +24,8 @@ const setPolicies = (fields: string): string =>
 
 /** The policy of the example site, with a short observation period. */
 export const QUICK_POLICY = setPolicies('--set rollout=1,10%,100% --set healthy_seconds=2');
-/** Most checks are about plain commits and strict rollouts, as a site without the policy has them. */
-const WITHOUT_POLICY = `sed -i '/^policy.rollout /d' site/site.toml && ${setPolicies('--set rollout=')}`;
-
-/** The checks change values and policies by hand, and use the site to restore them. */
-const PLAIN_SITE = "sed -i '/^complete = /d; /^on_conflict = /d' site/site.toml";
+/** Most checks are about plain commits and strict rollouts, and use the site to overwrite their manual changes. */
+const WITHOUT_POLICY = `sed -i '/^policy.rollout /d; /^complete = /d; /^on_conflict = /d' site/site.toml && ${setPolicies('--set rollout=')}`;
 
 export const OPT_OUT: Checks = {
   async 'without the policy, a command commits at once and says so'({ admin }) {
@@ -45,7 +42,6 @@ export const FIRST_START: Checks = {
     for (const address of MEMBERS) members.start(address);
     await awaitMembers(cluster);
     await admin.follow('Describe the site #1');
-    await admin.run(PLAIN_SITE);
     await admin.run(QUICK_POLICY);
     await admin.follow('Start the nodes #1');
     await powerOn(cluster, FIRST_NODES);
@@ -83,7 +79,6 @@ export const quickStart = (nodes: readonly NodeName[], edit = WITHOUT_POLICY): C
     for (const address of MEMBERS) members.start(address);
     await awaitMembers(cluster);
     await admin.follow('Describe the site #1');
-    await admin.run(PLAIN_SITE);
     await admin.run(edit);
     await admin.follow('Start the nodes #1');
     await admin.run(guideBlock('Add a node #1').replace(' --wait', ''));
