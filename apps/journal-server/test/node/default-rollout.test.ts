@@ -136,7 +136,7 @@ it('keeps the new output of a template with `drain` from a busy node, and does n
 
 it('reverts a file with `drain` only after the job that has started since', async () => {
   const site = (version: string): string =>
-    apply('e[1-3]', POLICY, file('driver', version, ', drain = true'));
+    apply('e[1-3]', POLICY, file('driver', version, ', drain = true'), file('note', version));
   await pact(site('1'));
   const [first, busy, unsure] = await Promise.all([watching('e1'), watching('e2'), watching('e3')]);
   unsure.put('/etc/pact/hooks/jobs', '#!/bin/sh\necho no scheduler; exit 1\n', 0o755);
@@ -153,16 +153,21 @@ it('reverts a file with `drain` only after the job that has started since', asyn
   await shows(`rollout status ${name}`, 'waits for running jobs');
   await shows(`rollout status ${name}`, 'no scheduler');
 
-  first.put('/etc/job', 'running');
+  first.put('/etc/job', '1893456000');
+  first.put('/etc/pact/hooks/jobs', '#!/bin/sh\ncat "${0%/pact/*}/job"\n', 0o755);
   await pact(`rollout abort ${name}`);
   await pact('set files /etc/motd --content new --node e1 --now --wait-timeout 1m');
   expect([first.read('/etc/driver'), first.read('/etc/motd')]).toEqual(['2', 'new']);
   expect(await pact(`rollout status ${name}`)).toContain('e1: waits until it is idle');
+  await shows(`rollout status ${name} --json`, '2030-01-01T00:00:00');
+  expect(await pact(`${site('1')} --wait-timeout 1s`, 1)).toContain('e1: the node waits until it is idle');
 
+  await pact('set files /etc/note --content 3 --vcluster e --now');
   first.put('/etc/job', '');
   await shows(`rollout status ${name}`, 'undone on 1 of 1');
   expect([first.read('/etc/driver'), first.read('/etc/seen')]).toEqual(['1', '1']);
-  expect(await pact('history files /etc/driver --node e1')).toContain('undone after a drain');
+  const revert = /(\d+) .*undone after a drain/u.exec(await pact('history files /etc/driver --node e1'));
+  expect(await pact(`show ${String(revert?.[1])}`)).toMatch(/files \(1\)\s+~ \/etc\/driver.*-2\s+\+1/su);
 });
 
 it('shows why a node cannot drain', async () => {

@@ -142,16 +142,32 @@ function* stepEffect(
 ): Steps<Effect> {
   const [start, nodes] = [state.entry(id as EntrySeq), nodesIn(entry.scope)];
   if (start === undefined || nodes.length === 0 || entry.entry_type === 'ServiceLifecycle') return NO_EFFECT;
-  // A late wave brings what the commit has changed.
-  const end = state.rollouts.endOf(id) ?? Infinity;
-  const at = (end < entry.sequence ? end - 1 : entry.sequence) as EntrySeq;
-  const plain = new Side(state, yield* state.config.versionAfter(at), rights);
-  const staged = new Side(state, yield* state.config.versionAfter(at), rights);
-  yield* staged.version.propose(start);
-  const [before, after] = entry.entry_type === 'Rollback' ? [staged, plain] : [plain, staged];
+  const [from, to] = yield* versionsAround(state, entry, start);
+  const [before, after] = [new Side(state, from, rights), new Side(state, to, rights)];
   const comparison = new SideComparison(before, after, { ...touchedBy([start]), focus }, renderer);
   yield* comparison.ofChange(isLate, nodes);
   return { ...NO_EFFECT, ...(yield* comparison.findings.arrange()), ...restriction(rights) };
+}
+
+function* versionsAround(
+  state: JournalState,
+  { entry_type, rollout, scope, sequence }: ConfigEntry,
+  start: ConfigEntry,
+): Steps<readonly [ConfigVersion, ConfigVersion]> {
+  // Commits can have replaced parts of the change while the nodes drained. The first node stands for all.
+  if (rollout?.step === 'revert') {
+    const first = { Node: nodesIn(scope)[0] ?? '' };
+    return [
+      yield* versionAt(state, { scope: first, asOf: sequence - 1 }),
+      yield* versionAt(state, { scope: first, asOf: sequence }),
+    ];
+  }
+  // A late wave brings what the commit has changed.
+  const end = state.rollouts.endOf(start.sequence) ?? Infinity;
+  const at = (end < sequence ? end - 1 : sequence) as EntrySeq;
+  const [plain, staged] = [yield* state.config.versionAfter(at), yield* state.config.versionAfter(at)];
+  yield* staged.propose(start);
+  return entry_type === 'Rollback' ? [staged, plain] : [plain, staged];
 }
 
 /** Describes the differences between two configurations, or compares only one key. */

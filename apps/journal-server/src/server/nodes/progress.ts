@@ -74,12 +74,13 @@ export async function progressOf(
   const change = { first, last, ...effectOf(context.journal(), sequences) };
   const found = new Map<string, Progress>();
   const unreported = unreportedIn(context.journal(), sequences);
-  // A node that waits for its jobs follows the journal, but lacks the commit of that rollout.
+  // A node that waits for its jobs follows the journal, but lacks the commit or the undo of that rollout.
   const isHeld = (nodeId: string): boolean =>
     context
       .journal()
       .rollouts.stagingOf(nodeId)
-      .some(({ end }) => end !== undefined && (sequences.length === 0 || sequences.includes(end)));
+      .flatMap(({ end, undone }) => end ?? undone ?? [])
+      .some((end) => sequences.length === 0 || sequences.includes(end));
   for (const [nodeId, follower] of waits.followers()) {
     const own = progressOfFollower(nodeId, follower, change);
     const client = isOlderNode(follower) ? 'older' : 'present';

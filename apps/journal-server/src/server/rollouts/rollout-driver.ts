@@ -1,5 +1,5 @@
 /** Lets rollouts continue, on the leader only. The journal has their state, so the next leader continues where this one ends. */
-import { entrySeq, type JournalCommand, type JournalState } from '@pact-journal/journal-state';
+import { entrySeq, msToTimestamp, type JournalCommand, type JournalState } from '@pact-journal/journal-state';
 import {
   decisionSteps,
   occupationOf,
@@ -86,6 +86,17 @@ export class RolloutDriver {
   /** Returns undefined until this leader has looked at the rollout. */
   verdictOf(rollout: ActiveRollout): RolloutVerdict | undefined {
     return this.#memory?.watched.get(rollout)?.verdict;
+  }
+
+  /** Returns when the last job on these waiting nodes ends, or undefined if none of them has reported a job. */
+  jobsEndOf(nodeIds: readonly string[]): string | undefined {
+    let latest = 0;
+    for (const nodeId of nodeIds) {
+      const { state, endsAt = Infinity } = this.#memory?.sightings.get(nodeId)?.turn ?? {};
+      if (state === 'busy') latest = Math.max(latest, endsAt);
+    }
+    if (latest === 0) return undefined;
+    return latest === Infinity ? 'unknown' : msToTimestamp(latest * 1000);
   }
 
   async #run(memory: Memory): Promise<void> {

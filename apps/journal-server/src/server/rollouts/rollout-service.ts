@@ -51,7 +51,7 @@ const STEPS: ReadonlyMap<string, 'pause' | 'resume' | 'undo'> = new Map([
 ] as const);
 
 export interface RolloutServiceOptions {
-  readonly driver: Pick<RolloutDriver, 'verdictOf'>;
+  readonly driver: Pick<RolloutDriver, 'jobsEndOf' | 'verdictOf'>;
   readonly waits: Pick<ChangeWaits, 'contacts'>;
   readonly contacts: Pick<Contacts, 'subscribers'>;
   readonly fleet: Pick<Fleet, 'byName'>;
@@ -131,7 +131,8 @@ export function rolloutService(
       let endedLeft = sequence === undefined ? Math.min(ended, ENDED_MAX) : 1;
       for (const id of rollouts.ids.filter((each) => each === (sequence ?? each)).reverse()) {
         const active = [...rollouts.active, ...rollouts.catchingUp].find((rollout) => rollout.id === id);
-        const isOver = active === undefined && !rollouts.returning.some((rollout) => rollout.id === id);
+        const returning = rollouts.returning.find((rollout) => rollout.id === id);
+        const isOver = active === undefined && returning === undefined;
         const start = isOver && endedLeft === 0 ? undefined : state().entry(entrySeq(id));
         if (start === undefined || isReadable?.(start) === false) continue;
         const isShown = (Node: string): boolean => isReadable?.({ scope: { Node } }) !== false;
@@ -150,7 +151,12 @@ export function rolloutService(
         }
         const undo = status?.state === 'undone' ? await undos.statusOf(id, isShown, filter) : undefined;
         const older = status?.state === 'undone' ? [] : (await withoutSigns(id, active)).filter(isShown);
-        const notes = { ...(undo && { undo }), ...(older.length > 0 && { without_signs: foldNames(older) }) };
+        const jobsEnd = driver.jobsEndOf([...(returning?.waiting?.keys() ?? [])].filter(isShown));
+        const notes = {
+          ...(undo && { undo }),
+          ...(jobsEnd !== undefined && { jobs_end_by: jobsEnd }),
+          ...(older.length > 0 && { without_signs: foldNames(older) }),
+        };
         if (status !== undefined) found.push({ ...status, ...notes });
         if (status?.ended_by !== undefined && endedLeft > 0) endedLeft -= 1;
       }
