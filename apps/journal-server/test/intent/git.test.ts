@@ -82,6 +82,20 @@ test('uncommitted edits are protected until a clone has pulled them', async () =
   await done(`apply ${bob}`);
 });
 
+test('a squash merge contains its branch, but not a later revert on that branch', async () => {
+  git(ann, 'checkout -b topic');
+  edit(ann, 'swappiness = 1', 'swappiness = 2');
+  edit(ann, 'swappiness = 2', 'swappiness = 3');
+  await done(`apply ${ann}`);
+  for (const line of ['fetch', 'merge --squash origin/topic', 'commit -m squashed']) git(bob, line);
+  edit(bob, 'swappiness = 3', 'swappiness = 4');
+  await done(`apply ${bob} --plan`, 6);
+  edit(ann, 'swappiness = 3', 'swappiness = 1');
+  await done(`apply ${ann}`);
+  git(bob, 'fetch');
+  await done(`apply ${bob}`, 4);
+});
+
 test('an urgent set stays until the site has it, and a site without the setting only warns', async () => {
   await done('set kernel vm.swappiness 5 --vcluster compute --author cem');
   expect(await done(`apply ${bob}`, 4)).toContain('entry 3 by cem');

@@ -2,6 +2,8 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { JournalClient } from '@pact-journal/journal-client';
+import { emptyDelta, parseNewEntry } from '@pact-journal/journal-state';
 import { afterAll, afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { memoryJournal, type MemoryJournal } from './memory-journal.ts';
 
@@ -163,6 +165,46 @@ test.each(['undo', 'complete'] as const)(
   },
 );
 
-test('a policy for a misspelled virtual cluster is refused', async () => {
-  expect(await done(apply('vclusters.aa.policy.regulated = true'), 4)).toContain('did you mean a?');
+test('a policy for a misspelled virtual cluster gets a warning, or a refusal if the site opts in', async () => {
+  const policy = 'vclusters.aa.policy.regulated = true';
+  expect(await done(apply(`name = "s"\non_conflict = "refuse"\n${policy}`), 4)).toContain('did you mean a?');
+  expect(await done(apply(policy))).toContain('did you mean a?');
+  expect(journal.state.policy('aa').regulated).toBe(true);
+});
+
+test('a client that sends no intent can still modify a temporary file', async () => {
+  await done('set files /etc/x --content x --mode 0600 --vcluster a --ttl 1h');
+  await done('set files /etc/x --owner bin:bin --vcluster a', 4);
+  const item = { action: 'Modify', key: '/etc/x', previous: null, spec: { owner: 'bin:bin' }, value: null };
+  const entry = parseNewEntry({
+    author: { principal: 'ann', principal_type: 'Human', role: 'pact-platform-admin' },
+    entry_type: 'Commit',
+    scope: { VCluster: 'a' },
+    state_delta: { ...emptyDelta(), files: [item] },
+  });
+  const client = new JournalClient({ endpoints: [journal.endpoint] });
+  await client.append(entry).finally(() => client.close());
+  expect(await done('get files /etc/x --node n1')).toContain('bin:bin');
+});
+
+test.each(['global.files."/etc/key"', 'vclusters.a.files."/etc/renamed"', 'nodes.n1.files."/etc/key"'])(
+  'an old secret does not return as %s',
+  async (moved) => {
+    const site = (place: string, secret: string): string => {
+      writeFileSync(join(folder, 'key'), secret);
+      return `${apply(`${place} = { source = "key", secret = true }`)} ${place.startsWith('nodes') ? '' : '--prune'}`;
+    };
+    for (const secret of ['old', 'new']) await done(site('vclusters.a.files."/etc/key"', secret));
+    expect(await done(site(moved, 'old'), 2)).toContain('your copy is an old secret');
+    await done(site(moved, 'new'));
+  },
+);
+
+test('a complete site does not end an urgent value by removing its group', async () => {
+  const head = 'name = "s"\ncomplete = true\non_conflict = "refuse"\nglobal.kernel.vm.a = 1\n';
+  await done(apply(`${head}groups.h.nodes = "n1"`));
+  await done('set kernel vm.urgent 1 --group h --author cem');
+  expect(await done(apply(head), 4)).toMatch(/vm.urgent \(group h\), which entry \d+ by cem/u);
+  await done('unset kernel vm.urgent --group h');
+  await done(apply(head));
 });

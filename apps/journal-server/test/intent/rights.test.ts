@@ -32,6 +32,8 @@ test.each(['--now', '--rollout=100%'])(
   async (way) => {
     const before = await people.done('admin', 'log');
     const path = site('[vclusters.a]\nkernel.vm.b = 1\npolicy.two_person_approval = true');
+    expect((await people.as('otto', 'apply', path, way, '--plan')).stderr).toContain('you cannot apply');
+    expect((await people.as('admin', 'apply', path, way, '--plan')).stderr).not.toContain('you cannot apply');
     expect(await people.as('otto', 'apply', path, way)).toMatchObject({ code: 4 });
     expect(await people.done('admin', 'log')).toBe(before);
   },

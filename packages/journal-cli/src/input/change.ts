@@ -83,7 +83,10 @@ export async function commitChange(
         : { Group: flags.group };
     const read = typeof given === 'function' ? await given(journal, scope) : given;
     const fields = flags.fields ?? namedAttributes(read);
-    const intent = fields && (await levelOf(journal)) >= RULES_FOR_INTENTS ? { fields } : undefined;
+    const isPartial =
+      fields !== undefined || [...read.files, ...read.mounts].some(({ action }) => action === 'Modify');
+    const intent =
+      isPartial && (await levelOf(journal)) >= RULES_FOR_INTENTS ? { ...(fields && { fields }) } : undefined;
     const delta = flags.force === true || (intent && flags.fields) ? withoutPrevious(read) : read;
     if (scope !== 'Global' && 'Group' in scope)
       return commitToGroup(context, journal, { scope, delta, intent }, files, flags);

@@ -8,6 +8,7 @@ import type { Intent } from '@pact-journal/journal-state/internal/commands';
 
 const HASH_LENGTH = 12;
 const EDITS_MAX = 100;
+const SQUASH_CANDIDATES_MAX = 50;
 
 export type Version = Pick<Intent, 'checkout' | 'dirty' | 'edits' | 'git_commit'>;
 
@@ -31,6 +32,26 @@ const git = (cwd: string, ...args: readonly string[]): Promise<string | undefine
 function rootOf(folder: string): string | undefined {
   if (existsSync(join(folder, '.git'))) return folder;
   return dirname(folder) === folder ? undefined : rootOf(dirname(folder));
+}
+
+/** Returns true if `head` has gained a commit in which every file that the branch has touched is the same as at its `tip`. */
+async function hasSquashed(root: string, head: string, tip: string): Promise<boolean> {
+  const touched = await git(
+    root,
+    'log',
+    '--format=',
+    '--name-only',
+    '--no-renames',
+    '-c',
+    '-z',
+    `${head}..${tip}`,
+    '--',
+  );
+  const paths = new Set(touched?.split('\0').filter(Boolean));
+  const commits = await git(root, 'rev-list', '--reverse', `${tip}..${head}`, '--', ...paths);
+  for (const commit of commits?.split('\n').filter(Boolean).slice(0, SQUASH_CANDIDATES_MAX) ?? [])
+    if ((await git(root, 'diff-tree', '-r', commit, tip, '--', ...paths)) === '') return true;
+  return false;
 }
 
 /** `sources`: the files that the site has read. Other files do not make it dirty. A site file that Git does not track has no commit. */
@@ -84,7 +105,8 @@ export async function checkoutOf(
       // `git cherry` also recognizes commits that were rebased.
       const missing =
         other.git_commit === git_commit ? '' : await git(root, 'cherry', git_commit, other.git_commit);
-      if (missing === undefined || missing.includes('+')) return false;
+      if (missing === undefined) return false;
+      if (missing.includes('+') && !(await hasSquashed(root, git_commit, other.git_commit))) return false;
       if (other.dirty !== true || other.checkout === checkout) return true;
       // The other checkout can have committed its edits since.
       const log = await git(

@@ -36,7 +36,7 @@ async function doubtAbout(
     if (await checkout?.contains(entry)) return undefined;
     const source = `${entry.dirty ? 'uncommitted edits of ' : ''}Git commit ${entry.git_commit.slice(0, 8)}`;
     return {
-      text: `from ${source}, which this checkout lacks: run "git pull", with --unshallow in a shallow clone`,
+      text: `from ${source}, which this checkout lacks: run "git pull", with --unshallow in a shallow clone, unless that commit was amended or squashed`,
       isCertain: true,
     };
   }

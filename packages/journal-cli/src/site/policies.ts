@@ -95,6 +95,14 @@ export async function changedPolicies(
   return changed;
 }
 
+/** Everyone who can read a policy can plan its change, so a plan only warns. A journal without authentication has no roles. */
+export async function policyRightWarnings(journal: JournalClient): Promise<readonly string[]> {
+  const { roles } = await journal.whoAmI().catch(() => ({ roles: [] }));
+  return roles.length === 0 || roles.some(({ role }) => role === 'pact-platform-admin')
+    ? []
+    : ['you cannot apply this site: changing a policy needs the role pact-platform-admin'];
+}
+
 /**
  * For a cluster below feature level 14: returns the policies to set before and after the values of the site. The values were checked against the present rules for
  * approvals and rollouts, so new rules begin after them.

@@ -80,7 +80,7 @@ export async function sitePlanOf(
   const isFirst =
     expected.declarations.length + policies.length === 0 && !isProtected && intent?.git_commit === undefined;
   const ask = async (plan: Plan): ReturnType<typeof replacedBy> =>
-    hasIntents && site.id !== undefined && !isFirst
+    hasIntents && !isFirst
       ? replacedBy(journal, { ...plan, policies: policies.map(({ changed }) => changed) })
       : [];
   let wanted = planSite(site, expected, options);
@@ -103,7 +103,9 @@ export async function sitePlanOf(
     wanted = planSite(site, expected, options);
     replaced = await ask(wanted);
   }
-  if (flags.overwrite !== true) warnings.push(...(await checkConflicts(replaced, site, checkout)));
+  // Without an ID, the site's own entries look like those of other commands.
+  if (flags.overwrite !== true && site.id !== undefined)
+    warnings.push(...(await checkConflicts(replaced, site, checkout)));
   warnings.push(...checkSecrets(wanted, files, options.keptSecrets, flags));
 
   const base = isProtected && replaced.length > 0 ? Math.min(...replaced.map((each) => each.base)) : -1;
@@ -152,7 +154,7 @@ function checkSecrets(
       files.forget(hash);
       return [];
     }
-    const problem = `${inSiteWords(key)}: ${source === undefined ? 'its secret is outdated' : `${source} does not exist`}, and the journal has no secret to keep: provide the file for this change`;
+    const problem = `${inSiteWords(key)}: ${source === undefined ? 'your copy is an old secret: provide the current one for this change, or pass --restore-secrets' : `${source} does not exist, and the journal has no secret to keep: provide the file for this change`}`;
     if (dryRun !== true) throw new CliError('usage', problem);
     return [problem];
   });

@@ -52,8 +52,15 @@ export function merged(
   return { entry: { ...entry, state_delta: merge.delta(scope, state_delta) }, extras, contents };
 }
 
-/** Returns true if completing a `Modify` could copy fields that a TTL or a rollout is about to change. */
-const canCarryFields = ({ expirations, rollouts }: Tables, { state_delta }: NewConfigEntry): boolean =>
+/**
+ * Returns true if completing a `Modify` could copy fields that a TTL or a rollout is about to change.
+ * Older clients send no intent, and their scripts can rely on that copy.
+ */
+const canCarryFields = (
+  { expirations, rollouts }: Tables,
+  { intent, state_delta }: NewConfigEntry,
+): boolean =>
+  intent !== undefined &&
   (rollouts.active.size > 0 || expirations.nextDueMs !== undefined) &&
   (['files', 'mounts'] as const).some((kind) => state_delta?.[kind].some((item) => isPartial(kind, item)));
 

@@ -1,4 +1,5 @@
 /** Finds the entries whose work a site would replace, and everything that a site has set. */
+import { layersOf } from '../config/layers-of.ts';
 import { VersionReader } from '../config/resolve.ts';
 import { cellAt, declaredAs, isSame, placeName, stagedAt, type ScopedKey } from '../intent/fields.ts';
 import {
@@ -8,11 +9,11 @@ import {
   setSamePolicyField,
   withFields,
 } from '../intent/policies.ts';
-import { partsOf } from '../parse/change-parts.ts';
+import { deltaIn, partsOf } from '../parse/change-parts.ts';
 import type { Steps } from '../steps.ts';
 import type { Tables } from '../tables/tables.ts';
 import { DELTA_KINDS } from '../types.ts';
-import type { Change, ComputeNodeId, DeltaItem, VClusterId } from '../types.ts';
+import type { Change, ComputeNodeId, VClusterId } from '../types.ts';
 import type { Intent } from '../intent-types.ts';
 import { allScopes } from './declarations.ts';
 import { defaultPolicy } from '../parse/policy.ts';
@@ -58,12 +59,11 @@ export class SiteOrigins {
     this.#reader = new VersionReader(tables.entries);
   }
 
-  /** The result names only parts of the change itself, so everyone who can read their scopes can get it. */
+  /** The result names only keys in the scopes of the change, so everyone who can read those can get it. */
   *replacedBy(change: Change): Steps<Replaced> {
     const tables = this.#tables;
     const base = tables.entries.length - 1;
     const found = new Map<number, ReplacedEntry>();
-    const oldSecrets = new Set<string>();
     // Adopting a manual value replaces nothing. It still needs a checkout that contains the site's previous value.
     const note = (name: string, history: Iterable<number>, isAdopted = false): void => {
       for (const sequence of history) {
@@ -85,7 +85,6 @@ export class SiteOrigins {
           const isAdopted =
             isSame(newest.declared, declaredAs(item)) && tables.expiryOf(newest.seq) === undefined;
           note(placeName(place), this.#historyOf(place), isAdopted);
-          if (kind === 'files' && this.#isOldSecret(place, item)) oldSecrets.add(item.value ?? '');
         }
       yield;
     }
@@ -99,6 +98,16 @@ export class SiteOrigins {
         history.filter((sequence) => sequence >= 0),
         tables.groups.changedBy({ name, nodes }).length === 0,
       );
+      // The values that other commands have given a group end with it.
+      const scope = { Group: name };
+      if (nodes === null)
+        for (const { isUnset, of, seq } of tables.scopes.find(scope)?.allCells() ?? [])
+          if (
+            !isUnset &&
+            this.#originOf(seq).site === undefined &&
+            !deltaIn(change, scope)?.[of.kind].some(({ key }) => key === of.key)
+          )
+            note(placeName({ scope, kind: of.kind, key: of.key }), [seq]);
     }
     for (const node of change.moves.flatMap(({ nodes }) => nodes)) {
       note(`node ${node}`, this.#moveOf(node));
@@ -113,7 +122,7 @@ export class SiteOrigins {
         note(`policy ${name} (vcluster ${vcluster_id})`, setters, !changed.includes(name));
       }
     }
-    return { base, entries: [...found.values()], old_secrets: [...oldSecrets] };
+    return { base, entries: [...found.values()], old_secrets: yield* this.#oldSecretsIn(change) };
   }
 
   /** Lists the site's nodes and fields of policies. Of its values, it lists only the overridden ones, because declarations name their site. */
@@ -159,20 +168,42 @@ export class SiteOrigins {
       if (isKept !== true) yield seq;
   }
 
-  #isOldSecret(place: ScopedKey, { value }: DeltaItem): boolean {
-    const { contents } = this.#tables;
+  /** A secret can move to another scope or path, so the files that the change overrides or removes count too. */
+  *#oldSecretsIn(change: Change): Steps<readonly string[]> {
+    const tables = this.#tables;
+    const { contents } = tables;
+    const [old, added] = [new Set<string>(), new Set<string>()];
+    const removed: ScopedKey[] = [];
+    for (const { scope, delta } of partsOf(change)) {
+      for (const { key, value } of delta.files) {
+        const place = { scope, kind: 'files', key } as const;
+        if (value === null) removed.push(place);
+        else if (contents.access(value) === 'secret' || contents.isErased(value)) {
+          const source = layersOf(tables, scope)
+            .map((layer) => ({ ...place, scope: layer.scope }))
+            .findLast((each) => cellAt(tables, each)?.isUnset === false);
+          if (this.#earlierContents(source ?? place).includes(value)) old.add(value);
+          else if (cellAt(tables, place)?.declared?.value !== value) added.add(value);
+        }
+      }
+      yield;
+    }
+    for (const place of added.size > 0 ? removed : []) {
+      for (const hash of this.#earlierContents(place)) if (added.has(hash)) old.add(hash);
+      yield;
+    }
+    return [...old];
+  }
+
+  /** Returns the hashes that a file had before it first got its present content. */
+  #earlierContents(place: ScopedKey): readonly string[] {
     const cell = cellAt(this.#tables, place);
-    if (
-      value === null ||
-      cell === undefined ||
-      (contents.access(value) !== 'secret' && !contents.isErased(value))
-    )
-      return false;
+    if (cell === undefined) return [];
     const hashes = [
       ...stagedAt(this.#tables, place).map(({ declared }) => declared?.value),
       ...Array.from(cell.versions(), (version) => this.#reader.read(cell, version)?.value),
     ];
-    return Boolean(hashes[0]) && hashes.lastIndexOf(value) > hashes.lastIndexOf(hashes[0]);
+    return hashes[0] ? hashes.slice(hashes.lastIndexOf(hashes[0]) + 1).flatMap((hash) => hash ?? []) : [];
   }
 
   /** Returns the entry that has last moved a node, if there is one. */

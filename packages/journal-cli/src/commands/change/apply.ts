@@ -16,7 +16,7 @@ import { printPending } from '../../policy/approvals.ts';
 import { checkSteps, commitSteps, stepsOf } from '../../site/commit-plan.ts';
 import { checkRehearsal, rehearseOn, reportRehearsal } from '../../site/omissions.ts';
 import { checkoutOf } from '../../site/checkout.ts';
-import { aroundValues } from '../../site/policies.ts';
+import { aroundValues, policyRightWarnings } from '../../site/policies.ts';
 import { hasSites } from '../../site/present.ts';
 import { addSiteOptions, siteAt, type SiteFlags } from '../../site/read-site.ts';
 import { touchesEmergency } from '../../site/temporary.ts';
@@ -91,7 +91,15 @@ export async function apply(
     checkout,
   );
   const changed = policies.map((each) => each.changed);
-  await checkNames(journal, { ...wanted, policies: changed }, flags);
+  await checkNames(journal, wanted, flags);
+  // Scripts can set a policy before its virtual cluster has nodes, so only a site that opts in is refused.
+  const withPolicy = changed.flatMap(({ vcluster_id: VCluster }) =>
+    wanted.moves.some(({ to }) => to === VCluster) ? [] : { VCluster },
+  );
+  await checkNewNames(journal, withPolicy, flags).catch((error: unknown) => {
+    if (site.refusesConflicts === true || !(error instanceof CliError)) throw error;
+    context.out.warn(error.message);
+  });
   // Unchanged files count too: a site need not state that a file has become secret.
   const declared = present.declarations.filter(({ kind }) => kind === 'files');
   for (const note of await keepSecrets(journal, files, wanted, declared)) context.out.warn(note);
@@ -132,6 +140,7 @@ export async function apply(
   const foreign = present.declarations.filter((each) => each.site !== site.id);
   const warnings = [
     ...remarks.warnings,
+    ...(decided.dryRun === true && policies.length > 0 ? await policyRightWarnings(journal) : []),
     ...hiddenAccounts({ ...present, declarations: foreign }, wanted.parts),
   ];
   const notes = [
@@ -214,7 +223,7 @@ function withLossesOf({ acceptedLosses = [] }: Site, flags: ApplyFlags): ApplyFl
 /** A site that assigns nodes introduces their names. Other new names are probably misspelled. */
 async function checkNames(
   journal: JournalClient,
-  { groups, moves, parts, policies = [] }: Plan,
+  { groups, moves, parts }: Plan,
   flags: CreateFlags,
 ): Promise<void> {
   const assigned = new Set(moves.flatMap(({ nodes }) => nodes));
@@ -224,10 +233,7 @@ async function checkNames(
   ];
   await checkPatterns(journal, [...assigned, ...named]);
   const nodes = named.filter((node) => !assigned.has(node));
-  const vclusters = [
-    ...parts,
-    ...policies.map(({ vcluster_id }) => ({ scope: { VCluster: vcluster_id } })),
-  ].flatMap(({ scope }): readonly EntryScope[] =>
+  const vclusters = parts.flatMap(({ scope }): readonly EntryScope[] =>
     scope !== 'Global' && 'VCluster' in scope && !moves.some(({ to }) => to === scope.VCluster)
       ? [scope]
       : [],
