@@ -1,7 +1,14 @@
 /** A journal in this process with the real services. The test controls its clock, and ends its rollouts. */
+import { hash } from 'node:crypto';
 import { credentials } from '@grpc/grpc-js';
 import { journal } from '@pact-journal/journal-proto';
-import { encodeCommand, RULES_NEWEST, SYSTEM_IDENTITY, type JournalState } from '@pact-journal/journal-state';
+import {
+  canonicalJson,
+  encodeCommand,
+  RULES_NEWEST,
+  SYSTEM_IDENTITY,
+  type JournalState,
+} from '@pact-journal/journal-state';
 import {
   byPath,
   createMember,
@@ -15,10 +22,19 @@ import {
 import { RaftNode, systemClock, toNodeId } from '@pact-journal/raft-core';
 import { MemoryLogStore, MemoryNetwork, MemorySnapshotStore } from '@pact-journal/raft-core/testing';
 import { RpcServer } from '@pact-journal/rpc-server';
-import { vi } from 'vitest';
+import { expect, vi } from 'vitest';
 import type { ServerMember } from '../../src/server/member.ts';
 import { rolloutService, type RolloutServiceOptions } from '../../src/server/rollouts/rollout-service.ts';
 import { runHere, type CliResult } from '../cli/run-cli.ts';
+
+/** A merge builds parts of entries. If their keys are out of order, `verify` rejects the journal for good. */
+function expectSoundHashes(state: JournalState): void {
+  let previous = `sha256:${hash('sha256', '')}`;
+  for (const { hash: stored, ...entry } of state.entries({})) {
+    expect(stored, JSON.stringify(entry)).toBe(`sha256:${hash('sha256', previous + canonicalJson(entry))}`);
+    previous = stored;
+  }
+}
 
 export interface MemoryJournal {
   readonly state: JournalState;
@@ -120,6 +136,7 @@ export async function memoryJournal(): Promise<MemoryJournal> {
       await server.close();
       await member.close();
       await node.stop();
+      expectSoundHashes(machine.state);
     },
   };
 }

@@ -84,7 +84,8 @@ export class Merge {
 
   delta(scope: ScopeChange['scope'], delta: StateDelta): StateDelta {
     const scopes = scope !== 'Global' && 'Group' in scope ? [scope] : scopesIn(scope);
-    return mapKinds((kind) => delta[kind].map((item) => this.#item(scopes, kind, item)));
+    // The hash of an entry depends on the order of its keys, which the first spread keeps.
+    return { ...delta, ...mapKinds((kind) => delta[kind].map((item) => this.#item(scopes, kind, item))) };
   }
 
   #item(scopes: readonly LayerScope[], kind: DeltaKind, item: DeltaItem): DeltaItem {
