@@ -227,3 +227,17 @@ test('the first node with a value is a canary even after the commit', () => {
   const { command } = decide({ n2: { turn: { entry: id, state: 'drained' } } }, { trials });
   expect(command).toMatchObject({ rollout: { step: 'wave', canaries: ['n2'] } });
 });
+
+test('the correction of an undone value replaces it on a node that has not drained yet', () => {
+  const site = new Site();
+  const id = site.journal.entryCount;
+  site.commit(set('vm.a', 'bad'), PLAN);
+  for (const step of ['invite', 'wave', 'pass'] as const) site.step(id, step, ['n1']);
+  site.step(id, 'undo');
+  site.commit(set('vm.a', 'good'), PLAN);
+  const { rollouts } = site.journal;
+  const changes = rollouts.active.flatMap((rollout) =>
+    ['n1', 'n2'].map((name) => rollouts.changeOfKept(rollout, name)?.kernel),
+  );
+  expect(changes).toMatchObject([[{ action: 'Modify', previous: 'bad', value: 'good' }], undefined]);
+});

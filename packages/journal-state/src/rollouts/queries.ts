@@ -98,6 +98,18 @@ export class RolloutQueries {
     return plain.difference(staged, { Node: nodeId }, vclusterId, true);
   }
 
+  /** Like `changeFor`, but starts from the values that a node keeps until its drain. Returns undefined if it keeps none. */
+  changeOfKept(rollout: ActiveRollout, Node: ComputeNodeId): StateDelta | undefined {
+    const kept = stagingOf(this.#tables, Node).filter(({ end, undone }) => (end ?? undone) !== undefined);
+    if (kept.length === 0 || rollout.end !== undefined) return undefined;
+    return presentMoment(this.#tables, kept).difference(
+      presentMoment(this.#tables, [...kept, rollout]),
+      { Node },
+      null,
+      true,
+    );
+  }
+
   /** Returns the present without and with the change of a rollout. */
   momentsOf(rollout: ActiveRollout): readonly [Moment, Moment] {
     const [plain, staged] = [presentMoment(this.#tables, []), presentMoment(this.#tables, [rollout])];

@@ -40,11 +40,13 @@ class Kinds {
   >();
   isTogether = false;
   readonly #options: AffectedOptions;
+  readonly #rollout: ActiveRollout;
   readonly #byName: Kinds['ofNodes'] = new Map();
   readonly #roleSizes = new Map<string, number>();
   readonly #models = new Map<string, string>();
 
-  constructor(options: AffectedOptions) {
+  constructor(options: AffectedOptions, rollout: ActiveRollout) {
+    this.#rollout = rollout;
     this.#options = options;
   }
 
@@ -52,10 +54,13 @@ class Kinds {
   add(nodeId: string, effect: StateDelta, templates: readonly SpecChange[], manages: boolean): void {
     const journal = this.#options.journal();
     const vcluster = journal.assignment(nodeId);
+    const kept = journal.rollouts.changeOfKept(this.#rollout, nodeId);
     const drains =
       templates.some((item) => asksFor('drain', item)) ||
       DELTA_KINDS.some((kind) =>
-        effect[kind].some((item) => disruptionBy(kind, item, manages) !== undefined),
+        [...effect[kind], ...(kept?.[kind] ?? [])].some(
+          (item) => disruptionBy(kind, item, manages) !== undefined,
+        ),
       );
     this.isTogether ||= [...effect.files, ...templates].some((item) => asksFor('together', item));
     const services = Array.from(journal.inventory.items(nodeId, 'services'), ([key, { value }]) => [
@@ -122,7 +127,10 @@ async function followersIn({ fleet }: AffectedOptions): Promise<ReadonlySet<stri
 export async function affectedBy(options: AffectedOptions, rollout: ActiveRollout): Promise<Affected> {
   if (rollout.isResting === true) return { affected: [] };
   let installsPackages = false;
-  const [trials, kinds] = [new RolloutTrials(rollout.change), rollout.plan.rolling && new Kinds(options)];
+  const [trials, kinds] = [
+    new RolloutTrials(rollout.change),
+    rollout.plan.rolling && new Kinds(options, rollout),
+  ];
   const journal = options.journal();
   const { inventory, rollouts } = journal;
   const reachesTemplates = rollouts.reachesTemplates(rollout);

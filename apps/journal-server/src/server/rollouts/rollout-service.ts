@@ -151,7 +151,7 @@ export function rolloutService(
         }
         const undo = status?.state === 'undone' ? await undos.statusOf(id, isShown, filter) : undefined;
         const older = status?.state === 'undone' ? [] : (await withoutSigns(id, active)).filter(isShown);
-        const jobsEnd = driver.jobsEndOf([...(returning?.waiting?.keys() ?? [])].filter(isShown));
+        const jobsEnd = returning?.waiting && driver.jobsEndOf([...returning.waiting.keys()].filter(isShown));
         const notes = {
           ...(undo && { undo }),
           ...(jobsEnd !== undefined && { jobs_end_by: jobsEnd }),
