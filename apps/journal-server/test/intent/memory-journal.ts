@@ -88,7 +88,7 @@ export async function memoryJournal(): Promise<MemoryJournal> {
   });
   const details = { alarms: [], certificates: [], disk: undefined, insecure: true };
   const withoutNodes = {
-    driver: { verdictOf: ignore },
+    driver: { jobsEndOf: ignore, verdictOf: ignore },
     fleet: { byName: noNodes },
     outputs: { readerOf: () => String },
     undos: { statusOf: ignore },
