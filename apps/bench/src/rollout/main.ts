@@ -1,8 +1,8 @@
 /**
  * `pnpm bench rollout [--seeds 100] [--seed 1] [--nodes 400] [--jobs FILE] [--faults FILE] [--large 10000] [--skip-peers]`
  *
- * Simulates rollouts on a cluster that is 90 % busy and loses hardware. The peer is a strict rollout on the same clusters. `--large 0`
- * leaves out the comparison of sizes.
+ * Simulates rollouts on a cluster that is 90 % busy and loses hardware. The peer is a strict rollout on the same clusters. `--large 10000`
+ * also compares the leader's costs with those in a cluster of that size, which takes about a quarter of an hour.
  */
 import { readOptions } from '../options.ts';
 import { median, percentile, print, round, type BenchReport } from '../report.ts';
@@ -116,7 +116,7 @@ export function run(args: readonly string[]): Promise<BenchReport> {
     nodes: 400,
     jobs: '',
     faults: '',
-    large: 10_000,
+    large: 0,
     'skip-peers': false,
   });
   if (options.seeds < 1 || options.nodes < 1) throw new Error('--seeds and --nodes must be at least 1');
