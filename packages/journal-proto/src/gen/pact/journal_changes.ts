@@ -58,7 +58,7 @@ export interface PreviewChangeRequest {
   author:
     | Identity
     | undefined;
-  /** Returns only `replaced`. Servers before 0.17.0 ignore this field. */
+  /** Returns only `replaced`. Servers before 0.18.0 ignore this field. */
   onlyReplaced?: boolean | undefined;
 }
 
@@ -152,7 +152,7 @@ export interface ListGroupValuesResponse {
 export interface ListSiteGroupsRequest {
   /** The `policy_ref` of the site's changes. */
   site: string;
-  /** Returns `holdings` in place of `names`. Servers before 0.17.0 ignore this field. */
+  /** Returns `holdings` in place of `names`. Servers before 0.18.0 ignore this field. */
   holdings?: boolean | undefined;
 }
 
