@@ -9,7 +9,7 @@ import { HARDWARE, REBOOTS } from './hardware.ts';
 import { NODE_NAMES } from './network.ts';
 import { ROLLOUTS } from './rollouts.ts';
 import { MEMBER_LOSS, RUNNING_NODES } from './running-nodes.ts';
-import { CHANGES, FIRST_START, OPT_OUT, POWER_CUT, QUICK_POLICY, quickStart } from './scenarios.ts';
+import { CHANGES, FIRST_START, OPT_OUT, POWER_CUT, quickStart } from './scenarios.ts';
 import { FIRST_SESSIONS, LOGIN_COST, SESSIONS } from './sessions.ts';
 import { RETIREMENT, SIGNS, SIGNS_COST } from './signs.ts';
 import { SITE_LIFE } from './site-life.ts';
@@ -50,7 +50,7 @@ export const GROUPS: readonly Group[] = [
   {
     name: 'busy',
     members: 3,
-    setup: quickStart(NODE_NAMES, QUICK_POLICY),
+    setup: quickStart(NODE_NAMES, { keepsPolicy: true }),
     checks: { ...BUSY, ...RETIREMENT },
   },
   {

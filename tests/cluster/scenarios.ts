@@ -19,13 +19,9 @@ const FIRST_NODES = ['ctl1', 'cpu001', 'cpu002'] as const;
 const VENDOR_STATE = 'sysctl -n net.core.somaxconn; sudo -l -U hpcuser | grep -c NOPASSWD; ls /etc/sudoers.d';
 const LAST_LIMIT = 'tail -n 1 /etc/security/limits.d/90-hpc.conf';
 
-const setPolicies = (fields: string): string =>
-  `for each in service compute; do pact-journal policy set $each ${fields}; done`;
-
-/** The policy of the example site, with a short observation period. */
-export const QUICK_POLICY = setPolicies('--set rollout=1,10%,100% --set healthy_seconds=2');
 /** Most checks are about plain commits and strict rollouts, and use the site to overwrite their manual changes. */
-const WITHOUT_POLICY = `sed -i '/^policy.rollout /d; /^complete = /d; /^on_conflict = /d' site/site.toml && ${setPolicies('--set rollout=')}`;
+const WITHOUT_POLICY = `sed -i '/^policy.rollout /d; /^complete = /d; /^on_conflict = /d' site/site.toml &&
+  for each in service compute; do pact-journal policy set $each --set rollout=; done`;
 
 export const OPT_OUT: Checks = {
   async 'without the policy, a command commits at once and says so'({ admin }) {
@@ -42,7 +38,6 @@ export const FIRST_START: Checks = {
     for (const address of MEMBERS) members.start(address);
     await awaitMembers(cluster);
     await admin.follow('Describe the site #1');
-    await admin.run(QUICK_POLICY);
     await admin.follow('Start the nodes #1');
     await powerOn(cluster, FIRST_NODES);
     await awaitBoot(cluster, FIRST_NODES);
@@ -73,13 +68,13 @@ export const FIRST_START: Checks = {
 };
 
 /** Reaches the same site as `FIRST_START` with less work: it declares all nodes first, and then boots only these. */
-export const quickStart = (nodes: readonly NodeName[], edit = WITHOUT_POLICY): Checks => ({
+export const quickStart = (nodes: readonly NodeName[], { keepsPolicy = false } = {}): Checks => ({
   async 'the cluster starts'(cluster) {
     const { admin, members } = cluster;
     for (const address of MEMBERS) members.start(address);
     await awaitMembers(cluster);
     await admin.follow('Describe the site #1');
-    await admin.run(edit);
+    if (!keepsPolicy) await admin.run(WITHOUT_POLICY);
     await admin.follow('Start the nodes #1');
     await admin.run(guideBlock('Add a node #1').replace(' --wait', ''));
     await powerOn(cluster, nodes);
