@@ -241,3 +241,36 @@ test('the correction of an undone value replaces it on a node that has not drain
   );
   expect(changes).toMatchObject([[{ action: 'Modify', previous: 'bad', value: 'good' }], undefined]);
 });
+
+test('a decision looks each node up equally often, however many there are', () => {
+  const lookupsPerNode = (count: number): number => {
+    const [site, affected] = [
+      new Site(),
+      Array.from({ length: count }, (_, at) => `m${String(at).padStart(5, '0')}`),
+    ];
+    site.outcome({ type: 'AssignNodes', author: anIdentity(), node_ids: affected, vcluster_id: 'hpc' });
+    const id = site.journal.entryCount;
+    site.commit(set('vm.a', 'new'), PLAN);
+    site.step(id, 'enlist', affected);
+    for (const step of ['wave', 'pass'] as const) site.step(id, step, affected.slice(0, count / 4));
+    const sightings = new Map<string, Sighting>(
+      affected.map((name, at) => [
+        name,
+        { seenMs: 1, turn: { entry: id, state: at % 10 === 0 ? 'idle' : 'busy' } },
+      ]),
+    );
+    const rollout = site.journal.rollouts.active[0] ?? expect.fail('no rollout');
+    let lookups = 0;
+    for (const map of [sightings, rollout.reached, rollout.waiting ?? new Map()]) {
+      const get = (name: string): unknown => {
+        lookups += 1;
+        return Map.prototype.get.call(map, name);
+      };
+      Object.assign(map, { get });
+    }
+    const facts = { affected, sightings, nowMs: 1, watchedSinceMs: 0, isInEmergency: () => false };
+    expect(decideRollout(rollout, facts).command).toMatchObject({ rollout: { step: 'invite' } });
+    return lookups / count;
+  };
+  expect(lookupsPerNode(10_000) / lookupsPerNode(400)).toBeCloseTo(1, 1);
+});
