@@ -32,7 +32,8 @@ import { TestCluster, TestNode, type TestClusterOptions } from '../support/test-
 
 const FAULTS = new URL('../support/faults.mjs', import.meta.url).href;
 const SERVE_AS = fileURLToPath(new URL('../support/serve-as.ts', import.meta.url));
-const TIMEOUT_MS = 240_000;
+/** These tests run at the same time, and together need about two CPU minutes on a host that other suites share. */
+const TIMEOUT_MS = 600_000;
 const LARGE = 'x'.repeat(100_000);
 
 type OnFinished = TestContext['onTestFinished'];
