@@ -69,7 +69,8 @@ export async function checkoutOf(
     git(dirname(file), 'ls-files', '--', basename(file)),
     git(root, 'status', '--porcelain=v2', '--branch', '--no-renames', '--untracked-files=all', '-z'),
   ]);
-  if (status === undefined)
+  // On a machine without Git, the site counts as a plain folder. It then contains no commit, so conflicts are still reported.
+  if (status === undefined && (await git(root, '--version')) !== undefined)
     warn(`"git status" has failed in ${root}, so the entry will not name a Git commit`);
   const git_commit = /^# branch\.oid ([\da-f]+)/u.exec(status ?? '')?.[1];
   if (!tracked || status === undefined || git_commit === undefined) return withoutGit;
