@@ -92,7 +92,8 @@ export class UpgradeRoom {
     const [scope, isEveryKind] = [`--vcluster=${HOME}`, change.number === 1];
     const setPolicy = (setting: string): Promise<string> => trial.command(['policy', 'set', HOME, setting]);
     await Promise.all([
-      member.start(join(this.#release, 'apps/journal-server/bin/pact-journal.js')),
+      // In a checkout, bin/pact-journal.js is only a launcher. Its server would still answer for a moment after the kill.
+      member.start(join(this.#release, 'apps/journal-server/dist/cli.js')),
       node.boot(),
     ]);
     await node.run(`cp -a ${PROGRAM_FOLDER}/*.cjs /var/tmp`);
