@@ -5,7 +5,7 @@
  * takes its ports from blocks that it has claimed, by listening on the first port of the block.
  */
 import { once } from 'node:events';
-import { createServer, type AddressInfo, type Server } from 'node:net';
+import { createServer, type Server } from 'node:net';
 
 /** These ports are below 32768, because Linux uses higher ones for outgoing connections. */
 const BLOCKS = { first: 10_000, size: 250, count: 88 } as const;
@@ -23,13 +23,10 @@ async function listen(port: number): Promise<Server | undefined> {
   return (await once(server, 'listening').catch(() => false)) ? server : undefined;
 }
 
-/** Returns the port that it has listened on for a moment, or undefined if that is in use. */
-async function tryPort(wanted: number): Promise<number | undefined> {
-  const server = await listen(wanted);
-  if (server === undefined) return undefined;
-  const { port } = server.address() as AddressInfo;
-  await new Promise((resolve) => server.close(resolve));
-  return port;
+async function isFree(port: number): Promise<boolean> {
+  const server = await listen(port);
+  if (server !== undefined) await new Promise((resolve) => server.close(resolve));
+  return server !== undefined;
 }
 
 async function claimBlock(): Promise<void> {
@@ -54,10 +51,10 @@ export async function freePorts(count: number): Promise<number> {
       await (claiming ??= claimBlock().finally(() => (claiming = undefined)));
     const first = unused.next;
     unused.next += count;
-    const free = await Promise.all(Array.from({ length: count }, (_, index) => tryPort(first + index)));
+    const free = await Promise.all(Array.from({ length: count }, (_, index) => isFree(first + index)));
     if (free.every(Boolean)) return first;
   }
 }
 
-/** Returns an unused address that the kernel has chosen. */
-export const freeAddress = async (): Promise<string> => `127.0.0.1:${String(await tryPort(0))}`;
+/** Returns an unused address. A port that the kernel chooses could go to another process before the test listens on it. */
+export const freeAddress = async (): Promise<string> => `127.0.0.1:${String(await freePorts(1))}`;

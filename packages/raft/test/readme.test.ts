@@ -46,7 +46,10 @@ async function runThree(
     processes.push(child);
     for (const stream of [child.stdout, child.stderr]) stream.on('data', (data) => (output += String(data)));
   }
-  await vi.waitFor(() => texts.forEach((text) => expect(output).toMatch(text)), 200_000);
+  await vi.waitFor(
+    () => texts.forEach((text) => expect(output, JSON.stringify(output.slice(0, 2_000))).toMatch(text)),
+    200_000,
+  );
 }
 
 it('the examples of the README work as printed', async () => {
