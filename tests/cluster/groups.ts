@@ -55,7 +55,8 @@ export const GROUPS: readonly Group[] = [
   },
   {
     name: 'nodes',
-    members: 1,
+    // A node that has locked itself out must also find its way back through a follower.
+    members: 3,
     setup: quickStart(NODE_NAMES),
     checks: { ...WAYS_BACK, ...VERDICTS, ...RUNNING_NODES, ...badBootInRollout('cpu003') },
   },
