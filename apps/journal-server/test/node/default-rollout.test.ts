@@ -10,7 +10,7 @@ let cluster: SecuredCluster;
 beforeAll(async () => {
   cluster = await SecuredCluster.start({
     nodes: 1,
-    computeNodes: ['a1', 'a2', 'b1', 'c1', 'd1', 'd2', 'h1', 'e1', 'e2', 'e3', 'p1'],
+    computeNodes: ['a1', 'a2', 'b1', 'c1', 'd1', 'd2', 'h1', 'e1', 'e2', 'e3', 'p1', 't1', 't2'],
   });
 });
 
@@ -197,4 +197,22 @@ it('drains for a package if the same change turns on the management of packages'
     async () => expect(await pact(`rollout status ${name}`)).toContain('p1: waiting for a job'),
     { timeout: 60_000, interval: 300 },
   );
+});
+
+it('plans from what each node has, also while a rollout has reached only some of them', async () => {
+  await pact(apply('t[1-2]', POLICY, 'variables.rack = "r1"'));
+  const canary = await watching('t1');
+  const template = file('rack', '{{variables.rack}}', ', template = true');
+  await pact(
+    `${apply('t[1-2]', POLICY, 'variables.rack = "r1"', 'variables.row = "7"', template)} --healthy-for 1h`,
+  );
+  await vi.waitFor(() => expect(canary.read('/etc/rack')).toBe('r1'), 60_000);
+
+  const variable = 'set variables rack r2 --vcluster t --now';
+  expect(await pact(`${variable} --plan`)).toMatch(/^node t1:.*\/etc\/rack.*-r1\s+\+r2/msu);
+  await pact(variable);
+  await vi.waitFor(() => expect(canary.read('/etc/rack')).toBe('r2'), 60_000);
+
+  const reader = 'set files /etc/row --content row-{{variables.row}} --template --node t1 --now';
+  expect(await pact(`${reader} --plan`)).toContain('+row-7');
 });

@@ -126,7 +126,11 @@ export class MomentLayer implements FoldLayer {
 
   /** Returns all keys that the scope has ever declared, in any order. `other`: the same scope at another moment, whose keys count too. */
   allKeys(other: MomentLayer = this): ConfigKey[] {
-    return (other.#written === undefined ? this : other).#keys();
+    if (other === this || other.#written === undefined) return this.#keys();
+    if (this.#written === undefined) return other.#keys();
+    // Each moment has its own objects for the keys that the journal does not have yet.
+    const both = [...this.#keys(), ...other.#keys()];
+    return [...new Map(both.map((of) => [`${of.kind} ${of.key}`, of])).values()];
   }
 
   /** Like `allKeys`, in the order of an effect: sorted if an entry is proposed for the scope. */

@@ -154,6 +154,20 @@ export class RolloutQueries {
     return stagingAt(this.#tables, scope, at).map((each, _, all) => proposalOf(this.#tables, each, all, at));
   }
 
+  /**
+   * Returns how the present configuration of a node differs from the committed one. `isAhead`: the node has the change before its
+   * commit, so it hides later commits. Nodes with the same list get the same proposals.
+   */
+  deviationsOf(
+    nodeId: ComputeNodeId,
+  ): readonly { readonly id: number; readonly isAhead: boolean; readonly proposal: () => Proposed }[] {
+    return stagingOf(this.#tables, nodeId).map((each, _, all) => ({
+      id: each.id,
+      isAhead: (each.end ?? each.undone) === undefined,
+      proposal: () => proposalOf(this.#tables, each, all),
+    }));
+  }
+
   /** Adds the change of a node's wave to its committed configuration, of now or of the time right after an entry. */
   configWithWave(config: EffectiveConfig, scope: Scope, at?: number): EffectiveConfig {
     const staging = stagingAt(this.#tables, scope, at);

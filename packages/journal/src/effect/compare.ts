@@ -15,6 +15,9 @@ import type { Side } from './side.ts';
 
 type Keys = Map<string, NamedKey>;
 
+/** Returns the sides of a node if it has its own. Nodes with the same sides get the same array. */
+export type SidesOfNode = (id: ComputeNodeId) => Steps<readonly [before: Side, after: Side] | undefined>;
+
 /** What a change names. */
 export interface Touched {
   readonly scopes: readonly (Scope | GroupScope)[];
@@ -26,6 +29,7 @@ export interface Touched {
   /** See `Reader` for these two. */
   readonly focus?: Scope | undefined;
   readonly readsGroup?: ((name: string) => boolean) | undefined;
+  readonly sidesOf?: SidesOfNode | undefined;
 }
 
 /** The nodes with the same virtual clusters and groups on both sides. */
@@ -98,7 +102,7 @@ const dependsOnName = (places: Places, named: NamedKey): boolean =>
   named.key === HOSTNAME_PATH || isTemplate(places, named);
 
 export class SideComparison {
-  readonly findings = new Findings();
+  readonly findings: Findings;
   readonly #before: Side;
   readonly #after: Side;
   readonly #touched: Touched;
@@ -106,21 +110,29 @@ export class SideComparison {
   readonly #classes = new Map<string, NodeClass>();
   readonly #changed = new Map<MomentLayer, readonly NamedKey[]>();
   #precedent: Precedent | undefined;
-  #cohortCount = 0;
+  /** For the nodes with their own sides. They add to the same findings. */
+  readonly #branches = new Map<readonly Side[], SideComparison>();
   /** True if templates can have another output, although they are unchanged. */
   #hasNewInputs: boolean;
 
-  constructor(before: Side, after: Side, touched: Touched, renderer: RendererSource | undefined) {
+  constructor(
+    before: Side,
+    after: Side,
+    touched: Touched,
+    renderer: RendererSource | undefined,
+    parent?: SideComparison,
+  ) {
+    this.findings = parent?.findings ?? new Findings();
     this.#before = before;
     this.#after = after;
     this.#touched = touched;
-    this.#files = new FileComparer(touched.nodes, renderer);
-    this.#hasNewInputs = touched.rearranges;
+    this.#files = parent ? parent.#files : new FileComparer(touched.nodes, renderer);
+    this.#hasNewInputs = parent ? parent.#hasNewInputs : touched.rearranges;
   }
 
   /** Compares all nodes and scopes that the change can affect. Nodes after `isLate` are only listed. `only`: compares just these nodes. */
   *ofChange(isLate: () => boolean, only?: readonly ComputeNodeId[]): Steps {
-    const { focus = 'Global', mayChangeInputs, nodes, scopes } = this.#touched;
+    const { focus = 'Global', mayChangeInputs, nodes, scopes, sidesOf } = this.#touched;
     const [before, after] = [this.#before.version, this.#after.version];
     for (const scope of scopes) this.#hasNewInputs ||= (yield* this.#changedIn(scope)).some(isTemplateInput);
     for (const Node of nodes) {
@@ -132,7 +144,7 @@ export class SideComparison {
     }
     const visit = (id: ComputeNodeId): Steps | readonly [] => {
       if (!this.#showsNode(id)) return [];
-      if (!isLate()) return this.#ofNode(id);
+      if (!isLate()) return sidesOf ? this.#onOwnSides(id, sidesOf) : this.#ofNode(id);
       this.findings.skip(id);
       return [];
     };
@@ -204,6 +216,15 @@ export class SideComparison {
     return [placeOf(this.#before, left), placeOf(this.#after, right)];
   }
 
+  *#onOwnSides(id: ComputeNodeId, sidesOf: SidesOfNode): Steps {
+    const sides = yield* sidesOf(id);
+    if (sides !== undefined && !this.#branches.has(sides))
+      this.#branches.set(sides, new SideComparison(...sides, this.#touched, undefined, this));
+    const branch = sides && this.#branches.get(sides);
+    // A rollout can have moved the node to a virtual cluster that the caller cannot read.
+    yield* (branch !== undefined && branch.#showsNode(id) ? branch : this).#ofNode(id);
+  }
+
   *#ofNode(Node: ComputeNodeId): Steps {
     const [before, after] = [this.#before.version, this.#after.version];
     const [from, to] = [before.positionOf(Node), after.positionOf(Node)];
@@ -250,7 +271,7 @@ export class SideComparison {
     if (shared.findings.length > 0) {
       const overridden = [...own.keys()].filter((name) => shared.keys.has(name)).sort();
       const name = overridden.join('\0');
-      cohort = shared.cohorts.get(name) ?? { number: (this.#cohortCount += 1), nodes: [] };
+      cohort = shared.cohorts.get(name) ?? this.findings.newCohort();
       shared.cohorts.set(name, cohort);
       if (cohort.nodes.push(Node) === 1)
         for (const found of shared.findings) {
@@ -274,7 +295,7 @@ export class SideComparison {
     // Any file can be a template, and a service can displace a file.
     const readsFiles = hasNewInputs || this.#hasNewInputs || compared.some(({ kind }) => kind === 'files');
     const kinds = DELTA_KINDS.filter((kind) => readsFiles || compared.some((each) => each.kind === kind));
-    const followers = { number: (this.#cohortCount += 1), nodes: [] };
+    const followers = this.findings.newCohort();
     return findings && { old, now, keys, shared, kinds, cohort, findings, followers };
   }
 

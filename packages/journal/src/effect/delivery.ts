@@ -1,14 +1,6 @@
 /** Decides whether a proposed change becomes a rollout, from the policies and from the nodes that are running. */
-import {
-  canonicalKey,
-  DELTA_KINDS,
-  formatScope,
-  type Change,
-  type ComputeNodeId,
-  type JournalState,
-} from '@pact-journal/journal-state';
-import { partsOf } from '@pact-journal/journal-state/internal/commands';
-import type { Proposed, Steps } from '@pact-journal/journal-state/internal/config';
+import type { ComputeNodeId, JournalState } from '@pact-journal/journal-state';
+import type { Steps } from '@pact-journal/journal-state/internal/config';
 import {
   asksForRolling,
   rollingPlanOf,
@@ -19,6 +11,7 @@ import type { Compared, Reader } from './describe.ts';
 import { nodesAmong } from './findings.ts';
 import type { NodeContacts } from './notes.ts';
 import { refusalOf, refusalWithoutDrain } from './rollout-notes.ts';
+import { changeOf, hasRunningRollouts, overlapOf } from './running-rollouts.ts';
 
 const UNPROTECTED =
   'nothing will be reverted if this change breaks a node: add policy.rollout = "1,10%,100%" to the virtual cluster, or pass --rollout';
@@ -40,47 +33,6 @@ export const runningIn =
     );
   };
 
-const changeOf = ({ change, scope, state_delta }: Proposed): Change =>
-  change ?? { groups: [], moves: [], values: state_delta === null ? [] : [{ scope, state_delta }] };
-
-/** Lists what a change sets, as pairs of a name and a comparable value. */
-function* settingsIn(change: Change): Generator<readonly [string, string]> {
-  for (const { name, nodes, order } of change.groups)
-    yield [`members ${name}`, JSON.stringify([nodes, order])];
-  for (const { fields, vcluster_id } of change.policies ?? [])
-    for (const [name, value] of Object.entries(fields))
-      yield [`policy ${vcluster_id} ${name}`, JSON.stringify(value)];
-  for (const { nodes, to } of change.moves) for (const id of nodes) yield [`move ${id}`, to ?? ''];
-  for (const { scope, delta } of partsOf(change))
-    for (const kind of DELTA_KINDS)
-      for (const { action, key, value, spec = {} } of delta[kind])
-        yield [
-          `${formatScope(scope)} ${kind} ${canonicalKey(kind, key)}`,
-          JSON.stringify([action, value, Object.entries(spec).sort()]),
-        ];
-}
-
-/** Compares the changes with the uncommitted rolling plans. `alreadyIn` is set if these contain all of it. */
-function* overlapOf(
-  state: JournalState,
-  changes: readonly Change[],
-): Steps<{ readonly overlaps: boolean; readonly alreadyIn?: number }> {
-  const staged = new Map<string, { readonly id: number; readonly value: string }>();
-  for (const { id, change, plan } of state.rollouts.active)
-    for (const [name, value] of plan.rolling ? settingsIn(change) : []) {
-      staged.set(name, { id, value });
-      yield;
-    }
-  let [newest, isSame] = [-1, true];
-  for (const change of staged.size === 0 ? [] : changes)
-    for (const [name, value] of settingsIn(change)) {
-      newest = Math.max(newest, staged.get(name)?.id ?? -1);
-      isSame &&= staged.get(name)?.value === value;
-      yield;
-    }
-  return { overlaps: newest >= 0, ...(newest >= 0 && isSame && { alreadyIn: newest }) };
-}
-
 export function* deliveryOf(
   { state, rights }: Reader,
   compared: Compared,
@@ -98,9 +50,10 @@ export function* deliveryOf(
     return { has_policy: true, already_in: alreadyIn };
 
   // The comparison lacks the nodes that the caller cannot read, and those on which the change only takes back another rollout.
-  const unseen = (overlaps || !rights.readsEverything ? changes : [])
+  // A rollout can also hide the change from a node, but only until it is reverted.
+  const unseen = (hasRunningRollouts(state) || !rights.readsEverything ? changes : [])
     .flatMap((change) => state.review.nodesSeeing(change))
-    .filter((id) => overlaps || !before.isReadable(id));
+    .filter((id) => overlaps || !before.isReadable(id) || state.rollouts.deviationsOf(id).length > 0);
   const nodes = yield* nodesAmong(
     [...findings.affected, ...unseen],
     (id) => after.version.assignment(id) !== undefined,

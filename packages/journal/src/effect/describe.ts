@@ -12,10 +12,11 @@ import {
 } from '@pact-journal/journal-state';
 import type { ConfigVersion, Proposed, Steps } from '@pact-journal/journal-state/internal/config';
 import { policyChanges, type Effect, type GroupEffect } from '@pact-journal/journal-state/internal/effect';
-import { SideComparison, type Touched } from './compare.ts';
+import { SideComparison, type SidesOfNode, type Touched } from './compare.ts';
 import { hostsOf, type Findings } from './findings.ts';
 import { notesOf } from './notes.ts';
 import type { RendererSource } from './rendering.ts';
+import { sidesInRollouts } from './running-rollouts.ts';
 import { Side, type ContentToStore, type Rights } from './side.ts';
 
 /** Of moves, and of groups. */
@@ -69,7 +70,7 @@ export const NO_EFFECT: Effect = {
 export function* proposedEffect(
   reader: Reader,
   changes: readonly Proposed[],
-  contents?: ReadonlyMap<string, ContentToStore>,
+  contents: ReadonlyMap<string, ContentToStore> = new Map(),
   asOf?: number,
 ): Steps<Effect> {
   const { state, rights } = reader;
@@ -82,8 +83,9 @@ export function* proposedEffect(
   return yield* effectOf(
     reader,
     new Side(state, before, rights),
-    new Side(state, after, rights, contents ?? new Map()),
+    new Side(state, after, rights, contents),
     changes,
+    asOf === undefined ? yield* sidesInRollouts(state, rights, changes, contents) : undefined,
   );
 }
 
@@ -209,12 +211,18 @@ function* effectOf(
   before: Side,
   after: Side,
   changes: readonly Described[],
+  sidesOf?: SidesOfNode,
 ): Steps<Effect> {
   const touched = touchedBy(changes);
   const scopes = touched.scopes.filter((scope) =>
     rights.readsScope(scope !== 'Global' && 'Group' in scope ? 'Global' : scope),
   );
-  const comparison = new SideComparison(before, after, { ...touched, scopes, focus, readsGroup }, renderer);
+  const comparison = new SideComparison(
+    before,
+    after,
+    { ...touched, scopes, focus, readsGroup, sidesOf },
+    renderer,
+  );
   yield* comparison.ofChange(isLate);
   const found = yield* comparison.findings.arrange();
   const policy = changes

@@ -92,6 +92,11 @@ export class Findings {
   #reachedHosts: Hosts | undefined;
   #keptBytes = 0;
   #shownBytes = 0;
+  #cohortCount = 0;
+
+  newCohort(): Cohort {
+    return { number: (this.#cohortCount += 1), nodes: [] };
+  }
 
   add({ item, actions }: KeyDifference, whom: Whom): void {
     if (item.same_value !== true) this.#reached.add(whom);

@@ -1,0 +1,89 @@
+/** Relates a proposed change to the rollouts that are running. */
+import {
+  canonicalKey,
+  DELTA_KINDS,
+  formatScope,
+  type Change,
+  type JournalState,
+} from '@pact-journal/journal-state';
+import { partsOf } from '@pact-journal/journal-state/internal/commands';
+import type { Proposed, Steps } from '@pact-journal/journal-state/internal/config';
+import type { SidesOfNode } from './compare.ts';
+import { Side, type ContentToStore, type Rights } from './side.ts';
+
+export const hasRunningRollouts = ({ rollouts }: JournalState): boolean =>
+  rollouts.active.length + rollouts.catchingUp.length + rollouts.returning.length > 0;
+
+export const changeOf = ({ change, scope, state_delta }: Proposed): Change =>
+  change ?? { groups: [], moves: [], values: state_delta === null ? [] : [{ scope, state_delta }] };
+
+/** Lists what a change sets, as pairs of a name and a comparable value. */
+function* settingsIn(change: Change): Generator<readonly [string, string]> {
+  for (const { name, nodes, order } of change.groups)
+    yield [`members ${name}`, JSON.stringify([nodes, order])];
+  for (const { fields, vcluster_id } of change.policies ?? [])
+    for (const [name, value] of Object.entries(fields))
+      yield [`policy ${vcluster_id} ${name}`, JSON.stringify(value)];
+  for (const { nodes, to } of change.moves) for (const id of nodes) yield [`move ${id}`, to ?? ''];
+  for (const { scope, delta } of partsOf(change))
+    for (const kind of DELTA_KINDS)
+      for (const { action, key, value, spec = {} } of delta[kind])
+        yield [
+          `${formatScope(scope)} ${kind} ${canonicalKey(kind, key)}`,
+          JSON.stringify([action, value, Object.entries(spec).sort()]),
+        ];
+}
+
+/** Compares the changes with the uncommitted rolling plans. `alreadyIn` is set if these contain all of it. */
+export function* overlapOf(
+  state: JournalState,
+  changes: readonly Change[],
+): Steps<{ readonly overlaps: boolean; readonly alreadyIn?: number }> {
+  const staged = new Map<string, { readonly id: number; readonly value: string }>();
+  for (const { id, change, plan } of state.rollouts.active)
+    for (const [name, value] of plan.rolling ? settingsIn(change) : []) {
+      staged.set(name, { id, value });
+      yield;
+    }
+  let [newest, isSame] = [-1, true];
+  for (const change of staged.size === 0 ? [] : changes)
+    for (const [name, value] of settingsIn(change)) {
+      newest = Math.max(newest, staged.get(name)?.id ?? -1);
+      isSame &&= staged.get(name)?.value === value;
+      yield;
+    }
+  return { overlaps: newest >= 0, ...(newest >= 0 && isSame && { alreadyIn: newest }) };
+}
+
+/**
+ * Returns the sides for the nodes whose configuration is not the committed one. For example, a canary already has a template of its
+ * rollout, so a new variable changes that file there.
+ *
+ * Returns undefined if the change sets a value of a running rollout. It can then only take effect after that rollout.
+ */
+export function* sidesInRollouts(
+  state: JournalState,
+  rights: Rights,
+  changes: readonly Proposed[],
+  contents: ReadonlyMap<string, ContentToStore>,
+): Steps<SidesOfNode | undefined> {
+  if (!hasRunningRollouts(state) || (yield* overlapOf(state, changes.map(changeOf))).overlaps)
+    return undefined;
+  const known = new Map<string, readonly [Side, Side]>();
+  return function* (nodeId) {
+    const deviations = state.rollouts.deviationsOf(nodeId);
+    if (deviations.length === 0) return undefined;
+    const name = JSON.stringify(deviations);
+    if (known.has(name)) return known.get(name);
+    const [earlier = [], later = []] = [false, true].map((wanted) =>
+      deviations.filter(({ isAhead }) => isAhead === wanted).map(({ proposal }) => proposal()),
+    );
+    const [first, second] = [state.config.versionAfter(), state.config.versionAfter()];
+    const [before, after] = [yield* first, yield* second];
+    for (const each of [...earlier, ...later]) yield* before.propose(each);
+    for (const each of [...earlier, ...changes, ...later]) yield* after.propose(each);
+    const sides = [new Side(state, before, rights), new Side(state, after, rights, contents)] as const;
+    known.set(name, sides);
+    return sides;
+  };
+}
