@@ -10,7 +10,7 @@ let cluster: SecuredCluster;
 beforeAll(async () => {
   cluster = await SecuredCluster.start({
     nodes: 1,
-    computeNodes: ['a1', 'a2', 'b1', 'c1', 'd1', 'd2', 'h1', 'e1', 'e2', 'e3', 'p1', 't1', 't2'],
+    computeNodes: ['a1', 'a2', 'b1', 'c1', 'd1', 'd2', 'h1', 'e1', 'e2', 'e3', 'p1', 't1', 't2', 'q1'],
   });
 });
 
@@ -215,4 +215,13 @@ it('plans from what each node has, also while a rollout has reached only some of
 
   const reader = 'set files /etc/row --content row-{{variables.row}} --template --node t1 --now';
   expect(await pact(`${reader} --plan`)).toContain('+row-7');
+});
+
+it('plans a queued change of a value that a rollout in fixed waves has given to the node', async () => {
+  await pact(apply('q1', file('motd', 'old')));
+  const node = await watching('q1');
+  const set = 'set files /etc/motd --node q1 --rollout 100% --content';
+  await pact(`${set} first --healthy-for 1h`);
+  await vi.waitFor(() => expect(node.read('/etc/motd')).toBe('first'), 60_000);
+  expect(await pact(`${set} second --queue --plan`)).toMatch(/\+second.*reaches 1 node: q1/su);
 });

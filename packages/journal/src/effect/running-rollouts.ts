@@ -34,14 +34,17 @@ function* settingsIn(change: Change): Generator<readonly [string, string]> {
         ];
 }
 
-/** Compares the changes with the uncommitted rolling plans. `alreadyIn` is set if these contain all of it. */
+/** Compares the changes with uncommitted rollouts, by default the rolling plans. `alreadyIn` is set if these contain all of it. */
 export function* overlapOf(
   state: JournalState,
   changes: readonly Change[],
+  rollouts: JournalState['rollouts']['active'] = state.rollouts.active.filter(
+    ({ plan }) => plan.rolling !== undefined,
+  ),
 ): Steps<{ readonly overlaps: boolean; readonly alreadyIn?: number }> {
   const staged = new Map<string, { readonly id: number; readonly value: string }>();
-  for (const { id, change, plan } of state.rollouts.active)
-    for (const [name, value] of plan.rolling ? settingsIn(change) : []) {
+  for (const { id, change } of rollouts)
+    for (const [name, value] of settingsIn(change)) {
       staged.set(name, { id, value });
       yield;
     }
@@ -67,7 +70,10 @@ export function* sidesInRollouts(
   changes: readonly Proposed[],
   contents: ReadonlyMap<string, ContentToStore>,
 ): Steps<SidesOfNode | undefined> {
-  if (!hasRunningRollouts(state) || (yield* overlapOf(state, changes.map(changeOf))).overlaps)
+  if (
+    !hasRunningRollouts(state) ||
+    (yield* overlapOf(state, changes.map(changeOf), state.rollouts.active)).overlaps
+  )
     return undefined;
   const known = new Map<string, readonly [Side, Side]>();
   return function* (nodeId) {
