@@ -8,6 +8,7 @@ import {
 } from '@pact-journal/journal-state';
 import { policyChanges, policyWords } from '@pact-journal/journal-state/internal/effect';
 import type { Site, Table } from '@pact-journal/site-config/internal/files';
+import { isUnimplemented } from '../connection/endpoint-errors.ts';
 import type { CliContext } from '../context.ts';
 import { all } from './present.ts';
 import {
@@ -96,11 +97,20 @@ export async function changedPolicies(
 }
 
 /** Everyone who can read a policy can plan its change, so a plan only warns. A journal without authentication has no roles. */
-export async function policyRightWarnings(journal: JournalClient): Promise<readonly string[]> {
-  const { roles } = await journal.whoAmI().catch(() => ({ roles: [] }));
-  return roles.length === 0 || roles.some(({ role }) => role === 'pact-platform-admin')
-    ? []
-    : ['you cannot apply this site: changing a policy needs the role pact-platform-admin'];
+export async function policyRightWarnings(
+  journal: Pick<JournalClient, 'whoAmI'>,
+): Promise<readonly string[]> {
+  try {
+    const { roles } = await journal.whoAmI();
+    return roles.length === 0 || roles.some(({ role }) => role === 'pact-platform-admin')
+      ? []
+      : ['you cannot apply this site: changing a policy needs the role pact-platform-admin'];
+  } catch (error) {
+    if (!isJournalClientError(error)) throw error;
+    return isUnimplemented(error)
+      ? []
+      : [`could not check whether you may change a policy: ${error.message}`];
+  }
 }
 
 /**
