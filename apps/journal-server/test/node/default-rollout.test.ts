@@ -224,4 +224,6 @@ it('plans a queued change of a value that a rollout in fixed waves has given to 
   await pact(`${set} first --healthy-for 1h`);
   await vi.waitFor(() => expect(node.read('/etc/motd')).toBe('first'), 60_000);
   expect(await pact(`${set} second --queue --plan`)).toMatch(/\+second.*reaches 1 node: q1/su);
+  const hidden = 'set files /etc/motd --vcluster q --rollout 100% --content third --queue --plan';
+  expect(await pact(hidden)).toContain('reaches 1 node: q1');
 });

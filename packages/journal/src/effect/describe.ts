@@ -36,6 +36,8 @@ export interface Reader {
   readonly renderer?: RendererSource;
   /** The proposed change would be a rollout with reboots. */
   readonly reboots?: boolean | undefined;
+  /** The proposed change would wait for the end of conflicting rollouts. */
+  readonly isQueued?: boolean | undefined;
   /** Gets the comparison for a change that is not committed. */
   readonly onCompared?: (compared: Compared) => void;
 }
@@ -69,7 +71,7 @@ export const NO_EFFECT: Effect = {
 /** Describes changes on top of the present configuration, or of the one after the entry `asOf`. */
 export function* proposedEffect(
   reader: Reader,
-  changes: readonly Proposed[],
+  changes: readonly Described[],
   contents: ReadonlyMap<string, ContentToStore> = new Map(),
   asOf?: number,
 ): Steps<Effect> {
@@ -80,12 +82,16 @@ export function* proposedEffect(
     if (!(yield* reader.readsRestored(change))) return { ...NO_EFFECT, restricted: true };
   const [before, after] = [yield* first, yield* second];
   for (const change of changes) yield* after.propose(change);
+  // A queued change can start after a revert, so the running rollouts must not hide any of it.
+  const isQueued =
+    reader.isQueued === true ||
+    changes.some(({ rollout }) => rollout?.step === 'start' && rollout.plan.rolling?.queue);
   return yield* effectOf(
     reader,
     new Side(state, before, rights),
     new Side(state, after, rights, contents),
     changes,
-    asOf === undefined ? yield* sidesInRollouts(state, rights, changes, contents) : undefined,
+    asOf === undefined && !isQueued ? yield* sidesInRollouts(state, rights, changes, contents) : undefined,
   );
 }
 

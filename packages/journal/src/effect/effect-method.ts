@@ -93,6 +93,7 @@ export function effectMethod(
       onCompared: (compared) => void comparisons.push(compared),
       ...readerFor(caller, context),
       reboots: request.reboot,
+      isQueued: options?.queue,
       renderer: () => rendererFor(state, 'questions'),
       isLate: () => isCancelled || performance.now() > endMs,
     };
