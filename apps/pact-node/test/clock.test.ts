@@ -23,7 +23,7 @@ async function isAccepted(chain: typeof GOOD, daysAhead: number): Promise<boolea
       `req -new -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout ${name}.key -subj /CN=below-${issuer} -out csr`,
       `x509 -req -in csr ${signer} -set_serial 1 -${chain.digest} -days 5 -extfile ${name} -out ${name}.pem`,
     ])
-      execFileSync('faketime', [`${String(days)} days`, 'openssl', ...command.split(' ')], {
+      execFileSync('faketime', [`${String(days * 24)} hours`, 'openssl', ...command.split(' ')], {
         cwd,
         stdio: 'pipe',
       });
@@ -52,6 +52,8 @@ it.for<readonly [Partial<typeof GOOD>, boolean]>([
   [{ root: `${CA}\nnameConstraints=excluded;IP:127.0.0.0/255.0.0.0` }, false],
   [{ trusted: 'twin' }, false],
   [{ age: 10 }, false],
+  [{ age: -0.5 }, true],
+  [{ age: -10 }, false],
   [{ digest: 'sha1' }, false],
   [{ root: `${CA},pathlen:0` }, false],
   [{ middle: 'basicConstraints=CA:false' }, false],
@@ -61,5 +63,6 @@ it.for<readonly [Partial<typeof GOOD>, boolean]>([
   [{ leaf: `${NAMES}\n1.2.3.4=critical,ASN1:NULL` }, false],
 ])('a chain with %j is valid: %s', async ([change, isValid], context) => {
   needs(context, 'faketime', 'openssl');
-  for (const daysAhead of [0, 100]) expect(await isAccepted({ ...GOOD, ...change }, daysAhead)).toBe(isValid);
+  for (const daysAhead of [-1, 100])
+    expect(await isAccepted({ ...GOOD, ...change }, daysAhead)).toBe(isValid);
 });

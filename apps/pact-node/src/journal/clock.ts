@@ -25,7 +25,10 @@ const CHAIN_LENGTH_MAX = 8;
 
 let hasPrinted = false;
 
-/** Verifies the certificate of the peer as of its first valid second, which must be in the future. */
+/**
+ * Verifies the peer's chain as of the first second in which all of its certificates are valid, which must be in the future.
+ * An authority can start later than a certificate that it has issued, for example after a renewal with the same key.
+ */
 export function isValidInFuture(socket: TLSSocket, host: string, ca: string): boolean {
   const leaf = socket.getPeerX509Certificate();
   if (leaf === undefined || checkServerIdentity(host, leaf.toLegacyObject()) !== undefined) return false;
@@ -38,18 +41,18 @@ export function isValidInFuture(socket: TLSSocket, host: string, ca: string): bo
     each = each.issuerCertificate
   )
     sent.push(each);
-  const time = leaf.validFromDate;
+  const now = new Date();
   const leadsToTrust = (cert: X509Certificate, below: readonly X509Certificate[]): boolean => {
-    if (cert.validFromDate > time || cert.validToDate < time || !fitsAbove(cert, below)) return false;
-    if (trusted.some(({ raw }) => raw.equals(cert.raw))) return true;
     const chain = [...below, cert];
+    const start = new Date(Math.max(...chain.map(({ validFromDate }) => validFromDate.getTime())));
+    if (chain.some(({ validToDate }) => validToDate < start) || !fitsAbove(cert, below)) return false;
+    if (trusted.some(({ raw }) => raw.equals(cert.raw))) return start > now;
     const hasIssued = (issuer: X509Certificate): boolean =>
       !chain.includes(issuer) && issuer.ca && cert.checkIssued(issuer) && cert.verify(issuer.publicKey);
     const issuers = [...trusted.filter(hasIssued), ...sent.filter(hasIssued).slice(0, 1)];
     return hasStrongSignature(cert) && issuers.some((issuer) => leadsToTrust(issuer, chain));
   };
-  const now = new Date();
-  if (time <= now || !leadsToTrust(leaf, [])) return false;
+  if (!leadsToTrust(leaf, [])) return false;
   if (!hasPrinted) say(`the clock is in the past: ${now.toISOString().slice(0, 19).replace('T', ' ')} UTC`);
   hasPrinted = true;
   return true;
