@@ -99,6 +99,8 @@ export function testConfig(files: SuiteFiles, prefix: string): ViteUserConfig {
       // A test ends with its condition. These limits only end a test that hangs, even on a busy host.
       testTimeout: 180_000,
       hookTimeout: 180_000,
+      // The summary shows only the first line of a failure, so that line must contain the values, such as a command's error.
+      chaiConfig: { truncateThreshold: 1_000 },
       expect: { poll: { timeout: 60_000 } },
       // Servers in the tests often wait, so two processors are enough for three files.
       maxWorkers: 3,
