@@ -62,6 +62,7 @@ async function memberOf(journal: JournalClient, id: number): Promise<MemberSumma
 function isCaughtUp(member: MemberSummary | undefined): boolean {
   if (member === undefined) return false;
   if (member.role !== 'learner') return true;
+  if (member.match_index === 0) return false;
   return member.active === true && member.lag_entries !== null && member.lag_entries <= LAG_ENTRIES_MAX;
 }
 

@@ -82,6 +82,30 @@ describe('membership', () => {
     await cluster.stopAll();
   });
 
+  it.for([false, true])(
+    'gives no vote to an empty learner, however short the log is (automatic: %s)',
+    async (promoteWhenCaughtUp) => {
+      const cluster = await Cluster.start({ faults: { latencyMsMin: 100, latencyMsMax: 100 } });
+      const leader = await cluster.leader();
+      await cluster.startNode(FOUR);
+      await cluster.clock.resolve(leader.addLearner(member(FOUR), { promoteWhenCaughtUp }));
+      const { lastIndex } = leader.status();
+      const refusals = new Set<string>();
+      while (cluster.node(4).status().lastIndex === 0) {
+        if (!promoteWhenCaughtUp) leader.promote(FOUR).catch((error: Error) => refusals.add(error.message));
+        await cluster.clock.advance(10);
+        expect(leader.status().lastIndex).toBe(lastIndex);
+      }
+      await cluster.clock.advance(5_000);
+      if (!promoteWhenCaughtUp) {
+        expect([...refusals].at(-1)).toContain('it still needs a copy of the state');
+        await cluster.clock.resolve(leader.promote(FOUR));
+      }
+      expect(roles(leader)[4]).toBe('voter');
+      await cluster.stopAll();
+    },
+  );
+
   it('can lose a member, which then cannot disturb the others', async () => {
     const cluster = await Cluster.start();
     const leader = await cluster.leader();

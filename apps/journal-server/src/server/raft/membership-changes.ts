@@ -13,13 +13,13 @@ import type { MemberFacts, NewMember } from '@pact-journal/journal/internal/memb
 import { raftMember } from './members.ts';
 
 /**
- * How long a change waits for conditions that end soon, in milliseconds: another change, or a new leader that has not
- * received a response from every member yet.
+ * How long a change waits for conditions that end soon, in milliseconds: another change, a new leader that has not
+ * received a response from every member yet, or a new learner that copies a small snapshot.
  */
 const CHANGE_WAIT_MS: Partial<Record<RaftErrorCode, number>> = {
   membershipPending: 5_000,
   quorumWouldBeLost: 1_000,
-  learnerNotCaughtUp: 1_000,
+  learnerNotCaughtUp: 5_000,
 };
 const CHANGE_RETRY_MS = 20;
 

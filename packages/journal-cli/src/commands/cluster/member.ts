@@ -1,6 +1,6 @@
 /** `pact-journal member`: shows and changes the members of the cluster. */
 import { Argument, Option, type Command } from 'commander';
-import type { JournalClient, MemberSummary } from '@pact-journal/journal-client';
+import type { CallOptions, JournalClient, MemberSummary } from '@pact-journal/journal-client';
 import { parseEndpoint, type CliContext } from '../../context.ts';
 import { withJournal } from '../../connection/journal.ts';
 import { untilCaughtUp, untilVoter } from '../../members/member-waits.ts';
@@ -28,14 +28,18 @@ interface RemovalFlags extends WaitFlags {
   readonly acceptLoss?: boolean;
 }
 
-/** The client repeats a change while the members copy keys and check their history. */
-const optionsOf = ({
-  acceptLoss,
-  wait = 0,
-}: RemovalFlags): { acceptLoss?: boolean; deadlineMs?: number } => ({
-  ...(acceptLoss && { acceptLoss }),
-  ...(wait > WAIT_S_DEFAULT && { deadlineMs: wait * 1_000 }),
-});
+/**
+ * The client repeats a change while the members copy keys and check their history. It cannot repeat one without an answer,
+ * so a single attempt may use all of the time.
+ */
+function optionsOf({ acceptLoss, wait = 0 }: RemovalFlags): CallOptions & { acceptLoss?: boolean } {
+  const timeoutMs = Math.max(wait, WAIT_S_DEFAULT) * 1_000;
+  return {
+    attemptTimeoutMs: timeoutMs,
+    ...(acceptLoss && { acceptLoss }),
+    ...(wait > WAIT_S_DEFAULT && { deadlineMs: timeoutMs }),
+  };
+}
 
 export function register(program: Command, context: CliContext): void {
   const member = program.command('member').description('Show and change the members of the cluster.');
@@ -84,7 +88,9 @@ export function register(program: Command, context: CliContext): void {
     .addOption(wait('wait until it has caught up'))
     .action((learner: number, flags: WaitFlags) =>
       change((journal) =>
-        untilCaughtUp(journal, learner, flags.wait ?? 0, () => journal.promoteMember(learner)),
+        untilCaughtUp(journal, learner, flags.wait ?? 0, () =>
+          journal.promoteMember(learner, optionsOf(flags)),
+        ),
       ),
     );
 

@@ -8,6 +8,7 @@ import { PROMOTE_ATTRIBUTE, type MemberDirectory } from '../membership/member-di
 import type { MembershipOperations } from '../membership/membership-operations.ts';
 import {
   planMembershipChange,
+  promotionObstacle,
   type MembershipChange,
   type MembershipView,
 } from '../membership/membership-rules.ts';
@@ -144,6 +145,7 @@ export class LeaderTasks {
       responds: (id) => peers.responds(id),
       // Not from the last entry: entries that are still on their way to every member are no lag.
       lagEntries: (id) => Math.max(0, committed - (progress.get(id)?.match ?? 0)),
+      needsState: (id) => (progress.get(id)?.match ?? 0) < Math.max(1, options.logStore.firstIndex() - 1),
       promotionMaxLagEntries: options.promotionMaxLagEntries,
     };
   }
@@ -186,7 +188,7 @@ export class LeaderTasks {
     const view = this.#view(progress);
     for (const id of directory.confState.learners) {
       if (directory.get(id)?.attributes[PROMOTE_ATTRIBUTE] === undefined) continue;
-      if (!view.responds(id) || view.lagEntries(id) > view.promotionMaxLagEntries) continue;
+      if (promotionObstacle(id, view) !== undefined) continue;
       try {
         // The next tick tries again if this fails.
         this.changeMembership([{ type: 'promote', id }]).catch(() => undefined);

@@ -28,6 +28,8 @@ export interface MembershipView {
   responds(id: NodeId): boolean;
   /** Returns the number of committed entries that the member has not acknowledged. */
   lagEntries(id: NodeId): number;
+  /** Returns true if the member has acknowledged nothing yet, or can catch up only with a snapshot. */
+  needsState(id: NodeId): boolean;
   readonly promotionMaxLagEntries: number;
 }
 
@@ -137,20 +139,21 @@ function keepMark(member: Member, known: Member | undefined): Member {
     : { ...member, attributes: { ...member.attributes, [PROMOTE_ATTRIBUTE]: mark } };
 }
 
-function checkCaughtUp(id: NodeId, view: MembershipView): void {
-  if (!view.responds(id)) {
-    throw new RaftError(
-      'learnerNotCaughtUp',
-      `promoting node ${id}: it does not respond; start it, or remove it`,
-    );
-  }
+/**
+ * Returns why a learner cannot become a voter yet, or undefined if it can. A small lag is not enough: with a short log, even
+ * an empty learner has one. As a voter, it would conclude that it has lost its data, and the group could lose its quorum.
+ */
+export function promotionObstacle(id: NodeId, view: MembershipView): string | undefined {
+  if (!view.responds(id)) return 'it does not respond; start it, or remove it';
   const lag = view.lagEntries(id);
-  if (lag > view.promotionMaxLagEntries) {
-    throw new RaftError(
-      'learnerNotCaughtUp',
-      `promoting node ${id}: it is ${lag} entries behind and at most ${view.promotionMaxLagEntries} are allowed; wait until it has caught up`,
-    );
-  }
+  if (lag > view.promotionMaxLagEntries)
+    return `it is ${lag} entries behind and at most ${view.promotionMaxLagEntries} are allowed; wait until it has caught up`;
+  return view.needsState(id) ? 'it still needs a copy of the state; wait until it has caught up' : undefined;
+}
+
+function checkCaughtUp(id: NodeId, view: MembershipView): void {
+  const obstacle = promotionObstacle(id, view);
+  if (obstacle !== undefined) throw new RaftError('learnerNotCaughtUp', `promoting node ${id}: ${obstacle}`);
 }
 
 /** The responding members must be a majority of the new voters. Otherwise the change could never be committed. */
