@@ -25,7 +25,7 @@ END
 }
 
 # The applier. A member that serves this script puts the files here
-for part in access bundle boot-state archives clock common converge jobs labels members paths report; do
+for part in access bundle boot-state archives clock common converge jobs labels members moves paths report; do
   # shellcheck source=/dev/null
   . "$(dirname "$0")/pact-report/$part.sh"
 done

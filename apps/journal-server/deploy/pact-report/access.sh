@@ -127,7 +127,7 @@ pin_private() {
 }
 
 # Pins the directory above a path. Sets $place to the path for commands that follow no link at its end, and $real to that directory
-pin_parent() { resolve_folder "${1%/*}" && pin 5 "$real" && place=$pinned/${1##*/}; }
+pin_parent() { resolve_folder "${1%/*}" && pin 5 "$real" && refuse_moved "$real" && place=$pinned/${1##*/}; }
 
 # An open directory would keep its mount busy
 unpin_all() { exec 3<&- 4<&- 5<&-; }

@@ -79,7 +79,7 @@ converge_item() {
     [ "$applied" = "$line" ] || only_looks || { keep_record "$@" && queue_if_restored "$1" && mark_applied; }
   elif only_looks; then
     differs "${reason:-changed on the node}"
-  elif keep_record "$@" && begin_change && queue_jobs "$jobs" && "${type}_put" "$@"; then
+  elif is_in_place "$1" && keep_record "$@" && begin_change && queue_jobs "$jobs" && "${type}_put" "$@"; then
     mark_applied
     [ -z "$name" ] || printf 'corrected: %s\n' "$name"
   else

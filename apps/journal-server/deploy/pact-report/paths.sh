@@ -32,7 +32,9 @@ set_attributes() {
 }
 
 # Like set_attributes, for the path of a directory
-set_directory_attributes() { resolve_folder "${1%/*}" && pin 3 "$real/${1##*/}" && set_attributes "$pinned/." "$2" "$3"; }
+set_directory_attributes() {
+  resolve_folder "${1%/*}" && pin 3 "$real/${1##*/}" && refuse_moved "$real/${1##*/}" && set_attributes "$pinned/." "$2" "$3"
+}
 
 # Creates the missing folders above a path, notes them in the record, and pins the last one
 make_parents() {

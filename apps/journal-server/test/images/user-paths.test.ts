@@ -94,7 +94,7 @@ it.each([
     'chown 0 home/bob; chmod 775 home/bob; chown -R 99 home/bob/x',
     settings('new'),
   ],
-  ['in the place of another one of root', 'chown 0 home/bob/tool', settings('new')],
+  ['in the place of another one of root', 'rm -r home/bob/tool; mkdir home/bob/tool', settings('new')],
   [
     'onto a declared directory',
     'chmod 700 home/bob/x',
@@ -151,7 +151,7 @@ it.each([
   shell(`cp -r srv/private/tool/${source} home/bob/x; chmod go= home/bob/x`);
   asBob('mv home/bob/x home/bob/y');
   await commit({ files: { '/home/bob/y': fields } });
-  expect(await ends('apply', 1)).toContain('to gain access');
+  expect(await ends('apply', 1)).toContain('a user could have moved');
   await ends('apply', 1);
   expect(asBob('grep -rs classified home/bob || true')).toBe('');
   expect(await image().run('apply', ['--accept-loss', 'item:/home/bob/y'])).toMatchObject({ code: 0 });
@@ -361,8 +361,9 @@ it.each(['the system disk', 'another file system', 'shared storage'])(
       if (racer?.kill() === true) await once(racer, 'exit');
       expect(shell('grep -rl classified home etc || true'), `seed ${seed}`).toBe('');
     }
-    for (const event of ['applied: files /home', 'restored: files /home', 'a user controls'])
-      expect(printed).toContain(event);
+    for (const event of ['applied: files /home', 'restored: files /home']) expect(printed).toContain(event);
+    // The race decides at which step the node notices a swap.
+    expect(printed).toMatch(/a user controls|was replaced while|the path is a link/u);
   },
   600_000,
 );

@@ -5,7 +5,7 @@ import type { Bundle } from '../bundle/bundle.ts';
 import { withDerived } from '../bundle/derived.ts';
 import { isUsersJob, waits } from '../jobs/commands.ts';
 import { STAGES } from '../kinds/kind.ts';
-import { declaredDirectories, kindOf, KINDS_BY_STAGE, ownsPath } from '../kinds/table.ts';
+import { declaredDirectories, directoryJudge, kindOf, KINDS_BY_STAGE, ownsPath } from '../kinds/table.ts';
 import { ExitError, messageOf, print } from '../messages.ts';
 import type { AskJournal, Scene } from '../scene.ts';
 import { noteDrift, noteRepairs } from '../sessions/drift.ts';
@@ -346,10 +346,11 @@ class Run {
 export async function converge(host: Host, declared: Bundle, options: ConvergeOptions): Promise<RunOutcome> {
   const canWrite = options.task !== 'look';
   const state = loadRecords(host, canWrite);
-  const moves = loadDirectories(host, [
-    ...(declared.header.acceptedLosses ?? []),
-    ...(options.accepts ?? []),
-  ]);
+  const moves = loadDirectories(
+    host,
+    [...(declared.header.acceptedLosses ?? []), ...(options.accepts ?? [])],
+    directoryJudge(host, declared.items, state),
+  );
   beginFileAccess(host, () => declaredDirectories(declared, state), moves);
   const takeOver = readFirstFormat(host, state);
   try {

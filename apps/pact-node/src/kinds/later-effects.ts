@@ -3,11 +3,10 @@ import type { BundleItem } from '@pact-journal/boot-files/internal/protocol';
 import type { Bundle } from '../bundle/bundle.ts';
 import { withDerived } from '../bundle/derived.ts';
 import type { Scene } from '../scene.ts';
-import { realDirectory } from '../system/files.ts';
 import { GROUP, MEMBER, SHADOW, USER } from './accounts/items.ts';
 import { agingItems } from './accounts/shadow.ts';
 import { bootsOtherKernel, hasOldKernelPins, isKernelNamedAfter, KERNEL } from './packages/kernels.ts';
-import { fileSystemAt, readFileSystems } from './storage/file-systems.ts';
+import { isDisklessBoot } from './storage/file-systems.ts';
 
 /** Returns true if some release accepted the item's declaration without deriving the item. The kernel has its own rule. */
 export const isLaterAddition = (item: BundleItem): boolean =>
@@ -33,16 +32,9 @@ export const unselectedKernels = (scene: Scene): readonly BundleItem[] =>
 export const renewalCheckOf = (item: BundleItem): typeof isKernelNamedAfter | undefined =>
   item.type === KERNEL.type ? isKernelNamedAfter : undefined;
 
-const VOLATILE_FILE_SYSTEMS = ['tmpfs', 'ramfs', 'rootfs', 'overlay'];
-
 /** A diskless node forgets its records, so each boot outside a rollout could be an upgrade. Its boot loader can outlast the boot. */
 export const mayBeDisklessUpgrade = ({ host, bundle: { header } }: Scene): boolean =>
-  (host.isBooting || host.isOffline) &&
-  header.managesPackages &&
-  header.rollout === undefined &&
-  VOLATILE_FILE_SYSTEMS.includes(
-    fileSystemAt(readFileSystems(host), realDirectory(host.state) ?? host.state)?.type ?? '',
-  );
+  header.managesPackages && header.rollout === undefined && isDisklessBoot(host);
 
 export async function findKernelSwitch(scene: Scene): Promise<readonly BundleItem[]> {
   const [item] = KERNEL.all(scene.bundle.items);

@@ -79,6 +79,8 @@ export function declaredDirectories({ items }: Bundle, state?: NodeRecords): rea
   return [...items, ...recorded].flatMap((item) => (kindOf(item).owns === 'folder' ? item.key : []));
 }
 
+export { directoryJudge } from './paths/foreign-directories.ts';
+
 export const endRankOf = (item: BundleItem): number =>
   BY_TYPE.has(item.type) ? KINDS.indexOf(kindOf(item)) : KINDS.length;
 

@@ -2,7 +2,7 @@
 import { basename } from 'node:path';
 import { parseItem } from '@pact-journal/boot-files/internal/protocol';
 import { messageOf, say } from '../messages.ts';
-import { MoveGuard, type KnownDir } from '../system/access/moves.ts';
+import { MoveGuard, type DirectoryJudge, type KnownDir } from '../system/access/moves.ts';
 import { bestEffort, readJson, removeFile, writeDurably } from '../system/files.ts';
 import type { Host } from '../system/host.ts';
 import type { NodeRecords } from './records.ts';
@@ -18,13 +18,11 @@ function readSightings(host: Host): readonly [string, KnownDir][] {
   return ((readJson(memory) ?? readJson(disk)) as [string, KnownDir][] | undefined) ?? [];
 }
 
-/** Forgets each directory whose loss the administrator has accepted by name. */
-export const loadDirectories = (host: Host, acceptedLosses: readonly string[]): MoveGuard =>
-  new MoveGuard(
-    host,
-    readSightings(host).filter(([path]) => !acceptedLosses.includes(`item:${path}`)),
-    acceptedLosses,
-  );
+export const loadDirectories = (
+  host: Host,
+  acceptedLosses: readonly string[],
+  judge: DirectoryJudge,
+): MoveGuard => new MoveGuard(host, readSightings(host), acceptedLosses, judge);
 
 /** A directory stays known while an item can lead through it, so that a user gains nothing by removing it for one run. */
 export function saveDirectories(

@@ -7,6 +7,7 @@ import {
   makeDirectory,
   makePrivateFolder,
   readBytes,
+  readText,
   removeFile,
   rename,
   statOf,
@@ -174,6 +175,16 @@ export function loadRecords({ state, clock }: Host, canWrite: boolean): NodeReco
     if (exists(`${state}/${name}`)) rename(`${state}/${name}`, `${aside}/${name}`);
   say(`${path} is damaged, so earlier changes cannot be undone. The former files are now in ${aside}`);
   return recordsOf({});
+}
+
+/** Returns the records in a store without entering its directories as a declared path would. A damaged file has none. */
+export function peekRecords(store: string): readonly ItemRecord[] {
+  const text = readText(`${store}/records.json`) ?? '{}';
+  try {
+    return [...recordsOf(JSON.parse(text) as StoredRecords).records.values()];
+  } catch {
+    return [];
+  }
 }
 
 /** The records are durable when this returns. */

@@ -12,7 +12,14 @@ import { dirname } from 'node:path';
 import { CAN_PIN } from './access/calls.ts';
 import { AccessError, hasCode, ifPresent, ignoring } from './access/errors.ts';
 import { atEntry, noteChange, reached, resolving, type LinkPolicy } from './access/lookup.ts';
-import { opened, readAll, setEntryAttributes, verifyOpened, type FileWork } from './access/open-file.ts';
+import {
+  opened,
+  readAll,
+  readEntry,
+  setEntryAttributes,
+  verifyOpened,
+  type FileWork,
+} from './access/open-file.ts';
 import type { ResolvedEntry, ResolvedTarget } from './access/resolver.ts';
 
 export { bestEffort, hasCode, ignoring } from './access/errors.ts';
@@ -130,9 +137,7 @@ export const readBytes = (path: string, seen?: Stats, maxBytes = READ_BYTES_MAX)
 export const readText = (path: string, maxBytes = READ_BYTES_MAX): string | undefined =>
   // ESRCH is the error for a file in /proc whose process has ended.
   ignoring(['EISDIR', 'ESRCH'], () =>
-    atTarget('any', path, (entry) =>
-      opened(entry, O_RDONLY, (_, descriptor) => readAll(entry, descriptor, maxBytes).toString()),
-    ),
+    atTarget('any', path, (entry) => readEntry(entry, maxBytes).toString()),
   );
 
 /** Returns the lines that are not empty, and none for a missing file. */
@@ -250,7 +255,7 @@ export function changeAttributes(
   owner: FileOwner | undefined,
   mode?: number,
 ): void {
-  changeEntry(path, (entry) => setEntryAttributes(entry, seen, owner, mode));
+  changeEntry(path, (entry) => setEntryAttributes(path, entry, seen, owner, mode));
 }
 
 export function setTimes(path: string, timeMs: number): void {

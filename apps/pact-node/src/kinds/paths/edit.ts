@@ -82,6 +82,8 @@ function gainsSetId(stat: Stats, wanted: Attributes): boolean {
 /** Changes only the owner and the mode. */
 async function setOn(host: Host, file: string, stat: Stats, wanted: Attributes): Promise<void> {
   const { mode, uid, gid } = { ...attributesOf(stat), ...wanted };
+  // The undo of a refused change must not be refused too.
+  if (uid === stat.uid && gid === stat.gid && mode === (stat.mode & 0o7777)) return;
   // A change of the owner removes the capabilities of a program. A user who can replace the program must not get them.
   const keepsCapabilities = stat.isFile() && host.programs.has('getcap') && !canUsersReplace(file);
   const printed = keepsCapabilities ? (await host.programs.run('getcap', [file])).stdout : '';

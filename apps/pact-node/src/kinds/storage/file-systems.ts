@@ -43,3 +43,12 @@ export function lastingAmong({ root, state }: Host, all: readonly MountEntry[]):
     return !(SYSTEM_FOLDERS.test(path) && isPartition && isOwnDisk(mount) && isOwnDisk(own));
   });
 }
+
+const VOLATILE_FILE_SYSTEMS = ['tmpfs', 'ramfs', 'rootfs', 'overlay'];
+
+/** Returns true during the boot of a node that keeps its state in memory. */
+export const isDisklessBoot = (host: Host): boolean =>
+  (host.isBooting || host.isOffline) &&
+  VOLATILE_FILE_SYSTEMS.includes(
+    fileSystemAt(readFileSystems(host), realDirectory(host.state) ?? host.state)?.type ?? '',
+  );

@@ -40,8 +40,7 @@ export function beginFileAccess(
 export const refuseMoved: MoveGuard['check'] = (...args) => settings.moves?.check(...args);
 
 /** Returns true if the administrator has accepted whatever is at this declared path. */
-export const isMoveAccepted = (path: string): boolean =>
-  settings.moves?.acceptedLosses.includes(`item:${path}`) === true;
+export const isMoveAccepted = (path: string): boolean => settings.moves?.accepts(path) === true;
 
 /** Drops all resolved paths, and closes their descriptors, which would keep a mount busy. */
 export function forgetPaths(): void {

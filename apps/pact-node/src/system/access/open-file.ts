@@ -44,6 +44,7 @@ export function verifyOpened(
 
 /** Sets the owner, the mode or both of the entry that the caller has seen. A link has no mode. */
 export function setEntryAttributes(
+  requested: string,
   entry: ResolvedEntry,
   seen: Stats,
   ids: Pick<Stats, 'uid' | 'gid'> | undefined,
@@ -59,10 +60,10 @@ export function setEntryAttributes(
   opened(entry, seen.isDirectory() ? PIN | constants.O_DIRECTORY : PIN, (_, descriptor) => {
     verifyOpened(entry, descriptor, seen);
     const [pinned, stat] = [calls.pathOf(descriptor), calls.fstat(descriptor)];
-    if (stat.isDirectory()) refuseMoved(entry, pinned, stat);
+    if (stat.isDirectory()) refuseMoved({ entry, pinned, stat, requested });
     change(pinned, 'chown', stat);
     // This records the new owner.
-    if (stat.isDirectory()) refuseMoved(entry, pinned, calls.fstat(descriptor));
+    if (stat.isDirectory()) refuseMoved({ entry, pinned, stat: calls.fstat(descriptor), requested });
   });
 }
 
@@ -77,3 +78,7 @@ export function readAll({ calls, real }: ResolvedEntry, descriptor: number, maxB
   }
   return Buffer.concat(pieces, length);
 }
+
+/** Like `readAll`, for a file that is not open yet. */
+export const readEntry = (entry: ResolvedEntry, maxBytes: number): Buffer =>
+  opened(entry, constants.O_RDONLY, (_, descriptor) => readAll(entry, descriptor, maxBytes));

@@ -119,6 +119,8 @@ export class Resolver {
   readonly #pins: { descriptor: number; handle: string; entry: ResolvedEntry }[] = [];
   #linksLeft = LINKS_MAX;
   #lastAbove = '';
+  /** The path whose last component is being resolved. */
+  #requested = '';
 
   constructor(settings: ResolverSettings) {
     this.#settings = settings;
@@ -152,6 +154,7 @@ export class Resolver {
     const slash = lastSlashOf(path);
     const above = this.directory(path.slice(0, slash));
     this.#linksLeft = LINKS_MAX;
+    this.#requested = path;
     const found = 'code' in above ? above : this.#step(above, path.slice(slash + 1));
     this.#confine('code' in found ? found.at.directory : found);
     this.#known.set(path, found);
@@ -176,6 +179,7 @@ export class Resolver {
   /** Like `entry`, but continues as long as the entry is a link. A missing entry is a dead end. */
   target(path: string): ResolvedTarget | DeadEnd {
     let found = this.entry(path);
+    this.#requested = path;
     for (this.#linksLeft = LINKS_MAX; !('code' in found);) {
       const stat = found.calls.lstat(found.handle);
       if (stat === undefined) return { code: 'ENOENT', at: found };
@@ -278,7 +282,8 @@ export class Resolver {
         'UNSAFE',
         `${real} is private, and the owner of ${parent.real} could have moved it there: declare it as a directory`,
       );
-    if (!followsAllLinks) this.#settings.moves?.check(entry, handle, stat);
+    if (!followsAllLinks)
+      this.#settings.moves?.check({ entry, pinned: handle, stat, requested: this.#requested });
     return directory;
   }
 

@@ -4,6 +4,8 @@ import type { Stats } from 'node:fs';
 /** The untrusted users that can change something: none, one with this UID, or several. */
 export type Controller = undefined | number | 'several';
 
+type Ownership = Pick<Stats, 'uid' | 'gid' | 'mode'>;
+
 const [OWN_UID, OWN_GID] = [process.getuid?.() ?? 0, process.getgid?.() ?? 0];
 const [STICKY, GROUP_WRITE, OTHERS_WRITE] = [0o1000, 0o020, 0o002];
 const [FIRST_REGULAR_ID, USERS_GID] = [1_000, 100];
@@ -12,10 +14,10 @@ const ANONYMOUS_UIDS = [99, 65_534, 2 ** 32 - 2];
 
 export const isTrusted = ({ uid }: Stats): boolean => uid === 0 || uid === OWN_UID;
 
-export const canBeSquashedRoot = ({ uid }: Stats): boolean => ANONYMOUS_UIDS.includes(uid);
+export const canBeSquashedRoot = ({ uid }: Ownership): boolean => ANONYMOUS_UIDS.includes(uid);
 
 /** With the umask 002, most paths are writable for a group that has only their owner. That does not count. */
-export const canOthersWrite = ({ mode, uid, gid }: Stats): boolean =>
+export const canOthersWrite = ({ mode, uid, gid }: Ownership): boolean =>
   (mode & OTHERS_WRITE) !== 0 || ((mode & GROUP_WRITE) !== 0 && gid !== uid && gid !== OWN_GID);
 
 const ownerOf = (stat: Stats): Controller => (isTrusted(stat) ? undefined : stat.uid);
@@ -39,7 +41,7 @@ export const canOthersMove = (directory: Stats, entry: Stats): boolean =>
   entry.dev === directory.dev && (controllerOf(directory, entry) ?? entry.uid) !== entry.uid;
 
 /** Returns true if a regular user other than `owner` can rename the entries. Packages give many directories to system accounts. */
-export function canRegularUsersRename(directory: Stats, owner: number): boolean {
+export function canRegularUsersRename(directory: Ownership, owner: number): boolean {
   const { mode, uid, gid } = directory;
   if (uid >= FIRST_REGULAR_ID && uid !== owner && !canBeSquashedRoot(directory)) return true;
   const isForUsers = (mode & OTHERS_WRITE) !== 0 || gid >= FIRST_REGULAR_ID || gid === USERS_GID;
