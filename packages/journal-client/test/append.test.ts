@@ -185,19 +185,22 @@ describe('a server that does not answer on its stream', () => {
 });
 
 describe('the leader', () => {
-  it('is found through any server and receives appends directly', async () => {
-    const shared = new TestJournal();
-    const peers: TestServer[] = [];
-    const servers = [
-      await TestServer.start(1, shared, peers),
-      await TestServer.start(2, shared, peers),
-      await TestServer.start(3, shared, peers),
-    ];
-    shared.leaderId = 3;
-    const client = clientOf(servers.slice(0, 1));
-    await client.append(entry);
-    expect(servers.map(({ streams }) => streams)).toEqual([0, 0, 1]);
-  });
+  it(
+    'is found through any server and receives appends directly',
+    withClock(async () => {
+      const shared = new TestJournal();
+      const peers: TestServer[] = [];
+      const servers = [
+        await TestServer.start(1, shared, peers),
+        await TestServer.start(2, shared, peers),
+        await TestServer.start(3, shared, peers),
+      ];
+      shared.leaderId = 3;
+      const client = clientOf(servers.slice(0, 1));
+      await client.append(entry);
+      expect(servers.map(({ streams }) => streams)).toEqual([0, 0, 1]);
+    }),
+  );
 
   it(
     'is looked for on other servers if one reports no leader for a long time',
@@ -309,9 +312,10 @@ describe('a failed append', () => {
   it('has the code overloaded above the limits', async () => {
     const server = await TestServer.start();
     server.behaviours = ['ignore'];
-    const client = clientOf([server], { maxPendingAppends: 2, deadlineMs: 200 });
+    const client = clientOf([server], { maxPendingAppends: 2 });
     const accepted = [failureOf(client.append(entry)), failureOf(client.append(entry))];
     expect(await failureOf(client.append(entry))).toMatchObject({ code: 'overloaded' });
+    client.close();
     await Promise.all(accepted);
     const small = clientOf([server], { maxPendingBytes: 10 });
     expect(await failureOf(small.append(entry))).toMatchObject({ code: 'overloaded' });

@@ -6,7 +6,8 @@ import type { Coordination } from '../src/index.ts';
 import { LocalGroup } from './local-group.ts';
 
 const WAIT = { timeout: 60_000 };
-const nodeOptions = { tickIntervalMs: 50, logRetentionEntries: 2 };
+/** These tests damage the files of the leader, so a slow write must not make it hand over. */
+const nodeOptions = { tickIntervalMs: 50, diskStallMs: 0, logRetentionEntries: 2 };
 
 const DAMAGE = {
   flipped: (path: string): void => {
@@ -85,7 +86,7 @@ it('a member that stops replaces the damaged files that nothing has read', async
 it('a follower catches up although the leader cannot read the entries that it lacks', async () => {
   const group = new LocalGroup();
   onTestFinished(() => group.end());
-  const patient = { nodeOptions: { tickIntervalMs: 200 } };
+  const patient = { nodeOptions: { tickIntervalMs: 200, diskStallMs: 0 } };
   const members = await group.startThree(patient);
   await members[0].map('m').set('k', 0);
   const { leaderId } = members[0].member.node.status();

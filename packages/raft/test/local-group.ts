@@ -44,7 +44,8 @@ export class LocalGroup {
       id,
       directory,
       members: this.members,
-      nodeOptions: { tickIntervalMs: 30 },
+      // With such short ticks, a write of 300 ms would make the leader hand over.
+      nodeOptions: { tickIntervalMs: 30, diskStallMs: 0 },
     };
     const shared = await library.startCoordination({ ...usual, ...options });
     this.#running.push(shared);

@@ -6,6 +6,7 @@ import { connect } from 'node:tls';
 import { isRaftError } from '@pact-journal/raft-core';
 import { LedgerStateMachine } from '@pact-journal/raft-core/testing';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { withClock } from '../../../tests/support/clock.ts';
 import { startRaft } from '../src/index.ts';
 import type { RaftMember, StartRaftOptions } from '../src/index.ts';
 import { freeAddress } from '../../../tests/launcher/ports.ts';
@@ -129,12 +130,17 @@ it('members with the certificate of the README replicate, and accept no other co
   expect(received).toEqual([]);
 }, 300_000);
 
-it('a proposal without a majority fails and names the members that do not answer', async () => {
-  const [one = '', two = ''] = await Promise.all([freeAddress(), freeAddress()]);
-  const member = await start(1, { 1: one, 2: two });
-  const error: unknown = await member.propose('x', { timeoutMs: 100 }).catch((failure: unknown) => failure);
-  expect(isRaftError(error, 'outcomeUnknown')).toBe(true);
-  expect(String(error)).toContain(
-    'a new group starts when all members run; start member 2, or check the address',
-  );
-});
+it(
+  'a proposal without a majority fails and names the members that do not answer',
+  withClock(async (clock) => {
+    const [one = '', two = ''] = await Promise.all([freeAddress(), freeAddress()]);
+    const member = await start(1, { 1: one, 2: two });
+    const error: unknown = await clock
+      .run(member.propose('x', { timeoutMs: 100 }))
+      .catch((failure: unknown) => failure);
+    expect(isRaftError(error, 'outcomeUnknown')).toBe(true);
+    expect(String(error)).toContain(
+      'a new group starts when all members run; start member 2, or check the address',
+    );
+  }),
+);

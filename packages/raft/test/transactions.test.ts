@@ -73,7 +73,8 @@ it('an ephemeral key ends when its process is cut off', async () => {
   const links = await Promise.all(Object.values(group.members).map((address) => linkTo(address)));
   const client = await group.connect({
     members: Object.fromEntries(links.map(({ address }, at) => [at + 1, address])),
-    sessionMs: 3_000,
+    // The session must survive a pause of this process until the key is set.
+    sessionMs: 8_000,
   });
   const seen: unknown[] = [];
   one.map('alive').watch(({ value }) => seen.push(value));

@@ -1,4 +1,5 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { withClock } from '../../../tests/support/clock.ts';
 import { FairQueue } from '../src/index.ts';
 import { busy } from './support/busy.ts';
 
@@ -35,7 +36,7 @@ describe('FairQueue', () => {
 
   it('does not delay callers with little work because of callers with much', async () => {
     const order: string[] = [];
-    const queue = new FairQueue({ sliceMs: 1_000, maxPerTurn: 2 });
+    const queue = new FairQueue({ sliceMs: Infinity, maxPerTurn: 2 });
     for (const name of ['much', 'much', 'much', 'much', 'much', 'much', 'little', 'less'])
       queue.run(name, () => void order.push(name));
     expect(order).toEqual(['much', 'much']);
@@ -49,7 +50,7 @@ describe('FairQueue', () => {
 
 describe('FairQueue with asynchronous work', () => {
   it('limits the running work per caller, in order, without delaying others', async () => {
-    const queue = new FairQueue({ sliceMs: 1_000, maxUnderWayPerCaller: 2 });
+    const queue = new FairQueue({ sliceMs: Infinity, maxUnderWayPerCaller: 2 });
     const begun: string[] = [];
     const ends = new Map<string, () => void>();
     const call = (name: string): void =>
@@ -66,24 +67,29 @@ describe('FairQueue with asynchronous work', () => {
     await expect.poll(() => begun).toEqual(['a1', 'a2', 'b1', 'a3', 'a4']);
   });
 
-  it('pauses a caller after expensive work, but not the others', async () => {
-    const queue = new FairQueue({ restsAfterLongWork: true });
-    const begun: string[] = [];
-    const call = (name: string, tookMs = 0): void =>
-      queue.run(name.charAt(0), () => {
-        begun.push(name);
-        const startedMs = performance.now();
-        while (performance.now() - startedMs < tookMs);
-        return Promise.resolve();
-      });
-    const startedMs = performance.now();
-    for (const name of ['a1', 'a2', 'a3']) call(name, 60);
-    call('b1');
-    await expect.poll(() => begun, { interval: 5 }).toContain('b1');
-    expect(begun).toEqual(['a1', 'b1']);
-    await expect.poll(() => begun).toEqual(['a1', 'b1', 'a2', 'a3']);
-    expect(performance.now() - startedMs).toBeGreaterThan(2 * 9 * 60);
-  });
+  it(
+    'pauses a caller after expensive work, but not the others',
+    withClock(async (clock) => {
+      const queue = new FairQueue({ restsAfterLongWork: true });
+      const begun: string[] = [];
+      const call = (name: string, tookMs = 0): void =>
+        queue.run(name.charAt(0), () => {
+          begun.push(name);
+          vi.advanceTimersByTime(tookMs);
+          return Promise.resolve();
+        });
+      for (const name of ['a1', 'a2', 'a3']) call(name, 60);
+      call('b1');
+      await clock.advance(9 * 60 - 1);
+      expect(begun).toEqual(['a1', 'b1']);
+      await clock.advance(1);
+      expect(begun).toEqual(['a1', 'b1', 'a2']);
+      await clock.advance(9 * 60 - 1);
+      expect(begun).not.toContain('a3');
+      await clock.advance(1);
+      expect(begun).toEqual(['a1', 'b1', 'a2', 'a3']);
+    }),
+  );
 
   it('limits the running work of all callers together', async () => {
     const queue = new FairQueue({ maxUnderWay: 3, maxUnderWayPerCaller: 2 });

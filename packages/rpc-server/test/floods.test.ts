@@ -1,6 +1,7 @@
 /** Tests what happens to a client that floods, and that other clients are still served. */
 import { randomBytes } from 'node:crypto';
 import { on, once } from 'node:events';
+import { get as httpGet, type IncomingMessage } from 'node:http';
 import { constants } from 'node:http2';
 import type { ClientHttp2Session, ClientHttp2Stream } from 'node:http2';
 import { connect } from 'node:net';
@@ -83,7 +84,9 @@ describe('an address', () => {
   });
 
   it('cannot exceed its burst and its rate, and keeps its open connections', async () => {
-    const { address, server } = await start({ perAddress: { ...ADDRESS, connectionsBurst: 5 } });
+    const { address, server } = await start({
+      perAddress: { ...ADDRESS, connectionsBurst: 5, connectionsPerSecond: 0.001 },
+    });
     const first = session(address);
     await served(first);
     for (let count = 0; count < 4; count += 1) expect(await knock(address)).toBe(true);
@@ -107,21 +110,27 @@ describe('an address', () => {
     expect(server.stats().connectionsRefused).toBe(0);
   });
 
-  it('is refused late if there is room, and otherwise without a socket', async () => {
-    const { address, server } = await start({ perAddress: { ...ADDRESS, connectionsBurst: 5 } });
-    const outcome = (): Promise<string> =>
-      new Promise((resolve) => {
-        const socket = connect(Number(address.split(':')[1]), '127.0.0.1').resume();
-        cleanups.push(() => socket.destroy());
-        socket.once('error', () => resolve('reset')).once('close', () => resolve('closed'));
-      });
-    const outcomes: string[] = [];
-    for (let count = 0; count < 300; count += 1) void outcome().then((each) => outcomes.push(each));
-    // node:net closes connections for which it creates no socket. Waiting ones are reset.
-    await expect.poll(() => outcomes).toEqual(Array.from({ length: 300 - 5 - 256 }, () => 'closed'));
-    expect(server.stats().connectionsRefused).toBe(295);
-    await expect.poll(() => outcomes.filter((each) => each === 'reset')).toHaveLength(256);
-  });
+  it(
+    'is refused late if there is room, and otherwise without a socket',
+    withClock(async (clock) => {
+      const { address, server } = await start({ perAddress: { ...ADDRESS, connectionsBurst: 5 } });
+      const outcome = (): Promise<string> =>
+        new Promise((resolve) => {
+          const socket = connect(Number(address.split(':')[1]), '127.0.0.1').resume();
+          cleanups.push(() => socket.destroy());
+          socket.once('error', () => resolve('reset')).once('close', () => resolve('closed'));
+        });
+      const outcomes: string[] = [];
+      for (let count = 0; count < 300; count += 1) void outcome().then((each) => outcomes.push(each));
+      // node:net closes connections for which it creates no socket. Waiting ones are reset.
+      await clock.waitFor(() =>
+        expect(outcomes).toEqual(Array.from({ length: 300 - 5 - 256 }, () => 'closed')),
+      );
+      expect(server.stats().connectionsRefused).toBe(295);
+      await clock.advance(1_000);
+      await clock.waitFor(() => expect(outcomes.filter((each) => each === 'reset')).toHaveLength(256));
+    }),
+  );
 
   it('is forgotten when its record has settled', () => {
     const rateLimiter = new AddressRateLimiter({ ...ADDRESS, penaltyMs: 1_000 });
@@ -448,16 +457,22 @@ describe('a connection', () => {
   });
 });
 
-it('a full server tells new clients when to return, and serves them when a place is free', async () => {
-  const get = { prefix: '/files/', maxDurationMs: 10_000, handle: () => undefined };
-  const { address, server } = await start({ maxConnections: 32, get });
-  const kept = Array.from({ length: 28 }, () => session(address));
-  await Promise.all(kept.map(served));
-  const { headers } = await post(session(address), REQUEST);
-  expect([headers['grpc-status'], Number(headers['retry-after-ms']) > 0]).toEqual(['8', true]);
-  const response = await fetch(`http://${address}/files/a`);
-  expect([response.status, Number(response.headers.get('retry-after')) > 0]).toEqual([503, true]);
-  kept.pop()?.destroy();
-  await expect.poll(() => server.stats().connections).toBe(27);
-  await served(session(address));
-});
+it(
+  'a full server tells new clients when to return, and serves them when a place is free',
+  withClock(async (clock) => {
+    const get = { prefix: '/files/', maxDurationMs: 10_000, handle: () => undefined };
+    const { address, server } = await start({ maxConnections: 32, get });
+    const kept = Array.from({ length: 28 }, () => session(address));
+    await Promise.all(kept.map(served));
+    const { headers } = await post(session(address), REQUEST);
+    expect([headers['grpc-status'], Number(headers['retry-after-ms']) > 0]).toEqual(['8', true]);
+    const [response] = (await once(httpGet(`http://${address}/files/a`, { agent: false }), 'response')) as [
+      IncomingMessage,
+    ];
+    response.resume();
+    expect([response.statusCode, Number(response.headers['retry-after']) > 0]).toEqual([503, true]);
+    kept.pop()?.destroy();
+    await clock.advanceUntil(() => expect(server.stats().connections).toBe(27));
+    await served(session(address));
+  }),
+);

@@ -1,5 +1,6 @@
 import { constants } from 'node:http2';
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
+import { withClock } from '../../../tests/support/clock.ts';
 import { httpStatusOf, respondStatus, RpcError } from '../src/index.ts';
 import type { GetRequest } from '../src/index.ts';
 import { start } from './support/server.ts';
@@ -61,7 +62,13 @@ it('a POST request has a body, up to a limit', async () => {
   expect([headers[':status'], String(body)]).toEqual([413, 'the request message has more than 4 bytes\n']);
 });
 
-it('a request that takes too long is reset', async () => {
-  const { address } = await start({ get: { prefix: '/', maxDurationMs: 50, handle: () => undefined } });
-  expect((await get(address, '/slow')).rstCode).toBe(constants.NGHTTP2_CANCEL);
-});
+it(
+  'a request that takes too long is reset',
+  withClock(async (clock) => {
+    const handle = vi.fn();
+    const { address } = await start({ get: { prefix: '/', maxDurationMs: 50, handle } });
+    const answer = get(address, '/slow');
+    await clock.waitFor(() => expect(handle).toHaveBeenCalled());
+    expect((await clock.run(answer)).rstCode).toBe(constants.NGHTTP2_CANCEL);
+  }),
+);

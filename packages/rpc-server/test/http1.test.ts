@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { Agent, request as send, type IncomingMessage, type RequestOptions } from 'node:http';
-import { connect } from 'node:net';
+import { connect, type Socket } from 'node:net';
 import { buffer, text } from 'node:stream/consumers';
 import { expect, it } from 'vitest';
 import { respondStatus, RpcError, type GetRequest, type RpcServerOptions } from '../src/index.ts';
@@ -8,7 +8,7 @@ import { cleanups, READ_PATH, start } from './support/server.ts';
 
 async function startFiles(handle: (request: GetRequest) => void, options: Partial<RpcServerOptions> = {}) {
   const { address, server } = await start({
-    get: { prefix: '/files/', maxDurationMs: 30_000, handle },
+    get: { prefix: '/files/', maxDurationMs: 600_000, handle },
     ...options,
   });
   const agent = new Agent({ keepAlive: true, maxSockets: 1 });
@@ -88,28 +88,28 @@ it('the next request may arrive before the server has seen the end of its respon
   expect([received.length > large.length, String(received.subarray(-15))]).toEqual([true, 'the second body']);
 });
 
-it('a request ends when its client leaves, stops reading, or is closed by the server', async () => {
-  const large = Buffer.alloc(32 * 1024 * 1024);
+it('a request ends when its client leaves, or is closed by the server', async () => {
   let open = 0;
-  let lastPath = '';
-  const handle = (request: GetRequest): void => {
+  const { raw, server } = await startFiles((request) => {
     open += 1;
-    lastPath = request.path;
     request.onceClosed(() => (open -= 1));
-    if (request.path === '/files/large') request.respond(200, {}, [large]);
-  };
-  const { raw, server } = await startFiles(handle, { stallTimeoutMs: 500 });
-  const ends = {
-    left: (socket: ReturnType<typeof raw>) => socket.destroy(),
-    large: () => undefined,
-    closed: () => server.closeConnections(() => true),
-  };
-  for (const [name, end] of Object.entries(ends)) {
-    const socket = raw(`GET /files/${name} HTTP/1.1\r\nhost: x\r\n\r\n`).pause();
-    await expect.poll(() => lastPath).toBe(`/files/${name}`);
-    // The stall timeout is a native timer, so it may already have ended the large response.
-    if (name !== 'large') expect(open).toBe(1);
+  });
+  for (const end of [(socket: Socket) => socket.destroy(), () => server.closeConnections(() => true)]) {
+    const socket = raw('GET /files/a HTTP/1.1\r\nhost: x\r\n\r\n').pause();
+    await expect.poll(() => open).toBe(1);
     end(socket);
     await expect.poll(() => open).toBe(0);
   }
+});
+
+it('a request ends when its client stops reading', async () => {
+  let isClosed = false;
+  const handle = (request: GetRequest): void => {
+    request.onceClosed(() => (isClosed = true));
+    request.respond(200, {}, [Buffer.alloc(32 * 1024 * 1024)]);
+  };
+  // No fake clock can advance a socket's timer. Nothing races it here, and no other limit can end the request.
+  const { raw } = await startFiles(handle, { stallTimeoutMs: 50 });
+  raw('GET /files/a HTTP/1.1\r\nhost: x\r\n\r\n').pause();
+  await expect.poll(() => isClosed).toBe(true);
 });

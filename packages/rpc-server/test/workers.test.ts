@@ -33,6 +33,9 @@ it('a few connections stay in the server, and a wave starts workers', async () =
 onLinux('connections beyond the limit wait for a worker, and a preferred address passes them', async () => {
   const isPreferred = (address: string) => address === '127.0.0.2';
   const workers = { ...IN_WORKER, waveSize: 1, maxWaiting: 100, isPreferred };
+  // While time stands still, the wave does not end, and the queue keeps waiting for a place.
+  const now = vi.spyOn(performance, 'now').mockReturnValue(performance.now());
+  cleanups.push(() => now.mockRestore());
   const { address, server } = await start({ workers, maxConnections: 15 });
   const once = async (): Promise<unknown> => {
     const opened = session(address);

@@ -16,6 +16,7 @@ import {
   VALIDATION_CODE_KEY,
 } from '@pact-journal/journal-proto';
 import type { ConfigEntry, EntrySeq, NewConfigEntry } from '@pact-journal/journal-state';
+import { freePorts } from '../../../../tests/launcher/ports.ts';
 
 /** The state that the servers of one journal share: entries, and results per request ID. */
 export class TestJournal {
@@ -112,6 +113,8 @@ export class TestServer {
 
   static async start(id = 1, shared = new TestJournal(), peers: TestServer[] = []): Promise<TestServer> {
     const server = new TestServer(id, shared, peers);
+    // While the server is stopped, the kernel could give one of its own ports to another process.
+    server.#port = await freePorts(1);
     await server.listen();
     running.push(server);
     return server;

@@ -15,6 +15,14 @@ import { freeAddress } from '../../../../tests/launcher/ports.ts';
 
 export { freeAddress };
 
+/** A link that times out drops its messages, so a busy host must not reach these timeouts. */
+export const TIMINGS = {
+  connectTimeoutMs: 60_000,
+  handshakeTimeoutMs: 60_000,
+  keepaliveTimeoutMs: 60_000,
+  drainMs: 50,
+};
+
 /** Records what a transport delivers, and serves chunks. */
 export class Recorder implements TransportHandler {
   readonly received: { readonly from: NodeId; readonly message: Message }[] = [];
@@ -69,10 +77,10 @@ export async function startNode(id: number, options: Partial<GrpcTransportOption
   const transport = new GrpcTransport({
     id: toNodeId(id),
     clusterId: 'test',
-    listen: '127.0.0.1:0',
+    listen: await freeAddress(),
     onEvent: (event) => events.push(event),
     ...options,
-    timings: { backoffMinMs: 10, backoffMaxMs: 100, drainMs: 50, ...options.timings },
+    timings: { backoffMinMs: 10, backoffMaxMs: 100, ...TIMINGS, ...options.timings },
   });
   const recorder = new Recorder();
   running.push(transport);
