@@ -18,6 +18,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
+import { freePorts } from '../../tests/launcher/ports.ts';
 import { capture, pinnedNode, root, workspaceEnv } from '../lib/workspace.mjs';
 import { Background } from './background.ts';
 import { writeMachines } from './machines.ts';
@@ -318,6 +319,8 @@ export async function dryRun() {
     cpSync(join(root, 'apps', 'examples', path), join(project, basename(path)));
   writeMachines(join(project, 'machines'));
   checkTypes(project, background);
+  // The following programs start servers, and each gets its ports from this variable.
+  env.PACT_TEST_FIRST_PORT = String(await freePorts(50));
   const all = nodes();
   for (const [major, node] of Object.entries(all)) {
     const hasZstd =

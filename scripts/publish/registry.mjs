@@ -1,19 +1,11 @@
 /** An npm registry on this machine, for the packages of one dry run. */
 import { spawn } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
-import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
+import { freePorts } from '../../tests/launcher/ports.ts';
 
 const START_MS_MAX = 60_000;
-
-const freePort = () =>
-  new Promise((resolve) => {
-    const server = createServer().listen(0, '127.0.0.1', () => {
-      const { port } = server.address();
-      server.close(() => resolve(port));
-    });
-  });
 
 /** Starts verdaccio. Returns its URL, the folder with the published files, and a function that stops it. */
 export async function startRegistry(verdaccio, directory) {
@@ -27,7 +19,7 @@ export async function startRegistry(verdaccio, directory) {
     log: { type: 'stdout', level: 'error' },
   };
   writeFileSync(join(directory, 'config.yaml'), JSON.stringify(config));
-  const port = await freePort();
+  const port = await freePorts(1);
   const args = [verdaccio, '--config', join(directory, 'config.yaml'), '--listen', `127.0.0.1:${port}`];
   const server = spawn(process.execPath, ['--no-warnings', ...args], {
     stdio: ['ignore', 'ignore', 'inherit'],

@@ -13,7 +13,8 @@ import { JournalClient } from '@pact-journal/journal-client';
 const CLI = process.env['CLI_PROGRAM'] ?? join('node_modules', '.bin', 'pact-journal');
 const IDS = [1, 2, 3];
 const PATIENCE_MS = 90_000;
-const port = 10_000 + 100 * Math.floor(Math.random() * 200);
+// scripts/publish/dry-run.mjs claims the ports, and its other programs use the first 20.
+const port = Number(process.env['PACT_TEST_FIRST_PORT'] ?? 10_000) + 20;
 const folder = mkdtempSync(join(tmpdir(), 'pact-own-journal-'));
 const running = new Map<number, ChildProcess>();
 const address = (offset: number): string => `127.0.0.1:${String(port + offset)}`;

@@ -1,9 +1,6 @@
 /** Runs the counter in the README of the installed package raft, in three processes. */
 import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
-import { createServer } from 'node:net';
-import type { AddressInfo } from 'node:net';
 import { createInterface } from 'node:readline';
 
 const MACHINE_LINES_MAX = 5;
@@ -14,15 +11,9 @@ const [, machine] = /^import .*?\n\n(.*?)\n\nconst id/su.exec(program) ?? [];
 if (machine === undefined || machine.split('\n').length > MACHINE_LINES_MAX)
   throw new Error(`the counter needs a state machine of at most ${MACHINE_LINES_MAX} lines`);
 
-const servers = [1, 2, 3].map(() => createServer().listen(0, '127.0.0.1'));
-await Promise.all(servers.map((server) => once(server, 'listening')));
-for (const [at, server] of servers.entries()) {
-  program = program.replace(
-    `'localhost:700${at + 1}'`,
-    `'localhost:${(server.address() as AddressInfo).port}'`,
-  );
-  await once(server.close(), 'close');
-}
+// server.mjs uses the first ten ports.
+const basePort = Number(process.env['PACT_TEST_FIRST_PORT']) + 10;
+for (const id of [1, 2, 3]) program = program.replace(`'localhost:700${id}'`, `'localhost:${basePort + id}'`);
 writeFileSync('counter.mjs', program);
 
 const members = ['1', '2', '3'].map((id) =>

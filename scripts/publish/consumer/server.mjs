@@ -4,29 +4,13 @@
  */
 import { execFileSync, spawn } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
-import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 
 const CLI = join('node_modules', '.bin', 'pact-journal');
 
-function isFree(port) {
-  return new Promise((resolve) => {
-    const server = createServer().once('error', () => resolve(false));
-    server.listen(port, '127.0.0.1', () => server.close(() => resolve(true)));
-  });
-}
-
-/** Returns the first of three consecutive ports that are free. */
-async function freePorts() {
-  for (;;) {
-    const first = 10_000 + Math.floor(Math.random() * 20_000);
-    if ((await isFree(first)) && (await isFree(first + 1)) && (await isFree(first + 2))) return first;
-  }
-}
-
-const port = String(await freePorts());
+const port = process.env.PACT_TEST_FIRST_PORT;
 const dataDir = mkdtempSync(join(tmpdir(), 'pact-journal-server-'));
 const flags = ['--nodes', '1', '--base-port', port, '--data-dir', dataDir];
 const server = spawn(process.execPath, [CLI, 'dev', '--json', ...flags], {

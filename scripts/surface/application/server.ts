@@ -1,9 +1,9 @@
 /** Starts a server on the loopback address, and lists its metrics and its HTTP routes. */
 import { once } from 'node:events';
 import { connect, type IncomingHttpHeaders } from 'node:http2';
-import { createServer, type AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
+import { freeAddress } from '../../../tests/launcher/ports.ts';
 import type { Application } from './application.ts';
 
 interface Metric {
@@ -28,8 +28,7 @@ export async function serverLines(
   candidates: readonly string[],
 ): Promise<string[]> {
   const metrics = watchMetrics(application);
-  const [client, raft, monitoring] = await freeAddresses(3);
-  if (client === undefined || raft === undefined || monitoring === undefined) throw new Error('no free port');
+  const [client, raft, monitoring] = await Promise.all([freeAddress(), freeAddress(), freeAddress()]);
   await serve(application, [
     ...['--data-dir', join(scratch, 'data'), '--backup-url', `file://${join(scratch, 'backup')}`],
     ...['--listen-grpc', client, '--listen-raft', raft, '--listen-metrics', monitoring],
@@ -56,14 +55,6 @@ function watchMetrics(application: Application): readonly Metric[] {
 
 function metricLines({ name, type, labelNames }: Metric): string[] {
   return [`metric ${name} ${type}`, ...labelNames.map((label) => `metric ${name} label ${label}`)];
-}
-
-async function freeAddresses(count: number): Promise<string[]> {
-  const servers = Array.from({ length: count }, () => createServer().listen(0, '127.0.0.1'));
-  await Promise.all(servers.map((server) => once(server, 'listening')));
-  const addresses = servers.map((server) => `127.0.0.1:${String((server.address() as AddressInfo).port)}`);
-  await Promise.all(servers.map((server) => once(server.close(), 'close')));
-  return addresses;
 }
 
 /** Resolves when the server has printed its ready line. */
