@@ -21,6 +21,9 @@ const FOR_CHECKS = [
   'fish',
 ];
 
+/** The shared root has these packages, but the guide's smaller variant of Debian gets them only by name. */
+const ONLY_IN_SHARED_ROOT = ['e2fsprogs', 'libext2fs2', 'libss2', 'logsave'];
+
 /** Installs the packages that this machine lacks. */
 export function installPackages(packages: readonly string[]): void {
   const { code, stdout } = capture('dpkg-query', [
@@ -59,4 +62,11 @@ export function baseImage(): string {
   if (RUNS_SLOW_TESTS) return debianWith(FOR_CHECKS, literalGuideImage());
   const { release, packages } = guideSystem();
   return layeredImage(release, [...packages, ...FOR_CHECKS]);
+}
+
+/** Copies the base image without what the guide's command would not install, so that the guide cannot rely on it. */
+export function copyGuideImage(target: string): void {
+  command('cp', ['-a', baseImage(), target]);
+  const extra = ONLY_IN_SHARED_ROOT.filter((name) => !guideSystem().packages.includes(name));
+  if (extra.length > 0) command('chroot', [target, 'dpkg', '--purge', '--force-remove-protected', ...extra]);
 }

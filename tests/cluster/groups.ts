@@ -19,8 +19,6 @@ import { OUTAGE, WAYS_BACK } from './ways-back.ts';
 
 export interface Group {
   readonly name: string;
-  /** One member is much cheaper, and enough for checks of the node itself. The scheduled run always has three. */
-  readonly members: 1 | 3;
   /** These checks start the cluster. They run even with `--only`, and no later check can run if one of them fails. */
   readonly setup: Checks;
   /** After a failure, the remaining checks get a new cluster. So a check must rely only on `setup`. */
@@ -42,29 +40,24 @@ export interface Selection {
 export const GROUPS: readonly Group[] = [
   {
     name: 'guide',
-    members: 3,
     setup: FIRST_START,
     checks: { ...CHANGES, ...HARDWARE, ...OPT_OUT, ...SITE_LIFE, ...POWER_CUT },
     keepsCluster: true,
   },
   {
     name: 'busy',
-    members: 3,
     setup: quickStart(NODE_NAMES, { keepsPolicy: true }),
     checks: { ...BUSY, ...RETIREMENT },
   },
   {
     name: 'nodes',
-    // A node that has locked itself out must also find its way back through a follower.
-    members: 3,
     setup: quickStart(NODE_NAMES),
     checks: { ...WAYS_BACK, ...VERDICTS, ...RUNNING_NODES, ...badBootInRollout('cpu003') },
   },
-  { name: 'signs', members: 1, setup: quickStart(['ctl1', 'cpu001']), checks: SIGNS },
-  { name: 'sessions', members: 3, setup: { ...quickStart(NODE_NAMES), ...FIRST_SESSIONS }, checks: SESSIONS },
+  { name: 'signs', setup: quickStart(['ctl1', 'cpu001']), checks: SIGNS },
+  { name: 'sessions', setup: { ...quickStart(NODE_NAMES), ...FIRST_SESSIONS }, checks: SESSIONS },
   {
     name: 'rollouts',
-    members: 3,
     setup: quickStart(NODE_NAMES),
     checks: { ...OUTAGE, ...ROLLOUTS, ...MEMBER_LOSS, ...REBOOTS },
   },
@@ -73,7 +66,6 @@ export const GROUPS: readonly Group[] = [
 /** Without KVM, each commit takes the virtual machine a minute. So it gets only the guide and its own checks. */
 const VM_GROUP: Group = {
   name: 'vm',
-  members: 3,
   setup: FIRST_START,
   checks: {
     ...{ ...CHANGES, ...HARDWARE, ...POWER_CUT },
@@ -87,8 +79,7 @@ export const titlesOf = ({ setup, checks }: Group): readonly string[] => Object.
 /** Returns the groups that the options select, each with only its selected checks. */
 export function selectGroups(options: Selection): readonly Group[] {
   const costs = { ...(options['login-cost'] && LOGIN_COST), ...(options['signs-cost'] && SIGNS_COST) };
-  if (Object.keys(costs).length > 0)
-    return [{ name: 'costs', members: 3, setup: FIRST_START, checks: costs }];
+  if (Object.keys(costs).length > 0) return [{ name: 'costs', setup: FIRST_START, checks: costs }];
   const matches = (title: string): boolean => options.only.test(title);
   return (options.vm ? [VM_GROUP] : GROUPS)
     .filter(({ name }) => options.groups.length === 0 || options.groups.includes(name))

@@ -11,7 +11,7 @@
  */
 import { join } from 'node:path';
 import { command, fail, run, scriptArgs, workspaceEnv } from '../../scripts/lib/workspace.mjs';
-import { baseImage } from './debian.ts';
+import { copyGuideImage } from './debian.ts';
 import { selectGroups, titlesOf, type Group } from './groups.ts';
 import { guideBlock, NODE_IMAGE } from './guide.ts';
 import { precompileServer, writeCertificates } from './members.ts';
@@ -33,7 +33,7 @@ const directory = createSandbox('pact-first-cluster-', [
 ]);
 if (options.vm) vmBaseImage();
 // All groups boot this image. Their networks are separate, so they can also have the same addresses and certificates.
-command('cp', ['-a', baseImage(), join(directory, 'image')]);
+copyGuideImage(join(directory, 'image'));
 writeNodeDeb(directory);
 precompileServer();
 writeCertificates(directory);

@@ -1,7 +1,7 @@
 /** The secured members. As in the guide, they have no OpenID provider. Each member has its own address on the bridge. */
 import { join } from 'node:path';
 import { command, pinnedNode } from '../../scripts/lib/workspace.mjs';
-import { argsOf, groupFlags, placeOn, protection, type NodePlace } from '../launcher/flags.ts';
+import { argsOf, groupFlags, placeOn, protection } from '../launcher/flags.ts';
 import { MemberProcess } from '../launcher/processes.ts';
 import { MAIN } from '../launcher/program.ts';
 import { BRIDGE, ip, PREFIX_LENGTH } from './network.ts';
@@ -31,31 +31,28 @@ export function writeCertificates(directory: string): void {
 
 export class Members {
   readonly #directory: string;
-  readonly #places: readonly NodePlace[];
   readonly #servers = new Map<string, MemberProcess>();
 
-  /** `directory` must have the folder `certs`. A single member listens on all three addresses. */
-  constructor(directory: string, count: 1 | 3) {
-    this.#places = PLACES.slice(0, count);
+  /** `directory` must have the folder `certs`. */
+  constructor(directory: string) {
     this.#directory = directory;
   }
 
   start(address: string): void {
     ip(`address replace ${address}/${PREFIX_LENGTH} dev ${BRIDGE}`);
     const id = MEMBERS.findIndex((each) => each === address) + 1;
-    const place = this.#places[id - 1];
-    if (place === undefined) return;
-    const grpc = this.#places.length === 1 ? '0.0.0.0:9443' : place.grpc;
+    const place = PLACES[id - 1];
+    if (place === undefined) throw new Error(`no member has the address ${address}`);
     const flags = {
       'cluster-id': 'room',
       'tls-user-ca': 'certs/user-ca.pem',
       ...TIMING,
-      ...groupFlags(this.#places),
+      ...groupFlags(PLACES),
       ...protection('certs', id),
     };
     const logFile = join(this.#directory, `member-${id}.log`);
     const options = { cwd: this.#directory, logFile, wrapper: [OWN_CPU_SHARE] };
-    this.#servers.set(address, new MemberProcess({ ...place, grpc }, argsOf(flags), options));
+    this.#servers.set(address, new MemberProcess(place, argsOf(flags), options));
   }
 
   /** Kills the server. Its machine still refuses connections. */

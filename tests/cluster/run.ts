@@ -3,7 +3,6 @@ import assert from 'node:assert/strict';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { command } from '../../scripts/lib/workspace.mjs';
-import { RUNS_SLOW_TESTS } from '../support/scheduled.ts';
 import { Admin } from './admin.ts';
 import type { Cluster } from './cluster.ts';
 import { Container } from './container.ts';
@@ -29,7 +28,7 @@ const vm = options.vm ? new VirtualMachine(VM_NODE, directory) : undefined;
 command('sh', ['-ec', SHARE_FILES], { cwd: directory });
 startNetwork();
 const dhcp = startDhcp(directory, vm ? VM_LEASE : {});
-const members = new Members(directory, RUNS_SLOW_TESTS ? 3 : group.members);
+const members = new Members(directory);
 const cluster: Cluster = {
   dhcp,
   members,
