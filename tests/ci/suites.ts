@@ -27,6 +27,8 @@ export interface Suite {
 }
 
 const npm = (script: string) => (): string => `npm run --silent ${script}`;
+/** Node parses these certificates at each start. This is for suites in which Node downloads nothing. */
+const WITHOUT_EXTRA_CA = 'env --unset=NODE_EXTRA_CA_CERTS';
 const pristine = (user: string): string => machine(debianRoot(), home(user));
 const withSystemd = (): string => debianWith(['systemd', 'systemd-sysv', 'dbus']);
 const PREREQUISITES = '. .ci/machine.sh && . .ci/missing-prerequisites.sh';
@@ -93,7 +95,11 @@ export const SUITES: Readonly<Record<string, Suite>> = {
     command: npm('test:cluster'),
     packages: CLUSTER_TOOLS,
   },
-  images: { lane: 'containers', command: npm('test:images'), packages: IMAGE_TOOLS },
+  images: {
+    lane: 'containers',
+    command: () => `${WITHOUT_EXTRA_CA} npm run --silent test:images`,
+    packages: IMAGE_TOOLS,
+  },
   undo: { lane: 'containers', command: npm('test:undo -- --changes 32') },
   // One fault of each kind, with the server's usual election timeout, because the host is busy.
   chaos: { lane: 'containers', command: npm('chaos -- --faults 11 --tick-ms 160'), packages: ['golang-go'] },
