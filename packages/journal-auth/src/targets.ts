@@ -1,6 +1,6 @@
 /** Finds the scopes that a request concerns. The table of roles decides who can access them. */
 import { fromJson, type config, type journal, type policy, type stream } from '@pact-journal/journal-proto';
-import { moveOf, nodesIn, parseEntryScope, scopesIn } from '@pact-journal/journal-state';
+import { JournalStateError, moveOf, nodesIn, parseEntryScope, scopesIn } from '@pact-journal/journal-state';
 import { parseChange } from '@pact-journal/journal-state/internal/commands';
 import { nodeSetOf } from '@pact-journal/journal-state/internal/names';
 import type {
@@ -199,6 +199,8 @@ const parsedChanges = new WeakMap<Uint8Array, Change>();
 
 export function changeIn({ change }: { readonly change: Uint8Array }): Change {
   const parsed = parsedChanges.get(change) ?? parseChange(fromJson(change, 'change'));
+  if (parsed.restores !== undefined)
+    throw new JournalStateError('malformed', 'change.restores: only the journal sets this field');
   parsedChanges.set(change, parsed);
   return parsed;
 }

@@ -207,6 +207,8 @@ export interface Change {
   readonly moves: readonly NodesMove[];
   /** @internal */
   readonly policies?: readonly PolicyFields[];
+  /** Only in a rollout: the values are those after this entry, and they expire or are kept as after a rollback. @internal */
+  readonly restores?: EntrySeq;
   /** The entry that this change undoes. */
   readonly undoes?: EntrySeq;
   readonly values: readonly ScopeChange[];

@@ -345,7 +345,10 @@ test('rollouts need version 6 of the rules, and waves that grow', () => {
   expect(site.journal.apply({ command, rules: 5, time: site.time }).result).toMatchObject({
     code: 'malformed',
   });
-  expect(site.start({ ...setting('Global'), ttl_seconds: 900 })).toContain('without a ttl');
+  const temporary = { ...command, entry: { ...command.entry, ttl_seconds: 900 } };
+  expect(
+    JSON.stringify(site.journal.apply({ command: temporary, rules: 13, time: site.time }).result),
+  ).toContain('without a ttl');
   for (const required_rollout of ['0', '5,1', '100%,1', '101%', '1,,2', '1.5', true])
     expect(() => parsePolicy({ required_rollout }, 'a')).toThrow('such as 1,10%,100%');
 });

@@ -56,13 +56,17 @@ export class Dice {
       ? `${this.uses('users', 0.5) ? `user${this.below(3)}` : 'olga'}@${this.member()}`
       : this.admin();
     const isStaged = this.uses('rollouts', 0.12);
-    const hasTtl =
-      !isStaged && /^(?:un)?set /u.test(text) && !text.includes('--group') && this.uses('time', 0.2);
+    const canExpire = /^(?:un)?set /u.test(text) && !text.includes('--group');
+    const hasTtl = !isStaged && canExpire && this.uses('time', 0.2);
     const words = [
       author,
       ...(this.chance(0.3) ? ['planned'] : []),
       text,
-      ...(isStaged ? [`--rollout=${this.one('1', '1', '1,2', '100%')} --healthy-for=0s`] : []),
+      ...(isStaged
+        ? [
+            `--rollout=${this.one('1', '1', canExpire && this.features.has('time') ? '1,2 --ttl=2h' : '1,2', '100%')} --healthy-for=0s`,
+          ]
+        : []),
       ...(hasTtl ? [`--ttl=${this.one('15m', '2h', '9d')}`] : []),
     ];
     return [words.join(' '), ...this.approval(), ...(isStaged && this.chance(0.8) ? [this.follow()] : [])];

@@ -60,6 +60,8 @@ export interface Entry {
       readonly state_delta: Delta;
       readonly node_values?: unknown;
     }[];
+    /** Some of the values last only until a wider scope changes them. */
+    readonly restores?: number;
   };
 }
 
@@ -178,7 +180,7 @@ export class Model {
     for (const each of group === undefined ? (change?.groups ?? []) : [group]) this.#setGroup(each);
     for (const part of change?.values ?? [{ scope, state_delta }])
       for (const flag of flagsOf(part.scope))
-        this.#declare(flag, part.state_delta ?? {}, 'node_values' in part);
+        this.#declare(flag, part.state_delta ?? {}, 'node_values' in part || change?.restores !== undefined);
     if (assignment?.removed) for (const node of nodesOf(scope)) this.#remove(node);
   }
 
@@ -192,11 +194,11 @@ export class Model {
       this.#setGroup({ ...group, nodes: (group.nodes ?? []).filter((each) => each !== node) });
   }
 
-  #declare(flag: string, delta: Delta, differsPerNode: boolean): void {
+  #declare(flag: string, delta: Delta, isUnknown: boolean): void {
     const layer = this.#layers.get(flag) ?? new Map<string, Value>();
     this.#layers.set(flag, layer);
     for (const [kind, items] of Object.entries(delta))
       for (const { action, key, value } of items)
-        layer.set(`${kind} ${key}`, differsPerNode ? UNKNOWN : action === 'Unset' ? undefined : value);
+        layer.set(`${kind} ${key}`, isUnknown ? UNKNOWN : action === 'Unset' ? undefined : value);
   }
 }

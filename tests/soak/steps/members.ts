@@ -238,10 +238,15 @@ export const pass: Step = async (run, [minutes]) => {
     await sleep(400);
     const { entries } = ledger.model;
     const all = [...entries, ...(await entriesOf(run, site.witness, entries.length))];
-    const isOver = ({ entry_type, timestamp, ttl_seconds }: Entry): boolean =>
-      entry_type === 'Commit' &&
-      Date.parse(timestamp) + (ttl_seconds ?? Infinity) * 1000 < Date.now() + site.sleptMs;
-    return all.filter(isOver).every(({ sequence }) => all.some(({ expires }) => expires === sequence));
+    // The TTL of a rollout counts from its start.
+    const isOver = ({ entry_type, rollout, timestamp, ttl_seconds }: Entry): boolean =>
+      (entry_type === 'Commit' || (entry_type === 'PolicyUpdate' && rollout?.step === 'start')) &&
+      Date.parse(all[rollout?.id ?? -1]?.timestamp ?? timestamp) + (ttl_seconds ?? Infinity) * 1000 <
+        Date.now() + site.sleptMs;
+    const ended = all.map(({ expires, rollout }) =>
+      rollout?.step === 'undo' || rollout?.step === 'complete' ? rollout.id : expires,
+    );
+    return all.filter(isOver).every(({ sequence }) => ended.includes(sequence));
   });
   await observe(run);
   return 'done';

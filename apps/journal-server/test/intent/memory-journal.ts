@@ -7,6 +7,7 @@ import {
   encodeCommand,
   RULES_NEWEST,
   SYSTEM_IDENTITY,
+  type JournalCommand,
   type JournalState,
 } from '@pact-journal/journal-state';
 import {
@@ -44,16 +45,20 @@ export interface MemoryJournal {
   readonly pass: (minutes: number) => Promise<void>;
   readonly step: (
     id: number,
-    step: 'wave' | 'complete' | 'undo',
+    step: 'enlist' | 'invite' | 'wave' | 'pass' | 'complete' | 'undo',
     nodes?: readonly string[],
   ) => Promise<unknown>;
+  readonly submit: (command: JournalCommand) => Promise<unknown>;
   readonly stop: () => Promise<void>;
 }
 
 const ignore = (): undefined => undefined;
 const noNodes = (): Promise<Map<never, never>> => Promise.resolve(new Map<never, never>());
 
-export async function memoryJournal(): Promise<MemoryJournal> {
+/** `running`: the nodes that count as running pact-node. */
+export async function memoryJournal(running: readonly string[] = []): Promise<MemoryJournal> {
+  const contact = { agoMs: 0, follows: true, hasLeft: false, lacksRendering: false, problems: [] };
+  const contacts = new Map(running.map((nodeId) => [nodeId, { contact: { ...contact, nodeId } }]));
   const [id, machine] = [toNodeId(1), new JournalMachine()];
   const node = await RaftNode.start({
     id,
@@ -88,7 +93,7 @@ export async function memoryJournal(): Promise<MemoryJournal> {
   });
   const details = { alarms: [], certificates: [], disk: undefined, insecure: true };
   const withoutNodes = {
-    driver: { jobsEndOf: ignore, verdictOf: ignore },
+    driver: { jobsEndOf: ignore, verdictOf: () => ({ nodes: new Map(), waitsFor: 'the test' }) },
     fleet: { byName: noNodes },
     outputs: { readerOf: () => String },
     undos: { statusOf: ignore },
@@ -96,7 +101,7 @@ export async function memoryJournal(): Promise<MemoryJournal> {
   const server = new RpcServer({
     statusOf: member.rpc.failure,
     methods: {
-      ...journalFeature(member, noNodes).methods,
+      ...journalFeature(member, () => Promise.resolve(contacts)).methods,
       ...byPath(
         journal.ClusterServiceDefinition,
         statusMethods(member, {
@@ -132,6 +137,7 @@ export async function memoryJournal(): Promise<MemoryJournal> {
         rollout: { id: rollout, step },
         ...(nodes && { nodes }),
       }),
+    submit: (command) => member.writer.submitOwn(command),
     async stop() {
       await server.close();
       await member.close();

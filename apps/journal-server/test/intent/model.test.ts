@@ -54,6 +54,8 @@ interface Write {
   readonly adopted?: Values;
   readonly isRollout: boolean;
   readonly ttl?: number;
+  /** The TTL of a rollout counts from its start. */
+  readonly started?: number;
 }
 
 class Model {
@@ -63,7 +65,17 @@ class Model {
   readonly rollouts = new Map<number, Write>();
 
   commit(write: Write): void {
-    this.writes.push({ ...write, end: this.now + (write.ttl ?? Infinity) });
+    this.writes.push({ ...write, end: (write.started ?? this.now) + (write.ttl ?? Infinity) });
+  }
+
+  start(id: number, write: Write): void {
+    this.rollouts.set(id, { ...write, started: this.now });
+  }
+
+  pass(minutes: number): void {
+    this.now += minutes;
+    for (const [id, { started = 0, ttl = Infinity }] of this.rollouts)
+      if (started + ttl <= this.now) this.rollouts.delete(id);
   }
 
   get values(): Values {
@@ -157,7 +169,7 @@ class Scenario {
     ];
     await this.pick([
       () => this.#set(who, field, value, way),
-      () => this.#set(who, field, value, `--ttl ${this.pick(['15', '25'])}m`),
+      () => this.#set(who, field, value, `${way} --ttl ${this.pick(['15', '25'])}m`),
       () => this.apply(who, way),
       () => this.#edit(who, { [field]: value }).apply(who, way),
       () => this.#edit(who, this.model.values).apply(who, way),
@@ -235,7 +247,7 @@ class Scenario {
     const [, what, id] = /(policy approve |started rollout-|committed |set \(a@)(\d+)/u.exec(output) ?? [];
     if (what === 'policy approve ')
       this.model.requests.set(Number(id), { ...write, seen: this.model.values });
-    else if (what === 'started rollout-') this.model.rollouts.set(Number(id), write);
+    else if (what === 'started rollout-') this.model.start(Number(id), write);
     else if (what !== undefined) this.model.commit(write);
   }
 
@@ -253,7 +265,7 @@ class Scenario {
       expect([request.seen[field], request.values[field]], this.trace.join('\n')).toContain(
         model.values[field],
       );
-    if (request.isRollout) model.rollouts.set(this.#journal.state.entryCount - 1, request);
+    if (request.isRollout) model.start(this.#journal.state.entryCount - 1, request);
     else model.commit(request);
   }
 
@@ -267,7 +279,7 @@ class Scenario {
 
   async #pass(): Promise<void> {
     this.trace.push('8 minutes pass');
-    this.model.now += 8;
+    this.model.pass(8);
     await this.#journal.pass(8);
   }
 
@@ -297,6 +309,7 @@ test.each(SEEDS)('only the fields that a person has asked for change, with seed 
     expect(observed(journal), scenario.trace.join('\n')).toEqual(scenario.model.values);
   }
   await journal.pass(60);
-  scenario.model.now += 60;
+  scenario.model.pass(60);
+  expect(journal.state.rollouts.active.map(({ id }) => id)).toEqual([...scenario.model.rollouts.keys()]);
   expect(observed(journal), scenario.trace.join('\n')).toEqual(scenario.model.values);
 });

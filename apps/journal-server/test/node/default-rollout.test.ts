@@ -72,7 +72,8 @@ it('commits the first site at once, and later reverts a bad change without any f
     'started rollout-',
   );
   expect(texts()).toEqual(['old', 'old']);
-  expect(await pact('set files /etc/x --content x --vcluster a --ttl 1h')).toContain('because it has a TTL');
+  expect(await pact('set files /etc/x --content x --vcluster a --ttl 1h --wait')).toContain('complete');
+  expect(nodes.map((node) => node.read('/etc/x'))).toEqual(['x', 'x']);
   expect(await pact('rollback --vcluster a --to 0 --only files/etc/motd --plan')).toContain(
     'will be a rollout',
   );
@@ -90,7 +91,7 @@ it('plans drains, refuses what cannot work, and recognizes the change of a runni
   expect(await pact(`${site(key)} --plan`, 6)).toMatch(
     /together because of files \/etc\/port.*--prune: files \/etc\/motd/su,
   );
-  expect(await pact('set network eth0 mtu=9000 --vcluster b --ttl 1h', 4)).toMatch(/must drain.*add --now/u);
+  expect(await pact('set network eth0 mtu=9000 --vcluster b --ttl 1h', 4)).toMatch(/add --(?:drain|reboot)/u);
   expect(await pact(site(key, driver), 4)).toContain('make two changes');
   expect(await pact(site('network.eth0.addresses = ["10.0.0.1/24"]'), 4)).toMatch(/--reboot.*--now/u);
 

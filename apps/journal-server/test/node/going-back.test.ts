@@ -63,6 +63,9 @@ test('an operator can restore a changed global template, but not a withdrawn one
   expect(await pact('file get /etc/hosts --node cpu1')).toBe('cpu1 ctl1\n');
   await pact('unset files /etc/hosts --global');
   expect(await people.refused('operator', ...rollback)).toContain('withdrawn global template');
+  expect(await people.refused('operator', ...rollback, '--rollout', '1')).toContain(
+    'withdrawn global template',
+  );
   await pact(rollback.join(' '));
   expect(await pact('log --type Rollback')).toContain('Rollback');
 });
@@ -78,13 +81,13 @@ test('an undo neither narrows a kept global template in a rollout, nor lets an o
   const overInherited = await commit(override);
   await pact(`rollback --vcluster compute --to ${target}`);
   const undo = ['rollback', '--change', await commit(override)];
-  const inWaves = await runHere([...undo, '--rollout', '1', '--plan', '--endpoint', cluster.localSocket(1)]);
-  expect.soft(inWaves.stderr).toContain('roll back without --rollout');
+  expect(await pact(`${undo.join(' ')} --rollout 1 --plan`)).toContain('+cpu1 ctl1');
   await people.done('operator', ...undo);
   expect(await pact('file get /etc/hosts --node cpu1')).toBe('cpu1 ctl1\n');
   await pact('unset files /etc/hosts --global');
   await pact(override);
   expect(await people.refused('operator', ...undo)).toContain('withdrawn global template');
+  expect(await people.refused('operator', ...undo, '--rollout', '1')).toContain('withdrawn global template');
   await people.done('operator', 'rollback', '--change', overInherited);
 });
 

@@ -77,7 +77,7 @@ it.each([
 );
 
 // `group set --wait` waits for all nodes, so the nodes that never connect come last.
-it('a rollout of a rollback declares what the rollback would, or is refused', async () => {
+it('a rollout of a rollback declares what the rollback would', async () => {
   const commit = async (words: string) => /committed (\d+)/u.exec(await pact(`set ${words}`))?.[1] ?? '';
   const back = (to: string, more = '') =>
     runHere([
@@ -92,10 +92,8 @@ it('a rollout of a rollback declares what the rollback would, or is refused', as
   const temporary = await commit('kernel vm.swappiness 1 --ttl 1h --node c1');
   await commit('kernel vm.swappiness 2 --node c1');
   await commit('network eth0 ip=10.0.0.2/24 --node c1');
-  for (const more of ['', ' --plan']) {
-    expect((await back(inherited, more)).stderr).toContain('would be kept until a wider scope changes it');
-    expect((await back(temporary, more)).stderr).toContain('would have a TTL');
-  }
+  expect((await back(inherited, ' --plan')).stdout).toContain('9000');
+  expect((await back(temporary, ' --plan')).stdout).toContain('vm.swappiness');
   const [, started = ''] = /rollout-(\d+)/u.exec((await back(own)).stdout) ?? [];
   expect(await pact(`show ${started} --json`)).toMatch(
     /"value":"(?=[^"]*inherit=yes)[^"m]*ip=10\.0\.0\.1[^"m]*"/u,

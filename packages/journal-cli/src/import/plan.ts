@@ -1,12 +1,14 @@
 /** Plans an import like a site. */
 import type { VClusterId } from '@pact-journal/journal-state';
 import type { JournalClient } from '@pact-journal/journal-client';
-import { NewFiles } from '@pact-journal/site-config/internal/files';
+import { NewFiles, type MissingFile } from '@pact-journal/site-config/internal/files';
 import { Omissions, siteOf, type Wanted } from '@pact-journal/site-config/internal/import';
 import { planSite, type Rehearsal } from '@pact-journal/site-config/internal/plan';
 import { checkReadable, knownVClusters } from '../input/unknown-vcluster.ts';
 import { keepSecrets } from '../input/kept-secrets.ts';
 import { checkSteps, stepsOf, type CommitReason, type Step } from '../site/commit-plan.ts';
+import { withDelivery } from '../site/delivery.ts';
+import type { DecidedFlags, WayFlags } from '../site/carry-out.ts';
 import { checkRehearsal, rehearseOn, type RehearsalFlags } from '../site/omissions.ts';
 import { hasSites, levelOf, readPresent } from '../site/present.ts';
 
@@ -19,6 +21,8 @@ export interface ImportPlan {
   readonly steps: readonly Step[];
   /** The values of the variables. */
   readonly files: NewFiles;
+  readonly contents: readonly MissingFile[];
+  readonly decided: DecidedFlags;
   /** What this journal cannot take. */
   readonly omitted: Omissions;
 }
@@ -34,7 +38,7 @@ export async function planImport(
   }: {
     readonly name: string;
     readonly reason: CommitReason;
-    readonly flags: RehearsalFlags & { readonly plan?: boolean };
+    readonly flags: RehearsalFlags & WayFlags & { readonly plan?: boolean };
   },
 ): Promise<ImportPlan> {
   const [known, present, level] = await Promise.all([
@@ -59,19 +63,21 @@ export async function planImport(
     await (flags.plan === true ? unlessDenied(keeping) : keeping);
     const rehearsal = await rehearseOn(journal, present, plan, files);
     checkRehearsal(rehearsal, flags);
-    const steps = stepsOf(journal, rehearsal.plan, reason, level);
-    return { created, rehearsal, steps, omitted, files };
+    // A viewer can see the plan, but cannot ask which contents the journal has.
+    const contents =
+      (await unlessDenied(files.missing(journal))) ??
+      (await files.missing({ missingContents: (hashes) => Promise.resolve(hashes) }));
+    const decided = await withDelivery(journal, flags, { plan: rehearsal.plan, contents });
+    const steps = stepsOf(journal, rehearsal.plan, { ...reason, rollout: decided.delivery.plan }, level);
+    if (decided.delivery.already_in === undefined) await checkSteps(steps);
+    return { contents, created, decided, rehearsal, steps, omitted, files };
   };
-  const plan = await attempt(hasSites(level));
-  if ((await unlessDenied(checkSteps(plan.steps).then(() => true))) === true) return plan;
   // The administrator of a virtual cluster can import its nodes without the right to create groups.
-  const plain = await attempt(false);
-  await checkSteps(plain.steps);
-  return plain;
+  return (await unlessDenied(attempt(hasSites(level)))) ?? attempt(false);
 }
 
 /** Returns undefined if the caller lacks a right. Throws for every other refusal. */
-export async function unlessDenied<Result>(call: Promise<Result>): Promise<Result | undefined> {
+async function unlessDenied<Result>(call: Promise<Result>): Promise<Result | undefined> {
   try {
     return await call;
   } catch (error) {

@@ -1,6 +1,7 @@
 /** Moves compute nodes to a virtual cluster: with one entry if all of them come from the same one. */
 import type { ComputeNodeId, VClusterId } from '@pact-journal/journal-state';
 import type { AssignReceipt, JournalClient } from '@pact-journal/journal-client';
+import type { Plan } from '@pact-journal/site-config/internal/plan';
 import type { CliContext } from '../context.ts';
 import { CliError, EXIT_CODES, describeFailure } from '../errors.ts';
 import { printPending } from '../policy/approvals.ts';
@@ -112,6 +113,18 @@ export function groupByVCluster(
   return groups.values();
 }
 
+/** Leaves out the nodes that are already there. */
+export function planOfMoves(
+  nodes: Iterable<ComputeNodeId>,
+  known: ReadonlyMap<ComputeNodeId, VClusterId | null>,
+  to: VClusterId | null,
+): Plan {
+  const moves = [...groupByVCluster(nodes, known)]
+    .map((group) => ({ from: known.get(group[0] ?? '') ?? null, nodes: group.toSorted(), to }))
+    .filter(({ from }) => from !== to);
+  return { groups: [], parts: [], moves };
+}
+
 export async function moveNodes(
   context: CliContext,
   journal: JournalClient,
@@ -119,11 +132,7 @@ export async function moveNodes(
   to: VClusterId | null,
   flags: WayFlags,
 ): Promise<void> {
-  const known = await knownNodes(journal, nodes);
-  const needed = [...groupByVCluster(nodes, known)]
-    .map((group) => ({ from: known.get(group[0] ?? '') ?? null, nodes: group.toSorted(), to }))
-    .filter(({ from }) => from !== to);
-  const plan = { groups: [], parts: [], moves: needed };
+  const plan = planOfMoves(nodes, await knownNodes(journal, nodes), to);
   const decided = await withDelivery(journal, flags, { plan });
   const steps = async (): Promise<readonly Step[]> =>
     stepsOf(journal, plan, reasonIn(decided), await levelOf(journal));

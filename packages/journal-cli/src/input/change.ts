@@ -128,7 +128,6 @@ export async function commitChange(
     const decided = await withDelivery(journal, flags, {
       ...(isDivided ? { plan } : { entries, ...options }),
       contents,
-      obstacle: obstacleIn(flags),
     });
     // Each node has another address, so an ordinary entry cannot hold the change.
     const needsChange =
@@ -151,12 +150,6 @@ export async function commitChange(
       remark: () => reportRehearsal(context, rehearsal, decided),
     });
   });
-}
-
-function obstacleIn({ ttl, parent, bootConfig }: ChangeFlags): string | undefined {
-  if (ttl !== undefined) return 'it has a TTL';
-  if (parent !== undefined) return 'it has a parent';
-  return bootConfig === true ? 'it is a boot configuration' : undefined;
 }
 
 /** Only the journal knows which items were new. The change is committed already, so this never fails. */

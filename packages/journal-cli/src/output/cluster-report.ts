@@ -11,6 +11,7 @@ import type { RolloutStatus } from '@pact-journal/journal-state/internal/rollout
 import { noAnswerReason } from '@pact-journal/rpc-server/internal/network';
 import type { CliContext } from '../context.ts';
 import { withMember } from '../connection/journal.ts';
+import { describeFailure } from '../errors.ts';
 import { reportNodes, type NodesReport } from './node-reports.ts';
 
 /** Time limit for one member, in milliseconds. */
@@ -40,6 +41,8 @@ export interface ClusterReport extends ClusterStatus {
   readonly approvals: Awaited<ReturnType<JournalClient['approvals']>>;
   /** Those that have not ended. Only the leader lists them. */
   readonly rollouts: readonly RolloutStatus[];
+  /** The lists that could not be read, and so are empty, each with the reason. Missing if all were read. */
+  readonly unchecked?: Readonly<Record<string, string>>;
 }
 
 /** The answer of a member, and the reason if it does not respond at its client address. */
@@ -63,11 +66,19 @@ export async function reportCluster(context: CliContext, journal: JournalClient)
   const isIsolated = first.leader_id === 0 && first.alarms.some(({ code }) => code === 'otherJournal');
   const isRemoved = first.alarms.some(({ code }) => code === 'removed');
   const call = { deadlineMs: MEMBER_TIMEOUT_MS };
+  const failures = new Map<string, string>();
+  const unread =
+    (list: string) =>
+    (error: unknown): readonly never[] => {
+      failures.set(list, describeFailure(error).message);
+      return [];
+    };
+  if (first.leader_id === 0) failures.set('rollouts', 'there is no leader');
   const [nodes, emergencies, listed, rollouts] = await Promise.all([
     isIsolated || isRemoved ? undefined : reportNodes(journal),
-    journal.emergencies(undefined, call).catch(() => []),
-    journal.approvals(undefined, call).catch(() => []),
-    first.leader_id === 0 ? [] : journal.changes.rollouts.list({}, call).catch(() => []),
+    journal.emergencies(undefined, call).catch(unread('emergencies')),
+    journal.approvals(undefined, call).catch(unread('approvals')),
+    first.leader_id === 0 ? [] : journal.changes.rollouts.list({}, call).catch(unread('rollouts')),
   ]);
   const approvals = listed.filter(({ status }) => status === 'pending');
   if (approvals.length > 0) await context.out.names.load(journal);
@@ -86,6 +97,7 @@ export async function reportCluster(context: CliContext, journal: JournalClient)
     emergencies,
     approvals,
     rollouts,
+    ...(failures.size > 0 && { unchecked: Object.fromEntries([...failures].sort()) }),
     ...(nodes === undefined ? {} : { nodes }),
   };
 }

@@ -45,14 +45,9 @@ function addLoss(name: string, earlier: readonly string[] = []): readonly string
   return [...earlier, name];
 }
 
-/** `planned`: what `--plan` shows. */
-export function addWayOptions(
-  command: Command,
-  planned = 'show what would change on which nodes; commit nothing',
-): Command {
+/** Adds the options that decide how a change is checked on the nodes. */
+export function addCheckOptions(command: Command): Command {
   command
-    .option('-m, --message <text>', 'reason for the change')
-    .option('--dry-run', planned)
     .option(
       '--accept-loss <sign>',
       'accept the loss of a vital sign (a built-in health check), such as port:tcp/22; repeatable',
@@ -63,7 +58,16 @@ export function addWayOptions(
       checkRolloutFlags(flags);
       if (acceptLoss) command.setOptionValue('message', withAcceptedLosses(flags.message, acceptLoss));
     });
-  return addAuthorOptions(addWaitOptions(addRolloutOptions(addMarkdownOption(command))));
+  return addRolloutOptions(command);
+}
+
+/** `planned`: what `--plan` shows. */
+export function addWayOptions(
+  command: Command,
+  planned = 'show what would change on which nodes; commit nothing',
+): Command {
+  command.option('-m, --message <text>', 'reason for the change').option('--dry-run', planned);
+  return addAuthorOptions(addWaitOptions(addCheckOptions(addMarkdownOption(command))));
 }
 
 export const reasonIn = (flags: DecidedFlags): CommitReason => ({
@@ -81,7 +85,7 @@ export interface CheckedChange {
   /** The journal needs these first. */
   readonly contents?: readonly MissingFile[] | undefined;
   /** Prints what the change would do. Throws if the journal would refuse it. */
-  readonly plan: () => Promise<void> | void;
+  readonly plan?: () => Promise<void> | void;
   readonly steps: (rollout: RolloutPlan | undefined) => Promise<readonly Step[]> | readonly Step[];
   /** Without a rollout, commits in place of the steps, and prints the command's own words. */
   readonly commit?: (() => Promise<readonly WaitedEntry[]>) | undefined;
@@ -125,7 +129,7 @@ export async function carryOut(
   if (acceptedLossesIn(flags.message).length > 0) await warnOfOlderMembers(context, journal);
   context.out.contents.add(change.contents ?? []);
   if (flags.dryRun === true) {
-    await change.plan();
+    await change.plan?.();
     return change.remark?.();
   }
   const rollout = flags.delivery.plan;

@@ -23,7 +23,7 @@ export interface Decided {
 interface Subject
   extends
     Pick<DescribedChange, 'changes' | 'entries' | 'replace'>,
-    Pick<RolloutOptions, 'obstacle' | 'policies'> {
+    Pick<RolloutOptions, 'is_removal' | 'policies'> {
   readonly plan?: Plan;
   readonly contents?: readonly MissingFile[];
 }
@@ -52,10 +52,10 @@ const hasRolloutFlag = (flags: RolloutFlags): boolean =>
 export async function withDelivery<Flags extends RolloutFlags>(
   journal: JournalClient,
   flags: Flags,
-  { plan, contents, obstacle, policies, ...subject }: Subject,
+  { plan, contents, is_removal, policies, ...subject }: Subject,
 ): Promise<Flags & Decided> {
   if (flags.now === true) return { ...flags, delivery: {} };
-  let rolloutOptions = { ...optionsOf(flags), obstacle, policies };
+  const rolloutOptions = { ...optionsOf(flags), is_removal, policies };
   const ask = async (
     change: Parameters<JournalClient['changes']['effect']>[0],
   ): Promise<ChangeDelivery | undefined> =>
@@ -72,13 +72,15 @@ export async function withDelivery<Flags extends RolloutFlags>(
       (subject.entries ?? []).flatMap(fittingEntries),
     ];
     if (changes.length + entries.length === 0 && isNeeded) return { ...flags, delivery: {} };
-    if (changes.length > 1) rolloutOptions = { ...rolloutOptions, obstacle: 'it is too large for one entry' };
-    delivery = await ask({
-      ...subject,
-      changes: changes.slice(-1),
-      entries,
-      contents: sentContents(contents),
-    }).catch((error: unknown) => {
+    const askAbout = (part: typeof changes): Promise<ChangeDelivery | undefined> =>
+      ask({ ...subject, changes: part, entries, contents: sentContents(contents) });
+    for (const part of isNeeded && changes.length > 1 ? changes : [])
+      if ((await askAbout([part]))?.plan !== undefined)
+        throw new CliError(
+          'refused',
+          'this change is too large for one rollout: split it, or commit it without checks with --now',
+        );
+    delivery = await askAbout(changes.slice(-1)).catch((error: unknown) => {
       if (isNeeded) throw error;
       return undefined;
     });
@@ -97,12 +99,10 @@ export async function withDelivery<Flags extends RolloutFlags>(
       ...(delivery?.note !== undefined && { rolloutOptions }),
     };
   }
-  if (rolloutOptions.obstacle !== undefined && hasRolloutFlag(flags))
-    throw new CliError('usage', `this change cannot be a rollout, because ${rolloutOptions.obstacle}`);
   return { ...flags, delivery, rolloutOptions };
 }
 
-/** Like `withDelivery`. A rollback can restore values that no rollout can declare, and is then committed at once. */
+/** Like `withDelivery`. A rollback that changes nothing is committed at once. */
 export async function withRollbackDelivery<Flags extends RolloutFlags>(
   journal: JournalClient,
   flags: Flags,
@@ -115,11 +115,7 @@ export async function withRollbackDelivery<Flags extends RolloutFlags>(
     await stepOf(decided.delivery.plan).preview();
     return decided;
   } catch (error) {
-    if (!(error instanceof Error) || !/without --rollout|nothing to roll out/u.test(error.message))
-      throw error;
-    return withDelivery(journal, flags, {
-      ...subject,
-      obstacle: 'it restores values that a rollout cannot declare',
-    });
+    if (!(error instanceof Error) || !error.message.includes('nothing to roll out')) throw error;
+    return { ...flags, delivery: {} };
   }
 }

@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { JournalClient } from '@pact-journal/journal-client';
 import {
+  isQueued,
   parseNodeLimit,
   parseRolloutPlan,
   type RolloutPlan,
@@ -70,7 +71,7 @@ export function addRolloutOptions(command: Command): Command {
       new Option(
         '--rollout <waves>',
         'give the change to one wave at a time, such as 1,10%,100%, canaries first; revert it if a node fails',
-      ).conflicts(['ttl', 'parent', 'bootConfig']),
+      ),
     )
     .addOption(
       duration(
@@ -102,9 +103,6 @@ export function addRolloutOptions(command: Command): Command {
       new Option('--together', 'all nodes switch, are checked and revert together').conflicts([
         'drain',
         'reboot',
-        'ttl',
-        'parent',
-        'bootConfig',
       ]),
     )
     .option('--queue', 'for a rollout: wait for the rollouts that conflict with it')
@@ -161,8 +159,8 @@ export function strictPlanOf({
   }
 }
 
-/** Warns about the nodes that cannot take part in a rollout that has just started. */
-export async function warnAboutSubscribers(
+/** Reports if a rollout that has just started is queued, and warns about the nodes that cannot take part. */
+export async function reportStart(
   { out }: CliContext,
   journal: JournalClient,
   sequence: number,
@@ -183,6 +181,7 @@ export async function warnAboutSubscribers(
       (status.wave === 0 || status.nodes.length === 0)
     )
       continue;
+    if (isQueued(status)) out.note(rolloutHeadline(status));
     if (status.without_signs !== undefined) out.warn(withoutSigns(status.without_signs));
     for (const { names, output } of status.nodes)
       if (['subscriber', 'cannotReboot'].includes(reasonIn(output).code)) out.warn(`${names}: ${output}`);

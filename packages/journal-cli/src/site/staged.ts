@@ -4,11 +4,12 @@ import { entrySeq, formatScope, type ConfigEntry, type Declaration } from '@pact
 import { partsOf, RULES_FOR_BUSY_CLUSTERS } from '@pact-journal/journal-state/internal/commands';
 import { itemsIn, nameOfKey, type Plan, type Present } from '@pact-journal/site-config/internal/plan';
 
-/** Returns the first entries of the uncommitted rolling plans, the oldest first. */
+/** Returns the first entries of the uncommitted rolling plans, the oldest first. Those with a TTL declare nothing that lasts. */
 export async function stagedEntries(journal: JournalClient, level: number): Promise<readonly ConfigEntry[]> {
   const listed = level < RULES_FOR_BUSY_CLUSTERS ? [] : await journal.changes.rollouts.list({});
   const open = listed.filter(({ ended_by, plan }) => ended_by === undefined && plan.rolling !== undefined);
-  return Promise.all(open.reverse().map(({ sequence }) => journal.entry(entrySeq(sequence))));
+  const entries = await Promise.all(open.reverse().map(({ sequence }) => journal.entry(entrySeq(sequence))));
+  return entries.filter(({ ttl_seconds }) => ttl_seconds === null);
 }
 
 export const nameOf = ({ group, scope, kind, item }: Declaration): string =>

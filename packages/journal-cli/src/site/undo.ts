@@ -10,7 +10,7 @@ import { DRY_RUN, NEEDS_APPROVAL, previewOfPlan, printPreview } from '../output/
 import { warnAboutPlan } from './addresses.ts';
 import { changeStep, checkSteps, rolloutStep, type Step } from './commit-plan.ts';
 import { carryOut, wordsOf, type WayFlags } from './carry-out.ts';
-import { withRollbackDelivery } from './delivery.ts';
+import { withDelivery } from './delivery.ts';
 
 export async function undo(
   context: CliContext,
@@ -24,7 +24,7 @@ export async function undo(
     throw new CliError('refused', `nothing to undo: entry ${String(sequence)} has no effect that is left`);
   await warnAboutPlan(context, journal, plan);
   const why = wordsOf(flags);
-  // A rollout commits the earlier values as a new change.
+  // A rollout lists the earlier values. The server recognizes the undo by its reference.
   const { undoes: _, ...earlier } = change;
   const staged = (rollout: RolloutPlan): Step =>
     rolloutStep(
@@ -37,7 +37,7 @@ export async function undo(
       },
       rollout,
     );
-  const decided = await withRollbackDelivery(journal, flags, { changes: [earlier] }, staged);
+  const decided = await withDelivery(journal, flags, { changes: [change] });
   const { plan: rollout } = decided.delivery;
   const steps = [rollout ? staged(rollout) : changeStep(journal, change, why)];
   await carryOut(context, journal, decided, {
@@ -45,7 +45,7 @@ export async function undo(
     plan: async () => {
       const isWaiting = await checkSteps(steps);
       const effect = await effectOf(journal, {
-        changes: [rollout ? earlier : change],
+        changes: [change],
         reboot: decided.reboot,
         rolloutOptions: decided.rolloutOptions,
       });

@@ -10,7 +10,7 @@ import { CliError, describeFailure, exitCodeError } from '../errors.ts';
 import { parseDuration } from '../input/parse.ts';
 import { startProgress, type ProgressBar } from '../output/progress.ts';
 import { formatCount } from '../output/tables.ts';
-import { followRollout, warnAboutSubscribers } from './rollout.ts';
+import { followRollout, reportStart } from './rollout.ts';
 import { inSiteWords } from '@pact-journal/journal-state/internal/effect';
 
 export interface WaitFlags {
@@ -63,7 +63,7 @@ export async function waitForNodes(
 ): Promise<void> {
   const started = committed.find(({ rollout }) => rollout !== undefined)?.sequence;
   const checkHistory = journal.pinHistory();
-  if (started !== undefined) await warnAboutSubscribers(context, journal, started);
+  if (started !== undefined) await reportStart(context, journal, started);
   if (wait !== true && waitTimeout === undefined) return;
   // The warning ignores errors, and its requests can be the first to reach a restored cluster.
   checkHistory();

@@ -5,7 +5,7 @@ import { JournalStateError } from '../errors.ts';
 import { GROUP_SCOPES_MAX, GROUPS_MAX, VCLUSTERS_MAX } from '../limits.ts';
 import { entrySeq, refuse } from '../parse/fields.ts';
 import { nodesIn } from '../parse/scope.ts';
-import { checkOverlap, checkRequired } from '../rollouts/guards.ts';
+import { checkOverlap, checkRequired, checkRestored } from '../rollouts/guards.ts';
 import { toEnd } from '../steps.ts';
 import type { Tables } from '../tables/tables.ts';
 import { DELTA_KINDS } from '../types.ts';
@@ -27,8 +27,11 @@ const KEY_WORDS_LENGTH_MAX = 200;
 
 export type CommitChange = Extract<JournalCommand, { readonly type: 'CommitChange' }>;
 
+/** The rollout of an ordinary entry also has these fields of that entry. */
+export type ChangeToCommit = CommitChange & Partial<Pick<NewConfigEntry, 'parent' | 'ttl_seconds'>>;
+
 /** @throws JournalStateError with the code of the broken rule. Then nothing has changed */
-export function commitChange(tables: Tables, command: CommitChange): Appended {
+export function commitChange(tables: Tables, command: ChangeToCommit): Appended {
   const { isWaiting, ...result } = checkCommitChange(tables, command);
   const { entry, extras } = result;
   return withContents(tables, result, () =>
@@ -36,8 +39,8 @@ export function commitChange(tables: Tables, command: CommitChange): Appended {
   );
 }
 
-function entryOf(tables: Tables, command: CommitChange): Merged {
-  const { author, policy_ref = null, rollout } = command;
+function entryOf(tables: Tables, command: ChangeToCommit): Merged {
+  const { author, parent = null, policy_ref = null, rollout, ttl_seconds = null } = command;
   const { intent, ...bare } = command.change;
   // Caches recognize a change by its identity.
   const change = intent === undefined ? command.change : bare;
@@ -50,11 +53,11 @@ function entryOf(tables: Tables, command: CommitChange): Merged {
     entry_type: rollout !== undefined ? 'PolicyUpdate' : undoes === undefined ? 'Commit' : 'Rollback',
     ...(intent && { intent }),
     message,
-    parent: undoes === undefined || undoes === 0 ? null : entrySeq(undoes - 1),
+    parent: undoes === undefined || undoes === 0 ? parent : entrySeq(undoes - 1),
     policy_ref,
     scope: 'Global',
     state_delta: null,
-    ttl_seconds: null,
+    ttl_seconds,
   };
   const extras = { change, ...(rollout && { rollout: { plan: rollout, step: 'start' as const } }) };
   return merged(tables, entry, extras);
@@ -63,7 +66,7 @@ function entryOf(tables: Tables, command: CommitChange): Merged {
 /** Returns the entry, and whether a second person must approve it. @throws JournalStateError with the code of the broken rule */
 export function checkCommitChange(
   tables: Tables,
-  command: CommitChange,
+  command: ChangeToCommit,
 ): Merged & { readonly isWaiting: boolean } {
   const { author, change, rollout } = command;
   if (rollout !== undefined && change.undoes !== undefined)
@@ -91,6 +94,7 @@ export function checkChange(
   checkErasedIn(tables, change);
   checkOverlap(tables, change, { plan });
   checkRequired(tables, change, plan);
+  checkRestored(tables, change, plan);
   for (const { scope, delta } of keysOf(change)) checkItems(tables, scope, delta);
   for (const move of change.moves)
     for (const id of move.nodes) {

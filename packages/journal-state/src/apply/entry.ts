@@ -3,6 +3,7 @@
  * DecideApproval.
  */
 import { JournalStateError } from '../errors.ts';
+import { temporaryPartOf } from '../parse/change-parts.ts';
 import { refuse } from '../parse/fields.ts';
 import { formatScope, namesNode, nodesIn, sameScope, singleScope } from '../parse/scope.ts';
 import type { Tables } from '../tables/tables.ts';
@@ -216,7 +217,7 @@ function checkExpiry(tables: Tables, entry: NewConfigEntry, expires: EntrySeq): 
       { path },
     );
   }
-  if (!sameScope(tables.entries.get(expires).scope, entry.scope)) {
+  if (!sameScope(temporaryPartOf(tables.entries.get(expires)).scope, entry.scope)) {
     refuse('entry.scope', `that of entry ${String(expires)}, whose ttl ends`, formatScope(entry.scope));
   }
 }

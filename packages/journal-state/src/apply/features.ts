@@ -5,7 +5,7 @@ import { AUDIT_CURSOR, deltasOf, isSharedCapabilityChange } from '../parse/featu
 import { hasFieldsSince, hasSiteFields } from '../parse/file-spec.ts';
 import { inherits } from '../parse/interface.ts';
 import { nodeSetOf } from '../parse/node-set.ts';
-import { usesReboots, usesRolling, usesRollouts } from '../parse/rollout.ts';
+import { isPlainCommit, usesReboots, usesRolling, usesRollouts } from '../parse/rollout.ts';
 import { RULES_BEFORE_NODE_LISTS, RULES_FOR_LARGE_SITES, RULES_NEWEST } from '../parse/rules.ts';
 import { isNodeList } from '../parse/scope.ts';
 import { sizeLimits } from '../parse/sizes.ts';
@@ -188,6 +188,19 @@ const FEATURES: readonly Feature[] = [
   feature(12, 'use wait_for, initial or part', hasFile(hasFieldsSince(12))),
 
   feature(14, 'roll out a change under running jobs', usesRolling),
+  // The older rules have their own refusal.
+  feature(
+    14,
+    'roll out a change with a TTL or a parent, or a boot configuration',
+    (command) =>
+      command.type === 'AppendEntry' && command.rollout !== undefined && !isPlainCommit(command.entry),
+    ['apply'],
+  ),
+  feature(
+    14,
+    'roll out a rollback that restores a TTL or keeps inherited values',
+    (command) => command.type === 'CommitChange' && command.change.restores !== undefined,
+  ),
   feature(14, 'merge a change, or to commit policies with it', (command) =>
     command.type === 'CommitChange'
       ? (command.change.intent ?? command.change.policies) !== undefined

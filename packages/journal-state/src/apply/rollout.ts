@@ -4,6 +4,8 @@ import { mapKinds } from '../parse/delta.ts';
 import { sizeLimits } from '../parse/sizes.ts';
 import { parseChange } from '../parse/change.ts';
 import { entrySeq, refuse } from '../parse/fields.ts';
+import { isPlainCommit } from '../parse/rollout.ts';
+import { RULES_FOR_BUSY_CLUSTERS } from '../parse/rules.ts';
 import { namesNode, scopeOfNodes } from '../parse/scope.ts';
 import { isNodeStep, undoMessage, rolloutName } from '../parse/step-in.ts';
 import type { ActiveRollout } from '../tables/rollouts.ts';
@@ -12,7 +14,7 @@ import type { JournalCommand, NewConfigEntry } from '../types.ts';
 import type { NodeStep, RolloutPlan, RolloutStep } from '../rollout-types.ts';
 import { appendSpecial, type Appended } from './append.ts';
 import { checkAssignment } from './assignment.ts';
-import type { CommitChange } from './change.ts';
+import type { ChangeToCommit } from './change.ts';
 import { checkParent } from './entry.ts';
 import { wholeEntry } from './modify.ts';
 import { checkHistory } from './quota.ts';
@@ -22,10 +24,13 @@ import { isSystem } from '../policy/system.ts';
 export type StepRollout = Extract<JournalCommand, { readonly type: 'StepRollout' }>;
 
 /** Returns the command that rolls out the values of an ordinary commit. @throws JournalStateError */
-export function rolloutOfEntry(tables: Tables, entry: NewConfigEntry, rollout: RolloutPlan): CommitChange {
+export function rolloutOfEntry(tables: Tables, entry: NewConfigEntry, rollout: RolloutPlan): ChangeToCommit {
   const { author, entry_type, message, parent, policy_ref, scope, ttl_seconds } = entry;
-  if (entry_type !== 'Commit' || ttl_seconds !== null || parent !== null || author.reported_by !== undefined)
+  const isReported = author.reported_by !== undefined;
+  if (tables.rules < RULES_FOR_BUSY_CLUSTERS && (isReported || !isPlainCommit(entry)))
     refuse('entry', 'a Commit without a ttl and a parent, because it is rolled out', entry_type);
+  if (isReported || (entry_type !== 'Commit' && entry_type !== 'BootConfig'))
+    refuse('entry', 'a Commit or a BootConfig, because it is rolled out', entry_type);
   checkParent(tables, entry);
   const whole = wholeEntry(tables, entry).state_delta;
   const state_delta = mapKinds((kind) =>
@@ -41,7 +46,9 @@ export function rolloutOfEntry(tables: Tables, entry: NewConfigEntry, rollout: R
     change: parseChange({ intent: entry.intent, values: [{ scope, state_delta }] }),
     ...(message === undefined ? {} : { message }),
     ...(policy_ref === null ? {} : { policy_ref }),
+    parent,
     rollout,
+    ttl_seconds,
     type: 'CommitChange',
   };
 }
@@ -88,9 +95,24 @@ export function stepRollout(tables: Tables, command: StepRollout): Appended {
         message: `${name} ${plan.reboot ? 'reboots' : 'drains'} no more nodes: ${rollout.reason ?? 'all are back'}`,
       });
     case 'complete': {
-      const { author: starter, intent, message = name, policy_ref } = tables.entries.get(id);
+      const {
+        author: starter,
+        intent,
+        message = name,
+        parent,
+        policy_ref,
+        ttl_seconds,
+      } = tables.entries.get(id);
       return append(
-        { author: starter, entry_type: 'Commit', ...(intent && { intent }), message, policy_ref },
+        {
+          author: starter,
+          entry_type: 'Commit',
+          ...(intent && { intent }),
+          message,
+          parent,
+          policy_ref,
+          ttl_seconds,
+        },
         { change },
       );
     }
@@ -173,6 +195,8 @@ export function checkStep(tables: Tables, { after, author, nodes, rollout }: Ste
     return fits === true ? active : refuse('nodes', `nodes that can take the step ${step}`, nodes?.length);
   }
   if (step === 'complete') {
+    const deadline = tables.expiryOf(id);
+    if (deadline !== undefined && deadline <= tables.clock) wrong('has expired');
     for (const move of active.change.moves)
       for (const name of move.nodes) checkAssignment(tables, name, move.to);
     return active;

@@ -18,13 +18,14 @@ import type { Change, ConfigEntry, DeltaItem, DeltaKind, EntrySeq, Scope, StateD
 import type { ConfigKey } from './cell.ts';
 import { UNSET } from './cell.ts';
 import type { Declared, KeyCell, KeyVersion } from './cell.ts';
-import { partsOf } from '../parse/change-parts.ts';
+import { partsOf, temporaryPartOf } from '../parse/change-parts.ts';
 import type { KeyTable } from './keys.ts';
 import type { Layer, LayerView } from './layer.ts';
 import { layersOf, type LayerTables, isNode } from './layers-of.ts';
 import {
   coveredBy,
   declaredBy,
+  isFromRollback,
   isPartial,
   overriding,
   resolveKey,
@@ -32,7 +33,14 @@ import {
   VersionReader,
 } from './resolve.ts';
 import type { ScopeTable } from './scopes.ts';
-import { entryOfKept, lostBetween, sameLayers, type LostValue, type RollbackContext } from './lost-values.ts';
+import {
+  entryOfKept,
+  lostBetween,
+  sameLayers,
+  valueAtTarget,
+  type LostValue,
+  type RollbackContext,
+} from './lost-values.ts';
 
 /** The fields of an entry that affect the configuration. */
 export type FoldEntry = Pick<
@@ -119,7 +127,7 @@ export class ConfigFold {
 
   /** Applies the values of a change. */
   applyChange(change: Change, sequence: EntrySeq): void {
-    const write = this.#changing(change.undoes);
+    const write = this.#changing(change);
     for (const { scope, delta } of partsOf(change)) {
       const layer = this.#scopes.layer(scope);
       layer.version = sequence;
@@ -135,11 +143,12 @@ export class ConfigFold {
     const { change, entry_type } = entry;
     return change === undefined && entry_type === 'Rollback'
       ? this.#rollingBack(entry, true, keepsOrigins)
-      : this.#changing(change?.undoes);
+      : this.#changing(change);
   }
 
   /** A change that undoes an entry restores the earlier versions, as a rollback does. */
-  #changing(undoes: EntrySeq | undefined): LayerWriter {
+  #changing({ restores, undoes }: Pick<Change, 'restores' | 'undoes'> = {}): LayerWriter {
+    if (undoes === undefined && restores !== undefined) return this.#restoring(restores);
     if (undoes === undefined) return (layer, delta, sequence) => this.#declare(delta, sequence, layer);
     const reader = new VersionReader(this.#entries);
     return (layer, delta, sequence) => {
@@ -181,12 +190,7 @@ export class ConfigFold {
   /** Sets the declaration of a key in the layer. Narrower scopes stop keeping an old value of this key. */
   #set(layer: FoldLayer, of: ConfigKey, version: KeyVersion, declared: Declared): void {
     const isInLog = this.#draft === undefined || version.setBy !== version.seq;
-    layer.set(
-      of,
-      version,
-      declared,
-      declared === null && isInLog && this.#entries.typeOf(version.setBy) === 'Rollback',
-    );
+    layer.set(of, version, declared, declared === null && isInLog && isFromRollback(this.#entries, version));
     // A draft calls `afterKept` when it reads a cell, so it never visits all nodes.
     if (of.kept === 0 || isNode(layer.scope) || this.#draft !== undefined) return;
     for (const cell of of.cells) {
@@ -217,6 +221,23 @@ export class ConfigFold {
       for (const cell of layer.allCells())
         if (cell.seq > target && isRestored(cell.of)) this.#restore(layer, cell, target, sequence, reader);
       this.#keep(lost(layer.scope, sequence), sequence, isKept, layer, context);
+    };
+  }
+
+  /** A rollback in waves lists its results. The scope keeps those that it did not declare itself at the target. */
+  #restoring(target: EntrySeq): LayerWriter {
+    const context = this.#contextOf(target, true);
+    return (layer, delta, sequence) => {
+      const wider = this.#widerLayers(layer.scope, target);
+      for (const kind of DELTA_KINDS)
+        for (const item of delta?.[kind] ?? []) {
+          const of = this.#keys.intern(kind, item.key);
+          const cell = layer.cell(of);
+          if (cell !== undefined) this.#restore(layer, cell, target, sequence, context.reader);
+          const [own, wanted] = [layer.cell(of)?.declared, declaredBy(item, sequence)];
+          if (wanted !== undefined && (own === undefined || !sameDeclared(own, wanted)))
+            this.#keep([valueAtTarget(context, wider, of)], sequence, true, layer, context);
+        }
     };
   }
 
@@ -334,7 +355,7 @@ export class ConfigFold {
 
   #expire(entry: FoldEntry, expired: number, layers: readonly Layer[]): void {
     this.#endedBy.end(expired, entry.sequence);
-    const delta = this.#entries.get(expired).state_delta;
+    const delta = temporaryPartOf(this.#entries.get(expired)).state_delta;
     if (delta === null) return;
     const reader = new VersionReader(this.#entries);
     for (const kind of DELTA_KINDS) {

@@ -3,7 +3,7 @@ import type { EntryLog } from '../log/entry-log.ts';
 import { UNSET, type ConfigKey, type Declared } from './cell.ts';
 import { globalValueIn, hasGlobalValue, isLiquid } from './global-origin.ts';
 import type { LayerView } from './layer.ts';
-import { resolveKey, sameDeclared, type VersionReader } from './resolve.ts';
+import { isFromRollback, resolveKey, sameDeclared, type VersionReader } from './resolve.ts';
 import type { ScopeTable } from './scopes.ts';
 
 /** What decides a node's files besides the value itself. */
@@ -39,20 +39,29 @@ export function lostBetween(
   then: readonly LayerView[],
   now: readonly LayerView[],
 ): readonly LostValue[] {
-  const { reader, target } = context;
+  const { target } = context;
   const reassigned = !sameLayers(then, now);
   const lost: LostValue[] = [];
   for (const wider of new Set([...then, ...now])) {
     for (const { of, seq } of wider.allCells()) {
       if (seq <= target && !reassigned) continue;
-      const wanted = resolveKey(then, of, reader.at(target));
-      const [old, present] = [originAt(context, then, of, target), originAt(context, now, of, Infinity)];
-      if (!sameDeclared(wanted, resolveKey(now, of)) || !haveSameEffect(old, present))
-        lost.push({ of, wanted, ...old });
+      const [old, present] = [valueAtTarget(context, then, of), originAt(context, now, of, Infinity)];
+      if (!sameDeclared(old.wanted, resolveKey(now, of)) || !haveSameEffect(old, present)) lost.push(old);
     }
   }
   return lost;
 }
+
+/** Returns what these layers declared for a key right after the target. */
+export const valueAtTarget = (
+  context: RollbackContext,
+  layers: readonly LayerView[],
+  of: ConfigKey,
+): LostValue => ({
+  of,
+  wanted: resolveKey(layers, of, context.reader.at(context.target)),
+  ...originAt(context, layers, of, context.target),
+});
 
 const haveSameEffect = (a: ValueOrigin, b: ValueOrigin): boolean =>
   a.isGlobal === b.isGlobal && (a.forbiddenBy === undefined) === (b.forbiddenBy === undefined);
@@ -72,8 +81,7 @@ function originAt(
   const declared = context.reader.read(cell, version);
   if (isLiquid({ declared })) return { isGlobal: hasGlobalValue(context, cell, version, declared) };
   if (declared !== null) return {};
-  const isForbidden =
-    version === cell ? cell.isForbidden : context.entries.typeOf(version.setBy) !== 'Rollback';
+  const isForbidden = version === cell ? cell.isForbidden : !isFromRollback(context.entries, version);
   return isForbidden ? { forbiddenBy: version.setBy } : {};
 }
 

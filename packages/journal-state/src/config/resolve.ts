@@ -74,6 +74,11 @@ export class VersionReader {
   }
 }
 
+/** Returns true if a rollback has written a version. If the key is absent, it then only hides the item of a wider scope. */
+export const isFromRollback = (entries: EntryLog, { isKept, setBy }: KeyVersion): boolean =>
+  entries.typeOf(setBy) === 'Rollback' ||
+  (isKept === true && entries.isChange(setBy) && entries.get(setBy).change?.restores !== undefined);
+
 /** Returns the interface that inherits, if the rollback `sequence` has kept old attributes in its place. */
 export function coveredBy(sequence: number, cell: KeyCell): EffectiveItem | undefined {
   return cell.keptValue(sequence)?.covered;

@@ -1,6 +1,6 @@
 /** Combines the policies of the virtual clusters that a change reaches with the options of its command. */
 import { boolean } from '../parse/fields.ts';
-import { arrayOf, objectOf, textOf, type Parser } from '../parse/object.ts';
+import { arrayOf, objectOf, type Parser } from '../parse/object.ts';
 import { parsePolicy } from '../parse/policy.ts';
 import { optional, parseRolloutPlan, parseSequence } from '../parse/rollout.ts';
 import { parseNodeLimit, parseWaves, waveSizes } from '../parse/waves.ts';
@@ -21,8 +21,8 @@ export interface RolloutOptions {
   readonly drain?: boolean | undefined;
   readonly together?: boolean | undefined;
   readonly queue?: boolean | undefined;
-  /** Why the change cannot be a rollout. */
-  readonly obstacle?: string | undefined;
+  /** The nodes that leave their virtual cluster are removed. That alone changes nothing on them. */
+  readonly is_removal?: boolean | undefined;
   /** The policies after the change, for the first request, which does not contain the change. */
   readonly policies?: readonly VClusterPolicy[] | undefined;
 }
@@ -40,7 +40,7 @@ export const parseRolloutOptions: Parser<RolloutOptions> = objectOf<RolloutOptio
   drain: optional(boolean),
   together: optional(boolean),
   queue: optional(boolean),
-  obstacle: optional(textOf(8_192)),
+  is_removal: optional(boolean),
   policies: optional(arrayOf((json, path) => parsePolicy(json, undefined, path), 'an array')),
 });
 

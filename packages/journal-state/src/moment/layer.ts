@@ -6,7 +6,7 @@ import { afterKept, type FoldDraft, type FoldLayer } from '../config/fold.ts';
 import { byKindAndKey } from '../config/keys.ts';
 import type { Layer, LayerView } from '../config/layer.ts';
 import { isNode } from '../config/layers-of.ts';
-import { sameDeclared, type VersionReader } from '../config/resolve.ts';
+import { isFromRollback, sameDeclared, type VersionReader } from '../config/resolve.ts';
 import { compareKeys } from '../parse/delta.ts';
 import type { LayerScope } from '../parse/scope.ts';
 import type { Tables } from '../tables/tables.ts';
@@ -191,7 +191,7 @@ export class MomentLayer implements FoldLayer {
       of,
       version,
       declared,
-      declared === null && tables.entries.typeOf(version.setBy) === 'Rollback',
+      declared === null && isFromRollback(tables.entries, version),
     );
   }
 

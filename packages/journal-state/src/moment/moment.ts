@@ -31,7 +31,7 @@ import { RULES_FOR_KEPT_ORIGINS } from '../parse/rules.ts';
 
 /** An entry that is proposed, or that waits for approval. Its type is the one after the approval. */
 export type Proposed = Pick<NewConfigEntry, 'entry_type' | 'parent' | 'scope' | 'state_delta'> &
-  Pick<ConfigEntry, 'assignment' | 'change' | 'policy'>;
+  Partial<Pick<ConfigEntry, 'assignment' | 'change' | 'policy' | 'ttl_seconds'>>;
 
 /** @throws JournalStateError `unknownSequence` */
 export function checkSequence(tables: Tables, sequence: number): void {

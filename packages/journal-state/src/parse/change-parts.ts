@@ -1,4 +1,5 @@
 /** Converts between the compact values of a change and one delta per scope. */
+import { assert } from '../errors.ts';
 import { LISTED_NODES_MAX } from '../limits.ts';
 import { formatScope, nodesIn, placeIn, scopeOfNodes, type LayerScope, scopeKey } from './scope.ts';
 import { stepIn } from './step-in.ts';
@@ -75,6 +76,13 @@ export function entryIn(entry: ConfigEntry, scope: Scope): ConfigEntry {
   return change === undefined
     ? stepIn(entry, scope)
     : { ...rest, scope, state_delta: deltaIn(change, scope) ?? null };
+}
+
+/** Returns what ends with the TTL of an entry. A rollout with a TTL comes from an ordinary entry, so its change has one part. */
+export function temporaryPartOf(entry: ConfigEntry): Pick<ConfigEntry, 'scope' | 'state_delta'> {
+  const { scope, state_delta } = entry.change?.values[0] ?? entry;
+  assert(scope === 'Global' || !('Group' in scope), 'the values of a group have no TTL');
+  return { scope, state_delta };
 }
 
 /** Returns the scopes of a change as text: `group gpu`, or `4 scopes`. */

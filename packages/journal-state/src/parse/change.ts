@@ -88,6 +88,7 @@ const change = objectOf<Change>({
   moves: listOf(objectOf<NodesMove>({ from: orNull(id), nodes: parseMembers, to: orNull(id) })),
   intent: parseIntent,
   policies: (json, path) => (json === undefined ? undefined : listOf(parsePolicyFields)(json, path)),
+  restores: (json, path) => entrySeqOrNull(json, path) ?? undefined,
   undoes: (json, path) => entrySeqOrNull(json, path) ?? undefined,
   values: listOf(parseScopeChange),
 });

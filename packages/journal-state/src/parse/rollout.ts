@@ -2,7 +2,7 @@
 import { parseMembers } from './change.ts';
 import { integer, oneOf, refuse } from './fields.ts';
 import { arrayOf, objectOf, textOf, type Parser } from './object.ts';
-import type { JournalCommand } from '../types.ts';
+import type { JournalCommand, NewConfigEntry } from '../types.ts';
 import type { RollingPlan, RolloutFailure, RolloutPlan, RolloutStep } from '../rollout-types.ts';
 import { isNodeStep, NODE_STEPS } from './step-in.ts';
 import { parseWaves } from './waves.ts';
@@ -98,6 +98,10 @@ export function usesReboots(command: JournalCommand): boolean {
   const { boots, step } = command.rollout;
   return boots !== undefined || step === 'reboot' || step === 'settle';
 }
+
+/** Before version 14 of the rules, only such an entry can be rolled out. */
+export const isPlainCommit = ({ entry_type, parent, ttl_seconds }: NewConfigEntry): boolean =>
+  entry_type === 'Commit' && (parent ?? ttl_seconds) === null;
 
 /** Rolling plans need version 14 of the rules. */
 export function usesRolling(command: JournalCommand): boolean {

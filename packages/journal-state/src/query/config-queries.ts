@@ -23,7 +23,7 @@ import type {
 } from '../types.ts';
 import type { RolloutPlan } from '../rollout-types.ts';
 import type { NodeDelta } from '../view.ts';
-import { stagedRollbackSteps } from './staged-rollback.ts';
+import { stagedRollbackSteps, stagedUndoSteps } from './staged-rollback.ts';
 
 export class ConfigQueries {
   readonly #tables: Tables;
@@ -72,6 +72,11 @@ export class ConfigQueries {
   /** Pass a rollback that the journal would accept. */
   stagedRollbackSteps(entry: NewConfigEntry, rollout: RolloutPlan): ReturnType<typeof stagedRollbackSteps> {
     return stagedRollbackSteps(this.at(), this.with(entry), entry, rollout);
+  }
+
+  /** @internal */
+  stagedUndoSteps(change: Change, target: number): Steps<Change> {
+    return stagedUndoSteps(this.#tables, change, target);
   }
 
   inverseSteps(sequence: EntrySeq): Steps<Change> {

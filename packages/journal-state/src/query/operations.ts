@@ -3,6 +3,7 @@ import { byKindAndKey } from '../config/keys.ts';
 import { emergencyWindowSeconds } from '../apply/emergency-ttl.ts';
 import { SYSTEM_IDENTITY } from '../policy/system.ts';
 import type { NodeDeltas } from '../config/node-delta.ts';
+import { temporaryPartOf } from '../parse/change-parts.ts';
 import { entrySeq } from '../parse/fields.ts';
 import { actionOf } from '../policy/actions.ts';
 import type { PolicyAction } from '../policy/actions.ts';
@@ -94,7 +95,12 @@ function approvalExpiryOf(sequence: number): JournalCommand {
 }
 
 function expiryOf(tables: Tables, sequence: number): JournalCommand {
-  const { scope } = tables.entries.get(sequence);
+  const entry = tables.entries.get(sequence);
+  if (entry.rollout?.step === 'start') {
+    const reason = entry.ttl_seconds === null ? 'the TTL of a restored value has ended' : 'its TTL has ended';
+    return { type: 'StepRollout', author: SYSTEM_IDENTITY, rollout: { id: sequence, reason, step: 'undo' } };
+  }
+  const { scope } = temporaryPartOf(entry);
   return {
     type: 'AppendEntry',
     entry: {

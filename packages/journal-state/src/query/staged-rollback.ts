@@ -1,15 +1,27 @@
-/** A rollout commits values, so a rollback in waves becomes a change that declares what the rollback would write. */
+/**
+ * A rollout commits values, so a rollback in waves becomes a change that lists what the rollback would write. If a plain commit of
+ * these values would lose a TTL or pin a kept value, the change gets the field `restores`.
+ */
 import type { CommitChange } from '../apply/change.ts';
+import { inverseSteps } from '../apply/inverse.ts';
+import { canonicalJson } from '../canonical.ts';
+import type { KeyVersion } from '../config/cell.ts';
 import { itemDeclaring } from '../config/resolve.ts';
+import { restoredVersions } from '../config/restored-versions.ts';
 import type { Moment } from '../moment/moment.ts';
 import { packParts, type ChangePart } from '../parse/change-parts.ts';
 import { compareKeys, mapKinds } from '../parse/delta.ts';
+import { entrySeq } from '../parse/fields.ts';
 import { scopesIn } from '../parse/scope.ts';
 import type { Steps } from '../steps.ts';
-import type { DeltaItem, NewConfigEntry } from '../types.ts';
+import type { Tables } from '../tables/tables.ts';
+import type { Change, DeltaItem, NewConfigEntry } from '../types.ts';
 import type { RolloutPlan } from '../rollout-types.ts';
 
-/** `after`: the present moment with the rollback on top. Returns a reason if no commit has the same result. */
+const hadTtl = ({ expirations, fold }: Tables, { setBy }: KeyVersion): boolean =>
+  (expirations.dueMs(setBy) ?? fold.endedBy(setBy)) !== undefined;
+
+/** `after`: the present moment with the rollback on top. Returns a reason if there can be no such rollout. */
 export function* stagedRollbackSteps(
   now: Moment,
   after: Moment,
@@ -18,28 +30,42 @@ export function* stagedRollbackSteps(
 ): Steps<CommitChange | string> {
   const { author, parent, message = `back to entry ${String(parent)}` } = entry;
   const parts: ChangePart[] = [];
-  const lasting = new Set<number>();
+  let isPlain = true;
   for (const scope of scopesIn(entry.scope)) {
     const layer = after.layer(scope);
     const cells = layer.keysWrittenSince(now.layer(scope)).flatMap((of) => layer.cell(of) ?? []);
     const delta = mapKinds((): DeltaItem[] => []);
-    for (const { of, declared, isKept, isUnset, setBy } of cells.sort((a, b) =>
-      compareKeys(a.of.key, b.of.key),
-    )) {
-      if (isKept || (!isUnset && !lasting.has(setBy) && now.tables.entries.get(setBy).ttl_seconds !== null))
-        return `${of.kind} ${of.key} would ${isKept ? 'be kept until a wider scope changes it' : 'have a TTL'}, which a rollout cannot declare: roll back without --rollout, or choose keys with --only`;
-      lasting.add(setBy);
+    for (const cell of cells.sort((a, b) => compareKeys(a.of.key, b.of.key))) {
+      const { of, declared, isKept, isUnset } = cell;
+      const isTemporary = !isUnset && hadTtl(now.tables, cell);
+      if (isKept && isTemporary)
+        return `${of.kind} ${of.key} was inherited with a TTL, and this scope would keep it without one: choose other keys with --only, or pass --now`;
+      isPlain &&= !isKept && !isTemporary;
       delta[of.kind].push(itemDeclaring(of.key, declared));
     }
     if (cells.length > 0) parts.push({ scope, delta });
     yield;
   }
   if (parts.length === 0) return `nothing to roll out: the configuration is as after entry ${String(parent)}`;
+  const restoring = !isPlain && parent !== null && { restores: parent };
   return {
     author,
-    change: { groups: [], moves: [], values: packParts(parts) },
+    change: { groups: [], moves: [], ...restoring, values: packParts(parts) },
     message,
     rollout,
     type: 'CommitChange',
   };
+}
+
+/** Adds `restores` to a change that needs it, if its values are those that undo the entry after `target`. */
+export function* stagedUndoSteps(tables: Tables, change: Change, target: number): Steps<Change> {
+  for (const [, version] of restoredVersions(tables.scopes, change, target)) {
+    yield;
+    if (version.isKept !== true && !hadTtl(tables, version)) continue;
+    const { values } = yield* inverseSteps(tables, entrySeq(target + 1));
+    return canonicalJson(values) === canonicalJson(change.values)
+      ? { ...change, restores: entrySeq(target) }
+      : change;
+  }
+  return change;
 }

@@ -82,8 +82,10 @@ function changesSameValue(tables: Tables, change: Change, other: ActiveRollout):
   if (!meet(keysOf(change), keysOf(other.change))) return false;
   const a = footprintOf(tables, partsMeeting(change, keysOf(other.change)));
   const b = footprintOf(tables, partsMeeting(other.change, keysOf(change)));
+  // A value that the commit keeps would hide a change of a wider scope, which must end it instead.
+  const canKeep = other.change.restores !== undefined;
   const isTaken = (nodeId: ComputeNodeId): boolean =>
-    (b.isGlobal || b.nodes.has(nodeId)) && other.reached.get(nodeId)?.result !== 'passed';
+    (b.isGlobal || b.nodes.has(nodeId)) && (canKeep || other.reached.get(nodeId)?.result !== 'passed');
   return a.isGlobal || meet(a.scopes, b.scopes) || [...a.nodes].some(isTaken);
 }
 

@@ -1,7 +1,9 @@
 /** Refuses changes that overlap a rollout, and changes that lack the rollout which a policy requires. */
+import { restoredVersions } from '../config/restored-versions.ts';
 import { JournalStateError } from '../errors.ts';
 import { EMPTY_DELTA, restoredKeys } from '../parse/delta.ts';
 import { changesConfiguration } from '../parse/entry.ts';
+import { refuse } from '../parse/fields.ts';
 import { nodesIn } from '../parse/scope.ts';
 import { keysOf, nodesSeeing } from '../policy/reach.ts';
 import type { Tables } from '../tables/tables.ts';
@@ -52,6 +54,20 @@ export function checkRequired(tables: Tables, change: Change, plan: RolloutPlan 
       `the policy of vcluster ${vclusterId} requires a rollout with the waves ${waves}, or smaller ones: add --rollout, or use "apply" if the command has no such option`,
     );
   }
+}
+
+/** A value whose TTL has ended would come back without one. @throws JournalStateError `previousChanged` */
+export function checkRestored(tables: Tables, change: Change, plan: RolloutPlan | undefined): void {
+  const { restores } = change;
+  if (restores === undefined) return;
+  if (plan === undefined || restores >= tables.entries.length)
+    refuse('change.restores', 'an earlier entry, in a rollout', restores);
+  for (const [{ of }, { seq, setBy }] of restoredVersions(tables.scopes, change, restores))
+    if (seq < (tables.fold.endedBy(setBy) ?? -1))
+      throw new JournalStateError(
+        'previousChanged',
+        `${of.kind} ${of.key} had a TTL that has ended, and would come back without one: set it again, or pass --now`,
+      );
 }
 
 /** Checks an ordinary entry. The end of a TTL is never refused. */

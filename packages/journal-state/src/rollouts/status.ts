@@ -12,6 +12,7 @@ import { msToTimestamp } from '../timestamp.ts';
 import type { ComputeNodeId } from '../types.ts';
 import { NODES_PER_STEP, NOT_REBOOTED, type NodeVerdict, type RolloutVerdict } from './facts.ts';
 import { OFF, UNCHECKED, WAITS_FOR_JOBS } from './judge.ts';
+import { blockerOf } from './conflicts.ts';
 import { settingsOf } from './settings.ts';
 
 /** What a reader may see. */
@@ -80,6 +81,8 @@ export function* statusSteps(
   const [active, late, last] = [rollouts.active.get(id), rollouts.catchingUp.get(id), stepAt(tables, end)];
   const undo = last?.step === 'undo' ? last : undefined;
   const seen = (active ?? late) && verdict;
+  const blocker = active && blockerOf(tables, active);
+  const waitsFor = blocker === undefined ? seen?.waitsFor : `the end of ${rolloutName(blocker)}`;
   const nodes = active
     ? (seen?.nodes ?? new Map<ComputeNodeId, NodeVerdict>())
     : new Map([...recordedNodes(tables, record, start.plan), ...(seen?.nodes ?? [])]);
@@ -94,7 +97,7 @@ export function* statusSteps(
     plan: start.plan,
     wave: waves.length,
     wave_count: waves.length + (active ? laterWaves(active, nodes.size) : 0),
-    reason: undo ? (undo.reason ?? 'aborted') : (late?.stopped ?? seen?.waitsFor ?? ''),
+    reason: undo ? (undo.reason ?? 'aborted') : (late?.stopped ?? waitsFor ?? ''),
     ...(end === undefined ? {} : { ended_by: end }),
     ...(late && {
       catch_up: late.isPaused ? 'paused' : late.isResting === true && !seen?.waitsFor ? 'resting' : 'running',

@@ -39,6 +39,8 @@ import { AuthorityTable } from './authorities.ts';
 import { ContentTable } from './contents.ts';
 import { CursorTable } from './cursors.ts';
 import { EmergencyTable } from './emergencies.ts';
+import { restoredVersions } from '../config/restored-versions.ts';
+import type { RolloutMark } from '../rollout-types.ts';
 import { ExpirationQueue } from './expirations.ts';
 import { GroupTable } from './groups.ts';
 import { HistoryUsage, payerOf } from './history-usage.ts';
@@ -153,10 +155,31 @@ export class Tables {
     if (entry.proposal !== undefined) this.approvals.ask(entry, entry.proposal);
     else this.rollouts.follow(entry);
     if (entry.decision !== undefined) this.approvals.decide(entry.decision, entry.sequence);
-    if (entry.ttl_seconds !== null && runsOut(entry)) {
-      this.endedTtls.begin(entry.sequence);
-      this.expirations.add(entry.sequence, (timestampToMs(entry.timestamp) ?? 0) + entry.ttl_seconds * 1000);
+    if (entry.rollout !== undefined && entry.proposal === undefined)
+      this.#followDeadline(entry, entry.rollout);
+    else if (entry.ttl_seconds !== null && runsOut(entry)) this.#beginTtl(entry.sequence, endOfTtl(entry));
+  }
+
+  #beginTtl(sequence: EntrySeq, dueMs: number): void {
+    this.endedTtls.begin(sequence);
+    this.expirations.add(sequence, dueMs);
+  }
+
+  /** A rollout expires with its first temporary value, as long as a node can have its uncommitted change. Its commit takes the TTL over. */
+  #followDeadline(entry: ConfigEntry, mark: RolloutMark): void {
+    const { change, sequence, ttl_seconds } = entry;
+    if (mark.step === 'start') {
+      let dueMs = endOfTtl(entry);
+      if (change?.restores !== undefined)
+        for (const [, { setBy }] of restoredVersions(this.scopes, change, change.restores))
+          dueMs = Math.min(dueMs, this.expirations.dueMs(setBy) ?? Infinity);
+      if (dueMs < Infinity) this.expirations.add(sequence, dueMs);
+      return;
     }
+    const dueMs = this.expirations.dueMs(mark.id);
+    if (dueMs === undefined || this.rollouts.uncommitted.some(({ id }) => id === mark.id)) return;
+    this.expirations.remove(mark.id);
+    if (ttl_seconds !== null) this.#beginTtl(sequence, dueMs);
   }
 
   /** Returns the layers under which an entry is listed. Creates those that are new. Call it before `follow`. */
@@ -297,6 +320,10 @@ export class Tables {
     return formatHash(this.sha256(encodeUtf8(canonicalJson(summary))));
   }
 }
+
+/** In milliseconds since 1970. Infinity without a TTL. */
+const endOfTtl = ({ timestamp, ttl_seconds }: ConfigEntry): number =>
+  (timestampToMs(timestamp) ?? 0) + (ttl_seconds ?? Infinity) * 1000;
 
 /** Returns true if the end of the TTL changes something. */
 function runsOut(entry: ConfigEntry): boolean {

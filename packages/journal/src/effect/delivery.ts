@@ -10,8 +10,8 @@ import {
 import type { Compared, Reader } from './describe.ts';
 import { nodesAmong } from './findings.ts';
 import type { NodeContacts } from './notes.ts';
-import { refusalOf, refusalWithoutDrain } from './rollout-notes.ts';
-import { changeOf, hasRunningRollouts, overlapOf } from './running-rollouts.ts';
+import { refusalOf } from './rollout-notes.ts';
+import { changesOf, hasRunningRollouts, overlapOf } from './running-rollouts.ts';
 
 const UNPROTECTED =
   'nothing will be reverted if this change breaks a node: add policy.rollout = "1,10%,100%" to the virtual cluster, or pass --rollout';
@@ -40,23 +40,28 @@ export function* deliveryOf(
   isRunning: (id: ComputeNodeId) => boolean,
 ): Steps<ChangeDelivery> {
   const { after, before, findings } = compared;
-  const changes = compared.changes.map(changeOf);
+  const changes =
+    hasRunningRollouts(state) || !rights.readsEverything ? yield* changesOf(state, compared.changes) : [];
   const { overlaps, alreadyIn } = yield* overlapOf(state, changes);
   if (
     alreadyIn !== undefined &&
-    options.obstacle === undefined &&
-    compared.changes.every(({ entry_type }) => entry_type === 'Commit')
+    compared.changes.every(
+      ({ entry_type, ttl_seconds = null }) => entry_type === 'Commit' && ttl_seconds === null,
+    )
   )
     return { has_policy: true, already_in: alreadyIn };
 
   // The comparison lacks the nodes that the caller cannot read, and those on which the change only takes back another rollout.
   // A rollout can also hide the change from a node, but only until it is reverted.
-  const unseen = (hasRunningRollouts(state) || !rights.readsEverything ? changes : [])
+  const unseen = changes
     .flatMap((change) => state.review.nodesSeeing(change))
     .filter((id) => overlaps || !before.isReadable(id) || state.rollouts.deviationsOf(id).length > 0);
+  // A registered node without a virtual cluster gets the global configuration.
+  const isRegistered = (id: ComputeNodeId): boolean =>
+    (state.registry.get(id)?.state ?? 'Revoked') !== 'Revoked';
   const nodes = yield* nodesAmong(
     [...findings.affected, ...unseen],
-    (id) => after.version.assignment(id) !== undefined,
+    (id) => after.version.assignment(id) !== undefined || (options.is_removal !== true && isRegistered(id)),
   );
   const vclusters = new Set<string | undefined>();
   for (const id of nodes) {
@@ -78,25 +83,21 @@ export function* deliveryOf(
   if (!has_policy && !asksForRolling(options))
     return {
       has_policy,
-      ...(available.size > 0 && (options.waves ?? options.obstacle) === undefined && { note: UNPROTECTED }),
+      ...(available.size > 0 && options.waves === undefined && { note: UNPROTECTED }),
     };
   if (has_policy && options.waves === undefined) {
     if (nodes.size === 0) return { has_policy };
-    const harm =
-      options.obstacle && (yield* refusalWithoutDrain(compared, options.obstacle, (id) => available.has(id)));
-    if (harm) return { has_policy, refusal: harm };
     const mustWait =
       overlaps ||
       [...vclusters].some((id) => id !== undefined && state.policy(id).required_rollout !== undefined);
     const reason =
-      options.obstacle ??
-      (running.size > 0
+      running.size > 0
         ? available.size > 0
           ? undefined
           : 'all of its running nodes are in an emergency'
         : mustWait
           ? undefined
-          : 'no affected node runs pact-node now');
+          : 'no affected node runs pact-node now';
     if (reason !== undefined)
       return { has_policy, note: `this change takes effect at once, without a rollout, because ${reason}` };
   }

@@ -62,7 +62,7 @@ export function* previewSteps(
   const command = { ...appendChecked(entry), ...(!isRollback && staged) };
   let result = yield* state.review.checkSteps(command, (part) => state.check(part));
   const change =
-    isRollback && staged.rollout && result?.type !== 'ValidationError'
+    isRollback && staged.rollout && (result?.type !== 'ValidationError' || result.code === 'rolloutActive')
       ? yield* state.config.stagedRollbackSteps(entry, staged.rollout)
       : undefined;
   if (typeof change === 'object') result = state.check(change);

@@ -69,19 +69,6 @@ export function* rolloutNotes(compared: Compared, plan: RolloutPlan, contacts: N
   ];
 }
 
-/** Returns why a change that cannot be a rollout must not be committed unasked, or undefined. */
-export function* refusalWithoutDrain(
-  compared: Compared,
-  obstacle: string,
-  isRunning: (id: ComputeNodeId) => boolean,
-): Steps<string | undefined> {
-  const [drain] = yield* demanded(compared, 'drain', isRunning);
-  return (
-    drain &&
-    `${drain.nodes} must drain because of ${drain.text}, but this change cannot be a rollout, because ${obstacle}: add --now to make it under running jobs`
-  );
-}
-
 /** Returns why a rolling plan cannot work, or undefined. */
 export function* refusalOf(
   compared: Compared,
@@ -92,9 +79,14 @@ export function* refusalOf(
   const drain = together && (optionThatDrains(plan) ?? (yield* demanded(compared, 'drain'))[0]?.text);
   if (together !== undefined && drain !== undefined)
     return `the nodes must switch together because of ${together}, but drain one by one because of ${drain}: make two changes, or commit without checks with --now`;
+  const isTemporary = compared.changes.some(({ ttl_seconds }) => typeof ttl_seconds === 'number');
+  const [disturbed] =
+    isTemporary && !optionThatDrains(plan) ? yield* demanded(compared, 'drain', isRunning) : [];
   const [reboot] = plan.reboot ? [] : yield* demanded(compared, 'reboot', isRunning);
+  if (reboot)
+    return `${reboot.text} needs a reboot on ${reboot.nodes}: add --reboot, or commit it for the next boot with --now`;
   return (
-    reboot &&
-    `${reboot.text} needs a reboot on ${reboot.nodes}: add --reboot, or commit it for the next boot with --now`
+    disturbed &&
+    `${disturbed.nodes} must drain because of ${disturbed.text}, but the end of the TTL will not wait for jobs: add --drain to accept that, or leave out --ttl`
   );
 }

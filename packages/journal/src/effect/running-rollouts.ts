@@ -3,6 +3,8 @@ import {
   canonicalKey,
   DELTA_KINDS,
   formatScope,
+  restoredKeys,
+  scopesIn,
   type Change,
   type JournalState,
 } from '@pact-journal/journal-state';
@@ -14,8 +16,27 @@ import { Side, type ContentToStore, type Rights } from './side.ts';
 export const hasRunningRollouts = ({ rollouts }: JournalState): boolean =>
   rollouts.active.length + rollouts.catchingUp.length + rollouts.returning.length > 0;
 
-export const changeOf = ({ change, scope, state_delta }: Proposed): Change =>
-  change ?? { groups: [], moves: [], values: state_delta === null ? [] : [{ scope, state_delta }] };
+/** Returns the entries as changes. A rollback of whole scopes names no keys, so its change has those that it writes. */
+export function* changesOf(state: JournalState, entries: readonly Proposed[]): Steps<readonly Change[]> {
+  const changes: Change[] = [];
+  for (const { change, entry_type, parent, scope, state_delta } of entries) {
+    const values = state_delta === null ? [] : [{ scope, state_delta }];
+    if (
+      change === undefined &&
+      entry_type === 'Rollback' &&
+      parent !== null &&
+      restoredKeys(state_delta) === undefined
+    ) {
+      const [now, then] = [state.config.at(), state.config.at(parent)];
+      for (const each of scopesIn(scope)) {
+        values.push({ scope: each, state_delta: now.difference(then, each, null, true) });
+        yield;
+      }
+    }
+    changes.push(change ?? { groups: [], moves: [], values });
+  }
+  return changes;
+}
 
 /** Lists what a change sets, as pairs of a name and a comparable value. */
 function* settingsIn(change: Change): Generator<readonly [string, string]> {
@@ -42,10 +63,11 @@ export function* overlapOf(
     ({ plan }) => plan.rolling !== undefined,
   ),
 ): Steps<{ readonly overlaps: boolean; readonly alreadyIn?: number }> {
-  const staged = new Map<string, { readonly id: number; readonly value: string }>();
+  const staged = new Map<string, { readonly id: number; readonly value?: string }>();
   for (const { id, change } of rollouts)
     for (const [name, value] of settingsIn(change)) {
-      staged.set(name, { id, value });
+      // A temporary value is not the same as a lasting one.
+      staged.set(name, state.expiresAt(id) === undefined ? { id, value } : { id });
       yield;
     }
   let [newest, isSame] = [-1, true];
@@ -72,7 +94,7 @@ export function* sidesInRollouts(
 ): Steps<SidesOfNode | undefined> {
   if (
     !hasRunningRollouts(state) ||
-    (yield* overlapOf(state, changes.map(changeOf), state.rollouts.active)).overlaps
+    (yield* overlapOf(state, yield* changesOf(state, changes), state.rollouts.active)).overlaps
   )
     return undefined;
   const known = new Map<string, readonly [Side, Side]>();

@@ -62,8 +62,12 @@ export function isUndone(state: JournalState, Node: string, key: string, had: nu
       if (path.startsWith(VARIABLES_FOLDER) && set_by > newest.sequence) return false;
   let undo: { readonly to: number; readonly scope?: unknown } = { to: Infinity };
   for (const { sequence, before, after } of changes) {
-    const { entry_type, expires, parent, rollout, ttl_seconds } = state.entry(sequence) ?? {};
-    const hasExpired = typeof ttl_seconds === 'number' && state.expiresAt(sequence) === undefined;
+    const { entry_type, expires, parent, rollout } = state.entry(sequence) ?? {};
+    const commit = entrySeq(
+      (rollout?.step === 'wave' ? state.rollouts.endOf(rollout.id) : undefined) ?? sequence,
+    );
+    const hasExpired =
+      typeof state.entry(commit)?.ttl_seconds === 'number' && state.expiresAt(commit) === undefined;
     const isTakenBack = sequence > undo.to || hasExpired;
     if (sequence <= had) return isTakenBack;
     const start = rollout !== undefined && 'id' in rollout ? rollout.id : undefined;

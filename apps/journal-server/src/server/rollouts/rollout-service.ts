@@ -20,6 +20,7 @@ import {
   type RolloutStatus,
 } from '@pact-journal/journal-state/internal/rollouts';
 import {
+  checkWithdrawnTemplates,
   invalid,
   notFound,
   readableBy,
@@ -74,16 +75,18 @@ export function rolloutService(
   const staged = async (command: ReturnType<typeof startOf>): Promise<typeof command> => {
     if (command.type === 'CommitChange') {
       const target = rollbackTargetIn(command.policy_ref);
-      const [kept] = target === undefined ? [] : state().review.keptListings(command.change, target);
-      if (kept === undefined) return command;
-      throw invalid(
-        `files ${kept.path} was a kept global template, and would no longer see all nodes if a rollout declared it: roll back without --rollout`,
-      );
+      if (target === undefined) return command;
+      const change = await runWithPauses(state().config.stagedUndoSteps(command.change, target));
+      if (change.restores !== undefined)
+        checkWithdrawnTemplates({ ...command, change: { ...change, undoes: entrySeq(target + 1) } }, state);
+      return { ...command, change };
     }
     if (command.entry.entry_type !== 'Rollback' || !command.rollout) return command;
+    checkWithdrawnTemplates(command, state);
     const result = state().check(appendChecked(command.entry));
     const change =
-      result?.type === 'ValidationError'
+      // The rollout can be queued, so its own command is checked for overlaps.
+      result?.type === 'ValidationError' && result.code !== 'rolloutActive'
         ? result.reason
         : await runWithPauses(state().config.stagedRollbackSteps(command.entry, command.rollout));
     if (typeof change === 'string') throw invalid(change);

@@ -106,6 +106,7 @@ it.each<Story>([
   ['an undo of the move', (s) => s.last, (s, had) => s.undo(had)],
   ['a TTL that uncovers a newer declaration', (s) => s.set(OWN, 900), (s) => [s.set(A), s.endTtls()]],
   ['two TTLs', (s) => s.set(OWN, 900), (s) => [s.set(OWN, 1800), s.endTtls()]],
+  ['the TTL of a rollout', (s) => s.rollOut('complete', { ttl_seconds: 900 }), (s) => s.endTtls()],
   ['an undone rollout', (s) => s.rollOut('undo'), () => 0],
   ['an undo of a complete rollout', (s) => s.rollOut('complete'), (s) => s.undo(s.last)],
   ['a wave of a rollback', (s) => s.set(A), (s, had) => s.rollOut('pause', backTo(had - 1))],

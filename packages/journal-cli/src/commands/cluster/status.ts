@@ -85,6 +85,8 @@ function print(out: Output, report: ClusterReport): void {
     if (lines.length > SHOWN_MAX)
       out.line(`and ${formatCount(lines.length - SHOWN_MAX)} more, see pact-journal ${command}`);
   }
+  for (const [list, reason] of Object.entries(report.unchecked ?? {}))
+    out.line(`${list} could not be checked: ${reason}`);
   for (const alarm of report.alarms) {
     out.line(
       `${out.colors.red('alarm')} ${alarm.code} on member ${String(alarm.node_id)} since ${alarm.since}: ${alarm.message}`,

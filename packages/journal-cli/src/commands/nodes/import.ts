@@ -5,16 +5,17 @@ import { wantedBy, Omissions } from '@pact-journal/site-config/internal/import';
 import { withJournal } from '../../connection/journal.ts';
 import type { CliContext } from '../../context.ts';
 import { CliError } from '../../errors.ts';
-import { planImport, unlessDenied, type ImportPlan } from '../../import/plan.ts';
+import { planImport, type ImportPlan } from '../../import/plan.ts';
 import { printImport } from '../../import/print-plan.ts';
 import { confirm } from '../../input/confirm.ts';
-import { storeContents } from '../../input/contents.ts';
-import { addAuthorOptions, authorOf, type AuthorFlags } from '../../options.ts';
+import { addAuthorOptions, authorOf } from '../../options.ts';
 import { effectOfPlan } from '../../output/preview.ts';
 import { counted, formatCount } from '../../output/tables.ts';
+import { addCheckOptions, carryOut, type WayFlags } from '../../site/carry-out.ts';
+import { addWaitOptions, type WaitedEntry } from '../../site/wait.ts';
 import { reportRehearsal } from '../../site/omissions.ts';
 
-interface ImportFlags extends AuthorFlags {
+interface ImportFlags extends WayFlags {
   readonly plan?: boolean;
   readonly create?: boolean;
   readonly force?: boolean;
@@ -22,7 +23,6 @@ interface ImportFlags extends AuthorFlags {
   readonly vclusterFrom?: readonly string[];
   readonly ansibleRole?: readonly string[];
   readonly public?: readonly string[];
-  readonly message?: string;
 }
 
 export function registerImport(node: Command, context: CliContext): void {
@@ -49,7 +49,8 @@ export function registerImport(node: Command, context: CliContext): void {
     .option('--public <names>', 'variables of Ansible that only look like secrets', addNames)
     .option('--force', 'accept values that no node can use, and addresses that several nodes have')
     .option('-m, --message <text>', 'reason for the change');
-  addAuthorOptions(command).action(async (file: string, flags: ImportFlags) => {
+  addAuthorOptions(addWaitOptions(addCheckOptions(command)));
+  command.action(async (file: string, flags: ImportFlags) => {
     const name = file === '-' ? 'standard input' : file;
     const omitted = new Omissions();
     const { readSourceAt } = await import('@pact-journal/site-config/internal/readers');
@@ -62,13 +63,10 @@ export function registerImport(node: Command, context: CliContext): void {
     const reason = { author: authorOf(flags), message: flags.message ?? `imported from ${basename(name)}` };
     await withJournal(context, async (journal) => {
       const plan = await planImport(journal, wanted, { name, reason, flags });
-      // A viewer can see the plan, but cannot ask which contents the journal has.
-      const contents =
-        (await unlessDenied(plan.files.missing(journal))) ??
-        (await plan.files.missing({ missingContents: (hashes) => Promise.resolve(hashes) }));
+      const { contents, decided } = plan;
       context.out.contents.add(contents);
       const effect =
-        flags.plan === true ? await effectOfPlan(journal, plan.rehearsal.plan, contents) : undefined;
+        flags.plan === true ? await effectOfPlan(journal, plan.rehearsal.plan, contents, decided) : undefined;
       await printImport(context, plan, omitted, effect);
       if (flags.plan !== true) checkCreated(plan, flags);
       reportRehearsal(context, plan.rehearsal, flags);
@@ -78,8 +76,11 @@ export function registerImport(node: Command, context: CliContext): void {
       }
       if (flags.plan === true) throw new CliError('changes', 'the import would change the journal');
       if (flags.yes !== true) await confirm(context, 'Import this?');
-      await storeContents(journal, await plan.files.checked(journal), reason.author);
-      await commit(context, plan);
+      await carryOut(context, journal, decided, {
+        contents: await plan.files.checked(journal),
+        steps: () => plan.steps,
+        commit: () => commit(context, plan),
+      });
     });
   });
 }
@@ -104,17 +105,22 @@ function checkCreated({ created }: ImportPlan, { create }: ImportFlags): void {
   );
 }
 
-async function commit({ globals, out }: CliContext, { rehearsal, steps }: ImportPlan): Promise<void> {
+async function commit(
+  { globals, out }: CliContext,
+  { rehearsal, steps }: ImportPlan,
+): Promise<readonly WaitedEntry[]> {
   if (steps.length > 1)
     out.note(`this import needs ${formatCount(steps.length)} entries, which take effect one after the other`);
-  let pending = 0;
-  for (const step of steps) if ((await step.commit()).pending_approval === true) pending += 1;
+  const receipts: WaitedEntry[] = [];
+  for (const step of steps) receipts.push(await step.commit());
+  const pending = receipts.filter(({ pending_approval }) => pending_approval === true).length;
   const assigned = rehearsal.plan.moves.reduce((count, { nodes }) => count + nodes.length, 0);
   const changed = rehearsal.plan.parts.length;
-  if (globals.json) return out.json({ assigned, changed, pending });
-  out.line(`assigned nodes: ${formatCount(assigned)}; scopes with new values: ${formatCount(changed)}`);
-  if (pending > 0)
+  if (globals.json) out.json({ assigned, changed, pending });
+  else out.line(`assigned nodes: ${formatCount(assigned)}; scopes with new values: ${formatCount(changed)}`);
+  if (pending > 0 && !globals.json)
     out.line(
       `${counted(pending, 'changes')} ${pending === 1 ? 'waits' : 'wait'} for a second person: see "pact-journal policy approvals"`,
     );
+  return receipts;
 }
