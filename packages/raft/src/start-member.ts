@@ -45,8 +45,8 @@ export interface ClientHooks {
 }
 
 const MEMBERSHIP_INTERVAL_MS = 1_000;
-/** A member that stops waits for its proposals, unless none of them ends for this time. */
-export const STOP_PATIENCE_MS = 1_000;
+/** A member that stops waits for its proposals, unless none of them ends for this time. It must outlast an election. */
+export const STOP_PATIENCE_MS = 3_000;
 
 /** Wires a member together. It announces `level` as the highest one that its state machine can apply. */
 export async function startMember<Result>(
