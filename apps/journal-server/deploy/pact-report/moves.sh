@@ -25,7 +25,7 @@ is_private_group() { [ "$(account_name passwd "$1")" = "$(account_name group "$2
 # Arguments: the UID, GID, mode, device and inode of a directory, and then those of its parent
 is_foreign() {
   [ "$4" = "$9" ] && [ $((0$3 & 01003)) != 3 ] || return
-  [ "$2" != "$7" ] || [ $((0$3 & 01030)) != $((030)) ] || [ $((0$8 & 022)) != $((020)) ] || return
+  [ "$2" = 0 ] || [ "$2" != "$7" ] || [ $((0$3 & 01030)) != $((030)) ] || [ $((0$8 & 022)) != $((020)) ] || return
   [ "$1" = "$6" ] || ! is_regular passwd "$6" || return 0
   [ $((0$8 & 01002)) = 2 ] ||
     { [ $((0$8 & 01020)) = $((020)) ] && [ "$6" != "$7" ] && is_regular group "$7" && ! is_private_group "$6" "$7" && ! is_private_group "$1" "$7"; }
@@ -86,6 +86,14 @@ refuse_moved() {
   done
   # Only root can change the way to this directory, so its next file needs no check
   [ -z "$is_plain" ] || plain_folder=$checked
+}
+
+# Succeeds if a user can have put the pinned directory in the place of the one that the item has changed
+is_substitute() {
+  [ "$own_uid" = 0 ] && [ -s "$record/inode" ] || return
+  # shellcheck disable=SC2046
+  set -- $(stat -c '%u %g %a %d %i' -- "$pinned/." "$pinned/..")
+  [ $# != 10 ] || { ! has_line "$5" "$record/inode" && is_foreign "$@" && ! is_empty "$pinned"; }
 }
 
 # Checks the existing directories of an item before it gets a record, because an undo could not enter a refused one either

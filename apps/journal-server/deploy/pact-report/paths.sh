@@ -31,10 +31,8 @@ set_attributes() {
   fi
 }
 
-# Like set_attributes, for the path of a directory
-set_directory_attributes() {
-  resolve_folder "${1%/*}" && pin 3 "$real/${1##*/}" && refuse_moved "$real/${1##*/}" && set_attributes "$pinned/." "$2" "$3"
-}
+# Pins a declared directory, so that its owner and mode can be set
+pin_directory() { resolve_folder "${1%/*}" && pin 3 "$real/${1##*/}" && refuse_moved "$real/${1##*/}"; }
 
 # Creates the missing folders above a path, notes them in the record, and pins the last one
 make_parents() {

@@ -6,7 +6,7 @@ import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { declaring } from '../node/declaring.ts';
 import { run } from '../node/image.ts';
 
-const { applies, commit, ends, image, name, pact } = declaring(11);
+const { applies, commit, ends, image, name, pact } = declaring(16);
 const [BOB, PROJECT] = [4321, 5000];
 const NEW = { content: 'new' };
 const REFUSAL = "has another owner's files, and a user could have moved it there";
@@ -99,6 +99,25 @@ describe.each([
     expect(listing('home/bob/tool')).toBe(before);
   });
 
+  it('gives the user no private directory that was renamed before an undo', async () => {
+    shell('mkdir -m 700 home/bob/private; touch home/bob/private/file');
+    asBob('mkdir home/bob/tool');
+    await commit({ files: { '/home/bob/tool': { directory: true, mode: '0700', owner: '0:0' } } });
+    await succeeds();
+    asBob('cd home/bob; mv tool aside; mv private tool');
+    await unset('/home/bob/tool');
+    expect((await apply()).output).toContain('is not the same directory as before');
+    expect(shell('stat -c %u:%a home/bob/tool')).toBe('0:700\n');
+  });
+
+  it("does not take the user for a member of root's group", async () => {
+    shell('mkdir -m 770 home/bob/private; touch home/bob/private/file');
+    asBob('cd home/bob; chmod g+w .; mv private tool');
+    await commit({ files: { '/home/bob/tool/new': NEW } });
+    expect((await apply()).output).toContain(REFUSAL);
+    expect(shell('ls home/bob/tool')).toBe('file\n');
+  });
+
   it('applies and reverts files in ordinary layouts', async () => {
     const layouts = [
       ['var/log', '-g 104 -m 775', ''],
@@ -144,6 +163,18 @@ it('purges, edits and overwrites only in accepted directories, and reverts that 
   forget();
   await undo();
   expect(shell('cat home/bob/*/file')).toBe('old\nold\nold\n');
+});
+
+it("merges no purged directory into another owner's directory", async () => {
+  asBob(
+    'cd home/bob; mkdir -p tool/audit tool/own next/own next/private; touch tool/audit/forged tool/own/file',
+  );
+  shell('cd home/bob; mkdir next/audit; mkdir -m 700 tool/private; touch next/audit/log tool/private/secret');
+  const undo = await applies({ files: { '/home/bob/tool': { directory: true, purge: true } } });
+  asBob('cd home/bob; mv tool aside; mv next tool');
+  await undo();
+  expect(shell('cd home/bob/tool; echo */*')).toBe('audit/log own/file\n');
+  expect(shell('cd etc/pact/state/purged/*/in; echo */*')).toBe('audit/forged private/secret\n');
 });
 
 it('sets no mode on a refused directory, and can roll that declaration back', async () => {

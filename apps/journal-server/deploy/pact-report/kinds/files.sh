@@ -98,7 +98,8 @@ directory_same() { is_directory "$1" && has_attributes "$@"; }
 directory_put() {
   is_directory "$1" || ! exists "$root$1" || because 'failed: the path is not a directory' || return
   touched "$1"
-  make_parents "$1" && { [ -d "$place" ] || try mkdir "$place"; } && set_directory_attributes "$1" "$2" "$3" && find_ids "$3"
+  make_parents "$1" && { [ -d "$place" ] || try mkdir "$place"; } && pin_directory "$1" || return
+  stat -c %i "$pinned/." >"$record/inode" && set_attributes "$pinned/." "$2" "$3" && find_ids "$3"
 }
 
 directory_save() {
@@ -109,7 +110,13 @@ directory_save() {
 directory_restore() {
   [ -e "$record/attributes" ] || { remove_parents && return; }
   read -r former_mode former_owner <"$record/attributes"
-  ! is_directory "$1" || set_directory_attributes "$1" "$former_mode" "$former_owner"
+  is_directory "$1" || return 0
+  pin_directory "$1" || return
+  if is_substitute; then
+    say "$1 is not the same directory as before, so it keeps its owner and mode"
+  else
+    set_attributes "$pinned/." "$former_mode" "$former_owner"
+  fi
 }
 
 # A declaration that the journal cannot deliver. Argument: the reason

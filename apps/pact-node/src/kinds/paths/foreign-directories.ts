@@ -41,7 +41,9 @@ interface PresentPath extends ResolvedTarget {
 }
 
 function isForeign(accounts: AccountLookup, parent: Stats, { uid, gid, mode }: Stats): boolean {
-  const isOpenToGroup = gid === parent.gid && (mode & 0o1030) === 0o030 && (parent.mode & 0o022) === 0o020;
+  // A user can own a directory with root's group, and make it writable for that group, without being a member.
+  const isOpenToGroup =
+    gid !== 0 && gid === parent.gid && (mode & 0o1030) === 0o030 && (parent.mode & 0o022) === 0o020;
   if (isOpenToGroup || (mode & 0o1003) === 0o003 || !canRegularUsersRename(parent, uid)) return false;
   const hasNoMembers =
     accounts.isService('group', parent.gid) ||

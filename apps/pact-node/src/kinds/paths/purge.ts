@@ -1,10 +1,12 @@
 /** A directory without undeclared files.   */
+import type { Stats } from 'node:fs';
 import { dirname } from 'node:path';
 import { digestOf, OMITTED, PURGE } from '@pact-journal/boot-files/internal/protocol';
 import { foldersOf } from '@pact-journal/boot-files/internal/translation';
 import { say } from '../../messages.ts';
 import { cached, type Scene } from '../../scene.ts';
 import { copyPath, saveRecords } from '../../state/records.ts';
+import { atEntry } from '../../system/access/lookup.ts';
 import { listFolder, removeFile, removeIfEmpty, statOf } from '../../system/files.ts';
 import type { Host } from '../../system/host.ts';
 import { LATER, unless, type ItemKind } from '../kind.ts';
@@ -38,8 +40,21 @@ function undeclaredIn(scene: Scene, folder: string): readonly string[] {
 /** It has a folder for each directory from which something was moved. */
 export const purgedPath = ({ state }: Host, folder: string): string => `${state}/purged/${digestOf(folder)}`;
 
-async function bringBack(scene: Scene, kept: string, path: string): Promise<void> {
+/**
+ * Returns true if an entry of the `purged` directory can move to this path. A user can have put another directory there, in order to
+ * receive private files, or to get files into another owner's directory.
+ */
+const canMerge = (purged: Stats, path: string): boolean =>
+  atEntry(path, ({ directory: { controller, stat } }) => {
+    if (controller === undefined) return true;
+    const isAsPrivate = stat.gid === purged.gid && (stat.mode & ~purged.mode & 0o077) === 0;
+    return stat.uid === purged.uid && (controller === purged.uid || isAsPrivate);
+  });
+
+/** `purgedParent` is set if the directory above `kept` was purged as a whole. */
+async function bringBack(scene: Scene, kept: string, path: string, purgedParent?: Stats): Promise<void> {
   const { host, state } = scene;
+  if (purgedParent !== undefined && !canMerge(purgedParent, host.root + path)) return;
   if (
     declaredIn(scene).paths.has(path) &&
     state.originals.get(path) === null &&
@@ -55,10 +70,14 @@ async function bringBack(scene: Scene, kept: string, path: string): Promise<void
     touch(host, path);
     await movePath(scene, kept, host.root + path);
   } else if ([kept, host.root + path].every((each) => statOf(each)?.isDirectory())) {
-    for (const name of listFolder(kept))
-      if (!name.startsWith('.pact-')) await bringBack(scene, `${kept}/${name}`, `${path}/${name}`);
-    removeIfEmpty(kept);
+    await bringBackEntries(scene, kept, path, statOf(kept));
   }
+}
+
+async function bringBackEntries(scene: Scene, kept: string, path: string, purged?: Stats): Promise<void> {
+  for (const name of listFolder(kept))
+    if (!name.startsWith('.pact-')) await bringBack(scene, `${kept}/${name}`, `${path}/${name}`, purged);
+  removeIfEmpty(kept);
 }
 
 export const purgeKind: ItemKind<{ readonly path: string }, readonly string[] | undefined, null> = {
@@ -112,7 +131,8 @@ export const purgeKind: ItemKind<{ readonly path: string }, readonly string[] | 
     for (const above of listFolder(store)) {
       const path = folder + decodeURIComponent(above.slice('in'.length));
       prepareFolder(scene, `${path}/file`);
-      await bringBack(scene, `${store}/${above}`, path);
+      if (statOf(scene.host.root + path)?.isDirectory() === true)
+        await bringBackEntries(scene, `${store}/${above}`, path);
     }
     removeIfEmpty(store);
     if (statOf(store) !== undefined)
