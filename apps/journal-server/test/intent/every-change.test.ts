@@ -1,11 +1,13 @@
 /** With the policy `rollout`, each command that changes a running node starts a rollout. The tests take the leader's steps. */
 import { JournalClient } from '@pact-journal/journal-client';
-import { entrySeq, parseStateDelta } from '@pact-journal/journal-state';
+import { entrySeq, parseStateDelta, RULES_NEWEST } from '@pact-journal/journal-state';
+import { sizeLimits } from '@pact-journal/journal-state/internal/commands';
 import { anEntry, anIdentity, restoreFrom } from '@pact-journal/journal-state/testing';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
+import { WaveFiles } from '../../src/server/boots/wave-files.ts';
 import { memoryJournal, type MemoryJournal } from './memory-journal.ts';
 
 let journal: MemoryJournal;
@@ -243,3 +245,75 @@ test('status names a list that it could not read, and still succeeds', async () 
   expect(await pact('status')).toMatch(/^emergencies could not be checked: .*denied/mu);
   expect(JSON.parse(await pact('status --json'))).toHaveProperty('unchecked.emergencies');
 });
+
+test.each([
+  ['--vcluster a', [3]],
+  ['--node n[1-2]', [3, 4]],
+])('a node that waits to drain loses a replaced temporary value on time, with %s', async (scope, later) => {
+  await commit(`${SET} 2 ${scope} --ttl 1h`);
+  for (const value of later) {
+    const id = journal.state.entryCount;
+    await pact(`${SET} ${String(value)} ${scope} --drain`);
+    for (const step of ['enlist', 'invite'] as const) await journal.step(id, step, ['n1', 'n2']);
+    for (const step of ['wave', 'pass'] as const) await journal.step(id, step, ['n1']);
+    await journal.step(id, 'complete');
+  }
+  const newest = String(later.at(-1));
+  const files = new WaveFiles(() => journal.state);
+  const stamp = files.of('n2').stamp('n2');
+  expect(values()).toBe(`${newest},2`);
+  await journal.pass(60);
+  expect(values()).toBe(`${newest},${newest}`);
+  expect(files.of('n2').stamp('n2')).not.toBe(stamp);
+  expect(await pact('get kernel vm.swappiness --node n2')).toContain(`${newest}\nfrom`);
+  const { entryCount, rollouts } = journal.state;
+  expect(rollouts.effect(entryCount - 1, 'n2', 'a')?.kernel).toMatchObject([
+    { previous: '2', value: newest },
+  ]);
+  // The node must still drain and be checked.
+  expect(rollouts.catchingUp.some((each) => rollouts.isReplaced(each))).toBe(false);
+});
+
+test('manage_packages needs --now if running nodes would install packages without a rollout', async () => {
+  const [on, off] = ['policy set a --set manage_packages=true', 'policy set a --set manage_packages=false'];
+  const site = (more: string): string =>
+    `apply ${written('site.toml', `vclusters.a.policy.manage_packages = true\n${more}`)}`;
+  await commit('set packages htop 3.3.0-1 --node n3');
+  for (const line of [on, off]) await pact(line);
+  await commit('set packages htop 3.3.0-1 --vcluster a');
+  const refusal = /n\[1-2\] would install.*--now/u;
+  expect(await pact(on, 4)).toMatch(refusal);
+  for (const more of ['', 'vclusters.b.nodes = "m1"', 'nodes.n3.kernel.vm.swappiness = 9'])
+    expect(await pact(site(more), 4)).toMatch(refusal);
+  expect(journal.state.policy('a').manage_packages).toBeUndefined();
+  await journal.step(await canary(site('vclusters.a.packages.nhc = "*"')), 'undo');
+  for (const line of [`${on} --now`, on, off, `${site('')} --now`, `${off} --set rollout=`, on])
+    await pact(line);
+  expect(journal.state.policy('a').manage_packages).toBe(true);
+});
+
+test('a change that is too large for one entry needs --now', async () => {
+  const limit = vi.spyOn(sizeLimits(RULES_NEWEST), 'listedItems', 'get').mockReturnValue(3);
+  onTestFinished(() => limit.mockRestore());
+  const site = written(
+    'large.toml',
+    'nodes.n1.kernel.vm = { swappiness = 2, dirty_ratio = 9 }\nnodes.n3.kernel.vm = { swappiness = 3, dirty_ratio = 8 }',
+  );
+  expect(await pact(`apply ${site}`, 4)).toContain('too large for one rollout');
+  expect(values()).toBe('1,1');
+  await commit(`apply ${site}`);
+  expect(values()).toBe('2,1');
+});
+
+test.each(['--node n1 --now', '--node n2 --queue', '--group g'])(
+  'a new shell with %s does not bring back a group that a rollout revokes',
+  async (way) => {
+    await commit('group set g n1');
+    await commit('set users bob --uid 2000 --groups wheel --vcluster a');
+    const id = await canary('set users bob --groups users --vcluster a');
+    await journal.step(id, 'pass', ['n1']);
+    const line = `set users bob --shell /bin/zsh ${way}`;
+    expect(await pact(line, 4)).toContain(`overlaps rollout-${String(id)}`);
+    await pact(`${line} --groups users`);
+  },
+);

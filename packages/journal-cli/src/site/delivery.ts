@@ -1,5 +1,7 @@
 /** Asks the server whether a change becomes a rollout. Only the server knows all policies, and which nodes are running. */
 import type { JournalClient } from '@pact-journal/journal-client';
+import type { VClusterPolicy } from '@pact-journal/journal-state';
+import { fieldsOfPolicy } from '@pact-journal/journal-state/internal/commands';
 import {
   asksForRolling,
   type ChangeDelivery,
@@ -100,6 +102,23 @@ export async function withDelivery<Flags extends RolloutFlags>(
     };
   }
   return { ...flags, delivery, rolloutOptions };
+}
+
+/** A policy alone is committed at once. Throws if running nodes would then install packages despite the policy `rollout`. */
+export async function checkPackagePolicy(
+  journal: JournalClient,
+  present: VClusterPolicy,
+  wanted: VClusterPolicy,
+): Promise<void> {
+  if (present.manage_packages || !wanted.manage_packages || (present.rollout ?? wanted.rollout) === undefined)
+    return;
+  const names = present.rollout === undefined ? ['manage_packages', 'rollout'] : ['manage_packages'];
+  const policies = [{ fields: fieldsOfPolicy(wanted, names), vcluster_id: wanted.vcluster_id }];
+  await withDelivery(
+    journal,
+    {},
+    { changes: [{ groups: [], moves: [], policies, values: [] }], policies: [wanted] },
+  );
 }
 
 /** Like `withDelivery`. A rollback that changes nothing is committed at once. */

@@ -152,6 +152,14 @@ export class Layer implements Changing<LayerState> {
     if (of.kind === 'files' || !isNode) totals.sharedInputs += 1;
   }
 
+  /** Outdates everything that was computed from this layer, although its cells stay the same. @internal */
+  invalidate(): void {
+    const { totals } = this.#context;
+    this.revision += 1;
+    totals.templateInputs += 1;
+    totals.sharedInputs += 1;
+  }
+
   /** See `KeyCell.rememberKept`. @internal */
   rememberKept(of: ConfigKey, covered?: EffectiveItem): void {
     this.cell(of)?.rememberKept(covered);

@@ -183,6 +183,18 @@ export class Merge {
     return of === undefined ? [] : layersOf(this.#tables, scope).flatMap((layer) => layer.cell(of) ?? []);
   }
 
+  /** Returns what rollouts will declare in the scopes from which a place inherits its fields. A copy of the old ones would hide that. */
+  #stagedWider(place: ScopedKey, cells: readonly KeyCell[]): ReturnType<typeof stagedAt> {
+    const source = cells.findLast((cell) => !cell.isUnset);
+    if (source === undefined || this.#tables.rollouts.active.size === 0) return [];
+    const layers = layersOf(this.#tables, place.scope);
+    const at = layers.findIndex((layer) => layer.cell(source.of) === source);
+    // A group copies the item of its nodes, which need not be in one of its own layers.
+    return (at < 0 ? [source] : layers.slice(at)).flatMap(({ scope }) =>
+      stagedAt(this.#tables, { ...place, scope }),
+    );
+  }
+
   #checkWhole(place: ScopedKey, item: DeltaItem): void {
     const { base } = this.#terms;
     if (base === undefined) return;
@@ -228,7 +240,8 @@ export class Merge {
       differing(present, fieldsOf(other))
         .filter((name) => !named.includes(name))
         .join(', ');
-    for (const { declared, seq } of stagedAt(tables, place))
+    const inherited = this.#stagedWider(place, cells).filter(({ declared }) => unnamed(declared) !== '');
+    for (const { declared, seq } of [...stagedAt(tables, place), ...inherited])
       if (unnamed(declared) !== '' || seq > (base ?? Infinity))
         throw new JournalStateError(
           'rolloutActive',

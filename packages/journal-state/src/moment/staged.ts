@@ -96,6 +96,31 @@ function lastingItems(
   );
 }
 
+/** Returns the items of an ended rollout in which a waiting node still differs. The node never keeps a value past its TTL. */
+function heldItems(
+  tables: Tables,
+  part: { readonly scope: LayerScope; readonly delta: StateDelta },
+  last: number,
+  staging: readonly Staged[],
+  at = Infinity,
+): StateDelta {
+  const { fold, scopes } = tables;
+  const isLacking = (sequence: number): boolean => staging.some(({ end }) => end === sequence);
+  const lasting = lastingItems(tables, part, last, staging, at);
+  if (!isLacking(last)) return lasting;
+  return mapKinds((kind) =>
+    lasting[kind].filter(({ key }) => {
+      const of = scopes.keys.find(kind, key);
+      for (const { seq, setBy } of (of && scopes.find(part.scope)?.cell(of)?.versions()) ?? []) {
+        if (seq > last || isLacking(seq)) continue;
+        const expiry = fold.endedBy(setBy);
+        return expiry === undefined || expiry < seq || expiry > at;
+      }
+      return true;
+    }),
+  );
+}
+
 const hasHeldNodes = ({ waiting }: ActiveRollout): boolean =>
   [...(waiting?.values() ?? [])].some(({ isHeld }) => isHeld === true);
 
@@ -131,7 +156,7 @@ export function proposalOf(
   if (last === undefined) return entryWith(change);
   const parts = Array.from(partsOf(change), (part) => ({
     ...part,
-    delta: lastingItems(tables, part, last, staging, at),
+    delta: heldItems(tables, part, last, staging, at),
   }));
   return entryWith({
     ...(end === undefined ? change : { groups: [], moves: [], undoes: end }),
@@ -164,7 +189,7 @@ class StagedMoment extends Moment {
         const delta = deltaIn(change, layer.scope);
         if (delta === undefined) return;
         if (last === undefined) write(layer, delta, id);
-        else write(layer, lastingItems(tables, { scope: layer.scope, delta }, last, frozen, at), end ?? id);
+        else write(layer, heldItems(tables, { scope: layer.scope, delta }, last, frozen, at), end ?? id);
       };
     });
   }

@@ -34,7 +34,13 @@ export class InventoryQueries {
   /** Changes with each value, content, group and assignment, but not with reports. Members have different ones. */
   get revision(): string {
     const { contents, groups, nodes, scopes } = this.#tables;
-    return [scopes.digest, contents.revision, groups.revision, nodes.rosterRevision].join(' ');
+    return [
+      scopes.digest,
+      scopes.totals.sharedInputs,
+      contents.revision,
+      groups.revision,
+      nodes.rosterRevision,
+    ].join(' ');
   }
 
   /** Like `revision`, but only for what templates read. It ignores most values, and new public contents. @internal */

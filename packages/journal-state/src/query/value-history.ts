@@ -63,8 +63,12 @@ function candidatesOf(tables: Tables, scope: Scope, of: ConfigKey): ReadonlySet<
       ? []
       : [...tables.nodes.assignmentsOf(id).map(({ at }) => at), ...tables.groups.historyOf(id)];
   const layers = new Set([undefined, ...moves].flatMap((at) => layersOf(tables, scope, at)));
+  // The end of a TTL writes nothing if the value was replaced, but a node that waits to drain loses it then.
   const writes = [...layers].flatMap((layer) =>
-    [...(layer.cell(of)?.versions() ?? [])].map(({ seq }) => seq),
+    [...(layer.cell(of)?.versions() ?? [])].flatMap(({ seq, setBy }) => [
+      seq,
+      tables.fold.endedBy(setBy) ?? -1,
+    ]),
   );
   const { entries, rollouts } = tables;
   const own = tables.scopes.find(scope)?.number ?? -1;

@@ -131,6 +131,9 @@ export class Tables {
       if (entry.entry_type === 'DriftDetected') layer.newestDrift = entry.sequence;
     }
     this.fold.apply(entry, layers);
+    // A node that waits to drain can still have a temporary value that a commit has replaced.
+    if (entry.expires !== undefined && this.rollouts.catchingUp.size > 0)
+      for (const layer of layers) layer.invalidate();
     for (const layer of layers) if (isCrowded(layer)) this.crowded.add(layer);
   }
 

@@ -8,8 +8,8 @@ import {
   type RolloutOptions,
 } from '@pact-journal/journal-state/internal/rollouts';
 import type { Compared, Reader } from './describe.ts';
-import { nodesAmong } from './findings.ts';
-import type { NodeContacts } from './notes.ts';
+import { hostsOf, nodesAmong } from './findings.ts';
+import { managesPackages, type NodeContacts } from './notes.ts';
 import { refusalOf } from './rollout-notes.ts';
 import { changesOf, hasRunningRollouts, overlapOf } from './running-rollouts.ts';
 
@@ -32,6 +32,35 @@ export const runningIn =
       state.reports.of(id).booted_version !== undefined
     );
   };
+
+/** Returns true if the change turns on `manage_packages` for a node that has packages and the policy `rollout`. */
+const startsInstalling = ({ before, after }: Compared, Node: ComputeNodeId): boolean =>
+  !managesPackages(before, Node) &&
+  managesPackages(after, Node) &&
+  [before, after].some(
+    ({ version }) => version.policy(version.assignment(Node) ?? '').rollout !== undefined,
+  ) &&
+  after.version
+    .config({ Node })
+    .layers.some((layer) => layer.keys('packages').some((key) => Boolean(layer.get('packages', key))));
+
+/** Only nodes whose values change join a wave. Returns a refusal if a virtual cluster would install packages without any of these `canaries`. */
+function* untriedPackages(
+  compared: Compared,
+  canaries: ReadonlySet<ComputeNodeId>,
+  isAvailable: (id: ComputeNodeId) => boolean,
+): Steps<string | undefined> {
+  const { after, changes, findings } = compared;
+  if (changes.every(({ change }) => change?.policies === undefined)) return undefined;
+  const tried = new Set(Array.from(canaries, (id) => after.version.assignment(id)));
+  const untried = yield* nodesAmong(
+    findings.needs.get('package')?.whom ?? [],
+    (id) => isAvailable(id) && !tried.has(after.version.assignment(id)) && startsInstalling(compared, id),
+  );
+  if (untried.size === 0) return undefined;
+  const { nodes } = yield* hostsOf(untried);
+  return `with manage_packages, ${nodes} would install and remove the declared packages at once, without a rollout: pass --now to accept that`;
+}
 
 export function* deliveryOf(
   { state, rights }: Reader,
@@ -79,7 +108,10 @@ export function* deliveryOf(
       ? state.review.hasRolloutPolicy()
       : policies.some(({ rollout }) => rollout !== undefined);
   const running = yield* nodesAmong(nodes, isRunning);
-  const available = yield* nodesAmong(running, (id) => state.nodeState(id) !== 'Emergency');
+  const isAvailable = (id: ComputeNodeId): boolean => isRunning(id) && state.nodeState(id) !== 'Emergency';
+  const available = yield* nodesAmong(running, isAvailable);
+  const untried = yield* untriedPackages(compared, available, isAvailable);
+  if (untried !== undefined) return { has_policy: true, refusal: untried };
   if (!has_policy && !asksForRolling(options))
     return {
       has_policy,

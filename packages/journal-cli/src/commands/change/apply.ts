@@ -23,7 +23,7 @@ import { touchesEmergency } from '../../site/temporary.ts';
 import { addWayOptions, carryOut, reasonIn, type WayFlags } from '../../site/carry-out.ts';
 import { inSiteWords } from '@pact-journal/journal-state/internal/effect';
 import { printPlan, printShortPlan } from '../../output/plan.ts';
-import { withDelivery } from '../../site/delivery.ts';
+import { checkPackagePolicy, withDelivery } from '../../site/delivery.ts';
 import { hiddenAccounts } from '../../site/hidden-accounts.ts';
 import { sitePlanOf, type PlanFlags } from '../../site/site-plan.ts';
 import { RULES_FOR_INTENTS } from '@pact-journal/journal-state/internal/commands';
@@ -111,6 +111,8 @@ export async function apply(
   const scopes = wanted.parts.length + wanted.groups.length + wanted.moves.length;
   // A policy alone changes no value that a node could try.
   const now = scopes === 0 && policies.length > 0 && flags.queue !== true;
+  if (now && flags.now !== true)
+    for (const each of policies) await checkPackagePolicy(journal, each.present, each.wanted);
   const decided = await withDelivery(
     journal,
     { ...withLossesOf(site, flags), ...(now && { now }) },

@@ -29,6 +29,7 @@ import {
   type PreviewFlags,
 } from '../../output/preview.ts';
 import { printFields } from '../../output/tables.ts';
+import { checkPackagePolicy } from '../../site/delivery.ts';
 import { recordingNotes, withoutGivenId } from '../../site/policies.ts';
 
 interface SetFlags extends AuthorFlags, CreateFlags, PreviewFlags {
@@ -36,6 +37,7 @@ interface SetFlags extends AuthorFlags, CreateFlags, PreviewFlags {
   readonly set?: readonly string[];
   readonly message?: string;
   readonly dryRun?: boolean;
+  readonly now?: boolean;
 }
 
 export function register(program: Command, context: CliContext): void {
@@ -71,6 +73,7 @@ export function register(program: Command, context: CliContext): void {
     .option('-f, --file <file>', 'policy as JSON; - reads standard input')
     .option('--set <field=value>', 'change one field, repeatable; the value is JSON or a string', collect)
     .option('--dry-run', 'show the changes; commit nothing')
+    .option('--now', 'let manage_packages install packages at once, despite the policy rollout')
     .option('-m, --message <text>', 'why');
   addAuthorOptions(addCreateOption(addMarkdownOption(set)));
   set.action(async (vcluster: string, flags: SetFlags) => {
@@ -89,6 +92,8 @@ export function register(program: Command, context: CliContext): void {
       if (!context.globals.json && 'record_sessions' in (given ?? changes))
         for (const note of recordingNotes(wanted)) context.out.note(note);
       if (flags.dryRun === true) return previewPolicy(context, journal, wanted, flags);
+      if (wanted.manage_packages && flags.now !== true)
+        await checkPackagePolicy(journal, await journal.policy(vcluster), wanted);
       if (wanted.manage_packages) await notePackagePolicy(context, journal, { policy: wanted });
       const outcome = await journal.setPolicy(
         vcluster,
