@@ -108,10 +108,26 @@ is_reachable() {
     case $reason in *'No such file or directory' | *'Not a directory') reason='' ;; *) return 1 ;; esac
 }
 
+# Fails if users can change a directory on the way that is mounted into the root. An image that is being built has no users yet
+refuse_mounted() {
+  [ -n "$1" ] && [ "$1" != "$root" ] || return 0
+  # shellcheck disable=SC2046
+  set -- "$1" $(stat -c '%d %u %g %a' -- "$1" "$root/" 2>/dev/null)
+  [ $# != 9 ] || [ "$2" != "$6" ] || return 0
+  if [ $# = 9 ] && { is_regular passwd "$3" || [ $((0$5 & 01002)) = 2 ] || { [ $((0$5 & 01020)) = $((020)) ] && is_regular group "$4"; }; }; then
+    because "failed: users can change $1, and safe access to it needs /proc: mount it"
+  else
+    refuse_mounted "${1%/*}"
+  fi
+}
+
 # Opens a directory, and sets $pinned to a path that always leads to it. Arguments: a descriptor, and a path without links
 pin() {
   pinned=$2
-  [ -d /proc/self/fd ] || return 0
+  if [ ! -d /proc/self/fd ]; then
+    refuse_mounted "$2"
+    return
+  fi
   pinned=/proc/self/fd/$1
   { eval "command exec $1<\"\$2/.\""; } 2>/dev/null || because "failed: cannot open $2" || return
   [ "$(readlink "$pinned")" = "${2:-/}" ] || because "failed: $2 was replaced while the node worked on it"

@@ -4,9 +4,9 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { declaring } from '../node/declaring.ts';
-import { run } from '../node/image.ts';
+import { PACT_NODE, run } from '../node/image.ts';
 
-const { applies, commit, ends, image, name, pact } = declaring(16);
+const { applies, commit, ends, image, name, pact } = declaring(18);
 const [BOB, PROJECT] = [4321, 5000];
 const NEW = { content: 'new' };
 const REFUSAL = "has another owner's files, and a user could have moved it there";
@@ -44,17 +44,14 @@ beforeEach(() => {
 });
 
 describe.each([
-  ['pact-node', () => image().run('apply')],
+  ['pact-node', () => `sh '${PACT_NODE}' apply --root '${image().root}'`],
   [
     'pact-report',
-    () =>
-      run('sh', [
-        '-c',
-        `cd '${image().root}/etc/pact'; . ./node.conf
-        sh '${REPORT}' --apply --root ../.. --cacert server-ca.pem --cert node.pem --key node.key https://$MEMBERS`,
-      ]),
+    () => `cd '${image().root}/etc/pact'; . ./node.conf
+      sh '${REPORT}' --apply --root ../.. --cacert server-ca.pem --cert node.pem --key node.key https://$MEMBERS`,
   ],
-])('%s', (_, apply) => {
+])('%s', (_, script) => {
+  const apply = () => run('sh', ['-c', script()]);
   const succeeds = async () => {
     const { code, output } = await apply();
     expect(code, output).toBe(0);
@@ -116,6 +113,18 @@ describe.each([
     await commit({ files: { '/home/bob/tool/new': NEW } });
     expect((await apply()).output).toContain(REFUSAL);
     expect(shell('ls home/bob/tool')).toBe('file\n');
+  });
+
+  it('changes the homes of an image without /proc, but no mounted ones', async () => {
+    const applyBare = () =>
+      run('unshare', ['--mount', 'sh', '-ec', `mount -t tmpfs none /proc; ${script()}`]);
+    await commit({ files: { '/home/bob/first': NEW } });
+    expect(await applyBare()).toMatchObject({ code: 0 });
+    shareHomes();
+    await commit({ files: { '/home/bob/second': NEW } });
+    expect((await applyBare()).output).toContain('differs: files /home/bob/second');
+    expect(shell('ls home/bob')).toBe('first\n');
+    await succeeds();
   });
 
   it('applies and reverts files in ordinary layouts', async () => {

@@ -15,6 +15,7 @@ import type { MoveGuard } from './moves.ts';
 import { RemoteSession } from './remote.ts';
 import {
   canEnter,
+  canRegularUsersRename,
   combined,
   controllerOf,
   isClosedToOwnerOf,
@@ -281,6 +282,17 @@ export class Resolver {
       throw new AccessError(
         'UNSAFE',
         `${real} is private, and the owner of ${parent.real} could have moved it there: declare it as a directory`,
+      );
+    // An image that is being built has no users yet, but storage that is mounted into it can have them.
+    if (
+      !CAN_PIN &&
+      !followsAllLinks &&
+      canRegularUsersRename(stat, 0) &&
+      stat.dev !== lstatSync(`${root}/`).dev
+    )
+      throw new AccessError(
+        'UNSAFE',
+        `users can change ${real}, and safe access to it needs /proc: mount it`,
       );
     if (!followsAllLinks)
       this.#settings.moves?.check({ entry, pinned: handle, stat, requested: this.#requested });
