@@ -231,7 +231,7 @@ export const RETIREMENT: Checks = {
     assert.match(await admin.run('pact-journal rollout status'), /ctl1: pending/u);
     await assertOn(cluster, ['ctl1'], `squeue -h -j ${job} -o %T && scancel ${job}`, 'RUNNING');
     await admin.run('pact-journal apply site --prune --wait');
-    await assertOn(cluster, ['ctl1', NODE], `grep -c ${NODE} /etc/hosts || :`, '0');
+    await assertOn(cluster, ['ctl1', NODE], `cat /etc/hosts 2>/dev/null | grep -c ${NODE} || :`, '0');
   },
 };
 
