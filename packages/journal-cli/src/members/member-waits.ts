@@ -28,8 +28,9 @@ export async function untilCaughtUp(
       try {
         return await act();
       } catch (error) {
-        // Under load, the learner can fall behind again.
-        if (last || isCaughtUp(await memberOf(journal, id))) throw error;
+        // Under load, the learner can fall behind again. Only the leader knows whether it needs a snapshot.
+        const isEarly = error instanceof Error && error.message.endsWith('wait until it has caught up');
+        if (last || (!isEarly && isCaughtUp(await memberOf(journal, id)))) throw error;
       }
     }
     await sleep(POLL_MS);
