@@ -188,6 +188,21 @@ test('node remove waits for a rollout only if it changes other nodes', async () 
   expect(await pact('node list')).not.toContain('n3');
 });
 
+test('without the policy, node remove warns if it changes other nodes', async () => {
+  await pact('policy set a --set rollout=');
+  expect(await pact('node remove n2')).toBe('removed n2\n');
+  await commit(HOSTS);
+  expect(await pact('node remove n3')).toContain('nothing will be reverted');
+});
+
+test('a change of another field can be queued if it also names the field of the rollout', async () => {
+  await commit('set users bob --uid 2000 --groups wheel --vcluster a');
+  await canary('set users bob --groups users --vcluster a');
+  const line = 'set users bob --shell /bin/zsh --vcluster a --queue';
+  expect(await pact(line, 4)).toContain('to queue this change, pass groups too');
+  expect(await pact(`${line} --groups users`)).toContain('queued; waits for');
+});
+
 test('a registered node that leaves its virtual cluster loses its values in a rollout', async () => {
   const hardware = { mac_address: '02:00:00:00:00:01', bmc_serial: 's1' };
   await journal.submit({ type: 'RegisterNode', node_id: 'n1', hardware, author: anIdentity() });

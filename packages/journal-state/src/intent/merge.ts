@@ -245,7 +245,8 @@ export class Merge {
       if (unnamed(declared) !== '' || seq > (base ?? Infinity))
         throw new JournalStateError(
           'rolloutActive',
-          `this change overlaps ${rolloutName(seq)} (${entryBy(tables, seq)}), which also changes ${placeName(place)}: wait for its end, or undo it with "pact-journal rollout abort ${rolloutName(seq)}"`,
+          `this change overlaps ${rolloutName(seq)} (${entryBy(tables, seq)}), which also changes ${placeName(place)}: wait for its end, or undo it with "pact-journal rollout abort ${rolloutName(seq)}"` +
+            (unnamed(declared) === '' ? '' : `; to queue this change, pass ${unnamed(declared)} too`),
         );
     const endMs = (timestampToMs(tables.clock) ?? 0) + (ttlSeconds ?? Infinity) * 1000;
     const endsEarlier = (sequence: number): boolean =>

@@ -59,6 +59,7 @@ async function retire(
   const plan = planOfMoves(known.keys(), known, null);
   if (plan.moves.length === 0) return;
   const { delivery } = await withDelivery(journal, flags, { plan, is_removal: true });
+  if (delivery.note !== undefined) context.out.note(delivery.note);
   if ((delivery.plan ?? delivery.already_in) === undefined) return;
   context.out.note(
     'a rollout first takes the nodes out of their virtual cluster: if this command ends before it, run the command again',
