@@ -1,5 +1,6 @@
 /** Starts a server on the loopback address, and lists its metrics and its HTTP routes. */
 import { once } from 'node:events';
+import { get, type IncomingMessage } from 'node:http';
 import { connect, type IncomingHttpHeaders } from 'node:http2';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
@@ -73,12 +74,14 @@ async function serve(application: Application, flags: readonly string[]): Promis
 async function monitoringRoutes(address: string, candidates: readonly string[]): Promise<string[]> {
   const lines: string[] = [];
   for (const path of candidates) {
-    const response = await fetch(`http://${address}${path}`);
-    const body = await response.text();
-    if (response.status === 404) continue;
+    // `fetch` compiles its parser before it sends the first request. On a busy host, the server does not wait that long.
+    const request = get(`http://${address}${path}`, { agent: false });
+    const [response] = (await once(request, 'response')) as [IncomingMessage];
+    const body = await text(response);
+    if (response.statusCode === 404) continue;
     lines.push(`route monitoring GET ${path}`);
     // Only the console's own page reads the responses below /api/.
-    if (response.headers.get('content-type') === 'application/json' && !path.startsWith('/api/'))
+    if (response.headers['content-type'] === 'application/json' && !path.startsWith('/api/'))
       lines.push(...fieldsOf(JSON.parse(body), '').map((field) => `route monitoring GET ${path} ${field}`));
   }
   return lines;
