@@ -19,6 +19,7 @@ const FOR_CHECKS = [
   'zsh',
   'tcsh',
   'fish',
+  'libpam-slurm-adopt',
 ];
 
 /** The shared root has these packages, but the guide's smaller variant of Debian gets them only by name. */
