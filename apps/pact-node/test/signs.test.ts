@@ -228,9 +228,9 @@ test('a wave names the signs whose probe fails before the change, or cannot run 
     ).toMatchObject({
       missing: [],
       unchecked: [
-        'logins are not checked: the node has no ssh',
-        'sudo:ada is not checked: refused',
-        'sudo:root is not checked: no room',
+        { check: 'login', reason: 'the node has no ssh' },
+        { check: 'sudo:ada', reason: 'refused' },
+        { check: 'sudo:root', reason: 'no room' },
       ],
     });
 });

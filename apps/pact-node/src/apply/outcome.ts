@@ -1,5 +1,6 @@
 /** The result of a run, for `diff`, reports and rollouts. */
 import { textOf, type Reason } from '@pact-journal/boot-files/internal/protocol';
+import type { Unchecked } from '../signs/sign.ts';
 import type { Origin } from '../state/records.ts';
 
 export interface Difference {
@@ -14,6 +15,8 @@ export interface Difference {
 
 export interface RunOutcome {
   readonly differences: readonly Difference[];
+  /** The local checks whose result is unknown in the current rollout. */
+  readonly unchecked?: readonly Unchecked[];
   /** One line for each vital sign that the node could not check in the current rollout. */
   readonly uncheckedSigns?: readonly string[];
   /** Another run can soon have another result. */

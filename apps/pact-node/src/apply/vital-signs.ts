@@ -1,5 +1,11 @@
 /** Connects a run with the vital signs: the reading before its first step, and the losses in its outcome. */
-import { isFailure, isOfKind, parseItem, signName } from '@pact-journal/boot-files/internal/protocol';
+import {
+  isFailure,
+  isOfKind,
+  parseItem,
+  signName,
+  uncheckedLine,
+} from '@pact-journal/boot-files/internal/protocol';
 import { kindOf } from '../kinds/table.ts';
 import { failedWith, messageOf, say } from '../messages.ts';
 import { groupedBy, type Scene } from '../scene.ts';
@@ -165,7 +171,8 @@ export async function withSigns(
   return {
     ...outcome,
     differences: [...items.filter(isCause), ...signs, ...items.filter((each) => !isCause(each))],
-    uncheckedSigns: verdict.unchecked,
+    unchecked: verdict.unchecked,
+    uncheckedSigns: verdict.unchecked.map(({ check, reason }) => uncheckedLine(check, reason)),
     isPending: outcome.isPending || missing.length > 0,
     rolloutUnits: { started: started.filter(isWatched), named: named.filter(isWatched) },
   };

@@ -8,12 +8,13 @@ import { bootId } from '../system/host.ts';
 import { loadSigns, saveSigns, type ExpectedSign, type SignMemory, type Wave } from './memory.ts';
 import {
   CannotProbe,
+  listUnchecked,
   lost,
   STARTING,
-  uncheckedLines,
   type Loss,
   type SignReading,
   type SignTable,
+  type Unchecked,
 } from './sign.ts';
 
 export interface MissingSign {
@@ -25,8 +26,8 @@ export interface MissingSign {
 
 export interface SignVerdict {
   readonly missing: readonly MissingSign[];
-  /** One line for each sign that the node could not check in the current rollout. */
-  readonly unchecked: readonly string[];
+  /** The signs that the node could not check in the current rollout. */
+  readonly unchecked: readonly Unchecked[];
   /** See `SignReading`. */
   readonly changed: readonly string[];
   /** During the healthy time of a wave: each other item that differs is a loss. */
@@ -199,7 +200,7 @@ export async function checkSigns(
   if (check.canWrite && !isDeepStrictEqual(JSON.parse(JSON.stringify(next)), stored)) saveSigns(host, next);
   return {
     missing,
-    unchecked: wave === undefined ? [] : uncheckedLines(unchecked),
+    unchecked: wave === undefined ? [] : listUnchecked(unchecked),
     changed: memory.changed,
     retiredAt: next.retiredAt,
     // A node that has passed gets jobs, and their prologs can change files.

@@ -77,9 +77,19 @@ export async function answersFor<Answer>(
 
 export const lastLineOf = (text: string): string => text.trim().split('\n').at(-1)?.trim() ?? '';
 
-/** Returns one line per unchecked sign. Logins come first, because a report can be truncated. */
-export const uncheckedLines = (reasons: Readonly<Record<string, string>> = {}): readonly string[] =>
+/** A check whose result is unknown. */
+export interface Unchecked {
+  /** A kind of sign, such as `login`, or one sign, such as `login:ada`. */
+  readonly check: string;
+  readonly reason: string;
+}
+
+/** Lists the reasons by name. Logins come first, because a report can be truncated. */
+export const listUnchecked = (reasons: Readonly<Record<string, string>>): readonly Unchecked[] =>
   Object.entries(reasons)
-    .map(([name, reason]) => uncheckedLine(name, reason))
     .sort()
-    .sort((a, b) => Number(b.startsWith('login')) - Number(a.startsWith('login')));
+    .map(([check, reason]) => ({ check, reason }))
+    .sort((a, b) => Number(b.check.startsWith('login')) - Number(a.check.startsWith('login')));
+
+export const uncheckedLines = (reasons: Readonly<Record<string, string>>): readonly string[] =>
+  listUnchecked(reasons).map(({ check, reason }) => uncheckedLine(check, reason));
