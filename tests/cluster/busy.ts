@@ -20,10 +20,10 @@ const BOOT = 'cat /proc/sys/kernel/random/boot_id';
 const MTU = 'cat /sys/class/net/eth0/mtu';
 const JOB = 'pgrep -xf "sleep 1d"';
 
-const addFile = (line: string): string => `sed -i '/^\\[global.files\\]/a ${line}' site/site.toml`;
+export const addFile = (line: string): string => `sed -i '/^\\[global.files\\]/a ${line}' site/site.toml`;
 
 /** Starts a job on each node, runs `work`, and asserts that the same processes still run. */
-async function underJobs(
+export async function underJobs(
   cluster: Cluster,
   nodes: readonly NodeName[],
   work: () => Promise<void>,
@@ -44,15 +44,15 @@ async function underJobs(
   await admin.on('ctl1', `scancel ${jobs.join(' ')}`);
 }
 
-async function assertInService(cluster: Cluster): Promise<void> {
+export async function assertInService(cluster: Cluster): Promise<void> {
   await eventually(() => assertOn(cluster, ['ctl1'], 'sinfo -h -o %E', 'none'));
   assertRanOn(await cluster.admin.on('ctl1', 'srun -N3 hostname'), COMPUTE_NODES);
 }
 
 /** Applies an edited site that must be undone, and restores the site. Returns the output. */
-async function applyBad({ admin }: Cluster, edit: string): Promise<string> {
-  const { output, succeeded } = await admin.try(`cp site/site.toml good.toml && ${edit} && ${APPLY} --wait`);
-  await admin.run('mv good.toml site/site.toml');
+export async function applyBad({ admin }: Cluster, edit: string): Promise<string> {
+  const { output, succeeded } = await admin.try(`cp -a site good && ${edit} && ${APPLY} --wait`);
+  await admin.run('cp -a good/. site && rm -r good');
   assert.ok(!succeeded, output);
   return output;
 }

@@ -7,6 +7,7 @@ import { BUSY } from './busy.ts';
 import type { Checks } from './cluster.ts';
 import { HARDWARE, REBOOTS } from './hardware.ts';
 import { NODE_NAMES } from './network.ts';
+import { OBSERVERS } from './observers.ts';
 import { ROLLOUTS } from './rollouts.ts';
 import { MEMBER_LOSS, RUNNING_NODES } from './running-nodes.ts';
 import { CHANGES, FIRST_START, OPT_OUT, POWER_CUT, quickStart } from './scenarios.ts';
@@ -47,7 +48,7 @@ export const GROUPS: readonly Group[] = [
   {
     name: 'busy',
     setup: quickStart(NODE_NAMES, { keepsPolicy: true }),
-    checks: { ...BUSY, ...RETIREMENT },
+    checks: { ...OBSERVERS, ...BUSY, ...RETIREMENT },
   },
   {
     name: 'nodes',

@@ -20,8 +20,8 @@ const VENDOR_STATE = 'sysctl -n net.core.somaxconn; sudo -l -U hpcuser | grep -c
 const LAST_LIMIT = 'tail -n 1 /etc/security/limits.d/90-hpc.conf';
 
 /** Most checks are about plain commits and strict rollouts, and use the site to overwrite their manual changes. */
-const WITHOUT_POLICY = `sed -i '/^policy.rollout /d; /^complete = /d; /^on_conflict = /d' site/site.toml &&
-  for each in service compute; do pact-journal policy set $each --set rollout=; done`;
+const WITHOUT_POLICY = `sed -i '/^policy.rollout /d; /^policy.observers /d; /^complete = /d; /^on_conflict = /d' site/site.toml &&
+  for each in service compute; do pact-journal policy set $each --set rollout= --set 'observers=[]'; done`;
 
 export const OPT_OUT: Checks = {
   async 'without the policy, a command commits at once and says so'({ admin }) {

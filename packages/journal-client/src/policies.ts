@@ -65,6 +65,8 @@ export class PolicyCalls extends OverlayCalls {
       recordSessions: { texts: [] },
       rollout: {},
       ignoredSigns: { texts: [] },
+      observers: { texts: [] },
+      requiredChecks: { texts: [] },
       ...policyToWire(policy),
     };
     const request = {

@@ -46,4 +46,8 @@ export interface VClusterPolicy {
   readonly max_failed?: string;
   /** How long each of its nodes must stay healthy. */
   readonly healthy_seconds?: number;
+  /** The nodes that test a sample of each wave from outside, the preferred one first. At most 8. */
+  readonly observers?: readonly string[];
+  /** A rollout pauses if one of these checks has an unknown result, such as `login` or `observer:job`. */
+  readonly required_checks?: readonly string[];
 }

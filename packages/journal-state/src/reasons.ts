@@ -55,6 +55,9 @@ export const failedHookIn = (output: string): string | undefined => /^the hook (
 /** Returns true if the output of a failed check reports the loss of a login or of sudo. */
 export const isLockout = (output: string): boolean => /^(?:login|sudo):/u.test(output);
 
+/** Returns true if the output of a failed check comes from an observer. */
+export const isObservedLoss = (output: string): boolean => output.startsWith('observer:');
+
 const PATTERNS = Object.entries(WORDS).map(([code, words]) => {
   const [start = '', end] = words.split('%');
   return { code: code as ReasonCode, start, end };
@@ -95,6 +98,17 @@ export const uncheckedLine = (name: string, reason: string): string =>
 /** Returns those warnings from the output of a node. */
 export const uncheckedLinesIn = (output: string): readonly string[] => output.match(UNCHECKED_LINES) ?? [];
 
+/** Returns the checks that those warnings name. The reason is empty for a summary. */
+export const uncheckedIn = (output: string): readonly { readonly check: string; readonly reason: string }[] =>
+  uncheckedLinesIn(output).flatMap((line) => {
+    const [, kind = '', subjects, reason = ''] =
+      /^([a-z]+)(?::(\S+))? \w+ not checked(?:: (.*))?/u.exec(line) ?? [];
+    const checks = subjects?.split(',').map((subject) => `${kind}:${subject}`) ?? [
+      kind === 'logins' ? 'login' : kind,
+    ];
+    return checks.map((check) => ({ check, reason }));
+  });
+
 /** A pattern for the words of a code, up to its detail. If `details` match the beginning of that, they are included. */
 function wordsPattern(code: ReasonCode, ...details: readonly string[]): string {
   const [start = '', end = ''] = WORDS[code].split('%');
@@ -122,6 +136,7 @@ function summaryPattern(): RegExp {
     `cannot change packages(?:: ${WORDS.tooOld})?|waits until it is idle|is healthy so far|reboots|was not rebooted`,
     'the hook health failed before the change too|never got the change|lost contact, like nodes without the change',
     'waits for (?:its jobs|its turn|another rollout)|cannot drain: a hook fails|was not checked',
+    String.raw`waits for the observer|works from \S+: [a-z][a-z\d, -]*`,
     'applies the change|did not pass in time|other output|took no part in the rollout',
   ];
   const ofItem = [

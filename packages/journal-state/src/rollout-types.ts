@@ -37,6 +37,21 @@ export interface RolloutFailure {
   readonly output: string;
 }
 
+/** One comparison of a sample by an observer, before and after the sample's wave. @internal */
+export interface Survey {
+  /** Per node, the observer's results before the wave: the names of checks, with `!` before a broken one and `?` before an unknown one. */
+  readonly baseline?: readonly string[];
+  /** The sample. Sorted. */
+  readonly nodes: readonly ComputeNodeId[];
+  readonly observer: ComputeNodeId;
+  /** `wave`: the observer has nothing to do while the sample takes the change. */
+  readonly phase: 'before' | 'wave' | 'after';
+  /** Counts the surveys of this stage, from 1. */
+  readonly round: number;
+  /** How many of the plan's waves had passed. All nodes that catch up share one more stage. */
+  readonly stage: number;
+}
+
 /** What happens to a rollout after its start. @internal */
 export interface RolloutStep {
   /** For `wave` and `reboot`: the boot that each node must end, in the order of the nodes that are not off. */
@@ -54,10 +69,14 @@ export interface RolloutStep {
   /** After an undo, `revert` takes the change from drained nodes, `reboot` lets some nodes reboot again, and `settle` ends both. */
   readonly step:
     'wave' | 'pause' | 'resume' | 'complete' | 'undo' | 'revert' | 'reboot' | 'settle' | 'rest' | NodeStep;
+  /** For `observe`: replaces the rollout's survey. */
+  readonly survey?: Survey;
+  /** For `pause`: a required check has an unknown result. */
+  readonly unknown?: true;
 }
 
 /** These steps record the progress of nodes in a rolling plan. docs/internals/rollouts.md explains them. @internal */
-export type NodeStep = 'enlist' | 'invite' | 'prepare' | 'pass' | 'aside';
+export type NodeStep = 'enlist' | 'invite' | 'prepare' | 'pass' | 'aside' | 'observe';
 
 /** The part of an entry that belongs to a rollout. @internal */
 export type RolloutMark = RolloutStep | { readonly plan: RolloutPlan; readonly step: 'start' };
@@ -109,5 +128,7 @@ export interface RolloutStatus {
     /** A host list, such as `cpu[001-512]`. */
     readonly names: string;
     readonly output: string;
+    /** The checks in `output` whose result is unknown. */
+    readonly unchecked?: readonly { readonly check: string; readonly reason: string }[];
   }[];
 }

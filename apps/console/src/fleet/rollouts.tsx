@@ -11,6 +11,7 @@ import {
   catchUpWords,
   isQueued,
   NODE_STATE_WORDS,
+  pauseWords,
 } from '../../../../packages/journal-state/src/effect/rollout-progress.ts';
 
 const EVERY_MS = 2_000;
@@ -56,7 +57,10 @@ function Rollout({ rollout }: { readonly rollout: RolloutStatus }): JSX.Element 
   const sum = (groups: typeof nodes): number => groups.reduce((total, group) => total + group.count, 0);
   const passed = sum(nodes.filter((group) => group.state === 'passed'));
   const ending = catchUpWords(rollout) ?? inSiteWords(reason);
-  const labeled = nodes.map((group) => ({ ...group, state: NODE_STATE_WORDS[group.state] }));
+  const labeled = nodes.map((group) => ({
+    ...group,
+    state: NODE_STATE_WORDS[group.state] + (group.unchecked ? ', with unknown checks' : ''),
+  }));
   const unconfirmed = (undo?.others ?? []).map((each) => ({
     ...each,
     state: 'unconfirmed',
@@ -106,7 +110,9 @@ function Rollout({ rollout }: { readonly rollout: RolloutStatus }): JSX.Element 
         {undo !== undefined && (
           <strong>{` Undone on ${count(undo.confirmed)} of ${count(undo.total)}.`}</strong>
         )}
-        {end === undefined && reason !== '' && ` It waits for ${inSiteWords(reason)}.`}
+        {end === undefined &&
+          reason !== '' &&
+          (state === 'paused' ? ` Paused: ${pauseWords(rollout)}.` : ` It waits for ${inSiteWords(reason)}.`)}
         {jobsEnd !== undefined &&
           (jobsEnd === 'unknown' ? (
             ' The end of some jobs is unknown.'
@@ -129,7 +135,7 @@ function Rollout({ rollout }: { readonly rollout: RolloutStatus }): JSX.Element 
               ) : (
                 <a href={linkTo('nodes', { search: size === 1 ? `=${names}` : names })}>{names}</a>
               )}
-              {output !== '' && <span class="quiet"> {inSiteWords(output)}</span>}
+              {output !== '' && <span class="quiet"> {inSiteWords(output).replaceAll('\n', '; ')}</span>}
             </dd>
           </>
         ))}

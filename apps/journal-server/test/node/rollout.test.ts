@@ -21,7 +21,7 @@ beforeEach((context) => {
 beforeAll(async () => {
   cluster = await SecuredCluster.start({
     nodes: 3,
-    computeNodes: ['a1', 'a2', 'b1', 'b2', 'c1', 'c2', 'd1', 'e1', 'f1'],
+    computeNodes: ['a1', 'a2', 'b1', 'b2', 'c1', 'c2', 'd1', 'e1', 'f1', 'g1', 'g2', 'o1'],
   });
 });
 
@@ -225,4 +225,48 @@ it('output that quotes a secret stays out of the entries, is encrypted, and is e
   );
   expect(await pact('rollout', 'status')).toContain('status 2 (the output was erased)');
   expect(await pact('rollout', 'status', '--all')).toContain('swordfish');
+});
+
+/** Notes each run, and waits after the wave until the test lets it finish. */
+const OBSERVE = `#!/bin/sh
+cd "\${0%/pact/*}" && echo "$PACT_PHASE $*" >>runs
+[ "$PACT_PHASE" = after ] || exec echo "works motd $1"
+until [ -e finish ]; do sleep 0.1; done
+echo "broken motd $1 it has a typo"
+`;
+
+it('takes a report only from the observer, and compares it under a new leader', async () => {
+  const [node] = await watching('g');
+  const observer = new Image(cluster, 'o1');
+  observer.put('/etc/pact/hooks/observe', OBSERVE, 0o755);
+  await pact('node', 'assign', 'o1', 'o', '--create');
+  await pact('policy', 'set', 'g', '--set', 'observers=["o1"]', '--set', 'rollout=1');
+  const change = ['set', 'files', '/etc/motd', '--content', 'new', '--vcluster', 'g', ...QUICK];
+  expect((await attempt(...change, '--plan')).stdout).toContain(
+    'observer is not checked: o1 is not connected',
+  );
+  observer.watch();
+  await pact('set', 'files', '/etc/ready', '--content', 'yes', '--node', 'o1', '--wait-timeout', '1m');
+  expect((await attempt(...change, '--plan')).stdout).toContain('o1 will test a sample of each wave');
+  await pact(...change);
+  await vi.waitFor(() => expect(observer.read('/etc/runs')).toBe('before g1\nafter g1'), PATIENCE_MS);
+
+  const header = (await run('tar', ['-xOf', observer.at('/etc/pact/state/bundle'), 'header'])).output;
+  const report = `${String((await status()).sequence + 4)} ${String(/^stamp (.*)/mu.exec(header)?.[1])}\nworks motd g1\n`;
+  const sendAsNode = (name: string) =>
+    run('curl', [
+      ...['-sw', '%{http_code}', '--cacert', cluster.file('server-ca.pem'), '--data-binary', report],
+      ...['--cert', node.at('/etc/pact/node.pem'), '--key', node.at('/etc/pact/node.key')],
+      `https://${cluster.node(1).grpc}/boot/${name}/observed`,
+    ]);
+  expect((await sendAsNode('self')).output).toBe('closed\n200');
+  expect((await sendAsNode('o1')).output).toMatch(/403$/u);
+
+  await cluster.restart((JSON.parse(await pact('status', '--json')) as { leader_id: number }).leader_id);
+  observer.put('/etc/finish', '');
+  await vi.waitFor(() => expect(node.read('/etc/motd')).toBe('old'), PATIENCE_MS);
+  expect(await pact('rollout', 'status')).toMatch(
+    /g1: failed: observer:motd: it worked from o1 .* it has a typo/u,
+  );
+  expect(observer.read('/etc/runs')).toBe('before g1\nafter g1');
 });

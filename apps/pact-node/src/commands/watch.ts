@@ -7,6 +7,7 @@ import { loadStored, takeFetched } from '../bundle/store.ts';
 import { runBundle } from '../follow/configuration.ts';
 import { known, type FollowAction, type ResultOf } from '../follow/decide/model.ts';
 import { Driver } from '../follow/driver.ts';
+import { Observer } from '../follow/observer.ts';
 import type { Invocation } from '../invocation.ts';
 import { JournalError } from '../journal/members.ts';
 import { print } from '../messages.ts';
@@ -39,6 +40,7 @@ async function isHarmless(host: Host, bundle: Bundle): Promise<boolean> {
 }
 
 class Watcher extends Driver {
+  readonly #observer = new Observer(this.contact);
   #recorder: Recorder | undefined;
   #isWaiting = false;
   #comparison: Promise<boolean> | undefined;
@@ -60,6 +62,7 @@ class Watcher extends Driver {
         async (stored) => takeFetched(host) && stored !== undefined && isHarmless(host, stored.bundle),
       );
       this.#record(this.fetched?.download.bundle);
+      this.#observer.follow(known(result.header));
       return result;
     } catch (error) {
       if (error instanceof JournalError) return {};

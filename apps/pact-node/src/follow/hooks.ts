@@ -1,4 +1,4 @@
-/** The programs that a site can provide in /etc/pact/hooks for rollouts: jobs, idle, health, resume, recover and undone. */
+/** The programs that a site can provide in /etc/pact/hooks for rollouts: jobs, idle, health, resume, recover, undone and observe. */
 import { cpSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { uncheckedLinesIn } from '@pact-journal/boot-files/internal/protocol';
@@ -9,11 +9,11 @@ import type { Host } from '../system/host.ts';
 import type { ProgramOptions } from '../system/programs.ts';
 import type { IdleCause, JobReport } from './decide/model.ts';
 
-type HookName = 'idle' | 'health' | 'resume' | 'recover' | 'jobs' | 'undone';
+type HookName = 'idle' | 'health' | 'resume' | 'recover' | 'jobs' | 'undone' | 'observe';
 
 export const OUTPUT_LENGTH_MAX = 800;
 
-const pathOf = ({ root }: Host, name: HookName): string => `${root}/etc/pact/hooks/${name}`;
+export const pathOf = ({ root }: Host, name: HookName): string => `${root}/etc/pact/hooks/${name}`;
 
 export const hasHook = (host: Host, name: HookName): boolean => statOf(pathOf(host, name)) !== undefined;
 
@@ -34,7 +34,9 @@ export async function runHook(
 }
 
 /** Returns the options that tell a hook where in a rolling plan it runs. */
-export const inPhase = (phase: 'drain' | 'before' | 'check' | 'watch' | undefined): ProgramOptions =>
+export const inPhase = (
+  phase: 'drain' | 'before' | 'check' | 'watch' | 'after' | undefined,
+): ProgramOptions =>
   phase === undefined ? {} : { env: { ...process.env, LC_ALL: 'C', LANGUAGE: 'C', PACT_PHASE: phase } };
 
 /** The hook prints one line per job: its latest end in seconds since 1970, or another word if it has no time limit. */

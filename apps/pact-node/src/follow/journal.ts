@@ -95,6 +95,12 @@ export class Journal {
     await this.#request({ path: '/boot/self/records', body: batch }).catch(throwJournalError);
   }
 
+  /** Returns true if the order of this report is still open. */
+  async reportObserved(body: string): Promise<boolean> {
+    const answer = await this.#request({ path: '/boot/self/observed', body }).catch(throwJournalError);
+    return String(answer.body) === 'open\n';
+  }
+
   /** Returns true if one of the nodes declares this path in the same way, and undefined if the members are too old to tell. */
   async isDeclaredBy(
     { type, key: path }: BundleItem,

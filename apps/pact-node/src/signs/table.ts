@@ -9,7 +9,7 @@ import { sudoSign } from './sudo.ts';
 import { unitSign } from './units.ts';
 
 /** The run compares the items, and the rollout the packages. */
-export const SIGNS: Readonly<Record<Exclude<SignKind, 'item' | 'package'>, Sign<unknown>>> = {
+export const SIGNS: Readonly<Record<Exclude<SignKind, 'item' | 'package' | 'observer'>, Sign<unknown>>> = {
   login: loginSign,
   sudo: sudoSign,
   unit: unitSign,

@@ -1,5 +1,5 @@
 /** The entry `header` of a bundle. Each line has a name and a value. */
-import type { TurnOrder } from '@pact-journal/journal-state/internal/rollouts';
+import type { ObserverOrder, TurnOrder } from '@pact-journal/journal-state/internal/rollouts';
 import { coversSign } from '@pact-journal/journal-state/internal/signs';
 
 export interface BundleHeader {
@@ -32,6 +32,8 @@ export interface BundleHeader {
     | undefined;
   /** What the node must do before its wave of a rolling plan. */
   readonly turn?: TurnOrder | undefined;
+  /** What the node must test as an observer. */
+  readonly observe?: readonly ObserverOrder[] | undefined;
   /** Another rollout has set the node aside, so it must not resume. */
   readonly staysDrained?: boolean | undefined;
   /** `id`: the entry of the rollout or of its undo. `boot`: the boot that must end, or for `wait` the one before the change. */
@@ -138,6 +140,11 @@ const FIELDS: { readonly [Field in keyof Required<BundleHeader>]: HeaderField<Bu
       const [entry, task] = text.split(' ');
       return { entry: Number(entry), task: task === 'drain' || task === 'prepare' ? task : 'report' };
     },
+  ),
+  observe: line(
+    'observe',
+    (orders) => encodeURI(JSON.stringify(orders)),
+    (text) => JSON.parse(decodeURI(text)) as readonly ObserverOrder[],
   ),
   staysDrained: { ...flag('stay', 'drained'), decode: (lines) => lines.has('stay') || undefined },
   reboot: {

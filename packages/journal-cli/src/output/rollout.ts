@@ -3,6 +3,7 @@ import {
   catchUpWords,
   isQueued,
   NODE_STATE_WORDS,
+  pauseWords,
   type RolloutStatus,
 } from '@pact-journal/journal-state/internal/rollouts';
 import type { CliContext } from '../context.ts';
@@ -22,6 +23,7 @@ export function rolloutHeadline(status: RolloutStatus): string {
   // In a rolling plan, every node that drains can be a wave of its own.
   const waves = plan.rolling ? '' : `, wave ${String(wave)} of ${String(wave_count)}`;
   const progress = nodes.length === 0 ? '' : `${waves}, ${countsOf(status)}`;
+  if (state === 'paused' && reason !== '') return `${name}: paused${progress}; ${pauseWords(status)}`;
   return `${name}: ${state}${progress}${reason === '' ? '' : `; waits for ${inSiteWords(reason)}`}`;
 }
 

@@ -223,7 +223,9 @@ export async function followRollout(
     const headline = rolloutHeadline(status);
     // A new leader has not looked at the nodes yet.
     if (headline === shown || status.nodes.length === 0 || context.globals.json) continue;
-    context.out.line((shown = headline));
+    shown = headline;
+    if (state === 'paused' && status.nodes.some(({ unchecked }) => unchecked)) printRollout(context, status);
+    else context.out.line(headline);
   }
 }
 

@@ -46,6 +46,8 @@ export function policyToWire(policy: VClusterPolicy): WirePolicy {
         healthySeconds: policy.healthy_seconds,
       },
     }),
+    ...(policy.observers && { observers: { texts: [...policy.observers] } }),
+    ...(policy.required_checks && { requiredChecks: { texts: [...policy.required_checks] } }),
     ...(policy.ignored_signs && { ignoredSigns: { texts: [...policy.ignored_signs] } }),
   };
 }
@@ -93,6 +95,8 @@ export function policyFromWire(wire: WirePolicy | undefined, at = 'policy'): VCl
     ...(policy.rollout?.healthySeconds === undefined
       ? {}
       : { healthy_seconds: policy.rollout.healthySeconds }),
+    ...(policy.observers?.texts.length ? { observers: policy.observers.texts } : {}),
+    ...(policy.requiredChecks?.texts.length ? { required_checks: policy.requiredChecks.texts } : {}),
     ...(policy.ignoredSigns?.texts.length ? { ignored_signs: policy.ignoredSigns.texts } : {}),
   };
 }

@@ -5,7 +5,7 @@ import { AUDIT_CURSOR, deltasOf, isSharedCapabilityChange } from '../parse/featu
 import { hasFieldsSince, hasSiteFields } from '../parse/file-spec.ts';
 import { inherits } from '../parse/interface.ts';
 import { nodeSetOf } from '../parse/node-set.ts';
-import { isPlainCommit, usesReboots, usesRolling, usesRollouts } from '../parse/rollout.ts';
+import { isPlainCommit, usesObservers, usesReboots, usesRolling, usesRollouts } from '../parse/rollout.ts';
 import { RULES_BEFORE_NODE_LISTS, RULES_FOR_LARGE_SITES, RULES_NEWEST } from '../parse/rules.ts';
 import { isNodeList } from '../parse/scope.ts';
 import { sizeLimits } from '../parse/sizes.ts';
@@ -217,6 +217,8 @@ const FEATURES: readonly Feature[] = [
         (field) => command.policy[field] !== undefined,
       ),
   ),
+
+  feature(15, 'use observers or required checks', usesObservers),
 ];
 
 /** Returns what the command does with the features of exactly this level. */

@@ -73,7 +73,7 @@ export function stepRollout(tables: Tables, command: StepRollout): Appended {
     case 'pause':
     case 'resume':
       return append({
-        message: `${name} ${rollout.step}d${end !== undefined && rollout.reason ? `: ${rollout.reason}` : ''}`,
+        message: `${name} ${rollout.step}d${(end ?? rollout.unknown) !== undefined && rollout.reason ? `: ${rollout.reason}` : ''}`,
       });
     case 'rest':
       return append({ message: `${name} has reached all running nodes` });
@@ -139,6 +139,7 @@ const NODE_STEP_WORDS: Readonly<Record<NodeStep, string>> = {
   prepare: 'prepare to switch together',
   pass: 'passed',
   aside: 'set aside',
+  observe: 'observe a sample',
 };
 
 const NOTE = {
@@ -171,7 +172,8 @@ export function checkStep(tables: Tables, { after, author, nodes, rollout }: Ste
     return wrong(end === undefined ? 'does not exist' : `has ended with entry ${String(end)}`);
   if (isAfterUndo && end === undefined) wrong('is not undone');
   if (step === 'resume' && !active.isPaused) wrong('is not paused');
-  if (active.isPaused && !['resume', 'undo', 'settle', 'pass', 'aside'].includes(step)) wrong('is paused');
+  if (active.isPaused && !['resume', 'undo', 'settle', 'pass', 'aside', 'observe'].includes(step))
+    wrong('is paused');
   if (step === 'undo' && catchingUp !== undefined && holdsBack(tables, catchingUp))
     wrong(
       `is committed, and an abort would change nodes under their jobs: pause it, or revert it with "pact-journal rollback --change ${String(end)}"`,
@@ -189,6 +191,10 @@ export function checkStep(tables: Tables, { after, author, nodes, rollout }: Ste
       : refuse('nodes', 'nodes that still have its change', nodes?.length);
   if (isAfterUndo) return active;
   if (step === 'rest') return catchingUp ?? wrong('is not committed');
+  if (step === 'observe')
+    return nodes?.length === 1 && nodes[0] === rollout.survey?.observer
+      ? active
+      : refuse('nodes', 'the observer of the survey', nodes?.length);
   if (isNodeStep(step)) {
     const isResult = step === 'pass' || step === 'aside';
     const fits = active.waiting && nodes?.every((name) => active.reached.has(name) === isResult);

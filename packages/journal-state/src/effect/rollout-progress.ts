@@ -17,6 +17,12 @@ export const NODE_STATE_WORDS: Readonly<Record<RolloutNodeState, string>> = {
 export const isQueued = ({ plan, reason, state }: RolloutStatus): boolean =>
   state === 'running' && plan.rolling?.queue === true && reason.startsWith('the end of rollout-');
 
+/** Returns why an uncommitted rollout is paused, and what to do. */
+export const pauseWords = ({ name, reason }: RolloutStatus): string =>
+  reason.startsWith('the required check')
+    ? `${reason}: continue with "pact-journal rollout resume ${name}", or abort it`
+    : `waits for ${inSiteWords(reason)}`;
+
 /** Returns what happens to the late nodes of a committed rollout, or undefined if there are none. */
 export function catchUpWords({ catch_up, ended_by, name, reason }: RolloutStatus): string | undefined {
   if (catch_up === undefined) return undefined;

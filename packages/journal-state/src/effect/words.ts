@@ -101,6 +101,8 @@ const policyValue = (value: unknown): string =>
 /** A policy lacks these fields while they are off. */
 const WHEN_OFF: Readonly<Record<string, unknown>> = {
   ignored_signs: [],
+  observers: [],
+  required_checks: [],
   manage_packages: false,
   record_sessions: false,
 };

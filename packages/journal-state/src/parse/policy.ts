@@ -48,11 +48,26 @@ function recordedGroups(json: unknown, path: string): readonly string[] | undefi
   return groups.length === 0 ? undefined : groups;
 }
 
-function ignoredSigns(json: unknown, path: string): readonly string[] | undefined {
-  const names = [...new Set(arrayOf(parseSignName, 'an array such as ["sudo"]')(json ?? [], path))];
-  if (names.length > SIGN_NAMES_MAX) refuseSize(path, `${String(SIGN_NAMES_MAX)} signs`);
-  return names.length === 0 ? undefined : names;
-}
+/** Returns a parser for a list without repetitions. An empty list is left out. */
+const namesOf =
+  (
+    parse: Parser<string>,
+    example: string,
+    most: number,
+    noun: string,
+  ): Parser<readonly string[] | undefined> =>
+  (json, path) => {
+    const names = [...new Set(arrayOf(parse, `an array such as ["${example}"]`)(json ?? [], path))];
+    if (names.length > most) refuseSize(path, `${String(most)} ${noun}`);
+    return names.length === 0 ? undefined : names;
+  };
+
+const OBSERVERS_MAX = 8;
+
+const observer: Parser<string> = (json, path) =>
+  /^@|[\s,[\]]/u.test(id(json, path)) ? refuse(path, 'the name of one node', json) : id(json, path);
+
+const checkName: Parser<string> = (json, path) => (json === 'health' ? json : parseSignName(json, path));
 
 const HEALTHY_SECONDS_MAX = 30 * 86_400;
 
@@ -82,14 +97,16 @@ const policy = objectOf<VClusterPolicy>({
   exec_whitelist: orDefault([], listOfWords),
   federation_template: orNull(words),
   healthy_seconds: unlessEmpty((json, path) => integer(json, path, 0, HEALTHY_SECONDS_MAX)),
-  ignored_signs: ignoredSigns,
+  ignored_signs: namesOf(parseSignName, 'sudo', SIGN_NAMES_MAX, 'signs'),
   manage_packages: (json, path) => boolean(json ?? false, path) || undefined,
   max_down: unlessEmpty((json, path) => parseNodeLimit(json, path, 1)),
   max_failed: unlessEmpty((json, path) => parseNodeLimit(json, path, 0)),
+  observers: namesOf(observer, 'login1', OBSERVERS_MAX, 'nodes'),
   policy_id: (json, path) => textOrNull(json, path, TEXT_SIZE_BYTES_MAX) ?? '',
   record_sessions: recordedGroups,
   regulated: orDefault(false, boolean),
   require_ack_categories: orDefault([], listOfWords),
+  required_checks: namesOf(checkName, 'observer:job', SIGN_NAMES_MAX, 'checks'),
   required_rollout: waves,
   role_bindings: orDefault([], arrayOf(roleBinding, 'an array of role bindings')),
   rollout: waves,

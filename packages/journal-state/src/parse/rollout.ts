@@ -1,9 +1,9 @@
 /** Parses the plan of a rollout and its steps, and computes the sizes of its waves. */
 import { parseMembers } from './change.ts';
-import { integer, oneOf, refuse } from './fields.ts';
+import { id, integer, oneOf, refuse } from './fields.ts';
 import { arrayOf, objectOf, textOf, type Parser } from './object.ts';
-import type { JournalCommand, NewConfigEntry } from '../types.ts';
-import type { RollingPlan, RolloutFailure, RolloutPlan, RolloutStep } from '../rollout-types.ts';
+import type { JournalCommand, NewConfigEntry, VClusterPolicy } from '../types.ts';
+import type { RollingPlan, RolloutFailure, RolloutPlan, RolloutStep, Survey } from '../rollout-types.ts';
 import { isNodeStep, NODE_STEPS } from './step-in.ts';
 import { parseWaves } from './waves.ts';
 
@@ -83,6 +83,17 @@ export const parseRolloutStep: Parser<RolloutStep> = objectOf<RolloutStep>({
       'rest',
       ...NODE_STEPS,
     ]),
+  survey: optional(
+    objectOf<Survey>({
+      baseline: optional(arrayOf(textOf(4_096), 'an array')),
+      nodes: arrayOf(id, 'an array'),
+      observer: id,
+      phase: (json, path) => oneOf(json, path, ['before', 'wave', 'after']),
+      round: parseSequence,
+      stage: parseSequence,
+    }),
+  ),
+  unknown: flag,
 });
 
 /** Returns what a command does with rollouts, which need version 6 of the rules, or undefined. */
@@ -108,4 +119,27 @@ export function usesRolling(command: JournalCommand): boolean {
   if (command.type !== 'StepRollout') return 'rollout' in command && command.rollout.rolling !== undefined;
   const { canaries, step } = command.rollout;
   return canaries !== undefined || step === 'rest' || step === 'revert' || isNodeStep(step);
+}
+
+const namesObservers = ({
+  ignored_signs,
+  observers,
+  required_checks,
+}: Partial<Record<keyof VClusterPolicy, unknown>>): boolean =>
+  observers !== undefined ||
+  required_checks !== undefined ||
+  (Array.isArray(ignored_signs) && ignored_signs.some((name) => String(name).startsWith('observer')));
+
+/** Observers and required checks need version 15 of the rules. */
+export function usesObservers(command: JournalCommand): boolean {
+  if (command.type === 'SetPolicy')
+    return namesObservers({
+      ...Object.fromEntries((command.fields ?? []).map((name) => [name, null])),
+      ...command.policy,
+    });
+  if (command.type === 'CommitChange')
+    return command.change.policies?.some(({ fields }) => namesObservers(fields)) === true;
+  if (command.type !== 'StepRollout') return false;
+  const { step, survey, unknown } = command.rollout;
+  return step === 'observe' || (survey ?? unknown) !== undefined;
 }

@@ -34,8 +34,9 @@
  * - 14: a rollout can be rolling: it tracks each node, shares nodes with other rollouts, and lets late nodes catch up after its commit.
  *   A policy can make that the default. A file can ask for a drain, or to arrive on all nodes together.
  *   A template in a rollout counts for approvals and required rollouts, even if no committed file is a Liquid template.
+ * - 15: a policy can name observers and require checks. A rollout records what it asks of an observer, and can pause for an unknown result.
  */
-export const RULES_NEWEST = 14;
+export const RULES_NEWEST = 15;
 
 /** Before this version, a command that changes several nodes or removes nodes is malformed. */
 export const RULES_FOR_SEVERAL_NODES = 3;
@@ -78,6 +79,9 @@ export const RULES_FOR_BUSY_CLUSTERS = 14;
 
 /** From this version on, the journal merges a change at its commit, and a change can contain policies. @internal */
 export const RULES_FOR_INTENTS = 14;
+
+/** Version 15. A `pact-node` with this level can be an observer. @internal */
+export const RULES_FOR_OBSERVERS = 15;
 
 /** Returns the feature level that a version of the rules belongs to. Every release that knows version 1 also knows 3. */
 export function levelOfRules(rules: number): number {

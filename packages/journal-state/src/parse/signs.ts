@@ -12,6 +12,7 @@ export const SIGN_KINDS = [
   'host',
   'item',
   'package',
+  'observer',
 ] as const;
 export type SignKind = (typeof SIGN_KINDS)[number];
 

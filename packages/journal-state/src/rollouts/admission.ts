@@ -98,7 +98,7 @@ function* withinTrials(census: Census, wave: Nodes, passed: Iterable<ComputeNode
 }
 
 /** Returns a test whether no node of the same kind has passed. A resting catch-up has forgotten those nodes, and needs no canaries. */
-function newKindTest(census: Census): (nodeId: ComputeNodeId) => boolean {
+export function newKindTest(census: Census): (nodeId: ComputeNodeId) => boolean {
   const tried = new Set(census.passed.map((nodeId) => kindOf(census, nodeId)));
   return (nodeId) => census.rollout.isResting !== true && !tried.has(kindOf(census, nodeId));
 }

@@ -1,5 +1,6 @@
 /** Sorts the nodes of a rollout by what they do now, in one pass. */
 import { keysOf } from '../policy/reach.ts';
+import type { RolloutStep } from '../rollout-types.ts';
 import type { Steps } from '../steps.ts';
 import type { NodeTurn } from '../tables/rollout-nodes.ts';
 import type { ActiveRollout } from '../tables/rollouts.ts';
@@ -46,6 +47,9 @@ export interface Census {
   /** The nodes that any rolling plan has taken out of service, unless they are set aside. */
   readonly down: ComputeNodeId[];
 }
+
+/** A step with its nodes, or what the rollout waits for. */
+export type Decision = (Omit<RolloutStep, 'id'> & { readonly nodes?: readonly ComputeNodeId[] }) | string;
 
 const PENDING: NodeVerdict = { state: 'pending', output: '' };
 const CANNOT_DRAIN = 'cannot drain: a hook fails';

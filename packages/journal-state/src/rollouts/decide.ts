@@ -12,12 +12,12 @@ import { timestampToMs } from '../timestamp.ts';
 import type { ComputeNodeId } from '../types.ts';
 import { admit, type NextNodes } from './admission.ts';
 import { excuseOutage, reasonToStop } from './blame.ts';
-import { cannotReboot, isDisturbed, takeCensus, type Census } from './census.ts';
+import { cannotReboot, isDisturbed, takeCensus, type Census, type Decision } from './census.ts';
 import { NOT_REBOOTED, unseenMs, type RolloutFacts, type RolloutVerdict } from './facts.ts';
 import { SUBSCRIBER, TOO_SLOW, UNCHECKED } from './judge.ts';
-
-/** A step with its nodes, or what the rollout waits for. */
-type Decision = (Omit<RolloutStep, 'id'> & { readonly nodes?: readonly ComputeNodeId[] }) | string;
+import { pauseForUnknown } from './observers/required.ts';
+import { continueSurvey, withSurvey } from './observers/survey.ts';
+import { addObservations } from './observers/verdicts.ts';
 
 /** A catch-up ends if its last nodes have been off for this long. */
 const CATCH_UP_DAYS = 30;
@@ -35,6 +35,7 @@ export const decideRollout = (rollout: ActiveRollout, facts: RolloutFacts): Roll
 export function* decisionSteps(rollout: ActiveRollout, facts: RolloutFacts): Steps<RolloutVerdict> {
   const { id, last } = rollout;
   const census = yield* takeCensus(rollout, facts);
+  addObservations(census);
   const decision = yield* decide(census);
   if (typeof decision === 'string') return { nodes: census.nodes, waitsFor: decision };
   const { nodes, ...step } = decision;
@@ -49,12 +50,27 @@ export function* decisionSteps(rollout: ActiveRollout, facts: RolloutFacts): Ste
 function* decide(census: Census): Steps<Decision> {
   const { facts, rollout } = census;
   if (facts.blocker !== undefined) return `the end of ${rolloutName(facts.blocker)}`;
-  const urgent = afterFailures(census) ?? recordPasses(census) ?? endOfCatchUp(census);
+  const urgent =
+    afterFailures(census) ??
+    continueSurvey(census) ??
+    pauseForUnknown(census) ??
+    recordPasses(census) ??
+    endOfCatchUp(census);
   if (urgent !== undefined || rollout.isPaused) return urgent ?? '';
   const refusal = rollout.waves.length === 0 ? refusalOf(census) : undefined;
   if (refusal !== undefined) return refusal;
   const next = yield* admit(census);
-  return timeoutOf(census, next) ?? stepFor(census, next);
+  return timeoutOf(census, next) ?? withEarlierSample(census, withSurvey(census, next, stepFor));
+}
+
+/** A strict plan has no step `pass`, so the next survey records the results of the previous sample. */
+function withEarlierSample(census: Census, decision: Decision): Decision {
+  if (typeof decision === 'string' || decision.step !== 'observe' || census.settings.tracksNodes)
+    return decision;
+  const passed = census.rollout.survey?.nodes.filter(
+    (nodeId) => census.nodes.get(nodeId)?.state === 'passed',
+  );
+  return { ...decision, ...warningsOf(census, passed ?? []) };
 }
 
 /** Before the commit, a bad change is undone. After it, the change stays away from the remaining nodes until a person decides. */
@@ -165,7 +181,7 @@ function stepFor(census: Census, next: NextNodes): Decision {
   };
 }
 
-/** Lists the nodes that have passed, but could not check a vital sign. */
+/** Lists the nodes that have passed, with their unknown checks and with what an observer has tested. */
 function warningsOf(census: Census, passed: readonly ComputeNodeId[]): Pick<RolloutStep, 'failures'> {
   const failures = byOutput(census, passed).filter(({ output }) => output !== '');
   return failures.length > 0 ? { failures } : {};

@@ -3,8 +3,11 @@ import type { Place } from '../tables/rollout-nodes.ts';
 import type { ActiveRollout, RolloutTable } from '../tables/rollouts.ts';
 import type { ComputeNodeId } from '../types.ts';
 import type { Occupation, Sighting, TurnOrder } from './facts.ts';
+import { orderOf, type ObserverOrder } from './observers/findings.ts';
 
 export interface Duty {
+  /** What the node must test as an observer. */
+  readonly observe?: readonly ObserverOrder[];
   /** The rollout for which the node is checked. */
   readonly check?: {
     readonly rollout: ActiveRollout;
@@ -67,6 +70,13 @@ function wayBackOf({ returning }: RolloutTable, nodeId: ComputeNodeId): Duty['re
 
 export function dutyOf(table: RolloutTable, nodeId: ComputeNodeId): Duty {
   if (table.active.size + table.catchingUp.size + table.returning.size === 0) return NO_DUTY;
+  const observe = [...table.active.values(), ...table.catchingUp.values()]
+    .flatMap((rollout) => (rollout.survey?.observer === nodeId ? (orderOf(rollout) ?? []) : []))
+    .sort((a, b) => a.entry - b.entry);
+  return observe.length === 0 ? ownDutyOf(table, nodeId) : { ...ownDutyOf(table, nodeId), observe };
+}
+
+function ownDutyOf(table: RolloutTable, nodeId: ComputeNodeId): Duty {
   const undone = [...table.returning.values()].filter(({ waiting }) => waiting?.has(nodeId));
   const rollouts = [...table.active.values(), ...table.catchingUp.values(), ...undone];
   const [first, ...others] = rollouts

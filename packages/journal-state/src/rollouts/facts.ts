@@ -1,7 +1,8 @@
 /** What the decision about a rollout gets besides the journal, and what it returns. */
 import type { RolloutNodeState } from '../rollout-types.ts';
 import type { ActiveRollout } from '../tables/rollouts.ts';
-import type { ComputeNodeId, JournalCommand } from '../types.ts';
+import type { ComputeNodeId, JournalCommand, VClusterPolicy } from '../types.ts';
+import type { Finding } from './observers/findings.ts';
 import type { RolloutTrials } from './trials.ts';
 
 /** What a node says about the change of a rollout. */
@@ -38,6 +39,8 @@ export interface Sighting {
   readonly turn?: TurnReport | undefined;
   /** Its pact-node does not know rolling plans: it drains for every change, and only in its wave. */
   readonly isOlder?: boolean | undefined;
+  /** Its pact-node runs the hook `observe`. */
+  readonly canObserve?: boolean | undefined;
   /** When it last waited for a job within its wave. That time does not count toward its timeout. */
   readonly drainingMs?: number | undefined;
   /** The rollout whose change it has last begun to apply. */
@@ -87,6 +90,14 @@ export interface RolloutFacts {
   readonly blocker?: number | undefined;
   /** The change is committed, and later commits have replaced all of it. */
   readonly isReplaced?: boolean;
+  /** Returns the committed policy of a node, so a change cannot turn its own checks off. */
+  readonly policyOf?: (
+    nodeId: ComputeNodeId,
+  ) => Pick<VClusterPolicy, 'ignored_signs' | 'observers' | 'required_checks'> | undefined;
+  /** The losses that the rollout's message accepts. */
+  readonly acceptedLosses?: readonly string[];
+  /** The reports of observers, by the entries of their orders. */
+  readonly observations?: ReadonlyMap<number, readonly Finding[]>;
 }
 
 export interface NodeVerdict {
@@ -94,6 +105,8 @@ export interface NodeVerdict {
   readonly output: string;
   /** The failure has another cause than the change. */
   readonly isExcused?: boolean;
+  /** For `passed`: an observer's checks that have no result, neither here nor on a similar node. */
+  readonly unobserved?: readonly string[];
   /** For `waiting`: see `TurnReport`. */
   readonly endsAt?: number | undefined;
 }

@@ -1,5 +1,5 @@
 /** Judges one node that has joined a wave. */
-import { failedHookIn, textOf } from '../reasons.ts';
+import { failedHookIn, isObservedLoss, textOf } from '../reasons.ts';
 import type { Place } from '../tables/rollout-nodes.ts';
 import type { ActiveRollout } from '../tables/rollouts.ts';
 import type { ComputeNodeId } from '../types.ts';
@@ -74,7 +74,11 @@ export function judge(
   if (!tracksNodes) return seen;
   const { drains, output = '', result, sinceMs = 0, wasOff } = place;
   if (facts.isGone?.(nodeId) === true) return UNCHECKED;
-  if (result === 'aside') return seen.state === 'passed' ? seen : { state: 'aside', output };
+  if (result === 'aside') {
+    // The node's own checks have never seen this loss, so they cannot show its repair.
+    const needsPerson = isObservedLoss(output) && (rollout.forgivenMs ?? 0) <= (place.failedMs ?? 0);
+    return seen.state === 'passed' && !needsPerson ? seen : { state: 'aside', output };
+  }
   const { accepted, check, drainingMs = 0, isOlder } = facts.sightings.get(nodeId) ?? {};
   const hasFailed = seen.state === 'failed' || seen.state === 'silent';
   if (result === 'passed') {

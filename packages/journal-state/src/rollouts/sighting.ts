@@ -18,7 +18,7 @@ function withEarlierWarnings(check: Sighting['check'], earlier: Sighting['check'
 /** A failure stays until `isRecorded` returns true for its rollout, so that a reboot of the node cannot hide it. */
 export function nextSighting(
   earlier: Sighting | undefined,
-  { seenMs, check, boot, turn, isOlder }: Sighting,
+  { seenMs, check, boot, turn, isOlder, canObserve }: Sighting,
   isRecorded: (rollout: number) => boolean,
 ): Sighting {
   const hasFailed = earlier?.check?.state === 'failed' && !isRecorded(earlier.check.rollout);
@@ -30,6 +30,7 @@ export function nextSighting(
     boot: boot ?? earlier?.boot,
     turn,
     isOlder,
+    canObserve,
     drainingMs: check?.output.startsWith(DRAINING) === true ? seenMs : earlier?.drainingMs,
     accepted: accepts
       ? { rollout: check.rollout, wasUnhealthy: check.output === WAS_UNHEALTHY }

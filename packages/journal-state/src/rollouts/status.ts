@@ -4,6 +4,7 @@ import { formatChange } from '../parse/change-parts.ts';
 import { foldNames } from '../parse/fold-names.ts';
 import { rolloutName } from '../parse/step-in.ts';
 import { waveSizes } from '../parse/waves.ts';
+import { uncheckedIn } from '../reasons.ts';
 import type { RolloutPlan, RolloutStatus, RolloutStep } from '../rollout-types.ts';
 import type { Steps } from '../steps.ts';
 import type { ActiveRollout, RolloutRecord } from '../tables/rollouts.ts';
@@ -97,7 +98,9 @@ export function* statusSteps(
     plan: start.plan,
     wave: waves.length,
     wave_count: waves.length + (active ? laterWaves(active, nodes.size) : 0),
-    reason: undo ? (undo.reason ?? 'aborted') : (late?.stopped ?? waitsFor ?? ''),
+    reason: undo
+      ? (undo.reason ?? 'aborted')
+      : (late?.stopped ?? (active ?? late)?.unknown?.reason ?? waitsFor ?? ''),
     ...(end === undefined ? {} : { ended_by: end }),
     ...(late && {
       catch_up: late.isPaused ? 'paused' : late.isResting === true && !seen?.waitsFor ? 'resting' : 'running',
@@ -129,6 +132,7 @@ function* grouped(
       count: alike.length,
       names: foldNames(alike.sort()),
       output,
+      ...(uncheckedIn(output).length > 0 && { unchecked: uncheckedIn(output) }),
     })),
   };
 }

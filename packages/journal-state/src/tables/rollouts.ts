@@ -2,7 +2,7 @@ import { assert } from '../errors.ts';
 import type { EntryLog } from '../log/entry-log.ts';
 import { nodesIn } from '../parse/scope.ts';
 import type { Change, ComputeNodeId, ConfigEntry, EntrySeq, Timestamp } from '../types.ts';
-import type { RolloutPlan, RolloutStep } from '../rollout-types.ts';
+import type { RolloutPlan, RolloutStep, Survey } from '../rollout-types.ts';
 import { isNodeStep } from '../parse/step-in.ts';
 import { timestampToMs } from '../timestamp.ts';
 import {
@@ -55,6 +55,10 @@ export interface ActiveRollout extends RolloutRecord {
   readonly stopped?: string;
   /** When a person has resumed it after that. Earlier failures no longer count. */
   readonly forgivenMs?: number;
+  /** The newest survey, with the entry and the time of its phase. */
+  readonly survey?: Survey & { readonly entry: EntrySeq; readonly atMs: number };
+  /** The newest pause for an unknown result. It covers all earlier waves, and has a `reason` until a person resumes. */
+  readonly unknown?: { readonly entry: EntrySeq; readonly reason?: string };
 }
 
 /** The change of a rollout, and the nodes that have got it. */
@@ -193,6 +197,12 @@ export class RolloutTable {
       addWave(active.reached, entry);
       const ended = this.#ended.get(active.id);
       if (ended !== undefined) addWave(ended.reached, entry);
+    } else if (rollout.step === 'observe' && rollout.survey !== undefined) {
+      active.survey = { ...rollout.survey, entry: sequence, atMs: timestampToMs(timestamp) ?? 0 };
+    } else if (rollout.step === 'pause' && rollout.unknown === true) {
+      active.unknown = { entry: sequence, reason: rollout.reason ?? '' };
+    } else if (rollout.step === 'resume' && active.unknown?.reason !== undefined) {
+      active.unknown = { entry: active.unknown.entry };
     } else if (rollout.step === 'pause' && rollout.reason !== undefined && active.end !== undefined) {
       active.stopped = rollout.reason;
     } else if (rollout.step === 'resume' && active.stopped !== undefined) {

@@ -33,6 +33,7 @@ import {
   parseRolloutOptions,
   planWords,
 } from '@pact-journal/journal-state/internal/rollouts';
+import { checkNotes } from './check-notes.ts';
 import { deliveryOf, runningIn } from './delivery.ts';
 import { generalNote, rolloutNotes } from './rollout-notes.ts';
 
@@ -118,6 +119,9 @@ export function effectMethod(
         ...(await runWithPauses(unsupportedNotes(compared.findings.needs, known))),
         ...(summary === undefined ? [] : [generalNote(summary)]),
         ...(plan?.rolling ? await runWithPauses(rolloutNotes(compared, plan, known)) : []),
+        ...(request.sequence === undefined && (plan ?? options?.waves) !== undefined
+          ? await runWithPauses(checkNotes(state, compared, known))
+          : []),
       ];
       const hasNotes = notes.length + compared.findings.needs.size > 0;
       return { effect: toJson({ ...effect, ...(hasNotes && { notes }), delivery }) };

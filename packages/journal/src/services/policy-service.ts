@@ -152,6 +152,8 @@ function setPolicyOf(
     managePackages: request.policy.managePackages ?? present.manage_packages,
     recordSessions: request.policy.recordSessions ?? { texts: [...(present.record_sessions ?? [])] },
     rollout: request.policy.rollout ?? policyToWire(present).rollout,
+    observers: request.policy.observers ?? { texts: [...(present.observers ?? [])] },
+    requiredChecks: request.policy.requiredChecks ?? { texts: [...(present.required_checks ?? [])] },
     ignoredSigns: request.policy.ignoredSigns ?? { texts: [...(present.ignored_signs ?? [])] },
     vclusterId: vcluster_id,
   };

@@ -142,7 +142,7 @@ export class NodeView {
   stamp(nodeId: string): string {
     const { files, journal } = this.#options;
     const { rollouts } = journal();
-    const { check, reboot, staysDrained, turn } = rollouts.dutyOf(nodeId);
+    const { check, observe = [], reboot, staysDrained, turn } = rollouts.dutyOf(nodeId);
     const duties = this.#duties(nodeId);
     const lines = Object.values(duties).some(Boolean) ? JSON.stringify(headerLines(duties)) : '';
     const policy = this.#mode(nodeId) + (lines === '' ? '' : `-${hash('sha256', lines).slice(0, 16)}`);
@@ -153,6 +153,7 @@ export class NodeView {
         .stagingOf(nodeId)
         .map((each) => (each.end === undefined ? this.#markOf(each) : `held${String(each.id)}`)),
       ...(check?.phase === undefined ? [] : [this.#markOf(check.rollout), check.phase, Number(staysDrained)]),
+      ...observe.map(({ entry }) => `o${String(entry)}`),
       ...(turn ? [turn.entry, turn.task] : []),
       ...(reboot ? [reboot.id, reboot.phase, reboot.boot] : []),
     ];

@@ -127,10 +127,8 @@ async function followersIn({ fleet }: AffectedOptions): Promise<ReadonlySet<stri
 export async function affectedBy(options: AffectedOptions, rollout: ActiveRollout): Promise<Affected> {
   if (rollout.isResting === true) return { affected: [] };
   let installsPackages = false;
-  const [trials, kinds] = [
-    new RolloutTrials(rollout.change),
-    rollout.plan.rolling && new Kinds(options, rollout),
-  ];
+  const trials = new RolloutTrials(rollout.change);
+  let kinds = rollout.plan.rolling && new Kinds(options, rollout);
   const journal = options.journal();
   const { inventory, rollouts } = journal;
   const reachesTemplates = rollouts.reachesTemplates(rollout);
@@ -163,6 +161,8 @@ export async function affectedBy(options: AffectedOptions, rollout: ActiveRollou
     )
       continue;
     trials.add(nodeId, vcluster, effect);
+    // A strict plan needs the kinds only for the samples of its observers.
+    if (journal.policy(vcluster ?? '').observers !== undefined) kinds ??= new Kinds(options, rollout);
     kinds?.add(
       nodeId,
       effect,

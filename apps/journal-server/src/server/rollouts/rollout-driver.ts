@@ -10,6 +10,7 @@ import {
   type RolloutVerdict,
   type Sighting,
 } from '@pact-journal/journal-state/internal/rollouts';
+import { acceptedLossesIn } from '@pact-journal/journal-state/internal/signs';
 import { runWithPauses } from '@pact-journal/journal/internal/member';
 import type { Logger } from '../lifecycle/log.ts';
 import type { FailureOutputs } from '../secrets/failure-outputs.ts';
@@ -24,7 +25,8 @@ export interface RolloutDriverOptions extends SightingsOptions, AffectedOptions 
 }
 
 /** What this leader has learned about a rollout. */
-interface Watched extends Affected, Pick<RolloutFacts, 'blocker' | 'isReplaced' | 'watchedSinceMs'> {
+interface Watched
+  extends Affected, Pick<RolloutFacts, 'acceptedLosses' | 'blocker' | 'isReplaced' | 'watchedSinceMs'> {
   /** The number of entries that this knowledge covers. */
   entryCount: number;
   /** It is not computed again before this time of performance.now, unless the rollout is about to be committed. */
@@ -124,6 +126,9 @@ export class RolloutDriver {
         ? open.flatMap(({ reached, waiting }) => [...reached.keys(), ...(waiting?.keys() ?? [])])
         : [],
     );
+    const policyOf: RolloutFacts['policyOf'] = (nodeId) => journal().review.policyOfNode(nodeId);
+    for (const observer of [...late].flatMap((nodeId) => policyOf(nodeId)?.observers ?? []))
+      late.add(observer);
     const only =
       isResting && late.size <= NAMED_MAX
         ? { nodeIds: [...late], unseenSeconds: 0, ageSeconds: 0, check: '' }
@@ -132,7 +137,7 @@ export class RolloutDriver {
     const withBoots = [...open, ...returning].some(
       (rollout) => rollout.plan.reboot !== undefined || watched.get(rollout)?.installsPackages === true,
     );
-    const subscribers = await updateSightings(sightings, this.#options, () => clock.now(), {
+    const heard = await updateSightings(sightings, this.#options, () => clock.now(), {
       withBoots,
       only,
     });
@@ -140,7 +145,7 @@ export class RolloutDriver {
     const isInEmergency = (nodeId: string): boolean => state.nodeState(nodeId) === 'Emergency';
     const isGone = (nodeId: string): boolean =>
       state.nodeState(nodeId) === undefined || state.registry.get(nodeId)?.state === 'Revoked';
-    const facts = { nowMs: clock.now(), sightings, subscribers, isInEmergency, isGone };
+    const facts = { nowMs: clock.now(), sightings, ...heard, policyOf, isInEmergency, isGone };
     if (only === undefined)
       memory.restingUntilMs = isResting ? startedMs + BACKGROUND_FACTOR * (performance.now() - startedMs) : 0;
     for (const rollout of open) await this.#advance(memory, rollout, facts);
@@ -166,6 +171,7 @@ export class RolloutDriver {
     const affected = await affectedBy(this.#options, rollout);
     watched.set(rollout, {
       ...affected,
+      acceptedLosses: acceptedLossesIn(state.entry(rollout.id)?.message),
       blocker,
       entryCount,
       isReplaced: rollout.end !== undefined && rollouts.isReplaced(rollout),
@@ -212,7 +218,12 @@ export class RolloutDriver {
       ({ sequence }) => {
         if (fields.step === 'undo') log.warn({ ...fields, sequence }, 'a rollout has failed and was undone');
         else if (fields.step === 'pause')
-          log.warn({ ...fields, sequence }, 'a committed rollout has failed and was stopped');
+          log.warn(
+            { ...fields, sequence },
+            command.rollout.unknown
+              ? 'a rollout was paused, because a required check is unknown'
+              : 'a committed rollout has failed and was stopped',
+          );
         else log.info({ ...fields, sequence }, 'a rollout continues');
         return true;
       },

@@ -33,6 +33,7 @@ import type { NodeFacts } from '../fleet/condition.ts';
 import type { Contacts } from '../boots/contacts.ts';
 import type { Fleet } from '../fleet/fleet.ts';
 import type { RolloutDriver } from './rollout-driver.ts';
+import type { Observations } from './observations.ts';
 import { OlderNodes } from './older-nodes.ts';
 import { ownFollowers } from './sightings.ts';
 import type { UndoWatch } from './undo-watch.ts';
@@ -56,13 +57,14 @@ export interface RolloutServiceOptions {
   readonly waits: Pick<ChangeWaits, 'contacts'>;
   readonly contacts: Pick<Contacts, 'subscribers'>;
   readonly fleet: Pick<Fleet, 'byName'>;
+  readonly observations: Pick<Observations, 'list'>;
   readonly outputs: FailureOutputs;
   readonly undos: Pick<UndoWatch, 'statusOf'>;
 }
 
 export function rolloutService(
   context: ServerMember,
-  { driver, waits, contacts, fleet, outputs, undos }: RolloutServiceOptions,
+  { driver, waits, contacts, fleet, observations, outputs, undos }: RolloutServiceOptions,
 ): ServiceMethods<typeof methods> {
   const { rpc, writer, journal: state } = context;
   const submit = async (
@@ -167,7 +169,9 @@ export function rolloutService(
         throw notFound(`there is no ${rolloutName(sequence)}`);
       return { rollouts: found.map(toJson) };
     }),
-    listFollowers: rpc.unary(methods.listFollowers, (request) => ownFollowers({ waits, contacts }, request)),
+    listFollowers: rpc.unary(methods.listFollowers, (request) =>
+      ownFollowers({ waits, contacts, observations }, request),
+    ),
   };
 }
 

@@ -6,6 +6,7 @@ import type { Fleet } from '../fleet/fleet.ts';
 import type { AffectedOptions } from './affected.ts';
 import type { Feature, ServerMember } from '../member.ts';
 import type { FailureOutputs } from '../secrets/failure-outputs.ts';
+import { Observations } from './observations.ts';
 import { RolloutDriver } from './rollout-driver.ts';
 import { rolloutService } from './rollout-service.ts';
 import { UndoWatch } from './undo-watch.ts';
@@ -17,13 +18,15 @@ export function rollouts(
   outputs: FailureOutputs,
   hardwareFacts: AffectedOptions['hardwareFacts'],
 ): Feature {
-  const driver = new RolloutDriver({ ...member, ...nodes, fleet, outputs, hardwareFacts });
+  const observations = new Observations(member, nodes.view);
+  const driver = new RolloutDriver({ ...member, ...nodes, fleet, observations, outputs, hardwareFacts });
   const undos = new UndoWatch({ ...member, ...nodes, fleet });
   return {
     methods: byPath(
       journal.RolloutServiceDefinition,
-      rolloutService(member, { ...nodes, driver, fleet, outputs, undos }),
+      rolloutService(member, { ...nodes, driver, fleet, observations, outputs, undos }),
     ),
+    routes: { POST: (request) => observations.serve(request) },
     jobs: [driver],
     alarms: () => undos.alarms,
     start: () => void undos.run(member.signal),

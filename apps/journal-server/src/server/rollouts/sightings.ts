@@ -7,21 +7,26 @@ import {
   hasRecorded,
   nextSighting,
   OUTPUT_LENGTH_MAX,
+  RULES_FOR_OBSERVERS,
+  type Finding,
+  type RolloutFacts,
   type Sighting,
 } from '@pact-journal/journal-state/internal/rollouts';
 import type { ChangeWaits } from '../boots/change-waits.ts';
 import { otherMembers, type OtherMembersOptions } from '../rpc/other-members.ts';
 import type { Contacts } from '../boots/contacts.ts';
+import type { Observations } from './observations.ts';
 
 export interface SightingsOptions extends OtherMembersOptions {
   readonly journal: () => JournalState;
   readonly waits: Pick<ChangeWaits, 'contacts'>;
   readonly contacts: Pick<Contacts, 'subscribers'>;
+  readonly observations: Pick<Observations, 'list'>;
 }
 
 /** Returns the answer of this member to `ListFollowers`. */
 export function ownFollowers(
-  { waits, contacts }: Pick<SightingsOptions, 'waits' | 'contacts'>,
+  { waits, contacts, observations }: Pick<SightingsOptions, 'waits' | 'contacts' | 'observations'>,
   { withBoots, only }: journal.ListFollowersRequest,
 ): journal.ListFollowersResponse {
   const wanted = only?.nodeIds;
@@ -35,16 +40,16 @@ export function ownFollowers(
     groups.set(key, group);
   }
   const subscribers = { nodeIds: contacts.subscribers(), unseenSeconds: 0, ageSeconds: 0, check: '' };
-  return { groups: [...groups.values()], subscribers };
+  return { groups: [...groups.values()], subscribers, observations: { texts: observations.list() } };
 }
 
-/** Adds the present contacts of all members to `known`, and returns the nodes that only subscribe. A member that does not answer adds none. */
+/** Adds the present contacts of all members to `known`, and returns their other facts. A member that does not answer adds none. */
 export async function updateSightings(
   known: Map<string, Sighting>,
   options: SightingsOptions,
   nowMs: () => number,
   request: journal.ListFollowersRequest,
-): Promise<ReadonlySet<string>> {
+): Promise<Required<Pick<RolloutFacts, 'observations' | 'subscribers'>>> {
   const { listFollowers } = journal.RolloutServiceDefinition;
   const answers = await Promise.all(otherMembers(options).map((ask) => ask(listFollowers, request)));
   answers.push(ownFollowers(options, request));
@@ -66,11 +71,20 @@ export async function updateSightings(
       const isRecorded = (rollout: number): boolean => hasRecorded(rollouts.dutyOf(nodeId), rollout);
       known.set(
         nodeId,
-        nextSighting(known.get(nodeId), { seenMs, check, boot: boots?.[at], turn, isOlder }, isRecorded),
+        nextSighting(
+          known.get(nodeId),
+          { seenMs, check, boot: boots?.[at], turn, isOlder, canObserve: level >= RULES_FOR_OBSERVERS },
+          isRecorded,
+        ),
       );
     }
   }
-  return new Set(
+  const subscribers = new Set(
     answers.flatMap((answer) => answer?.subscribers?.nodeIds ?? []).filter((id) => !known.has(id)),
   );
+  const reports = answers.flatMap((answer) => answer?.observations?.texts ?? []);
+  return {
+    subscribers,
+    observations: new Map(reports.map((json) => JSON.parse(json) as [number, Finding[]])),
+  };
 }

@@ -18,6 +18,7 @@ export const FIRST_RETRY_SECONDS = 4;
 const [SHORT_SECONDS, LONG_SECONDS] = [3, 15];
 /** A rolling plan can watch a node for days, next to its jobs. */
 const WATCH_SECONDS = 60;
+const WARNINGS_LENGTH_MAX = 850;
 
 export const PASSED: WaveCheck = { state: 'passed', text: '' };
 export const checking = (text: string): WaveCheck => ({ state: 'checking', text });
@@ -53,6 +54,14 @@ function progressOf(turn: Turn, extra: readonly DatedProblem[] = []): WaitProgre
   };
 }
 
+/** Shortens long reasons, because the limit of a report must not hide a check that the policy requires. */
+function fitting(warnings: readonly string[]): readonly string[] {
+  if (warnings.join('\n').length <= WARNINGS_LENGTH_MAX) return warnings;
+  return warnings.map((line) =>
+    line.slice(0, Math.max(line.indexOf(': '), WARNINGS_LENGTH_MAX / warnings.length - 1)),
+  );
+}
+
 /** For a node in a rollout, or in its undo with reboots. `untilIdle`: the hook `idle` runs. */
 export function pauseWith(turn: Turn, check: WaveCheck, untilIdle = false): FollowActions {
   const { state, facts } = turn;
@@ -65,7 +74,7 @@ export function pauseWith(turn: Turn, check: WaveCheck, untilIdle = false): Foll
   const failure = { code: 'failed', detail: check.text.replaceAll('\n', ' ') } as const;
   const { state: verdict, text } = triesAgain ? checking('') : check;
   const warnings = verdict === 'failed' ? [] : (state.outcome?.uncheckedSigns ?? []);
-  const output = [text, ...warnings].filter((line) => line !== '').join('\n');
+  const output = [text, ...fitting(warnings)].filter((line) => line !== '').join('\n');
   const progress = {
     ...progressOf(turn, triesAgain ? [{ since: id, name: 'reboot', reason: failure }] : []),
     check: { rollout: id, state: verdict, output },

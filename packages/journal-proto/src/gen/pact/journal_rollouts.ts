@@ -16,7 +16,7 @@ import {
   type ServiceError,
   type UntypedServiceImplementation,
 } from "@grpc/grpc-js";
-import { Identity } from "./config.ts";
+import { Identity, TextList } from "./config.ts";
 import { CommandReceipt } from "./journal_receipt.ts";
 
 /** A change, and how to roll it out. */
@@ -122,7 +122,11 @@ export interface ListFollowersResponse {
   /** Each node is in one group. */
   groups: Followers[];
   /** The nodes that have a subscription instead. Only their names are set. */
-  subscribers?: Followers | undefined;
+  subscribers?:
+    | Followers
+    | undefined;
+  /** What observers have reported to this member about their open orders, each as JSON. */
+  observations?: TextList | undefined;
 }
 
 /** Compute nodes with the same report. */
@@ -841,7 +845,7 @@ export const ListFollowersRequest: MessageFns<ListFollowersRequest> = {
 };
 
 function createBaseListFollowersResponse(): ListFollowersResponse {
-  return { groups: [], subscribers: undefined };
+  return { groups: [], subscribers: undefined, observations: undefined };
 }
 
 export const ListFollowersResponse: MessageFns<ListFollowersResponse> = {
@@ -851,6 +855,9 @@ export const ListFollowersResponse: MessageFns<ListFollowersResponse> = {
     }
     if (message.subscribers !== undefined) {
       Followers.encode(message.subscribers, writer.uint32(18).fork()).join();
+    }
+    if (message.observations !== undefined) {
+      TextList.encode(message.observations, writer.uint32(26).fork()).join();
     }
     return writer;
   },
@@ -884,6 +891,14 @@ export const ListFollowersResponse: MessageFns<ListFollowersResponse> = {
             message.subscribers = Followers.decode(reader, reader.uint32());
             continue;
           }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.observations = TextList.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -904,6 +919,9 @@ export const ListFollowersResponse: MessageFns<ListFollowersResponse> = {
     message.groups = object.groups?.map((e) => Followers.fromPartial(e)) || [];
     message.subscribers = (object.subscribers !== undefined && object.subscribers !== null)
       ? Followers.fromPartial(object.subscribers)
+      : undefined;
+    message.observations = (object.observations !== undefined && object.observations !== null)
+      ? TextList.fromPartial(object.observations)
       : undefined;
     return message;
   },

@@ -131,7 +131,15 @@ export interface VClusterPolicy {
     | TextList
     | undefined;
   /** Makes changes rollouts by default. It needs feature level 14. If an update lacks it, it stays. */
-  rollout?: RolloutPolicy | undefined;
+  rollout?:
+    | RolloutPolicy
+    | undefined;
+  /** The nodes that test each wave from outside. It needs feature level 15. If an update lacks it, it stays. */
+  observers?:
+    | TextList
+    | undefined;
+  /** An unknown result of these checks pauses a rollout. It needs feature level 15. If an update lacks it, it stays. */
+  requiredChecks?: TextList | undefined;
 }
 
 /** The rollout that a change gets by default. */
@@ -599,6 +607,8 @@ function createBaseVClusterPolicy(): VClusterPolicy {
     recordSessions: undefined,
     ignoredSigns: undefined,
     rollout: undefined,
+    observers: undefined,
+    requiredChecks: undefined,
   };
 }
 
@@ -675,6 +685,12 @@ export const VClusterPolicy: MessageFns<VClusterPolicy> = {
     }
     if (message.rollout !== undefined) {
       RolloutPolicy.encode(message.rollout, writer.uint32(834).fork()).join();
+    }
+    if (message.observers !== undefined) {
+      TextList.encode(message.observers, writer.uint32(842).fork()).join();
+    }
+    if (message.requiredChecks !== undefined) {
+      TextList.encode(message.requiredChecks, writer.uint32(850).fork()).join();
     }
     return writer;
   },
@@ -884,6 +900,22 @@ export const VClusterPolicy: MessageFns<VClusterPolicy> = {
             message.rollout = RolloutPolicy.decode(reader, reader.uint32());
             continue;
           }
+          case 105: {
+            if (tag !== 842) {
+              break;
+            }
+
+            message.observers = TextList.decode(reader, reader.uint32());
+            continue;
+          }
+          case 106: {
+            if (tag !== 850) {
+              break;
+            }
+
+            message.requiredChecks = TextList.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -932,6 +964,12 @@ export const VClusterPolicy: MessageFns<VClusterPolicy> = {
       : undefined;
     message.rollout = (object.rollout !== undefined && object.rollout !== null)
       ? RolloutPolicy.fromPartial(object.rollout)
+      : undefined;
+    message.observers = (object.observers !== undefined && object.observers !== null)
+      ? TextList.fromPartial(object.observers)
+      : undefined;
+    message.requiredChecks = (object.requiredChecks !== undefined && object.requiredChecks !== null)
+      ? TextList.fromPartial(object.requiredChecks)
       : undefined;
     return message;
   },

@@ -13,9 +13,17 @@ import {
   type Table,
 } from './values.ts';
 
-const DEFAULTS: Table = { ...defaultPolicy('any'), manage_packages: false, ignored_signs: [] };
+const DEFAULTS: Table = {
+  ...defaultPolicy('any'),
+  manage_packages: false,
+  ignored_signs: [],
+  observers: [],
+  required_checks: [],
+};
 const EXAMPLES: Readonly<Record<string, string>> = {
   role_bindings: '[{"role":"ops","principals":["ann"]}]',
+  observers: '["login1","login2"]',
+  required_checks: '["login","observer:job"]',
   ignored_signs: '["sudo","unit:cron.service"]',
 };
 

@@ -1,0 +1,85 @@
+#!/bin/bash
+# The check of a new slurm.conf. It fails if the controller would drop jobs with that file, which no undo could bring back.
+# Slurm itself decides: a second slurmctld loads a copy of the saved state, without a network and without the site's programs.
+set -o pipefail
+START_SECONDS=25
+
+list_jobs() { timeout 20 squeue --all --noheader --states=PENDING,RUNNING,SUSPENDED --format='%A %T' | sort; }
+
+# Prints a configuration together with the files that it includes.
+expanded() {
+  local line file
+  while IFS= read -r line || [ -n "$line" ]; do
+    if [[ ${line,,} =~ ^[[:space:]]*include[[:space:]] ]]; then
+      read -r _ file _ <<<"$line"
+      [ "${2:-0}" -lt 8 ] && (cd /etc/slurm && expanded "$file" $((${2:-0} + 1))) || return
+    else
+      printf '%s\n' "$line"
+    fi
+  done <"$1"
+}
+
+# Runs in its own namespaces. Prints the jobs that survive a start with the configuration $1. $2 is an empty directory.
+trial() {
+  local settings state user
+  settings=$(expanded "$1" | sed 's/#.*//') || exit
+  value_of() { grep -oiP "(^|\s)$1\s*=\s*\"?\K[^\s\"]+" <<<"$settings" | tail -n 1; }
+  state=$(value_of StateSaveLocation) user=$(value_of SlurmUser)
+  ip link set lo up && mount -t tmpfs -o mode=755 trial "$2" && cd "$2" && cp -a /etc/slurm etc && mkdir -m 700 state || exit
+  chown "${user:=root}" state || exit
+  # Slurm's own user can read the state even with root_squash. Slurm needs the directory of each job, but not its script.
+  # shellcheck disable=SC2016
+  setpriv --reuid="$user" --regid="$(id -g "$user")" --init-groups sh -c '[ -d "$0" ] || exit 0; cd "$0" &&
+    find . -maxdepth 1 -type f ! -name "trigger_state*" ! -name "*.new" -exec cp -t "$1" {} + &&
+    find . -maxdepth 2 -type d -path "./hash.*" | (cd "$1" && xargs -r mkdir -p)' "${state:-/var/spool}" "$2/state" || exit
+  rm -f etc/slurm.conf
+  {
+    sed -E 's/(^|\s)(Slurmctld(Host|Addr|PidFile|LogFile|Primary\w+)|Control(Machine|Addr)|Backup\w+|StateSaveLocation|SlurmSchedLog\w+|\w+Slurmctld|Resv(Pro|Epi)log|(Suspend|Resume|ResumeFail|Reboot)Program|MailProg|JobComp\w+|BurstBufferType|Topology\w+)\s*=\s*("[^"]*"|\S*)//Ig' <<<"$settings"
+    printf '%s\n' "SlurmctldHost=${HOSTNAME%%.*}(127.0.0.1)" "StateSaveLocation=$2/state" "SlurmctldPidFile=$2/state/pid" \
+      "SlurmctldLogFile=$2/state/log" MailProg=/bin/true
+  } >etc/slurm.conf
+  # The resolver returns no IPv4 address unless the machine has one besides 127.0.0.1.
+  ip address add 127.0.0.2/8 dev lo
+  export SLURM_CONF=$2/etc/slurm.conf
+  # Under another name, the hooks do not mistake it for the controller.
+  ln -s "$(command -v slurmctld)" slurm-trial
+  ./slurm-trial -D >output 2>&1 &
+  until [ -n "$(ss -Hlt)" ]; do
+    if ! kill -0 $! 2>/dev/null || [ $SECONDS -ge $START_SECONDS ]; then tail -n 1 output >&2 && exit 1; fi
+    sleep 0.1
+  done
+  list_jobs
+}
+
+survivors() { unshare --mount --net --pid --fork --kill-child --mount-proc "$0" --trial "$1" "$work/trial" 2>"$work/error"; }
+
+# The hook health adds this line to the node's result.
+unknown() {
+  echo "slurm:jobs is not checked: $*" | tee -a /run/pact-slurm-unchecked
+  exit 0
+}
+
+# Prints the jobs of the list $1 that the list $2 lacks, or has put back into the queue.
+lost() { awk 'FILENAME == ARGV[1] { now[$1] = $2; next } NF && (!($1 in now) || ($2 != "PENDING" && now[$1] == "PENDING"))' <(echo "$2") <(echo "$1"); }
+
+umask 022
+if [ "$1" = --trial ]; then
+  trial "$2" "$3"
+  exit
+fi
+# Only a running controller has jobs to lose, and a node in a folder is not this machine.
+[ "${1%/*}" = /etc/slurm ] && pgrep -x slurmctld >/dev/null || exit 0
+present=$(list_jobs) || unknown 'the controller does not respond'
+[ -n "$present" ] || exit 0
+work=$(mktemp -d /run/pact-slurm-trial.XXXXXX) && chmod 755 "$work" && mkdir "$work/trial" || exit
+trap 'rm -rf "$work"' EXIT
+with_new=$(survivors "$1") || unknown "a trial controller does not start: $(tail -n 1 "$work/error")"
+[ -n "$(lost "$present" "$with_new")" ] || exit 0
+
+# A job can also be missing because it has just begun or ended. So a trial with the present file must keep it, and another one must lose it.
+with_old=$(survivors /etc/slurm/slurm.conf) && [ -n "$with_old" ] || unknown 'a trial controller has no jobs with the present file either'
+with_new=$(survivors "$1") || unknown "a trial controller does not start: $(tail -n 1 "$work/error")"
+present=$(list_jobs) || unknown 'the controller does not respond'
+dropped=$(lost "$with_old" "$with_new" | grep -xFf <(echo "$present") | cut -d ' ' -f 1) || exit 0
+echo "the controller would drop $(wc -l <<<"$dropped") of its jobs ($(head -n 5 <<<"$dropped" | paste -sd ' ')): keep their partitions and nodes until they end, or cancel them" >&2
+exit 1

@@ -1,0 +1,103 @@
+/** Runs the hook `observe` for the orders in the bundle, next to the node's own rounds, and reports its results. */
+import { mkdirSync, readdirSync, rmSync } from 'node:fs';
+import { historyIn, type BundleHeader } from '@pact-journal/boot-files/internal/protocol';
+import { messageOf, say } from '../messages.ts';
+import type { Host } from '../system/host.ts';
+import type { JournalContact } from './contact.ts';
+import { hasHook, inPhase, pathOf } from './hooks.ts';
+
+type Order = NonNullable<BundleHeader['observe']>[number];
+
+const HOOK_MS_MAX = 300_000;
+/** A member keeps a report only in memory, so the node repeats it while its order is open. */
+const REPEAT_SECONDS = 5;
+const REPORT_LENGTH_MAX = 128 * 1024;
+const LINE_LENGTH_MAX = 600;
+const DIRECTORIES_KEPT = 32;
+const RESULT_LINE = /^\s*(?:works|broken|unknown)\s/u;
+
+/** Returns the directory in which the hook can keep notes from `before` until `after`. */
+function stateFor({ run }: Host, { phase, rollout }: Order): string {
+  const [parent, name] = [`${run}/observed`, String(rollout)];
+  mkdirSync(parent, { recursive: true, mode: 0o700 });
+  const outdated = readdirSync(parent)
+    .sort((a, b) => Number(b) - Number(a))
+    .slice(DIRECTORIES_KEPT);
+  for (const each of phase === 'before' ? [name, ...outdated] : [])
+    rmSync(`${parent}/${each}`, { recursive: true, force: true });
+  mkdirSync(`${parent}/${name}`, { recursive: true });
+  return `${parent}/${name}`;
+}
+
+/** Returns the hook's result lines, and one more for its exit status. */
+async function observe(host: Host, order: Order, signal: AbortSignal): Promise<string> {
+  if (!hasHook(host, 'observe')) return 'unknown hook * the observer has no /etc/pact/hooks/observe';
+  const env = { ...inPhase(order.phase).env, PACT_STATE: stateFor(host, order) };
+  const { status, stdout, output } = await host.programs.run(pathOf(host, 'observe'), order.nodes, {
+    env,
+    signal,
+    timeoutMs: HOOK_MS_MAX,
+  });
+  // A shutdown of the observer says nothing about the change.
+  if (status === 137 || status === 143) return 'unknown hook * the hook was killed';
+  const results = stdout
+    .split('\n')
+    .flatMap((line) => (RESULT_LINE.test(line) ? line.slice(0, LINE_LENGTH_MAX) : []))
+    .join('\n');
+  const tail = output
+    .split('\n')
+    .filter((line) => !RESULT_LINE.test(line))
+    .join(' ')
+    .slice(-240);
+  const failure = status === 124 ? 'the hook timed out' : `the hook has ended with status ${String(status)}`;
+  return [
+    results.slice(0, REPORT_LENGTH_MAX),
+    results.length > REPORT_LENGTH_MAX ? 'unknown output * the hook printed too many results' : '',
+    status === 0 ? 'works hook *' : `broken hook * ${failure}: ${tail}`,
+  ].join('\n');
+}
+
+export class Observer {
+  readonly #contact: JournalContact;
+  readonly #taken = new Map<string, AbortController>();
+  /** One hook runs at a time, because its test jobs would make the nodes look busy to another. */
+  #queue: Promise<unknown> = Promise.resolve();
+
+  constructor(contact: JournalContact) {
+    this.#contact = contact;
+  }
+
+  /** Starts each new order once, and cancels those that the header no longer has. */
+  follow({ observe: orders = [], stamp }: BundleHeader): void {
+    // A restored journal reuses entry numbers.
+    const open = new Map(orders.map((order) => [[historyIn(stamp), order.entry].join(), order]));
+    for (const [key, work] of this.#taken) {
+      if (open.delete(key)) continue;
+      work.abort();
+      this.#taken.delete(key);
+    }
+    for (const [key, order] of open) {
+      const work = new AbortController();
+      this.#taken.set(key, work);
+      void this.#serve(order, stamp, work.signal);
+    }
+  }
+
+  /** Never rejects. */
+  async #serve(order: Order, stamp: string, signal: AbortSignal): Promise<void> {
+    const { host } = this.#contact;
+    const results = this.#queue
+      .then(() => (signal.aborted ? '' : observe(host, order, signal)))
+      .catch((error: unknown) => `unknown hook * ${messageOf(error)}`);
+    this.#queue = results;
+    const report = `${String(order.entry)} ${stamp}\n${await results}\n`;
+    while (!signal.aborted) {
+      try {
+        if (!(await (await this.#contact.open()).journal.reportObserved(report))) return;
+      } catch (error) {
+        say(`cannot report as an observer: ${messageOf(error)}`);
+      }
+      await host.clock.sleep(REPEAT_SECONDS, signal);
+    }
+  }
+}

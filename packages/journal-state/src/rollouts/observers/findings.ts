@@ -1,0 +1,75 @@
+/** What the journal asks of an observer, and what its hook reports. */
+import type { ActiveRollout } from '../../tables/rollouts.ts';
+import type { ComputeNodeId } from '../../types.ts';
+
+/** Asks for one run of the hook `observe`. */
+export interface ObserverOrder {
+  readonly entry: number;
+  readonly rollout: number;
+  readonly phase: 'before' | 'after';
+  readonly nodes: readonly ComputeNodeId[];
+}
+
+export interface Finding {
+  readonly result: 'works' | 'unknown' | 'broken';
+  readonly check: string;
+  readonly node: ComputeNodeId;
+  readonly reason: string;
+}
+
+/** The check that stands for the hook's exit status. */
+export const HOOK_CHECK = 'hook';
+
+const SEVERITY = { works: 0, unknown: 1, broken: 2 } as const;
+const MARKS = { works: '', unknown: '?', broken: '!' } as const;
+const CHECKS_MAX = 64;
+const REASON_LENGTH_MAX = 300;
+
+/** Returns the nodes of the sample that have the change, but no recorded result. */
+export const openSample = ({ reached, survey }: ActiveRollout): readonly ComputeNodeId[] =>
+  survey?.nodes.filter(
+    (nodeId) => reached.get(nodeId)?.wasOff === false && reached.get(nodeId)?.result === undefined,
+  ) ?? [];
+
+/** An order stays open until the journal has its results, so that a new leader gets the report too. */
+export function orderOf(rollout: ActiveRollout): ObserverOrder | undefined {
+  const { id, survey } = rollout;
+  if (survey === undefined || survey.phase === 'wave') return undefined;
+  const { entry, nodes, phase } = survey;
+  return phase === 'after' && openSample(rollout).length === 0
+    ? undefined
+    : { entry, rollout: id, phase, nodes };
+}
+
+/**
+ * Reads the lines `RESULT CHECK NODE REASON` of a report, in which `*` stands for all nodes. The worst result of a check wins.
+ * A line that begins with a result but cannot be used makes the check `output` unknown. Other lines are ignored.
+ */
+export function findingsIn(report: string, sample: readonly ComputeNodeId[]): readonly Finding[] {
+  const [findings, checks] = [new Map<string, Finding>(), new Set([HOOK_CHECK])];
+  const add = (result: Finding['result'], check: string, target: string, text: string): void => {
+    const reason = text.slice(0, REASON_LENGTH_MAX).replaceAll(/[^ -~]/gu, '?');
+    for (const node of target === '*' ? sample : [target]) {
+      const known = findings.get(`${check} ${node}`);
+      if (known === undefined || SEVERITY[result] > SEVERITY[known.result])
+        findings.set(`${check} ${node}`, { result, check, node, reason });
+    }
+  };
+  for (const line of report.split('\n')) {
+    const [result, check = '', target = '', ...words] = line.trim().split(/\s+/u);
+    if (result !== 'works' && result !== 'unknown' && result !== 'broken') continue;
+    if (!/^[a-z][a-z\d-]{0,31}$/u.test(check) || (target !== '*' && !sample.includes(target)))
+      add('unknown', 'output', '*', `expected RESULT CHECK NODE, but the hook printed: ${line.trim()}`);
+    else if (!checks.has(check) && checks.size > CHECKS_MAX)
+      add('unknown', 'output', '*', `the hook has more than ${String(CHECKS_MAX)} checks`);
+    else {
+      checks.add(check);
+      add(result, check, target, words.join(' '));
+    }
+  }
+  return [...findings.values()];
+}
+
+/** See `Survey.baseline`. It omits the reasons, because they could quote a secret. */
+export const baselineOf = (findings: readonly Finding[], nodeId: ComputeNodeId): string =>
+  findings.flatMap(({ result, check, node }) => (node === nodeId ? MARKS[result] + check : [])).join(' ');

@@ -1,0 +1,38 @@
+/** Finds an observer that can take an order, and decides how long a rollout waits for it. */
+import type { ComputeNodeId } from '../../types.ts';
+import type { Census } from '../census.ts';
+import { unseenMs } from '../facts.ts';
+
+/** A running observer has found a member within this time. */
+const RECONNECT_MS = 20_000;
+/** The hook has five minutes, and can be queued behind the orders of other rollouts. */
+const REPORT_MS_MAX = 900_000;
+
+export const observersOf = ({ facts }: Census, nodeId: ComputeNodeId): readonly ComputeNodeId[] =>
+  facts.policyOf?.(nodeId)?.observers ?? [];
+
+/** Returns undefined if the observer can take an order. */
+export function whyAbsent({ facts, rollout }: Census, observer: ComputeNodeId): string | undefined {
+  const sighting = facts.sightings.get(observer);
+  if (sighting === undefined || facts.nowMs - sighting.seenMs >= rollout.plan.silent_seconds * 1000)
+    return `${observer} is not connected`;
+  if (facts.isInEmergency(observer)) return `${observer} has an emergency`;
+  return sighting.canObserve === true ? undefined : `${observer} needs a newer pact-node`;
+}
+
+/** Returns true if this leader is too new to tell whether the observer is dead. */
+export const mayReconnect = ({ facts, rollout }: Census, observer: ComputeNodeId): boolean =>
+  !facts.sightings.has(observer) &&
+  (rollout.survey?.observer === observer &&
+  (rollout.survey.phase !== 'wave' || rollout.survey.baseline !== undefined)
+    ? unseenMs(facts, observer) < rollout.plan.silent_seconds * 1000
+    : facts.followers?.has(observer) === true && unseenMs(facts, observer) < RECONNECT_MS);
+
+/** Returns why the present survey will get no report, or undefined if it still can. */
+export function whyNoReport(census: Census): string | undefined {
+  const { facts, rollout } = census;
+  if (rollout.survey === undefined || mayReconnect(census, rollout.survey.observer)) return undefined;
+  const { atMs, observer, phase } = rollout.survey;
+  const isOverdue = phase !== 'wave' && facts.nowMs - Math.max(atMs, facts.watchedSinceMs) >= REPORT_MS_MAX;
+  return isOverdue ? `${observer} did not report in time` : whyAbsent(census, observer);
+}

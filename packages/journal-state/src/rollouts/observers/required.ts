@@ -1,0 +1,43 @@
+/** Pauses a rollout if a check that the policy requires has an unknown result. */
+import { coversSign, isSignName } from '../../parse/signs.ts';
+import { uncheckedIn } from '../../reasons.ts';
+import type { ComputeNodeId } from '../../types.ts';
+import type { Census, Decision } from '../census.ts';
+
+const isObserved = (name: string): boolean => coversSign(['observer'], name);
+
+export const requiredOfObserver = ({ facts }: Census, nodeId: ComputeNodeId): string | undefined =>
+  facts.policyOf?.(nodeId)?.required_checks?.find(isObserved);
+
+export const pauseFor = (check: string, detail = ''): Decision => ({
+  reason: `the required check ${check} is unknown${detail}`,
+  step: 'pause',
+  unknown: true,
+});
+
+function firstUnknown({ facts, nodes }: Census, nodeId: ComputeNodeId): string | undefined {
+  const required = facts.policyOf?.(nodeId)?.required_checks;
+  if (required === undefined) return undefined;
+  const { output = '', unobserved = [] } = nodes.get(nodeId) ?? {};
+  // An older pact-node does not report what it could not check.
+  const own =
+    facts.sightings.get(nodeId)?.isOlder === true
+      ? required
+      : uncheckedIn(output).map(({ check }) => (isSignName(check) ? check : 'health'));
+  const unknown = [...own.filter((name) => !isObserved(name)), ...unobserved];
+  return required.find((name) =>
+    unknown.some((each) => coversSign([name], each) || coversSign([each], name)),
+  );
+}
+
+/** A person who resumes accepts the unknown results of the waves so far. A pause for another reason accepts none. */
+export function pauseForUnknown(census: Census): Decision | undefined {
+  const { isPaused, reached, unknown } = census.rollout;
+  for (const nodeId of census.passed) {
+    const { result, wave = 0 } = reached.get(nodeId) ?? {};
+    const check =
+      result === 'passed' || wave < (unknown?.entry ?? 0) ? undefined : firstUnknown(census, nodeId);
+    if (check !== undefined) return isPaused ? '' : pauseFor(check);
+  }
+  return undefined;
+}

@@ -1,0 +1,183 @@
+/**
+ * Decides when an observer tests which nodes. A rollout has one survey at a time: before, the wave, after.
+ *
+ * A rolling plan can have an entry `wave` for each node, so the limits apply per stage, which is one of the plan's wave sizes.
+ * The journal counts the rounds, so neither a new leader nor the size of the cluster adds any.
+ */
+import { namesNode } from '../../parse/scope.ts';
+import { waveSizes } from '../../parse/waves.ts';
+import type { Survey } from '../../rollout-types.ts';
+import type { ComputeNodeId } from '../../types.ts';
+import { newKindTest, type NextNodes } from '../admission.ts';
+import { kindOf, type Census, type Decision } from '../census.ts';
+import type { NodeKind } from '../facts.ts';
+import { baselineOf, openSample } from './findings.ts';
+import { mayReconnect, observersOf, whyAbsent, whyNoReport } from './presence.ts';
+import { pauseFor, requiredOfObserver } from './required.ts';
+import { AWAITS_OBSERVER } from './verdicts.ts';
+
+type Nodes = readonly ComputeNodeId[];
+
+const SAMPLE_MAX = 8;
+/** A node starts another survey only if its stage has had fewer than this many. */
+const ROUNDS = { ordinary: 1, canary: 4, server: 8 };
+const CATCH_UP_STAGE = 100;
+/** After a longer pause, the results from before say too little about the present. */
+const BASELINE_MS_MAX = 600_000;
+/** A drained node withdraws after 15 seconds, unless it gets a new invitation. */
+const INVITATION_MS = 8_000;
+const WAITS = 'the observer';
+
+const record = ({ baseline, nodes, observer, phase, round, stage }: Survey): Decision => ({
+  nodes: [observer],
+  step: 'observe',
+  survey: { ...(baseline && { baseline }), nodes, observer, phase, round, stage },
+});
+
+/** Returns the step that ends the phase `before` or `wave`, once that is due. */
+export function continueSurvey(census: Census): Decision | undefined {
+  const { facts, nodes, rollout } = census;
+  const { survey } = rollout;
+  if (survey?.phase === 'before') {
+    const findings = facts.observations?.get(survey.entry);
+    if (findings === undefined) return whyNoReport(census) && record({ ...survey, phase: 'wave' });
+    return record({
+      ...survey,
+      baseline: survey.nodes.map((nodeId) => baselineOf(findings, nodeId)),
+      phase: 'wave',
+    });
+  }
+  if (survey?.phase !== 'wave') return undefined;
+  const open = openSample(rollout).filter((nodeId) => nodes.get(nodeId)?.state === 'checking');
+  if (open.length === 0 || open.some((nodeId) => nodes.get(nodeId) !== AWAITS_OBSERVER)) return undefined;
+  const baseline = open.map((nodeId) => survey.baseline?.[survey.nodes.indexOf(nodeId)] ?? '');
+  return record({ ...survey, baseline, nodes: open, phase: 'after' });
+}
+
+/** Returns the nodes that an observer could test, each with its limit from `ROUNDS`, the highest first. */
+function candidatesIn(
+  census: Census,
+  nodes: Nodes,
+  canaries: Nodes = [],
+): readonly (readonly [ComputeNodeId, number])[] {
+  const observed = nodes.filter(
+    (nodeId) =>
+      (observersOf(census, nodeId).length > 0 || requiredOfObserver(census, nodeId) !== undefined) &&
+      // A node that retires or gets another role is meant to lose what it could do.
+      kindOf(census, nodeId).isLeaving !== true &&
+      !census.rollout.change.moves.some((move) => namesNode({ Nodes: move.nodes }, nodeId)),
+  );
+  if (observed.length === 0) return [];
+  const [isNewKind, first] = [newKindTest(census), new Set(canaries)];
+  const limitOf = (nodeId: ComputeNodeId): number => {
+    if (kindOf(census, nodeId).isServer || observersOf(census, nodeId).includes(nodeId)) return ROUNDS.server;
+    return first.has(nodeId) || isNewKind(nodeId) ? ROUNDS.canary : ROUNDS.ordinary;
+  };
+  return observed.map((nodeId) => [nodeId, limitOf(nodeId)] as const).sort((a, b) => b[1] - a[1]);
+}
+
+/** Takes one node of each kind, then the other urgent ones, and spreads the rest over the wave, because neighbors often share a job. */
+function sampleOf(census: Census, nodes: Nodes, urgent: ReadonlySet<ComputeNodeId>): Nodes {
+  const kinds = new Set<NodeKind>();
+  const stride = Math.max(1, Math.floor(nodes.length / SAMPLE_MAX));
+  const ordered = new Set([
+    ...nodes.filter((nodeId) => kinds.size < kinds.add(kindOf(census, nodeId)).size),
+    ...nodes.filter((nodeId) => urgent.has(nodeId)),
+    ...nodes.filter((_, at) => at % stride === 0),
+  ]);
+  return [...ordered].slice(0, SAMPLE_MAX).sort();
+}
+
+function beginSurvey(
+  census: Census,
+  candidates: ReturnType<typeof candidatesIn>,
+  count: Pick<Survey, 'round' | 'stage'>,
+): Decision {
+  const all = candidates.map(([nodeId]) => nodeId);
+  const named = observersOf(census, all[0] ?? '');
+  const present = named.filter((each) => whyAbsent(census, each) === undefined);
+  if (present.length === 0 && named.some((each) => mayReconnect(census, each))) return WAITS;
+  // An observer tests itself only if no other one can.
+  const observer = present.find((each) => !all.includes(each)) ?? present[0] ?? named[0];
+  if (observer === undefined) return pauseFor('observer', ': the policy names no observer');
+  const served = all.filter((nodeId) => observersOf(census, nodeId).includes(observer));
+  const required = served.map((nodeId) => requiredOfObserver(census, nodeId)).find(Boolean);
+  if (present.length === 0 && required !== undefined)
+    return pauseFor(required, `: ${whyAbsent(census, observer) ?? ''}`);
+  const urgent = new Set(candidates.flatMap(([nodeId, limit]) => (limit > ROUNDS.ordinary ? nodeId : [])));
+  return record({
+    ...count,
+    nodes: sampleOf(census, served, urgent),
+    observer,
+    phase: present.length === 0 ? 'wave' : 'before',
+  });
+}
+
+/** Keeps the sample's drained nodes from taking another long job while the observer works. */
+function keepDrained({ by, facts, rollout }: Census, sample: Nodes): Decision {
+  const nodes = sample.filter(
+    (nodeId) =>
+      facts.nowMs - (rollout.waiting?.get(nodeId)?.invited?.atMs ?? Infinity) >= INVITATION_MS &&
+      by.ready.includes(nodeId),
+  );
+  return nodes.length === 0 ? WAITS : { nodes, step: 'invite' };
+}
+
+/** Returns the nodes that can take the change now, because the survey has their results, or no observer could get any. */
+function preparedSample(census: Census): Nodes {
+  const { facts, rollout } = census;
+  const { survey } = rollout;
+  if (survey?.phase !== 'wave' || facts.nowMs - survey.atMs >= BASELINE_MS_MAX) return [];
+  const canDoBetter = (nodeId: ComputeNodeId): boolean =>
+    requiredOfObserver(census, nodeId) !== undefined ||
+    observersOf(census, nodeId).some(
+      (each) => each !== survey.observer && whyAbsent(census, each) === undefined,
+    );
+  return survey.baseline === undefined && survey.nodes.some(canDoBetter) ? [] : survey.nodes;
+}
+
+/** Puts a survey before the next nodes if they need one. An idle node is tested before its invitation, while it still accepts jobs. */
+export function withSurvey(
+  census: Census,
+  next: NextNodes,
+  stepFor: (census: Census, next: NextNodes) => Decision,
+): Decision {
+  const { by, nodes, passed, rollout, settings } = census;
+  const { end, plan, reached, survey } = rollout;
+  if (survey?.phase === 'before') return keepDrained(census, survey.nodes);
+  if (next.step !== 'wave' && next.step !== 'invite') return stepFor(census, next);
+  const idle = new Set(by.idle);
+  const candidates =
+    next.step === 'wave'
+      ? candidatesIn(census, next.nodes, next.canaries)
+      : candidatesIn(
+          census,
+          next.nodes.filter((nodeId) => idle.has(nodeId)),
+        );
+  const wavesPassed = waveSizes(plan.waves, nodes.size).filter((size) => size <= passed.length).length;
+  const stage = end === undefined ? Math.max(wavesPassed, survey?.stage ?? 0) : CATCH_UP_STAGE;
+  const rounds = survey?.stage === stage ? survey.round : 0;
+  const prepared = preparedSample(census);
+  const isUnderWay = prepared.some((nodeId) => next.nodes.includes(nodeId) || by.arriving.includes(nodeId));
+  // If the last sample never got the change, an ordinary node must take its place.
+  const wasInVain =
+    !isUnderWay && survey?.phase === 'wave' && !survey.nodes.some((nodeId) => reached.has(nodeId));
+  const due = new Set(
+    candidates.flatMap(([nodeId, limit]) =>
+      rounds < Math.max(limit, wasInVain ? ROUNDS.canary : 0) && !prepared.includes(nodeId) ? nodeId : [],
+    ),
+  );
+  if (due.size === 0 || (isUnderWay && settings.isTogether)) return stepFor(census, next);
+  const isOpen = openSample(rollout).some((nodeId) => {
+    const state = nodes.get(nodeId)?.state;
+    return state === 'checking' || (state === 'passed' && settings.tracksNodes);
+  });
+  if (!isUnderWay && !isOpen) return beginSurvey(census, candidates, { round: rounds + 1, stage });
+  const others = (list: Nodes = []): Nodes => list.filter((nodeId) => !due.has(nodeId));
+  if (others(next.nodes).length === 0) return WAITS;
+  return stepFor(census, {
+    ...next,
+    nodes: others(next.nodes),
+    ...(next.step === 'wave' && { canaries: others(next.canaries), off: [] }),
+  });
+}

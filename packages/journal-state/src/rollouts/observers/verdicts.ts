@@ -1,0 +1,114 @@
+/** Compares an observer's results before and after a wave. A node of the sample passes only after that. */
+import { OUTPUT_LENGTH_MAX } from '../../parse/rollout.ts';
+import { coversSign } from '../../parse/signs.ts';
+import { uncheckedLine } from '../../reasons.ts';
+import type { Survey } from '../../rollout-types.ts';
+import type { ComputeNodeId } from '../../types.ts';
+import { kindOf, type Census } from '../census.ts';
+import type { NodeVerdict } from '../facts.ts';
+import { HOOK_CHECK, openSample, type Finding } from './findings.ts';
+import { whyNoReport } from './presence.ts';
+
+export const AWAITS_OBSERVER: NodeVerdict = { state: 'checking', output: 'waits for the observer' };
+
+const PREFIX = 'observer:';
+
+/** Returns the findings about a node. A result stays `broken` only if the change is to blame. */
+function compare(
+  { facts }: Census,
+  { baseline = [], nodes }: Survey,
+  findings: readonly Finding[],
+  node: ComputeNodeId,
+): readonly Finding[] {
+  const { ignored_signs = [], required_checks = [] } = facts.policyOf?.(node) ?? {};
+  const [before, anywhere] = [baseline[nodes.indexOf(node)]?.split(' ') ?? [], baseline.join(' ').split(' ')];
+  const own = findings.filter((each) => each.node === node);
+  const expected = new Set([
+    ...before.filter((word) => /^[a-z]/u.test(word)),
+    ...required_checks.flatMap((name) => (name.startsWith(PREFIX) ? name.slice(PREFIX.length) : [])),
+  ]);
+  for (const check of expected)
+    if (!own.some((each) => each.check === check))
+      own.push({ result: 'unknown', check, node, reason: 'the hook has not reported it' });
+  return own.flatMap((finding) => {
+    const { check, reason, result } = finding;
+    if (coversSign([...ignored_signs, ...(facts.acceptedLosses ?? [])], PREFIX + check)) return [];
+    // A node that was busy has no result of its own, so the rest of the sample stands in for it.
+    const hasWorked = before.includes(check) || (before.includes(`?${check}`) && anywhere.includes(check));
+    if (result !== 'broken' || hasWorked) return finding;
+    const history = before.includes(`!${check}`)
+      ? 'it failed before the change too'
+      : 'it fails, and has no earlier result';
+    return { ...finding, result: 'unknown', reason: `${history}: ${reason}` };
+  });
+}
+
+const passedWith = (lines: readonly string[], unobserved: readonly string[]): NodeVerdict => ({
+  state: 'passed',
+  output: lines
+    .filter((line) => line !== '')
+    .join('\n')
+    .slice(0, OUTPUT_LENGTH_MAX),
+  unobserved,
+});
+
+function verdictOf(
+  census: Census,
+  survey: Survey,
+  findings: readonly Finding[],
+  nodeId: ComputeNodeId,
+): NodeVerdict {
+  const compared = compare(census, survey, findings, nodeId);
+  const having = (wanted: Finding['result']): readonly Finding[] =>
+    compared.filter(({ result }) => result === wanted);
+  const losses = having('broken').map(
+    ({ check, reason }) =>
+      `${PREFIX}${check}: failed: it worked from ${survey.observer} before this change, and now does not: ${reason}; if you intend this, pass --accept-loss ${PREFIX}${check}`,
+  );
+  if (losses.length > 0) return { state: 'failed', output: losses.join('\n').slice(0, OUTPUT_LENGTH_MAX) };
+  const byReason = new Map<string, readonly string[]>();
+  for (const { check, reason } of having('unknown'))
+    byReason.set(reason, [...(byReason.get(reason) ?? []), check]);
+  const working = having('works').flatMap(({ check }) =>
+    check === HOOK_CHECK && compared.length > 1 ? [] : check,
+  );
+  const worksAlike = (check: string): boolean =>
+    findings.some(
+      (each) =>
+        each.check === check &&
+        each.result === 'works' &&
+        kindOf(census, each.node) === kindOf(census, nodeId),
+    );
+  return passedWith(
+    [
+      census.nodes.get(nodeId)?.output ?? '',
+      ...Array.from(byReason, ([reason, checks]) =>
+        uncheckedLine(PREFIX + checks.join(), reason || 'the hook gives no reason'),
+      ),
+      working.length === 0 ? '' : `works from ${survey.observer}: ${working.sort().join(', ')}`,
+    ],
+    having('unknown').flatMap(({ check }) => (worksAlike(check) ? [] : PREFIX + check)),
+  );
+}
+
+/** Replaces the verdicts of the sample's nodes that have passed their own checks. */
+export function addObservations(census: Census): void {
+  const { checking, facts, failed, nodes, passed, rollout } = census;
+  const { survey } = rollout;
+  if (survey === undefined) return;
+  const findings = survey.phase === 'after' ? facts.observations?.get(survey.entry) : undefined;
+  const absence = whyNoReport(census);
+  for (const nodeId of openSample(rollout)) {
+    const own = nodes.get(nodeId);
+    if (own?.state !== 'passed') continue;
+    const unreported =
+      absence === undefined
+        ? AWAITS_OBSERVER
+        : passedWith([own.output, uncheckedLine('observer', absence)], ['observer']);
+    const verdict = findings === undefined ? unreported : verdictOf(census, survey, findings, nodeId);
+    nodes.set(nodeId, verdict);
+    if (verdict.state === 'passed') continue;
+    passed.splice(passed.indexOf(nodeId), 1);
+    (verdict.state === 'failed' ? failed : checking).push(nodeId);
+  }
+}
