@@ -9,7 +9,7 @@ import { noteCutOff, restoreNetwork, saveNetwork } from '../../../pact-node/src/
 import { hostAt, type Host } from '../../../pact-node/src/system/host.ts';
 import { debianWith } from './debian.ts';
 
-const debian = debianWith('firewalld', 'iptables');
+const debian = debianWith('firewalld', 'iptables', 'ipset');
 const ENTER = `mkdir upper work root; mount -t overlay -o "lowerdir=$0,upperdir=upper,workdir=work" overlay root
   mkdir -p "root$PWD"; mount --bind . "root$PWD"; mount --bind /dev root/dev; mount -t proc proc root/proc
   touch root/etc/firewalld/firewalld.conf
@@ -111,6 +111,37 @@ it.each([
   const before = rules();
   expect(await rescue(change)).toEqual([]);
   expect(rules()).toEqual(before);
+});
+
+it.each([
+  ['a wrong network in an ipset', 'ipset flush trusted; ipset add trusted 10.78.0.0/16'],
+  [
+    'a replaced ipset',
+    'iptables -F; ipset destroy trusted; ipset create new hash:ip; ipset add new 10.0.0.1; iptables -A INPUT -m set --match-set new src -j DROP',
+  ],
+  [
+    'a wrong gateway in another table',
+    'ip route replace default via 10.77.1.9 table 100; ip -6 route add blackhole fd00::/8 table 7',
+  ],
+  ['a wrong next hop', 'ip nexthop replace id 5 via 10.77.1.9 dev eth0'],
+  ['a wrong address', 'ip -4 address flush dev eth0; ip address add 10.78.1.2/24 dev eth0'],
+  [
+    'a wrong neighbor and MTU',
+    'ip neighbor add 10.77.1.1 lladdr 02:00:00:00:00:01 dev eth0; ip link set eth0 mtu 1400',
+  ],
+  ['a link that is down', 'ip link set eth0 down'],
+])('takes back %s', async (_, change) => {
+  sh(`ip link add eth0 up type veth peer name eth1; ip link set eth1 up; ip address add 10.77.1.2/24 dev eth0
+    ip rule add from 10.77.1.2 table 100; ip route add default via 10.77.1.1 table 100
+    ip nexthop add id 5 via 10.77.1.1 dev eth0; ip route add 10.5.0.0/16 nhid 5
+    ipset create trusted hash:net counters; ipset add trusted 10.77.0.0/16
+    iptables -A INPUT -m set ! --match-set trusted src -j DROP`);
+  const state = (): string =>
+    sh(`ipset save | cut -d' ' -f1-3; iptables -S; ip -4 route show table all | sed 's/ linkdown//'; ip -6 route show table all type blackhole
+      ip neighbor show nud permanent; ip link show eth0 | grep -o 'mtu [0-9]*'`);
+  const before = state();
+  expect(await rescue(change)).toEqual([]);
+  expect(state()).toBe(before);
 });
 
 it('opens the first tables of iptables again', async () => {
