@@ -100,7 +100,9 @@ export default tseslint.config(
     ignores: ['apps/pact-node/src/system/clock.ts'],
   },
   {
-    files: ['apps/pact-node/src/{apply,follow,jobs,kinds,state,units}/**/*.ts'],
+    // Each directory reaches the machine through `Host`, except those that implement it, set it up or connect to the journal.
+    files: ['apps/pact-node/src/*/**/*.ts'],
+    ignores: ['apps/pact-node/src/{commands,identity,journal,system}/**'],
     rules: {
       'no-restricted-globals': [
         'error',
@@ -112,9 +114,21 @@ export default tseslint.config(
         'node:child_process',
         'node:timers',
         'node:timers/promises',
+        'node:dgram',
+        'node:dns',
+        'node:dns/promises',
+        {
+          name: 'node:net',
+          importNames: ['connect', 'createConnection', 'Socket'],
+          message: 'Use host.network.',
+        },
       ],
       'no-restricted-syntax': [
         'error',
+        {
+          selector: 'MemberExpression[object.name="process"][property.name=/^(arch|hrtime)$/]',
+          message: 'Use host.kernel.',
+        },
         { selector: 'TSEnumDeclaration', message: 'Use a union of string literals.' },
         { selector: 'NewExpression[callee.name="Date"][arguments.length=0]', message: 'Use host.clock.' },
         {

@@ -157,7 +157,7 @@ export const SIGNS: Checks = {
       /(?:sshd|sudo).*\bada\b/u,
     );
     await admin.run(`pact-journal unset files /etc/nologin --node ${NODE} --wait-timeout 1m`);
-    await admin.run(roll(closed, '--accept-loss login:ada'));
+    await admin.run(roll(closed, '--accept-loss login'));
     const withdrawn = await admin.run(`pact-journal unset users ada --node ${NODE} --wait`);
     assert.match(withdrawn, /applied on 1 of 1/u);
     await admin.run(`pact-journal unset files /etc/nologin /etc/sudoers.d/ada --node ${NODE} --wait`);

@@ -38,6 +38,7 @@ it('names each limit with its cause, and continues after wrong settings', () => 
   const [status, lines] = check({
     'etc/pact/node.conf': 'BOOT_SECONDS=soon',
     'etc/pact/state': '',
+    'etc/passwd': 'ada:x:1:1::/:\n'.repeat(2),
     'usr/sbin/wicked': '',
     'usr/sbin/useradd': '',
     'boot/grub2/grub.cfg': 'set default="0"',
@@ -53,6 +54,7 @@ it('names each limit with its cause, and continues after wrong settings', () => 
     /^network: declared interfaces have no effect with wicked/u,
     /^network: .*install ip$/u,
     /^accounts: .*install usermod, groupadd$/u,
+    /^accounts: ada cannot change, because \/etc\/passwd has duplicate lines/u,
     /^packages: .*none of apt, dnf and zypper$/u,
     /^kernel: .*set GRUB_DEFAULT=saved .* grub2-mkconfig/u,
     /^gpus: .*AMD/u,

@@ -39,3 +39,7 @@ it('creates the folder that a stopped sshd lacks, and checks the file once more'
 it('does not repeat a check that fails for another reason', async () => {
   expect(await check(() => 'Bad option')).toEqual([expect.stringMatching(/status 255: Bad option$/u), 1]);
 });
+
+it('says so if a check fails without a message', async () => {
+  expect(await check(() => '\n')).toEqual([expect.stringMatching(/status 255: it has printed nothing$/u), 1]);
+});

@@ -113,3 +113,25 @@ test.each([
   writeFileSync(path, hosts);
   expect(await hostSign.check({ ...reading }, 'cpu003', facts, ['cpu003'])).toMatchObject({ state });
 });
+
+test('a running node without systemd reports all signs as unknown, except the ignored ones', async () => {
+  const { header, ...rest } = bundleOf(11);
+  const ignoredSigns = ['unit', 'port', 'mount', 'user', 'group', 'host'];
+  const { unchecked } = await withSigns(
+    {
+      host: { ...newHost(), isLive: true, hasSystemd: false },
+      bundle: { ...rest, header: { ...header, ignoredSigns, rollout: { id: 10, healthySeconds: 30 } } },
+    },
+    {
+      differences: [],
+      isPending: false,
+      isSettling: false,
+      hasOwnJobs: false,
+      rolloutUnits: { started: [], named: [] },
+    },
+    { canWrite: true, undoes: undefined, accepts: [] },
+  );
+  expect(unchecked).toEqual(
+    ['login', 'sudo'].map((check) => ({ check, reason: 'the node does not run systemd' })),
+  );
+});

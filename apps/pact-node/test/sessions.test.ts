@@ -30,6 +30,7 @@ async function recordsOf(...lines: readonly object[]): Promise<readonly string[]
     people,
     (record) => records.push(record),
     (line) => Promise.resolve(log.slice(log.indexOf(line)).filter(({ source }) => source === 'sshd')),
+    hostAt('').startedMs,
   );
   for (const line of log) await tracker.read(line);
   tracker.release(Infinity);

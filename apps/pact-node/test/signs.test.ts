@@ -7,7 +7,7 @@ import { avoids } from '../src/signs/access-files.ts';
 import { isAboutAccess } from '../src/signs/administrators.ts';
 import { checkSigns } from '../src/signs/after.ts';
 import { recordSigns, type ChangeAhead } from '../src/signs/before.ts';
-import { addressesIn, endsShells } from '../src/signs/logins.ts';
+import { endsShells } from '../src/signs/ssh/login.ts';
 import { copyOfStack } from '../src/signs/pam.ts';
 import {
   CannotProbe,
@@ -19,7 +19,7 @@ import {
   type SignReading,
   type SignTable,
 } from '../src/signs/sign.ts';
-import { hasTraceOf, isOnlyRoots, keysIn } from '../src/signs/ssh-keys.ts';
+import { hasTraceOf, isOnlyRoots, keysIn } from '../src/signs/ssh/keys.ts';
 import { sudoSign } from '../src/signs/sudo.ts';
 import { hostAt, type Host } from '../src/system/host.ts';
 import { folderWith } from './scratch.ts';
@@ -235,6 +235,8 @@ test('a wave names the signs whose probe fails before the change, or cannot run 
     });
 });
 
+const stackIn = (root: string) => copyOfStack({ host: hostAt(root) }, { service: 'sshd', user: 'ada' }).files;
+
 test('the copy of a PAM stack keeps its mistakes, and runs no module with effects', () => {
   const root = folderWith({});
   const modules = ['unix', 'faillock', 'exec', 'access'].map((name) => [
@@ -250,7 +252,7 @@ test('the copy of a PAM stack keeps its mistakes, and runs no module with effect
     '/etc/pam.d/common':
       'auth [success=1 default=ignore] pam_unix.so\naccount required pam_unix.so\n-account required pam_faillock.so\naccount required pam_acess.so\n',
   });
-  expect(Object.fromEntries(copyOfStack(root, 'sshd'))).toEqual({
+  expect(Object.fromEntries(stackIn(root))).toEqual({
     other: '@include cmmon\nauth required pam_permit.so\n',
     sshd: '@include common\n@include comon\nsession optional pam_exec.so quiet /usr/bin/test -x /bin/notify\nsession required pam_exec.so quiet /usr/bin/test -e /nfs/pam_own.so\n',
     common:
@@ -262,18 +264,29 @@ test('a PAM stack that includes a missing path is probed, and one that includes 
   const root = folderWith({});
   const sshd = '@include /etc/pamd/common\naccount include comm/on\n';
   write(root, { '/etc/pam.d/sshd': sshd });
-  expect(Object.fromEntries(copyOfStack(root, 'sshd'))).toEqual({ sshd, other: '' });
+  expect(Object.fromEntries(stackIn(root))).toEqual({ sshd, other: '' });
   write(root, { '/etc/pamd/common': 'auth required pam_faillock.so\n' });
-  expect(() => copyOfStack(root, 'sshd')).toThrow('includes /etc/pamd/common');
+  expect(() => stackIn(root)).toThrow('includes /etc/pamd/common');
 });
 
 test('a forced command ends shells if it is sftp or does not exist', () => {
   const commands = ['internal-sftp -R', '/bin/hs -l', '/bin/sh -l', '/bin/sh;', 'wrapper', 'none', ''];
-  expect(commands.filter((command) => endsShells({}, command))).toEqual(['internal-sftp -R', '/bin/hs -l']);
+  expect(commands.filter((command) => endsShells({ host: hostAt('') }, command))).toEqual([
+    'internal-sftp -R',
+    '/bin/hs -l',
+  ]);
 });
 
-test('the startup files of each shell and the options of sshd are about access', () => {
-  const paths = ['zsh/zshenv', 'zprofile', 'csh.login', 'fish/config.fish', 'default/ssh', 'motd'];
+test('any file but a banner can be about access', () => {
+  const paths = [
+    'zsh/zshenv',
+    'zprofile',
+    'csh.login',
+    'fish/config.fish',
+    'default/ssh',
+    'authselect/password-auth',
+    'motd',
+  ];
   const changeOf = (path: string) => ({ changed: new Set([`file /etc/${path}`]) }) as unknown as SignReading;
   expect(paths.filter((path) => !isAboutAccess(changeOf(path)))).toEqual(['motd']);
 });
@@ -289,22 +302,6 @@ test('a path that leads to a file server is recognized, also through links', () 
     'missing/file',
     'own/file',
     'near',
-  ]);
-});
-
-test('each network in an access rule gives one address', () => {
-  const rules = [
-    'AllowUsers root@10.1.* ada@10.2.3.4',
-    'sshd: 192.168.7. 127.0.0.1 # 10.9.9.9',
-    '-:ALL:ALL EXCEPT 10.3.0.0/255.255.0.0 300.1.1.1',
-    'from="10.4.0.0/16" version 1.2',
-  ];
-  expect(addressesIn(rules.join('\n'))).toEqual([
-    '10.1.1.1',
-    '10.2.3.4',
-    '192.168.7.1',
-    '10.3.0.1',
-    '10.4.0.1',
   ]);
 });
 
@@ -349,5 +346,7 @@ test('a probe runs no command for keys that a user could replace', () => {
   const folder = folderWith({});
   write(folder, { '/keys': '' }, 0o755);
   chmodSync(folder, 0o777);
-  expect([`${folder}/keys`, `${folder}/missing`].map(isOnlyRoots)).toEqual([false, false]);
+  expect(
+    [`${folder}/keys`, `${folder}/missing`].map((path) => isOnlyRoots({ host: hostAt('') }, path)),
+  ).toEqual([false, false]);
 });

@@ -5,7 +5,7 @@ import { declaring } from '../node/declaring.ts';
 import { inside, installDebian } from './debian.ts';
 import { asFromEarlierRelease } from './earlier-release.ts';
 
-const { applies, attempt, commit, ends, image, name, pact } = declaring(35);
+const { applies, attempt, commit, ends, image, name, pact } = declaring(38);
 const on = (script: string) => inside(image(), script);
 const accounts = () => on('cd /etc; sort passwd group gshadow subuid; cut -d: -f1,2,8 shadow | sort');
 const sysusers = (content: string, template = false) => ({
@@ -438,4 +438,20 @@ it('a new home directory comes before the paths in it', async () => {
   );
   await undo();
   expect(on('diff -r /etc/skel /home/carol')).toBe('Only in /home/carol: .site');
+});
+
+it('an exclusive group reports a member in a duplicate line, and an administrator', async () => {
+  on("sed -i '1i sudo:x:27:daemon' /etc/group");
+  await commit({ unix_groups: { sudo: { exclusive: true } } });
+  expect(await ends('apply', 1)).toMatch(/Multiple entries|also has daemon/u);
+  on('sed -i 1d /etc/group; gpasswd --administrators daemon sudo');
+  expect(await ends('apply', 1)).toContain('daemon can add members to the group sudo');
+  on("gpasswd --administrators '' sudo");
+  await ends('apply', 0);
+});
+
+it('apply reports a file whose group an edit has removed', async () => {
+  await applies({ files: { '/srv/own': { content: 'x', owner: 'root:audio' } } });
+  await commit({ files: { '/etc/group': { lines: ['sound:x:29:'], replaces: '^audio:' } } });
+  expect(await ends('apply', 1)).toContain('differs: files /srv/own');
 });

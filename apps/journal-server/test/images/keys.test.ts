@@ -156,3 +156,14 @@ it('a dropped key is found in a home that root cannot read, and an unreadable fi
   on('rm -r ~ada/.ssh');
   expect((await apply()).code).toBe(0);
 });
+
+it('the node reports that sshd without PAM refuses a locked password, and its advice works', async () => {
+  putAll({ [`${FOLDER}/50.conf`]: 'UsePAM no\n' });
+  on("usermod --password '!' root");
+  await commit({ users: declared() });
+  expect(await ends('apply', 1)).toContain("password is locked: run usermod --password '*' root");
+  expect(working()).toBe('');
+  on("usermod --password '*' root");
+  await ends('apply', 0);
+  expect(working()).toBe('declared');
+});

@@ -321,8 +321,8 @@ class Run {
       const hasStarted = asksAgain && (await startSkipped(this.#scene, this.#memory, this.#origin));
       // During a boot, the units wait for this program, so `watch` runs these commands.
       const hasWaited = isComplete && !host.isBooting && (await this.#commands.run(waits));
-      // On a running system, one file can change how all others look, as nsswitch.conf does with their owners.
-      const isWide = hasRunUnits || hasStarted || hasWaited || (hasWorked && host.isLive);
+      // One file can change how all others look, as /etc/group does with their owners.
+      const isWide = hasRunUnits || hasStarted || hasWaited || hasWorked;
       if (hasChanged || isWide)
         await this.#observe(
           (item) => !ownsPath(item) || this.#changes.has(item.id) || (isWide && !this.#isStillRight(item)),

@@ -26,6 +26,26 @@ function complain(error: unknown): string {
   return text;
 }
 
+/** The last reading that could not be stored. It stays in memory, because the node could write to no file. */
+const unstored = new WeakMap<
+  Scene['host'],
+  { readonly rollout: number | undefined; readonly reason: string }
+>();
+
+/** Returns the unknown checks of the current rollout. Without a reading from before the change, all kinds are unknown. */
+function uncheckedOf(
+  { host, bundle: { header } }: Pick<Scene, 'host' | 'bundle'>,
+  found: SignVerdict['unchecked'] = [],
+): Pick<RunOutcome, 'unchecked' | 'uncheckedSigns'> {
+  if (header.rollout === undefined) return {};
+  const failed = unstored.get(host);
+  const obstacle = host.isLive && !host.hasSystemd ? 'the node does not run systemd' : undefined;
+  const reason = failed?.rollout === header.rollout.id ? failed.reason : obstacle;
+  const kinds = Object.keys(SIGNS).filter((kind) => header.ignoredSigns?.includes(kind) !== true);
+  const unchecked = reason === undefined ? found : kinds.map((check) => ({ check, reason }));
+  return { unchecked, uncheckedSigns: unchecked.map((each) => uncheckedLine(each.check, each.reason)) };
+}
+
 /** Call this before steps run. The repair of a manual change and a rescue are no new change. */
 export async function beforeSteps(
   scene: Scene,
@@ -75,7 +95,9 @@ export async function beforeSteps(
     differing: findings.flatMap(({ item, difference }) =>
       difference === undefined || changing.has(item.id) ? [] : item.name,
     ),
-  }).catch(complain);
+  }).catch((error: unknown) =>
+    unstored.set(scene.host, { rollout: origin.rollout, reason: complain(error) }),
+  );
 }
 
 /** Returns the name under which an administrator accepts that an item differs. */
@@ -137,7 +159,7 @@ export async function withSigns(
   const verdict = hasSigns(node.host)
     ? await checkSigns(SIGNS, node, { ...check, isUnsettled }).catch(complain)
     : undefined;
-  if (verdict === undefined) return outcome;
+  if (verdict === undefined) return { ...outcome, ...uncheckedOf(node) };
   if (typeof verdict === 'string') {
     const { sequence, rollout } = node.bundle.header;
     const failure = {
@@ -171,8 +193,7 @@ export async function withSigns(
   return {
     ...outcome,
     differences: [...items.filter(isCause), ...signs, ...items.filter((each) => !isCause(each))],
-    unchecked: verdict.unchecked,
-    uncheckedSigns: verdict.unchecked.map(({ check, reason }) => uncheckedLine(check, reason)),
+    ...uncheckedOf(node, verdict.unchecked),
     isPending: outcome.isPending || missing.length > 0,
     rolloutUnits: { started: started.filter(isWatched), named: named.filter(isWatched) },
   };

@@ -6,6 +6,7 @@ import { decodeHeader, encodeHeader } from '@pact-journal/boot-files/internal/pr
 import { readGpus, readText } from '@pact-journal/host-capture/internal/readers';
 import { loadStored } from '../bundle/store.ts';
 import type { Invocation } from '../invocation.ts';
+import { duplicatesIn } from '../kinds/accounts/database.ts';
 import { KEYS_FOLDER } from '../kinds/accounts/logins.ts';
 import { hasSshd, readSshd, settingOf } from '../kinds/accounts/sshd.ts';
 import { readBootLoader } from '../kinds/packages/boot-loader.ts';
@@ -102,7 +103,18 @@ const CHECKS: Readonly<Record<string, (host: Host, invocation: Invocation) => Fi
       ];
     },
 
-    accounts: (host) => [lacking(host, 'no account can change', 'useradd', 'usermod', 'groupadd')],
+    accounts: (host) => [
+      lacking(host, 'no account can change', 'useradd', 'usermod', 'groupadd'),
+      ...(['passwd', 'group', ...(host.isRoot ? (['shadow', 'gshadow'] as const) : [])] as const).map(
+        (table) => {
+          const names = duplicatesIn(host, table);
+          return (
+            names.length > 0 &&
+            `${names.slice(0, 5).join(', ')}${names.length > 5 ? ' and others' : ''} cannot change, because /etc/${table} has duplicate lines: remove them with ${table.startsWith('g') ? 'grpck' : 'pwck'}`
+          );
+        },
+      ),
+    ],
 
     async keys(host) {
       if (!hasSshd(host)) return [];
@@ -128,7 +140,10 @@ const CHECKS: Readonly<Record<string, (host: Host, invocation: Invocation) => Fi
     },
 
     async signs(host) {
-      if (!hasSigns(host)) return [];
+      if (!hasSigns(host))
+        return [
+          host.hasSystemd && !host.isRoot && 'the vital signs are not checked: run this command as root',
+        ];
       const bundle = loadStored(host)?.bundle ?? {
         header: decodeHeader(encodeHeader({})).header,
         items: [],

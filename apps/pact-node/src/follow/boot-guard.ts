@@ -2,7 +2,7 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import type { BundleHeader } from '@pact-journal/boot-files/internal/protocol';
 import { messageOf, say } from '../messages.ts';
-import { readJson, writeDurably } from '../system/files.ts';
+import { readJson, readText, writeDurably } from '../system/files.ts';
 import { bootId, type Host } from '../system/host.ts';
 import { makeOwnFolders } from '../system/lock.ts';
 import { addChange, type BootChange, type BootTrial } from './boot-trial.ts';
@@ -11,6 +11,9 @@ import type { ResultOf } from './decide/model.ts';
 const FORMAT = 1;
 /** These can rightly take long. */
 const SLOW_UNITS = /^(?:pact-node-boot|systemd-fsck.*|systemd-quotacheck.*|selinux-autorelabel)\.service$/u;
+/** A boot to one of these does maintenance, such as an offline update, and never reaches the usual target. */
+const MAINTENANCE_TARGETS =
+  /^(?:system-update(?:-pre)?|factory-reset(?:-now)?|kernel-command-line)\.target$/u;
 
 const pathOf = ({ state }: Host): string => `${state}/boot.json`;
 
@@ -53,9 +56,19 @@ export function noteBootsWithChanges(host: Host): void {
   writeFileSync(`${host.run}/boots-with-changes`, '');
 }
 
-export async function lookAtBoot({ programs }: Host): Promise<ResultOf<'lookAtBoot'>> {
+/** Returns true if the boot has another goal than a running node. A target stays a queued job while its services work. */
+async function hasOtherTarget({ root, programs }: Host, active: Iterable<string>): Promise<boolean> {
+  const chosen = readText(`${root}/proc/cmdline`)
+    ?.match(/(?<=(?:^|\s)systemd\.unit=)\S+/gu)
+    ?.at(-1);
+  if (chosen !== undefined && !/^(?:default|multi-user|graphical)\.target$/u.test(chosen)) return true;
+  const { stdout } = await programs.run('systemctl', ['list-jobs', '--no-legend', '--full']);
+  return [...active, ...stdout.split(/\s+/u)].some((name) => MAINTENANCE_TARGETS.test(name));
+}
+
+export async function lookAtBoot(host: Host): Promise<ResultOf<'lookAtBoot'>> {
   const list = ['list-units', '--plain', '--no-legend', '--full', '--state=active,activating,failed'];
-  const units = (await programs.run('systemctl', list)).stdout
+  const units = (await host.programs.run('systemctl', list)).stdout
     .split('\n')
     .map((line) => line.trim().split(/\s+/u));
   const namesOf = (wanted: string): readonly string[] =>
@@ -68,7 +81,9 @@ export async function lookAtBoot({ programs }: Host): Promise<ResultOf<'lookAtBo
     ['working', namesOf('activating').some((name) => SLOW_UNITS.test(name))],
   ] as const;
   return {
-    stage: stages.find(([, holds]) => holds)?.[0] ?? 'starting',
+    stage:
+      stages.find(([, holds]) => holds)?.[0] ??
+      ((await hasOtherTarget(host, active)) ? 'working' : 'starting'),
     failedUnits: namesOf('failed').slice(0, 3),
   };
 }

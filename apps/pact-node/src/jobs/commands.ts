@@ -65,6 +65,6 @@ export async function runCommand(
   const how =
     status === 124
       ? `did not end within ${String(seconds)} s`
-      : `has ended with status ${String(status)}${shown(failureOf(result))}`;
+      : `has ended with status ${String(status)}${shown(result.output.trim() === '' ? 'it has printed nothing' : failureOf(result))}`;
   return { status, reason: failedWith(`the ${what} ${how}`) };
 }

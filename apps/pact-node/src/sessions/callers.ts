@@ -40,8 +40,8 @@ export const CALLER_LINES: ReadonlyMap<string, string> = new Map(
 );
 
 /** Returns the files of which this login shell reads one before a command. `csh` can be a link to tcsh. */
-export function startupFilesOf(shell: string): readonly string[] {
-  const name = basename(shell.endsWith('/csh') ? (bestEffort(() => realPath(shell)) ?? '') : shell);
+export function startupFilesOf(root: string, shell: string): readonly string[] {
+  const name = basename(shell.endsWith('/csh') ? (bestEffort(() => realPath(root + shell)) ?? '') : shell);
   return CALLERS.find(({ program }) => program === name)?.paths ?? [];
 }
 
@@ -51,7 +51,9 @@ export const readsBashrc = (home: string): boolean =>
     (bestEffort(() => readText(`${home}/.bashrc`, USER_FILE_BYTES_MAX)) ?? '').replaceAll(/^\s*#.*/gmu, ''),
   )?.[0] === '/etc/bashrc';
 
-export const recordsCommands = (shell: string, home: string): boolean =>
-  startupFilesOf(shell).some(
-    (path) => readText(path)?.includes(SCRIPT_PATH) === true && (path !== '/etc/bashrc' || readsBashrc(home)),
+export const recordsCommands = (root: string, shell: string, home: string): boolean =>
+  startupFilesOf(root, shell).some(
+    (path) =>
+      readText(root + path)?.includes(SCRIPT_PATH) === true &&
+      (path !== '/etc/bashrc' || readsBashrc(root + home)),
   );

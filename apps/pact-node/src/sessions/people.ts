@@ -76,7 +76,9 @@ export class People {
       .trim()
       .split(':')
       .slice(5);
-    return shell === undefined || recordsCommands(shell, home) ? undefined : shell || '/bin/sh';
+    return shell === undefined || recordsCommands(this.#host.root, shell, home)
+      ? undefined
+      : shell || '/bin/sh';
   }
 
   /** `proof` is what sshd logs about the key. Other users than root can trust their own authority, so their account stays visible. */

@@ -1,6 +1,5 @@
 /** Follows journald during `watch`, and forwards the records. Without sessions, it has no timer. */
 import { existsSync } from 'node:fs';
-import { release } from 'node:os';
 import { readText } from '@pact-journal/host-capture/internal/readers';
 import { doubled } from '@pact-journal/utilities/internal/timing';
 import type { Bundle } from '../bundle/bundle.ts';
@@ -36,12 +35,12 @@ export class Recorder {
   readonly #people: People;
   readonly #outbox: RecordOutbox;
   readonly #tracker: Tracker;
-  readonly #boot = readText('/proc/sys/kernel/random/boot_id')?.replaceAll(/\W/gu, '') ?? '';
+  readonly #boot: string;
   #reading: AbortController | undefined;
   #reader: Promise<void> | undefined;
   /** The uptime at the last line. Infinity while the reader cannot take one. */
   #lastLine = Infinity;
-  #timer: NodeJS.Timeout | undefined;
+  #timer: AbortController | undefined;
   #isSoon = false;
   #sending: Promise<void> | undefined;
   #failures = 0;
@@ -52,6 +51,8 @@ export class Recorder {
   constructor(contact: RecordSink, node: string, compare: () => Promise<boolean>) {
     this.#contact = contact;
     this.#host = contact.host;
+    this.#boot =
+      readText(`${contact.host.kernel.proc}/sys/kernel/random/boot_id`)?.replaceAll(/\W/gu, '') ?? '';
     this.#people = new People(contact.host);
     this.#compare = compare;
     this.#outbox = new RecordOutbox(contact.host, node);
@@ -60,6 +61,7 @@ export class Recorder {
       this.#people,
       (record) => this.#outbox.add(record),
       loginsAhead(contact.host),
+      contact.host.startedMs,
     );
   }
 
@@ -115,13 +117,13 @@ export class Recorder {
     stored.readUntilMs ??= Math.max(
       bootTimeMs(this.#host),
       stored.endedMs ?? 0,
-      statOf(SCRIPT_PATH)?.mtimeMs ?? this.#host.clock.nowMs(),
+      statOf(this.#host.root + SCRIPT_PATH)?.mtimeMs ?? this.#host.clock.nowMs(),
     );
     if (stored.boot !== this.#boot)
       this.#outbox.add({
         type: 'boot',
         at: timeOf(bootTimeMs(this.#host)),
-        detail: `booted Linux ${release()}`,
+        detail: `booted Linux ${this.#host.kernel.release()}`,
       });
     stored.boot = this.#boot;
     for (; !signal.aborted; canHaveGap = true) {
@@ -168,14 +170,17 @@ export class Recorder {
 
   #schedule(isSoon: boolean): void {
     if (this.#isSoon) return;
-    clearTimeout(this.#timer);
+    this.#timer?.abort();
     this.#isSoon = isSoon;
     const tick = (): void =>
       void this.#tick().catch((error: unknown) => {
         say(`cannot store the records of sessions: ${messageOf(error)}`);
         this.#schedule(false);
       });
-    this.#timer = setTimeout(tick, isSoon ? COLLECT_MS : OPEN_SESSION_MS);
+    const { signal } = (this.#timer = new AbortController());
+    void this.#host.clock
+      .sleep((isSoon ? COLLECT_MS : OPEN_SESSION_MS) / 1_000, signal)
+      .then(() => signal.aborted || tick());
   }
 
   /** Returns true if the reader has all lines up to now. */
@@ -204,7 +209,7 @@ export class Recorder {
     this.#tracker.sweep((span) => {
       if (span.boot !== this.#boot) return false;
       return (
-        existsSync(`/proc/${span.pid}`) ||
+        existsSync(`${this.#host.kernel.proc}/${span.pid}`) ||
         this.#host.clock.nowMs() - (span.missingSinceMs ??= this.#host.clock.nowMs()) < 5_000
       );
     }, this.#host.clock.nowMs());
@@ -213,7 +218,7 @@ export class Recorder {
   /** Finds the drift of a session now, and not at the hourly comparison. */
   async #compareFiles(): Promise<void> {
     const times = this.#paths.reduce(
-      (sum, path) => (sum + (bestEffort(() => statOf(path))?.ctimeMs ?? 0)) % 2 ** 40,
+      (sum, path) => (sum + (bestEffort(() => statOf(this.#host.root + path))?.ctimeMs ?? 0)) % 2 ** 40,
       0,
     );
     if (times === this.#comparedTimes) return;

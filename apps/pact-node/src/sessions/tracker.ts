@@ -56,6 +56,7 @@ export class Tracker {
   readonly #people: Pick<People, 'recordedId' | 'personOf' | 'silentShellOf'>;
   readonly #add: (record: NodeActivity) => void;
   readonly #loginsAfter: ReturnType<typeof loginsAhead>;
+  readonly #startedMs: number;
   #stop: LogLine | undefined;
   /** The time of the last line of sshd. Earlier logins are read. */
   #sshdMs = 0;
@@ -66,7 +67,9 @@ export class Tracker {
     people: Pick<People, 'recordedId' | 'personOf' | 'silentShellOf'>,
     add: (record: NodeActivity) => void,
     loginsAfter: ReturnType<typeof loginsAhead>,
+    startedMs: number,
   ) {
+    this.#startedMs = startedMs;
     this.#spans = spans;
     this.#people = people;
     this.#add = add;
@@ -110,7 +113,7 @@ export class Tracker {
   /** journald also stops at a shutdown and at the end of the initramfs, while sshd does not run. */
   #readPause(line: LogLine): boolean {
     const stop = this.#stop;
-    const isUp = line.timeMs > performance.timeOrigin || this.#spans.some(({ boot }) => boot === line.boot);
+    const isUp = line.timeMs > this.#startedMs || this.#spans.some(({ boot }) => boot === line.boot);
     this.#stop = isUp && line.bytes === 'Journal stopped' ? line : undefined;
     if (stop?.boot !== line.boot) return false;
     const detail = `records until ${timeOf(line.timeMs)} can be missing: journald was stopped`;

@@ -3,12 +3,22 @@ import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { listFolder, readText, unescapeOctal } from '@pact-journal/host-capture/internal/readers';
 import { cached } from '../scene.ts';
-import { bestEffort, readLines, statOf, targetOf } from '../system/files.ts';
+import { bestEffort, readLines, statOfTarget, targetOf } from '../system/files.ts';
+import type { Look } from './sign.ts';
 
 /** A folder stands for the files in it. */
-export const ACCESS_PATHS = [
+const ACCESS_PATHS = [
   ...'passwd group shadow nsswitch.conf hosts resolv.conf nologin hosts.allow hosts.deny'.split(' '),
-  ...['pam.d', 'security', 'security/limits.d', 'sudoers', 'sudoers.d', 'profile', 'profile.d'],
+  ...[
+    'pam.d',
+    'security',
+    'security/access.d',
+    'security/limits.d',
+    'sudoers',
+    'sudoers.d',
+    'profile',
+    'profile.d',
+  ],
   ...['ssh', 'ssh/sshd_config.d', 'ssh/authorized_keys', 'ssh/pact-keys'],
 ].map((name) => `/etc/${name}`);
 
@@ -20,8 +30,8 @@ function placeOf(point: string, type: string): 'disk' | 'memory' | 'other' {
   return type === 'tmpfs' || type === 'ramfs' ? 'memory' : 'other';
 }
 
-export const mountPoints = (place: ReturnType<typeof placeOf>): readonly string[] =>
-  readLines('/proc/self/mounts').flatMap((line) => {
+export const mountPoints = ({ host }: Look, place: ReturnType<typeof placeOf>): readonly string[] =>
+  readLines(`${host.root}/proc/self/mounts`).flatMap((line) => {
     const [, point = '', type = ''] = line.split(' ');
     return placeOf(point, type) === place ? unescapeOctal(point) : [];
   });
@@ -42,24 +52,28 @@ export function avoids(points: readonly string[], path: string): boolean {
   return true;
 }
 
-/** The argument is one look at the node. */
-const remotePoints = cached((_: object) => mountPoints('other'));
+const remotePoints = cached((look: Look) =>
+  mountPoints(look, 'other').map((point) => look.host.root + point),
+);
 
-const isLocal = (look: object, path: string): boolean => avoids(remotePoints(look), path);
+export const isLocal = (look: Look, path: string): boolean =>
+  avoids(remotePoints(look), look.host.root + path);
 
 /** Returns false for a path on a file server. */
-export const isMissing = (look: object, path: string): boolean => isLocal(look, path) && !existsSync(path);
+export const isMissing = (look: Look, path: string): boolean =>
+  isLocal(look, path) && !existsSync(look.host.root + path);
 
-export const readLocal = (look: object, path: string): string | undefined =>
-  isLocal(look, path) ? readText(path) : undefined;
+export const readLocal = (look: Look, path: string): string | undefined =>
+  isLocal(look, path) ? readText(look.host.root + path) : undefined;
 
 /** Returns a path, and the files in it if it is a folder. */
-export const withItsFiles = (look: object, path: string): readonly string[] =>
-  isLocal(look, path) ? [path, ...listFolder(path).map((name) => `${path}/${name}`)] : [];
+export const withItsFiles = (look: Look, path: string): readonly string[] =>
+  isLocal(look, path) ? [path, ...listFolder(look.host.root + path).map((name) => `${path}/${name}`)] : [];
 
-export const accessStamp = cached((look: object): string =>
+/** Follows links, such as those from /etc/pam.d to the files of authselect. */
+export const accessStamp = cached((look: Look): string =>
   [...ACCESS_PATHS, '/run/nologin', '/usr/bin/sudo']
     .flatMap((path) => withItsFiles(look, path))
-    .map((path) => remotePoints(look).includes(path) || statOf(path)?.ctimeMs)
+    .map((path) => isLocal(look, path) && bestEffort(() => statOfTarget(look.host.root + path))?.ctimeMs)
     .join(),
 );

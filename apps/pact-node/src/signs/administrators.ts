@@ -1,24 +1,19 @@
 /** Finds the local accounts that the files of sudo name. sudo itself then decides about them. */
 import { rowsOf } from '../kinds/accounts/database.ts';
 import { cached } from '../scene.ts';
-import { ACCESS_PATHS, readLocal, withItsFiles } from './access-files.ts';
 import { missingModuleIn } from './pam.ts';
 import { runInRoom } from './room.ts';
 import { limitsOfSessions } from './session-limits.ts';
 import { answersFor, lost, NO_ANSWER, TIMED_OUT, type Loss, type SignReading } from './sign.ts';
+import { sudoersText, withoutLogging } from './sudoers.ts';
 
 /** Probes cost CPU time, so one administrator stands for all, unless the change is about access. */
 const ADMINISTRATORS_MAX = 5;
 const CANDIDATES_MAX = 10;
 
 function wordsOfSudoers(reading: SignReading): ReadonlySet<string> {
-  const paths = ['/etc/sudoers', ...withItsFiles(reading, '/etc/sudoers.d').slice(1)];
-  const texts = paths.map((path) => readLocal(reading, path));
   // A rule names its users before the first equals sign, and an alias after it.
-  const lists = texts
-    .join('\n')
-    .replaceAll('\\\n', ' ')
-    .matchAll(/^[ \t]*(?:User_Alias(.*)|(?!Defaults|#)(.*?)=)/gmu);
+  const lists = sudoersText(reading).matchAll(/^[ \t]*(?:User_Alias(.*)|(?!Defaults|#)(.*?)=)/gmu);
   return new Set(Array.from(lists, (list) => (list[1] ?? list[2])?.match(/%?[\w.@-]+/gu) ?? []).flat());
 }
 
@@ -62,11 +57,18 @@ const ATTEMPT = `cd / && sudo -n -l -U "$name" true && echo pact-allowed &&
 setpriv --reuid="$uid" --regid="$gid" --init-groups $limit sudo -k "$prompt" true </dev/null`;
 /** A rule can require a terminal, so the second attempt has one. */
 const SCRIPT = `export name="$1" uid="$2" gid="$3" prompt="$4" limit="$5" SHELL=/bin/sh
+[ ! -s overrides ] || { cp -p /etc/sudoers sudoers && cat overrides >>sudoers && mount -n --bind sudoers /etc/sudoers; }
 setpriv --bounding-set=-audit_write sh attempt 2>errors && exit
 command -v script >/dev/null || { cat errors; exit 1; }
 setpriv --bounding-set=-audit_write script -qec 'sh attempt' /dev/null </dev/null`;
 
-async function runSudo(reading: SignReading, user: string): Promise<SudoResult> {
+/** Runs sudo with these PAM gates closed. Unless `isLogged` is set, the command leaves no trace. */
+export async function runSudo(
+  reading: SignReading,
+  user: string,
+  closed: readonly string[] = [],
+  isLogged = false,
+): Promise<SudoResult> {
   const { host } = reading;
   const [, , uid = '', gid = ''] = rowsOf(host, 'passwd').get(user) ?? [];
   const hasPassword = /^[^!*]/u.test(rowsOf(host, 'shadow').get(user)?.[1] ?? '');
@@ -74,10 +76,10 @@ async function runSudo(reading: SignReading, user: string): Promise<SudoResult> 
   const limit = `--bounding-set=-audit_write${dropped}${gainsNoRights ? ' --no-new-privs' : ''}`;
   const args = [user, uid, gid, hasPassword ? '-S' : '-n', limit];
   const { status, stdout, output, log } = await runInRoom(reading, {
-    service: 'sudo',
+    pam: { service: 'sudo', user, closed },
     script: SCRIPT,
     programs: [],
-    files: { attempt: ATTEMPT },
+    files: { attempt: ATTEMPT, overrides: isLogged ? '' : withoutLogging(reading) },
     args,
   });
   const isAllowed = stdout.includes('pact-allowed');
@@ -100,13 +102,11 @@ export function trySudo(reading: SignReading, user: string): Promise<SudoResult>
   return result;
 }
 
-/** Returns false if the change has only units, kernel settings, and files in /etc that decide nothing about access. */
+/** Returns false if the change has only units, kernel settings and banners. A rule can include, name or link to any other file. */
 export const isAboutAccess = ({ changed }: SignReading): boolean =>
   [...changed].some(
     (each) =>
-      !/^(?:unit |sysctl |cmdline |(?:file|link|edit|absent) \/etc\/)/u.test(each) ||
-      /keys|shells|bashrc|environment|[scz]sh|fish|zprofile|zlogin/u.test(each) ||
-      ACCESS_PATHS.some((path) => each.includes(` ${path}`)),
+      !/^(?:unit (?!ssh|sssd|nslcd|winbind|ypbind)|sysctl |cmdline |\w+ \/etc\/(?:motd|issue)\b)/u.test(each),
   );
 
 /** Those that the change names come first. */

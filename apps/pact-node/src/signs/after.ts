@@ -1,6 +1,6 @@
 /** Compares the node with what worked before. A lost sign stays a problem until it is back, or its loss is declared or accepted. */
 import { isDeepStrictEqual } from 'node:util';
-import { digestOf, coversSign } from '@pact-journal/boot-files/internal/protocol';
+import { digestOf, coversSign, uncheckedLine } from '@pact-journal/boot-files/internal/protocol';
 import { groupedBy, type Scene } from '../scene.ts';
 import { messageOf, say } from '../messages.ts';
 import type { Origin } from '../state/records.ts';
@@ -11,6 +11,7 @@ import {
   listUnchecked,
   lost,
   STARTING,
+  type Look,
   type Loss,
   type SignReading,
   type SignTable,
@@ -73,7 +74,6 @@ async function findLosses(
     table[kind]?.check(reading, subject, facts, byKind.get(kind)?.map((each) => each.subject) ?? []);
   const failure = (error: unknown): Loss => {
     if (!(error instanceof CannotProbe)) return lost(messageOf(error));
-    say(`cannot check a vital sign: ${error.message}`);
     return { state: 'unchecked', cause: error.message };
   };
   return new Map(
@@ -102,7 +102,7 @@ async function confirmedLosses(
   return new Map([...losses, ...(await findLosses(table, node, memory, fresh, true))]);
 }
 
-const stampsOf = (table: SignTable, look = {}): Wave['stamps'] =>
+const stampsOf = (table: SignTable, look: Look): Wave['stamps'] =>
   Object.fromEntries(
     Object.entries(table).map(([kind, sign]) => {
       const stamp = sign.stamp(look);
@@ -151,7 +151,7 @@ export async function checkSigns(
   const { rollout, reboot, ignoredSigns = [] } = bundle.header;
   const now = host.clock.uptime();
   const isWatched = wave !== undefined && now < Math.max(wave.ends ?? Infinity, wave.watchEnds ?? 0);
-  const stamps = isWatched ? stampsOf(table) : wave?.stamps;
+  const stamps = isWatched ? stampsOf(table, { host }) : wave?.stamps;
   const hasMoved = (kind: string): boolean => isWatched && (stamps?.[kind] ?? '') !== wave.stamps?.[kind];
   const awaitsReboot = reboot?.phase === 'forward' && reboot.boot === bootId(host);
   const due = Object.entries(memory.signs).filter(
@@ -170,8 +170,9 @@ export async function checkSigns(
     // What has survived the change, and then fails with another server or through its user, is no loss of the change.
     const isExcused = state === 'present' && (loss?.state === 'elsewhere' || loss?.canUserCause === true);
     if (loss === undefined) signs.set(name, { ...sign, state: 'present', origin: wave?.origin ?? origin });
-    else if (loss.state === 'intended' || isExcused) signs.delete(name);
-    else if (loss.state === 'unchecked') {
+    else if (loss.state === 'intended' || (isExcused && loss.state === 'lost')) signs.delete(name);
+    else if (loss.state === 'unchecked' || isExcused) {
+      say(uncheckedLine(name, loss.cause));
       unchecked[name] = loss.cause;
       signs.delete(name);
     } else {

@@ -5,7 +5,6 @@
  * without audit support, which a seccomp filter can simulate. Node cannot install a filter, so Perl or Python does that.
  */
 import { existsSync } from 'node:fs';
-import { constants } from 'node:os';
 import type { Host } from '../system/host.ts';
 
 interface Architecture {
@@ -21,7 +20,7 @@ const ARCHITECTURES: Partial<Record<NodeJS.Architecture, Architecture>> = {
 };
 const [LOAD, JUMP_IF_EQUAL, RETURN] = [0x20, 0x15, 0x06];
 const [SECCOMP_RET_ERRNO, SECCOMP_RET_ALLOW] = [0x50000, 0x7fff0000];
-const [AF_NETLINK, NETLINK_AUDIT] = [16, 9];
+const [AF_NETLINK, NETLINK_AUDIT, EPROTONOSUPPORT] = [16, 9, 93];
 /** Positions in `struct seccomp_data`. */
 const OFFSETS = { call: 0, architecture: 4, firstArgument: 16, thirdArgument: 32 };
 
@@ -55,17 +54,17 @@ function filterFor({ id, socket }: Architecture): string {
       instruction(LOAD, offset),
       instruction(JUMP_IF_EQUAL, value, 2 * (conditions.length - at) - 1),
     ]),
-    instruction(RETURN, SECCOMP_RET_ERRNO + constants.errno.EPROTONOSUPPORT),
+    instruction(RETURN, SECCOMP_RET_ERRNO + EPROTONOSUPPORT),
     instruction(RETURN, SECCOMP_RET_ALLOW),
   ].join('');
 }
 
 /** Returns a command prefix that hides audit support. It is empty if this node cannot do that; the probe then leaves audit records. */
-export function withoutAudit({ programs }: Host): readonly string[] {
-  const architecture = ARCHITECTURES[process.arch];
+export function withoutAudit({ root, kernel, programs }: Host): readonly string[] {
+  const architecture = ARCHITECTURES[kernel.architecture];
   if (architecture === undefined) return [];
   const filter = filterFor(architecture);
   if (programs.has('perl')) return ['perl', '-e', PERL, String(architecture.prctl), filter];
-  const python = PYTHONS.find((path) => existsSync(path));
+  const python = PYTHONS.find((path) => existsSync(root + path));
   return python === undefined ? [] : [python, '-ISc', PYTHON, filter];
 }

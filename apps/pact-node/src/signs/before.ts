@@ -5,7 +5,7 @@ import { messageOf, say } from '../messages.ts';
 import type { Origin } from '../state/records.ts';
 import { bootId, type Host } from '../system/host.ts';
 import { FORMAT, loadSigns, saveSigns, type ExpectedSign, type SignMemory } from './memory.ts';
-import { CannotProbe, uncheckedLines, type SignReading, type SignTable } from './sign.ts';
+import { CannotProbe, uncheckedLines, WHOLE_KIND, type SignReading, type SignTable } from './sign.ts';
 
 export interface ChangeAhead {
   readonly origin: Origin;
@@ -46,10 +46,14 @@ export async function readSigns(
         const subjects = ignoredSigns.includes(kind) ? [] : await sign.record(reading);
         return Array.from(
           subjects,
-          ([subject, facts]) => [signName(kind as SignKind, subject), { kind, subject, facts }] as const,
+          ([subject, facts]) =>
+            [
+              subject === WHOLE_KIND ? kind : signName(kind as SignKind, subject),
+              { kind, subject, facts },
+            ] as const,
         );
       } catch (error) {
-        return [[kind, { kind, subject: '', facts: new CannotProbe(messageOf(error)) }] as const];
+        return [[kind, { kind, subject: WHOLE_KIND, facts: new CannotProbe(messageOf(error)) }] as const];
       }
     }),
   );

@@ -9,6 +9,7 @@ import { namedInSudoers } from './administrators.ts';
 import { mounted } from './mounts.ts';
 import {
   answersFor,
+  AS_NOBODY,
   CannotProbe,
   INTENDED,
   lost,
@@ -25,10 +26,9 @@ type Database = 'passwd' | 'group' | 'ahosts';
 const NOT_FOUND = 2;
 const NAMES_MAX = 12;
 const SCANNED_BYTES_MAX = 65_536;
-const NOBODY = ['--reuid=65534', '--regid=65534', '--clear-groups'];
 
 const getent = ({ host, timeoutMs }: SignReading, database: Database, names: readonly string[]) =>
-  host.programs.run('setpriv', [...NOBODY, 'getent', database, '--', ...names], { timeoutMs });
+  host.programs.run('setpriv', [...AS_NOBODY, 'getent', database, '--', ...names], { timeoutMs });
 
 /** One process answers for all names of a reading. Only if it fails does each name get its own. */
 const batches = cached((_: SignReading) => new Map<Database, Promise<{ readonly status: number }>>());
@@ -100,7 +100,7 @@ const isAccountEnded = ({ changed }: SignReading, name: string): boolean =>
 
 /** The users who are logged in stand for the directory service. */
 const loggedIn = cached(async (reading: SignReading): Promise<readonly (readonly string[])[]> => {
-  const ids = listFolder('/run/user').filter((name) => /^\d+$/u.test(name));
+  const ids = listFolder(`${reading.host.root}/run/user`).filter((name) => /^\d+$/u.test(name));
   const { stdout = '' } = ids.length === 0 ? {} : await getent(reading, 'passwd', ids.slice(0, 3));
   const rows = stdout.split('\n').map((line) => line.split(':'));
   return rows.filter(([name = '']) => name !== '' && !rowsOf(reading.host, 'passwd').has(name));
@@ -178,7 +178,7 @@ const neededHosts = cached((reading: SignReading): ReadonlySet<string> => {
     reading.host.kernel.hostname(),
     ...servers.filter((name) => name !== '' && isIP(name) === 0),
     ...namesIn(
-      readText('/etc/pact/node.conf')
+      readText(`${reading.host.root}/etc/pact/node.conf`)
         ?.match(/^MEMBERS=(.*)/mu)?.[1]
         ?.replaceAll(/\w+:\/\//gu, '') ?? '',
     ),
@@ -195,7 +195,9 @@ export const hostSign = lookupSign({
   database: 'ahosts',
   noun: 'host',
   names(reading) {
-    const domains = namesIn(readText('/etc/resolv.conf')?.match(/^(?:search|domain)(.*)/mu)?.[1] ?? '');
+    const domains = namesIn(
+      readText(`${reading.host.root}/etc/resolv.conf`)?.match(/^(?:search|domain)(.*)/mu)?.[1] ?? '',
+    );
     return [...neededHosts(reading)].filter(
       (name) => inHostsFile(reading).has(name) || domains.some((domain) => name.endsWith(`.${domain}`)),
     );

@@ -21,19 +21,19 @@ interface Mounted {
 }
 
 /** Has the uppermost mount of each mount point. */
-export const mounted = cached((_: SignReading): ReadonlyMap<string, Mounted> => {
-  const rows = (readText('/proc/self/mounts') ?? '')
+export const mounted = cached(({ host }: SignReading): ReadonlyMap<string, Mounted> => {
+  const rows = (readText(`${host.kernel.proc}/self/mounts`) ?? '')
     .split('\n')
     .map((line) => line.split(' ').map(unescapeOctal));
   return new Map(rows.map(([source = '', point = '']) => [point, { source }]));
 });
 
 /** Leaves out what is mounted on demand. */
-const wantedPoints = cached(({ bundle }: SignReading): readonly string[] => [
+const wantedPoints = cached(({ host, bundle }: SignReading): readonly string[] => [
   ...MOUNT.all(bundle.items).flatMap(({ printedWhere, unit }) =>
     unit?.endsWith('.mount') ? unescapeOctal(printedWhere) : [],
   ),
-  ...readLines('/etc/fstab')
+  ...readLines(`${host.root}/etc/fstab`)
     .map(fstabFields)
     .flatMap(([, point = '', , options = '']) =>
       point.startsWith('/') && !/noauto|automount/u.test(options) ? point.replace(/(.)\/+$/u, '$1') : [],
@@ -47,7 +47,7 @@ async function ask({ host, timeoutMs }: SignReading, point: string): Promise<Los
 }
 
 export const mountSign: Sign<true> = {
-  stamp: () => readText('/proc/self/mounts'),
+  stamp: ({ host }) => readText(`${host.kernel.proc}/self/mounts`),
   words: (point) => [`the mount ${point} answered`, 'does not'],
   record: (reading) =>
     answersFor(

@@ -21,8 +21,8 @@ const TABLES = { tcp: '0A', tcp6: '0A', udp: '07', udp6: '07' };
 const LOOPBACK = /^(?:\w{6}7F|0{24}01000000|0{16}FFFF0000\w{6}7F)$/u;
 
 /** The kernel chooses ports at random from this number on. */
-const firstRandomPort = cached((_: SignReading) =>
-  Number.parseInt(readText('/proc/sys/net/ipv4/ip_local_port_range') ?? '32768', 10),
+const firstRandomPort = cached(({ host }: SignReading) =>
+  Number.parseInt(readText(`${host.kernel.proc}/sys/net/ipv4/ip_local_port_range`) ?? '32768', 10),
 );
 const numberOf = (port: string): number => Number(port.slice('tcp/'.length));
 
@@ -34,9 +34,9 @@ function isFleeting(reading: SignReading, port: string): boolean {
     : number >= Math.max(first, 32_768);
 }
 
-const listeners = cached((_: SignReading): readonly Listener[] =>
+const listeners = cached(({ host }: SignReading): readonly Listener[] =>
   Object.entries(TABLES).flatMap(([table, listening]) =>
-    (readText(`/proc/net/${table}`) ?? '').split('\n').flatMap((line) => {
+    (readText(`${host.kernel.proc}/net/${table}`) ?? '').split('\n').flatMap((line) => {
       const [, local = '', , state, , , , , , inode = ''] = line.trim().split(/ +/u);
       const [address = '', hexadecimal = ''] = local.split(':');
       const port = `${table.slice(0, 3)}/${String(Number.parseInt(hexadecimal, 16))}`;
@@ -53,7 +53,8 @@ function listenersOf(
   reading: SignReading,
   { MainPID }: UnitFacts,
 ): readonly (Listener & { readonly link: string })[] {
-  const links = listFolder(`/proc/${MainPID}/fd`).map((name) => `/proc/${MainPID}/fd/${name}`);
+  const folder = `${reading.host.kernel.proc}/${MainPID}/fd`;
+  const links = listFolder(folder).map((name) => `${folder}/${name}`);
   const files = new Map(links.map((link) => [targetOf(link), link]));
   return listeners(reading).flatMap((each) => {
     const link = files.get(each.socket);
@@ -96,6 +97,6 @@ export const portSign: Sign<Port> = {
     if (canBeRandom(port) && others.some((each) => canBeRandom(each.port))) return INTENDED;
     const other = others.find((each) => !isFleeting(reading, each.port));
     if (other !== undefined) return lost(`${before.unit} listens on ${other.port}`);
-    return ageOf(unit) < START_SECONDS ? STARTING : lost(`${before.unit} has not opened it`);
+    return ageOf(reading, unit) < START_SECONDS ? STARTING : lost(`${before.unit} has not opened it`);
   },
 };

@@ -4,13 +4,13 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { readText } from '@pact-journal/host-capture/internal/readers';
 import { withoutAudit } from './audit.ts';
-import { copyOfStack } from './pam.ts';
+import { copyOfStack, type PamRequest } from './pam.ts';
 import { limitsOfSessions } from './session-limits.ts';
 import { CannotProbe, lastLineOf, TIMED_OUT, type SignReading } from './sign.ts';
 
 export interface RoomProbe {
   /** The only PAM service that exists in the room. */
-  readonly service: string;
+  readonly pam: PamRequest;
   /** It gets its own network, and /proc/1/fd/9 is the real one. */
   readonly hasOwnNetwork?: boolean;
   readonly programs: readonly string[];
@@ -89,7 +89,7 @@ async function runWithView(
     mkdirSync(`${folder}/pam`);
     for (const [name, text] of Object.entries(files))
       writeFileSync(`${folder}/${name}`, text, { mode: 0o600 });
-    for (const [name, text] of copyOfStack(host.root, probe.service))
+    for (const [name, text] of copyOfStack(reading, probe.pam).files)
       writeFileSync(`${folder}/pam/${name}`, text);
     const result = await host.programs.run(
       'env',

@@ -20,24 +20,26 @@ const UNITS = ['ssh.service', 'sshd.service'];
 const CAP_AUDIT_WRITE = 29n;
 const CAPABILITIES = Array.from({ length: 64 }, (_, bit) => BigInt(bit));
 
-const statusOf = (pid: string): string => readText(`/proc/${pid}/status`) ?? '';
+const statusOf = (host: Host, pid: string): string => readText(`${host.kernel.proc}/${pid}/status`) ?? '';
 const boundsIn = (status: string): bigint => BigInt(`0x${/^CapBnd:\s*(\w+)/mu.exec(status)?.[1] ?? '0'}`);
 
 /** The file costs less than a question to systemd, but a unit can keep sshd from writing it. */
 async function pidOfSshd(host: Host): Promise<string> {
-  const written = String(Number(readText('/run/sshd.pid')));
-  if (statusOf(written).startsWith('Name:\tsshd\n')) return written;
+  const written = String(Number(readText(`${host.root}/run/sshd.pid`)));
+  if (statusOf(host, written).startsWith('Name:\tsshd\n')) return written;
   return UNITS.map(await showUnits(host, UNITS)).find(({ MainPID }) => Number(MainPID) > 0)?.MainPID ?? '0';
 }
 
 export const limitsOfSessions = cached(async ({ host }: SignReading): Promise<SessionLimits> => {
   const pid = await pidOfSshd(host);
-  const [status, mounts] = [statusOf(pid), `/proc/${pid}/ns/mnt`];
+  const [status, mounts] = [statusOf(host, pid), `${host.kernel.proc}/${pid}/ns/mnt`];
   if (status === '') return { view: [], gainsNoRights: false, canAudit: true, dropped: '' };
-  const lacking = boundsIn(statusOf('self')) & ~boundsIn(status);
+  const lacking = boundsIn(statusOf(host, 'self')) & ~boundsIn(status);
   return {
     view:
-      targetOf(mounts) === targetOf('/proc/self/ns/mnt') ? [] : ['nsenter', `--mount=${mounts}`, '--wd=.'],
+      targetOf(mounts) === targetOf(`${host.kernel.proc}/self/ns/mnt`)
+        ? []
+        : ['nsenter', `--mount=${mounts}`, '--wd=.'],
     gainsNoRights: /^NoNewPrivs:\s*1/mu.test(status),
     canAudit: ((boundsIn(status) >> CAP_AUDIT_WRITE) & 1n) === 1n,
     dropped: CAPABILITIES.flatMap((bit) => ((lacking >> bit) & 1n ? `,-cap_${String(bit)}` : [])).join(''),

@@ -4,8 +4,11 @@ import type { Bundle } from '../bundle/bundle.ts';
 import type { Host } from '../system/host.ts';
 
 /** One look at the node. The signs share what they read during it. */
-export interface SignReading {
+export interface Look {
   readonly host: Host;
+}
+
+export interface SignReading extends Look {
   readonly bundle: Bundle;
   /** The type and the key of each item that the change alters or ends, such as `user alice`. */
   readonly changed: ReadonlySet<string>;
@@ -21,7 +24,7 @@ export interface Loss {
    * - `elsewhere`: it does not work, and the outage of another server can be the cause.
    * - `starting`: it can still come back by itself.
    * - `intended`: the change declares the loss, or it is normal.
-   * - `unchecked`: its probe can no longer run.
+   * - `unchecked`: its probe can no longer run, or cannot decide.
    */
   readonly state: 'lost' | 'elsewhere' | 'starting' | 'intended' | 'unchecked';
   readonly cause: string;
@@ -34,7 +37,20 @@ export interface Loss {
 }
 
 /** The state of a sign is unknown: its probe cannot run, or has already failed before the change. */
-export class CannotProbe extends Error {}
+export class CannotProbe extends Error {
+  readonly hasTimedOut: boolean;
+
+  constructor(reason: string, hasTimedOut = false) {
+    super(reason);
+    this.hasTimedOut = hasTimedOut;
+  }
+}
+
+/** The subject under which `record` reports a reason that concerns all subjects. */
+export const WHOLE_KIND = '';
+
+/** The options of setpriv for a user without privileges. */
+export const AS_NOBODY: readonly string[] = ['--reuid=65534', '--regid=65534', '--clear-groups'];
 
 export const lost = (cause: string): Loss => ({ state: 'lost', cause });
 export const INTENDED: Loss = { state: 'intended', cause: '' };
@@ -47,7 +63,7 @@ export const TIMED_OUT = 124;
 /** A subject is what the sign is about, such as a unit or a user. `Facts` are stored as JSON. No method changes the node. */
 export interface Sign<Facts> {
   /** During the healthy time, the sign is read again whenever this text changes. Without one, it is read at each look. */
-  stamp(look: object): string | undefined;
+  stamp(look: Look): string | undefined;
   /** Returns the halves of "root could log in before this change, and now cannot". */
   words(subject: string): readonly [before: string, now: string];
   /** Returns the facts of each subject that works now, and the reason for each one that should work but fails its probe. */
@@ -60,6 +76,9 @@ export interface Sign<Facts> {
     all: readonly string[],
   ): Promise<Loss | undefined>;
 }
+
+/** A sign whose subjects are paths. It shares its kind with a sign whose subjects are names. */
+export type PathSign<Facts> = Omit<Sign<Facts>, 'stamp'>;
 
 /** By their kinds. A sign gets only the facts that it has recorded itself. */
 export type SignTable = Readonly<Record<string, Sign<unknown>>>;

@@ -4,9 +4,30 @@ import { loginSign } from './logins.ts';
 import { groupSign, hostSign, userSign } from './lookups.ts';
 import { mountSign } from './mounts.ts';
 import { portSign } from './ports.ts';
-import type { Sign } from './sign.ts';
+import { resolverSign } from './resolver.ts';
+import type { PathSign, Sign } from './sign.ts';
 import { sudoSign } from './sudo.ts';
+import { temporaryFileSign } from './temporary-files.ts';
 import { unitSign } from './units.ts';
+
+function joined(ofNames: Sign<unknown>, ofPaths: PathSign<unknown>): Sign<unknown> {
+  const signOf = (subject: string): PathSign<unknown> => (subject.startsWith('/') ? ofPaths : ofNames);
+  return {
+    stamp: (look) => ofNames.stamp(look),
+    words: (subject) => signOf(subject).words(subject),
+    async record(reading) {
+      const [paths, names] = await Promise.all([ofPaths.record(reading), ofNames.record(reading)]);
+      return new Map([...paths, ...names]);
+    },
+    check: (reading, subject, facts, all) =>
+      signOf(subject).check(
+        reading,
+        subject,
+        facts,
+        all.filter((each) => signOf(each) === signOf(subject)),
+      ),
+  };
+}
 
 /** The run compares the items, and the rollout the packages. */
 export const SIGNS: Readonly<Record<Exclude<SignKind, 'item' | 'package' | 'observer'>, Sign<unknown>>> = {
@@ -15,7 +36,7 @@ export const SIGNS: Readonly<Record<Exclude<SignKind, 'item' | 'package' | 'obse
   unit: unitSign,
   port: portSign,
   mount: mountSign,
-  user: userSign,
+  user: joined(userSign, temporaryFileSign),
   group: groupSign,
-  host: hostSign,
+  host: joined(hostSign, resolverSign),
 };

@@ -26,8 +26,8 @@ const STEADY_SECONDS = 600;
 const listed = cached(({ host }: SignReading) => listUnits(host));
 
 /** Returns for how long the unit has been up, in seconds. */
-export const ageOf = (unit: UnitFacts): number =>
-  Number(process.hrtime.bigint() / 1_000n - BigInt(unit.InactiveExitTimestampMonotonic || 0)) / 1e6;
+export const ageOf = ({ host }: SignReading, unit: UnitFacts): number =>
+  host.kernel.monotonicSeconds() - Number(unit.InactiveExitTimestampMonotonic || 0) / 1e6;
 
 const isSign = (unit: UnitFacts): boolean => canBeOwed(unit) && !/\.(?:timer|path)\b/u.test(unit.TriggeredBy);
 
@@ -40,7 +40,9 @@ export const daemons = cached(async (reading: SignReading): Promise<readonly Uni
     .map(await showUnits(reading.host, names))
     .filter(
       (unit) =>
-        isRunning(unit) && isSign(unit) && (Number(unit.NRestarts) === 0 || ageOf(unit) > STEADY_SECONDS),
+        isRunning(unit) &&
+        isSign(unit) &&
+        (Number(unit.NRestarts) === 0 || ageOf(reading, unit) > STEADY_SECONDS),
     );
 });
 
@@ -76,7 +78,7 @@ async function lossOf(reading: SignReading, unit: UnitFacts): Promise<Loss | und
 
 export const unitSign: Sign<true> = {
   // systemd has a link in this folder for each unit that runs.
-  stamp: () => statOf('/run/systemd/units')?.ctimeMs.toString(),
+  stamp: ({ host }) => statOf(`${host.root}/run/systemd/units`)?.ctimeMs.toString(),
   words: (unit) => [`${unit} ran`, 'does not'],
   async record(reading) {
     const { running, withProcess } = await listed(reading);

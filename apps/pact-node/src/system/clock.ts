@@ -26,3 +26,5 @@ function every(seconds: number, work: () => unknown): () => void {
 }
 
 export const SYSTEM_CLOCK: NodeClock = { uptime, nowMs: () => Date.now(), sleep, every };
+
+export const STARTED_MS: number = Date.now() - 1_000 * process.uptime();

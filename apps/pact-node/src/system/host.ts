@@ -1,8 +1,9 @@
 /** The system on which the program works: the running one, or an image. Tests pass a folder and a model of the programs. */
 import { existsSync } from 'node:fs';
-import { hostname, totalmem } from 'node:os';
+import { hostname, release, totalmem } from 'node:os';
 import { readText } from '@pact-journal/host-capture/internal/readers';
-import { SYSTEM_CLOCK, type NodeClock } from './clock.ts';
+import { STARTED_MS, SYSTEM_CLOCK, type NodeClock } from './clock.ts';
+import { SYSTEM_NETWORK, type NodeNetwork } from './network.ts';
 import { SYSTEM_PROGRAMS, type Programs } from './programs.ts';
 
 export interface Host {
@@ -22,10 +23,21 @@ export interface Host {
   readonly isRoot: boolean;
   readonly programs: Programs;
   readonly clock: NodeClock;
+  readonly network: NodeNetwork;
+  /** The start of this process, in ms since 1970. */
+  readonly startedMs: number;
   /** Reports to the journal what holds up a boot. */
   readonly noteDelay?: (text: string) => unknown;
   /** What runs this process, also if it works on an image. `proc` is the folder /proc. */
-  readonly kernel: { readonly proc: string; hostname(): string; memoryBytes(): number };
+  readonly kernel: {
+    readonly proc: string;
+    readonly architecture: NodeJS.Architecture;
+    hostname(): string;
+    release(): string;
+    memoryBytes(): number;
+    /** Returns the clock of systemd's timestamps. Unlike the uptime, it stops during a suspend. */
+    monotonicSeconds(): number;
+  };
 }
 
 export const stateFolderIn = (root: string): string => `${root}/etc/pact/state`;
@@ -43,7 +55,16 @@ export function hostAt(root: string, { isOffline = false, isBooting = false } = 
     isRoot: process.getuid?.() === 0,
     programs: SYSTEM_PROGRAMS,
     clock: SYSTEM_CLOCK,
-    kernel: { proc: '/proc', hostname, memoryBytes: totalmem },
+    network: SYSTEM_NETWORK,
+    startedMs: STARTED_MS,
+    kernel: {
+      proc: '/proc',
+      architecture: process.arch,
+      hostname,
+      release,
+      memoryBytes: totalmem,
+      monotonicSeconds: () => Number(process.hrtime.bigint()) / 1e9,
+    },
   };
 }
 

@@ -182,16 +182,17 @@ export async function mustRun(
   options?: ProgramOptions,
 ): Promise<string> {
   const { status, stdout, output } = await programs.run(program, args, options);
-  if (status !== 0) throw new Error(/.+/u.exec(output)?.[0] ?? program);
+  if (status !== 0)
+    throw new Error(/.+/u.exec(output)?.[0] ?? `${program}: ${failureOf({ status, stdout, output })}`);
   return stdout;
 }
 
-/** Returns the end of a program's output as one line. */
-export const failureOf = ({ output }: ProgramResult): string =>
+/** Returns the end of a program's output as one line, or else how it has ended. */
+export const failureOf = ({ status, output }: ProgramResult): string =>
   output
     .replaceAll(/[\s\p{Cc}]+/gu, ' ')
     .trim()
-    .slice(-600);
+    .slice(-600) || (status === 124 ? 'the program has timed out' : `no output, status ${String(status)}`);
 
 const BATCH_SIZE = 200;
 

@@ -79,7 +79,12 @@ export class Machine {
         sleep: async (seconds) => void (this.#seconds += seconds),
         every: () => () => undefined,
       },
-      kernel: { proc: `${this.#root}/proc`, hostname: () => 'n', memoryBytes: () => 2 ** 30 },
+      kernel: {
+        ...hostAt(this.#root).kernel,
+        proc: `${this.#root}/proc`,
+        hostname: () => 'n',
+        memoryBytes: () => 2 ** 30,
+      },
       programs: {
         has: () => false,
         start: () => {

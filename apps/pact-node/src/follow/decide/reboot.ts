@@ -52,7 +52,12 @@ export function followOrder(turn: Turn, order: Order): FollowActions {
     const unchanged = own.find(({ reason }) => reason.code === 'needsReboot');
     return unchanged === undefined
       ? checkWave(turn, true)
-      : pauseWith(turn, failed(`${describe(unchanged)}, although the node has rebooted`));
+      : pauseWith(
+          turn,
+          failed(
+            `${describe(unchanged)}, although the node has rebooted${unchanged.reason.detail ? `: ${unchanged.reason.detail}` : ''}`,
+          ),
+        );
   }
   if (order.phase === 'wait' && order.boot !== facts.boot)
     return pauseWith(turn, checking(textOf({ code: facts.isDrained ? 'drained' : 'awaitsReboot' })));

@@ -1,26 +1,34 @@
 /** Reads the local accounts, and runs the tools that change them. */
-import { FILE } from '@pact-journal/boot-files/internal/protocol';
 import { failedWith } from '../../messages.ts';
-import { cached, type Scene } from '../../scene.ts';
-import { createFile, exists, readLines, statOf } from '../../system/files.ts';
+import { cached, groupedBy, type Scene } from '../../scene.ts';
+import { createFile, readLines, statOf } from '../../system/files.ts';
 import type { Host } from '../../system/host.ts';
 import { failureOf, inBatches } from '../../system/programs.ts';
 import { touch } from '../paths/labels.ts';
 
-type AccountTable = 'passwd' | 'group' | 'shadow';
+type AccountTable = 'passwd' | 'group' | 'shadow' | 'gshadow';
 type AccountRows = ReadonlyMap<string, readonly string[]>;
 
 export const FROM_DIRECTORY = failedWith('the account comes from a directory service, so it is left alone');
 
-const rowsIn = (lines: readonly string[]): AccountRows =>
-  new Map(lines.map((line) => [line.split(':', 1).join(), line.split(':')]));
+/** As in the C library, the first line of a name counts, but a user gets the group from any of its lines. */
+function rowsIn(table: AccountTable, lines: readonly string[]): AccountRows {
+  const rows = new Map<string, string[]>();
+  for (const row of lines.map((line) => line.split(':'))) {
+    const first = rows.get(row[0] ?? '');
+    if (first === undefined) rows.set(row[0] ?? '', row);
+    else if (table === 'group') first[3] = [...new Set([first[3], row[3]].join().match(/[^,]+/gu))].join();
+  }
+  return rows;
+}
+
 const knownTables = cached<Host, Map<AccountTable, readonly [stamp: string, AccountRows]>>(() => new Map());
 
 /** Returns the present fields of each local account, by its name. */
 export function rowsOf(host: Host, table: AccountTable): AccountRows {
   const stat = statOf(`${host.root}/etc/${table}`);
   const [stamp, known] = [[stat?.ino, stat?.ctimeMs, stat?.size].join(), knownTables(host).get(table)];
-  const rows = known?.[0] === stamp ? known[1] : rowsIn(readLines(`${host.root}/etc/${table}`));
+  const rows = known?.[0] === stamp ? known[1] : rowsIn(table, readLines(`${host.root}/etc/${table}`));
   knownTables(host).set(table, [stamp, rows]);
   return rows;
 }
@@ -35,15 +43,15 @@ export async function remoteRows(
   let text = '';
   for (const batch of inBatches(host.isLive ? names.filter((name) => !local.has(name)) : []))
     text += (await host.programs.run('getent', [table, '--', ...batch])).stdout;
-  return rowsIn(text.split('\n'));
+  return rowsIn(table, text.split('\n'));
 }
 
-/** The service does not answer early in a boot, and a new local account would then hide one of its accounts. */
-export function refuseIfItCanBeRemote({ host, bundle }: Scene, field: 'uid' | 'gid'): void {
-  const isUsed = (path: string): boolean =>
-    exists(host.root + path) || bundle.items.some(({ type, key }) => type === FILE.type && key === path);
-  if (['/etc/sssd/sssd.conf', '/etc/nslcd.conf', '/etc/yp.conf'].some(isUsed))
-    throw new Error(`the directory service does not know this account: a local one needs a ${field}`);
+/** Returns the names that have several lines in a table. The account tools refuse to change these. */
+export function duplicatesIn({ root }: Host, table: AccountTable): readonly string[] {
+  const lines = readLines(`${root}/etc/${table}`).filter((line) => /^[^#+-].*:/u.test(line));
+  return [...groupedBy(lines, (line) => line.split(':', 1).join())].flatMap(([name, own]) =>
+    own.length > 1 ? name : [],
+  );
 }
 
 /** Throws if another account has this ID. */

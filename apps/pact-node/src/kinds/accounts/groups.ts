@@ -3,16 +3,10 @@ import type { ItemOf } from '@pact-journal/boot-files/internal/protocol';
 import type { UnixGroup } from '@pact-journal/boot-files/internal/translation';
 import type { Scene } from '../../scene.ts';
 import { NotApplied, STAGES, unless, type ItemKind } from '../kind.ts';
-import {
-  accountTool,
-  FROM_DIRECTORY,
-  refuseIfItCanBeRemote,
-  refuseUsedId,
-  remoteRows,
-  rowsOf,
-} from './database.ts';
+import { accountTool, FROM_DIRECTORY, refuseUsedId, remoteRows, rowsOf } from './database.ts';
 import { textOfHiding, hidingAmong, hidingCircumstances, type Hiding } from './hiding.ts';
 import { GROUP } from './items.ts';
+import { refuseIfItCanBeRemote } from './name-services.ts';
 import {
   bringBack,
   declaredVersion,

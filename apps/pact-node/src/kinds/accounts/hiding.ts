@@ -5,6 +5,7 @@ import { inBatches } from '../../system/programs.ts';
 import type { Circumstances } from '../kind.ts';
 import { rowsOf } from './database.ts';
 import { askDirectory } from './directory.ts';
+import { sourcesIn } from './name-services.ts';
 
 export interface Hiding {
   /** The account of the service that has the same name or ID. */
@@ -29,10 +30,7 @@ export async function hidingAmong(
 ): Promise<ReadonlyMap<string, Hiding>> {
   const rows = names.map((name) => rowsOf(host, table).get(name)).filter((row) => row !== undefined);
   const text = host.isLive && rows.length > 0 ? (readText(`${host.root}/etc/nsswitch.conf`) ?? '') : '';
-  const sources = new RegExp(`^\\s*${table}\\s*:([^#\\n]*)`, 'mu')
-    .exec(text)?.[1]
-    ?.replaceAll(/\[.*?\]/gu, ' ');
-  const services = sources?.match(/\S+/gu)?.filter((source) => !LOCAL.includes(source)) ?? [];
+  const services = sourcesIn(text, table).filter((source) => !LOCAL.includes(source));
   if (services.length === 0) return new Map();
   const remote: string[][] = [];
   for (const keys of inBatches(rows.flatMap(([name = '', , id = '']) => [name, id]))) {

@@ -2,11 +2,14 @@
 import { digestOf } from '@pact-journal/boot-files/internal/protocol';
 import { statOfTarget } from '../../system/files.ts';
 import type { Host } from '../../system/host.ts';
+import { rowsOf } from './database.ts';
 import { askDirectory } from './directory.ts';
 import { settingOf, settingsFor, type SshdConfiguration, type SshdSettings } from './sshd.ts';
 
 /** The nodes share the home directories, but not the keys. */
 export const KEYS_FOLDER = '/etc/ssh/pact-keys';
+
+const DAY_MS = 86_400_000;
 
 /** The criteria of `Match` that depend on the connection, with their names for `sshd -C`. */
 const CLIENT_PARTS = new Map(
@@ -42,6 +45,11 @@ async function barrierIn(host: Host, settings: SshdSettings, user: string): Prom
   if (user === 'root' && is('permitrootlogin', 'no')) return 'PermitRootLogin no';
   if (!/^any$|^$|publickey/u.test(settingOf(settings, 'authenticationmethods')))
     return 'AuthenticationMethods without publickey';
+  const [, password = '', , , , , , expiry = ''] = rowsOf(host, 'shadow').get(user) ?? [];
+  // An account that has also expired is locked on purpose.
+  const hasExpired = expiry !== '' && Number(expiry) * DAY_MS < host.clock.nowMs();
+  if (!is('usepam', 'yes') && password.startsWith('!') && !hasExpired)
+    return `UsePAM no, and the account's password is locked: run usermod --password '*' ${user}`;
   if (isNamed(settings.get('denyusers') ?? [], [user])) return 'the user in DenyUsers';
   const allowed = settings.get('allowusers')?.map((pattern) => pattern.replace(/@[^@]*$/u, ''));
   if (!isNamed(allowed ?? ['*'], [user])) return 'AllowUsers without the user';
@@ -83,7 +91,9 @@ export async function problemOfLogin(
   const stamp = digestOf(
     JSON.stringify([
       [...sshd.settings],
-      [...sshd.files, '/etc/passwd', '/etc/group'].map((file) => statOfTarget(host.root + file)?.ctimeMs),
+      [...sshd.files, '/etc/passwd', '/etc/group', '/etc/shadow'].map(
+        (file) => statOfTarget(host.root + file)?.ctimeMs,
+      ),
     ]),
   );
   if (admitted.get(user) === stamp) return undefined;

@@ -74,6 +74,26 @@ interface Outsiders {
   /** The users who have it as their primary group. */
   readonly primary: readonly string[];
   readonly isRemote: boolean;
+  readonly sideDoor: string | undefined;
+}
+
+/** Describes a way into the group that its list of members does not show. The node reports it, and leaves it alone. */
+export function sideDoorOf(host: Host, group: string, users: readonly string[]): string | undefined {
+  const row = rowsOf(host, 'group').get(group);
+  const shadow = host.isRoot ? rowsOf(host, 'gshadow').get(group) : undefined;
+  const isOutsider = (user: string): boolean => !users.includes(user) && !membersOf(row).includes(user);
+  const administrator = shadow?.[2]?.split(',').find((user) => user !== '' && user !== 'root');
+  if (administrator !== undefined)
+    return `${administrator} can add members to the group ${group}: run gpasswd --administrators '' ${group}`;
+  if (/^[^!*]../u.test(shadow?.[1] ?? row?.[1] ?? ''))
+    return `the group ${group} has a password: run gpasswd --remove-password ${group}`;
+  const hidden = membersOf(shadow).find(isOutsider);
+  if (hidden !== undefined) return `/etc/gshadow lets ${hidden} join the group ${group}: run grpconv`;
+  const [alias] =
+    [...rowsOf(host, 'group').values()].find(
+      (other) => row && other[2] === row[2] && membersOf(other).some(isOutsider),
+    ) ?? [];
+  return alias && `the group ${alias} has the ID of ${group}, and other members`;
 }
 
 export const exclusiveKind: ItemKind<
@@ -102,16 +122,17 @@ export const exclusiveKind: ItemKind<
         listed: membersOf(row).filter(isOutsider),
         primary: primary.filter((user) => user !== group && isOutsider(user)),
         isRemote: remote.has(group),
+        sideDoor: sideDoorOf(host, group, users),
       };
     };
   },
   isComparable: ({ host }) => host.isRoot,
   fields: {
-    group: (group, { listed, primary }) =>
+    group: (group, { listed, primary, sideDoor }) =>
       unless(
         listed.length + primary.length === 0,
         `the group ${group} also has ${[...listed, ...primary].slice(0, 10).join(', ')}`,
-      ),
+      ) ?? unless(sideDoor === undefined, sideDoor ?? ''),
   },
   // A declared membership has its own way back.
   circumstances: ({ item: { group }, observed: { listed }, scene: { state } }) => ({
@@ -119,11 +140,12 @@ export const exclusiveKind: ItemKind<
       [`member list of ${group}`, listed.filter((user) => !state.originals.has(`member ${user} ${group}`))],
     ],
   }),
-  async put({ item: { group }, observed: { listed, primary, isRemote }, scene: { host } }) {
+  async put({ item: { group }, observed: { listed, primary, isRemote, sideDoor }, scene: { host } }) {
     if (isRemote) throw new NotApplied(FROM_DIRECTORY);
     for (const user of listed) await gpasswd(host, 'delete', user, group);
     if (primary[0] !== undefined)
       throw new Error(`${group} is the primary group of ${primary[0]}: declare another one`);
+    if (sideDoor !== undefined) throw new Error(sideDoor);
   },
   async restore({ item: { group }, scene: { host } }, [former = []]) {
     const remote = await remoteRows(host, 'passwd', former);

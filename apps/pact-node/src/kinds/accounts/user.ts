@@ -11,7 +11,6 @@ import {
   FROM_DIRECTORY,
   isFromEarlierSysusers,
   isNewUser,
-  refuseIfItCanBeRemote,
   refuseUsedId,
   remoteRows,
   rowsOf,
@@ -21,6 +20,7 @@ import { withAccounts } from './expand.ts';
 import { membersOf, recreateGroup } from './groups.ts';
 import { hidingAmong, hidingCircumstances, textOfHiding, type Hiding } from './hiding.ts';
 import { USER } from './items.ts';
+import { refuseIfItCanBeRemote } from './name-services.ts';
 import { itemsOfSshd } from './keys.ts';
 import {
   bringBack,

@@ -7,6 +7,8 @@ import { inside } from './manager.ts';
 export interface BootLoader {
   /** Undefined if its choice is unknown. */
   readonly next: string | undefined;
+  /** Its choice is a position in the menu at which there is no kernel, such as a submenu. */
+  readonly selectsNoKernel?: boolean;
   /** GRUB's own name for its choice, if it reads that from its environment. */
   readonly saved?: string | undefined;
   /** Why `select` would throw. */
@@ -20,6 +22,18 @@ const IMAGE = /\/(?:vmlinu[xz]|Image)-(\S+)/u;
 
 const run = (host: Host, ...command: readonly string[]): Promise<string> =>
   mustRun(host, 'env', inside(host, command), { isForSystem: true });
+
+/** Returns the kernel at a position such as `1>2`. The generated menu indents the entries of a submenu. */
+function releaseAt(menu: string, choice: string): string | undefined {
+  const [outer = '', inner] = choice.split('>');
+  const items = menu
+    .split(/^(?=menuentry |submenu )/mu)
+    .filter((text) => /^(?:menuentry|submenu) /u.test(text));
+  const item =
+    items[Number(outer)] ?? items.find((text) => text.split('\n', 1).join().includes(`'${outer}'`)) ?? '';
+  const entry = item.startsWith('submenu') ? item.split(/^[ \t]+menuentry /mu)[Number(inner) + 1] : item;
+  return IMAGE.exec(/^\s*linux.*/mu.exec(entry ?? '')?.[0] ?? '')?.[1];
+}
 
 function readGrub(host: Host, grub: string, menu: string): BootLoader {
   const entries = menu.split(/^(?=\s*menuentry )/mu).flatMap((text) => {
@@ -44,8 +58,11 @@ function readGrub(host: Host, grub: string, menu: string): BootLoader {
       : undefined;
   const save = (name: string): Promise<string> =>
     run(host, `${grub}-editenv`, file, 'set', `saved_entry=${name}`);
+  const isPosition = choice !== '0' && /^\d+$/u.test(last);
+  const next = isPosition ? releaseAt(menu, choice) : (entry ?? entries[0])?.release;
   return {
-    next: choice !== '0' && /^\d+$/u.test(last) ? undefined : (entry ?? entries[0])?.release,
+    next,
+    selectsNoKernel: isPosition && next === undefined,
     saved,
     obstacle,
     save,

@@ -6,6 +6,7 @@ import {
   parseItem,
   type BundleItem,
   type ItemOf,
+  type Reason,
 } from '@pact-journal/boot-files/internal/protocol';
 import { ANY_VERSION, NOT_INSTALLED } from '@pact-journal/boot-files/internal/translation';
 import { derivedItem } from '../../bundle/derived.ts';
@@ -142,12 +143,17 @@ async function removeSurplus(host: Host, { surplus, running }: Kernels): Promise
 const isOther = (releases: readonly (string | undefined)[], release: string | undefined): boolean =>
   release !== undefined && !releases.includes(release);
 
+const startsOther = (releases: readonly string[], loader: BootLoader | undefined): boolean =>
+  loader?.selectsNoKernel === true || isOther(releases, loader?.next);
+
+const needsReboot = (running = ''): Reason => ({ ...NEEDS_REBOOT, detail: `the kernel ${running} runs` });
+
 /** Selects the first of the releases, unless the boot loader starts one of them. */
 async function select(host: Host, releases: readonly string[]): Promise<void> {
   const loader = await readBootLoader(host);
-  if (releases[0] === undefined || !isOther(releases, loader?.next)) return;
+  if (releases[0] === undefined || !startsOther(releases, loader)) return;
   await loader?.select(releases[0]);
-  if (isOther(releases, (await readBootLoader(host))?.next))
+  if (startsOther(releases, await readBootLoader(host)))
     throw new Error(`the boot loader does not start the kernel ${releases[0]}`);
 }
 
@@ -185,10 +191,12 @@ export const kernelKind: ItemKind<
       wanted.length === 0
         ? undefined
         : (unless(
-            !isOther(wanted, loader?.next),
-            `the boot loader starts the kernel ${loader?.next ?? ''}`,
+            !startsOther(wanted, loader),
+            loader?.next === undefined
+              ? 'the default entry of the boot loader is no kernel'
+              : `the boot loader starts the kernel ${loader.next}`,
           ) ??
-          unless(!isOther(wanted, running), NEEDS_REBOOT) ??
+          unless(!isOther(wanted, running), needsReboot(running)) ??
           unless(surplus.length === 0, 'the kernel of an undone change is installed')),
   },
   circumstances({ observed: { all, wanted, own, running, loader }, scene }) {
@@ -202,7 +210,7 @@ export const kernelKind: ItemKind<
   async put({ observed, scene: { host } }) {
     await select(host, observed.wanted);
     await removeSurplus(host, observed);
-    if (isOther(observed.wanted, observed.running)) throw new NotApplied(NEEDS_REBOOT);
+    if (isOther(observed.wanted, observed.running)) throw new NotApplied(needsReboot(observed.running));
   },
   async restore({ observed, scene: { host, bundle } }, [{ boots = '', runs, saved } = {}]) {
     const { all, wanted, running = '', loader, surplus } = observed;
@@ -216,7 +224,8 @@ export const kernelKind: ItemKind<
       wanted.includes(running) ||
       !all.includes(running) ||
       surplus.some(({ release }) => release === running);
-    if (isNew && isOther([boots, runs], observed.running)) throw new NotApplied(NEEDS_REBOOT);
+    if (isNew && isOther([boots, runs], observed.running))
+      throw new NotApplied(needsReboot(observed.running));
   },
 };
 
@@ -224,5 +233,5 @@ export const kernelKind: ItemKind<
 export async function bootsOtherKernel(scene: Scene, item: ItemOf<typeof KERNEL>): Promise<boolean> {
   const declared = kernelKind.declare(item, scene);
   const { wanted, loader } = (await kernelKind.observer(scene, [declared]))(declared, item);
-  return wanted.length > 0 && isOther(wanted, loader?.next);
+  return wanted.length > 0 && startsOther(wanted, loader);
 }

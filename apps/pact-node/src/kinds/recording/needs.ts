@@ -35,7 +35,7 @@ export async function missingOn(host: Host): Promise<readonly string[]> {
   const needs = {
     journald: host.hasSystemd && (await journaldStores(host)),
     '/usr/bin/logger': exists(`${host.root}/usr/bin/logger`),
-    'bash, zsh, tcsh or fish as the shell of root': startupFilesOf(shell).length > 0,
+    'bash, zsh, tcsh or fish as the shell of root': startupFilesOf(host.root, shell).length > 0,
     'a bashrc in /etc that root reads':
       !shell.endsWith('/bash') || exists(`${host.root}/etc/bash.bashrc`) || readsBashrc(host.root + home),
     'the LogLevel INFO of sshd': !hasSshd(host) || (await sshdLogsLogins(host)),

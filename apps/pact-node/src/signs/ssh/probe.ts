@@ -1,17 +1,18 @@
 /** Tries a login with the real sshd and its configuration. That sshd runs in a room, and only it knows the key of the probe. */
-import { connect } from 'node:net';
-import { commandOfSshd, settingOf, type SshdSettings } from '../kinds/accounts/sshd.ts';
-import { mountPoints } from './access-files.ts';
-import { missingModuleIn } from './pam.ts';
-import { runInRoom } from './room.ts';
-import { limitsOfSessions } from './session-limits.ts';
-import { hasKeyCommand } from './ssh-keys.ts';
-import { lastLineOf, lost, NO_ANSWER, TIMED_OUT, type Loss, type SignReading } from './sign.ts';
+import { commandOfSshd, settingOf, type SshdSettings } from '../../kinds/accounts/sshd.ts';
+import { mountPoints } from '../access-files.ts';
+import { missingModuleIn } from '../pam.ts';
+import { runInRoom } from '../room.ts';
+import { limitsOfSessions } from '../session-limits.ts';
+import type { Connection } from './clients.ts';
+import { hasKeyCommand } from './keys.ts';
+import { lastLineOf, lost, NO_ANSWER, TIMED_OUT, type Loss, type SignReading } from '../sign.ts';
 
 export interface LoginAttempt {
   readonly user: string;
-  /** The address from which the login seems to come. */
-  readonly client: string;
+  readonly connection: Connection;
+  /** The PAM gates that refuse the user. */
+  readonly closed: readonly string[];
   /** sshd tells whether it would accept a public key, without the private one. */
   readonly keys: readonly string[];
 }
@@ -22,6 +23,8 @@ export interface LoginResult {
   readonly acceptedKeys: readonly string[];
   /** The programs that a command, and then a login shell, have found in their PATH. Undefined if no shell can be tried. */
   readonly programs: readonly string[] | undefined;
+  /** Why each way to copy files fails, or an empty string if it works. It lacks those that were not tried. */
+  readonly transfers: Readonly<Record<string, string>>;
   /** sshd has not accepted the key of the probe. */
   readonly refusesProbe: boolean;
   /** The first message of sshd or PAM that is not routine. */
@@ -33,33 +36,47 @@ const SHELL_PROBE = (kind: string): string =>
 
 /** With no_new_privs, the processes of the user cannot gain rights through the copy of the PAM stack. */
 const SCRIPT = [
-  'user=$1 client=$2 port=$3 type=$4 kex=$5 signs=$6 offers=$7 way=$8 dropped=$9; shift 9',
-  'printf \'link set lo up\\naddress replace %s dev lo\\n\' "$client" | ip -force -batch -',
+  'user=$1 client=$2 server=$3 port=$4 type=$5 offers=$6 way=$7 dropped=$8; shift 8',
+  '{ echo link set lo up; printf \'address replace %s dev lo\\n\' "$client" "$server"; } | ip -force -batch -',
   "ssh-keygen -q -t \"$type\" -N '' -C '' -f key && read -r key <key.pub || exit",
+  // These options keep the user's startup files from running. Unlike SetEnv, they neither hide the site's settings nor yield to a Match block.
+  'options=\'no-user-rc,environment="HOME=/tmp"\'; echo "$options $key" >/tmp/keys; echo "$options $user" >/tmp/principals',
   // A Match block can keep the command of the site in effect. The key then gets in with a certificate.
   'case $way in *certificate) ssh-keygen -q -s key -I probe -n "$user" key.pub && cp key.pub /tmp/ca.pub || exit',
-  'set -- "$@" -o TrustedUserCAKeys=/tmp/ca.pub -o AuthorizedPrincipalsCommandUser=root -o "AuthorizedPrincipalsCommand=/bin/echo %u";; esac',
+  'set -- "$@" -o TrustedUserCAKeys=/tmp/ca.pub -o AuthorizedPrincipalsCommandUser=root -o "AuthorizedPrincipalsCommand=/bin/cat -- /tmp/principals";; esac',
   'case $way in terminal*) tty=-tt;; *) tty=-T;; esac',
-  '[ "$way" = keys ] || set -- "$@" -o AuthorizedKeysCommandUser=root -o "AuthorizedKeysCommand=/bin/echo $key"',
+  '[ "$way" = keys ] || set -- "$@" -o AuthorizedKeysCommandUser=root -o "AuthorizedKeysCommand=/bin/cat -- /tmp/keys"',
   // The startup files in /etc run, and must not write to the disks.
   'while read -r point; do mount -n -c -o remount,bind,ro none "$point"; done <disks 2>/dev/null',
   '{ systemd-socket-activate --accept --inetd -l "$port" nsenter --net=/proc/1/fd/9 \\',
   'setpriv --no-new-privs ${dropped:+--bounding-set=${dropped#,}} "$@" 2>&1 & } | {',
   'read -r _ || exit',
   'read -r command <command',
-  'ssh -v $tty -F /dev/null -o BatchMode=yes -o IdentitiesOnly=yes -o IdentityAgent=none -o StrictHostKeyChecking=no \\',
-  '-o UserKnownHostsFile=/dev/null -o GlobalKnownHostsFile=/dev/null -o PreferredAuthentications=publickey \\',
-  '-o "KexAlgorithms=$kex" -o "HostKeyAlgorithms=$signs" $offers -i key -p "$port" -l "$user" "$client" "$command" <input 2>&1',
-  'exit',
+  'ssh -v $tty -F config -M $offers -i key -l "$user" node "$command" <input >printed 2>messages',
+  'status=$?; cat messages; echo; cat printed; echo',
+  'read -r first <printed; printf \'pact-first %s\\n\' "$first"',
+  'case $way in shell*) [ -S shared ] && command -v sftp >/dev/null || exit $status',
+  'sftp -F config -i key -o "User=$user" -b transfer node >/dev/null 2>errors',
+  'code=$?; read -r error <errors; printf \'pact-sftp %s %s\\n\' $code "$error";; esac',
+  'exit $status',
   '}',
 ].join('\n');
 
-/** The startup files of the user do not run. A refused public key must not end the connection. */
-const OVERRIDES = ['SetEnv=HOME=/tmp', 'PermitUserRC=no', 'LogLevel=INFO'];
+/** The file transfer reuses the connection of the login. */
+const CLIENT_SETTINGS = `BatchMode yes
+IdentitiesOnly yes
+IdentityAgent none
+StrictHostKeyChecking no
+UserKnownHostsFile /dev/null
+GlobalKnownHostsFile /dev/null
+PreferredAuthentications publickey
+ControlPath shared
+ControlPersist yes`;
+const OVERRIDES = ['PermitUserEnvironment=HOME', 'LogLevel=INFO'];
 const ROUTINE =
-  /^(?:Accepted |Postponed |Connection |Disconnect|Received disconnect|PAM adding faulty|pam_env|pam_limits.*Could not set|pam_unix\(\w+:session)/u;
+  /post-quantum|^(?:Accepted |Postponed |Connection |Disconnect|Received disconnect|PAM adding faulty|pam_env|pam_limits.*Could not set|pam_unix\(\w+:session)/u;
 const CLIENT_NOISE =
-  /^(?:debug\d|OpenSSH_|Warning: Perm|Load key|Authenticated|Transferred|Bytes per|pact-).*/gmu;
+  /^(?:debug\d|OpenSSH_|Warning: Perm|Load key|Authenticated|Transferred|Bytes per|pact-|\*\* |acct=).*/gmu;
 
 /** OpenSSH computes the other methods without its crypto library, which takes several times as long. */
 const rankOf = (method: string): number =>
@@ -69,6 +86,24 @@ const cheapFirst = (methods: string): string =>
     .split(',')
     .toSorted((a, b) => rankOf(a) - rankOf(b))
     .join();
+
+export const pamServiceIn = (settings: SshdSettings): string =>
+  settingOf(settings, 'pamservicename') || 'sshd';
+
+/** rsync and the original protocol of scp fail if the shell prints anything before their command. */
+function transfersIn(stdout: string): LoginResult['transfers'] {
+  const first = /^pact-first (.*)/mu.exec(stdout)?.[1] ?? '';
+  const [, status, error = ''] = /^pact-sftp (\d+) (.*)/mu.exec(stdout) ?? [];
+  return {
+    shell:
+      first === 'pact-begins'
+        ? ''
+        : `the shell prints "${first.replace('pact-begins', '').slice(0, 80)}" before each command`,
+    ...(status !== undefined && {
+      sftp: status === '0' ? '' : `sftp has ended with status ${status} ${error && `(${error})`}`.trim(),
+    }),
+  };
+}
 
 /**
  * `settings` apply to this user. The key of the probe takes the place of an `AuthorizedKeysCommand`, so another connection asks
@@ -84,7 +119,7 @@ export async function tryLogin(
   const login = proof === '' ? plain : await connectInRoom(reading, settings, attempt, `shell${proof}`);
   // A Match block can also override the settings for the certificate. The user's keys are then the only evidence.
   if (login.refusesProbe && login.acceptedKeys.length > 0)
-    return { ...login, loss: undefined, programs: undefined };
+    return { ...login, loss: undefined, programs: undefined, transfers: {} };
   if (login.loss !== undefined) return login;
   const { view, dropped } = await limitsOfSessions(reading);
   if ((view.length > 0 || dropped !== '') && settingOf(settings, 'permittty') === 'yes') {
@@ -99,15 +134,16 @@ export async function tryLogin(
 async function connectInRoom(
   reading: SignReading,
   settings: SshdSettings,
-  { user, client, keys }: LoginAttempt,
+  { user, connection: { addr, laddr, lport }, keys, closed }: LoginAttempt,
   way: 'keys' | `${'shell' | 'terminal'}${'' | '+certificate'}`,
 ): Promise<LoginResult> {
   const hasTerminal = way.startsWith('terminal');
   const algorithms =
     settingOf(settings, 'pubkeyacceptedalgorithms') + settingOf(settings, 'pubkeyacceptedkeytypes');
+  // A refused public key must not end the connection.
   const tries = settingOf(settings, 'maxauthtries') === '0' ? 0 : keys.length + 3;
   const { status, stdout, output, log } = await runInRoom(reading, {
-    service: settingOf(settings, 'pamservicename') || 'sshd',
+    pam: { service: pamServiceIn(settings), user, closed },
     script: SCRIPT,
     hasOwnNetwork: true,
     programs: ['ssh', 'ssh-keygen', 'ip', 'nsenter'],
@@ -115,19 +151,24 @@ async function connectInRoom(
       ...Object.fromEntries(keys.map((key, at) => [`${String(at)}.pub`, `${key}\n`])),
       command: hasTerminal
         ? 'echo; echo pact-ran with a terminal\n'
-        : `${SHELL_PROBE('a command')}; exec "$SHELL" -l\n`,
-      disks: `${mountPoints('disk').join('\n')}\n`,
+        : `echo pact-begins; ${SHELL_PROBE('a command')}; exec "$SHELL" -l\n`,
+      config: [
+        CLIENT_SETTINGS,
+        `HostName ${laddr}`,
+        `Port ${lport}`,
+        `BindAddress ${addr}`,
+        ...['kexalgorithms', 'hostkeyalgorithms'].map(
+          (name) => `${name} ${cheapFirst(settingOf(settings, name))}`,
+        ),
+        '',
+      ].join('\n'),
+      transfer: 'put transfer /tmp/transfer\n',
+      disks: `${mountPoints(reading, 'disk').join('\n')}\n`,
       input: hasTerminal ? '' : `${SHELL_PROBE('a login shell')}\n`,
     },
     args: [
-      ...[
-        user,
-        client,
-        settings.get('port')?.[0] ?? '22',
-        algorithms.split(',').includes('ecdsa-sha2-nistp256') ? 'ecdsa' : 'ed25519',
-      ],
-      cheapFirst(settingOf(settings, 'kexalgorithms')),
-      cheapFirst(settingOf(settings, 'hostkeyalgorithms')),
+      ...[user, addr, laddr, lport],
+      algorithms.split(',').includes('ecdsa-sha2-nistp256') ? 'ecdsa' : 'ed25519',
       keys.map((_, at) => `-i ${String(at)}.pub`).join(' '),
       way,
       (await limitsOfSessions(reading)).dropped,
@@ -146,26 +187,8 @@ async function connectInRoom(
     loss: hasRun ? undefined : failure,
     acceptedKeys: keys.filter((_, at) => stdout.includes(`Server accepts key: ${String(at)}.pub `)),
     programs: Array.from(stdout.matchAll(/^pact-found (.*)/gmu), ([, program = '']) => program),
+    transfers: { ...(status === TIMED_OUT && { sftp: 'sftp hangs' }), ...transfersIn(stdout) },
     refusesProbe: stdout.includes(': Permission denied (') && !stdout.includes('Server accepts key: key'),
     complaint,
   };
-}
-
-/** The running sshd offers its algorithms only after it has loaded its host keys and dropped its privileges. No user is named. */
-export function offersKeyExchange({ timeoutMs }: SignReading, listenAddress: string): Promise<boolean> {
-  const [, address = '', port] = /^\[?(.*?)\]?:(\d+)(?: |$)/u.exec(listenAddress) ?? [];
-  const host = { '0.0.0.0': '127.0.0.1', '::': '::1' }[address] ?? address;
-  return new Promise((resolve) => {
-    let received = '';
-    const socket = connect({ host, port: Number(port ?? 22), timeout: timeoutMs });
-    // The message SSH_MSG_KEXINIT has the number 20, after the length of the packet and of its padding.
-    const hasOffer = (): boolean => /^SSH-.*\r\n[^]{5}([^])/mu.exec(received)?.[1]?.codePointAt(0) === 20;
-    socket.setEncoding('latin1').write('SSH-2.0-pact-node\r\n');
-    socket.on('data', (text: string) => {
-      received += text;
-      if (hasOffer() || received.length > 65_536) socket.destroy();
-    });
-    socket.on('timeout', () => socket.destroy()).on('error', () => undefined);
-    socket.on('close', () => resolve(hasOffer()));
-  });
 }

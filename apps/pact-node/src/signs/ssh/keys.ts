@@ -1,10 +1,10 @@
 /** Reads the public keys of a user, and tells a key that a change withdraws from one that it damages. */
 import { realpathSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { rowsOf } from '../kinds/accounts/database.ts';
-import { settingOf, type SshdSettings } from '../kinds/accounts/sshd.ts';
-import { avoids, mountPoints } from './access-files.ts';
-import { TIMED_OUT, type SignReading } from './sign.ts';
+import { rowsOf } from '../../kinds/accounts/database.ts';
+import { settingOf, type SshdSettings } from '../../kinds/accounts/sshd.ts';
+import { isLocal } from '../access-files.ts';
+import { TIMED_OUT, type Look, type SignReading } from '../sign.ts';
 
 export interface KeyText {
   readonly text: string;
@@ -30,10 +30,10 @@ export const hasKeyCommand = (settings: SshdSettings): boolean =>
   settingOf(settings, 'authorizedkeyscommand').startsWith('/');
 
 /** sshd refuses a command that a user could replace, and so must a probe. One on a file server could hang. */
-export function isOnlyRoots(program: string): boolean {
-  if (!avoids(mountPoints('other'), program)) return false;
+export function isOnlyRoots(look: Look, program: string): boolean {
+  if (!isLocal(look, program)) return false;
   try {
-    for (let path = realpathSync(program); ; path = dirname(path)) {
+    for (let path = realpathSync(look.host.root + program); ; path = dirname(path)) {
       const { uid, mode } = statSync(path);
       if (uid !== 0 || (mode & 0o022) !== 0) return false;
       if (path === '/') return true;
@@ -55,7 +55,7 @@ export async function runKeyCommand(
   const words = wordsFor(reading, user, command.includes(' ') ? command : `${command} %u`);
   const runner = wordsFor(reading, user, settingOf(settings, 'authorizedkeyscommanduser')).join(' ');
   const [, , uid, gid = ''] = rowsOf(reading.host, 'passwd').get(runner) ?? [];
-  if (uid === undefined || !isOnlyRoots(words[0] ?? '')) return NO_KEYS;
+  if (uid === undefined || !isOnlyRoots(reading, words[0] ?? '')) return NO_KEYS;
   const args = [`--reuid=${uid}`, `--regid=${gid}`, '--init-groups', '--', ...words];
   const { status, stdout } = await reading.host.programs.run('setpriv', args, {
     timeoutMs: reading.timeoutMs,
