@@ -45,7 +45,7 @@ afterAll(async () => {
 test('apply prints a summary that fits on a screen', async () => {
   const lines = applied.trimEnd().split('\n');
   expect(lines.length).toBeLessThanOrEqual(20);
-  expect(lines).toContain('users (3): hpcuser, munge, slurm');
+  expect(lines).toContain('users (4): hpcuser, munge, pact-test, slurm');
   expect(lines.at(-1)).toMatch(/^committed \d+ \(\d+ scopes\)$/u);
   const keys = Array.from({ length: 30 }, (_, at) => `v${String(at)} = "${String(at)}"\n`).join('');
   expect(await done('apply --full', file('many.toml', `[nodes.gpu002.variables]\n${keys}`))).toContain(

@@ -1,5 +1,5 @@
 #!/bin/bash
-# The check of a new slurm.conf. It fails if the controller would drop jobs with that file, which no undo could bring back.
+# The check of a new slurm.conf. It fails if Slurm would drop jobs with that file, which no undo could bring back.
 # Slurm itself decides: a second slurmctld loads a copy of the saved state, without a network and without the site's programs.
 set -o pipefail
 START_SECONDS=25
@@ -67,8 +67,18 @@ if [ "$1" = --trial ]; then
   trial "$2" "$3"
   exit
 fi
-# Only a running controller has jobs to lose, and a node in a folder is not this machine.
-[ "${1%/*}" = /etc/slurm ] && pgrep -x slurmctld >/dev/null || exit 0
+# A node in a folder is not this machine.
+[ "${1%/*}" = /etc/slurm ] || exit 0
+
+# A restarted slurmd finds its steps in the same way as scontrol does. With a fatal error, it does not start, and the jobs survive.
+list_steps() { SLURM_CONF=$1 timeout 20 scontrol listpids 2>&1 | awk '/fatal:/ { print "fatal" } $2 ~ /^[0-9]+$/ { print $2 }'; }
+steps=$(list_steps /etc/slurm/slurm.conf | grep -v fatal)
+if [ -n "$steps" ] && [ -z "$(list_steps "$1")" ] && grep -qxF "$steps" <(list_steps /etc/slurm/slurm.conf); then
+  echo 'slurmd would lose its running jobs, for example because SlurmdSpoolDir changes: pass --drain' >&2
+  exit 1
+fi
+
+pgrep -x slurmctld >/dev/null || exit 0
 present=$(list_jobs) || unknown 'the controller does not respond'
 [ -n "$present" ] || exit 0
 work=$(mktemp -d /run/pact-slurm-trial.XXXXXX) && chmod 755 "$work" && mkdir "$work/trial" || exit

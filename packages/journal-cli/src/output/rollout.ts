@@ -54,7 +54,7 @@ export function printRollout({ globals, out }: CliContext, status: RolloutStatus
   for (const { names, output, state } of nodes) {
     // The state already says that a vital sign has failed.
     const [first = '', ...more] = inSiteWords(output)
-      .replace(/^([a-z]+:\S+: )failed: /u, '$1')
+      .replace(/^([a-z]+:\S+: )failed: /gmu, '$1')
       .replace(/^waits for its jobs$/u, '')
       .split('\n');
     out.line(`  ${names}: ${NODE_STATE_WORDS[state]}${first === '' ? '' : `: ${first}`}`);
