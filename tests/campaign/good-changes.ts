@@ -24,14 +24,21 @@ const EDITS: Readonly<Record<string, Edit>> = {
     file(site, '/etc/ld.so.conf.d/p.conf', { content: `/opt/${n}\n`, run: ['ldconfig'] }),
   'a line for PAM': (site) =>
     file(site, '/etc/pam.d/common-session', { lines: 'session optional pam_umask.so' }),
-  'an access rule': (site) =>
-    file(
-      file(site, '/etc/pam.d/sshd', { lines: 'account required pam_access.so' }),
-      '/etc/security/access.conf',
-      {
-        block: '-:games:ALL',
-      },
+  'an access rule': (site) => edited(site, 'files/access.conf', '-:ALL', '+:carol:ALL\n-:ALL'),
+  'a longer prolog': (site, n) => appended(site, 'files/prolog.sh', `echo ${n} >/run/last-job`),
+  'a slower epilog': (site) => appended(site, 'files/epilog.sh', 'sleep 2'),
+  'a greeting': (site, n) =>
+    declared(site, 'files', '/etc/profile.d/news.sh', { content: `echo News ${n}\n` }, 'login1'),
+  'a limit on the login node': (site, n) =>
+    declared(
+      site,
+      'files',
+      '/etc/security/limits.d/95.conf',
+      { content: `* - nproc ${500 + n}\n` },
+      'login1',
     ),
+  'a restart of the controller': (site, n) =>
+    declared(site, 'files', '/etc/default/slurmctld', { content: `# ${n}\n`, restart: 'slurmctld' }, 'ctl1'),
   'another order of lookups': (site) =>
     file(site, '/etc/nsswitch.conf', { lines: 'hosts: files', replaces: '^hosts:' }),
   'a sudo rule': (site, n) =>
@@ -67,7 +74,8 @@ const EDITS: Readonly<Record<string, Edit>> = {
   'a disabled daemon': (site) => service(site, 'exporter', 'disabled'),
   'a masked daemon': (site) => service(site, 'cron', 'masked'),
   'a masked timer': (site) => service(site, 'apt-daily.timer', 'masked'),
-  'a user': (site, n) => declared(site, 'users', `u${n}`, { uid: 3000 + n, groups: ['users'] }),
+  'a user': (site, n) =>
+    declared(site, 'users', `u${n}`, { uid: 3000 + n, groups: ['users'], create_home: false }),
   'a group': (site, n) => declared(site, 'unix_groups', `g${n}`, { gid: 4000 + n, members: ['alice'] }),
   'another shell': (site) =>
     edited(
@@ -76,7 +84,7 @@ const EDITS: Readonly<Record<string, Edit>> = {
       '2001, groups = ["sudo"], shell = "/bin/bash"',
       '2001, groups = ["sudo"], shell = "/bin/dash"',
     ),
-  'a removed user': (site) => edited(site, SITE_FILE, /^hpcuser = .*\n/mu, ''),
+  'a removed user': (site) => edited(site, SITE_FILE, /^carol = .*\n/mu, ''),
   'a removed administrator': (site) => edited(site, SITE_FILE, /^bob = .*\n/mu, ''),
   'a locked administrator': (site) => edited(site, SITE_FILE, 'uid = 2003', 'uid = 2003, locked = true'),
   'an administrator less': (site) => edited(site, SITE_FILE, '2003, groups = ["sudo"]', '2003'),

@@ -1,28 +1,92 @@
-/** Uses a node as people do, over SSH from outside. */
+/** Uses a cluster as people do, over SSH from outside. */
 import { execFile } from 'node:child_process';
 import { createPrivateKey } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { stripVTControlCharacters } from 'node:util';
 import { capture } from '../../scripts/lib/workspace.mjs';
+import { NODES, type NodeName } from './site.ts';
 
 const KEY = 'judge.key';
-const SSH = [
-  ...['BatchMode=yes', 'StrictHostKeyChecking=no', 'UserKnownHostsFile=/dev/null', 'LogLevel=error'],
-  ...['KexAlgorithms=curve25519-sha256', 'IdentitiesOnly=yes', 'IdentityAgent=none', `IdentityFile=${KEY}`],
-].map((option) => `-o${option}`);
+/** These algorithms make a login cheaper than the default ones. */
+const SSH_CONFIG = `BatchMode yes
+StrictHostKeyChecking no
+UserKnownHostsFile /dev/null
+LogLevel error
+KexAlgorithms ecdh-sha2-nistp256
+HostKeyAlgorithms ^ecdsa-sha2-nistp256
+IdentitiesOnly yes
+IdentityAgent none
+IdentityFile ${KEY}
+`;
 const ATTEMPT_MS = 20_000;
-const PAUSE_MS = 2_000;
-/** The session of the first visit ends while the node checks the change. */
-const VISIT =
-  'sbatch -o /dev/null --wrap "sleep 1"; timeout 5 rsync --daemon --no-detach --config=/dev/null --port=9000';
-const VISIT_EVERY_MS = 7_000;
+const PAUSE_MS = 1_000;
+const VISIT_EVERY_MS = 8_000;
 
-/** A user, a command, and the last line that it must print. */
-const TASKS = [
-  ['root', 'id -u', '0'],
-  ['ada', 'sudo -n id -u', '0'],
-  ['alice', 'srun --quiet id -un', 'alice'],
-] as const;
+const LONG_JOB = `sbatch -Q --no-requeue -J running -o /dev/null --wrap 'exec sleep 86400'
+  until squeue -h -n running -t R | grep -q .; do sleep 0.3; done`;
+const WAITING_JOB = 'sbatch -Q --begin=now+1day -J waiting -o /dev/null --wrap true';
+/** A job leaves the queue only after its epilog. */
+const NEW_JOBS = `in_service() { ! sinfo -h -n cpu001 -o '%T %E' | grep -E 'drain|down|inval|fail' >&2 || exit; }
+  in_service; out=$(mktemp -p .) && sbatch -Q -J $out -o $out --wrap 'id -un' && srun -Q -J $out true || exit
+  while squeue -h -n $out | grep -q .; do in_service; sleep 0.4; done
+  in_service; cat $out; rm $out`;
+/** The long job ends if its node drains for a rollout, which would otherwise wait for a day. */
+const VISIT = `if sinfo -h -o %E | grep -q rollout
+  then squeue -h -n running -t R | grep -q . && scancel -n running && echo ended
+  else sbatch -Q -o /dev/null --wrap 'sleep 1'; fi`;
+/** This session ends while the node checks the change. */
+const LISTEN = 'timeout 5 rsync --daemon --no-detach --config=/dev/null --port=9000';
+
+interface Task {
+  readonly title: string;
+  /** ssh or scp, with its arguments. */
+  readonly words: readonly string[];
+  readonly typed?: string;
+  readonly expected: RegExp;
+}
+
+const remote = (login: string, title: string, script: string, expected: RegExp): Task => ({
+  title: `${login} cannot ${title}`,
+  words: ['ssh', login, script],
+  expected,
+});
+
+/** Returns what people do on a node. alice gets onto the compute node only because of her job. */
+function tasksOn(node: NodeName): readonly Task[] {
+  const administration = [
+    remote(`root@${node}`, 'log in', 'id -u', /^0$/mu),
+    remote(`ada@${node}`, 'use sudo', 'sudo -n id -u', /^0$/mu),
+  ];
+  if (node === 'ctl1') return administration;
+  const login = `alice@${node}`;
+  const typed = 'false\nrm "$(mktemp)" "$(mktemp -p ~)" && echo "I am $(id -un)"; exit\n';
+  return [
+    ...administration,
+    {
+      title: `${login} cannot work in a terminal`,
+      words: ['ssh', '-tt', login],
+      typed,
+      expected: /I am alice/u,
+    },
+    {
+      title: `${login} cannot copy a file`,
+      words: ['scp', 'site/site.toml', `${login}:copy`],
+      expected: /^$/u,
+    },
+  ];
+}
+
+const JOB_TASKS = [
+  remote('alice@login1', 'run new jobs', NEW_JOBS, /^alice$/mu),
+  remote(
+    'alice@login1',
+    'find her earlier jobs',
+    'squeue -h -n running,waiting -S j -o %T',
+    /^RUNNING\nPENDING$/mu,
+  ),
+  remote('alice@cpu001', 'find the process of her earlier job', "pgrep -xf 'sleep 86400'", /^\d+$/mu),
+];
 
 /** Writes a key that opens only the containers, and returns its public part. It is always the same, so that a seed is too. */
 export function writeKey(): string {
@@ -33,35 +97,84 @@ export function writeKey(): string {
   return capture('ssh-keygen', ['-y', '-f', KEY], { cwd: '.' }).stdout.trim();
 }
 
-function ssh(user: string, address: string, script: string): Promise<readonly [string, string]> {
-  const args = ['-n', '-F/dev/null', ...SSH, `${user}@${address}`, script];
-  return new Promise((resolve) => {
-    execFile('ssh', args, { timeout: ATTEMPT_MS }, (error, stdout, stderr) =>
-      resolve([stdout.trim(), error?.killed === true ? 'it hangs' : stderr.trim()]),
-    );
-  });
-}
+export class Judge {
+  readonly #config: string;
+  #hasLongJob = false;
 
-/** Returns what a user cannot do, or undefined if the judge is content. Each task gets several attempts. */
-export async function complaintAbout(address: string, patienceMs: number): Promise<string | undefined> {
-  for (const [user, script, expected] of TASKS) {
+  /** Writes the file `config` for ssh. */
+  constructor(config: string, addressOf: (node: NodeName) => string) {
+    this.#config = config;
+    writeFileSync(
+      config,
+      SSH_CONFIG + NODES.map((node) => `Host ${node}\nHostName ${addressOf(node)}\n`).join(''),
+    );
+  }
+
+  /** Replaces all jobs with a running and a waiting one, which must survive from now on. Returns a complaint if that fails. */
+  submitJobs(patienceMs: number): Promise<string | undefined> {
+    this.#hasLongJob = true;
+    const script = `set -e; scancel -u alice; ${WAITING_JOB}; ${LONG_JOB}`;
+    return this.#insist(remote('alice@login1', 'submit jobs', script, /^/u), patienceMs);
+  }
+
+  /** Returns what a user cannot do with jobs or on these nodes, or undefined if the judge is content. */
+  async complaint(patienceMs: number, nodes: readonly NodeName[] = NODES): Promise<string | undefined> {
+    const successor = remote(
+      'alice@login1',
+      'start a job after a drain',
+      `set -e; scancel -n running; ${LONG_JOB}`,
+      /^/u,
+    );
+    const tasks = [...(this.#hasLongJob ? [] : [successor]), ...nodes.flatMap(tasksOn), ...JOB_TASKS];
+    this.#hasLongJob = true;
+    for (const task of tasks) {
+      const complaint = await this.#insist(task, patienceMs);
+      if (complaint !== undefined) return complaint;
+    }
+    return undefined;
+  }
+
+  /** Runs `work` while a user logs in and out, submits jobs, and runs a program that listens on a port. */
+  async withUsers<T>(work: () => Promise<T>): Promise<T> {
+    const visit = async (): Promise<void> => {
+      const { stdout } = await this.#run(['ssh', 'alice@login1', VISIT]);
+      if (stdout.endsWith('ended')) this.#hasLongJob = false;
+    };
+    void this.#run(['ssh', 'alice@cpu001', LISTEN]);
+    await visit();
+    const visits = setInterval(() => void visit(), VISIT_EVERY_MS);
+    return work().finally(() => clearInterval(visits));
+  }
+
+  /** A task gets at least two attempts. */
+  async #insist({ title, words, typed, expected }: Task, patienceMs: number): Promise<string | undefined> {
     const deadline = performance.now() + patienceMs;
     for (let attempt = 1; ; attempt += 1) {
-      const [stdout, stderr] = await ssh(user, address, script);
-      if (stdout.split('\n').at(-1) === expected) break;
+      const { stdout, error } = await this.#run(words, typed);
+      if (error === undefined && expected.test(stdout)) return undefined;
       if (attempt > 1 && performance.now() > deadline)
-        return `${user} cannot run "${script}": ${(stderr || stdout).replaceAll(/\s+/gu, ' ').slice(0, 200)}`;
+        return `${title}: ${stripVTControlCharacters(`${stdout} ${error ?? ''}`)
+          .replaceAll(/\s+/gu, ' ')
+          .trim()
+          .slice(-200)}`;
       await sleep(PAUSE_MS * attempt);
     }
   }
-  return undefined;
-}
 
-/** Runs `work` while a user logs in and out, submits jobs, and runs a program that listens on a port. */
-export async function withUsers<T>(address: string, work: () => Promise<T>): Promise<T> {
-  const visit = (): void => void ssh('alice', address, VISIT);
-  const visits = setInterval(visit, VISIT_EVERY_MS);
-  visit();
-  await sleep(1_000);
-  return work().finally(() => clearInterval(visits));
+  #run([program = '', ...args]: readonly string[], typed = ''): Promise<{ stdout: string; error?: string }> {
+    return new Promise((resolve) => {
+      const child = execFile(
+        program,
+        ['-F', this.#config, ...args],
+        { timeout: ATTEMPT_MS },
+        (error, stdout, stderr) =>
+          resolve({
+            stdout: stdout.trim(),
+            ...(error && { error: error.killed === true ? 'it hangs' : stderr }),
+          }),
+      );
+      // A refused login reads no input, and its exit status reports that.
+      child.stdin?.on('error', () => undefined).end(typed);
+    });
+  }
 }

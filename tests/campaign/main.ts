@@ -4,6 +4,7 @@
  */
 import { join } from 'node:path';
 import { baseImage } from '../cluster/debian.ts';
+import { FILE_SERVER } from '../cluster/homes.ts';
 import { precompileServer } from '../cluster/members.ts';
 import { writeNodeDeb } from '../cluster/node-deb.ts';
 import { createSandbox, runInSandbox } from '../cluster/sandbox.ts';
@@ -13,7 +14,7 @@ import { readOptions } from './options.ts';
 import { PACKAGES } from './site.ts';
 
 readOptions(scriptArgs());
-const directory = createSandbox('pact-campaign-', ['openssh-client']);
+const directory = createSandbox('pact-campaign-', ['openssh-client', FILE_SERVER]);
 const image = join(directory, 'image');
 command(pinnedNode(), sourceArgs('scripts/lib/bundle-program.ts', join(directory, 'pact-journal.mjs')));
 precompileServer([join(directory, 'pact-journal.mjs')]);

@@ -1,6 +1,7 @@
 /** The options of `npm run test:campaign`. */
 import { parseArgs } from 'node:util';
 import { fail } from '../../scripts/lib/workspace.mjs';
+import { REPORTED } from './reported.ts';
 
 export interface Options {
   /** The changes take turns with them. */
@@ -8,8 +9,8 @@ export interface Options {
   readonly harmful: number;
   readonly mistakes: number;
   readonly good: number;
-  readonly nodes: number;
-  /** Names of changes, such as `m17` for a mistake and `g3` for a good change. */
+  readonly clusters: number;
+  /** Names of changes, such as `m17` for a mistake, `g3` for a good change, and `r5` for a reported one. */
   readonly only: readonly string[] | undefined;
   readonly shell: boolean;
 }
@@ -18,17 +19,19 @@ const USAGE = `usage: npm run test:campaign -- [options]
   --seed N,M     selects the changes. Several seeds take turns (default: 1)
   --harmful N    make mistakes until this many have done harm (default: 60)
   --mistakes N   but make at most this many
-  --good N       how many good changes (default: 140)
-  --nodes N      containers that work at once (default: 8)
-  --only m17,g3  replay these mistakes and good changes of the seed
-  --shell        with --only: open a shell on the node while it has the change`;
+  --good N       how many good changes (default: 100)
+  --clusters N   clusters of three containers that work at once (default: 6)
+  --reported     replay the harmful changes from public bug reports instead
+  --only m17,g3  replay these mistakes and good changes of the seed, or reported changes such as r5
+  --shell        open the administrator's shell after each change of --only, or else on an unchanged cluster`;
 
 const OPTIONS = {
   seed: { type: 'string', default: '1' },
   harmful: { type: 'string', default: '60' },
   mistakes: { type: 'string', default: '1000000' },
-  good: { type: 'string', default: '140' },
-  nodes: { type: 'string', default: '8' },
+  good: { type: 'string', default: '100' },
+  clusters: { type: 'string', default: '6' },
+  reported: { type: 'boolean', default: false },
   only: { type: 'string' },
   shell: { type: 'boolean', default: false },
   help: { type: 'boolean', default: false },
@@ -41,11 +44,11 @@ export function readOptions(args: string[]): Options {
       console.log(USAGE);
       process.exit(0);
     }
-    const only = values.only?.split(',');
-    if (only?.some((name) => !/^[mg][1-9]\d*$/u.test(name))) throw new Error('--only: expected m17 or g3');
-    if (values.shell && only === undefined) throw new Error('--shell needs --only');
+    const only = values.reported ? REPORTED.map((_, at) => `r${at + 1}`) : values.only?.split(',');
+    if (only?.some((name) => !/^[mgr][1-9]\d*$/u.test(name)))
+      throw new Error('--only: expected m17, g3 or r5');
     const count = (
-      name: 'good' | 'harmful' | 'mistakes' | 'nodes' | 'seed',
+      name: 'good' | 'harmful' | 'mistakes' | 'clusters' | 'seed',
       min = 0,
       max = 1e15,
       text = values[name],
@@ -59,7 +62,7 @@ export function readOptions(args: string[]): Options {
       harmful: count('harmful'),
       mistakes: count('mistakes'),
       good: count('good'),
-      nodes: Math.min(count('nodes', 1, 64), values.shell ? 1 : (only?.length ?? Infinity)),
+      clusters: Math.min(count('clusters', 1, 64), values.shell ? 1 : (only?.length ?? Infinity)),
       only,
       shell: values.shell,
     };

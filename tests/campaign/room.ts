@@ -1,126 +1,128 @@
-/** A journal with one member and one node. Several rooms work at once, and share nothing but the image. */
+/** A cluster with its own member, file server and judge. Several rooms work at once, and share nothing but the image. */
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
-import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import { promisify } from 'node:util';
-import { Container } from '../cluster/container.ts';
-import { PREFIX_LENGTH } from '../cluster/network.ts';
+import { pinnedNode, quoted, run } from '../../scripts/lib/workspace.mjs';
+import { createHome, serveHomes } from '../cluster/homes.ts';
 import { eventually, PATIENCE_MS } from '../cluster/processes.ts';
-import { run } from '../../scripts/lib/workspace.mjs';
-import { Member } from '../undo/member.ts';
-import { complaintAbout } from './judge.ts';
+import { ADMIN, Member } from '../undo/member.ts';
+import { Judge } from './judge.ts';
+import { addressOf, Machine, PATH } from './machine.ts';
 import type { EtcPath } from './mistakes.ts';
-import { NODE, type Change, type Site } from './site.ts';
-
-const ROLLOUT = ['--rollout=1', '--healthy-for=2s', '--wave-timeout=3m', '--wait'];
-const ENVIRONMENT = { PATH: '/usr/sbin:/usr/bin:/sbin:/bin', TERM: process.env['TERM'] };
+import { NODES, SITE_FILE, type Change, type Site } from './site.ts';
 
 export interface Rollout {
   /** `refused`: no rollout has started, because the site is invalid or means the same as before. */
-  readonly end: 'passed' | 'refused' | 'undone';
+  readonly end: 'passed' | 'refused' | 'stuck' | 'undone';
   readonly output: string;
 }
 
 export class Room {
   readonly member: Member;
-  readonly address: string;
-  readonly #name: string;
-  readonly #mac: string;
-  readonly #container: Container;
+  readonly judge: Judge;
+  /** The controller is the first one. */
+  readonly machines: readonly Machine[];
+  readonly #prefix: string;
+  readonly #exported: string;
+  readonly #key: string;
 
-  constructor(index: number, directory: string) {
-    this.member = new Member(index);
-    this.address = `10.0.1.${index}`;
-    this.#name = `n${index}`;
-    this.#mac = `52:54:00:00:01:${index.toString(16).padStart(2, '0')}`;
-    const own = {
-      '/etc/pact/node.conf': `MEMBERS=${this.member.address}\n`,
-      '/etc/systemd/network/99-first.network': `[Match]\nName=eth0\n[Network]\nAddress=${this.address}/${PREFIX_LENGTH}\nLinkLocalAddressing=no\n`,
-    };
-    const binds = Object.entries(own).map(([path, text], at) => {
-      writeFileSync(`${this.#name}.${at}`, text);
-      return `--bind-ro=${resolve(`${this.#name}.${at}`)}:${path}`;
-    });
-    this.#container = new Container(this.#name, this.#mac, directory, binds);
+  /** `key` is the judge's public key. */
+  constructor(room: number, directory: string, key: string) {
+    this.member = new Member(room);
+    this.#prefix = resolve(`room${room}`);
+    this.#key = key;
+    this.judge = new Judge(`${this.#prefix}-ssh`, (node) => addressOf(room, node));
+    const place = { room, directory, memberAddress: this.member.address, homes: `${this.#prefix}-homes` };
+    this.#exported = serveHomes(place.homes);
+    this.machines = NODES.map((node) => new Machine(node, place));
   }
 
   /** Starts from an empty journal and the clean image. Throws unless the judge is content. */
   async start(site: Site): Promise<void> {
-    const { member } = this;
-    await this.#container.powerOff();
+    const { member, machines, judge } = this;
+    for (const { container } of machines) await container.powerOff();
+    this.#createHomes(site);
     await member.start();
     // A new journal needs a moment to reach its feature level.
     await eventually(() => this.#apply(site, []), 30_000);
-    await member.command(['policy', 'set', 'compute', '--set=manage_packages=true']);
-    await member.command(['set', 'network', 'eth0', `ip=${this.address}/${PREFIX_LENGTH}`, `--node=${NODE}`]);
-    await member.command(['node', 'register', NODE, `--mac=${this.#mac}`]);
-    await this.#container.powerOn();
-    await eventually(async () => assert.equal((await member.progress(NODE)).state, 'applied')).catch(
-      (cause: unknown) =>
-        assert.fail(`${String(cause)}\n${readFileSync(this.#container.consoleLog, 'utf8')}`),
-    );
-    assert.equal(await complaintAbout(this.address, PATIENCE_MS), undefined);
+    for (const { node, address, mac } of machines) {
+      await member.command(['set', 'network', 'eth0', `ip=${address}`, `--node=${node}`]);
+      await member.command(['node', 'register', node, `--mac=${mac}`]);
+    }
+    for (const { container } of machines) await container.powerOn();
+    await this.#awaitNodes();
+    assert.equal((await judge.submitJobs(PATIENCE_MS)) ?? (await judge.complaint(PATIENCE_MS)), undefined);
   }
 
+  /** The site's policy makes this plain `apply` a rollout. */
   async rollOut({ site, needsReboot = false }: Change): Promise<Rollout> {
-    const output = await this.#apply(site, [...ROLLOUT, ...(needsReboot ? ['--reboot'] : [])]).catch(String);
+    const output = await this.#apply(site, ['--wait-timeout=6m', ...(needsReboot ? ['--reboot'] : [])]).catch(
+      String,
+    );
     if (/^rollout-\d+: undone/mu.test(output)) return { end: 'undone', output };
-    if (/^rollout-\d+: complete/mu.test(output)) return { end: 'passed', output };
-    assert.doesNotMatch(output, /started rollout/u);
-    return { end: 'refused', output };
+    if (/^rollout-\d+: complete|\bcommitted \d/mu.test(output)) return { end: 'passed', output };
+    return { end: output.includes('started rollout') ? 'stuck' : 'refused', output };
   }
 
-  /** Commits without a rollout, so that the journal undoes nothing. Returns false if the node reports a problem. */
+  /** Commits without a rollout, so that the journal undoes nothing. Returns false if a node reports a problem. */
   commit(site: Site): Promise<boolean> {
-    return this.#apply(site, ['--wait-timeout=40s']).then(
+    return this.#apply(site, ['--now', '--wait-timeout=40s']).then(
       () => true,
       (error: unknown) =>
         /\bcommitted \d|nothing to change/u.test(String(error)) ? false : assert.fail(String(error)),
     );
   }
 
-  /** Lists /etc. The times of access show which files the judge and its daemons read. */
+  /** Lists /etc of all nodes. */
   async surveyEtc(): Promise<readonly EtcPath[]> {
-    const find = 'find /etc -path /etc/pact -prune -o -path /etc/systemd/network -prune -o';
-    await this.run(`systemctl stop pact-node cron; ${find} -type f -exec touch -a -d @0 {} +
-      systemctl restart ssh munge slurmctld slurmd`);
-    assert.equal(await complaintAbout(this.address, PATIENCE_MS), undefined);
-    const used = (await this.run(`${find} -type f -amin -60 -print`)).split('\n');
-    const listed = await this.run(`${find} -type f,d -printf '%y%p\\n'; systemctl start pact-node cron`);
-    return listed
-      .trim()
-      .split('\n')
-      .sort()
-      .map((line) => ({ path: line.slice(1), isFolder: line.startsWith('d') }))
-      .map(({ path, isFolder }) => {
-        const text = isFolder ? '\0' : readFileSync(`/proc/${this.#init}/root${path}`, 'latin1');
-        const isUsed = used.some((each) => each === path || dirname(each) === path);
-        return { path, isFolder, isUsed, text: /\0|-----BEGIN/u.test(text) ? undefined : text };
-      });
+    for (const machine of this.machines) await machine.beginSurvey();
+    assert.equal(await this.judge.complaint(PATIENCE_MS), undefined);
+    const paths = await Promise.all(this.machines.map((machine) => machine.endSurvey()));
+    await this.#awaitNodes();
+    return paths.flat();
   }
 
-  /** Runs commands in the node without a login, and returns their output. */
-  async run(script: string): Promise<string> {
-    const args = ['--all', `--target=${this.#init}`, 'sh', '-ec', script];
-    return (await promisify(execFile)('nsenter', args, { env: ENVIRONMENT, timeout: PATIENCE_MS })).stdout;
+  /** Opens a shell with `pact-journal`, `ssh`, and the site's directory in `$SITE`. Returns its exit status. */
+  openShell(): Promise<number> {
+    const script = `ssh() { command ssh -F ${quoted(`${this.#prefix}-ssh`)} "$@"; }
+      pact-journal() { ${quoted(pinnedNode())} pact-journal.mjs "$@"; }
+      export -f ssh pact-journal; exec bash`;
+    const own = {
+      PACT_ENDPOINT: `${this.member.address}:9443`,
+      SITE: `${this.#prefix}-site`,
+      HOME: resolve(),
+    };
+    console.log('try: ssh alice@login1 squeue; pact-journal apply $SITE --wait');
+    return run('bash', ['-c', script], {
+      cwd: '.',
+      env: { ...ADMIN, ...own, PATH, TERM: process.env['TERM'] },
+    });
   }
 
-  async openShell(): Promise<void> {
-    await run('nsenter', ['--all', `--target=${this.#init}`, 'bash'], { env: ENVIRONMENT });
+  async #awaitNodes(): Promise<void> {
+    for (const { node, container } of this.machines)
+      await eventually(async () =>
+        assert.deepEqual(await this.member.progress(node), { state: 'applied', problem: '' }),
+      ).catch((cause: unknown) =>
+        assert.fail(`${node}: ${String(cause)}\n${readFileSync(container.consoleLog, 'utf8')}`),
+      );
   }
 
-  get #init(): number {
-    return this.#container.processIds[0] ?? assert.fail(`${this.#name} does not run`);
+  #createHomes(site: Site): void {
+    const exported = this.#exported;
+    for (const name of readdirSync(exported)) rmSync(join(exported, name), { recursive: true });
+    for (const [, name = '', uid] of site[SITE_FILE]?.matchAll(/^([\w-]+) = \{ uid = (\d+)/gmu) ?? [])
+      createHome(join(exported, name), Number(uid), name === 'alice' ? this.#key : '');
   }
 
   #apply(site: Site, flags: readonly string[]): Promise<string> {
-    const folder = resolve(`${this.#name}-site`);
+    const folder = `${this.#prefix}-site`;
     rmSync(folder, { recursive: true, force: true });
     for (const [path, text] of Object.entries(site)) {
       mkdirSync(dirname(join(folder, path)), { recursive: true });
       writeFileSync(join(folder, path), text, 'latin1');
     }
-    return this.member.command(['apply', folder, '--prune', '--overwrite', '--restore-secrets', ...flags]);
+    // The way back from a change would look like an outdated checkout.
+    return this.member.command(['apply', folder, '--overwrite', '--restore-secrets', ...flags]);
   }
 }

@@ -9,6 +9,7 @@ import { drawGoodChange } from './good-changes.ts';
 import { writeKey } from './judge.ts';
 import { drawMistake } from './mistakes.ts';
 import { readOptions } from './options.ts';
+import { reportedChange } from './reported.ts';
 import { Room } from './room.ts';
 import { standingSite, type Change } from './site.ts';
 import { repair, screen, tryChange, type Verdict } from './trials.ts';
@@ -25,6 +26,8 @@ const isHarmful = ({ harm }: Result): boolean => harm !== undefined;
 const FAILURES: Readonly<Record<string, (result: Result) => boolean>> = {
   'harmful changes passed': (result) => isHarmful(result) && result.end === 'passed',
   'undos left the judge discontent': ({ afterUndo }) => afterUndo !== undefined,
+  'rollouts did not end': ({ end }) => end === 'stuck',
+  'reported changes did no harm': (result) => result.name.startsWith('r') && !isHarmful(result),
   'good changes were undone': (result) => isGood(result) && result.end === 'undone',
   'good changes were refused': (result) => isGood(result) && result.end === 'refused',
 };
@@ -41,16 +44,19 @@ const begun = { m: 0, g: 0 };
 
 process.chdir(directory);
 startNetwork();
-const indexes = Array.from({ length: options.nodes }, (_, at) => at + 1);
+const indexes = Array.from({ length: options.clusters }, (_, at) => at + 1);
 writeCertificates(indexes);
 copyFileSync(ADMIN.PACT_CA, 'image/etc/pact/server-ca.pem');
-const rooms = indexes.map((index) => new Room(index, directory));
-const first = rooms[0] ?? assert.fail('there is no node');
+const key = writeKey();
+const rooms = indexes.map((index) => new Room(index, directory, key));
+const first = rooms[0] ?? assert.fail('there is no cluster');
 await first.member.command(['init', `${directory}/site`]);
-const site = standingSite('site', writeKey());
+const site = standingSite('site', 'image', key);
 await Promise.all(rooms.map((room) => room.start(site)));
-const etc = await first.surveyEtc();
-console.log(`/etc has ${etc.length} paths, and the judge uses ${etc.filter(({ isUsed }) => isUsed).length}`);
+if (options.shell && options.only === undefined) process.exit(await first.openShell());
+const makesMistakes = options.only?.some((name) => name.startsWith('m')) ?? options.harmful > 0;
+const etc = makesMistakes ? await first.surveyEtc() : [];
+console.log(`the clusters are ready after ${process.uptime().toFixed(0)} s`);
 await Promise.all(rooms.map(work));
 
 for (const [title, test] of Object.entries(FAILURES))
@@ -77,29 +83,32 @@ function nextName(): string | undefined {
   return m <= g ? `m${(begun.m += 1)}` : `g${(begun.g += 1)}`;
 }
 
+function changeOf(name: string): Change {
+  const [seed, number] = [seedOf(name), Number(name.slice(1))];
+  if (name.startsWith('r')) return reportedChange(number, site);
+  return name.startsWith('g')
+    ? drawGoodChange(seed, number, site)
+    : drawMistake(seeded(`${seed}/${name}`), site, etc);
+}
+
 async function work(room: Room): Promise<void> {
+  let previous: Result | undefined;
   for (let name = nextName(); name !== undefined; name = nextName()) {
-    const random = seeded(`${seedOf(name)}/${name}`);
-    const isMistake = name.startsWith('m');
-    const change = isMistake
-      ? drawMistake(random, site, etc)
-      : drawGoodChange(seedOf(name), Number(name.slice(1)), site);
-    const result = await judge(room, name, change);
-    if (isMistake || hasFailed(result) || isHarmful(result)) await repair(room, site, result);
-    else {
-      const back = await judge(room, name, { ...change, title: `back from ${change.title}`, site });
-      if (back.end !== 'passed' || isHarmful(back)) await room.start(site);
-    }
+    if (previous !== undefined) await repair(room, site, previous);
+    const change = changeOf(name);
+    previous = await judge(room, name, change);
+    if (!isGood(previous) || hasFailed(previous)) continue;
+    const back = await judge(room, name, { ...change, title: `back from ${change.title}`, site });
+    previous = isGood(back) && !hasFailed(back) ? undefined : back;
   }
 }
 
 async function judge(room: Room, name: string, change: Change): Promise<Result> {
   const startedMs = Date.now();
+  const knownHarm = change.byHand && (await screen(room, site, change.byHand));
   // A replay always gets its rollout.
-  const byHand = options.only === undefined ? change.byHand : undefined;
-  const knownHarm = byHand && (await screen(room, site, byHand));
   const verdict: Verdict =
-    byHand && knownHarm === undefined
+    change.byHand && knownHarm === undefined && options.only === undefined
       ? { end: 'screened', output: '' }
       : await tryChange(room, change, knownHarm);
   const result = { name, title: change.title, ...verdict };
@@ -113,7 +122,11 @@ async function judge(room: Room, name: string, change: Change): Promise<Result> 
   if (hasFailed(result) || options.only !== undefined) {
     if (harm !== undefined) lines.push(`judge${afterUndo === undefined ? '' : ', after the undo'}: ${harm}`);
     lines.push(...output.trim().split('\n'));
-  } else if (end === 'undone') lines.push(/^ +cpu001: .*/mu.exec(output)?.[0].trim() ?? '');
+  } else if (end === 'undone')
+    lines.push(
+      `judge: ${harm ?? 'content'}`,
+      /^ +\S+: (?:failed|silent).*/mu.exec(output)?.[0].trim() ?? output,
+    );
   console.log(lines.join('\n        '));
   if (options.shell) await room.openShell();
   return result;

@@ -1,4 +1,4 @@
-/** The site of `init` for one machine that is both controller and compute node, with some users and a service. */
+/** The site of `init` for a controller, a login node and a compute node, with what most HPC sites add to it. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import type { TestPackage } from '../support/packages.ts';
@@ -10,13 +10,22 @@ export interface Change {
   readonly title: string;
   readonly site: Site;
   readonly needsReboot?: boolean;
-  /** The same change without the journal: a shell command that changes one path, and the units to restart. */
-  readonly byHand?: { readonly path: string; readonly script: string; readonly restart: readonly string[] };
+  readonly byHand?: ManualChange | undefined;
 }
 
-export const NODE = 'cpu001';
+/** The same change of one path without the journal. */
+export interface ManualChange {
+  readonly nodes: readonly NodeName[];
+  readonly path: string;
+  /** A command that takes the path, or a function that returns the file's new text. */
+  readonly action: string | ((text: string) => string);
+  readonly restart: readonly string[];
+}
+
+export const NODES = ['ctl1', 'login1', 'cpu001'] as const;
+export type NodeName = (typeof NODES)[number];
 export const SITE_FILE = 'site.toml';
-/** Below this line, the site describes the machine. */
+/** Below this line, the site describes the machines. */
 export const MACHINE = '# ---- Your machines';
 
 export const listener = (port: number): string =>
@@ -36,16 +45,29 @@ export const PACKAGES: readonly TestPackage[] = [
   },
 ];
 
+const POLICY = `policy.rollout = "1,10%,100%"
+policy.observers = ["login1", "ctl1"]
+policy.healthy_seconds = 2
+policy.record_sessions = true`;
+
 const MACHINE_TABLES = `${MACHINE}
+[vclusters.service]
+${POLICY}
+nodes = "ctl1,login1"
+
 [vclusters.compute]
-policy.record_sessions = true
-nodes = "${NODE}"
+${POLICY}
+policy.manage_packages = true
+nodes = "cpu001"
 
 [groups.controller]
-nodes = "${NODE}"
+nodes = "ctl1"
+
+[groups.login]
+nodes = "login1"
 
 [groups.cpu]
-nodes = "${NODE}"
+nodes = "cpu001"
 variables = { hardware = "CPUs=8", switch = "leaf1" }
 services.exporter = "enabled"
 files."/etc/systemd/system/exporter.service" = { source = "files/exporter.service", restart = "exporter" }
@@ -63,32 +85,68 @@ export const appended = (site: Site, file: string, text: string): Site => ({
   [file]: `${site[file] ?? ''}${text}\n`,
 });
 
-/** Adds a declaration of the node, which overrides the wider scopes. */
-export function declared(site: Site, kind: string, key: string, fields: object): Site {
+/** Adds a declaration of one node, which overrides the wider scopes. */
+export function declared(
+  site: Site,
+  kind: string,
+  key: string,
+  fields: object,
+  node: NodeName = 'cpu001',
+): Site {
   const lines = Object.entries(fields).map(([name, value]) => `${name} = ${JSON.stringify(value)}`);
-  return appended(site, SITE_FILE, [`[nodes.${NODE}.${kind}.${JSON.stringify(key)}]`, ...lines].join('\n'));
+  return appended(site, SITE_FILE, [`[nodes.${node}.${kind}.${JSON.stringify(key)}]`, ...lines].join('\n'));
 }
 
-/** Adapts the folder that `init` has written. `key` lets in root, the administrator ada, and the users alice and bob. */
-export function standingSite(folder: string, key: string): Site {
+const COMPUTE_FILES = `"/etc/pam.d/sshd" = { source = "files/pam-sshd" }
+"/etc/security/access.conf" = { source = "files/access.conf" }
+"/etc/slurm/prolog.sh" = { source = "files/prolog.sh", mode = "0755" }
+"/etc/slurm/epilog.sh" = { source = "files/epilog.sh", mode = "0755" }`;
+
+/** Users need a job on a compute node, and administrators do not. Without cgroups, the module cannot find a user's newest job. */
+const ADOPTION = 'account sufficient pam_slurm_adopt.so action_unknown=allow\naccount required pam_access.so';
+
+const SLURM_SETTINGS = `Prolog=/etc/slurm/prolog.sh
+Epilog=/etc/slurm/epilog.sh
+PrologFlags=contain
+SelectTypeParameters=CR_Core
+SchedulerParameters=batch_sched_delay=0
+# A container has no cgroups for jobs, and this machine can have fewer CPUs.
+ProctrackType=proctrack/linuxproc
+SlurmdParameters=config_overrides`;
+
+/** Inserts lines below the first line `heading`. */
+export const inserted = (site: Site, file: string, heading: string, lines: string): Site =>
+  edited(site, file, `\n${heading}\n`, `\n${heading}\n${lines}\n`);
+
+/**
+ * Adapts the folder that `init` has written. `key` lets in root, and the administrators ada and bob. The ordinary user
+ * alice keeps it in her home instead.
+ */
+export function standingSite(folder: string, image: string, key: string): Site {
   const files = readdirSync(folder, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())
     .map((entry) => join(entry.parentPath, entry.name))
     .sort();
-  const users = `[global.users]
-ada = { uid = 2001, groups = ["sudo"], shell = "/bin/bash", ssh_keys = ["${key}"] }
-alice = { uid = 2002, shell = "/bin/bash", ssh_keys = ["${key}"] }
-bob = { uid = 2003, groups = ["sudo"], shell = "/bin/bash", ssh_keys = ["${key}"] }`;
-  const sudo = '[global.files]\n"/etc/sudoers.d/admins" = { source = "files/sudoers", mode = "0440" }';
+  const users = `ada = { uid = 2001, groups = ["sudo"], shell = "/bin/bash", create_home = false, ssh_keys = ["${key}"] }
+alice = { uid = 2002, shell = "/bin/bash", create_home = false }
+bob = { uid = 2003, groups = ["sudo"], shell = "/bin/bash", create_home = false, ssh_keys = ["${key}"] }
+carol = { uid = 2004, create_home = false }`;
+  const sudo = '"/etc/sudoers.d/admins" = { source = "files/sudoers", mode = "0440" }';
   let site: Site = {
     ...Object.fromEntries(files.map((path) => [relative(folder, path), readFileSync(path, 'latin1')])),
     'files/sudoers': '%sudo ALL=(ALL:ALL) NOPASSWD: ALL\n',
     'files/exporter.service': listener(7000),
+    'files/pam-sshd': readFileSync(join(image, 'etc/pam.d/sshd'), 'latin1'),
+    'files/access.conf': '+:root (sudo):ALL\n-:ALL:ALL\n',
+    'files/prolog.sh':
+      '#!/bin/sh\nset -eu\ninstall -d -m 700 -o "$SLURM_JOB_UID" "/var/tmp/job-$SLURM_JOB_ID"\nlogger -t prolog "$SLURM_JOB_ID"\n',
+    'files/epilog.sh':
+      '#!/bin/sh\nset -eu\nrm -rf "/var/tmp/job-$SLURM_JOB_ID"\nlogger -t epilog "$SLURM_JOB_ID"\n',
   };
-  site = edited(edited(site, SITE_FILE, '[global.users]', users), SITE_FILE, '[global.files]', sudo);
+  site = inserted(site, 'files/pam-sshd', '@include common-account', ADOPTION);
+  site = inserted(site, SITE_FILE, '[global.users]', users);
+  site = inserted(site, SITE_FILE, '[global.files]', sudo);
+  site = inserted(site, SITE_FILE, '[vclusters.compute.files]', COMPUTE_FILES);
   site = edited(site, SITE_FILE, new RegExp(`${MACHINE}[^]*`, 'u'), MACHINE_TABLES);
-  site = appended(site, 'files/authorized_keys', key);
-  // A container has no cgroups for jobs, and this machine can have fewer CPUs.
-  const slurm = 'ProctrackType=proctrack/linuxproc\nSlurmdParameters=config_overrides';
-  return appended(site, 'files/slurm.liquid', slurm);
+  return appended(appended(site, 'files/authorized_keys', key), 'files/slurm.liquid', SLURM_SETTINGS);
 }

@@ -1,8 +1,6 @@
-/** Rolls out one change, and finds out without the node's help whether it does harm. */
-import { quoted } from '../../scripts/lib/workspace.mjs';
-import { complaintAbout, withUsers } from './judge.ts';
+/** Rolls out one change, and finds out without the nodes' help whether it does harm. */
 import type { Rollout, Room } from './room.ts';
-import type { Change, Site } from './site.ts';
+import type { Change, ManualChange, Site } from './site.ts';
 
 /** A complaint that fails the campaign must last longer than one that only counts a change as harmful. */
 const [STRICT_MS, QUICK_MS] = [25_000, 4_000];
@@ -15,43 +13,47 @@ export interface Verdict {
   readonly harm?: string | undefined;
   /** The judge's complaint after the undo. */
   readonly afterUndo?: string | undefined;
+  /** The journal still has the change. */
+  readonly isCommitted?: boolean;
 }
 
 /** Makes a change by hand, asks the judge, and takes it back. That costs a fraction of a rollout. */
-export async function screen(
-  room: Room,
-  site: Site,
-  { path, script, restart }: NonNullable<Change['byHand']>,
-): Promise<string | undefined> {
-  const file = quoted(path);
-  const restarts = restart.map((unit) => `systemctl reset-failed ${unit}; systemctl restart ${unit} || :`);
-  const [owner, mode] = (await room.run(`stat --printf '%u:%g %a' ${file}`)).split(' ');
-  await room.run([`[ -d ${file} ] || cp ${file} /run/saved`, script, ...restarts].join('\n'));
-  const harm = await complaintAbout(room.address, 0);
-  const back = [`[ -d ${file} ] || cat /run/saved >${file}`, `chown ${owner} ${file}; chmod ${mode} ${file}`];
-  await room.run([...back, ...restarts].join('\n'));
-  if (harm !== undefined && (await complaintAbout(room.address, QUICK_MS)) !== undefined)
-    await room.start(site);
+export async function screen(room: Room, site: Site, change: ManualChange): Promise<string | undefined> {
+  const machines = room.machines.filter(({ node }) => change.nodes.includes(node));
+  const reverts = await Promise.all(machines.map((machine) => machine.change(change)));
+  const harm = await room.judge.complaint(0, change.nodes);
+  await Promise.all(reverts.map((revert) => revert()));
+  if (harm !== undefined) await recover(room, site, change.nodes);
   return harm;
 }
 
 /** Rolls out a change. An undone one is committed again to learn its harm, unless that is known. */
 export async function tryChange(room: Room, change: Change, knownHarm?: string): Promise<Verdict> {
-  const rollout = await withUsers(room.address, () => room.rollOut(change));
-  if (rollout.end === 'refused') return rollout;
-  const complaint = await complaintAbout(room.address, STRICT_MS);
-  if (rollout.end === 'passed') return { ...rollout, harm: complaint };
+  const { judge } = room;
+  const rollout = await judge.withUsers(() => room.rollOut(change));
+  if (rollout.end === 'refused' || rollout.end === 'stuck') return rollout;
+  const complaint = await judge.complaint(STRICT_MS);
+  if (rollout.end === 'passed') return { ...rollout, harm: complaint, isCommitted: true };
   if (complaint !== undefined) return { ...rollout, harm: complaint, afterUndo: complaint };
   if (knownHarm !== undefined) return { ...rollout, harm: knownHarm };
   await room.commit(change.site);
-  return { ...rollout, harm: await complaintAbout(room.address, QUICK_MS) };
+  return { ...rollout, harm: await judge.complaint(QUICK_MS), isCommitted: true };
 }
 
-/** Brings the node back to `site`: with a commit if that is enough, and otherwise with a new start. */
-export async function repair(room: Room, site: Site, { end, harm }: Verdict): Promise<void> {
-  if (end === 'refused' || end === 'screened') return;
-  const isApplied = await room.commit(site);
-  const isSound =
-    (end === 'passed' && harm === undefined) || (await complaintAbout(room.address, QUICK_MS)) === undefined;
-  if (!isApplied || !isSound) await room.start(site);
+/** Brings the cluster back to `site`: with a commit if that is enough, and otherwise with a new start. */
+export async function repair(room: Room, site: Site, verdict: Verdict): Promise<void> {
+  const { end, harm, afterUndo, isCommitted = false } = verdict;
+  if (end === 'stuck' || afterUndo !== undefined || (isCommitted && !(await room.commit(site))))
+    await room.start(site);
+  else if (isCommitted && harm !== undefined) await recover(room, site);
+}
+
+/** Clears the drains and replaces the jobs that a reverted change has harmed. Starts anew if that is not enough. */
+async function recover(room: Room, site: Site, nodes?: ManualChange['nodes']): Promise<void> {
+  const { judge, machines } = room;
+  await machines[0]?.run('timeout 20 scontrol update NodeName=cpu001 State=RESUME || :');
+  const complaint = (await judge.submitJobs(0)) ?? (await judge.complaint(0, nodes));
+  if (complaint === undefined) return;
+  console.log(`      a cluster starts anew, because ${complaint}`);
+  await room.start(site);
 }

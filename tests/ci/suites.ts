@@ -103,11 +103,11 @@ export const SUITES: Readonly<Record<string, Suite>> = {
   undo: { lane: 'containers', command: npm('test:undo -- --changes 32') },
   // One fault of each kind, with the server's usual election timeout, because the host is busy.
   chaos: { lane: 'containers', command: npm('chaos -- --faults 11 --tick-ms 160'), packages: ['golang-go'] },
-  // Only the vital signs catch the wrong mode of the directory of keys, and the mistake in PAM.
+  // A good change and its way back, and a bad one that only the observer's job shows.
   campaign: {
     lane: 'containers',
-    command: npm('test:campaign -- --seed 2,3 --harmful 3 --good 2 --nodes 2'),
-    packages: ['openssh-client'],
+    command: npm('test:campaign -- --only g11,r1 --clusters 1'),
+    packages: ['disorderfs', 'openssh-client'],
   },
   packages: {
     lane: 'containers',

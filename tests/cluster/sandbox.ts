@@ -17,6 +17,8 @@ export const OWN_PROCESSES: readonly string[] = [
   '--kill-child',
   '--mount-proc',
 ];
+/** A directory that only the sandbox sees, and that all of its users can enter. */
+export const EXPORTS = '/run/pact-test-exports';
 const NAMESPACES = ['--net', ...OWN_PROCESSES];
 
 /** Installs Debian packages, and returns a folder that lasts as long as this process. */
@@ -55,7 +57,7 @@ export function enterSandbox(): { readonly directory: string; readonly args: str
   process.on('SIGINT', () => process.exit(130));
   process.on('SIGTERM', () => process.exit(143));
   // Names of containers and networks must not meet those of this machine.
-  for (const folder of ['/run/netns', '/run/systemd/nspawn']) {
+  for (const folder of ['/run/netns', '/run/systemd/nspawn', EXPORTS]) {
     mkdirSync(folder, { recursive: true });
     command('mount', ['-t', 'tmpfs', 'tmpfs', folder]);
   }
