@@ -22,7 +22,10 @@ export const OBSERVERS: Checks = {
 
   async 'Slurm does not restart with a partition or a spool directory that would drop a job'(cluster) {
     await underJobs(cluster, ['cpu001'], async () => {
-      assert.match(await applyBad(cluster, 'sed -i s,spool/slurmd,spool/typo, site/files/slurm.liquid'), /would lose its running jobs/u);
+      assert.match(
+        await applyBad(cluster, 'sed -i s,spool/slurmd,spool/typo, site/files/slurm.liquid'),
+        /would lose its running jobs/u,
+      );
       const edit = "sed -i 's/PartitionName=cpu/PartitionName=batch/' site/files/slurm.liquid";
       assert.match(await applyBad(cluster, edit), /ctl1: failed: .*would drop 1 of its jobs/u);
     });

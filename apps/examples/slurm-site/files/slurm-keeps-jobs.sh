@@ -87,7 +87,7 @@ with_new=$(survivors "$1") || unknown "a trial controller does not start: $(tail
 [ -n "$(lost "$present" "$with_new")" ] || exit 0
 
 # A job can also be missing because it has just begun or ended. So a trial with the present file must keep it, and another one must lose it.
-with_old=$(survivors /etc/slurm/slurm.conf) && [ -n "$with_old" ] || unknown 'a trial controller has no jobs with the present file either'
+with_old=$(survivors /etc/slurm/slurm.conf | grep .) || unknown 'a trial controller has no jobs with the present file either'
 with_new=$(survivors "$1") || unknown "a trial controller does not start: $(tail -n 1 "$work/error")"
 present=$(list_jobs) || unknown 'the controller does not respond'
 dropped=$(lost "$with_old" "$with_new" | grep -xFf <(echo "$present") | cut -d ' ' -f 1) || exit 0

@@ -118,10 +118,10 @@ export function effectMethod(
         ...(effect.notes ?? []),
         ...(await runWithPauses(unsupportedNotes(compared.findings.needs, known))),
         ...(summary === undefined ? [] : [generalNote(summary)]),
-        ...(plan?.rolling ? await runWithPauses(rolloutNotes(compared, plan, known)) : []),
         ...(request.sequence === undefined && (plan ?? options?.waves) !== undefined
           ? await runWithPauses(checkNotes(state, compared, known))
           : []),
+        ...(plan?.rolling ? await runWithPauses(rolloutNotes(compared, plan, known)) : []),
       ];
       const hasNotes = notes.length + compared.findings.needs.size > 0;
       return { effect: toJson({ ...effect, ...(hasNotes && { notes }), delivery }) };

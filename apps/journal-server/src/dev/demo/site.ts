@@ -54,8 +54,8 @@ export async function loadDemo(endpoints: readonly string[]): Promise<readonly s
 async function fill(pact: Command, site: string): Promise<void> {
   await pact('init', site);
   const file = join(site, 'site.toml');
-  // The simulated nodes only take part in strict rollouts.
-  const example = (await readFile(file, 'utf8')).replaceAll(/^policy\.rollout.*\n/gmu, '');
+  // The simulated nodes only take part in strict rollouts, and run no hooks.
+  const example = (await readFile(file, 'utf8')).replaceAll(/^policy\.(?:rollout|observers).*\n/gmu, '');
   await writeFile(file, withRacks(example));
   await pact('apply', site, '-m', 'the example site, with simulated nodes', ...AUTHOR);
   await pact(
