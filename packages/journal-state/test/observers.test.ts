@@ -7,7 +7,7 @@ import { parseChange } from '../src/parse/change.ts';
 import type { RolloutPlan } from '../src/rollout-types.ts';
 import { decideRollout } from '../src/rollouts/decide.ts';
 import type { Sighting } from '../src/rollouts/facts.ts';
-import { findingsIn, type Finding, type ObserverOrder } from '../src/rollouts/observers/findings.ts';
+import { findingsIn, type ObserverFinding, type ObserverOrder } from '../src/rollouts/observers/findings.ts';
 import { aCommit, anIdentity, aPolicy, JournalFixture, restoreFrom, vcluster } from '../src/testing/index.ts';
 import { timestampToMs } from '../src/timestamp.ts';
 
@@ -24,7 +24,7 @@ class Cluster extends JournalFixture {
   readonly nodes: readonly string[];
   readonly runs: (ObserverOrder & { readonly observer: string })[] = [];
   readonly living = new Set(['o1', 'o2']);
-  readonly #reports = new Map<number, readonly Finding[]>();
+  readonly #reports = new Map<number, readonly ObserverFinding[]>();
   rules: Partial<VClusterPolicy> = { observers: ['o1', 'o2'] };
   acceptedLosses: readonly string[] = [];
   busy = new Set<string>();

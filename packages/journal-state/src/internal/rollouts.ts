@@ -18,4 +18,4 @@ export { parseNodeLimit } from '../parse/waves.ts';
 export * from '../effect/default-rollout.ts';
 export * from '../effect/rollout-progress.ts';
 export { RULES_FOR_OBSERVERS } from '../parse/rules.ts';
-export { findingsIn, type Finding, type ObserverOrder } from '../rollouts/observers/findings.ts';
+export { findingsIn, type ObserverFinding, type ObserverOrder } from '../rollouts/observers/findings.ts';

@@ -49,7 +49,8 @@ export interface Census {
 }
 
 /** A step with its nodes, or what the rollout waits for. */
-export type Decision = (Omit<RolloutStep, 'id'> & { readonly nodes?: readonly ComputeNodeId[] }) | string;
+export type RolloutDecision =
+  (Omit<RolloutStep, 'id'> & { readonly nodes?: readonly ComputeNodeId[] }) | string;
 
 const PENDING: NodeVerdict = { state: 'pending', output: '' };
 const CANNOT_DRAIN = 'cannot drain: a hook fails';

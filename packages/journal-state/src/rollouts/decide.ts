@@ -12,7 +12,7 @@ import { timestampToMs } from '../timestamp.ts';
 import type { ComputeNodeId } from '../types.ts';
 import { admit, type NextNodes } from './admission.ts';
 import { excuseOutage, reasonToStop } from './blame.ts';
-import { cannotReboot, isDisturbed, takeCensus, type Census, type Decision } from './census.ts';
+import { cannotReboot, isDisturbed, takeCensus, type Census, type RolloutDecision } from './census.ts';
 import { NOT_REBOOTED, unseenMs, type RolloutFacts, type RolloutVerdict } from './facts.ts';
 import { SUBSCRIBER, TOO_SLOW, UNCHECKED } from './judge.ts';
 import { pauseForUnknown } from './observers/required.ts';
@@ -47,7 +47,7 @@ export function* decisionSteps(rollout: ActiveRollout, facts: RolloutFacts): Ste
   };
 }
 
-function* decide(census: Census): Steps<Decision> {
+function* decide(census: Census): Steps<RolloutDecision> {
   const { facts, rollout } = census;
   if (facts.blocker !== undefined) return `the end of ${rolloutName(facts.blocker)}`;
   const urgent =
@@ -64,7 +64,7 @@ function* decide(census: Census): Steps<Decision> {
 }
 
 /** A strict plan has no step `pass`, so the next survey records the results of the previous sample. */
-function withEarlierSample(census: Census, decision: Decision): Decision {
+function withEarlierSample(census: Census, decision: RolloutDecision): RolloutDecision {
   if (typeof decision === 'string' || decision.step !== 'observe' || census.settings.tracksNodes)
     return decision;
   const passed = census.rollout.survey?.nodes.filter(
@@ -74,7 +74,7 @@ function withEarlierSample(census: Census, decision: Decision): Decision {
 }
 
 /** Before the commit, a bad change is undone. After it, the change stays away from the remaining nodes until a person decides. */
-function afterFailures(census: Census): Decision | undefined {
+function afterFailures(census: Census): RolloutDecision | undefined {
   const { failed, nodes, remaining, rollout } = census;
   if (failed.length === 0) return undefined;
   excuseOutage(census);
@@ -86,7 +86,7 @@ function afterFailures(census: Census): Decision | undefined {
 }
 
 /** A drained node frees its place at once. Other nodes share one entry with their wave, unless that takes long. */
-function recordPasses(census: Census): Decision | undefined {
+function recordPasses(census: Census): RolloutDecision | undefined {
   const { checking, facts, passed, rollout, settings } = census;
   if (!settings.tracksNodes) return undefined;
   const nodes = passed.filter((nodeId) => rollout.reached.get(nodeId)?.result !== 'passed');
@@ -105,7 +105,7 @@ function recordPasses(census: Census): Decision | undefined {
 const msSinceLastStep = ({ facts, rollout }: Census): number =>
   facts.nowMs - (timestampToMs(rollout.since) ?? 0);
 
-function endOfCatchUp(census: Census): Decision | undefined {
+function endOfCatchUp(census: Census): RolloutDecision | undefined {
   const { checking, facts, nodes, rollout } = census;
   if (rollout.end === undefined || checking.length > 0) return undefined;
   const late = [...nodes].filter(
@@ -121,7 +121,7 @@ function endOfCatchUp(census: Census): Decision | undefined {
 }
 
 /** Undoes a rollout that cannot work, before any node has its change. */
-function refusalOf(census: Census): Decision | undefined {
+function refusalOf(census: Census): RolloutDecision | undefined {
   const { facts, remaining, rollout, settings } = census;
   const { reboot } = rollout.plan;
   if (remaining.length > 0 && remaining.every((nodeId) => facts.subscribers?.has(nodeId) === true))
@@ -142,7 +142,7 @@ function refusalOf(census: Census): Decision | undefined {
   };
 }
 
-function timeoutOf(census: Census, next: NextNodes): Decision | undefined {
+function timeoutOf(census: Census, next: NextNodes): RolloutDecision | undefined {
   const { checking, facts, passed, rollout, settings } = census;
   const isStuck =
     next.step === 'wait' && next.isPatient !== true && passed.length === 0 && rollout.end === undefined;
@@ -160,7 +160,7 @@ function timeoutOf(census: Census, next: NextNodes): Decision | undefined {
   };
 }
 
-function stepFor(census: Census, next: NextNodes): Decision {
+function stepFor(census: Census, next: NextNodes): RolloutDecision {
   const { by, facts, passed, rollout, settings } = census;
   if (next.step === 'wait') return next.waitsFor;
   if (next.step === 'complete') {

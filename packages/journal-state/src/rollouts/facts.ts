@@ -2,7 +2,7 @@
 import type { RolloutNodeState } from '../rollout-types.ts';
 import type { ActiveRollout } from '../tables/rollouts.ts';
 import type { ComputeNodeId, JournalCommand, VClusterPolicy } from '../types.ts';
-import type { Finding } from './observers/findings.ts';
+import type { ObserverFinding } from './observers/findings.ts';
 import type { RolloutTrials } from './trials.ts';
 
 /** What a node says about the change of a rollout. */
@@ -97,7 +97,7 @@ export interface RolloutFacts {
   /** The losses that the rollout's message accepts. */
   readonly acceptedLosses?: readonly string[];
   /** The reports of observers, by the entries of their orders. */
-  readonly observations?: ReadonlyMap<number, readonly Finding[]>;
+  readonly observations?: ReadonlyMap<number, readonly ObserverFinding[]>;
 }
 
 export interface NodeVerdict {

@@ -8,7 +8,7 @@ import {
   nextSighting,
   OUTPUT_LENGTH_MAX,
   RULES_FOR_OBSERVERS,
-  type Finding,
+  type ObserverFinding,
   type RolloutFacts,
   type Sighting,
 } from '@pact-journal/journal-state/internal/rollouts';
@@ -85,6 +85,6 @@ export async function updateSightings(
   const reports = answers.flatMap((answer) => answer?.observations?.texts ?? []);
   return {
     subscribers,
-    observations: new Map(reports.map((json) => JSON.parse(json) as [number, Finding[]])),
+    observations: new Map(reports.map((json) => JSON.parse(json) as [number, ObserverFinding[]])),
   };
 }

@@ -10,7 +10,7 @@ export interface ObserverOrder {
   readonly nodes: readonly ComputeNodeId[];
 }
 
-export interface Finding {
+export interface ObserverFinding {
   readonly result: 'works' | 'unknown' | 'broken';
   readonly check: string;
   readonly node: ComputeNodeId;
@@ -45,9 +45,9 @@ export function orderOf(rollout: ActiveRollout): ObserverOrder | undefined {
  * Reads the lines `RESULT CHECK NODE REASON` of a report, in which `*` stands for all nodes. The worst result of a check wins.
  * A line that begins with a result but cannot be used makes the check `output` unknown. Other lines are ignored.
  */
-export function findingsIn(report: string, sample: readonly ComputeNodeId[]): readonly Finding[] {
-  const [findings, checks] = [new Map<string, Finding>(), new Set([HOOK_CHECK])];
-  const add = (result: Finding['result'], check: string, target: string, text: string): void => {
+export function findingsIn(report: string, sample: readonly ComputeNodeId[]): readonly ObserverFinding[] {
+  const [findings, checks] = [new Map<string, ObserverFinding>(), new Set([HOOK_CHECK])];
+  const add = (result: ObserverFinding['result'], check: string, target: string, text: string): void => {
     const reason = text.slice(0, REASON_LENGTH_MAX).replaceAll(/[^ -~]/gu, '?');
     for (const node of target === '*' ? sample : [target]) {
       const known = findings.get(`${check} ${node}`);
@@ -71,5 +71,5 @@ export function findingsIn(report: string, sample: readonly ComputeNodeId[]): re
 }
 
 /** See `Survey.baseline`. It omits the reasons, because they could quote a secret. */
-export const baselineOf = (findings: readonly Finding[], nodeId: ComputeNodeId): string =>
+export const baselineOf = (findings: readonly ObserverFinding[], nodeId: ComputeNodeId): string =>
   findings.flatMap(({ result, check, node }) => (node === nodeId ? MARKS[result] + check : [])).join(' ');

@@ -2,14 +2,14 @@
 import { coversSign, isSignName } from '../../parse/signs.ts';
 import { uncheckedIn } from '../../reasons.ts';
 import type { ComputeNodeId } from '../../types.ts';
-import type { Census, Decision } from '../census.ts';
+import type { Census, RolloutDecision } from '../census.ts';
 
 const isObserved = (name: string): boolean => coversSign(['observer'], name);
 
 export const requiredOfObserver = ({ facts }: Census, nodeId: ComputeNodeId): string | undefined =>
   facts.policyOf?.(nodeId)?.required_checks?.find(isObserved);
 
-export const pauseFor = (check: string, detail = ''): Decision => ({
+export const pauseFor = (check: string, detail = ''): RolloutDecision => ({
   reason: `the required check ${check} is unknown${detail}`,
   step: 'pause',
   unknown: true,
@@ -31,7 +31,7 @@ function firstUnknown({ facts, nodes }: Census, nodeId: ComputeNodeId): string |
 }
 
 /** A person who resumes accepts the unknown results of the waves so far. A pause for another reason accepts none. */
-export function pauseForUnknown(census: Census): Decision | undefined {
+export function pauseForUnknown(census: Census): RolloutDecision | undefined {
   const { isPaused, reached, unknown } = census.rollout;
   for (const nodeId of census.passed) {
     const { result, wave = 0 } = reached.get(nodeId) ?? {};

@@ -9,7 +9,7 @@ import { waveSizes } from '../../parse/waves.ts';
 import type { Survey } from '../../rollout-types.ts';
 import type { ComputeNodeId } from '../../types.ts';
 import { newKindTest, type NextNodes } from '../admission.ts';
-import { kindOf, type Census, type Decision } from '../census.ts';
+import { kindOf, type Census, type RolloutDecision } from '../census.ts';
 import type { NodeKind } from '../facts.ts';
 import { baselineOf, openSample } from './findings.ts';
 import { mayReconnect, observersOf, whyAbsent, whyNoReport } from './presence.ts';
@@ -28,14 +28,14 @@ const BASELINE_MS_MAX = 600_000;
 const INVITATION_MS = 8_000;
 const WAITS = 'the observer';
 
-const record = ({ baseline, nodes, observer, phase, round, stage }: Survey): Decision => ({
+const record = ({ baseline, nodes, observer, phase, round, stage }: Survey): RolloutDecision => ({
   nodes: [observer],
   step: 'observe',
   survey: { ...(baseline && { baseline }), nodes, observer, phase, round, stage },
 });
 
 /** Returns the step that ends the phase `before` or `wave`, once that is due. */
-export function continueSurvey(census: Census): Decision | undefined {
+export function continueSurvey(census: Census): RolloutDecision | undefined {
   const { facts, nodes, rollout } = census;
   const { survey } = rollout;
   if (survey?.phase === 'before') {
@@ -92,7 +92,7 @@ function beginSurvey(
   census: Census,
   candidates: ReturnType<typeof candidatesIn>,
   count: Pick<Survey, 'round' | 'stage'>,
-): Decision {
+): RolloutDecision {
   const all = candidates.map(([nodeId]) => nodeId);
   const named = observersOf(census, all[0] ?? '');
   const present = named.filter((each) => whyAbsent(census, each) === undefined);
@@ -114,7 +114,7 @@ function beginSurvey(
 }
 
 /** Keeps the sample's drained nodes from taking another long job while the observer works. */
-function keepDrained({ by, facts, rollout }: Census, sample: Nodes): Decision {
+function keepDrained({ by, facts, rollout }: Census, sample: Nodes): RolloutDecision {
   const nodes = sample.filter(
     (nodeId) =>
       facts.nowMs - (rollout.waiting?.get(nodeId)?.invited?.atMs ?? Infinity) >= INVITATION_MS &&
@@ -140,8 +140,8 @@ function preparedSample(census: Census): Nodes {
 export function withSurvey(
   census: Census,
   next: NextNodes,
-  stepFor: (census: Census, next: NextNodes) => Decision,
-): Decision {
+  stepFor: (census: Census, next: NextNodes) => RolloutDecision,
+): RolloutDecision {
   const { by, nodes, passed, rollout, settings } = census;
   const { end, plan, reached, survey } = rollout;
   if (survey?.phase === 'before') return keepDrained(census, survey.nodes);

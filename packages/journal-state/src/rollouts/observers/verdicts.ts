@@ -6,7 +6,7 @@ import type { Survey } from '../../rollout-types.ts';
 import type { ComputeNodeId } from '../../types.ts';
 import { kindOf, type Census } from '../census.ts';
 import type { NodeVerdict } from '../facts.ts';
-import { HOOK_CHECK, openSample, type Finding } from './findings.ts';
+import { HOOK_CHECK, openSample, type ObserverFinding } from './findings.ts';
 import { whyNoReport } from './presence.ts';
 
 export const AWAITS_OBSERVER: NodeVerdict = { state: 'checking', output: 'waits for the observer' };
@@ -17,9 +17,9 @@ const PREFIX = 'observer:';
 function compare(
   { facts }: Census,
   { baseline = [], nodes }: Survey,
-  findings: readonly Finding[],
+  findings: readonly ObserverFinding[],
   node: ComputeNodeId,
-): readonly Finding[] {
+): readonly ObserverFinding[] {
   const { ignored_signs = [], required_checks = [] } = facts.policyOf?.(node) ?? {};
   const [before, anywhere] = [baseline[nodes.indexOf(node)]?.split(' ') ?? [], baseline.join(' ').split(' ')];
   const own = findings.filter((each) => each.node === node);
@@ -55,11 +55,11 @@ const passedWith = (lines: readonly string[], unobserved: readonly string[]): No
 function verdictOf(
   census: Census,
   survey: Survey,
-  findings: readonly Finding[],
+  findings: readonly ObserverFinding[],
   nodeId: ComputeNodeId,
 ): NodeVerdict {
   const compared = compare(census, survey, findings, nodeId);
-  const having = (wanted: Finding['result']): readonly Finding[] =>
+  const having = (wanted: ObserverFinding['result']): readonly ObserverFinding[] =>
     compared.filter(({ result }) => result === wanted);
   const losses = having('broken').map(
     ({ check, reason }) =>
