@@ -53,7 +53,11 @@ export function stagePackages(directory, { raisesVersion }) {
     command(process.execPath, [join(directory, 'scripts', 'new-version.mjs'), '--no-surface'], {
       cwd: directory,
     });
-  for (const path of PUBLISHED) linkToRepository(directory, path);
+  for (const path of PUBLISHED) {
+    linkToRepository(directory, path);
+    // pnpm adds the license of the workspace only to a package that has no other license file, at any depth.
+    cpSync(join(root, 'LICENSE'), join(directory, path, 'LICENSE'));
+  }
 }
 
 /** pnpm reads the versions of the other packages of the workspace through their links in `node_modules`. */
@@ -93,6 +97,16 @@ function installFromRegistry(directory) {
 export function publishPackages(directory, options = []) {
   for (const path of PUBLISHED) installFromRegistry(join(directory, path));
   const filters = PUBLISHED.flatMap((path) => ['--filter', `./${path}`]);
-  const args = [...filters, '--recursive', 'publish', '--access', 'public', '--no-git-checks', ...options];
+  // Their only script for publishing is the refusal in refuse.cjs.
+  const args = [
+    ...filters,
+    '--recursive',
+    'publish',
+    '--ignore-scripts',
+    '--access',
+    'public',
+    '--no-git-checks',
+    ...options,
+  ];
   return command('pnpm', args, { cwd: directory });
 }

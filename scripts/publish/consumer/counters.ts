@@ -1,6 +1,6 @@
-/** Runs the counter in the README of the installed package raft, in three processes. */
+/** Runs the counter in the README of the installed package raft, in three processes. The arguments can name another runtime. */
 import { spawn } from 'node:child_process';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 
 const MACHINE_LINES_MAX = 5;
@@ -16,8 +16,14 @@ const basePort = Number(process.env['PACT_TEST_FIRST_PORT']) + 10;
 for (const id of [1, 2, 3]) program = program.replace(`'localhost:700${id}'`, `'localhost:${basePort + id}'`);
 writeFileSync('counter.mjs', program);
 
+const [runtime = process.execPath, ...flags] = process.argv.slice(2);
+const cwd = mkdtempSync('counters-');
 const members = ['1', '2', '3'].map((id) =>
-  spawn(process.execPath, ['counter.mjs', id], { stdio: ['ignore', 'pipe', 'inherit'], timeout: 200_000 }),
+  spawn(runtime, [...flags, '../counter.mjs', id], {
+    cwd,
+    stdio: ['ignore', 'pipe', 'inherit'],
+    timeout: 200_000,
+  }),
 );
 try {
   const totals = await Promise.all(
