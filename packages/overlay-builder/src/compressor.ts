@@ -1,7 +1,8 @@
+import { readFileSync } from 'node:fs';
 import { reasonOf } from '@pact-journal/utilities/internal/system';
 import { moduleBeside, SideThread } from '@pact-journal/utilities/internal/threads';
 import { loadZstd } from '@pact-journal/zstd';
-import type { CompressedContent, CompressionFunctions } from './compress-content.ts';
+import { compressContent, type CompressedContent, type CompressionFunctions } from './compress-content.ts';
 import { OverlayError } from './errors.ts';
 
 /** `urgent` builds, which boots wait for, run before `background` builds. */
@@ -28,11 +29,12 @@ interface Job {
 
 /**
  * Compresses in one worker thread. It starts with the first job and is replaced if it dies. It gets two jobs at a time,
- * so that it does not wait for the event loop. It does not keep the process alive.
+ * so that it does not wait for the event loop. It does not keep the process alive. A bundle without `workerUrl`
+ * compresses in the calling thread instead.
  */
 export class WorkerCompressor implements OverlayCompressor {
   static readonly #inFlightMax = 2;
-  readonly #thread: SideThread<CompressionFunctions>;
+  readonly #thread: SideThread<CompressionFunctions> | undefined;
   readonly #urgent: Job[] = [];
   readonly #background: Job[] = [];
   readonly #inFlight = new Set<Job>();
@@ -44,7 +46,8 @@ export class WorkerCompressor implements OverlayCompressor {
    */
   constructor(options: { readonly workerUrl?: URL } = {}) {
     loadZstd(); // The thread would report a missing zstd only with the first overlay.
-    this.#thread = new SideThread(options.workerUrl ?? moduleBeside(import.meta.url, 'worker'));
+    const url = options.workerUrl ?? findWorker();
+    this.#thread = url && new SideThread(url);
   }
 
   compress(produce: ContentProducer, priority: BuildPriority): Promise<CompressedContent> {
@@ -59,7 +62,7 @@ export class WorkerCompressor implements OverlayCompressor {
     this.#closed = true;
     for (const job of [...this.#inFlight, ...this.#urgent.splice(0), ...this.#background.splice(0)])
       job.reject(closedError());
-    await this.#thread.end();
+    await this.#thread?.end();
   }
 
   #pump(): void {
@@ -79,11 +82,26 @@ export class WorkerCompressor implements OverlayCompressor {
   async #run(produce: ContentProducer): Promise<CompressedContent> {
     const content = await produce();
     if (this.#closed) throw closedError();
-    return this.#thread.call('compressContent', content, [content.buffer]).catch((cause: unknown) => {
+    const compressed =
+      this.#thread?.call('compressContent', content, [content.buffer]) ??
+      Promise.resolve(content).then(compressContent);
+    return compressed.catch((cause: unknown) => {
       throw new OverlayError('compressionFailed', `cannot compress the overlay: ${reasonOf(cause)}`, {
         cause,
       });
     });
+  }
+}
+
+/** Returns undefined in a bundle. It has no `import.meta.url`, no such file, or the program's own `worker.js`. */
+function findWorker(): URL | undefined {
+  try {
+    const url = moduleBeside(import.meta.url, 'worker');
+    return url.href !== import.meta.url && readFileSync(url, 'utf8').includes('compressContent')
+      ? url
+      : undefined;
+  } catch {
+    return undefined;
   }
 }
 

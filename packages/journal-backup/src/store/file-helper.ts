@@ -4,16 +4,18 @@
  * A call to a mount that hangs cannot be canceled. In this process, it would hold one of the four threads of libuv,
  * which the Raft log needs, and it would prevent the exit. Worker threads share these threads. A process can be killed.
  *
- * All stores share one helper. It starts with the first call, and ends with this process.
+ * All stores share one helper. It starts with the first call, and ends with this process. A bundle lacks the helper's
+ * file, and makes the calls itself, without the time limit.
  */
 import { fork, type ChildProcess } from 'node:child_process';
-import { extname } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { existsSync } from 'node:fs';
+import { moduleBeside } from '@pact-journal/utilities/internal/threads';
 import { BackupError } from '../errors.ts';
-import type { HelperCalls, FileRequest, FileResponse } from './file-calls.ts';
+import { fileCalls, type HelperCalls, type FileRequest, type FileResponse } from './file-calls.ts';
 
-/** The entry point is next to this file, both in the sources and in a build. */
-const MAIN = new URL(`./file-helper-main${extname(fileURLToPath(import.meta.url))}`, import.meta.url);
+/** The entry point is next to this file, both in the sources and in a build. A CommonJS bundle has no URL. */
+const MAIN = moduleBeside(import.meta.url || 'file:///bundle.cjs', 'file-helper-main');
+const HAS_HELPER = existsSync(MAIN);
 /** Some file systems keep a killed process until they respond again. */
 const PROCESSES_MAX = 3;
 const START_TIMEOUT_MS = 30_000;
@@ -44,6 +46,10 @@ export async function callHelper<Name extends keyof HelperCalls>(
   limits: CallLimits,
 ): Promise<HelperResult<Name>> {
   limits.signal.throwIfAborted();
+  if (!HAS_HELPER) {
+    const call = fileCalls(() => undefined)[name] as (...all: readonly unknown[]) => Promise<unknown>;
+    return (await call(...args)) as HelperResult<Name>;
+  }
   const usable = [...helpers].find(({ isUsable }) => isUsable);
   if (usable === undefined && helpers.size >= PROCESSES_MAX)
     throw new BackupError('slow', 'earlier requests still hang in the file system: check the mount');
