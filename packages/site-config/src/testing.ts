@@ -2,7 +2,7 @@
 import { isUtf8 } from 'node:buffer';
 import { BootFiles } from '@pact-journal/boot-files';
 import { ArchiveCheck, generatedItem } from '@pact-journal/boot-files/internal/translation';
-import type { JournalState } from '@pact-journal/journal-state';
+import { canonicalKey, type JournalState } from '@pact-journal/journal-state';
 import { SiteConfigError } from './errors.ts';
 import { NewFiles } from './input/new-files.ts';
 import { SiteJournal } from './plan/site-journal.ts';
@@ -44,8 +44,9 @@ function entryOf(
   journal: JournalState,
   files: BootFiles,
   node: string,
-  path: string,
+  spelling: string,
 ): ReturnType<LoadedSite['entry']> {
+  const path = canonicalKey('files', spelling);
   if (journal.assignment(node) === undefined)
     throw new SiteConfigError('invalidInput', `the site assigns no node ${JSON.stringify(node)}`);
   const { items, leftOut } = new ArchiveCheck(journal).ofPath(node, path);

@@ -18,7 +18,9 @@ test('the files of a node follow changes of variables, groups and assignments', 
   });
   expect(site.file('cpu001', '/etc/motd')).toContain('not on cpu001');
   expect(site.journal.assignment('cpu002')).toBe('service');
-  expect(site.file('cpu001', '/etc/hostname')).toBe('cpu001\n');
+  for (const path of ['/etc/hostname', '/etc//hostname', '/etc/./hostname/'])
+    expect(site.file('cpu001', path)).toBe('cpu001\n');
+  expect(site.entry('cpu001', '/etc//motd/')).toEqual(site.entry('cpu001', '/etc/motd'));
   expect(site.file('cpu001', '/etc/sysctl.d/90-pact.conf')).toMatch(/vm.swappiness ?= ?1/u);
 });
 
