@@ -2,7 +2,7 @@
 import { afterEach, describe, expect, test } from 'vitest';
 import { withClock } from '../../../../tests/support/clock.ts';
 import type { ClusterFacts } from '@pact-journal/journal/internal/member';
-import { readiness, type ReadinessSources } from '../../src/server/health/readiness.ts';
+import { readiness, type ReadinessSources } from '@pact-journal/raft-core/internal/health';
 import { TestCluster, type TestNode } from '../support/test-cluster.ts';
 
 const FACTS: ClusterFacts = {

@@ -261,6 +261,8 @@ export interface StateMachine<Result> {
   ): Promise<void>;
   /** Called instead of `apply` for entries up to `appliedIndexOnDisk`, for such a wrapper. @internal */
   skipEntries?(entries: readonly Entry[]): void;
+  /** The machine of the program, for such a wrapper. @internal */
+  readonly wrappedMachine?: object;
   /** Connects a machine of `createStateMachine` to its node. @internal */
   readonly smallMachineHooks?: {
     readonly hasMigrate: boolean;

@@ -37,6 +37,8 @@ export interface Bootstrap {
    * that no fencing token of the old group is used again. The jump follows the time of day. Default false.
    */
   readonly skipIndexes?: boolean;
+  /** While it returns false, this node founds no empty group. It still joins one. @internal */
+  readonly mayFound?: () => boolean;
 }
 
 /** Options of a {@link RaftNode}. `Ms` is milliseconds, at most 2^31 - 1. All other numbers are integers. */
@@ -321,7 +323,13 @@ function checkRanges<Result>(options: ResolvedNodeOptions<Result>): void {
 
 function checkFounders(bootstrap: Bootstrap): void {
   const { members, learners = [] } = bootstrap;
-  const unknown = findUnknownOption(bootstrap, ['members', 'learners', 'allowIncomplete', 'skipIndexes']);
+  const unknown = findUnknownOption(bootstrap, [
+    'members',
+    'learners',
+    'allowIncomplete',
+    'skipIndexes',
+    'mayFound',
+  ]);
   if (unknown !== undefined) throw new RaftError('invalidArgument', `option bootstrap: ${unknown}`);
   for (const member of members) checkMember(member);
   const ids = new Set(members.map((member) => member.id));

@@ -4,6 +4,7 @@ import { describeError, isRaftError, RaftError } from './errors.ts';
 import type { RaftEventListener, RaftEventName } from './events.ts';
 import type { AsyncStateMachine, Member, StoredSnapshot } from './interfaces.ts';
 import type { MembershipChange } from './membership/membership-rules.ts';
+import { claimMachine } from './machine-users.ts';
 import { NodeLoop } from './node-loop.ts';
 import { resolveOptions, type RaftNodeOptions, type ResolvedNodeOptions } from './options.ts';
 import type { Committed } from './requests/proposal-tracker.ts';
@@ -26,6 +27,7 @@ const REPAIR_PERIODS = 12;
 export class RaftNode<Result> {
   readonly #options: ResolvedNodeOptions<Result>;
   readonly #loop: NodeLoop<Result>;
+  readonly #releaseMachine: () => void;
   #lifecycle: RaftStatus['lifecycle'] = 'running';
   #fatal: RaftError | undefined;
   #stopping: Promise<void> | undefined;
@@ -33,7 +35,9 @@ export class RaftNode<Result> {
   private constructor(
     options: ResolvedNodeOptions<Result>,
     loop: (onFatal: (error: RaftError) => void) => NodeLoop<Result>,
+    releaseMachine: () => void,
   ) {
+    this.#releaseMachine = releaseMachine;
     this.#options = options;
     this.#loop = loop((error) => this.#onFatal(error));
   }
@@ -47,9 +51,14 @@ export class RaftNode<Result> {
   ): Promise<RaftNode<Result>> {
     const resolved = resolveOptions(options);
     const { logStore, snapshotStore, transport } = resolved;
+    const releaseMachine = claimMachine(resolved.stateMachine, resolved.id);
     try {
       const recovered = await recover(resolved);
-      const node = new RaftNode(resolved, (onFatal) => new NodeLoop(resolved, recovered, onFatal));
+      const node = new RaftNode(
+        resolved,
+        (onFatal) => new NodeLoop(resolved, recovered, onFatal),
+        releaseMachine,
+      );
       try {
         await transport.start(node.#loop);
       } catch (error) {
@@ -58,6 +67,7 @@ export class RaftNode<Result> {
       node.#loop.start();
       return node;
     } catch (error) {
+      releaseMachine();
       await settle([() => transport.stop(), () => logStore.close(), () => snapshotStore.close()]);
       throw isRaftError(error)
         ? error
@@ -142,13 +152,13 @@ export class RaftNode<Result> {
   }
 
   /** Makes a learner a voter. Fails with `learnerNotCaughtUp` if it lags too far behind. See `changeMembership`. */
-  promote(id: NodeId): Promise<void> {
-    return this.changeMembership([{ type: 'promote', id }]);
+  promote(id: number): Promise<void> {
+    return this.changeMembership([{ type: 'promote', id: id as NodeId }]);
   }
 
   /** Removes a member. A leader that removes itself steps down. See `changeMembership`. */
-  remove(id: NodeId): Promise<void> {
-    return this.changeMembership([{ type: 'remove', id }]);
+  remove(id: number): Promise<void> {
+    return this.changeMembership([{ type: 'remove', id: id as NodeId }]);
   }
 
   /** Replaces a member's address and attributes. See `changeMembership`. */
@@ -180,7 +190,7 @@ export class RaftNode<Result> {
    * with the longest log. Proposals are rejected meanwhile. It tries for `deadlineMs` milliseconds (default: an
    * election timeout), and then fails with `transferTimeout`. A slow transferee can still take over after that.
    */
-  async transferLeadership(to?: NodeId, deadlineMs?: number): Promise<void> {
+  async transferLeadership(to?: number, deadlineMs?: number): Promise<void> {
     const { electionTicks, tickIntervalMs, clock } = this.#options;
     if (deadlineMs !== undefined && !(deadlineMs >= 0 && Number.isFinite(deadlineMs))) {
       throw new RaftError(
@@ -189,7 +199,7 @@ export class RaftNode<Result> {
       );
     }
     await this.#asLeader('transferring leadership', () => {
-      const target = this.#loop.leaderTasks.startTransfer(to);
+      const target = this.#loop.leaderTasks.startTransfer(to as NodeId | undefined);
       return this.#loop.transfer.start(target, clock.now() + (deadlineMs ?? electionTicks * tickIntervalMs));
     });
   }
@@ -218,7 +228,7 @@ export class RaftNode<Result> {
     this.#loop.handshake.acceptDataLoss();
   }
 
-  /** Saves a snapshot of the applied state, unless the newest one is current. Durable when resolved. */
+  /** Saves a snapshot of the applied state, unless the newest one is current. Durable when resolved. If the machine's `snapshot` fails, only this call does. */
   async snapshot(): Promise<StoredSnapshot> {
     const unusable = this.#unusable('taking a snapshot');
     if (unusable !== undefined) throw unusable;
@@ -236,6 +246,12 @@ export class RaftNode<Result> {
     return new Promise((resolve, reject) => {
       this.#loop.appendWorker.enqueueJob(() => work().then(resolve, reject));
     });
+  }
+
+  /** The state machine that the program has passed. @internal */
+  get machine(): object {
+    const { stateMachine } = this.#options;
+    return stateMachine.wrappedMachine ?? stateMachine;
   }
 
   /** Returns the current state of this node. Also works after it has stopped. */
@@ -326,6 +342,7 @@ export class RaftNode<Result> {
         resolve();
       });
     });
+    this.#releaseMachine();
     this.#lifecycle = 'stopped';
   }
 

@@ -15,6 +15,7 @@ import {
   type SnapshotSource,
   type StoredSnapshot,
 } from '@pact-journal/raft-core';
+import { silentMembers } from '@pact-journal/raft-core/internal/health';
 import { ConnectionAcceptor } from '@pact-journal/rpc-server';
 import {
   defaultTimings,
@@ -273,10 +274,9 @@ export class RaftGroup extends JournalGroup {
 
   /** On the leader, returns the members that do not respond now. */
   silentMembers(): readonly SilentMember[] {
-    return this.node.status().members.flatMap(({ id, address, recentActive }) => {
-      if (recentActive !== false) return [];
+    return silentMembers(this.node.status()).map(({ id, address }) => {
       const stats = this.#transport.stats(id);
-      return [{ id, address: stats?.address ?? address, error: stats?.lastError }];
+      return { id, address: stats?.address ?? address, error: stats?.lastError };
     });
   }
 

@@ -1,4 +1,5 @@
 /** Raises an alarm on the leader while other members do not respond to it. */
+import { Durations } from '@pact-journal/raft-core/internal/health';
 import { noAnswerReason } from '@pact-journal/rpc-server/internal/network';
 import type { Alarm } from '../alarms/alarms.ts';
 import { section } from '../alarms/runbook.ts';
@@ -15,23 +16,20 @@ export interface SilentMember {
 }
 
 export class SilentMembers {
-  readonly #sinceMs = new Map<number, number>();
+  readonly #durations = new Durations<number>();
 
   /** `silent` are the members that do not respond now. The alarm names those that have not responded for a while. */
   alarms(silent: readonly SilentMember[], nowMs: number): readonly Alarm[] {
-    const ids = new Set(silent.map(({ id }) => id));
-    for (const id of [...this.#sinceMs.keys()]) if (!ids.has(id)) this.#sinceMs.delete(id);
-    const lasting = silent.flatMap((member) => {
-      const sinceMs = this.#sinceMs.get(member.id) ?? nowMs;
-      this.#sinceMs.set(member.id, sinceMs);
-      return nowMs - sinceMs < SILENT_MS ? [] : [{ ...member, sinceMs }];
-    });
+    const sinceMs = this.#durations.lasting(
+      silent.map(({ id }) => id),
+      nowMs,
+      SILENT_MS,
+    );
+    const lasting = silent.filter(({ id }) => sinceMs.has(id));
     if (lasting.length === 0) return [];
     const reasons = lasting.map((member) => `no response from member ${String(member.id)}: ${why(member)}`);
     const message = `${reasons.join('; ')}. If a machine is lost, replace its member: see ${section('A member is dead')}`;
-    return [
-      { code: 'memberSilent', message, since: new Date(Math.min(...lasting.map(({ sinceMs }) => sinceMs))) },
-    ];
+    return [{ code: 'memberSilent', message, since: new Date(Math.min(...sinceMs.values())) }];
   }
 }
 

@@ -1,4 +1,5 @@
 /** The alarms, the metrics and the health checks of the whole member. */
+import { readiness } from '@pact-journal/raft-core/internal/health';
 import type { BootServer } from '@pact-journal/boot-stream';
 import { timestampToMs } from '@pact-journal/journal-state';
 import type { LokiShipper } from '../../loki/index.ts';
@@ -16,7 +17,6 @@ import {
 import { QuotaWatch } from '../alarms/quota-watch.ts';
 import { endpointRoutes } from '../health/endpoints.ts';
 import type { HttpRoute } from '../health/http.ts';
-import { readiness } from '../health/readiness.ts';
 import type { Feature, ServerMember } from '../member.ts';
 import { watched } from '../metrics/metric-kinds.ts';
 import type { ClientPort } from './client-port.ts';

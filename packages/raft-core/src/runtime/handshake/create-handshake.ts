@@ -4,6 +4,7 @@ import type { NodeParts } from '../node-parts.ts';
 import type { Recovered } from '../storage/recovery.ts';
 import { isTemporary } from '../refusal.ts';
 import { MemberHandshake } from './member-handshake.ts';
+import { findNextVoters } from './next-voters.ts';
 import { bootstrapGroup, copyFirstSnapshot, skipLostEntries } from './own-snapshots.ts';
 import { memberAddressChanged, ownAddressChange, ownMember } from './address-changes.ts';
 
@@ -18,6 +19,7 @@ export function createHandshake<Result>(loop: NodeParts<Result>, recovered: Reco
       duplicates: loop.duplicates,
       founders: (bootstrap?.members ?? []).map((member) => member.id).sort((a, b) => a - b),
       allowIncomplete: bootstrap?.allowIncomplete ?? false,
+      mayFound: bootstrap?.mayFound,
       run: newId(),
       localReport: () => {
         const last = loop.core.lastEntry();
@@ -35,6 +37,8 @@ export function createHandshake<Result>(loop: NodeParts<Result>, recovered: Reco
           members: loop.directory.list(),
         };
       },
+      nextVoters: () =>
+        findNextVoters(loop.options.logStore, loop.applyWorker.appliedIndex, loop.directory.confState.voters),
       conflictsWithCommitted: (entry) => loop.core.conflictsWithCommitted(entry),
       acknowledgedBy: (peer) => loop.core.acknowledgedBy(peer),
       predatesHello,

@@ -23,8 +23,12 @@ export interface HandshakeHost {
   readonly founders: readonly NodeId[];
   /** Bootstraps the group without members that do not answer. */
   readonly allowIncomplete: boolean;
+  /** See `Bootstrap.mayFound`. */
+  readonly mayFound?: (() => boolean) | undefined;
   readonly run: string;
   localReport(): LocalReport;
+  /** See `findNextVoters`. */
+  nextVoters(): readonly NodeId[] | undefined;
   /** Returns true if another entry is committed at the index of `entry`. */
   conflictsWithCommitted(entry: EntryId): boolean;
   /** Returns the last entry that `peer` has acknowledged to this node as the leader. */

@@ -46,6 +46,8 @@ export interface Hello {
   readonly hasLeader?: boolean;
   /** See `SnapshotMeta.duplicateOf`. */
   readonly duplicateOf?: readonly NodeId[];
+  /** See `findNextVoters`. Only a node that has lost data gets it. */
+  readonly nextVoters?: readonly NodeId[] | undefined;
 }
 
 const encoder = new TextEncoder();
@@ -128,6 +130,7 @@ function isHello(value: unknown): value is Hello {
     (foundedWith === undefined || typeof foundedWith === 'string') &&
     (groupAgeMs === undefined || typeof groupAgeMs === 'number') &&
     (duplicateOf === undefined || isIds(duplicateOf)) &&
+    (value.nextVoters === undefined || isIds(value.nextVoters)) &&
     isObject<Hello['seen']>(seen) &&
     isCount(seen.term) &&
     isEntryId(seen.last)

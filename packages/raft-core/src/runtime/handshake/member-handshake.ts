@@ -75,6 +75,8 @@ export class MemberHandshake {
   #reported = '';
   readonly #loss: AcceptedLoss;
   #hasOlderVoters = false;
+  /** An index that the group had applied when this node joined it without a vote. */
+  #joinedAfter = 0;
 
   constructor(host: HandshakeHost, hasLostData: boolean, replacedBy: readonly NodeId[] = []) {
     this.#host = host;
@@ -201,6 +203,8 @@ export class MemberHandshake {
     if (!this.participates) return false;
     // A node that knows of a replacement can follow a leader, but never becomes one.
     if (this.#replacedBy.size > 0 && (type === 'MsgPreVoteResp' || type === 'MsgVoteResp')) return false;
+    // Former members can return with a configuration in which this node still votes.
+    if ((type === 'MsgPreVote' || type === 'MsgVote') && message.index < this.#joinedAfter) return false;
     if (type !== 'MsgHeartbeat' || commit === 0) return true;
     const own = this.#host.localReport();
     if (term < own.term || commit <= own.last.index) return true;
@@ -350,6 +354,7 @@ export class MemberHandshake {
     if (!present.every((other) => this.#isNew(other))) return;
     const groupId = others.map((other) => this.#known.get(other)?.groupId ?? '').find((name) => name !== '');
     if (groupId === undefined && id !== (source ?? Math.min(id, ...present))) return;
+    if (groupId === undefined && this.#host.mayFound?.() === false) return;
     if (source === undefined || this.#host.initial !== null) return this.#bootstrap(groupId);
     this.#bootstrapFrom = this.#host.localReport().last;
     this.#host.copyFirstSnapshot(source);
@@ -390,7 +395,9 @@ export class MemberHandshake {
 
   /** Returns true for a member of the bootstrap list without votes or entries, before or right after the bootstrap. */
   #isNew(id: NodeId): boolean {
-    const { term = 2, last } = this.#known.get(id) ?? {};
+    const { term = 2, last, members = [] } = this.#known.get(id) ?? {};
+    // A member that was empty can have recovered from a group that has grown.
+    if (members.some((member) => !this.#host.founders.includes(member.id))) return false;
     const hasNothing = this.#host.localReport().last.index === 0;
     return this.#new.has(id) || (hasNothing && term <= 1 && (last?.index ?? 2) <= 1);
   }
@@ -416,15 +423,22 @@ export class MemberHandshake {
     if (newest === undefined) return;
     const evidence = this.#evidence().filter(({ other }) => sameGroup(other.groupId, newest.groupId));
     const { voters, votersOutgoing } = newest.confState;
-    const enough = [voters, votersOutgoing].every((half) => {
-      const answers = evidence.filter(({ id }) => half.includes(id)).length;
-      return answers >= Math.ceil(half.length / 2);
-    });
+    const covers = (ids: readonly NodeId[]): boolean =>
+      evidence.filter(({ id }) => ids.includes(id)).length >= Math.ceil(ids.length / 2);
+    const enough = [voters, votersOutgoing].every(covers);
     const isAccepted = evidence.some(({ other }) => other.acceptsLoss === true);
     const present = this.#others(votersOf(newest.confState)).every((id) => this.#answered.has(id));
     if (!enough && !(isAccepted && present)) return;
+    const coversNextVoters = evidence.every(
+      ({ other: { nextVoters, confState } }) =>
+        nextVoters === undefined ||
+        String(confState.voters) !== String(voters) ||
+        (nextVoters.length > 0 && covers(nextVoters)),
+    );
+    if (!coversNextVoters && !present) return;
     // A node without a vote has lost no vote.
     const hasVote = votersOf(newest.confState).includes(this.#host.id);
+    if (!hasVote) this.#joinedAfter = newest.appliedIndex;
     for (const { other } of hasVote ? evidence : []) this.#reportDataLoss(other, true);
     this.#wait(undefined);
   }
@@ -509,6 +523,7 @@ export class MemberHandshake {
       ...(foundedWith === undefined ? {} : { foundedWith }),
       ...this.#loss.report,
       initial: this.#host.initial,
+      nextVoters: this.#known.get(to)?.vouches === false ? this.#host.nextVoters() : undefined,
       founders: this.#waiting === 'bootstrapping' ? this.#host.founders : [],
       hasLeader: this.#host.isLeader() || this.#host.hasLeader(),
       contradicts: this.#conflicts(to),

@@ -95,7 +95,7 @@ export class Snapshotter {
         const reason = 'the log is not yet replayed up to the index of the state machine; retry later';
         throw new RaftError('overloaded', `taking a snapshot: ${reason}`);
       }
-      if (this.#busy === undefined) return await this.#save();
+      if (this.#busy === undefined) return await this.#save(undefined, true);
       await this.#busy;
     }
   }
@@ -141,23 +141,29 @@ export class Snapshotter {
     while (this.#busy !== undefined) await this.#busy;
   }
 
-  async #save(metaAt: MetaAt = (point) => point): Promise<StoredSnapshot> {
-    this.#reset();
-    const saving = this.#saveNow(metaAt);
+  /** `isOptional`: the node does not need this snapshot, so it continues if the state machine cannot provide one. */
+  async #save(metaAt: MetaAt = (point) => point, isOptional = false): Promise<StoredSnapshot> {
+    const saving = this.#saveNow(metaAt, isOptional);
     this.#occupy(saving);
     return await saving;
   }
 
-  async #saveNow(metaAt: MetaAt): Promise<StoredSnapshot> {
+  async #saveNow(metaAt: MetaAt, isOptional: boolean): Promise<StoredSnapshot> {
+    const [entries, bytes, wanted] = [this.#entries, this.#bytes, this.#wanted];
+    this.#reset();
+    let canContinue = isOptional;
     const startedAt = this.#clock.now();
     try {
-      const stored = await this.#write(metaAt);
+      const stored = await this.#write(metaAt, () => (canContinue = false));
       this.#hooks.onSaved(stored, this.#clock.now() - startedAt);
       return stored;
     } catch (error) {
       if (isTemporary(error)) {
         this.#wanted = true;
         this.#notBefore = this.#clock.now() + RETRY_MS;
+      } else if (canContinue) {
+        this.noteApplied(entries, bytes);
+        this.#wanted ||= wanted;
       } else {
         this.#stopped = true;
         this.#hooks.onFailure(error);
@@ -166,10 +172,17 @@ export class Snapshotter {
     }
   }
 
-  #write(metaAt: MetaAt): Promise<StoredSnapshot> {
+  #write(metaAt: MetaAt, onStoreError?: () => void): Promise<StoredSnapshot> {
     return this.#source.betweenBatches(() => {
       const meta = metaAt(this.#hooks.point());
-      return usingSnapshot(this.#source.snapshot(), (content) => this.#store.save(meta, content));
+      return usingSnapshot(this.#source.snapshot(), async (content) => {
+        try {
+          return await this.#store.save(meta, content);
+        } catch (error) {
+          onStoreError?.();
+          throw error;
+        }
+      });
     });
   }
 

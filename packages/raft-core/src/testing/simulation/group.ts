@@ -40,6 +40,8 @@ const newDisk = (): string => `disk-${(disks += 1)}`;
 
 /** One run: real nodes on the stores, the network and the clock in memory. */
 export class SimulatedGroup<Machine extends AsyncStateMachine<unknown>> {
+  /** See `Reference.isUnchanged`. It is set at the end of a run. */
+  isUnchanged = false;
   /** The commands and faults so far, for people. */
   readonly trace: string[] = [];
   /** The number of actions that have begun. */
@@ -100,6 +102,7 @@ export class SimulatedGroup<Machine extends AsyncStateMachine<unknown>> {
       for (const host of this.#hosts) await host.crash?.();
       await this.#recover(reference);
       this.#count('commands', reference.commands);
+      this.isUnchanged = reference.isUnchanged;
     } finally {
       for (const host of this.#hosts) await host.crash?.();
       await closeMachine(machine);

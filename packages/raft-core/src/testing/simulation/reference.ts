@@ -56,6 +56,12 @@ export class Reference<Machine extends AsyncStateMachine<unknown>> {
     return this.#steps.length - 1;
   }
 
+  /** True for a small machine whose state is still the initial one after each command. */
+  get isUnchanged(): boolean {
+    if (this.#machine.smallMachineHooks === undefined) return false;
+    return this.#steps.every(({ state }) => String(state) === String(this.#steps[0].state));
+  }
+
   /** Returns the last step up to an index. */
   at(index: number): Step {
     return this.#steps.findLast((step) => step.index <= index) ?? this.#steps[0];

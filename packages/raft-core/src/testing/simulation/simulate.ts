@@ -44,12 +44,13 @@ export async function simulateStateMachine<Machine extends AsyncStateMachine<unk
     if (!Number.isSafeInteger(value) || value < 1) refuse(`${name} must be an integer from 1`);
 
   const counts: Record<string, number> = {};
+  let unchangedRuns = 0;
   for (let seed = first; seed < first + seeds; seed += 1) {
     const script = scriptOf(seed, steps, options.previous !== undefined);
     const run: Run = async (actions, batchSize) => {
       const group = new SimulatedGroup(options, seed, batchSize, counts);
       return await group.run(actions).then(
-        () => undefined,
+        () => void (unchangedRuns += Number(group.isUnchanged)),
         (cause: unknown) => ({
           cause,
           batchSize,
@@ -70,6 +71,10 @@ export async function simulateStateMachine<Machine extends AsyncStateMachine<unk
       cause,
     });
   }
+  if (unchangedRuns === seeds)
+    throw new Error(
+      'no command has changed the state: apply must change its argument, because what it returns is only the result',
+    );
   return counts;
 }
 

@@ -1,17 +1,16 @@
 /** Checks whether a member can receive traffic. */
-import type { Participation } from '@pact-journal/raft-core';
-import type { ClusterFacts } from '@pact-journal/journal/internal/member';
-import { orAfter } from '@pact-journal/utilities/internal/timing';
+import type { Participation } from '../handshake/participation.ts';
+import { systemClock } from '../system-clock.ts';
 
 /** A learner never votes, so it is ready while it joins. */
 const NOT_VOTING: ReadonlySet<Participation['waiting']> = new Set(['dataLost', 'starting'] as const);
 
 export interface ReadinessSources {
-  readonly facts: () => ClusterFacts;
+  readonly facts: () => { readonly leaderId: number };
   readonly stopping: () => boolean;
   /** Returns the reason why consensus or storage has stopped, or undefined. */
   readonly fatal: () => string | undefined;
-  /** Returns the reason why this member must not boot compute nodes, or undefined. */
+  /** Returns another reason why this member must not serve, or undefined. */
   readonly refusal?: () => string | undefined;
   /** Returns why this member does not take part in consensus yet, or undefined if it does. */
   readonly waiting: () => Participation['waiting'];
@@ -35,7 +34,11 @@ export function readiness(sources: ReadinessSources): () => Promise<readonly str
         error instanceof Error ? error.message : 'this member has not applied all committed entries',
     );
     const limit = `${String(timeoutMs)} ms`;
-    return orAfter(done, timeoutMs, () => `this member did not apply all committed entries within ${limit}`);
+    return await new Promise((resolve) => {
+      const late = `this member did not apply all committed entries within ${limit}`;
+      const cancel = systemClock.setTimer(timeoutMs, () => resolve(late));
+      void done.then(resolve).finally(cancel);
+    });
   };
   return async () => {
     const stopped = fatal();
