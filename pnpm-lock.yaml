@@ -408,6 +408,9 @@ importers:
       pg:
         specifier: 'catalog:'
         version: 8.23.1
+      prom-client:
+        specifier: 'catalog:'
+        version: 15.1.3
     devDependencies:
       '@pact-journal/boot-stream':
         specifier: workspace:*

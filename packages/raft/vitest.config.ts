@@ -5,7 +5,7 @@ export const suites: SuiteRules = {
   upgrade: ['upgrade/*'],
   'system-libraries': [
     '{any-proposal,backups,coordination,damaged-files,data-loss,deployments,equal-members}',
-    '{fenced-writes,lasting,readme,second-group,shared-entries,start-raft}',
+    '{fenced-writes,lasting,readme,replicas,scaling,second-group,shared-entries,start-raft}',
   ],
 };
 

@@ -22,7 +22,7 @@ interface Operation {
 export interface Caller {
   readonly client: number;
   readonly member: number;
-  readonly calls: Client;
+  readonly calls: Pick<Client, 'read' | 'write'>;
 }
 
 export const nowUs = (): number => Math.round(performance.now() * 1000);

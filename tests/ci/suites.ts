@@ -109,6 +109,11 @@ export const SUITES: Readonly<Record<string, Suite>> = {
     command: npm('test:campaign -- --only g11,r1 --clusters 1'),
     packages: ['disorderfs', 'openssh-client'],
   },
+  replicas: {
+    lane: 'containers',
+    command: npm('test:replicas'),
+    packages: ['dnsmasq-base', 'golang-go', 'iproute2'],
+  },
   packages: {
     lane: 'containers',
     command: () => `scripts/check-release.sh ${copyOf(withSystemd(), 'managed')}`,

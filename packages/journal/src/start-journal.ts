@@ -34,7 +34,7 @@ export interface JournalStateMachine extends StateMachine<CommandResult> {
 }
 
 export interface JournalOptions {
-  /** A running node. For calls that a follower forwards, each member needs the attribute `grpc` with its client address. */
+  /** A running node, also that of `startRaft`. For calls that a follower forwards, each member needs the attribute `grpc` with its client address. */
   readonly node: RaftNode<CommandResult>;
   /** The state machine of this node. */
   readonly machine: JournalStateMachine;
@@ -82,8 +82,13 @@ export function createJournalMachine(): JournalStateMachine {
 }
 
 /** Starts the leader's duties: the time and the rules of each command, the end of TTLs, and the overlays. Throws `TypeError` for wrong options. */
-export function startJournal(options: JournalOptions): RunningJournal {
-  const { admit, machine } = checked(options);
+export function startJournal(
+  given:
+    JournalOptions | (Omit<JournalOptions, 'node'> & { readonly node: RaftNode<CommandResult | undefined> }),
+): RunningJournal {
+  // The node of `startRaft` lacks a result only for a repeated call of its member's `propose`, which the journal does not use.
+  const options = checked(given as JournalOptions);
+  const { admit, machine } = options;
   let stopped: Promise<void> | undefined;
   const member = createMember(hostOf(options, machine, () => stopped !== undefined));
   const cluster = statusMethods(member, {
@@ -130,6 +135,12 @@ function checked(options: JournalOptions): JournalOptions & { readonly machine: 
     );
   if (!Number.isInteger(featureLevel) || featureLevel <= SECOND_LEVEL || featureLevel > RULES_NEWEST)
     throw new TypeError(`featureLevel: must be from ${String(SECOND_LEVEL + 1)} to ${String(RULES_NEWEST)}`);
+  // Any other object can be the program's wrapper around `machine`.
+  if (
+    node.machine !== machine &&
+    (node.machine instanceof JournalMachine || 'smallMachineHooks' in Object(node.machine))
+  )
+    throw new TypeError('machine: pass the state machine of this node');
   started.add(machine);
   return { ...options, machine };
 }

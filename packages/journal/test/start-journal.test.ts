@@ -183,6 +183,7 @@ test('wrong options are refused with their name', async () => {
   const start = (options: object): RunningJournal =>
     startJournal({ node, machine: createJournalMachine(), admit: 'everyone', ...options });
   expect(() => start({ admit: undefined })).toThrow(/^admit: /u);
+  expect(() => start({})).toThrow('machine: pass the state machine of this node');
   expect(() => start({ machine })).toThrow(/^machine: /u);
   expect(() => start({ machine: {} })).toThrow(/^machine: /u);
   expect(() => start({ node: undefined })).toThrow(/^node: /u);

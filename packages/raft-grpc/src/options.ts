@@ -108,6 +108,8 @@ export interface GrpcTransportOptions {
   readonly advertise?: string;
   /** Returns a second address of a peer. Attempts to connect alternate between both, until one answers. @internal */
   readonly otherAddressOf?: (peer: NodeId) => string | undefined;
+  /** Also tries the IP address from which a peer has called, if its name leads nowhere. @internal */
+  readonly remembersCallers?: boolean;
   /** TLS options of the listener, as in `node:tls`. Default: no encryption and no authentication. */
   readonly serverTls?: TlsOptions;
   /** Protects the listener from floods. Default: only `limits.maxConnections` applies. */
@@ -186,6 +188,7 @@ const OPTIONS: Readonly<Record<keyof GrpcTransportOptions, true>> = {
   listen: true,
   advertise: true,
   otherAddressOf: true,
+  remembersCallers: true,
   serverTls: true,
   connectionGuard: true,
   onHandshakeFailure: true,

@@ -27,6 +27,7 @@ import { resolveOptions } from './options.ts';
 import type { GrpcTransportOptions, ResolvedTransportOptions } from './options.ts';
 import { helloFrom, openClient } from './outbound/calling.ts';
 import { PeerLink } from './outbound/peer-link.ts';
+import { directAddress, PeerRoute } from './outbound/peer-route.ts';
 import { fetchSnapshot } from './outbound/snapshot-client.ts';
 import type { CallerRefusalCounts, GrpcPeerStats, RefusalCounts } from './stats.ts';
 
@@ -49,6 +50,8 @@ export class GrpcTransport implements Transport {
   readonly #links = new Map<NodeId, PeerLink>();
   /** The addresses that callers sent. Used for members that `setPeers` has not named yet. */
   readonly #learnedAddresses = new Map<NodeId, string>();
+  /** The IP address from which each peer has last called, with the port on which it listens. */
+  readonly #calledFrom = new Map<NodeId, string | undefined>();
   /** The `maxEntryBytes` of each member that has sent it. */
   readonly #entryLimits = new Map<NodeId, number>();
   readonly #refusedMessages = new Map<RefusalReason, number>();
@@ -241,30 +244,27 @@ export class GrpcTransport implements Transport {
     const existing = this.#links.get(peer);
     if (existing !== undefined) return existing;
     const other = this.#options.otherAddressOf?.(peer) ?? address;
-    // The control lane finds the address that answers, and the other connections follow it.
-    let tried = address;
-    let isUp = false;
+    const route = new PeerRoute([address, other], () => this.#calledFrom.get(peer));
     const link: PeerLink = new PeerLink(peer, address, {
       limits: this.#options.limits,
       timings: this.#options.timings,
-      open: () => openClient(this.#options, { id: peer, address: tried }),
+      open: () => openClient(this.#options, { id: peer, address: route.address }, route.direct),
       hello: (lane) => this.#hello(peer, lane === 'control' ? WireLane.CONTROL : WireLane.BULK),
       check: (answer) =>
         findVersionMismatch(this.#hello(peer, WireLane.UNSPECIFIED), answer) ??
         this.#options.features?.refusal(peer, featuresOf(answer)),
-      connected: (lane, answer) => {
-        isUp ||= lane === 'control';
-        this.#options.onEvent?.({ type: 'connected', peer, lane, address: tried });
+      connected: (lane, answer, socket) => {
+        if (lane === 'control') route.connected(socket);
+        this.#options.onEvent?.({ type: 'connected', peer, lane, address: route.address });
         if (answer !== undefined) this.#handshakeDone(peer, answer);
       },
       disconnected: (lane, reason, retryInMs, refused) => {
-        const failure = { peer, lane, address: tried, reason, retryInMs, refused };
+        const failure = { peer, lane, address: route.address, reason, retryInMs, refused };
         this.#options.onEvent?.({ type: 'disconnected', ...failure });
         this.#reportUnreachable(peer);
-        if (lane !== 'control' || other === address) return;
-        if (!isUp) tried = tried === address ? other : address;
-        isUp = false;
-        link.closeCalls();
+        if (lane !== 'control') return;
+        route.failed();
+        if (route.hasAlternatives) link.closeCalls();
       },
       lost: () => this.#reportUnreachable(peer),
     });
@@ -315,9 +315,11 @@ export class GrpcTransport implements Transport {
       receive: (from, messages) => {
         if (this.#server !== undefined) handler.receive(from, messages);
       },
-      peerCalled: (peer, hello) => {
+      peerCalled: (peer, hello, socket) => {
         const hasRoom = this.#learnedAddresses.has(peer) || this.#learnedAddresses.size < LEARNED_MAX;
         if (hello.address !== '' && hasRoom) this.#learnedAddresses.set(peer, hello.address);
+        if (this.#options.remembersCallers === true && hasRoom)
+          this.#calledFrom.set(peer, directAddress(socket, hello.address));
         this.#handshakeDone(peer, hello);
         this.#links.get(peer)?.connect();
       },

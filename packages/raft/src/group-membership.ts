@@ -1,9 +1,12 @@
 import type { Member, NodeId, RaftNode } from '@pact-journal/raft-core';
+import { Durations, silentMembers } from '@pact-journal/raft-core/internal/health';
 
 export interface GroupMembershipHost {
   readonly node: Pick<RaftNode<unknown>, 'id' | 'status' | 'remove'>;
   /** The configured members. */
   readonly members: readonly Member[];
+  /** True if `members` are the founders of replicas. They always stay, and all others can be removed. */
+  readonly hasReplicas?: boolean;
   /** See {@link StartRaftOptions.removeLostAfterMs}. */
   readonly removeLostAfterMs: number;
   /** Asks a member to add this one to the group. */
@@ -21,8 +24,7 @@ const VOTERS_MIN = 3;
  */
 export class GroupMembership {
   readonly #host: GroupMembershipHost;
-  /** When the leader last heard from a member, or began to listen. */
-  readonly #heardAt = new Map<NodeId, number>();
+  #silences = new Durations<NodeId>();
   #busy = false;
 
   constructor(host: GroupMembershipHost) {
@@ -38,7 +40,7 @@ export class GroupMembership {
       const { role, members, leaderId } = node.status();
       if (role === 'leader') await this.#removeLost();
       else {
-        this.#heardAt.clear();
+        this.#silences = new Durations();
         // A removed member may not know it: the others no longer answer it.
         const isMember = members.some(({ id }) => id === node.id);
         if (!isMember || leaderId === 0) await this.#join();
@@ -58,16 +60,21 @@ export class GroupMembership {
   }
 
   async #removeLost(): Promise<void> {
-    const { node, removeLostAfterMs, now } = this.#host;
-    const { members } = node.status();
-    for (const { id, recentActive } of members) {
-      if (id === node.id || recentActive === true || !this.#heardAt.has(id)) this.#heardAt.set(id, now());
-    }
-    const lost = members.find(({ id }) => now() - (this.#heardAt.get(id) ?? now()) >= removeLostAfterMs);
-    if (lost === undefined) return;
-    const staying = members.filter(({ id, role }) => id !== lost.id && role === 'voter');
-    const allAnswer = staying.every(({ id, recentActive }) => id === node.id || recentActive === true);
-    const isSafe = lost.role === 'learner' || (staying.length >= VOTERS_MIN && allAnswer);
-    if (isSafe) await node.remove(lost.id);
+    const { node, members: founders, hasReplicas = false, removeLostAfterMs, now } = this.#host;
+    const status = node.status();
+    const silent = silentMembers(status);
+    const lost = this.#silences.lasting(
+      silent.map(({ id }) => id),
+      now(),
+      removeLostAfterMs,
+    );
+    const staying = status.members.filter(({ id, role }) => !lost.has(id) && role === 'voter');
+    const areOthersSafe = staying.length >= VOTERS_MIN && staying.every((member) => !silent.includes(member));
+    const removable = silent.find(
+      ({ id, role }) =>
+        lost.has(id) &&
+        (hasReplicas ? founders.every((founder) => founder.id !== id) : role === 'learner' || areOthersSafe),
+    );
+    if (removable !== undefined) await node.remove(removable.id);
   }
 }

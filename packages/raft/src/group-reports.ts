@@ -1,5 +1,6 @@
-import type { Member, NodeId, RaftNode } from '@pact-journal/raft-core';
+import type { NodeId, RaftNode } from '@pact-journal/raft-core';
 import { describeFailure } from './calls/waiting.ts';
+import type { CheckedOptions } from './options.ts';
 
 /** An election takes one to two seconds. */
 const LEADERLESS_MAX_MS = 5_000;
@@ -69,11 +70,12 @@ export function reportDifferences(
 /** Reports each new member, and a group that cannot lose any of its two voters. */
 export function reportMembers(
   node: Pick<RaftNode<unknown>, 'id' | 'on' | 'status'>,
-  configured: readonly Member[],
+  { members: configured, replicas }: Pick<CheckedOptions, 'members' | 'replicas'>,
   warn: (message: string) => void,
 ): void {
   const { members: atStart, lastIndex } = node.status();
-  const isConfigured = (id: NodeId): boolean => configured.some((member) => member.id === id);
+  const isConfigured = (id: NodeId): boolean =>
+    replicas !== undefined || configured.some((member) => member.id === id);
   let known = new Set(atStart.map(({ id }) => id));
   let voters = 0;
   const countVoters = (count: number): void => {

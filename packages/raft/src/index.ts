@@ -10,6 +10,8 @@ export type {
 } from '@pact-journal/raft-core';
 export type { WaitingOptions } from './calls/waiting.ts';
 export type { ConnectionOptions, RaftTls, StartRaftOptions } from './options.ts';
+export type { ReplicaOptions } from './replicas/replica-options.ts';
+export type { MemberHealth } from './health/member-health.ts';
 export { RaftMember } from './raft-member.ts';
 export { startRaft } from './start-raft.ts';
 export { Coordination } from './coordination/coordination.ts';

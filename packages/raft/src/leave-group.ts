@@ -1,19 +1,39 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { isRaftError, RaftError } from '@pact-journal/raft-core';
-import type { Member, NodeId, RaftNode } from '@pact-journal/raft-core';
-import { describeFailure, TIMEOUT_MS } from './calls/waiting.ts';
+import type { Clock, Member, NodeId, RaftNode } from '@pact-journal/raft-core';
+import { describeFailure } from './calls/waiting.ts';
+
+export interface LeavingHost {
+  readonly node: Pick<RaftNode<unknown>, 'id' | 'status' | 'transferLeadership'>;
+  readonly configured: readonly Member[];
+  readonly askToLeave: (member: NodeId) => Promise<void>;
+  readonly explain: () => string;
+  readonly clock: Clock;
+}
 
 const RETRY_MS = 100;
+/** With the ten seconds for locks and jobs, this fits into the 30 seconds that Kubernetes gives a pod to stop. */
+const AT_STOP_MS = 15_000;
+
+/**
+ * Removes a replica that is no founder when it stops. It cannot tell a restart from being scaled away, and the group may need
+ * its vote for the removal: four of seven replicas can stop together. A replica without a vote makes only one attempt.
+ */
+export async function leaveAtStop(host: LeavingHost, signal?: AbortSignal): Promise<void> {
+  const { members, leaderId, participation } = host.node.status();
+  const mayVote =
+    leaderId !== 0 || participation.waiting === 'dataLost' || members.some(({ id }) => id === host.node.id);
+  await leaveGroup(host, mayVote ? AT_STOP_MS : 0, signal).catch((error: unknown) => {
+    if (mayVote) throw error;
+  });
+}
 
 /** Removes this member from its group. A leader first transfers its leadership, so that no election is needed. */
 export async function leaveGroup(
-  node: Pick<RaftNode<unknown>, 'id' | 'status' | 'transferLeadership'>,
-  configured: readonly Member[],
-  askToLeave: (member: NodeId) => Promise<void>,
-  explain: () => string,
+  { node, configured, askToLeave, explain, clock }: LeavingHost,
+  timeoutMs: number,
   signal: AbortSignal | undefined,
 ): Promise<void> {
-  const deadline = performance.now() + TIMEOUT_MS;
+  const deadline = clock.now() + timeoutMs;
   while (signal?.aborted !== true) {
     const { leaderId, confState, members, lifecycle } = node.status();
     if (lifecycle !== 'running')
@@ -26,16 +46,21 @@ export async function leaveGroup(
       const known = members.length > 0 ? members : configured;
       const asked = leaderId === 0 ? known.map(({ id }) => id).filter((id) => id !== node.id) : [leaderId];
       if (leaderId !== node.id) return await Promise.any(asked.map(askToLeave));
-      await node.transferLeadership();
+      // The members that are not configured may be leaving too.
+      const [successor] = members
+        .filter(({ id, role, recentActive }) => id !== node.id && role === 'voter' && recentActive === true)
+        .filter(({ id, state }) => state === 'replicate' && configured.some((each) => each.id === id))
+        .toSorted((one, other) => (one.lagEntries ?? 0) - (other.lagEntries ?? 0));
+      await node.transferLeadership(successor?.id);
     } catch (error) {
       const cause: unknown = error instanceof AggregateError ? error.errors[0] : error;
-      if (isRaftError(cause, 'invalidArgument'))
+      if (isRaftError(cause, 'invalidArgument') && leaderId !== node.id)
         throw new RaftError('invalidArgument', `leaving the group: ${cause.message}; upgrade that member`);
-      if (performance.now() >= deadline) {
+      if (clock.now() >= deadline) {
         const why = leaderId === 0 ? explain() : describeFailure(cause);
-        throw new RaftError('outcomeUnknown', `leaving the group: no result after ${TIMEOUT_MS} ms; ${why}`);
+        throw new RaftError('outcomeUnknown', `leaving the group: no result after ${timeoutMs} ms; ${why}`);
       }
-      await sleep(RETRY_MS);
+      await new Promise<void>((resolve) => clock.setTimer(RETRY_MS, resolve));
     }
   }
 }

@@ -2,6 +2,7 @@
 import { isRaftError, RaftError, toNodeId } from '@pact-journal/raft-core';
 import type { NodeId, RaftNode } from '@pact-journal/raft-core';
 import type { GrpcTransport } from '@pact-journal/raft-grpc';
+import { describeFailure } from './calls/waiting.ts';
 import { packFrames, unpackFrames } from './network/frames.ts';
 import type { RemovedMembers } from './removed-members.ts';
 
@@ -10,6 +11,8 @@ const PROPOSE_BATCH = 'b'.charCodeAt(0);
 const JOIN = 'j'.charCodeAt(0);
 const REJOIN = 'r'.charCodeAt(0);
 const LEAVE = 'l'.charCodeAt(0);
+/** Its frames are the id of the first caller, and that caller's request. */
+const RELAYED = 'v'.charCodeAt(0);
 export const CALL_TIMEOUT_MS = 5_000;
 /** A large proposal gets the time that it needs at 4 Mbit/s. */
 const BYTES_PER_MS_MIN = 500;
@@ -31,6 +34,11 @@ export async function answerCall(
 ): Promise<Uint8Array> {
   const data = request.subarray(1);
   try {
+    if (request[0] === RELAYED) {
+      const [origin, original = new Uint8Array()] = unpackFrames(data);
+      if (!isAboutMembership(original)) throw new RaftError('invalidArgument', 'this call cannot be relayed');
+      return await answerCall(node, toNodeId(Number(decoder.decode(origin))), original, deliver, removed);
+    }
     if (request[0] === PROPOSE) await deliver([data], from);
     else if (request[0] === PROPOSE_BATCH) await deliver(unpackFrames(data), from);
     else if (request[0] === REJOIN && removed?.has(from) === true)
@@ -44,6 +52,33 @@ export async function answerCall(
     const code = isRaftError(error) ? error.code : 'outcomeUnknown';
     return encoder.encode(`${code} ${error instanceof Error ? error.message : String(error)}`);
   }
+}
+
+function isAboutMembership([kind]: Uint8Array): boolean {
+  return kind === JOIN || kind === REJOIN || kind === LEAVE;
+}
+
+/**
+ * Passes a request to join or to leave on to the leader, because the caller may know only the founders. Returns undefined if
+ * this member must answer the call itself.
+ */
+export function relayToLeader(
+  node: Pick<CallableNode, 'status'>,
+  caller: Caller,
+  from: NodeId,
+  request: Uint8Array,
+): Promise<Uint8Array> | undefined {
+  if (!isAboutMembership(request)) return undefined;
+  const { id, leaderId } = node.status();
+  if (leaderId === 0 || leaderId === id || leaderId === from) return undefined;
+  return call(caller, leaderId, RELAYED, packFrames([encoder.encode(String(from)), request])).then(
+    () => new Uint8Array(),
+    // An older leader does not know the call, which is no final refusal.
+    (error: unknown) =>
+      encoder.encode(
+        `${isRaftError(error, 'membershipInvalid') ? error.code : 'notLeader'} ${describeFailure(error)}`,
+      ),
+  );
 }
 
 async function admit(

@@ -1,7 +1,8 @@
-import type { NodeId, Participation } from '@pact-journal/raft-core';
+import type { Member, NodeId, RaftStatus } from '@pact-journal/raft-core';
 import type { TransportEvent } from '@pact-journal/raft-grpc';
+import { isLoopback } from './network/listener.ts';
 import { withAdvice } from './network/security.ts';
-import type { ConnectionOptions } from './options.ts';
+import type { Credentials } from './network/security.ts';
 
 /** Strangers can cause warnings. */
 const WARNINGS_MAX = 100;
@@ -13,9 +14,9 @@ export class Refusals {
   readonly #onWarning: (message: string) => void;
   /** The addresses at which a member did not answer. */
   readonly #tried = new Map<NodeId, Set<string>>();
-  readonly #options: ConnectionOptions;
+  readonly #options: Credentials;
 
-  constructor(onWarning: (message: string) => void, options: ConnectionOptions) {
+  constructor(onWarning: (message: string) => void, options: Credentials) {
     this.#onWarning = onWarning;
     this.#options = options;
   }
@@ -38,6 +39,10 @@ export class Refusals {
     return [...this.#reasons].map(([id, reason]) => `no connection to member ${id}: ${reason}`);
   }
 
+  isUnreachable(member: NodeId): boolean {
+    return this.#tried.has(member);
+  }
+
   /** Returns the addresses that did not answer, or an empty text. */
   tried(): string {
     const all = [...this.#tried].map(([id, addresses]) => `member ${id} at ${[...addresses].join(' and ')}`);
@@ -53,9 +58,9 @@ export class Refusals {
 
 /** Explains why a member knows no leader, and what to do. */
 export function explainMissingLeader(
-  participation: Participation,
+  { participation, confState }: RaftStatus,
   refusals: Refusals,
-  restores = false,
+  restores: boolean,
 ): string {
   const { waiting, recovering, bootstrapMismatch, otherGroup } = participation;
   if (waiting === 'duplicate') return explainDuplicate(otherGroup);
@@ -75,9 +80,28 @@ export function explainMissingLeader(
     (isLost || recovering.length > 0) &&
       unresponsive.length === 0 &&
       `if the data is lost for ever, call node.acceptDataLoss() on ${isLost ? 'a member that has data' : 'this member'}`,
+    describeLostMajority(confState.voters, refusals),
     refusals.tried(),
   ];
   return ['there is no leader', ...reasons.filter(Boolean)].join('; ');
+}
+
+function describeLostMajority(voters: readonly NodeId[], refusals: Refusals): string | undefined {
+  const lost = voters.filter((id) => refusals.isUnreachable(id));
+  if (lost.length === 0 || 2 * lost.length < voters.length) return undefined;
+  return (
+    `${lost.length} of ${voters.length} voters are unreachable, so there is no majority: bring back ${list(lost)}, for example by scaling up again; ` +
+    'if their directories are gone, start them with empty ones, and then call node.acceptDataLoss() on a member that has data'
+  );
+}
+
+/** Returns undefined unless this member lists itself on loopback, and others elsewhere. */
+export function describeLoopback(
+  own: Pick<Member, 'address'>,
+  members: readonly Pick<Member, 'address'>[],
+): string | undefined {
+  if (!isLoopback(own.address) || members.every(({ address }) => isLoopback(address))) return undefined;
+  return `other hosts cannot reach this member, because its own address is ${own.address}: list it with the address that they use`;
 }
 
 export function explainDuplicate(olderGroup: readonly NodeId[]): string {

@@ -9,6 +9,8 @@ import { findAddressProblem } from '@pact-journal/raft-grpc';
 import type { WalStorageOptions } from '@pact-journal/wal-storage';
 import { callSafely, describeFailure } from './calls/waiting.ts';
 import { checkInteger, checkMs, checkNames, checkText, refuse } from './checks.ts';
+import { checkReplica, checkReplicas, foundersOf, numbered, ownIdOf } from './replicas/replica-options.ts';
+import type { ReplicaOptions, Replicas, WithReplicas } from './replicas/replica-options.ts';
 
 /** The certificates of a member, in PEM format. */
 export interface RaftTls {
@@ -55,6 +57,11 @@ export interface StartRaftOptions<Result, Machine = StateMachine<Result>> extend
    * `localhost`, else its port on all interfaces.
    */
   readonly listen?: string;
+  /**
+   * Strings that all members see in `node.status().members`, such as the address of this member's own service. With `replicas`,
+   * `{n}` in a value is the number of this replica.
+   */
+  readonly attributes?: Readonly<Record<string, string>>;
   /** Confirms that this member may listen outside loopback without `secret` or `tls`. Default: it warns. */
   readonly insecure?: boolean;
   /** How long the start waits if another process still uses the directory, in milliseconds. Default 0. */
@@ -64,6 +71,8 @@ export interface StartRaftOptions<Result, Machine = StateMachine<Result>> extend
   /**
    * The leader removes a member that was silent for this time, if at least three other voters remain and all of them
    * answer. A removed member that starts again joins again. Default one hour; `Infinity` disables it.
+   *
+   * With `replicas`, the leader removes each silent replica that is no founder, by default after 10 seconds.
    */
   readonly removeLostAfterMs?: number;
   /**
@@ -83,12 +92,20 @@ export interface StartRaftOptions<Result, Machine = StateMachine<Result>> extend
 }
 
 /** The options with any kind of state machine. */
-export type MemberOptions<Result> = StartRaftOptions<Result, AsyncStateMachine<Result>>;
+export type MemberOptions<Result> =
+  | StartRaftOptions<Result, AsyncStateMachine<Result>>
+  | WithReplicas<StartRaftOptions<Result, AsyncStateMachine<Result>>>;
+
+type AnyConnection = Omit<ConnectionOptions, 'members'> & {
+  readonly members?: unknown;
+  readonly replicas?: ReplicaOptions;
+};
 
 /** The options with their defaults. */
 interface CheckedConnection {
-  /** All configured members. */
+  /** All configured members, or the founders of `replicas`. */
   readonly members: readonly Member[];
+  readonly replicas: Replicas | undefined;
   readonly group: string;
   readonly maxQueuedBytes: number;
   /** Never throws. */
@@ -99,13 +116,16 @@ export interface CheckedOptions extends CheckedConnection {
   readonly id: NodeId;
   /** The entry of this member. */
   readonly own: Member;
+  /** False for a further replica, which is not in `members`. */
+  readonly isFounder: boolean;
   readonly directory: string;
   readonly removeLostAfterMs: number;
   readonly waitForDirectoryMs: number;
 }
 
-export const CONNECTION_OPTIONS: Readonly<Record<keyof ConnectionOptions, true>> = {
+export const CONNECTION_OPTIONS: Readonly<Record<keyof AnyConnection, true>> = {
   members: true,
+  replicas: true,
   group: true,
   secret: true,
   tls: true,
@@ -118,6 +138,7 @@ const OPTIONS: Readonly<Record<keyof StartRaftOptions<never>, true>> = {
   directory: true,
   stateMachine: true,
   listen: true,
+  attributes: true,
   insecure: true,
   waitForDirectoryMs: true,
   signal: true,
@@ -137,18 +158,26 @@ const OWN_NODE_OPTIONS: Readonly<Record<Exclude<keyof RaftNodeOptions<never>, No
   bootstrap: true,
   ownAddress: true,
 };
+/** Removing a silent voter never lowers the redundancy, and a replica that returns joins within seconds. */
+export const REPLICA_LOST_MS = 10_000;
 const HOUR_MS = 3_600_000;
 const QUEUED_MAX_BYTES = 256 * 1024 * 1024;
+/** raft-core allows twice as much, which leaves room for its own attributes. */
+const ATTRIBUTES_MAX_BYTES = 2048;
 const SECRET_LENGTH_MIN = 16;
 
 /** Adds the defaults. Throws `invalidArgument` for options that cannot work. */
 export function checkOptions<Result>(options: MemberOptions<Result>): CheckedOptions {
   checkNames('startRaft', options, OPTIONS);
-  const { nodeOptions = {}, stateMachine, removeLostAfterMs = HOUR_MS } = options;
-  const id = checkInteger('id', options.id, 1) as NodeId;
   const connection = checkConnection(options);
-  const { members } = connection;
-  const own = members.find((member) => member.id === id);
+  const { members, replicas } = connection;
+  const {
+    nodeOptions = {},
+    stateMachine,
+    removeLostAfterMs = replicas ? REPLICA_LOST_MS : HOUR_MS,
+  } = options;
+  const id = checkInteger('id', options.id ?? (replicas && ownIdOf(replicas)), 1) as NodeId;
+  const own = replicas ? checkReplica(replicas, id) : members.find((member) => member.id === id);
   if (own === undefined) {
     const known = members.map((member) => member.id).join(', ');
     return refuse('members', `it has no address for member ${id}, only for ${known}`);
@@ -167,13 +196,28 @@ export function checkOptions<Result>(options: MemberOptions<Result>): CheckedOpt
   if (options.restoreFrom !== undefined) checkText('restoreFrom', options.restoreFrom);
   const directory = checkText('directory', options.directory);
   const waitForDirectoryMs = checkMs('waitForDirectoryMs', options.waitForDirectoryMs ?? 0, 0);
-  return { ...connection, id, own, directory, removeLostAfterMs, waitForDirectoryMs };
+  const isFounder = members.some((member) => member.id === id);
+  const attributes = checkAttributes(options.attributes ?? {}, (value) =>
+    replicas ? numbered(value, id) : value,
+  );
+  return {
+    ...connection,
+    id,
+    own: { ...own, attributes },
+    isFounder,
+    directory,
+    removeLostAfterMs,
+    waitForDirectoryMs,
+  };
 }
 
 /** Checks the options that members and clients share. */
-export function checkConnection(options: ConnectionOptions): CheckedConnection {
+export function checkConnection(options: AnyConnection): CheckedConnection {
   const { tls, secret, group = 'raft', maxQueuedBytes = QUEUED_MAX_BYTES, onWarning } = options;
-  const members = listMembers(options.members);
+  const replicas = options.replicas === undefined ? undefined : checkReplicas(options.replicas);
+  if (replicas !== undefined && options.members !== undefined)
+    refuse('members', 'use either members or replicas');
+  const members = replicas === undefined ? listMembers(options.members) : foundersOf(replicas);
   if (tls !== undefined) {
     checkNames('option tls', tls, { ca: true, cert: true, key: true });
     for (const name of ['ca', 'cert', 'key'] as const)
@@ -198,7 +242,18 @@ export function checkConnection(options: ConnectionOptions): CheckedConnection {
       (error) => process.emitWarning(`${message}; onWarning failed: ${describeFailure(error)}`),
     );
   checkInteger('maxQueuedBytes', maxQueuedBytes, 1);
-  return { members, group: checkText('group', group), maxQueuedBytes, warn };
+  return { members, replicas, group: checkText('group', group), maxQueuedBytes, warn };
+}
+
+function checkAttributes(given: unknown, expand: (value: string) => string): Member['attributes'] {
+  if (typeof given !== 'object' || Array.isArray(given)) refuse('attributes', "use { name: 'value' }");
+  const entries = Object.entries(given ?? {}).map(([name, value]): [string, string] => {
+    if (name.startsWith('raft-core:')) refuse(`attributes.${name}`, 'the name is reserved');
+    return [name, expand(checkText(`attributes.${name}`, value))];
+  });
+  if (Buffer.byteLength(JSON.stringify(entries)) > ATTRIBUTES_MAX_BYTES)
+    refuse('attributes', `they can have at most ${ATTRIBUTES_MAX_BYTES} bytes`);
+  return Object.fromEntries(entries);
 }
 
 function listMembers(members: unknown): readonly Member[] {

@@ -8,7 +8,7 @@ type WatchedNode = Pick<RaftNode<unknown>, 'id' | 'on' | 'status'>;
 export function reportParticipation(node: WatchedNode, warn: (message: string) => void): void {
   let reported: readonly string[] = [];
   const report = (participation: Participation): void => {
-    const problems = problemsOf(participation);
+    const problems = participationProblems(participation);
     for (const problem of problems) if (!reported.includes(problem)) warn(problem);
     reported = problems;
   };
@@ -16,7 +16,7 @@ export function reportParticipation(node: WatchedNode, warn: (message: string) =
   report(node.status().participation);
 }
 
-function problemsOf({
+export function participationProblems({
   waiting,
   otherGroup,
   conflicting,

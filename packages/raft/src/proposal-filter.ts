@@ -109,6 +109,10 @@ export class ProposalFilter<Result> implements AsyncStateMachine<Result | undefi
     this.smallMachineHooks = { ...hooks, copyResultsIf: () => undefined };
   }
 
+  get wrappedMachine(): object {
+    return this.#machine;
+  }
+
   /** The version of the state machine that is in effect. */
   get version(): number {
     return this.answeredBy(VERSION_SENDER);

@@ -3,6 +3,7 @@ import type { Committed, LogIndex, RaftNode } from '@pact-journal/raft-core';
 import { checkWait, TIMEOUT_MS, WAIT_OPTIONS, waitFor } from './calls/waiting.ts';
 import type { WaitingOptions } from './calls/waiting.ts';
 import { checkMs, checkText, refuse } from './checks.ts';
+import type { MemberHealth } from './health/member-health.ts';
 
 /** The parts of a {@link RaftMember}. */
 export interface RaftMemberParts<Result> {
@@ -18,6 +19,8 @@ export interface RaftMemberParts<Result> {
   readonly close: () => void;
   /** See {@link RaftMember.backup}. */
   readonly backup?: (file: string, options: WaitingOptions) => Promise<void>;
+  /** @internal */
+  readonly health: () => Promise<MemberHealth>;
   /** @internal */
   readonly version: () => number;
   /** @internal */
@@ -79,6 +82,14 @@ export class RaftMember<Result> {
   }
 
   /**
+   * Reports whether this member can serve, how many more failures its group tolerates, and what is wrong. It asks the leader,
+   * resolves within 0.8 seconds, and never rejects. So a readiness probe can call it.
+   */
+  async health(): Promise<MemberHealth> {
+    return await this.#parts.health();
+  }
+
+  /**
    * Writes the state to a file, with everything that was acknowledged before the call. The group keeps working. The file is
    * durable when this resolves, and replaces an earlier one in one step. A new group starts from it with `restoreFrom`.
    * Fails like `catchUp` without a majority, and with `storageFailed` if the file cannot be written.
@@ -91,7 +102,7 @@ export class RaftMember<Result> {
 
   /**
    * Stops this member, after its proposals, unless the signal aborts. A leader first transfers its leadership. The member
-   * stays in the group.
+   * stays in the group. Only a replica that is no founder leaves it first, for which it waits up to 15 seconds.
    */
   async stop(options: WaitingOptions = {}): Promise<void> {
     const { close, stop, explain } = this.#parts;
@@ -102,6 +113,11 @@ export class RaftMember<Result> {
       { onWait: options.onWait },
       () => `waiting for the last proposals: ${explain()}`,
     );
+  }
+
+  /** Calls `stop`, for `await using`. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.stop();
   }
 
   /**

@@ -1,13 +1,17 @@
-import { isRaftError, RaftError } from '@pact-journal/raft-core';
+import { isRaftError, RaftError, systemClock } from '@pact-journal/raft-core';
 import type { LogIndex, LogStore, NodeId, RaftNode } from '@pact-journal/raft-core';
 import { writeBackup } from './backup-file.ts';
 import { ProposalQueue } from './calls/proposal-queue.ts';
 import { SharedReads } from './calls/shared-reads.ts';
+import { describeFailure, TIMEOUT_MS } from './calls/waiting.ts';
 import { GroupMembership } from './group-membership.ts';
 import { OutageReport, reportDifferences, reportMembers, reportTransfers } from './group-reports.ts';
-import { leaveGroup } from './leave-group.ts';
-import { answerCall, askToJoin, askToLeave, forwardProposals } from './member-calls.ts';
-import { explainMissingLeader, Refusals } from './missing-leader.ts';
+import { HealthWatch, reportBlockingApply, TICK_MS } from './health/member-health.ts';
+import { askForReport, encodeReport, REPORT } from './health/member-report.ts';
+import { leaveAtStop, leaveGroup } from './leave-group.ts';
+import type { LeavingHost } from './leave-group.ts';
+import { answerCall, askToJoin, askToLeave, forwardProposals, relayToLeader } from './member-calls.ts';
+import { describeLoopback, explainMissingLeader, Refusals } from './missing-leader.ts';
 import { checkOptions } from './options.ts';
 import type { MemberOptions } from './options.ts';
 import { reportOutdatedList, reportParticipation } from './participation-reports.ts';
@@ -44,7 +48,6 @@ export interface ClientHooks {
   concernsOnlySender?: (entry: Uint8Array) => boolean;
 }
 
-const MEMBERSHIP_INTERVAL_MS = 1_000;
 /** A member that stops waits for its proposals, unless none of them ends for this time. It must outlast an election. */
 export const STOP_PATIENCE_MS = 3_000;
 
@@ -55,7 +58,7 @@ export async function startMember<Result>(
   level?: number,
 ): Promise<StartedMember<Result>> {
   const checked = checkOptions(options);
-  const { id, own, members, removeLostAfterMs, warn } = checked;
+  const { id, own, members, replicas, isFounder, removeLostAfterMs, warn } = checked;
   /** Undefined until the member has started. */
   const started: {
     node?: RaftNode<Result | undefined>;
@@ -73,11 +76,16 @@ export async function startMember<Result>(
     () => started.queue?.restored(),
     sender,
   );
-  const { node, transport, log, snapshots } = await startNode(options, checked, {
+  reportBlockingApply(filter, warn);
+  const { node, transport, log, snapshots, founding } = await startNode(options, checked, {
     stateMachine: filter,
-    answerCall: async (from, data) => {
+    answerCall: async (from, data): Promise<Uint8Array> => {
       if (started.node === undefined) throw new RaftError('notCommitted', `member ${id} has not started yet`);
       return await (clients?.answer(from, data) ??
+        (data[0] === REPORT
+          ? encodeReport(node.status(), isFounder, health.redundancyAsLeader())
+          : undefined) ??
+        (replicas && relayToLeader(node, transport, from, data)) ??
         answerCall(started.node, from, data, proposeHere, started.removed));
     },
     features: {
@@ -93,11 +101,21 @@ export async function startMember<Result>(
   let refusedJoin: string | undefined;
   const describeTransfer = reportTransfers(node, warn);
   const explain = (): string => {
-    const { leaderId, participation } = node.status();
-    return leaderId === 0
-      ? (refusedJoin ?? explainMissingLeader(participation, refusals, options.restoreFrom !== undefined))
-      : (describeTransfer() ?? `the leader is member ${leaderId}`);
+    const status = node.status();
+    if (status.leaderId !== 0)
+      return health.stall() ?? describeTransfer() ?? `the leader is member ${status.leaderId}`;
+    const reason = refusedJoin ?? explainMissingLeader(status, refusals, options.restoreFrom !== undefined);
+    const obstacle = status.participation.waiting === 'bootstrapping' ? founding?.obstacle : undefined;
+    return [describeLoopback(own, members), reason, obstacle].filter(Boolean).join('; ');
   };
+  let isStopping = false;
+  const health: HealthWatch = new HealthWatch({
+    node,
+    askLeader: async (leader, timeoutMs) => (await askForReport(transport, leader, timeoutMs)).redundancy,
+    explain,
+    isStopping: () => isStopping,
+    warn,
+  });
   const { concernsOnlySender = () => false } = clients ?? {};
   const proposeHere = (batch: readonly Uint8Array[], from = id): Promise<void> =>
     node.proposeInOrder(
@@ -114,7 +132,7 @@ export async function startMember<Result>(
     }
   };
   const queue = new ProposalQueue<Result>(
-    { deliver, explain, hasApplied: (proposal) => filter.hasApplied(proposal) },
+    { deliver, explain, stall: () => health.stall(), hasApplied: (proposal) => filter.hasApplied(proposal) },
     sender,
     checked.maxQueuedBytes,
   );
@@ -130,8 +148,8 @@ export async function startMember<Result>(
     outage.note(leaderId !== 0);
     queue.repeat();
   });
-  reportMembers(node, members, warn);
-  reportOutdatedList(node, members, warn);
+  reportMembers(node, checked, warn);
+  if (replicas === undefined) reportOutdatedList(node, members, warn);
   reportParticipation(node, warn);
   node.on('stateWarning', ({ message }) => warn(message));
   for (const message of filter.smallMachineHooks?.takeWarnings() ?? []) warn(message);
@@ -139,6 +157,7 @@ export async function startMember<Result>(
   const membership = new GroupMembership({
     node: { id, status: () => node.status(), remove: removed.dismiss },
     members,
+    hasReplicas: replicas !== undefined,
     removeLostAfterMs,
     askToJoin: (member) =>
       askToJoin(transport, member, own.address, hasBeenMember).catch((error: unknown) => {
@@ -148,13 +167,32 @@ export async function startMember<Result>(
       }),
     now: () => performance.now(),
   });
-  const timer = setInterval(() => void membership.tick(), MEMBERSHIP_INTERVAL_MS).unref();
+  const timer = setInterval(() => {
+    const { participation, lifecycle } = node.status();
+    if (lifecycle !== 'running') return close();
+    if (participation.waiting === 'bootstrapping') void founding?.check();
+    void membership.tick();
+    void health.tick();
+  }, TICK_MS).unref();
+  const close = (): void => {
+    isStopping = true;
+    clearInterval(timer);
+  };
+  const leaving: LeavingHost = {
+    node,
+    configured: members,
+    askToLeave: (to) => askToLeave(transport, to),
+    explain,
+    clock: systemClock,
+  };
+  let leavesAtStop = !isFounder;
   const member = new RaftMember({
     node,
     propose: (data, timeoutMs, wait) => queue.propose(data, { ...wait, timeoutMs }),
     explain,
     version: () => filter.version,
-    close: () => clearInterval(timer),
+    close,
+    health: () => health.health(),
     catchUp: (wait) => reads.catchUp(wait),
     backup: async (file, wait) => {
       // A duplicate has no leader, and a backup is the way to rescue its data.
@@ -163,12 +201,17 @@ export async function startMember<Result>(
       await writeBackup(file, stored.meta, snapshots.load(stored), wait.signal);
     },
     leave: async (signal) => {
-      clearInterval(timer);
+      close();
+      leavesAtStop = false;
       await queue.emptied(STOP_PATIENCE_MS, signal);
-      await leaveGroup(node, members, (to) => askToLeave(transport, to), explain, signal);
+      await leaveGroup(leaving, TIMEOUT_MS, signal);
     },
     stop: async (signal) => {
       if (leaderId !== 0) await queue.emptied(STOP_PATIENCE_MS, signal);
+      if (leavesAtStop && endOf(node) === undefined)
+        await leaveAtStop(leaving, signal).catch((error: unknown) =>
+          warn(`member ${id} stops, but the majority may still count it: ${describeFailure(error)}`),
+        );
       await node.stop();
       queue.close(endOf(node) ?? new RaftError('stopped', 'proposing: this node is stopped'));
     },

@@ -11,6 +11,9 @@ import { refuse } from './checks.ts';
 import { defaultListener, isLoopback } from './network/listener.ts';
 import { securityOf } from './network/security.ts';
 import type { CheckedOptions, MemberOptions } from './options.ts';
+import { askReplica } from './replicas/call-replica.ts';
+import { FoundingGuard, hasDnsRecord } from './replicas/founding-guard.ts';
+import { replicaOf } from './replicas/replica-options.ts';
 
 /** What a node needs besides the options of the program. */
 interface NodeHooks<Result> extends Pick<GrpcTransportOptions, 'answerCall' | 'onEvent' | 'features'> {
@@ -22,6 +25,8 @@ interface StartedNode<Result> {
   readonly transport: GrpcTransport;
   readonly log: LogStore;
   readonly snapshots: SnapshotStore;
+  /** Undefined unless this replica could found an empty group. */
+  readonly founding: FoundingGuard | undefined;
 }
 
 const DIRECTORY_RETRY_MS = 100;
@@ -64,13 +69,21 @@ async function restoreInto(
 /** Starts a node with its stores and its transport. Waits for the directory if the options allow it. */
 export async function startNode<Result>(
   options: MemberOptions<Result>,
-  { id, own, members, directory, group, waitForDirectoryMs, warn }: CheckedOptions,
+  { id, own, members, replicas, isFounder, directory, group, waitForDirectoryMs, warn }: CheckedOptions,
   { stateMachine, ...hooks }: NodeHooks<Result>,
 ): Promise<StartedNode<Result>> {
   const deadline = performance.now() + waitForDirectoryMs;
   const listen = options.listen ?? (await defaultListener(own.address));
   const security = await securityOf(options);
-  const { restoreFrom, joinSplitRecords } = options;
+  const { joinSplitRecords } = options;
+  // Further replicas get the restored data from the founders.
+  const restoreFrom = isFounder ? options.restoreFrom : undefined;
+  const knowsGroup = (replica: Member): Promise<boolean> =>
+    askReplica({ id, clusterId: group, ...security }, replica);
+  const founding =
+    replicas !== undefined && isFounder && restoreFrom === undefined
+      ? new FoundingGuard({ id, replicas, knowsGroup, hasRecord: hasDnsRecord })
+      : undefined;
   const stores = (): WalStorage =>
     openWalStorage({
       dataDir: directory,
@@ -87,7 +100,9 @@ export async function startNode<Result>(
       clusterId: group,
       listen,
       advertise: own.address,
-      otherAddressOf: (peer) => members.find((member) => member.id === peer)?.address,
+      otherAddressOf: (peer) =>
+        (replicas ? replicaOf(replicas, peer) : members.find((member) => member.id === peer))?.address,
+      remembersCallers: replicas !== undefined,
       limits: { maxConnections: CONNECTIONS_MAX },
       ...hooks,
       ...security,
@@ -104,7 +119,9 @@ export async function startNode<Result>(
         snapshotStore: snapshots,
         stateMachine,
         transport,
-        bootstrap: { members, skipIndexes: true },
+        ...(isFounder
+          ? { bootstrap: { members, skipIndexes: true, mayFound: () => founding?.obstacle === undefined } }
+          : { initialPeers: members }),
         ownAddress: own,
       });
       if (security.serverTls === undefined && options.insecure !== true && !isLoopback(listen))
@@ -112,7 +129,7 @@ export async function startNode<Result>(
           `member ${id} listens on ${listen} without protection: every machine that reaches it can read and change ` +
             'all data; set the option secret or tls, or insecure: true in a trusted network',
         );
-      return { node, transport, log, snapshots };
+      return { node, transport, log, snapshots, founding };
     } catch (error) {
       const cause = error instanceof Error && !isWalStorageError(error) ? error.cause : error;
       if (!isWalStorageError(cause, 'locked') || performance.now() >= deadline) throw error;

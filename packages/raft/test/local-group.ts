@@ -6,6 +6,7 @@ import type {
   ConnectCoordinationOptions,
   Coordination,
   CoordinationClient,
+  ReplicaOptions,
   StartCoordinationOptions,
 } from '../src/index.ts';
 import { freeAddress } from '../../../tests/launcher/ports.ts';
@@ -13,6 +14,11 @@ import { freeAddress } from '../../../tests/launcher/ports.ts';
 export async function freeAddresses(count: number): Promise<Record<number, string>> {
   const addresses = await Promise.all(Array.from({ length: count }, freeAddress));
   return Object.fromEntries(addresses.map((address, at) => [at + 1, address]));
+}
+
+/** Returns replicas that have one port, on different addresses of loopback. */
+export async function freePattern(): Promise<ReplicaOptions> {
+  return { address: `127.0.{n}.1:${(await freeAddress()).split(':')[1] ?? ''}` };
 }
 
 /** Members and clients in the process of the test, with real ports and directories. */
@@ -48,6 +54,17 @@ export class LocalGroup {
       nodeOptions: { tickIntervalMs: 30, diskStallMs: 0 },
     };
     const shared = await library.startCoordination({ ...usual, ...options });
+    this.#running.push(shared);
+    return shared;
+  }
+
+  async startReplica(id: number, replicas: ReplicaOptions): Promise<Coordination> {
+    const shared = await present.startCoordination({
+      ...this.#usual,
+      id,
+      replicas,
+      directory: this.directoryOf(id),
+    });
     this.#running.push(shared);
     return shared;
   }

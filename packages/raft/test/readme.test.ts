@@ -79,13 +79,16 @@ it('the examples of the README work as printed', async () => {
   const { stdout } = await promisify(execFile)(process.execPath, [conditions, 'simulation.mjs'], options);
   expect(stdout).toContain('pass 1');
 
-  const start = `const stateMachine = {}; const startRaft = (options) => console.log(JSON.stringify(options));`;
-  const { stdout: started } = await promisify(execFile)(
+  const start = `import { checkOptions } from ${JSON.stringify(join(packageRoot, 'src/options.ts'))};
+    const stateMachine = { apply() {}, snapshot() {}, restore() {} };
+    const startRaft = (options) => {
+      const timer = setInterval(() => process.emit('SIGTERM'));
+      return { [Symbol.asyncDispose]: () => (clearInterval(timer), console.log(JSON.stringify(checkOptions(options).own))) };
+    };`;
+  const { stdout: stopped } = await promisify(execFile)(
     process.execPath,
-    ['--input-type=module', '--eval', start + kubernetes],
-    { env: { HOSTNAME: 'my-counter-2', RAFT_SECRET: 's' } },
+    [conditions, '--input-type=module', '--eval', start + kubernetes],
+    { env: { HOSTNAME: 'counter-3', RAFT_SECRET: 's'.repeat(16) } },
   );
-  const [one, two, three] = [0, 1, 2].map((number) => `my-counter-${number}.my-counter:7001`);
-  const members = { 1: one, 2: two, 3: three };
-  expect(JSON.parse(started)).toEqual({ id: 3, directory: '/data', members, secret: 's', stateMachine: {} });
+  expect(JSON.parse(stopped)).toMatchObject({ id: 4, address: 'counter-3.counter:7001' });
 }, 300_000);

@@ -13,8 +13,8 @@ export interface InboundHost {
   readonly outsiders: OutsiderHellos;
   hello(): Hello;
   receive(from: NodeId, messages: readonly Message[]): void;
-  /** Reports a handshake with the address and the version of a peer. */
-  peerCalled(peer: NodeId, hello: Hello): void;
+  /** Reports a handshake with the address and the version of a peer. `socket` is the remote end of its connection. */
+  peerCalled(peer: NodeId, hello: Hello, socket: string): void;
   /** Reports the time of day of a peer, in milliseconds since 1970, or 0 if the peer does not send it. */
   peerTime(peer: NodeId, timeMs: number): void;
   readonly storage: Pick<TransportHandler, 'describeSnapshot' | 'readSnapshot' | 'readCommitted'>;

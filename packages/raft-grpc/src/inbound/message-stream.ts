@@ -46,7 +46,7 @@ export function serveMessages(host: InboundHost, call: ServerDuplexStream<Buffer
     // It also follows a lost connection.
     if (frame.hello.address !== '') call.once('close', host.callers.add(peer, frame.hello.address));
     call.write({ hello: host.hello() });
-    host.peerCalled(outcome, frame.hello);
+    host.peerCalled(outcome, frame.hello, call.getPeer());
     deliver(peer, frame);
   };
 

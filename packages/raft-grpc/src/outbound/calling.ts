@@ -18,11 +18,16 @@ export type CallerOptions = Pick<
   | 'timings'
 >;
 
-/** Opens a separate connection to a peer. */
-export function openClient(options: CallerOptions, peer: Pick<Member, 'id' | 'address'>): Client {
+/** Opens a separate connection to a peer. With `direct`, it connects there, and still expects the peer's name in TLS. */
+export function openClient(
+  options: CallerOptions,
+  peer: Pick<Member, 'id' | 'address'>,
+  direct?: string,
+): Client {
   const { limits, timings, channelOptions } = options;
   const channelCredentials = options.channelCredentials?.(peer) ?? credentials.createInsecure();
-  return new Client(peer.address, channelCredentials, {
+  return new Client(direct ?? peer.address, channelCredentials, {
+    ...(direct === undefined ? {} : { 'grpc.ssl_target_name_override': peer.address.replace(/:\d+$/u, '') }),
     'grpc.max_receive_message_length': limits.maxFrameBytes,
     'grpc.max_send_message_length': limits.maxFrameBytes,
     'grpc.keepalive_time_ms': timings.keepaliveMs,

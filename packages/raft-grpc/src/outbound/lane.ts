@@ -19,7 +19,8 @@ export interface LaneHost {
   hello(lane: LaneName): Hello;
   /** Returns why the peer's handshake is not compatible, or undefined if it is. */
   check(answer: Hello): string | undefined;
-  connected(lane: LaneName, answer: Hello | undefined): void;
+  /** `socket` is the remote end of the connection. */
+  connected(lane: LaneName, answer: Hello | undefined, socket: string): void;
   /** `refused` is true if the nodes reached each other, and one of them rejected the other. */
   disconnected(lane: LaneName, reason: string, retryInMs: number, refused: boolean): void;
   /** Reports lost messages. */
@@ -186,7 +187,7 @@ export class Lane {
     this.#attempts = 0;
     this.connections += 1;
     this.lastError = undefined;
-    this.#host.connected(this.name, answer);
+    this.#host.connected(this.name, answer, this.#stream?.getPeer() ?? '');
     this.#flush();
   }
 

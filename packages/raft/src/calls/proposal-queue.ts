@@ -17,6 +17,8 @@ export interface ProposalRoute {
   readonly deliver: (batch: readonly Uint8Array[]) => Promise<void>;
   /** Returns why a call can take so long. */
   readonly explain: () => string;
+  /** Describes a local state machine that hangs. Proposals then wait for it, and not for a majority. */
+  readonly stall?: () => string | undefined;
   /** Returns true if the state contains a proposal whose result is not known here. */
   readonly hasApplied: (proposal: ProposalNumber) => boolean;
 }
@@ -211,7 +213,9 @@ export class ProposalQueue<Result> {
 
   readonly #why = (): string => {
     const queued = this.#first === undefined ? '' : `; ${this.#bytes} bytes of proposals are queued`;
-    return `waiting for a majority to store a proposal: ${this.#route.explain()}${queued}`;
+    return (
+      this.#route.stall?.() ?? `waiting for a majority to store a proposal: ${this.#route.explain()}${queued}`
+    );
   };
 
   #schedule(): void {

@@ -13,6 +13,7 @@ import { securityOf, withAdvice } from '../network/security.ts';
 import { checkConnection, CONNECTION_OPTIONS } from '../options.ts';
 import type { ConnectionOptions } from '../options.ts';
 import { ProposalFilter } from '../proposal-filter.ts';
+import type { WithReplicas } from '../replicas/replica-options.ts';
 import { STOP_PATIENCE_MS } from '../start-member.ts';
 import { CLIENT_ID } from './feed-protocol.ts';
 import { FeedReader } from './feed-reader.ts';
@@ -27,7 +28,9 @@ const POLLS_PER_SESSION = 10;
  * Uses the locks, leaders, maps and cron jobs of a group without being a member. A client needs no id, no directory and no
  * port. It keeps a copy of all maps in memory. Resolves before it has reached the group.
  */
-export async function connectCoordination(options: ConnectCoordinationOptions): Promise<CoordinationClient> {
+export async function connectCoordination(
+  options: ConnectCoordinationOptions | Omit<WithReplicas<ConnectCoordinationOptions>, 'id'>,
+): Promise<CoordinationClient> {
   checkNames('connectCoordination', options, { ...CONNECTION_OPTIONS, sessionMs: true, onError: true });
   const {
     members,

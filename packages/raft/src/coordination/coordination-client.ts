@@ -106,6 +106,11 @@ export class CoordinationClient {
     );
   }
 
+  /** Calls `stop`, for `await using`. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.stop();
+  }
+
   /** Ends all work and the session. @internal */
   protected async drain(call: string, options: StopOptions): Promise<void> {
     checkWait(call, options, { ...WAIT_OPTIONS, drainTimeoutMs: true });

@@ -12,6 +12,7 @@ type Records = AsyncIterable<{ readonly key: string; readonly records: AsyncIter
 
 /** Absent at level 0, so that members without levels can read the snapshot. */
 export const LEVEL_SECTION = 'level';
+const FIRST_SECTIONS = ['sessions', 'locks', 'jobs', 'maps', LEVEL_SECTION];
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
@@ -71,7 +72,14 @@ export class CoordinationMachine implements StateMachine<Answer> {
     const requests: QueuedRequest[] = [];
     const jobs: ReturnType<ClaimedRuns['save']>[number][] = [];
     let level = 0;
+    let isOwnKind = false;
     for await (const { key, records } of sections) {
+      // A newer version adds its sections after the known ones.
+      isOwnKind ||= FIRST_SECTIONS.includes(key);
+      if (!isOwnKind)
+        throw new Error(
+          'the backup or the directory belongs to another kind of state machine: use it with startRaft and that machine',
+        );
       for await (const record of records) {
         const item: unknown = JSON.parse(decoder.decode(record));
         if (key === 'sessions') savedSessions.push(item as [string, SessionRecord]);

@@ -78,6 +78,11 @@ export class HeldLock {
     await waitFor(this.#released, options, why);
   }
 
+  /** Calls `release`, for `await using`. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.release();
+  }
+
   /** Makes a stop wait until the returned function is called. @internal */
   beginWork(): () => void {
     return this.#session.leases.begin(describeLock(this.request.lock));

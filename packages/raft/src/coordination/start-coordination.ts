@@ -5,6 +5,7 @@ import { SHARED_BYTES_MAX } from '../calls/proposal-queue.ts';
 import { Feed } from '../client/feed.ts';
 import type { StartRaftOptions } from '../options.ts';
 import { raiseVersion } from '../raise-version.ts';
+import type { WithReplicas } from '../replicas/replica-options.ts';
 import { startMember } from '../start-member.ts';
 import { checkProposal } from './check-proposal.ts';
 import { claimGuard } from './claim-guard.ts';
@@ -23,7 +24,9 @@ export interface StartCoordinationOptions
 const LACKS = ['refuse late changes under a lost lock', 'run transactions', 'write at full speed'];
 
 /** Starts a member of a group that shares locks, leaders, maps and cron jobs. Resolves before there is a majority. */
-export async function startCoordination(options: StartCoordinationOptions): Promise<Coordination> {
+export async function startCoordination(
+  options: StartCoordinationOptions | WithReplicas<StartCoordinationOptions>,
+): Promise<Coordination> {
   const { sessionMs, onError, group: name = 'coordination', ...raftOptions } = options;
   const builder = new GroupBuilder({ sessionMs, onError });
   const feed = new Feed<Answer>(builder.machine.olderClients);

@@ -5,7 +5,7 @@ import { orAfter } from '@pact-journal/utilities/internal/timing';
 
 const LOOKUP_MAX_MS = 2_000;
 
-function hostOf(address: string): string {
+export function hostOf(address: string): string {
   return address.slice(0, address.lastIndexOf(':')).replace(/^\[(.*)\]$/, '$1');
 }
 

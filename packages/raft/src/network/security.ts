@@ -3,10 +3,11 @@ import type { GrpcTransportOptions } from '@pact-journal/raft-grpc';
 import type { ConnectionOptions, RaftTls } from '../options.ts';
 import { certificateOf, SECRET_HOST_NAME } from './secret.ts';
 
+export type Credentials = Pick<ConnectionOptions, 'tls' | 'secret'>;
 type Security = Pick<GrpcTransportOptions, 'serverTls' | 'channelCredentials' | 'channelOptions'>;
 
 /** Returns the options of the transport for `tls` or `secret`. */
-export async function securityOf({ tls, secret }: ConnectionOptions): Promise<Security> {
+export async function securityOf({ tls, secret }: Credentials): Promise<Security> {
   if (tls !== undefined) return secured(tls);
   const certificates = await Promise.all([secret ?? []].flat().map(certificateOf));
   const [own] = certificates;
@@ -25,7 +26,7 @@ function secured({ ca, cert, key }: RaftTls): Security {
 }
 
 /** Adds advice to the reason of a failed connection, if it may be caused by `tls` or `secret`. */
-export function withAdvice(reason: string, { tls, secret }: ConnectionOptions): string {
+export function withAdvice(reason: string, { tls, secret }: Credentials): string {
   if (!/TLS|certificate/.test(reason) || tls !== undefined) return reason;
   if (secret === undefined) return reason;
   // Node's own advice is about public authorities.

@@ -8,12 +8,10 @@ import type { simulate } from './run.ts';
 const SOURCES = join(import.meta.dirname, '..', '..', 'src', 'coordination');
 
 /** Loads the simulator with a deliberate bug. The files on disk stay unchanged. */
-export async function loadWithBug({
-  file,
-  find,
-  replace,
-  bug,
-}: CoordinationMutant): Promise<typeof simulate> {
+export async function loadWithBug(
+  { file, find, replace, bug }: CoordinationMutant,
+  simulator = 'run.ts',
+): Promise<typeof simulate> {
   const path = join(SOURCES, file);
   const [before, after, ...more] = readFileSync(path, 'utf8').split(find);
   if (before === undefined || after === undefined || more.length > 0)
@@ -22,7 +20,7 @@ export async function loadWithBug({
   try {
     const outfile = join(folder, 'run.mjs');
     await build({
-      entryPoints: [join(import.meta.dirname, 'run.ts')],
+      entryPoints: [join(import.meta.dirname, simulator)],
       bundle: true,
       packages: 'external',
       conditions: ['@pact-journal/source'],

@@ -5,7 +5,7 @@ import { pathToFileURL } from 'node:url';
 import { beforeEach, expect, it, onTestFinished } from 'vitest';
 import * as present from '../../src/index.ts';
 import type { CoordinationClient, RaftMember } from '../../src/index.ts';
-import { freeAddresses, LocalGroup } from '../local-group.ts';
+import { freeAddresses, freePattern, LocalGroup } from '../local-group.ts';
 import { ownGroup, Versions } from '../own-group.ts';
 
 const built = join(process.env['PACT_RELEASE_DIRECTORY'] ?? '', 'packages/raft/dist/index.js');
@@ -203,4 +203,25 @@ it('small machines of both versions read and compare the snapshots of each other
     .poll(() => differences().join(), { timeout: 60_000 })
     .toMatch(/member 3 differs from member 1/u);
   expect(differences().filter((text) => !text.includes('member 3'))).toEqual([]);
+});
+
+it('a group of five moves from a list to replicas one member at a time, and then scales to three', async () => {
+  const [group, release, replicas] = [new LocalGroup(), await loadRelease(), await freePattern()];
+  onTestFinished(() => group.end());
+  const ids = [5, 4, 3, 2, 1];
+  group.members = Object.fromEntries(ids.map((id) => [id, replicas.address.replace('{n}', String(id - 1))]));
+  const members = await Promise.all(ids.map((id) => group.start(id, {}, release)));
+  await Promise.all(members.map((each) => each.map('m').set('before', true)));
+  for (const [at, id] of ids.entries()) {
+    await members[at]?.stop();
+    const moved = (members[at] = await group.startReplica(id, { ...replicas, founding: 'never' }));
+    await expect.poll(() => moved.member.health(), { timeout: 60_000 }).toMatchObject({ isReady: true });
+    await moved.map('m').set('moved', id);
+    for (const each of members) expect(await each.map('m').get('moved')).toBe(id);
+  }
+  await Promise.all(members.splice(0, 2).map((each) => each.stop()));
+  for (const each of members) {
+    expect(await each.map('m').get('before')).toBe(true);
+    expect(each.member.node.status().confState.voters).toEqual([1, 2, 3]);
+  }
 });

@@ -52,13 +52,16 @@ export function register(program: Command, context: CliContext): void {
 
 function print(out: Output, report: ClusterReport): void {
   printFields(out, [
-    ['cluster', report.cluster_id],
+    ...(report.cluster_id === '' ? [] : [['cluster', report.cluster_id] as const]),
     ['leader', report.leader_id === 0 ? out.colors.red('none') : `member ${String(report.leader_id)}`],
     ['term', String(report.term)],
     ['entries', formatCount(report.entries)],
     ['committed', String(report.commit_index)],
     ['applied', String(report.applied_index)],
-    ['answered by', `member ${String(report.node_id)} (${report.role}, version ${report.version})`],
+    [
+      'answered by',
+      `member ${String(report.node_id)} (${report.role}${report.version === '' ? '' : `, version ${report.version}`})`,
+    ],
     ...levelFields(report),
     ...certificateFields(report),
     ...insecureFields(out, report),
@@ -188,8 +191,10 @@ function certificateFields({ members }: ClusterReport): readonly (readonly [stri
 }
 
 /** Shows members that run with `--insecure`. */
-function insecureFields(out: Output, { members }: ClusterReport): readonly (readonly [string, string])[] {
+function insecureFields(out: Output, { members, version }: ClusterReport): readonly (readonly [string, string])[] {
   const nodes = members.filter(({ insecure }) => insecure === true).map(({ id }) => `member ${String(id)}`);
   if (nodes.length === 0) return [];
-  return [['INSECURE', out.colors.red(`${nodes.join(', ')}: started with --insecure`)]];
+  // A journal that another program embeds has no version, and no flags.
+  const cause = version === '' ? 'admits every caller' : 'started with --insecure';
+  return [['INSECURE', out.colors.red(`${nodes.join(', ')}: ${cause}`)]];
 }
