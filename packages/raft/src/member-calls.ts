@@ -22,7 +22,7 @@ const decoder = new TextDecoder();
 
 type CallableNode = Pick<RaftNode<unknown>, 'proposeInOrder' | 'status' | 'addLearner' | 'remove'>;
 type Caller = Pick<GrpcTransport, 'call'>;
-type Deliver = (batch: readonly Uint8Array[], from: NodeId) => Promise<void>;
+type Deliver = (batch: readonly Uint8Array[], from: NodeId) => Promise<unknown>;
 
 /** Answers with an empty text, or with why the call failed. `deliver` replaces proposing on this node. */
 export async function answerCall(
@@ -49,9 +49,13 @@ export async function answerCall(
     else throw new RaftError('invalidArgument', 'this version does not know the call');
     return new Uint8Array();
   } catch (error) {
-    const code = isRaftError(error) ? error.code : 'outcomeUnknown';
-    return encoder.encode(`${code} ${error instanceof Error ? error.message : String(error)}`);
+    return encodeFailure(error);
   }
+}
+
+export function encodeFailure(error: unknown): Uint8Array {
+  const code = isRaftError(error) ? error.code : 'outcomeUnknown';
+  return encoder.encode(`${code} ${error instanceof Error ? error.message : String(error)}`);
 }
 
 function isAboutMembership([kind]: Uint8Array): boolean {
@@ -133,14 +137,15 @@ export async function askToLeave(caller: Caller, member: NodeId): Promise<void> 
   await call(caller, member, LEAVE, new Uint8Array());
 }
 
-async function call(caller: Caller, to: NodeId, kind: number, data: Uint8Array): Promise<void> {
-  const request = new Uint8Array(data.length + 1);
+/** Returns the response, which is empty or a JSON object. Throws the failure of the other member. */
+export async function call(caller: Caller, to: NodeId, kind: number, data: Uint8Array): Promise<string> {
+  const request = Buffer.allocUnsafe(data.length + 1);
   request[0] = kind;
   request.set(data, 1);
   const answer = decoder.decode(
     await caller.call(to, request, CALL_TIMEOUT_MS + Math.floor(data.length / BYTES_PER_MS_MIN)),
   );
-  if (answer === '') return;
+  if (answer === '' || answer.startsWith('{')) return answer;
   // A failure of the other member says nothing about this one. Only an invalid request fails everywhere.
   const code = FINAL_CODES.find((each) => answer.startsWith(`${each} `)) ?? 'notCommitted';
   throw new RaftError(code, `member ${to}: ${answer.slice(answer.indexOf(' ') + 1)}`);

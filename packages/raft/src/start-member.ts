@@ -2,6 +2,7 @@ import { isRaftError, RaftError, systemClock } from '@pact-journal/raft-core';
 import type { LogIndex, LogStore, NodeId, RaftNode } from '@pact-journal/raft-core';
 import { writeBackup } from './backup-file.ts';
 import { ProposalQueue } from './calls/proposal-queue.ts';
+import { answerQuietly, PROPOSE_QUIETLY, quietForwarder } from './calls/quiet-forwarding.ts';
 import { SharedReads } from './calls/shared-reads.ts';
 import { describeFailure, TIMEOUT_MS } from './calls/waiting.ts';
 import { GroupMembership } from './group-membership.ts';
@@ -63,7 +64,6 @@ export async function startMember<Result>(
   const started: {
     node?: RaftNode<Result | undefined>;
     queue?: ProposalQueue<Result>;
-    removed?: RemovedMembers;
   } = {};
   const refusals = new Refusals(warn, options);
   const sender = globalThis.crypto.randomUUID();
@@ -81,12 +81,7 @@ export async function startMember<Result>(
     stateMachine: filter,
     answerCall: async (from, data): Promise<Uint8Array> => {
       if (started.node === undefined) throw new RaftError('notCommitted', `member ${id} has not started yet`);
-      return await (clients?.answer(from, data) ??
-        (data[0] === REPORT
-          ? encodeReport(node.status(), isFounder, health.redundancyAsLeader())
-          : undefined) ??
-        (replicas && relayToLeader(node, transport, from, data)) ??
-        answerCall(started.node, from, data, proposeHere, started.removed));
+      return await (clients?.answer(from, data) ?? answerMember(from, data));
     },
     features: {
       level: level ?? filter.machineVersion,
@@ -117,16 +112,25 @@ export async function startMember<Result>(
     warn,
   });
   const { concernsOnlySender = () => false } = clients ?? {};
-  const proposeHere = (batch: readonly Uint8Array[], from = id): Promise<void> =>
-    node.proposeInOrder(
-      clients?.admit === undefined ? batch : batch.map(clients.admit),
-      batch.every(concernsOnlySender) ? from : undefined,
-    );
+  const admit = (entry: Uint8Array): Uint8Array => clients?.admit?.(entry) ?? entry;
+  const proposeHere = (batch: readonly Uint8Array[], from = id): Promise<unknown> =>
+    node.proposeInOrder(batch.map(admit), batch.every(concernsOnlySender) ? from : undefined);
+  const answerMember = (from: NodeId, request: Uint8Array): Promise<Uint8Array> | Uint8Array => {
+    if (request[0] === PROPOSE_QUIETLY) return answerQuietly(node, request, admit);
+    if (request[0] === REPORT) return encodeReport(node.status(), isFounder, health.redundancyAsLeader());
+    const relayed = replicas && relayToLeader(node, transport, from, request);
+    return relayed ?? answerCall(node, from, request, proposeHere, removed);
+  };
   let { leaderId } = node.status();
+  let forwardQuietly = quietForwarder(node, transport, leaderId);
   const deliver = async (batch: readonly Uint8Array[]): Promise<void> => {
     try {
       if (leaderId === 0) throw new RaftError('notLeader', 'proposing: there is no leader');
-      await (leaderId === id ? proposeHere(batch) : forwardProposals(transport, leaderId, batch));
+      if (leaderId === id) await proposeHere(batch);
+      else
+        await (batch.every(concernsOnlySender)
+          ? forwardQuietly(batch)
+          : forwardProposals(transport, leaderId, batch));
     } catch (error) {
       throw endOf(node) ?? error;
     }
@@ -137,13 +141,14 @@ export async function startMember<Result>(
     checked.maxQueuedBytes,
   );
   const removed = new RemovedMembers(node, filter);
-  Object.assign(started, { node, queue, removed });
+  Object.assign(started, { node, queue });
   let hasBeenMember = leaderId !== 0;
   const reads = new SharedReads(() => node.linearizableRead(), explain);
   const outage = new OutageReport(explain, (message) => endOf(node) ?? warn(message));
   outage.note(leaderId !== 0);
   node.on('leaderChange', (change) => {
     leaderId = change.leaderId;
+    forwardQuietly = quietForwarder(node, transport, leaderId);
     if (leaderId !== 0) [hasBeenMember, refusedJoin] = [true, undefined];
     outage.note(leaderId !== 0);
     queue.repeat();

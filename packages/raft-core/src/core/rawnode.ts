@@ -272,6 +272,11 @@ export class RawNode {
     if (!this.#raft.requiredForSure) this.#raft.required = undefined;
   }
 
+  /** Commits up to an entry that is known to be committed. Ignored unless the log has it, and so all entries before it. @internal */
+  learnCommit({ term, index }: EntryId): void {
+    this.#raft.log.maybeCommit(term, index);
+  }
+
   /** Returns the last entry of the log. */
   lastEntry(): EntryId {
     return this.#raft.log.lastEntry();

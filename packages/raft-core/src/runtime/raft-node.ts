@@ -1,4 +1,4 @@
-import type { CampaignPriority, LogIndex, NodeId } from '../core/types.ts';
+import type { CampaignPriority, EntryId, LogIndex, NodeId } from '../core/types.ts';
 import { refuseLargeEntry } from './requests/entry-limit.ts';
 import { describeError, isRaftError, RaftError } from './errors.ts';
 import type { RaftEventListener, RaftEventName } from './events.ts';
@@ -103,13 +103,16 @@ export class RaftNode<Result> {
 
   /**
    * Proposes entries in their order. If one is refused, none of the later ones enters the log. With a `waiter`, all other
-   * members can learn of the commit some milliseconds later. @internal
+   * members can learn of the commit some milliseconds later. Returns the last entry. @internal
    */
-  async proposeInOrder(batch: readonly Uint8Array[], waiter?: NodeId): Promise<void> {
+  async proposeInOrder(
+    batch: readonly Uint8Array[],
+    waiter?: NodeId,
+  ): Promise<EntryId & { readonly groupId: string }> {
     const { proposals, outbox } = this.#loop;
     const open = { waiter };
     outbox.commitBatcher.batches.add(open);
-    const outcomes: Promise<unknown>[] = [];
+    const outcomes: Promise<EntryId>[] = [];
     for (const data of batch) {
       const refusal = this.#refuseProposal(data) ?? proposals.overloadBy(data);
       outcomes.push(refusal ? Promise.reject(refusal) : proposals.submit(new Uint8Array(data), undefined));
@@ -117,7 +120,18 @@ export class RaftNode<Result> {
     }
     if (proposals.shouldSendNow) this.#loop.runNow();
     else this.#loop.wake();
-    await Promise.all(outcomes).finally(() => outbox.commitBatcher.batches.delete(open));
+    const entries = await Promise.all(outcomes).finally(() => outbox.commitBatcher.batches.delete(open));
+    const { index, term } = entries.at(-1) ?? this.#loop.core.committedEntry();
+    return { index, term, groupId: this.#loop.groupId };
+  }
+
+  /** Lets a follower apply an entry that the leader's `proposeInOrder` has returned, without waiting for a message. @internal */
+  learnCommit(entry: EntryId & { readonly groupId: string }): void {
+    const loop = this.#loop;
+    loop.call(() => {
+      const follows = loop.handshake.participates && loop.core.basicStatus().role === 'follower';
+      if (follows && entry.groupId === loop.groupId) loop.core.learnCommit(entry);
+    });
   }
 
   /**

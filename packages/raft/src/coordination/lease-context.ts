@@ -41,6 +41,7 @@ export class LeaseContext<Held extends Lease> {
   /** Returns the leases of the calling code, with the one that it has passed. */
   leases(passed: Held | undefined): readonly Held[] {
     const works = passed === undefined ? this.#works() : this.#around(passed);
+    if (passed === undefined && works.length + this.#checked.size === 0) return [];
     return [...new Set([...works.map(leaseOf), ...this.#checked, passed])].filter(
       (lease) => lease !== undefined,
     );

@@ -4,7 +4,7 @@ import { RaftError } from '@pact-journal/raft-core';
 const LENGTH_BYTES = 4;
 
 export function packFrames(frames: readonly Uint8Array[]): Uint8Array {
-  const packed = Buffer.alloc(frames.reduce((sum, { length }) => sum + LENGTH_BYTES + length, 0));
+  const packed = Buffer.allocUnsafe(frames.reduce((sum, { length }) => sum + LENGTH_BYTES + length, 0));
   let at = 0;
   for (const frame of frames) {
     at = packed.writeUInt32BE(frame.length, at);

@@ -191,7 +191,10 @@ function certificateFields({ members }: ClusterReport): readonly (readonly [stri
 }
 
 /** Shows members that run with `--insecure`. */
-function insecureFields(out: Output, { members, version }: ClusterReport): readonly (readonly [string, string])[] {
+function insecureFields(
+  out: Output,
+  { members, version }: ClusterReport,
+): readonly (readonly [string, string])[] {
   const nodes = members.filter(({ insecure }) => insecure === true).map(({ id }) => `member ${String(id)}`);
   if (nodes.length === 0) return [];
   // A journal that another program embeds has no version, and no flags.

@@ -37,6 +37,7 @@ export function createHandshake<Result>(loop: NodeParts<Result>, recovered: Reco
           members: loop.directory.list(),
         };
       },
+      ownGroup: () => ({ groupId: loop.groupId, confState: loop.directory.confState }),
       nextVoters: () =>
         findNextVoters(loop.options.logStore, loop.applyWorker.appliedIndex, loop.directory.confState.voters),
       conflictsWithCommitted: (entry) => loop.core.conflictsWithCommitted(entry),

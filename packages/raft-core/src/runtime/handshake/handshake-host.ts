@@ -27,6 +27,8 @@ export interface HandshakeHost {
   readonly mayFound?: (() => boolean) | undefined;
   readonly run: string;
   localReport(): LocalReport;
+  /** A part of the report that is fast to get. Each `status()` needs it several times. */
+  ownGroup(): Pick<LocalReport, 'groupId' | 'confState'>;
   /** See `findNextVoters`. */
   nextVoters(): readonly NodeId[] | undefined;
   /** Returns true if another entry is committed at the index of `entry`. */

@@ -100,11 +100,11 @@ export class MemberHandshake {
 
   get participation(): Participation {
     const newest = this.#newest();
-    const { confState } = newest ?? this.#host.localReport();
+    const { confState } = newest ?? this.#host.ownGroup();
     const others = this.#others(
       this.#waiting === 'bootstrapping' ? this.#host.founders : votersOf(confState),
     );
-    const isNew = this.#host.localReport().groupId === '' && !votersOf(confState).includes(this.#host.id);
+    const isNew = this.#host.ownGroup().groupId === '' && !votersOf(confState).includes(this.#host.id);
     const remembered = [...this.#replacedBy, ...this.#host.duplicates.duplicateOf];
     return {
       waiting: isNew && this.#waiting !== 'bootstrapping' ? reasonWithoutData(newest) : this.#waiting,
@@ -481,7 +481,7 @@ export class MemberHandshake {
 
   #isOtherGroup(id: NodeId): boolean {
     const theirs = this.#known.get(id)?.groupId ?? '';
-    const own = this.#host.localReport();
+    const own = this.#host.ownGroup();
     if (theirs === '') return false;
     // Restored data must not return to the group that it was copied from.
     if (own.groupId === '') return this.#isRestored && !this.#invites(id);

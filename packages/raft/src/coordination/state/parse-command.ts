@@ -26,7 +26,11 @@ function having(fields: Readonly<Record<string, Check>>): Check {
 
 const REQUEST = having({ lock: text, session: text, request: number });
 const CHANGE = { map: text, maxBytes: optional(number), under: optional(listOf(REQUEST)) };
-const SET = having({ ...CHANGE, key: text, type: (type) => type === 'set' });
+/** Every process checks every write, so this reads the fields directly. */
+const SET: Check = (value) => {
+  const { type, map, key, maxBytes, under } = Object(value) as Record<string, unknown>;
+  return type === 'set' && text(key) && CHANGE.map(map) && CHANGE.maxBytes(maxBytes) && CHANGE.under(under);
+};
 
 /** The fields that the state stores or computes with. It only compares the others for equality. */
 const SHAPES = new Map<unknown, Check>(
