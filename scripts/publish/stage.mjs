@@ -97,7 +97,7 @@ function installFromRegistry(directory) {
 export function publishPackages(directory, options = []) {
   for (const path of PUBLISHED) installFromRegistry(join(directory, path));
   const filters = PUBLISHED.flatMap((path) => ['--filter', `./${path}`]);
-  // Their only script for publishing is the refusal in refuse.cjs.
+  // Their only script for publishing is the refusal in refuse.ts.
   const args = [
     ...filters,
     '--recursive',
