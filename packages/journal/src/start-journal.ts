@@ -34,7 +34,7 @@ export interface JournalStateMachine extends StateMachine<CommandResult> {
 }
 
 export interface JournalOptions {
-  /** A running node, also that of `startRaft`. For calls that a follower forwards, each member needs the attribute `grpc` with its client address. */
+  /** A running node, which can come from `startRaft`. For calls that a follower forwards, each member needs the attribute `grpc` with its client address. */
   readonly node: RaftNode<CommandResult>;
   /** The state machine of this node. */
   readonly machine: JournalStateMachine;

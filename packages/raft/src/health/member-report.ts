@@ -3,7 +3,7 @@ import type { NodeId, RaftStatus } from '@pact-journal/raft-core';
 import type { Redundancy } from '@pact-journal/raft-core/internal/health';
 import type { GrpcTransport } from '@pact-journal/raft-grpc';
 
-export interface MemberReport {
+export interface GroupReport {
   /** True if the member belongs to a group, or has heard from one. */
   readonly knowsGroup: boolean;
   /** Only a leader reports it. */
@@ -19,15 +19,15 @@ export function encodeReport(
   redundancy?: Redundancy,
 ): Uint8Array {
   const knowsGroup = groupId !== '' || waiting !== (isFounder ? 'bootstrapping' : 'starting');
-  return Buffer.from(JSON.stringify({ knowsGroup, redundancy } satisfies MemberReport));
+  return Buffer.from(JSON.stringify({ knowsGroup, redundancy } satisfies GroupReport));
 }
 
 export async function askForReport(
   caller: Pick<GrpcTransport, 'call'>,
   member: NodeId,
   timeoutMs: number,
-): Promise<MemberReport> {
+): Promise<GroupReport> {
   const response = Buffer.from(await caller.call(member, Uint8Array.of(REPORT), timeoutMs)).toString();
   // An older version responds with an error, and may well have a group.
-  return response.startsWith('{') ? (JSON.parse(response) as MemberReport) : { knowsGroup: true };
+  return response.startsWith('{') ? (JSON.parse(response) as GroupReport) : { knowsGroup: true };
 }
