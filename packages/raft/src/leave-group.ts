@@ -1,5 +1,5 @@
 import { isRaftError, RaftError } from '@pact-journal/raft-core';
-import type { Clock, Member, NodeId, RaftNode } from '@pact-journal/raft-core';
+import type { Clock, Member, NodeId, RaftNode, RaftStatus } from '@pact-journal/raft-core';
 import { describeFailure } from './calls/waiting.ts';
 
 export interface LeavingHost {
@@ -19,12 +19,17 @@ const AT_STOP_MS = 15_000;
  * its vote for the removal: four of seven replicas can stop together. A replica without a vote makes only one attempt.
  */
 export async function leaveAtStop(host: LeavingHost, signal?: AbortSignal): Promise<void> {
-  const { members, leaderId, participation } = host.node.status();
-  const mayVote =
-    leaderId !== 0 || participation.waiting === 'dataLost' || members.some(({ id }) => id === host.node.id);
+  const status = host.node.status();
+  const isKnown = status.leaderId !== 0 || status.participation.waiting === 'dataLost';
+  const mayVote = isKnown || (status.members.length > 0 && !seemsRemoved(status));
   await leaveGroup(host, mayVote ? AT_STOP_MS : 0, signal).catch((error: unknown) => {
     if (mayVote) throw error;
   });
+}
+
+/** Only the leader is certain: this member can have joined again with entries that it has not received yet. */
+function seemsRemoved({ id, members, appliedIndex, commitIndex }: RaftStatus): boolean {
+  return appliedIndex >= commitIndex && members.length > 0 && members.every((member) => member.id !== id);
 }
 
 /** Removes this member from its group. A leader first transfers its leadership, so that no election is needed. */
@@ -38,13 +43,16 @@ export async function leaveGroup(
     const { leaderId, confState, members, lifecycle } = node.status();
     if (lifecycle !== 'running')
       throw new RaftError('stopped', `leaving the group: this node is ${lifecycle}`);
-    if (members.length > 0 && members.every(({ id }) => id !== node.id)) return;
+    const isRemoved = seemsRemoved(node.status());
+    // Further replicas rejoin at each start, and many can leave together, so they always ask.
+    if (isRemoved && configured.some(({ id }) => id === node.id)) return;
     if (leaderId === node.id && confState.voters.length === 1)
       throw new RaftError('membershipInvalid', 'leaving the group: the last voting member cannot leave');
     try {
       // A removed member may not hear from the leader again, so it asks all members.
       const known = members.length > 0 ? members : configured;
-      const asked = leaderId === 0 ? known.map(({ id }) => id).filter((id) => id !== node.id) : [leaderId];
+      const asked =
+        leaderId === 0 || isRemoved ? known.map(({ id }) => id).filter((id) => id !== node.id) : [leaderId];
       if (leaderId !== node.id) return await Promise.any(asked.map(askToLeave));
       // The members that are not configured may be leaving too.
       const [successor] = members

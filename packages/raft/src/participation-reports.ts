@@ -25,7 +25,7 @@ export function participationProblems({
 }: Participation): readonly string[] {
   if (waiting === 'duplicate') return [explainDuplicate(otherGroup)];
   const repair =
-    'stop the member that is wrong, move its directory away, and start it with all members in the option members';
+    'stop the member that is wrong, move its directory away, and start it with all members in the option members, or with replicas';
   const each = (ids: readonly NodeId[], problem: string): string[] =>
     ids.map((id) => `member ${id} ${problem}`);
   return [

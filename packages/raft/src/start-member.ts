@@ -109,6 +109,8 @@ export async function startMember<Result>(
     askLeader: async (leader, timeoutMs) => (await askForReport(transport, leader, timeoutMs)).redundancy,
     explain,
     isStopping: () => isStopping,
+    // A leader that applies nothing cannot add or remove a replica. On a follower, the transfer just fails.
+    onStall: () => void (replicas && node.transferLeadership().catch(() => undefined)),
     warn,
   });
   const { concernsOnlySender = () => false } = clients ?? {};

@@ -54,6 +54,30 @@ it('a snapshot that rejects fails only the backup, and a backup fits only its ki
   );
 });
 
+it('records that throw fail only the backup', async () => {
+  const [{ group, optionsOf }, machine] = [await newGroup(1), new Versions()];
+  const file = `${group.directoryOf(1)}.backup`;
+  await using member = await startRaft({
+    ...optionsOf(1),
+    onWarning: () => undefined,
+    stateMachine: machine,
+  });
+  await member.propose('x');
+  function* records() {
+    yield Uint8Array.of(0);
+    throw new Error('too many connections');
+  }
+  machine.snapshot = () => ({
+    sections: [{ key: 'seen', sealed: false, records }],
+    release: () => undefined,
+  });
+  await expect(member.backup(file)).rejects.toThrow('too many connections');
+  Reflect.deleteProperty(machine, 'snapshot');
+  await member.propose('x');
+  await member.backup(file);
+  expect(existsSync(file)).toBe(true);
+});
+
 it('the simulator reports an apply that returns a new state', async () => {
   const create = () =>
     createStateMachine({ state: { n: 0 }, apply: (state) => ({ ...state, n: state.n + 1 }) });

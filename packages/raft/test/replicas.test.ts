@@ -70,6 +70,33 @@ it('a hanging apply is reported to onWarning, to its callers and by health()', a
     .toEqual({ isReady: true, toleratedFailures: 0, problems: [] });
 }, 300_000);
 
+it('a leader whose apply hangs lets another replica lead', async () => {
+  const [group, replicas] = [newGroup(), await freePattern()];
+  let [hanging, resume] = [0, (): void => undefined];
+  const resumed = new Promise<void>((resolve) => (resume = resolve));
+  const members = await Promise.all(
+    [1, 2, 3].map((id) => {
+      const apply = async (entries: readonly unknown[]) => (
+        id === hanging && (await resumed),
+        entries.map(() => 0)
+      );
+      const stateMachine = Object.assign(new Versions(), { apply });
+      return startRaft({
+        id,
+        replicas,
+        stateMachine,
+        directory: group.directoryOf(id),
+        onWarning: () => undefined,
+      });
+    }),
+  );
+  onTestFinished(async () => void (resume(), await Promise.all(members.map((member) => member.stop()))));
+  const leader = () => members.find(({ node }) => node.status().role === 'leader')?.node.id ?? 0;
+  await expect.poll(() => (hanging = leader()), PATIENT).not.toBe(0);
+  await members[hanging % 3]?.propose('x');
+  await expect.poll(() => [0, hanging].includes(leader()), PATIENT).toBe(false);
+}, 300_000);
+
 it('await using releases a lock, and stops a client and a member', async () => {
   const [group, replicas] = [newGroup(), { ...(await freePattern()), founders: 1 }];
   const use = async () => {

@@ -94,3 +94,23 @@ it('an emptied founder does not recover from two members that have missed the co
     250,
   );
 });
+
+it('replicas leave although they have not applied that they have joined again', async () => {
+  const [set, further] = [new ReplicaSet(1), [4, 5, 6, 7]];
+  const nodes = () => [...set.running.values()].map(({ node }) => node);
+  const untilVoters = (count: number) =>
+    set.clock.until(() => nodes()[0]?.status().confState.voters.length === count, 60_000, 250);
+  const scaleDown = () => set.clock.resolve(Promise.all(further.map((id) => set.stop(id))), 60_000, 250);
+  for (const id of [1, 2, 3, ...further]) await set.start(id);
+  await untilVoters(7);
+  await scaleDown();
+  await set.clock.resolve(Promise.any(nodes().map((node) => node.propose(Buffer.from('x')))));
+  for (const id of further) {
+    await set.start(id);
+    Object.assign(set.running.get(id)?.ledger ?? {}, { apply: () => new Promise(() => undefined) });
+  }
+  await untilVoters(7);
+  expect(nodes()[6]?.status().confState.voters).toEqual([1, 2, 3]);
+  await scaleDown();
+  await untilVoters(3);
+});

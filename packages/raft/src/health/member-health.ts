@@ -21,6 +21,8 @@ export interface HealthHost {
   /** Returns why there is no leader. */
   readonly explain: () => string;
   readonly isStopping: () => boolean;
+  /** Called when the state machine begins to hang, and again at intervals. */
+  readonly onStall: () => void;
   readonly warn: (message: string) => void;
 }
 
@@ -102,6 +104,8 @@ export class HealthWatch {
       .keys();
     const stall = this.stall();
     if (stall !== undefined && this.#stalledAt !== previous) warn(stall);
+    if (stall !== undefined && (this.#stalledAt !== previous || this.#nowMs % STALLED_MS === 0))
+      this.#host.onStall();
 
     const redundancy = await this.#redundancy();
     if (redundancy === undefined || isStopping()) return;

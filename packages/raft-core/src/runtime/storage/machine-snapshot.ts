@@ -29,6 +29,28 @@ export async function usingSnapshot<Value>(
   }
 }
 
+/** A store reads the records while it saves them. This tells an error of the state machine from an error of the store. */
+export function watchRecords(content: SnapshotContent): {
+  readonly content: SnapshotContent;
+  readonly hasFailed: () => boolean;
+} {
+  let hasFailed = false;
+  const sections = Array.from(content.sections, (section): SnapshotSection => ({
+    ...section,
+    key: section.key,
+    sealed: section.sealed,
+    *records() {
+      try {
+        yield* section.records();
+      } catch (error) {
+        hasFailed = true;
+        throw error;
+      }
+    },
+  }));
+  return { content: { sections, release: () => content.release() }, hasFailed: () => hasFailed };
+}
+
 /** Reads a section into memory. It avoids a promise per record, which is slow under `node:test`. */
 export async function copyOf(section: Content['sections'][number]): Promise<SnapshotSection> {
   const copies: Uint8Array[] = [];

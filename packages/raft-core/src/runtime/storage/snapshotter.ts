@@ -3,7 +3,7 @@ import { RaftError } from '../errors.ts';
 import type { Clock, Member, SnapshotMeta, SnapshotStore, StoredSnapshot } from '../interfaces.ts';
 import { isTemporary } from '../refusal.ts';
 import type { ApplyWorker } from './apply-worker.ts';
-import { usingSnapshot } from './machine-snapshot.ts';
+import { usingSnapshot, watchRecords } from './machine-snapshot.ts';
 
 type Source = Pick<ApplyWorker<unknown>, 'snapshot' | 'betweenBatches'>;
 
@@ -154,7 +154,7 @@ export class Snapshotter {
     let canContinue = isOptional;
     const startedAt = this.#clock.now();
     try {
-      const stored = await this.#write(metaAt, () => (canContinue = false));
+      const stored = await this.#write(metaAt, isOptional ? () => (canContinue = false) : undefined);
       this.#hooks.onSaved(stored, this.#clock.now() - startedAt);
       return stored;
     } catch (error) {
@@ -176,10 +176,12 @@ export class Snapshotter {
     return this.#source.betweenBatches(() => {
       const meta = metaAt(this.#hooks.point());
       return usingSnapshot(this.#source.snapshot(), async (content) => {
+        if (onStoreError === undefined) return await this.#store.save(meta, content);
+        const watched = watchRecords(content);
         try {
-          return await this.#store.save(meta, content);
+          return await this.#store.save(meta, watched.content);
         } catch (error) {
-          onStoreError?.();
+          if (!watched.hasFailed()) onStoreError();
           throw error;
         }
       });
