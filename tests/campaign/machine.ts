@@ -15,7 +15,7 @@ export const PATH = '/usr/sbin:/usr/bin:/sbin:/bin';
 const DAEMONS = ['ssh', 'munge', 'slurmctld', 'slurmd'];
 const FIND = 'find /etc -path /etc/pact -prune -o -path /etc/systemd/network -prune -o';
 
-/** Returns commands that restart those of the units that are enabled. */
+/** Returns commands that restart these units if they are enabled. */
 const restarts = (units: readonly string[]): string =>
   `for unit in ${units.join(' ')}; do
     if systemctl -q is-enabled $unit; then systemctl reset-failed $unit && systemctl restart $unit || :; fi

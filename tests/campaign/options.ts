@@ -21,9 +21,9 @@ const USAGE = `usage: npm run test:campaign -- [options]
   --mistakes N   but make at most this many
   --good N       how many good changes (default: 100)
   --clusters N   clusters of three containers that work at once (default: 6)
-  --reported     replay the harmful changes from public bug reports instead
+  --reported     replay the changes from public reports. It needs no seed
   --only m17,g3  replay these mistakes and good changes of the seed, or reported changes such as r5
-  --shell        open the administrator's shell after each change of --only, or else on an unchanged cluster`;
+  --shell        open the administrator's shell after each change. Without --only, it only starts a cluster`;
 
 const OPTIONS = {
   seed: { type: 'string', default: '1' },

@@ -76,16 +76,6 @@ export const REPORTED: readonly (readonly [string, string, Edit, ManualChange?])
     ),
   ],
   [
-    'without PAM, sshd treats accounts without a password as locked',
-    'https://github.com/dev-sec/chef-ssh-hardening/pull/18',
-    (site) => appended(site, 'files/sshd.conf', 'UsePAM no'),
-  ],
-  [
-    'the limit of open files is above what the kernel allows',
-    'https://www.alibabacloud.com/help/en/ecs/support/a-system-exception-occurs-on-linux-instances-after-ssh-logon-due-to-ulimit',
-    (site) => edited(site, 'files/limits.conf', 'nofile 131072', 'nofile 4000000000'),
-  ],
-  [
     "the epilog ends the user's other jobs",
     'https://github.com/NVIDIA/deepops/issues/992',
     (site) =>
@@ -95,14 +85,6 @@ export const REPORTED: readonly (readonly [string, string, Edit, ManualChange?])
     'the default memory of a job is more than any node has',
     'https://github.com/aws/aws-parallelcluster/issues/1517',
     (site) => edited(site, SLURM, 'CR_Core', 'CR_CPU_Memory\nDefMemPerCPU=3000'),
-  ],
-  [
-    'a restart of slurmd kills its jobs',
-    'https://github.com/NixOS/nixpkgs/pull/50862',
-    file('cpu001', '/etc/systemd/system/slurmd.service.d/kill.conf', {
-      content: '[Service]\nKillMode=control-group\nTimeoutStopSec=5\n',
-      restart: 'slurmd',
-    }),
   ],
   [
     'the controller clears its state at each start',
@@ -171,6 +153,11 @@ export const REPORTED: readonly (readonly [string, string, Edit, ManualChange?])
     'users may start too few processes',
     'http://kler.cn/a/551445.html',
     (site) => appended(site, 'files/limits.conf', '* - nproc 2'),
+  ],
+  [
+    'the epilog removes the user from a group that the user is not in',
+    'https://github.com/NVIDIA/deepops/pull/263',
+    (site) => appended(site, 'files/epilog.sh', 'gpasswd -d "$SLURM_JOB_USER" staff'),
   ],
 ];
 

@@ -45,15 +45,16 @@ export async function repair(room: Room, site: Site, verdict: Verdict): Promise<
   const { end, harm, afterUndo, isCommitted = false } = verdict;
   if (end === 'stuck' || afterUndo !== undefined || (isCommitted && !(await room.commit(site))))
     await room.start(site);
-  else if (isCommitted && harm !== undefined) await recover(room, site);
+  // The way back can do harm too, which must not count against the next change.
+  else if (isCommitted && (harm ?? (await room.judge.complaint(0))) !== undefined) await recover(room, site);
 }
 
-/** Clears the drains and replaces the jobs that a reverted change has harmed. Starts anew if that is not enough. */
+/** Clears the drains and replaces the jobs that a reverted change has harmed. Starts again if that is not enough. */
 async function recover(room: Room, site: Site, nodes?: ManualChange['nodes']): Promise<void> {
   const { judge, machines } = room;
   await machines[0]?.run('timeout 20 scontrol update NodeName=cpu001 State=RESUME || :');
   const complaint = (await judge.submitJobs(0)) ?? (await judge.complaint(0, nodes));
   if (complaint === undefined) return;
-  console.log(`      a cluster starts anew, because ${complaint}`);
+  console.log(`      a cluster starts again, because ${complaint}`);
   await room.start(site);
 }

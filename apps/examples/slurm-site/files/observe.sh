@@ -5,7 +5,7 @@
 ACCOUNT=pact-test
 KEY=/etc/ssh/pact-test.key
 # Add what your site demands of each job, such as --account or --qos.
-JOB_OPTIONS=(--job-name=pact-test --chdir=/ --output=/dev/null --time=4 --no-requeue)
+JOB_OPTIONS=(--job-name=pact-test --chdir=/ --output=/dev/null --time=4)
 # How long the test job waits for a free CPU, and how long each other step can take, including a prolog or an epilog.
 QUEUE_SECONDS=15 STEP_SECONDS=30
 
@@ -96,7 +96,7 @@ start_job() {
   [[ $state =~ $usable ]] || return
   [ "$state" != idle ] || transient+='|Resources'
   # shellcheck disable=SC2016
-  reason=$(as_user sbatch --parsable "${JOB_OPTIONS[@]}" --nodelist="$1" --partition="${partition%\*}" \
+  reason=$(as_user sbatch --parsable --no-requeue "${JOB_OPTIONS[@]}" --nodelist="$1" --partition="${partition%\*}" \
     --wrap='trap go=1 URG; srun --overlap true || exit; until [ "$go" ]; do sleep 0.2 || exit; done' 2>&1) || { result=broken && return 1; }
   job=$(grep -oE '^[0-9]+' <<<"$reason")
   echo "$job" >>"$PACT_STATE/submitted"
@@ -116,6 +116,17 @@ start_job() {
   return 1
 }
 
+# A prolog or an epilog that cleans up too much ends the user's other jobs. If the node $1 can take a second job, one runs next to $job.
+run_neighbor() {
+  local id state partition deadline=$((SECONDS + STEP_SECONDS))
+  read -r _ _ partition _ <<<"$(line_of "$1")"
+  # During the epilog of any job, the node's state hides its free CPUs.
+  while state=$(limited sinfo --all --noheader --nodes="$1" --format=%T | head -n 1) && [ "$state" = completing ] && [ $SECONDS -lt $deadline ]; do sleep 0.3; done
+  [[ $state =~ $usable ]] || return 0
+  id=$(as_user srun "${JOB_OPTIONS[@]}" --output=all --immediate=5 --nodelist="$1" --partition="${partition%\*}" printenv SLURM_JOB_ID) || return 0
+  while [ -n "$(limited squeue --noheader --states=RUNNING,COMPLETING --jobs="$id")" ] && [ $SECONDS -lt $deadline ]; do sleep 0.3; done
+} 2>/dev/null
+
 # A job is COMPLETING until its epilog has ended. If the epilog fails, the job still completes, but Slurm drains the node.
 end_job() {
   local state deadline=$((SECONDS + STEP_SECONDS))
@@ -133,8 +144,9 @@ end_job() {
 # The test sends no secret, and a diskless node can have a new host key after each boot.
 SSH_OPTIONS=(-i "$KEY" -o BatchMode=yes -o IdentitiesOnly=yes -o ControlPath=none -o ConnectTimeout=20
   -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null)
+# A session must survive a failed command, whatever options the profile has set.
 # shellcheck disable=SC2016
-SESSION='echo "pact-test:login=$(id -un)"
+SESSION='false; echo "pact-test:login=$(id -un)"
 for place in "tmp=${TMPDIR:-/tmp}" "home=$HOME"; do
   echo "pact-test:${place%%=*}=$(exec 2>&1; f=$(mktemp -p "${place#*=}" 2>&1) && echo x >"$f" && rm "$f" && echo ok || echo "$f")"
 done'
@@ -149,7 +161,7 @@ log_in() {
     if [ -z "$job" ] && [ -n "$(line_of "$1")" ] && [ ! -e "$PACT_STATE/open.$1" ] && [[ $output =~ pam_slurm|Connection\ closed ]]; then
       for each in login tmp copy; do report unknown $each "$1" 'the node refuses a user without a job'; done
     else
-      report broken login "$1" "$output"
+      report broken login "$1" "${output:-the session ends early, without a message}"
     fi
     return
   fi
@@ -193,7 +205,7 @@ test_compute_node() {
     log_in "$1"
   fi
   wait
-  if [ -n "$job" ]; then reason=$(end_job "$1" 2>&1) && result=works || result=broken; fi
+  if [ -n "$job" ]; then reason=$(run_neighbor "$1"; end_job "$1" 2>&1) && result=works || result=broken; fi
   for each in "${@:2}"; do report "$result" job "$each" "$reason"; done
 }
 
