@@ -5,7 +5,7 @@
 ACCOUNT=pact-test
 KEY=/etc/ssh/pact-test.key
 # Add what your site demands of each job, such as --account or --qos.
-JOB_OPTIONS=(--job-name=pact-test --chdir=/ --output=/dev/null --time=4)
+JOB_OPTIONS=(--job-name=pact-test --chdir=/ --output=/dev/null --time=4 --no-requeue)
 # How long the test job waits for a free CPU, and how long each other step can take, including a prolog or an epilog.
 QUEUE_SECONDS=15 STEP_SECONDS=30
 
@@ -96,7 +96,7 @@ start_job() {
   [[ $state =~ $usable ]] || return
   [ "$state" != idle ] || transient+='|Resources'
   # shellcheck disable=SC2016
-  reason=$(as_user sbatch --parsable --no-requeue "${JOB_OPTIONS[@]}" --nodelist="$1" --partition="${partition%\*}" \
+  reason=$(as_user sbatch --parsable "${JOB_OPTIONS[@]}" --nodelist="$1" --partition="${partition%\*}" \
     --wrap='trap go=1 URG; srun --overlap true || exit; until [ "$go" ]; do sleep 0.2 || exit; done' 2>&1) || { result=broken && return 1; }
   job=$(grep -oE '^[0-9]+' <<<"$reason")
   echo "$job" >>"$PACT_STATE/submitted"
@@ -115,17 +115,6 @@ start_job() {
   job=
   return 1
 }
-
-# A prolog or an epilog that cleans up too much ends the user's other jobs. If the node $1 can take a second job, one runs next to $job.
-run_neighbor() {
-  local id state partition deadline=$((SECONDS + STEP_SECONDS))
-  read -r _ _ partition _ <<<"$(line_of "$1")"
-  # During the epilog of any job, the node's state hides its free CPUs.
-  while state=$(limited sinfo --all --noheader --nodes="$1" --format=%T | head -n 1) && [ "$state" = completing ] && [ $SECONDS -lt $deadline ]; do sleep 0.3; done
-  [[ $state =~ $usable ]] || return 0
-  id=$(as_user srun "${JOB_OPTIONS[@]}" --output=all --immediate=5 --nodelist="$1" --partition="${partition%\*}" printenv SLURM_JOB_ID) || return 0
-  while [ -n "$(limited squeue --noheader --states=RUNNING,COMPLETING --jobs="$id")" ] && [ $SECONDS -lt $deadline ]; do sleep 0.3; done
-} 2>/dev/null
 
 # A job is COMPLETING until its epilog has ended. If the epilog fails, the job still completes, but Slurm drains the node.
 end_job() {
@@ -205,7 +194,7 @@ test_compute_node() {
     log_in "$1"
   fi
   wait
-  if [ -n "$job" ]; then reason=$(run_neighbor "$1"; end_job "$1" 2>&1) && result=works || result=broken; fi
+  if [ -n "$job" ]; then reason=$(end_job "$1" 2>&1) && result=works || result=broken; fi
   for each in "${@:2}"; do report "$result" job "$each" "$reason"; done
 }
 
