@@ -18,9 +18,9 @@ import {
 } from './sign.ts';
 import { recentClients } from './ssh/clients.ts';
 import { askSshd } from './ssh/daemon.ts';
-import { checkLogin, recordLogin, type Login } from './ssh/login.ts';
+import { checkLogin, recordLogin, type WorkingLogin } from './ssh/login.ts';
 
-type Logins = ReadonlyMap<string, Login | CannotProbe>;
+type Logins = ReadonlyMap<string, WorkingLogin | CannotProbe>;
 
 const OTHER_USERS_MAX = 3;
 const FIRST_ORDINARY_UID = 1_000;
@@ -99,7 +99,7 @@ async function checkDaemon(reading: SignReading): Promise<Loss | undefined> {
   return isTurnedOff ? INTENDED : lost(sshd);
 }
 
-export const loginSign: Sign<Login | true> = {
+export const loginSign: Sign<WorkingLogin | true> = {
   stamp: accessStamp,
   words: (user) => (user === DAEMON ? ['sshd responded', 'does not'] : [`${user} could log in`, 'cannot']),
   async record(reading) {
@@ -111,7 +111,7 @@ export const loginSign: Sign<Login | true> = {
         ? logins
         : new Map([...logins, ...unknown('the node has no sftp to test a file transfer')]);
     if ((await checkDaemon(reading)) !== undefined) return logins;
-    return new Map<string, Login | CannotProbe | true>([
+    return new Map<string, WorkingLogin | CannotProbe | true>([
       ...(logins.size > 0 ? logins : unknown('no tested user has a key or a recent login')),
       [DAEMON, true],
     ]);

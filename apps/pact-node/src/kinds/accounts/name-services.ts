@@ -48,7 +48,7 @@ function usesDirectory(
     .some((source) => source !== 'sss' && !WITHOUT_SERVER.includes(source));
 }
 
-/** Throws on a node with a directory service. That does not respond early in a boot, so a new local account could hide one of its own. */
+/** Throws on a node with a directory service. That does not respond early in a boot, so a new local account could hide a remote one. */
 export function refuseIfItCanBeRemote(scene: Pick<Scene, 'host' | 'bundle'>, field: 'uid' | 'gid'): void {
   if (usesDirectory(scene, field === 'uid' ? 'passwd' : 'group'))
     throw new Error(`the directory service does not know this account: a local one needs a ${field}`);

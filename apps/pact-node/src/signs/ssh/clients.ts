@@ -6,7 +6,7 @@ import { readLocal, withItsFiles } from '../access-files.ts';
 import type { SignReading } from '../sign.ts';
 
 /** The fields have the names that `sshd -C` uses: the client's address, and the server's address and port. */
-export type Connection = Readonly<Record<'addr' | 'laddr' | 'lport', string>>;
+export type SshEndpoints = Readonly<Record<'addr' | 'laddr' | 'lport', string>>;
 
 const CONNECTIONS_MAX = 3;
 const LOOPBACK = /^(?:127\.|::1$|localhost)/u;
@@ -48,7 +48,7 @@ export async function connectionsFrom(
   reading: SignReading,
   settings: SshdSettings,
   addr: string,
-): Promise<readonly Connection[]> {
+): Promise<readonly SshEndpoints[]> {
   const facing = (await addressFacing(reading, addr)) ?? addr;
   const connections = listenersIn(settings)
     .filter(([address]) => isIP(address) === isIP(addr) && !LOOPBACK.test(address))

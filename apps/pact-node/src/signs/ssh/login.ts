@@ -13,13 +13,13 @@ import {
   isHostPattern,
   namedClients,
   recentClients,
-  type Connection,
+  type SshEndpoints,
 } from './clients.ts';
 import { askSshd } from './daemon.ts';
 import { hasTraceOf, keyFilesOf, keysIn, readKeyFiles, runKeyCommand, type KeyText } from './keys.ts';
 import { pamServiceIn, tryLogin, type LoginAttempt, type LoginResult } from './probe.ts';
 
-export interface Login {
+export interface WorkingLogin {
   readonly client: string;
   /** No recent login shows the address of the user. */
   readonly isGuessed?: boolean;
@@ -40,7 +40,7 @@ const KEYS_MAX = 20;
 const EXAMPLES_MAX = 4;
 const FORCED = 'sshd forces a command, which a probe must not run';
 
-const settingsOf = ({ host }: SignReading, user: string, connection: Connection): Promise<SshdSettings> =>
+const settingsOf = ({ host }: SignReading, user: string, connection: SshEndpoints): Promise<SshdSettings> =>
   settingsFor(host, user, { ...connection, host: connection.addr });
 
 const isAdministrator = (reading: SignReading, user: string): boolean =>
@@ -103,9 +103,9 @@ const shellOf = ({ host }: SignReading, user: string): string | undefined =>
 async function recordConnection(
   reading: SignReading,
   user: string,
-  connection: Connection,
+  connection: SshEndpoints,
   isGuessed: boolean,
-): Promise<Login | CannotProbe | undefined> {
+): Promise<WorkingLogin | CannotProbe | undefined> {
   const [sshd, hasLoggedIn] = [await askSshd(reading), (await recentClients(reading)).has(user)];
   const settings = await settingsOf(reading, user, connection);
   const keyFiles = keyFilesOf(reading, settings, user);
@@ -151,7 +151,7 @@ async function recordConnection(
 export async function recordLogin(
   reading: SignReading,
   user: string,
-): Promise<Login | CannotProbe | undefined> {
+): Promise<WorkingLogin | CannotProbe | undefined> {
   const [sshd, clients] = [await askSshd(reading), await recentClients(reading)];
   const client = clients.get(user) ?? clients.get('root') ?? reading.host.network.ownAddress();
   const isKnown = clients.has(user) || (clients.has('root') && isAdministrator(reading, user));
@@ -173,7 +173,7 @@ async function compare(
   reading: SignReading,
   settings: SshdSettings,
   attempt: LoginAttempt,
-  before: Login,
+  before: WorkingLogin,
   text: string,
 ): Promise<Loss | undefined> {
   const { user } = attempt;
@@ -217,7 +217,7 @@ async function checkFrom(
   reading: SignReading,
   daemon: SshdSettings,
   user: string,
-  before: Login,
+  before: WorkingLogin,
 ): Promise<{ readonly loss: Loss | undefined; readonly text: string }> {
   const failures = [];
   for (const connection of await connectionsFrom(reading, daemon, before.client)) {
@@ -247,7 +247,7 @@ async function checkFromGuess(
   reading: SignReading,
   daemon: SshdSettings,
   user: string,
-  before: Login,
+  before: WorkingLogin,
 ): Promise<Loss | undefined> {
   const unknown: Loss = {
     state: 'unchecked',
@@ -273,7 +273,7 @@ async function checkFromGuess(
 export async function checkLogin(
   reading: SignReading,
   user: string,
-  before: Login,
+  before: WorkingLogin,
 ): Promise<Loss | undefined> {
   if (isClosed(reading, user)) return INTENDED;
   const sshd = await askSshd(reading);

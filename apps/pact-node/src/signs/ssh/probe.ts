@@ -4,13 +4,13 @@ import { mountPoints } from '../access-files.ts';
 import { missingModuleIn } from '../pam.ts';
 import { runInRoom } from '../room.ts';
 import { limitsOfSessions } from '../session-limits.ts';
-import type { Connection } from './clients.ts';
+import type { SshEndpoints } from './clients.ts';
 import { hasKeyCommand } from './keys.ts';
 import { lastLineOf, lost, NO_ANSWER, TIMED_OUT, type Loss, type SignReading } from '../sign.ts';
 
 export interface LoginAttempt {
   readonly user: string;
-  readonly connection: Connection;
+  readonly connection: SshEndpoints;
   /** The PAM gates that refuse the user. */
   readonly closed: readonly string[];
   /** sshd tells whether it would accept a public key, without the private one. */
