@@ -41,9 +41,9 @@ export class GroupMembership {
       if (role === 'leader') await this.#removeLost();
       else {
         this.#silences = new Durations();
-        // A removed member may not know it: the others no longer answer it.
-        const isMember = members.some(({ id }) => id === node.id);
-        if (!isMember || leaderId === 0) await this.#join();
+        // A removed member may not know it: the others no longer answer it. A learner even keeps its last leader.
+        const hasJoined = members.some(({ id, promoting }) => id === node.id && !promoting);
+        if (!hasJoined || leaderId === 0) await this.#join();
       }
     } catch {
       // The next tick tries again.

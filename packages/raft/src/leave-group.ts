@@ -43,16 +43,17 @@ export async function leaveGroup(
     const { leaderId, confState, members, lifecycle } = node.status();
     if (lifecycle !== 'running')
       throw new RaftError('stopped', `leaving the group: this node is ${lifecycle}`);
-    const isRemoved = seemsRemoved(node.status());
     // Further replicas rejoin at each start, and many can leave together, so they always ask.
-    if (isRemoved && configured.some(({ id }) => id === node.id)) return;
+    if (seemsRemoved(node.status()) && configured.some(({ id }) => id === node.id)) return;
     if (leaderId === node.id && confState.voters.length === 1)
       throw new RaftError('membershipInvalid', 'leaving the group: the last voting member cannot leave');
     try {
       // A removed member may not hear from the leader again, so it asks all members.
       const known = members.length > 0 ? members : configured;
       const asked =
-        leaderId === 0 || isRemoved ? known.map(({ id }) => id).filter((id) => id !== node.id) : [leaderId];
+        leaderId === 0 || !confState.voters.includes(node.id)
+          ? known.map(({ id }) => id).filter((id) => id !== node.id)
+          : [leaderId];
       if (leaderId !== node.id) return await Promise.any(asked.map(askToLeave));
       // The members that are not configured may be leaving too.
       const [successor] = members

@@ -6,7 +6,8 @@ import { loadWithBug } from './sim/build.ts';
 const SEEDS_MAX = 100;
 
 it('replicas stay one group while they are scaled, restarted and emptied, and DNS is wrong', async () => {
-  for (let seed = 1; seed <= 4; seed += 1) expect(await simulate(seed), `seed ${seed}`).toBeUndefined();
+  // In the last seed, the leader removes a learner that does not notice it.
+  for (const seed of [1, 2, 3, 5429]) expect(await simulate(seed), `seed ${seed}`).toBeUndefined();
 }, 300_000);
 
 it.each([
