@@ -31,11 +31,11 @@ const OPTIONS = [
   'Acquire::Queue-Mode=access',
 ].flatMap((option) => ['-o', option]);
 const INSTALL = ['apt-get', ...OPTIONS, 'install', '--yes', '--allow-downgrades', '--no-install-recommends'];
-const NATIVE =
+const nativeOf = ({ kernel: { architecture } }: Host): string =>
   new Map([
     ['x64', 'amd64'],
     ['ppc64', 'ppc64el'],
-  ]).get(process.arch) ?? process.arch;
+  ]).get(architecture) ?? architecture;
 
 const ask = (host: Host, command: readonly string[]): Promise<ProgramResult> =>
   askManager(host, inside(host, command));
@@ -107,7 +107,7 @@ export const apt: PackageManager = {
     ).split('\n')) {
       const [plain = '', architecture = '', status = 'not-installed', version = ''] = line.split(' ');
       if (status === 'not-installed' || status === 'config-files') continue;
-      const name = ['all', '', NATIVE].includes(architecture) ? plain : `${plain}:${architecture}`;
+      const name = ['all', '', nativeOf(host)].includes(architecture) ? plain : `${plain}:${architecture}`;
       const entry = { name, versions: [version], isWhole: /^(?:installed|triggers)/u.test(status) };
       found.set(name, entry).set(`${plain}:${architecture}`, entry);
     }
