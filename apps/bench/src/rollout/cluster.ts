@@ -26,6 +26,7 @@ import {
   type Value,
   type World,
 } from './agent.ts';
+import { OBSERVER, SimulatedObserver } from './observer.ts';
 import { SimulatedTime } from './timeline.ts';
 import { outagesOf, seeded, type Faults, type Jobs } from './workload.ts';
 
@@ -36,6 +37,8 @@ export interface ClusterOptions {
   readonly faults: Faults;
   /** The types of hardware differ only in something that the nodes do not report, such as a firmware. */
   readonly hidesTypes?: boolean;
+  /** The policy names an observer, as in the example site. */
+  readonly isObserved?: boolean;
 }
 
 const EPOCH_MS = Date.UTC(2026, 0, 1);
@@ -67,9 +70,11 @@ export class Cluster implements World {
   readonly #requests = new Map<Agent, WaitRequest>();
   readonly #verdicts = new Map<number, RolloutVerdict>();
   #leader = { sightings: new Map<string, Sighting & { seenMs: number }>(), since: 0 };
+  readonly #observer: SimulatedObserver | undefined;
   #hasNews = false;
 
-  constructor({ seed, nodeCount, jobs, faults, hidesTypes = false }: ClusterOptions) {
+  constructor({ seed, nodeCount, jobs, faults, hidesTypes = false, isObserved = false }: ClusterOptions) {
+    this.#observer = isObserved ? new SimulatedObserver() : undefined;
     const random = seeded(seed);
     const [oddType, outages] = [Math.floor(random() * TYPES), outagesOf(faults, nodeCount, random)];
     const typeAt = (at: number): number => Math.floor((at * TYPES) / nodeCount);
@@ -172,6 +177,15 @@ export class Cluster implements World {
     this.#hasNews ||= earlier?.check?.state !== check?.state || earlier?.turn?.state !== turn?.state;
   }
 
+  #observe(): Pick<Parameters<typeof decideRollout>[1], 'observations' | 'policyOf'> {
+    if (this.#observer === undefined) return {};
+    const [{ now }, policy] = [this.time, { observers: [OBSERVER] }];
+    this.#leader.sightings.set(OBSERVER, { seenMs: EPOCH_MS + now * 1000, canObserve: true });
+    const isUp = (name: string): boolean => (this.#byName.get(name)?.seenUntil ?? 0) >= now;
+    this.#hasNews = this.#observer.work(this.journal.rollouts.dutyOf(OBSERVER).observe ?? [], now, isUp);
+    return { observations: this.#observer.reports, policyOf: () => policy };
+  }
+
   #round(): void {
     const [{ now }, { sightings, since }, { rollouts }] = [this.time, this.#leader, this.journal];
     this.#hasNews = false;
@@ -188,6 +202,7 @@ export class Cluster implements World {
       sightings,
       isInEmergency: () => false,
       isGone: () => false,
+      ...this.#observe(),
     };
     const open = (): readonly ActiveRollout[] => [...rollouts.catchingUp, ...rollouts.active];
     for (const rollout of open())

@@ -25,7 +25,7 @@ const attempt = (
   planOf = rollingPlan,
 ): TrialResult =>
   rollOut(
-    cluster,
+    { ...cluster, isObserved: planOf === rollingPlan },
     item,
     value,
     planOf(cluster.nodeCount, item === 'kernel' ? Math.ceil(cluster.nodeCount * DOWN_SHARE) : undefined),
