@@ -111,6 +111,7 @@ export const SUITES: Readonly<Record<string, Suite>> = {
   },
   replicas: {
     lane: 'containers',
+    kind: 'scheduled',
     command: npm('test:replicas'),
     packages: ['dnsmasq-base', 'golang-go', 'iproute2'],
   },

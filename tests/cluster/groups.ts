@@ -2,6 +2,7 @@
  * The groups of checks. Each group gets its own cluster in its own namespaces, so groups run alone or side by side.
  * To add one, write its `Checks` and add a row to `GROUPS`. Starting a cluster costs as much CPU time as a few checks.
  */
+import { RUNS_SLOW_TESTS } from '../support/scheduled.ts';
 import { badBootAfterCommit, badBootInRollout } from './bad-boots.ts';
 import { BUSY } from './busy.ts';
 import type { Checks } from './cluster.ts';
@@ -48,7 +49,7 @@ export const GROUPS: readonly Group[] = [
   {
     name: 'busy',
     setup: quickStart(NODE_NAMES, { keepsPolicy: true }),
-    checks: { ...OBSERVERS, ...BUSY, ...RETIREMENT },
+    checks: { ...(RUNS_SLOW_TESTS && OBSERVERS), ...BUSY, ...RETIREMENT },
   },
   {
     name: 'nodes',
