@@ -68,8 +68,7 @@ export class Admin {
 
   /** Runs commands until the first one fails, and notes them in admin.log. */
   try(script: string): Promise<ShellResult> {
-    // A script can have two rollouts, and an observer tests each of their waves twice.
-    const args = [String((4 * PATIENCE_MS) / 1000), 'bash', '--norc', '-euo', 'pipefail', '-c', script];
+    const args = [String((2 * PATIENCE_MS) / 1000), 'bash', '--norc', '-euo', 'pipefail', '-c', script];
     return new Promise((resolve) => {
       const child = execFile(OWN_CPU_SHARE, ['timeout', ...args], this.#options, (error, stdout, stderr) => {
         appendFileSync(join(this.#options.cwd, 'admin.log'), `$ ${script}\n${stdout}${stderr}`);
