@@ -12,8 +12,8 @@ import { kindOf, shorten } from '../soak/script.ts';
 /** A method with any other name counts as one that changes state. */
 const READING =
   /\/(?:(?:Get|List|Search|Preview|Describe|Explain|Inspect|Find)[A-Z]\w*|Diff|Evaluate|WhoAmI|StreamBootConfig|SubscribeConfigUpdates)$/u;
-/** These store nothing: one asks a long question, and the other one's report stays in memory. */
-const READING_ROUTES = ['declared', 'observed'];
+/** These use POST only because the question is long. */
+const READING_ROUTES = ['declared'];
 /** Members call these among themselves, when they get the other request. */
 const CAUSED_BY: Readonly<Record<string, string>> = {
   'MemberService/ChangeRegistry': 'POST enroll',

@@ -1,4 +1,5 @@
 /** Connects the nodes, so that rollouts make progress. */
+import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { gunzipSync } from 'node:zlib';
 import { FILES, markersIn, NODES } from '../names.ts';
@@ -29,6 +30,12 @@ async function scriptedNode(
       const wave = id === '' ? {} : { 'pact-rollout': `${id} ${verdict}`.trim() };
       const [, entry, task = ''] = /^turn (\d+) (\w+)/mu.exec(text) ?? [];
       const turn = entry === undefined ? {} : { 'pact-turn': `${entry} ${TURN_REPORTS[task] ?? 'idle'}` };
+      if (id !== '') {
+        // No policy names this node as an observer, so its report must not count.
+        const body = `${field('sequence')} ${field('stamp')}\nbroken job *\n`;
+        const response = await site.https.send(address, '/boot/self/observed', { node, body, signal });
+        if (response.status === 200) assert.equal(String(response.body), 'closed\n');
+      }
       const own = {
         'if-match': `"${field('stamp')}"`,
         'pact-applied': field('sequence'),
