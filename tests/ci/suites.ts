@@ -92,7 +92,7 @@ export const SUITES: Readonly<Record<string, Suite>> = {
 
   cluster: {
     lane: 'containers',
-    command: npm('test:cluster'),
+    command: npm('test:cluster -- --essential'),
     packages: CLUSTER_TOOLS,
   },
   images: {

@@ -2,7 +2,6 @@
  * The groups of checks. Each group gets its own cluster in its own namespaces, so groups run alone or side by side.
  * To add one, write its `Checks` and add a row to `GROUPS`. Starting a cluster costs as much CPU time as a few checks.
  */
-import { RUNS_SLOW_TESTS } from '../support/scheduled.ts';
 import { badBootAfterCommit, badBootInRollout } from './bad-boots.ts';
 import { BUSY } from './busy.ts';
 import type { Checks } from './cluster.ts';
@@ -27,6 +26,8 @@ export interface Group {
   readonly checks: Checks;
   /** The checks build on each other, so they continue on the same cluster after a failure. */
   readonly keepsCluster?: boolean;
+  /** Matches the checks that CI has time for with every change. The others run on schedule, and before a release. */
+  readonly essential?: RegExp;
 }
 
 export interface Selection {
@@ -45,19 +46,27 @@ export const GROUPS: readonly Group[] = [
     setup: FIRST_START,
     checks: { ...CHANGES, ...HARDWARE, ...OPT_OUT, ...SITE_LIFE, ...POWER_CUT },
     keepsCluster: true,
+    essential: /^(?!site: )/u,
   },
   {
     name: 'busy',
     setup: quickStart(NODE_NAMES, { keepsPolicy: true }),
-    checks: { ...(RUNS_SLOW_TESTS && OBSERVERS), ...BUSY, ...RETIREMENT },
+    checks: { ...OBSERVERS, ...BUSY, ...RETIREMENT },
+    essential: /reverts a lockout|a reboot waits for each job/u,
   },
   {
     name: 'nodes',
     setup: quickStart(NODE_NAMES),
     checks: { ...WAYS_BACK, ...VERDICTS, ...RUNNING_NODES, ...badBootInRollout('cpu003') },
+    essential: /goes back by itself|declared address|both Slurm daemons|upgrade of the package/u,
   },
   { name: 'signs', setup: quickStart(['ctl1', 'cpu001']), checks: SIGNS },
-  { name: 'sessions', setup: { ...quickStart(NODE_NAMES), ...FIRST_SESSIONS }, checks: SESSIONS },
+  {
+    name: 'sessions',
+    setup: { ...quickStart(NODE_NAMES), ...FIRST_SESSIONS },
+    checks: SESSIONS,
+    essential: /records name the person/u,
+  },
   {
     name: 'rollouts',
     setup: quickStart(NODE_NAMES),
@@ -77,6 +86,9 @@ const VM_GROUP: Group = {
 };
 
 export const titlesOf = ({ setup, checks }: Group): readonly string[] => Object.keys({ ...setup, ...checks });
+
+export const isEssential = ({ setup, essential }: Group, title: string): boolean =>
+  essential !== undefined && (title in setup || essential.test(title));
 
 /** Returns the groups that the options select, each with only its selected checks. */
 export function selectGroups(options: Selection): readonly Group[] {

@@ -3,6 +3,7 @@
  * image, which needs Debian's mirror. vitest then runs the groups of groups.ts. The last line is `N passed, N failed`.
  *
  * `GROUP...` runs only these groups.
+ * `--essential` runs only the checks that CI runs for every change, and lists the others as skipped.
  * `--only REGEXP` starts the nodes, and then runs only the checks whose titles match.
  * `--shell` runs the first selected group, and opens the administrator's shell after its last check or first failure.
  * `--login-cost` runs no checks, and measures what recording adds to a login.

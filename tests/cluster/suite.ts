@@ -3,14 +3,15 @@ import { execFileSync } from 'node:child_process';
 import { afterAll, describe, expect, it } from 'vitest';
 import { skipUnlessScheduled } from '../support/scheduled.ts';
 import { literalGuideImage } from './debian.ts';
-import { selectGroups, titlesOf } from './groups.ts';
+import { isEssential, selectGroups, titlesOf } from './groups.ts';
 import { guideSystem } from './guide.ts';
 import { readOptions } from './options.ts';
 import { RunningGroup } from './running-group.ts';
 
 const [directory, ...args] = JSON.parse(process.env['PACT_TEST_CLUSTER'] ?? '[]') as readonly string[];
 if (directory === undefined) throw new Error('these tests need an image: run npm run test:cluster');
-const groups = selectGroups(readOptions(args));
+const options = readOptions(args);
+const groups = selectGroups(options);
 
 if (groups.some(({ name }) => name === 'guide'))
   it("the guide's own mmdebstrap command builds the image", (context) => {
@@ -24,5 +25,12 @@ for (const group of groups)
   describe(group.name, { concurrent: true }, () => {
     const running = new RunningGroup(group, directory, args);
     afterAll(() => running.stop());
-    for (const title of titlesOf(group)) it(title, { concurrent: false }, () => running.check(title));
+    for (const title of titlesOf(group))
+      it(title, { concurrent: false }, (context) => {
+        context.skip(
+          options.essential && !isEssential(group, title),
+          'scheduled: leave out --essential to run it',
+        );
+        return running.check(title);
+      });
   });
