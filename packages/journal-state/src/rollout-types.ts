@@ -71,7 +71,7 @@ export interface RolloutStep {
     'wave' | 'pause' | 'resume' | 'complete' | 'undo' | 'revert' | 'reboot' | 'settle' | 'rest' | NodeStep;
   /** For `observe`: replaces the rollout's survey. */
   readonly survey?: Survey;
-  /** For `pause`: a required check has an unknown result. */
+  /** For `pause`: a check has an unknown result that a person must accept. */
   readonly unknown?: true;
 }
 

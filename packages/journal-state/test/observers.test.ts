@@ -131,11 +131,22 @@ describe.each([
       /^complete\n.*observer:job is not checked: it failed before the change too: still/u,
     ],
     ['works job *', 'unknown job * busy', /^complete\n.*observer:job is not checked: busy/u],
+    ['works job *', 'works job *\nBROKEN: job *', /^undone/u],
     ['works job *', '', /^complete\n.*observer:job is not checked: the hook has not reported it/u],
     ['', 'broken job *', /^complete\n.*has no earlier result/u],
     ['works job *', 'works job *\nbroken job server', /^undone.*\nserver failed/u],
   ])('compares "%s" with "%s"', (before, after, expected) => {
     expect(Object.assign(new Cluster(200, plan), { hook: changing(before, after) }).run()).toMatch(expected);
+  });
+
+  test('pauses at a canary that was too busy for a test job, and now fails it', () => {
+    const cluster = Object.assign(new Cluster(200, plan), {
+      hook: changing('unknown job * busy', 'broken job *'),
+    });
+    expect(cluster.run()).toBe('paused the check observer:job fails, and could not run before the change');
+    expect(cluster.journal.rollouts.places(cluster.id).size).toBe(1);
+    cluster.hook = () => 'works job *';
+    expect(cluster.resume().run()).toMatch(/^complete/u);
   });
 
   test('passes with a loss that is accepted or ignored', () => {
@@ -182,6 +193,18 @@ describe.each([
     }
     expect(cluster.run()).toMatch(/^complete\n.*not checked/u);
   });
+});
+
+test.each([
+  [1, /^complete[^]*\nn\d+ .*observer:job: .*no route/u],
+  [2, /^undone/u],
+])('a check that fails on %i of several equal nodes after the canary ends as %s', (count, expected) => {
+  const cluster = new Cluster(8, ROLLING);
+  cluster.hook = ({ nodes, phase }) => {
+    const broken = phase === 'after' && nodes.length > 4 ? nodes.slice(0, count) : [];
+    return ['works job *', ...broken.map((node) => `broken job ${node} no route`)].join('\n');
+  };
+  expect(cluster.run()).toMatch(expected);
 });
 
 test('10,000 nodes get one sample per wave, and one for all late nodes', () => {

@@ -19,7 +19,7 @@ export const isQueued = ({ plan, reason, state }: RolloutStatus): boolean =>
 
 /** Returns why an uncommitted rollout is paused, and what to do. */
 export const pauseWords = ({ name, reason }: RolloutStatus): string =>
-  reason.startsWith('the required check')
+  /^the (?:required )?check /u.test(reason)
     ? `${reason}: continue with "pact-journal rollout resume ${name}", or abort it`
     : `waits for ${inSiteWords(reason)}`;
 

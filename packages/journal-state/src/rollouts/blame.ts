@@ -1,5 +1,5 @@
 /** Tells a bad change from broken hardware. */
-import { isLockout, isObservedLoss } from '../reasons.ts';
+import { isLockout } from '../reasons.ts';
 import type { ComputeNodeId } from '../types.ts';
 import { kindOf, type Census } from './census.ts';
 import type { NodeKind } from './facts.ts';
@@ -38,8 +38,7 @@ export function reasonToStop(census: Census): string | undefined {
   const isStrict = (nodeId: ComputeNodeId): boolean =>
     !settings.tracksNodes ||
     reached.get(nodeId)?.isCanary === true ||
-    // A node of a sample stands for its whole wave.
-    isObservedLoss(nodes.get(nodeId)?.output ?? '') ||
+    nodes.get(nodeId)?.standsForWave === true ||
     // Hardware does not take away one login, and an administrator could not repair such a node.
     isLockout(nodes.get(nodeId)?.output ?? '');
   if ([...suspects].some(isStrict)) return `wave ${String(waves.length)} failed`;

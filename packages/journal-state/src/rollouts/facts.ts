@@ -105,8 +105,12 @@ export interface NodeVerdict {
   readonly output: string;
   /** The failure has another cause than the change. */
   readonly isExcused?: boolean;
+  /** For `failed`: an observer has found a loss that the untested nodes probably share. */
+  readonly standsForWave?: boolean;
   /** For `passed`: an observer's checks that have no result, neither here nor on a similar node. */
   readonly unobserved?: readonly string[];
+  /** For `passed`: an observer's check that fails now, and was unknown on the whole sample before. */
+  readonly suspect?: string | undefined;
   /** For `waiting`: see `TurnReport`. */
   readonly endsAt?: number | undefined;
 }

@@ -221,7 +221,7 @@ export class RolloutDriver {
           log.warn(
             { ...fields, sequence },
             command.rollout.unknown
-              ? 'a rollout was paused, because a required check is unknown'
+              ? 'a rollout was paused, because a check is unknown'
               : 'a committed rollout has failed and was stopped',
           );
         else log.info({ ...fields, sequence }, 'a rollout continues');

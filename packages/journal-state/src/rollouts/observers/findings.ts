@@ -56,7 +56,8 @@ export function findingsIn(report: string, sample: readonly ComputeNodeId[]): re
     }
   };
   for (const line of report.split('\n')) {
-    const [result, check = '', target = '', ...words] = line.trim().split(/\s+/u);
+    const [first = '', check = '', target = '', ...words] = line.trim().split(/\s+/u);
+    const result = first.toLowerCase().replace(/:$/u, '');
     if (result !== 'works' && result !== 'unknown' && result !== 'broken') continue;
     if (!/^[a-z][a-z\d-]{0,31}$/u.test(check) || (target !== '*' && !sample.includes(target)))
       add('unknown', 'output', '*', `expected RESULT CHECK NODE, but the hook printed: ${line.trim()}`);

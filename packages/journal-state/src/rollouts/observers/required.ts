@@ -1,4 +1,4 @@
-/** Pauses a rollout if a check that the policy requires has an unknown result. */
+/** Pauses a rollout if a check that the policy requires has an unknown result, or if a person must judge a failure. */
 import { coversSign, isSignName } from '../../parse/signs.ts';
 import { uncheckedIn } from '../../reasons.ts';
 import type { ComputeNodeId } from '../../types.ts';
@@ -9,11 +9,10 @@ const isObserved = (name: string): boolean => coversSign(['observer'], name);
 export const requiredOfObserver = ({ facts }: Census, nodeId: ComputeNodeId): string | undefined =>
   facts.policyOf?.(nodeId)?.required_checks?.find(isObserved);
 
-export const pauseFor = (check: string, detail = ''): RolloutDecision => ({
-  reason: `the required check ${check} is unknown${detail}`,
-  step: 'pause',
-  unknown: true,
-});
+const pause = (reason: string): RolloutDecision => ({ reason, step: 'pause', unknown: true });
+
+export const pauseFor = (check: string, detail = ''): RolloutDecision =>
+  pause(`the required check ${check} is unknown${detail}`);
 
 function firstUnknown({ facts, nodes }: Census, nodeId: ComputeNodeId): string | undefined {
   const required = facts.policyOf?.(nodeId)?.required_checks;
@@ -35,8 +34,10 @@ export function pauseForUnknown(census: Census): RolloutDecision | undefined {
   const { isPaused, reached, unknown } = census.rollout;
   for (const nodeId of census.passed) {
     const { result, wave = 0 } = reached.get(nodeId) ?? {};
-    const check =
-      result === 'passed' || wave < (unknown?.entry ?? 0) ? undefined : firstUnknown(census, nodeId);
+    if (result === 'passed' || wave < (unknown?.entry ?? 0)) continue;
+    const [check, suspect] = [firstUnknown(census, nodeId), census.nodes.get(nodeId)?.suspect];
+    if (suspect !== undefined)
+      return isPaused ? '' : pause(`the check ${suspect} fails, and could not run before the change`);
     if (check !== undefined) return isPaused ? '' : pauseFor(check);
   }
   return undefined;

@@ -19,7 +19,7 @@ function compare(
   { baseline = [], nodes }: Survey,
   findings: readonly ObserverFinding[],
   node: ComputeNodeId,
-): readonly ObserverFinding[] {
+): readonly (ObserverFinding & { readonly isSuspect?: boolean })[] {
   const { ignored_signs = [], required_checks = [] } = facts.policyOf?.(node) ?? {};
   const [before, anywhere] = [baseline[nodes.indexOf(node)]?.split(' ') ?? [], baseline.join(' ').split(' ')];
   const own = findings.filter((each) => each.node === node);
@@ -39,17 +39,23 @@ function compare(
     const history = before.includes(`!${check}`)
       ? 'it failed before the change too'
       : 'it fails, and has no earlier result';
-    return { ...finding, result: 'unknown', reason: `${history}: ${reason}` };
+    const isSuspect = before.includes(`?${check}`) && !anywhere.includes(`!${check}`);
+    return { ...finding, result: 'unknown', reason: `${history}: ${reason}`, isSuspect };
   });
 }
 
-const passedWith = (lines: readonly string[], unobserved: readonly string[]): NodeVerdict => ({
+const passedWith = (
+  lines: readonly string[],
+  unobserved: readonly string[],
+  suspect?: string,
+): NodeVerdict => ({
   state: 'passed',
   output: lines
     .filter((line) => line !== '')
     .join('\n')
     .slice(0, OUTPUT_LENGTH_MAX),
   unobserved,
+  suspect,
 });
 
 function verdictOf(
@@ -65,20 +71,28 @@ function verdictOf(
     ({ check, reason }) =>
       `${PREFIX}${check}: failed: it worked from ${survey.observer} before this change, and now does not: ${reason}; if you intend this, pass --accept-loss ${PREFIX}${check}`,
   );
-  if (losses.length > 0) return { state: 'failed', output: losses.join('\n').slice(0, OUTPUT_LENGTH_MAX) };
+  const countAlike = (check: string, result: ObserverFinding['result']): number =>
+    findings.filter(
+      (each) =>
+        each.check === check &&
+        each.result === result &&
+        kindOf(census, each.node) === kindOf(census, nodeId),
+    ).length;
+  // Hardware can also fail during the test.
+  const isAlone = ({ check }: ObserverFinding): boolean =>
+    countAlike(check, 'broken') === 1 && countAlike(check, 'works') > 1;
+  if (losses.length > 0)
+    return {
+      state: 'failed',
+      output: losses.join('\n').slice(0, OUTPUT_LENGTH_MAX),
+      standsForWave: !having('broken').every(isAlone),
+    };
   const byReason = new Map<string, readonly string[]>();
   for (const { check, reason } of having('unknown'))
     byReason.set(reason, [...(byReason.get(reason) ?? []), check]);
   const working = having('works').flatMap(({ check }) =>
     check === HOOK_CHECK && compared.length > 1 ? [] : check,
   );
-  const worksAlike = (check: string): boolean =>
-    findings.some(
-      (each) =>
-        each.check === check &&
-        each.result === 'works' &&
-        kindOf(census, each.node) === kindOf(census, nodeId),
-    );
   return passedWith(
     [
       census.nodes.get(nodeId)?.output ?? '',
@@ -87,7 +101,8 @@ function verdictOf(
       ),
       working.length === 0 ? '' : `works from ${survey.observer}: ${working.sort().join(', ')}`,
     ],
-    having('unknown').flatMap(({ check }) => (worksAlike(check) ? [] : PREFIX + check)),
+    having('unknown').flatMap(({ check }) => (countAlike(check, 'works') > 0 ? [] : PREFIX + check)),
+    compared.flatMap(({ check, isSuspect }) => (isSuspect === true ? PREFIX + check : []))[0],
   );
 }
 
