@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { withSigns } from '../src/apply/vital-signs.ts';
 import { derivedItem, withDerived } from '../src/bundle/derived.ts';
 import { SHADOW, USER } from '../src/kinds/accounts/items.ts';
-import { recordSigns } from '../src/signs/before.ts';
+import { readSigns, recordSigns } from '../src/signs/before.ts';
 import { hostSign } from '../src/signs/lookups.ts';
 import { CannotProbe } from '../src/signs/sign.ts';
 import { hostAt, type Host } from '../src/system/host.ts';
@@ -134,4 +134,16 @@ test('a running node without systemd reports all signs as unknown, except the ig
   expect(unchecked).toEqual(
     ['login', 'sudo'].map((check) => ({ check, reason: 'the node does not run systemd' })),
   );
+});
+
+test('a required sign that the node does not have is unknown', async () => {
+  const having = (...subjects: string[]) => ({
+    ...hostSign,
+    record: () => Promise.resolve(new Map(subjects.map((each) => [each, true]))),
+  });
+  const { header, ...rest } = bundleOf(1);
+  const requiredChecks = ['mount', 'mount:/home', 'mount:/typo', 'sudo', 'observer:job', 'health'];
+  const node = { host: newHost(), bundle: { ...rest, header: { ...header, requiredChecks } } };
+  const { unchecked } = await readSigns({ mount: having('/home'), sudo: having() }, node);
+  expect(Object.keys(unchecked)).toEqual(['mount:/typo', 'sudo']);
 });

@@ -232,7 +232,8 @@ const OBSERVE = `#!/bin/sh
 cd "\${0%/pact/*}" && echo "$PACT_PHASE $*" >>runs
 [ "$PACT_PHASE" = after ] || exec echo "works motd $1"
 until [ -e finish ]; do sleep 0.1; done
-echo "broken motd $1 it has a typo"
+[ -e killed ] || { touch killed && kill -KILL $$; }
+printf 'working\\r\\033[31mbroken\\033[0m motd %s it has a typo' "$1"
 `;
 
 it('takes a report only from the observer, and compares it under a new leader', async () => {
@@ -268,5 +269,17 @@ it('takes a report only from the observer, and compares it under a new leader', 
   expect(await pact('rollout', 'status')).toMatch(
     /g1: failed: observer:motd: it worked from o1 .* it has a typo/u,
   );
-  expect(observer.read('/etc/runs')).toBe('before g1\nafter g1');
+  // Only the kill has repeated the hook.
+  expect(observer.read('/etc/runs')).toBe('before g1\nafter g1\nafter g1');
+});
+
+it('pauses for required checks that the node does not have', async () => {
+  await watching('q');
+  await pact('policy', 'set', 'q', '--set', 'required_checks=["mount:/home"]', '--set', 'rollout=1');
+  await pact('set', 'files', '/etc/motd', '--content', 'new', '--vcluster', 'q', ...QUICK);
+  await vi.waitFor(
+    async () =>
+      expect(await pact('rollout', 'status')).toContain('the required check mount:/home is unknown'),
+    PATIENCE_MS,
+  );
 });

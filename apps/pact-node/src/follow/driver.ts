@@ -10,6 +10,7 @@ import { patiently } from '../journal/patience.ts';
 import { KINDS_BY_STAGE } from '../kinds/table.ts';
 import { messageOf, say } from '../messages.ts';
 import { readJson, readLines, statOf, syncPath, writeDurably } from '../system/files.ts';
+import { hasHook, runHook } from '../system/hooks.ts';
 import { bootId, type Host } from '../system/host.ts';
 import { makeOwnFolders, withLock } from '../system/lock.ts';
 import { bootsWithChanges, noteForBoot } from './boot-guard.ts';
@@ -26,8 +27,9 @@ import {
   type Surroundings,
   type WaveMemory,
 } from './decide/model.ts';
-import { askJobs, hasHook, IdleHook, inPhase, noteDueHook, resumeNode, runHook } from './hooks.ts';
+import { askJobs, IdleHook, inPhase, noteDueHook, resumeNode } from './hooks.ts';
 import { noteCutOff, restoreNetwork } from './network/snapshot.ts';
+import { impossibleChecks } from './required-checks.ts';
 import { loadTrials, saveTrials } from './trial.ts';
 import { checkUnits } from './wave-units.ts';
 
@@ -226,10 +228,11 @@ export class Driver implements Handlers<Exclude<ActionType, BootAction>> {
   }
 
   async checkHealth({ wave }: FollowAction<'checkHealth'>): Done<'checkHealth'> {
-    const phase = this.fetched?.download.bundle.header.rollout?.phase;
+    const { requiredChecks = [], rollout } = this.fetched?.download.bundle.header ?? {};
+    const phase = rollout?.phase;
     const options = inPhase(phase === undefined || phase === 'watch' ? phase : 'check');
     const { failure, unchecked = [] } = await runHook(this.host, 'health', options);
-    return { failure, unchecked, wave };
+    return { failure, unchecked: [...unchecked, ...impossibleChecks(this.host, requiredChecks)], wave };
   }
 
   async recordHealth({ id }: FollowAction<'recordHealth'>): Done<'recordHealth'> {

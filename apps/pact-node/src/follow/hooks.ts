@@ -1,37 +1,12 @@
-/** The programs that a site can provide in /etc/pact/hooks for rollouts: jobs, idle, health, resume, recover, undone and observe. */
+/** The hooks with which a rollout asks for a node's jobs, drains the node, and returns it to service. */
 import { cpSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { uncheckedLinesIn } from '@pact-journal/boot-files/internal/protocol';
 import { readText } from '@pact-journal/host-capture/internal/readers';
 import { messageOf, say } from '../messages.ts';
-import { statOf } from '../system/files.ts';
+import { failureOf, hasHook, pathOf, runHook } from '../system/hooks.ts';
 import type { Host } from '../system/host.ts';
 import type { ProgramOptions } from '../system/programs.ts';
 import type { IdleCause, JobReport } from './decide/model.ts';
-
-type HookName = 'idle' | 'health' | 'resume' | 'recover' | 'jobs' | 'undone' | 'observe';
-
-export const OUTPUT_LENGTH_MAX = 800;
-
-export const pathOf = ({ root }: Host, name: HookName): string => `${root}/etc/pact/hooks/${name}`;
-
-export const hasHook = (host: Host, name: HookName): boolean => statOf(pathOf(host, name)) !== undefined;
-
-const failureOf = (name: HookName, status: number, output: string): string =>
-  `the hook ${name} has ended with status ${String(status)}\n${output.slice(-OUTPUT_LENGTH_MAX)}`.trimEnd();
-
-/** `failure` has the status and the end of the output. `unchecked` has the lines in which the hook names what it could not check. */
-export async function runHook(
-  host: Host,
-  name: HookName,
-  options: ProgramOptions = {},
-): Promise<{ readonly failure?: string; readonly unchecked?: readonly string[] }> {
-  if (!hasHook(host, name)) return {};
-  const { status, output } = await host.programs.run(pathOf(host, name), [], { ...options, onlyTail: true });
-  return status === 0
-    ? { unchecked: uncheckedLinesIn(output) }
-    : { failure: failureOf(name, status, output) };
-}
 
 /** Returns the options that tell a hook where in a rolling plan it runs. */
 export const inPhase = (

@@ -1,10 +1,13 @@
 /** Runs the hook `observe` for the orders in the bundle, next to the node's own rounds, and reports its results. */
 import { mkdirSync, readdirSync, rmSync } from 'node:fs';
+import { stripVTControlCharacters } from 'node:util';
 import { historyIn, type BundleHeader } from '@pact-journal/boot-files/internal/protocol';
 import { messageOf, say } from '../messages.ts';
+import { hasHook, pathOf } from '../system/hooks.ts';
 import type { Host } from '../system/host.ts';
+import type { ProgramResult } from '../system/programs.ts';
 import type { JournalContact } from './contact.ts';
-import { hasHook, inPhase, pathOf } from './hooks.ts';
+import { inPhase } from './hooks.ts';
 
 type Order = NonNullable<BundleHeader['observe']>[number];
 
@@ -14,7 +17,7 @@ const REPEAT_SECONDS = 5;
 const REPORT_LENGTH_MAX = 128 * 1024;
 const LINE_LENGTH_MAX = 600;
 const DIRECTORIES_KEPT = 32;
-const RESULT_LINE = /^\s*(?:works|broken|unknown)\s/u;
+const RESULT_LINE = /^\s*(?:works|broken|unknown):?\s/iu;
 
 /** Returns the directory in which the hook can keep notes from `before` until `after`. */
 function stateFor({ run }: Host, { phase, rollout }: Order): string {
@@ -33,15 +36,15 @@ function stateFor({ run }: Host, { phase, rollout }: Order): string {
 async function observe(host: Host, order: Order, signal: AbortSignal): Promise<string> {
   if (!hasHook(host, 'observe')) return 'unknown hook * the observer has no /etc/pact/hooks/observe';
   const env = { ...inPhase(order.phase).env, PACT_STATE: stateFor(host, order) };
-  const { status, stdout, output } = await host.programs.run(pathOf(host, 'observe'), order.nodes, {
-    env,
-    signal,
-    timeoutMs: HOOK_MS_MAX,
-  });
-  // A shutdown of the observer says nothing about the change.
-  if (status === 137 || status === 143) return 'unknown hook * the hook was killed';
-  const results = stdout
-    .split('\n')
+  const run = (): Promise<ProgramResult> =>
+    host.programs.run(pathOf(host, 'observe'), order.nodes, { env, signal, timeoutMs: HOOK_MS_MAX });
+  const first = await run();
+  // A shutdown of the observer says nothing about the change, and also ends this process before the second run.
+  const wasKilled = first.status === 137 || first.status === 143;
+  if (wasKilled) await host.clock.sleep(REPEAT_SECONDS, signal);
+  const { status, stdout, output } = wasKilled && !signal.aborted ? await run() : first;
+  const results = stripVTControlCharacters(stdout)
+    .split(/[\r\n]/u)
     .flatMap((line) => (RESULT_LINE.test(line) ? line.slice(0, LINE_LENGTH_MAX) : []))
     .join('\n');
   const tail = output

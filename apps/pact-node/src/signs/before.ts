@@ -39,7 +39,7 @@ export async function readSigns(
   readonly unchecked: Readonly<Record<string, string>>;
 }> {
   const reading: SignReading = { host, bundle, changed: new Set(changed), timeoutMs: TIMEOUT_MS };
-  const { ignoredSigns = [] } = bundle.header;
+  const { ignoredSigns = [], requiredChecks = [] } = bundle.header;
   const found = await Promise.all(
     Object.entries(table).map(async ([kind, sign]) => {
       try {
@@ -57,7 +57,13 @@ export async function readSigns(
       }
     }),
   );
-  const wanted = found.flat().filter(([name]) => !coversSign(ignoredSigns, name));
+  const lacking = requiredChecks.flatMap((required) => {
+    const [kind = ''] = required.split(':');
+    const isFound = found.flat().some(([name]) => name === kind || coversSign([required], name));
+    const facts = new CannotProbe('it is required, but the node has no such working sign');
+    return kind in table && !isFound ? [[required, { kind, subject: WHOLE_KIND, facts }] as const] : [];
+  });
+  const wanted = [...found.flat(), ...lacking].filter(([name]) => !coversSign(ignoredSigns, name));
   return {
     working: new Map(wanted.filter(([, { facts }]) => !(facts instanceof CannotProbe))),
     unchecked: Object.fromEntries(

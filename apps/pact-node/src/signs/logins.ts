@@ -11,6 +11,7 @@ import {
   CannotProbe,
   INTENDED,
   lost,
+  requiredUsers,
   WHOLE_KIND,
   type Loss,
   type Sign,
@@ -73,7 +74,8 @@ async function recordUsers(reading: SignReading): Promise<Logins> {
     recentClients(reading),
     isAboutAccess(reading) ? likelyAdministrators(reading) : [],
   ]);
-  const [users, recent] = [['root', ...others], [...clients.keys()].toReversed()];
+  const users = [...new Set(['root', ...others, ...requiredUsers(reading, 'login')])];
+  const recent = [...clients.keys()].toReversed();
   users.push(
     ...affectedUsers(reading, recent)
       .filter((user) => !users.includes(user))

@@ -112,3 +112,9 @@ export const listUnchecked = (reasons: Readonly<Record<string, string>>): readon
 
 export const uncheckedLines = (reasons: Readonly<Record<string, string>>): readonly string[] =>
   listUnchecked(reasons).map(({ check, reason }) => uncheckedLine(check, reason));
+
+/** Returns the users whose login or sudo the policy requires by name, and who are therefore tested with every change. */
+export const requiredUsers = ({ bundle }: SignReading, kind: 'login' | 'sudo'): readonly string[] =>
+  bundle.header.requiredChecks?.flatMap((name) =>
+    name.startsWith(`${kind}:`) ? name.slice(kind.length + 1) : [],
+  ) ?? [];

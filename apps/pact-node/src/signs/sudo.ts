@@ -14,7 +14,16 @@ import {
 } from './administrators.ts';
 import { checkWithGates, findGates, type GateFacts } from './gates.ts';
 import { copyOfStack } from './pam.ts';
-import { answersFor, CannotProbe, INTENDED, lost, type Loss, type Sign, type SignReading } from './sign.ts';
+import {
+  answersFor,
+  CannotProbe,
+  INTENDED,
+  lost,
+  requiredUsers,
+  type Loss,
+  type Sign,
+  type SignReading,
+} from './sign.ts';
 import { loggingSettings } from './sudoers.ts';
 
 interface Sudo {
@@ -70,7 +79,7 @@ export const sudoSign: Sign<Sudo | boolean> = {
     if (!reading.host.programs.has('sudo')) return new Map();
     const others = await likelyAdministrators(reading);
     const users = isAboutAccess(reading) || others.length === 0 ? ['root', ...others] : others;
-    return answersFor(users, async (user) => {
+    return answersFor([...new Set([...users, ...requiredUsers(reading, 'sudo')])], async (user) => {
       const { isAllowed, isUndecided, loss } = await trySudo(reading, user);
       if (loss === undefined) return factsOf(reading, user);
       return isAllowed || isUndecided ? new CannotProbe(`the test command fails: ${loss.cause}`) : undefined;

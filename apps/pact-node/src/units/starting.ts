@@ -1,7 +1,8 @@
 /** After all files have changed: runs the jobs of units, and starts each unit that the change has stopped on its way. */
-import type { Reason } from '@pact-journal/boot-files/internal/protocol';
+import { signName, type Reason } from '@pact-journal/boot-files/internal/protocol';
 import type { Scene } from '../scene.ts';
 import type { Job, Origin } from '../state/records.ts';
+import { runHook } from '../system/hooks.ts';
 import type { Host } from '../system/host.ts';
 import { declaredStates, isDeclaredOff, isOwnUnit, type UnitMemory } from './memory.ts';
 import { canBeOwed, stopUnits } from './stopping.ts';
@@ -73,6 +74,8 @@ class JobRun {
   readonly #before: UnitLookup;
   /** By verb and unit. */
   readonly #refused = new Set<string>();
+  /** The failure of the hook `restart`, by unit. */
+  readonly #vetoes = new Map<string, string>();
   readonly #tried = new Set<string>();
   /** The units that should run now. */
   readonly ran = new Map<string, Origin>();
@@ -122,6 +125,22 @@ class JobRun {
     await systemctl(this.#scene.host, 'reset-failed', [
       ...new Set([...units, ...starting, ...this.#memory.owed.keys()]),
     ]);
+  }
+
+  /** Lets the site keep a unit from reading new files that would cause a lasting loss. Nothing may block a boot or an undo. */
+  async askSite(): Promise<void> {
+    const { host, bundle } = this.#scene;
+    if (host.isBooting) return;
+    for (const [unit, { rollout, undoes }] of this.#units('restart', 'reload')) {
+      // A new rollout can also return to an earlier version.
+      const isUndo = undoes !== undefined && rollout === undefined;
+      if (isUndo || (isStopped(this.#before(unit)) && !this.#memory.owed.has(unit))) continue;
+      if (bundle.header.acceptedLosses?.includes(signName('unit', unit)) === true) continue;
+      const { failure } = await runHook(host, 'restart', {}, [unit]);
+      if (failure === undefined) continue;
+      this.#vetoes.set(unit, failure.replaceAll('\n', ': '));
+      this.#tried.add(unit);
+    }
   }
 
   /** A unit that is off stays off. */
@@ -200,6 +219,8 @@ class JobRun {
   failureOf({ verb, target, isDeclared, origin, failure }: Job): Reason | undefined {
     const { host, bundle } = this.#scene;
     const { Id, LoadState } = this.#before(target);
+    const veto = this.#vetoes.get(Id);
+    if (veto !== undefined) return { code: 'unitFailed', detail: `did not ${verb}, because ${veto}` };
     if (this.#refused.has(`${verb} ${Id}`)) return { code: 'unitFailed', detail: `did not ${verb}` };
     // A boot is no change, so a file can name units that only other nodes have.
     const isChange = !host.isBooting || origin.rollout !== undefined || failure !== undefined;
@@ -275,6 +296,7 @@ export async function runUnitJobs(
     .map(({ target }) => before(target).Id);
   await run.stop();
   if (origin.undoes !== undefined) await stopPulled(scene, memory);
+  await run.askSite();
   await run.restart();
   await run.reload();
   await run.start();

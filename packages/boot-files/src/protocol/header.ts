@@ -43,6 +43,8 @@ export interface BundleHeader {
   readonly compared?: number | undefined;
   /** The vital signs that the policy turns off. */
   readonly ignoredSigns?: readonly string[] | undefined;
+  /** The checks that the policy requires. The node reports each one that it does not have. */
+  readonly requiredChecks?: readonly string[] | undefined;
   /** The vital signs that the changes in this bundle may end. */
   readonly acceptedLosses?: readonly string[] | undefined;
 }
@@ -161,6 +163,7 @@ const FIELDS: { readonly [Field in keyof Required<BundleHeader>]: HeaderField<Bu
   ),
   compared: line('compared', Number, Number),
   ignoredSigns: words('ignore'),
+  requiredChecks: words('require'),
   acceptedLosses: words('accept'),
 };
 const NAMES = Object.keys(FIELDS) as readonly (keyof BundleHeader)[];

@@ -324,12 +324,15 @@ export class NodeView {
   }
 
   /** Returns what the policy turns on. */
-  #duties(nodeId: string): Pick<BundleHeader, 'managesPackages' | 'recordedGroups' | 'ignoredSigns'> {
+  #duties(
+    nodeId: string,
+  ): Pick<BundleHeader, 'managesPackages' | 'recordedGroups' | 'ignoredSigns' | 'requiredChecks'> {
     const policy = this.#options.journal().review.policyOfNode(nodeId);
     return {
       managesPackages: policy?.manage_packages === true,
       recordedGroups: policy?.record_sessions,
       ignoredSigns: policy?.ignored_signs,
+      requiredChecks: policy?.required_checks,
     };
   }
 

@@ -1,0 +1,38 @@
+/** The hook `restart` on a model of a node, where every hook fails. */
+import { mkdirSync } from 'node:fs';
+import { expect, it, onTestFinished } from 'vitest';
+import { converge } from '../../src/apply/converge.ts';
+import { bundleOf, file } from './changes.ts';
+import { Machine } from './machine.ts';
+
+async function nodeWithHook(verb: string) {
+  const machine = new Machine();
+  onTestFinished(() => machine.remove());
+  const apply = async (sequence: number, text: string, acceptedLosses: string[] = []) => {
+    const { header, ...rest } = bundleOf(sequence, [file('/etc/solo.conf', text, `${verb}/solo.service`)]);
+    const bundle = { ...rest, header: { ...header, acceptedLosses } };
+    const outcome = await machine.run((host) => converge(host, bundle, { task: 'follow' }));
+    return [machine.takeLoads(), outcome?.differences.map(({ reason }) => reason.detail)];
+  };
+  await apply(1, 'old');
+  await machine.run(({ root }) => Promise.resolve(mkdirSync(`${root}/etc/pact/hooks`)));
+  machine.write('/etc/pact/hooks/restart', '');
+  return apply;
+}
+
+it.each(['restart', 'reload'])('keeps a unit from its %s, but not from the way back', async (verb) => {
+  const apply = await nodeWithHook(verb);
+  const refused = [
+    [],
+    expect.arrayContaining([`did not ${verb}, because the hook restart has ended with status 127`]),
+  ];
+  expect(await apply(2, 'new')).toEqual(refused);
+  expect(await apply(2, 'new')).toEqual(refused);
+  expect(await apply(3, 'old')).toEqual([['solo.service'], []]);
+});
+
+it('yields only to an accepted loss of exactly that unit', async () => {
+  const apply = await nodeWithHook('restart');
+  expect((await apply(2, 'new', ['unit', 'unit:base.service']))[0]).toEqual([]);
+  expect(await apply(3, 'newer', ['unit:solo.service'])).toEqual([['solo.service'], []]);
+});
