@@ -90,6 +90,12 @@ export const REPORTED: readonly (readonly [string, string, Edit, ManualChange?])
     'the controller clears its state at each start',
     'https://github.com/omnivector-solutions/snap-slurm/pull/112',
     file('ctl1', '/etc/default/slurmctld', { content: 'SLURMCTLD_OPTIONS=-c\n', restart: 'slurmctld' }),
+    {
+      nodes: ['ctl1'],
+      path: '/etc/default/slurmctld',
+      action: 'echo SLURMCTLD_OPTIONS=-c >',
+      restart: ['slurmctld'],
+    },
   ],
   [
     'a profile script leaves `set -e` on, so the first failed command ends a session',

@@ -10,6 +10,22 @@ export const OBSERVERS: Checks = {
     await assertInService(cluster);
   },
 
+  async 'an epilog that drains its node with its own reason is reverted'(cluster) {
+    const script = String.raw`#!/bin/sh\\n/usr/bin/scontrol update NodeName=$SLURMD_NODENAME State=DRAIN Reason=scratch`;
+    const epilog = addFile(`"/etc/slurm/epilog" = { content = "${script}", mode = "0755" }`);
+    const output = await applyBad(
+      cluster,
+      `${epilog} && echo Epilog=/etc/slurm/epilog >>site/files/slurm.liquid`,
+    );
+    assert.match(output, /undone on 1 of 1[^]*observer:job: .*scratch/u);
+    await cluster.admin.on('ctl1', 'scontrol update NodeName=$(sinfo -h -t drain -o %N) State=RESUME');
+  },
+
+  async 'a profile that gives sbatch a wrong partition is reverted'(cluster) {
+    const edit = `printf '%s\\n' '[nodes.ctl1.files."/etc/profile.d/batch.sh"]' 'content = "export SBATCH_PARTITION=typo"' >>site/site.toml`;
+    assert.match(await applyBad(cluster, edit), /ctl1: failed: observer:sbatch: .*nvalid partition/u);
+  },
+
   async 'a rule that refuses a user from another machine is reverted'(cluster) {
     const output = await applyBad(
       cluster,
@@ -28,6 +44,23 @@ export const OBSERVERS: Checks = {
       );
       const edit = "sed -i 's/PartitionName=cpu/PartitionName=batch/' site/files/slurm.liquid";
       assert.match(await applyBad(cluster, edit), /ctl1: failed: .*would drop 1 of its jobs/u);
+    });
+  },
+
+  async 'Slurm does not restart with an option or an included file that would drop a job'(cluster) {
+    const onController = (path: string, content: string): string =>
+      `printf '%s\\n' '[nodes.ctl1.files."${path}"]' 'content = "${content}"' 'restart = "slurmctld"' >>site/site.toml`;
+    const dropIn = String.raw`[Service]\nExecStart=\nExecStart=/usr/sbin/slurmctld -Dc`;
+    await underJobs(cluster, ['cpu001'], async () => {
+      for (const edit of [
+        onController('/etc/default/slurmctld', 'SLURMCTLD_OPTIONS=-c'),
+        onController('/etc/systemd/system/slurmctld.service.d/cold.conf', dropIn),
+      ])
+        assert.match(await applyBad(cluster, edit), /would drop all of its jobs/u);
+      // The check of slurm.conf cannot see a file that the node writes later.
+      const edit = `${onController('/etc/slurm/work.conf', 'PartitionName=batch Nodes=ALL Default=YES')} &&
+        sed -i 's,PartitionName=cpu.*,{% if node.name == "ctl1" %}Include work.conf{% else %}&{% endif %},' site/files/slurm.liquid`;
+      assert.match(await applyBad(cluster, edit), /the hook restart .*would drop 1 of its jobs/u);
     });
   },
 };

@@ -1,9 +1,12 @@
 #!/bin/bash
-# The check of a new slurm.conf. It fails if Slurm would drop jobs with that file, which no undo could bring back.
+# Fails if Slurm would drop jobs, which no undo could bring back. Its argument is a new slurm.conf, or a unit that is about to restart.
 # Slurm itself decides: a second slurmctld loads a copy of the saved state, without a network and without the site's programs.
 set -o pipefail
 START_SECONDS=25
+# The controller saves a change of its jobs within this time.
+SAVE_SECONDS=6
 
+fail() { echo "$*" >&2 && exit 1; }
 list_jobs() { timeout 20 squeue --all --noheader --states=PENDING,RUNNING,SUSPENDED --format='%A %T' | sort; }
 
 # Prints a configuration together with the files that it includes.
@@ -62,34 +65,69 @@ unknown() {
 # Prints the jobs of the list $1 that the list $2 lacks, or has put back into the queue.
 lost() { awk 'FILENAME == ARGV[1] { now[$1] = $2; next } NF && (!($1 in now) || ($2 != "PENDING" && now[$1] == "PENDING"))' <(echo "$2") <(echo "$1"); }
 
-umask 022
-if [ "$1" = --trial ]; then
-  trial "$2" "$3"
-  exit
-fi
-# A node in a folder is not this machine.
-[ "${1%/*}" = /etc/slurm ] || exit 0
+# Sets $present to the controller's jobs, and $with_new to those that survive with the file $1. Exits if none is lost.
+first_trial() {
+  pgrep -x slurmctld >/dev/null || exit 0
+  present=$(list_jobs) || unknown 'the controller does not respond'
+  [ -n "$present" ] || exit 0
+  work=$(mktemp -d /run/pact-slurm-trial.XXXXXX) && chmod 755 "$work" && mkdir "$work/trial" || exit
+  trap 'rm -rf "$work"' EXIT
+  with_new=$(survivors "$1") || unknown "a trial controller does not start: $(tail -n 1 "$work/error")"
+  [ -n "$(lost "$present" "$with_new")" ] || exit 0
+}
+
+# A job can also be missing because it has just begun or ended. So this fails only if the file $1 loses one of the saved jobs $2 that still exists.
+second_trial() {
+  with_new=$(survivors "$1") || unknown "a trial controller does not start: $(tail -n 1 "$work/error")"
+  present=$(list_jobs) || unknown 'the controller does not respond'
+  dropped=$(lost "$2" "$with_new" | grep -xFf <(echo "$present") | cut -d ' ' -f 1) || exit 0
+  fail "the controller would drop $(wc -l <<<"$dropped") of its jobs ($(head -n 5 <<<"$dropped" | paste -sd ' ')): keep their partitions and nodes until they end, or cancel them"
+}
 
 # A restarted slurmd finds its steps in the same way as scontrol does. With a fatal error, it does not start, and the jobs survive.
 list_steps() { SLURM_CONF=$1 timeout 20 scontrol listpids 2>&1 | awk '/fatal:/ { print "fatal" } $2 ~ /^[0-9]+$/ { print $2 }'; }
-steps=$(list_steps /etc/slurm/slurm.conf | grep -v fatal)
-if [ -n "$steps" ] && [ -z "$(list_steps "$1")" ] && grep -qxF "$steps" <(list_steps /etc/slurm/slurm.conf); then
-  echo 'slurmd would lose its running jobs, for example because SlurmdSpoolDir changes: pass --drain' >&2
-  exit 1
-fi
 
-pgrep -x slurmctld >/dev/null || exit 0
-present=$(list_jobs) || unknown 'the controller does not respond'
-[ -n "$present" ] || exit 0
-work=$(mktemp -d /run/pact-slurm-trial.XXXXXX) && chmod 755 "$work" && mkdir "$work/trial" || exit
-trap 'rm -rf "$work"' EXIT
-with_new=$(survivors "$1") || unknown "a trial controller does not start: $(tail -n 1 "$work/error")"
-[ -n "$(lost "$present" "$with_new")" ] || exit 0
+check_file() {
+  steps=$(list_steps /etc/slurm/slurm.conf | grep -v fatal)
+  if [ -n "$steps" ] && [ -z "$(list_steps "$1")" ] && grep -qxF "$steps" <(list_steps /etc/slurm/slurm.conf); then
+    fail 'slurmd would lose its running jobs, for example because SlurmdSpoolDir changes: pass --drain'
+  fi
+  first_trial "$1"
+  with_old=$(survivors /etc/slurm/slurm.conf | grep .) || unknown 'a trial controller has no jobs with the present file either'
+  second_trial "$1" "$with_old"
+}
 
-# A job can also be missing because it has just begun or ended. So a trial with the present file must keep it, and another one must lose it.
-with_old=$(survivors /etc/slurm/slurm.conf | grep .) || unknown 'a trial controller has no jobs with the present file either'
-with_new=$(survivors "$1") || unknown "a trial controller does not start: $(tail -n 1 "$work/error")"
-present=$(list_jobs) || unknown 'the controller does not respond'
-dropped=$(lost "$with_old" "$with_new" | grep -xFf <(echo "$present") | cut -d ' ' -f 1) || exit 0
-echo "the controller would drop $(wc -l <<<"$dropped") of its jobs ($(head -n 5 <<<"$dropped" | paste -sd ' ')): keep their partitions and nodes until they end, or cancel them" >&2
-exit 1
+# Succeeds if the unit $1 would start its daemon with -c. systemd itself expands the variables, by running echo in its place.
+clears_state() {
+  local settings words
+  mapfile -t settings < <(systemctl show --property=Environment,EnvironmentFiles "$1" |
+    sed -E 's/^EnvironmentFiles=(.*) \(ignore_errors=\w+\)$/EnvironmentFile=-\1/; s/^/--property=/')
+  read -ra words < <(systemctl show --property=ExecStart --value "$1" | sed -E 's/.* argv\[\]=//; s/ ; .*//')
+  line=$(systemd-run --quiet --pipe --collect "${settings[@]}" echo "${words[@]}" 2>&1 </dev/null) || unknown "cannot read the options of $1: $line"
+  [[ "$line " =~ \ -[bBdDiMrRsv]*c[a-zA-Z]*\  ]]
+}
+
+# The check of slurm.conf sees neither the daemon's options nor a change of an included file.
+check_controller() {
+  if clears_state slurmctld.service && ! { present=$(list_jobs) && [ -z "$present" ]; }; then
+    fail 'with the option -c, the controller would drop all of its jobs'
+  fi
+  grep -qiE '^\s*include\s' /etc/slurm/slurm.conf || exit 0
+  first_trial /etc/slurm/slurm.conf
+  sleep $SAVE_SECONDS
+  second_trial /etc/slurm/slurm.conf "$present"
+}
+
+check_slurmd() {
+  pgrep -f '^slurmstepd: \[[0-9]' >/dev/null || exit 0
+  ! clears_state slurmd.service || fail 'with the option -c, slurmd would end its running jobs: pass --drain'
+}
+
+umask 022
+# A node in a folder has other paths and restarts no unit, so it never gets to the Slurm of the machine that has the folder.
+case $1 in
+  --trial) trial "$2" "$3" ;;
+  /etc/slurm/*) check_file "$1" ;;
+  slurmctld.service) check_controller ;;
+  slurmd.service) check_slurmd ;;
+esac
