@@ -6,7 +6,8 @@ ACCOUNT=pact-test
 KEY=/etc/ssh/pact-test.key
 # Add what your site demands of each job, such as --account or --qos.
 JOB_OPTIONS=(--job-name=pact-test --chdir=/ --time=4)
-BATCH_OPTIONS=(--parsable --output=/dev/null --no-requeue "${JOB_OPTIONS[@]}")
+# If the prolog fails for a job that cannot be requeued, slurmd can drain its node again and again, even after the undo.
+BATCH_OPTIONS=(--parsable --output=/dev/null --requeue "${JOB_OPTIONS[@]}")
 # How long the test job waits for a free CPU, and how long each other step can take, including a prolog or an epilog.
 QUEUE_SECONDS=15 STEP_SECONDS=30
 # By default, the scheduler looks at each job within a minute.
@@ -121,6 +122,13 @@ can_submit() {
 
 job_state() { limited squeue --noheader --states=all --jobs="$job" --format='%T %r' 2>&1; }
 
+# Behind a waiting job, $job would start only with the next backfill. It needs its CPU for a few seconds.
+# The plugin priority/basic counts down from almost 2^32, so only the highest value is enough.
+put_first() {
+  echo "$job" >>"$PACT_STATE/submitted"
+  limited scontrol update JobId="$job" Priority=4294967293 2>/dev/null
+}
+
 # Sets $job to a running job on the node $1, or else $result and $reason. The job runs a step, and then waits for SIGURG.
 start_job() {
   local state partition deadline transient='None|Priority'
@@ -132,9 +140,7 @@ start_job() {
   reason=$(as_user sbatch "${BATCH_OPTIONS[@]}" --nodelist="$1" --partition="${partition%\*}" \
     --wrap='trap go=1 URG; srun --overlap true || exit; until [ "$go" ]; do sleep 0.2 || exit; done' 2>&1) || { result=broken && return 1; }
   job=$(grep -oE '^[0-9]+' <<<"$reason")
-  echo "$job" >>"$PACT_STATE/submitted"
-  # Behind a waiting job, it would start only with the next backfill. It needs its CPU for a few seconds.
-  limited scontrol update JobId="$job" Priority=2000000000 2>/dev/null
+  put_first
   deadline=$((SECONDS + QUEUE_SECONDS))
   while state=$(job_state) && [[ $state =~ ^PENDING\ ($transient) ]] && [ $SECONDS -lt $deadline ]; do sleep 0.3; done
   deadline=$((SECONDS + SCHEDULER_SECONDS))
@@ -161,9 +167,10 @@ start_job() {
 run_neighbor() {
   local job partition deadline=$((SECONDS + STEP_SECONDS))
   read -r _ _ partition _ <<<"$(line_of "$1")"
-  job=$(as_user srun "${JOB_OPTIONS[@]}" --immediate=2 --nodelist="$1" \
-    --partition="${partition%\*}" printenv SLURM_JOB_ID 2>/dev/null | grep -xE '[0-9]+')
-  while [ -n "$job" ] && [[ $(job_state) =~ ^(RUNNING|COMPLETING) ]] && [ $SECONDS -lt $deadline ]; do sleep 0.3; done
+  job=$(as_user sbatch "${BATCH_OPTIONS[@]}" --nodelist="$1" --partition="${partition%\*}" --wrap=true 2>/dev/null | grep -oE '^[0-9]+') || return
+  put_first
+  while [[ $(job_state) =~ ^(PENDING\ (None|Priority)|RUNNING|COMPLETING) ]] && [ $SECONDS -lt $deadline ]; do sleep 0.3; done
+  limited scancel --quiet "$job" 2>/dev/null
 }
 
 # A job is COMPLETING until its epilog has ended. If the epilog fails, the job still completes, but Slurm drains the node.
@@ -176,7 +183,7 @@ end_job() {
   done
   [[ $state = COMPLETED* ]] || { echo "job $job on $1 is $state" && return 1; }
   state=$(limited sinfo --all --noheader --Node --nodes="$1" --format='%N %T - - - %E' | drained | head -n 1)
-  [ -z "$state" ] || { echo "after job $job: $state" && false; }
+  [ -z "$state" ] || { echo "after job $job: $state (if a script of yours has drained it, resume it after the undo)" && false; }
 }
 
 # ---- Logins ----
