@@ -109,7 +109,7 @@ export class ProposalFilter<Result> implements AsyncStateMachine<Result | undefi
     this.smallMachineHooks = { ...hooks, copyResultsIf: () => undefined };
   }
 
-  get wrappedMachine(): object {
+  get wrappedMachine(): AsyncStateMachine<unknown> {
     return this.#machine;
   }
 

@@ -27,6 +27,19 @@ it('a second member cannot use the machine of a running one', async () => {
   await (await startRaft({ ...optionsOf(2), stateMachine })).stop();
 });
 
+it('members can share a machine that has no state', async () => {
+  const { optionsOf } = await newGroup(2);
+  const stateMachine = {
+    apply: (entries: readonly unknown[]) => entries.map(() => 'applied'),
+    snapshot: () => ({ sections: [], release: () => undefined }),
+    restore: () => Promise.resolve(),
+  };
+  await using first = await startRaft({ ...optionsOf(1), stateMachine });
+  await using second = await startRaft({ ...optionsOf(2), stateMachine });
+  for (const member of [first, second])
+    expect(JSON.stringify(await member.propose(Uint8Array.of(1)))).toContain('applied');
+});
+
 it('a snapshot that rejects fails only the backup, and a backup fits only its kind of machine', async () => {
   const [{ group, optionsOf }, machine] = [await newGroup(1), new Versions()];
   const file = `${group.directoryOf(1)}.backup`;

@@ -262,7 +262,7 @@ export interface StateMachine<Result> {
   /** Called instead of `apply` for entries up to `appliedIndexOnDisk`, for such a wrapper. @internal */
   skipEntries?(entries: readonly Entry[]): void;
   /** The machine of the program, for such a wrapper. @internal */
-  readonly wrappedMachine?: object;
+  readonly wrappedMachine?: AsyncStateMachine<unknown>;
   /** Connects a machine of `createStateMachine` to its node. @internal */
   readonly smallMachineHooks?: {
     readonly hasMigrate: boolean;

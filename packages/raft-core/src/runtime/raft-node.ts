@@ -4,7 +4,7 @@ import { describeError, isRaftError, RaftError } from './errors.ts';
 import type { RaftEventListener, RaftEventName } from './events.ts';
 import type { AsyncStateMachine, Member, StoredSnapshot } from './interfaces.ts';
 import type { MembershipChange } from './membership/membership-rules.ts';
-import { claimMachine } from './machine-users.ts';
+import { checkSharing, claimMachine, userOf } from './machine-users.ts';
 import { NodeLoop } from './node-loop.ts';
 import { resolveOptions, type RaftNodeOptions, type ResolvedNodeOptions } from './options.ts';
 import type { Committed } from './requests/proposal-tracker.ts';
@@ -51,6 +51,8 @@ export class RaftNode<Result> {
   ): Promise<RaftNode<Result>> {
     const resolved = resolveOptions(options);
     const { logStore, snapshotStore, transport } = resolved;
+    const user = userOf(resolved.stateMachine) ?? resolved.id;
+    if (user !== resolved.id) await checkSharing(resolved.stateMachine, user);
     const releaseMachine = claimMachine(resolved.stateMachine, resolved.id);
     try {
       const recovered = await recover(resolved);
