@@ -17,8 +17,15 @@ jobs:
     permissions:
       contents: read
 
+  scheduled:
+    uses: ./.github/workflows/ci.yml
+    permissions:
+      contents: read
+    with:
+      selection: --scheduled
+
   publish:
-    needs: ci
+    needs: [ci, scheduled]
     runs-on: ubuntu-24.04
     steps:
       - uses: actions/checkout@v6

@@ -20,6 +20,13 @@ export const suites: SuiteRules = {
   ],
   images: ['images/*'],
   upgrade: ['upgrade/*'],
+  'system-slow': [
+    'backup/repairs',
+    'cli/configuration-page',
+    'console/demo',
+    'deploy/procedures',
+    'telemetry/provoked-alerts',
+  ],
   'system-auth': ['auth/*', 'server/secrets/*'],
   'system-backup': ['{backup,rust-journal}/*', 'server/{data-protection,history}/*'],
   'system-boots': ['node/*', 'server/{boots,fleet,rollouts}/*', 'server/manual-changes'],

@@ -1,6 +1,9 @@
 import { packageConfig, type SuiteRules } from '../../vitest.base.ts';
 
 /** All other tests are quick. */
-export const suites: SuiteRules = { 'system-libraries': ['floods', 'through-workers', 'workers'] };
+export const suites: SuiteRules = {
+  'system-libraries': ['floods', 'workers'],
+  'system-slow': ['through-workers'],
+};
 
 export default packageConfig(import.meta.dirname, suites);

@@ -62,8 +62,8 @@ it.each([
   ],
   ['apps/pact-node/deploy/pact-node', ['undo', 'images', 'packages'], ['conformance']],
   ['docs/getting-started/first-cluster.md', ['verify', 'cluster'], ['chaos', 'undo']],
-  ['packages/zstd/test/load.test.ts', ['lint', 'types', 'quick'], ['cluster', 'published']],
-  ['scripts/lib/workspace.mjs', ['prerequisites', 'simulator', 'install-git'], ['takeover']],
+  ['packages/zstd/test/load.test.ts', ['lint', 'types', 'quick'], ['cluster', 'release']],
+  ['scripts/lib/workspace.mjs', ['prerequisites', 'simulator', 'install-tarballs'], ['takeover']],
 ])('a change of %s selects the suites that depend on it', (file, wanted, unwanted) => {
   const selected = selectedBy(file);
   expect(selected).toEqual(expect.arrayContaining(wanted));

@@ -18,8 +18,8 @@ export const SYSTEM_SUITES = [
   'system-console',
 ] as const;
 
-/** `images` needs root, and `upgrade` runs an earlier release. */
-export type SuiteName = 'quick' | 'images' | 'upgrade' | (typeof SYSTEM_SUITES)[number];
+/** `images` needs root, `upgrade` runs an earlier release, and CI runs `system-slow` only on schedule. */
+export type SuiteName = 'quick' | 'images' | 'upgrade' | 'system-slow' | (typeof SYSTEM_SUITES)[number];
 
 /**
  * Glob patterns below a package's `test` directory, without `.test.ts`. The first suite with a matching pattern gets the

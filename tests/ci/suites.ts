@@ -20,7 +20,7 @@ export interface Suite {
   readonly command: () => string;
   /** The Debian packages that it needs on this host. */
   readonly packages?: readonly string[];
-  /** A `preparation` runs only for another suite. A `scheduled` suite runs only by name, and every week on GitHub. */
+  /** A `preparation` runs only for another suite. A `scheduled` suite runs only by name, and on GitHub every week and before a release. */
   readonly kind?: 'preparation' | 'scheduled';
   /** Returns the reason why it cannot run on this host, if there is one. */
   readonly obstacle?: () => string | undefined;
@@ -100,7 +100,7 @@ export const SUITES: Readonly<Record<string, Suite>> = {
     command: () => `${WITHOUT_EXTRA_CA} npm run --silent test:images`,
     packages: IMAGE_TOOLS,
   },
-  undo: { lane: 'containers', command: npm('test:undo -- --changes 32') },
+  undo: { lane: 'containers', command: npm('test:undo -- --changes 12') },
   // One fault of each kind, with the server's usual election timeout, because the host is busy.
   chaos: { lane: 'containers', command: npm('chaos -- --faults 11 --tick-ms 160'), packages: ['golang-go'] },
   // A good change and its way back, and a bad one that only the observer's job shows.
@@ -130,7 +130,7 @@ export const SUITES: Readonly<Record<string, Suite>> = {
 
   quick: { lane: 'members', command: () => offline(asUser(pristine('user'), 'npm test')) },
   upgrade: { lane: 'members', command: () => onTestMachine(`npm run test:upgrade -- ${WORKERS}`) },
-  published: { lane: 'members', command: publishDryRun },
+  published: { lane: 'members', kind: 'scheduled', command: publishDryRun },
   ...Object.fromEntries(SYSTEM_SUITES.map((name) => [name, systemTests(name)])),
   // Six of these seeds each find one of the injected bugs. tests/test/soak.test.ts names what else they must contain.
   soak: {
@@ -159,6 +159,7 @@ export const SUITES: Readonly<Record<string, Suite>> = {
   verify: { lane: 'background', command: npm('verify -- --rest') },
   'install-git': {
     lane: 'background',
+    kind: 'scheduled',
     command: () => asUser(machine(debianWith(['git']), home('install-git')), '.ci/installs.sh git .'),
   },
   'install-tarballs': {
@@ -187,6 +188,8 @@ export const SUITES: Readonly<Record<string, Suite>> = {
     command: () => 'PACT_TEST_SLOW=1 npm run --silent test:cluster',
     packages: CLUSTER_TOOLS,
   },
+  'slow-undo': { lane: 'containers', kind: 'scheduled', command: npm('test:undo -- --changes 32') },
+  'system-slow': { ...systemTests('system-slow'), kind: 'scheduled' },
   'older-upgrade': {
     lane: 'members',
     kind: 'scheduled',
