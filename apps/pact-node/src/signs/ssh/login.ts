@@ -27,6 +27,7 @@ export interface WorkingLogin {
   readonly namedClients?: readonly string[];
   /** The user stands for all ordinary users. */
   readonly isSample?: boolean;
+  readonly isAdministrator?: boolean;
   readonly keyFiles: readonly string[];
   readonly acceptedKeys: readonly string[];
   readonly programs: readonly string[];
@@ -137,6 +138,7 @@ async function recordConnection(
   return {
     client: connection.addr,
     isGuessed,
+    isAdministrator: isAdministrator(reading, user),
     ...(isGuessed && { namedClients: namedClients(reading, text) }),
     keyFiles,
     acceptedKeys,
@@ -282,7 +284,11 @@ export async function checkLogin(
     before.isGuessed === true
       ? await checkFromGuess(reading, sshd.settings, user, before)
       : (await checkFrom(reading, sshd.settings, user, before)).loss;
-  if (loss?.state !== 'lost' || before.isSample !== true) return loss;
+  if (loss?.state !== 'lost') return loss;
+  // Only administrators can enter some nodes. The sign `sudo` checks that one of them remains.
+  if (before.isAdministrator === true && isRedeclared(reading, user) && !isAdministrator(reading, user))
+    return INTENDED;
+  if (before.isSample !== true) return loss;
   // A change can take this user out of a group that has access, and users can exhaust their own limits.
   return isRedeclared(reading, user) ? INTENDED : { ...loss, canUserCause: true };
 }
