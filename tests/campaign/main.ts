@@ -27,6 +27,8 @@ command('chroot', [
   '-ec',
   `dpkg --force-unsafe-io --install /tmp/node.deb
   echo 'deb [trusted=yes] file:/srv/repository ./' >/etc/apt/sources.list
+  # The default method would take a tenth of the campaign's CPU time.
+  echo 'KexAlgorithms ^ecdh-sha2-nistp256' >>/etc/ssh/ssh_config
   systemctl enable systemd-networkd
   rm /etc/hostname /etc/resolv.conf`,
 ]);
