@@ -14,6 +14,8 @@ IN_SERVICE=/run/pact-slurm-nodes
 # Slurm drains a node for these reasons if its configuration is wrong.
 CONFIG_REASONS='Low |gres/|(Prolog|Epilog) error|(CoreSpec|MemSpec) differ|SlurmdSpoolDir|batch job complete failure'
 PATIENCE_SECONDS=20
+# The hook must end within a minute.
+CONTACT_SECONDS=45
 # A directory server can hang. What takes longer than this before a change counts as broken.
 LOOKUP_SECONDS=10
 skipped='' cause=''
@@ -205,9 +207,17 @@ resume_rejected() {
   fail "Slurm has drained these nodes since the change: $(echo "$rejected" | head -n 5)"
 }
 
+# If slurmd was down when a job began or ended, its node gets no jobs until the controller repeats its message.
+await_contact() {
+  is_compute_node || return 0
+  while [ "$(date +%s)" -lt "$1" ] && present_states | grep -qE '^[^ ]+ (completing|[^ ]*\*)'; do sleep 2; done
+}
+
 # A controller with a wrong slurm.conf also drains the nodes that never got that file.
 undone() {
+  ends=$(($(date +%s) + CONTACT_SECONDS))
   patiently resume_rejected
+  await_contact $ends
   rm -f "$IN_SERVICE"
 }
 
