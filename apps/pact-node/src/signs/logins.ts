@@ -53,10 +53,15 @@ async function ordinaryLogin(
   const local = [...rowsOf(reading.host, 'passwd')].flatMap(([name, row]) =>
     Number(row[2]) >= FIRST_ORDINARY_UID ? name : [],
   );
-  const candidates = [...new Set([...recent, ...usersWithKeys(reading), ...local])].filter(
+  const declared = new Set(usersWithKeys(reading));
+  const candidates = [...new Set([...recent, ...declared, ...local])].filter(
     (user) => !tested.includes(user) && !namedInSudoers(reading).includes(user) && hasShell(reading, user),
   );
-  for (const user of candidates.slice(0, OTHER_USERS_MAX)) {
+  // Most users keep their keys at home. A user with declared keys, such as an observer's account, says nothing about those.
+  const ordered = [false, true].flatMap((hasDeclaredKeys) =>
+    candidates.filter((user) => declared.has(user) === hasDeclaredKeys).slice(0, OTHER_USERS_MAX),
+  );
+  for (const user of ordered) {
     const login = await recordLogin(reading, user);
     if (login instanceof CannotProbe) {
       if (login.hasTimedOut) return new Map([[user, login]]);
