@@ -1,7 +1,7 @@
 /** Changes that every node finds healthy, but that harm users or their jobs. */
 import assert from 'node:assert/strict';
 import { addFile, applyBad, assertInService, underJobs } from './busy.ts';
-import type { Checks } from './cluster.ts';
+import { COMPUTE_NODES, type Checks } from './cluster.ts';
 
 export const OBSERVERS: Checks = {
   async 'the test job finds a failing epilog, and its node returns to service'(cluster) {
@@ -24,6 +24,18 @@ export const OBSERVERS: Checks = {
   async 'a profile that gives sbatch a wrong partition is reverted'(cluster) {
     const edit = `printf '%s\\n' '[nodes.ctl1.files."/etc/profile.d/batch.sh"]' 'content = "export SBATCH_PARTITION=typo"' >>site/site.toml`;
     assert.match(await applyBad(cluster, edit), /ctl1: failed: observer:sbatch: .*nvalid partition/u);
+  },
+
+  async 'a wrong path for the keys in homes is reverted, although the test account still gets in'(cluster) {
+    const onAll = (script: string): Promise<unknown> =>
+      Promise.all(COMPUTE_NODES.map((node) => cluster.admin.on(node, script)));
+    await onAll('install -D -m 644 /etc/ssh/authorized_keys/root ~hpcuser/.ssh/authorized_keys');
+    const output = await applyBad(
+      cluster,
+      "sed -i 's, .ssh/authorized_keys, .ssh/typo,' site/files/sshd.conf",
+    );
+    assert.match(output, /undone on 1 of 1[^]*login:hpcuser: /u);
+    await onAll('rm -r ~hpcuser/.ssh');
   },
 
   async 'a rule that refuses a user from another machine is reverted'(cluster) {
