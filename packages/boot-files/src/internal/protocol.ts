@@ -11,4 +11,5 @@ export * from '../protocol/http.ts';
 export * from '../protocol/items.ts';
 export * from '../protocol/lines.ts';
 export * from '../protocol/refusals.ts';
+export * from '../protocol/updates.ts';
 export { VERSION_PATH } from '../system-file.ts';
