@@ -11,6 +11,7 @@ const OF_THE_BUILD = [
   'power-cut',
   'records',
   'startup',
+  'updates',
   'waiting',
   'years',
 ];

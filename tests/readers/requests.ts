@@ -155,6 +155,7 @@ const requests: Target = {
     'GET /boot/n1/bundle\npact-level: 10\npact-parts: a b\npact-cache: yes\npact-patches: zstd\npact-pieces: AAAAAAAA',
     'GET /boot/self/changes\nif-match: "a.b"\npact-applied: 1\npact-booted: 1\npact-boot: ab\npact-rollout: 1 ok\npact-problems: 1 a|2 b',
     `POST /boot/self/report\npact-facts: ${FACTS}\n\nversion 1\nfiles /etc/motd\nkernel vm.swappiness\n`,
+    'POST /boot/self/updates\n\n{"system":"a","installed":"b 1","pending":[{"name":"b","version":"2"}],"marksSecurity":true,"awaitsRestart":[],"awaitsReboot":[],"broken":[]}',
     `POST /boot/self/records\n\n${JSON.stringify({ first: 0, stream: '0123456789abcdef', records: [record] })}`,
     `POST /boot/enroll\nmac-address: ${MAC}\nboard-serial: s\n\nCSR`,
     'POST /boot/enroll\nmac-address: 02:00:00:00:00:02, 02:00:00:00:00:03\ntpm-key: MFkw\ntpm-signature: MEQ=\n\nCSR',

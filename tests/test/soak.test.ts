@@ -19,6 +19,7 @@ const CAUSED_BY: Readonly<Record<string, string>> = {
   'MemberService/ChangeRegistry': 'POST enroll',
   'MemberService/CheckHoldings': 'ClusterService/RemoveMember',
   'HardwareService/ShareFacts': 'POST report',
+  'UpdateService/ShareInventories': 'POST updates',
 };
 
 const textsIn = (folder: string, ending: string): string =>

@@ -18,6 +18,7 @@ import { Group } from './views/group.tsx';
 import { Log } from './views/log.tsx';
 import { Nodes } from './views/nodes.tsx';
 import { RunbookPage } from './views/runbook.tsx';
+import { Updates } from './views/updates.tsx';
 import { VClusters } from './views/vclusters.tsx';
 import { showUnseenCharacters } from './visible.ts';
 
@@ -32,6 +33,7 @@ const VIEWS: Readonly<Record<string, View>> = {
   log: { label: 'Log', Page: Log },
   vclusters: { label: 'Virtual clusters', Page: VClusters },
   nodes: { label: 'Nodes', Page: Nodes },
+  updates: { label: 'Updates', Page: Updates },
   boots: { label: 'Boots', Page: Boots },
   timeline: { label: 'Timeline', Page: Timeline },
   audit: { label: 'Audit', Page: Audit },

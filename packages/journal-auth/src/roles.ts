@@ -349,6 +349,8 @@ export const ROLES: readonly Row[] = [
   row(journal.FleetServiceDefinition.listConditions, 'follow'),
   row(journal.FleetServiceDefinition.explainNode, 'read', { on: knownNode, node: true }),
   row(journal.FleetServiceDefinition.listContacts, 'administer', { member: true }),
+  row(journal.UpdateServiceDefinition.listUpdates, 'follow'),
+  row(journal.UpdateServiceDefinition.shareInventories, 'administer', { member: true }),
   row(journal.HardwareServiceDefinition.listFacts, 'follow'),
   row(journal.HardwareServiceDefinition.shareFacts, 'administer', { member: true }),
   row(journal.HardwareServiceDefinition.listUnknownMachines, 'administer', { member: true }),

@@ -94,6 +94,12 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   'node status': ['node status', 'node status @rack7', 'node status --since 20m --watch'],
   'node show': ['node show n0001'],
   'node set-state': ['node set-state n[001-016] Committed'],
+  'updates list': ['updates list --security', 'updates list --vcluster ml-training'],
+  'updates show': ['updates show libssl3'],
+  'updates adopt': [
+    'updates adopt --security --plan',
+    'updates adopt slurmd=23.02.6-1 --vcluster ml-training',
+  ],
   'node facts': ['node facts @rack7', 'node facts --differing'],
   'node commit': ['node commit n0001 -f change.txt'],
   'node adopt': ['node adopt @ml-training --plan'],

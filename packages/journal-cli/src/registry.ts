@@ -87,6 +87,7 @@ const GROUPS: Readonly<Record<string, readonly Row[]>> = {
     ['boot', 'boot like a compute node and print its configuration', () => import('./commands/nodes/boot.ts')],
     ['storm', 'boot many nodes at once and measure the time', () => import('./commands/nodes/storm.ts')],
     ['node', 'show, assign and change compute nodes', () => import('./commands/nodes/node.ts')],
+    ['updates', 'show and adopt package updates', () => import('./commands/nodes/updates.ts')],
     ['group', 'name lists of compute nodes', () => import('./commands/nodes/group.ts')],
     ['vcluster', 'list virtual clusters', () => import('./commands/nodes/vcluster.ts')],
     ['overlay', 'show, rebuild and verify boot overlays', () => import('./commands/nodes/overlay.ts')],

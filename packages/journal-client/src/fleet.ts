@@ -38,6 +38,12 @@ export class FleetCalls {
   }
 
   /** @internal */
+  updates(request: journal.ListUpdatesRequest): AsyncIterable<journal.ListUpdatesResponse> {
+    const { listUpdates } = journal.UpdateServiceDefinition;
+    return this.#calls.list('listing package updates', listUpdates, request, {}, (response) => [response]);
+  }
+
+  /** @internal */
   async unknownMachines(): Promise<readonly journal.UnknownMachine[]> {
     const call = { doing: 'listing unknown machines', repeat: 'read' } as const;
     return await this.#calls.unary(

@@ -18,7 +18,7 @@ export function replaceFileSync(path: string, text: string, mode = 0o666): void 
 }
 
 /** Creates or replaces a file in a data directory, which only its owner can read. Resolves when it is durable. */
-export async function replaceFileDurably(path: string, text: string): Promise<void> {
+export async function replaceFileDurably(path: string, text: string | Iterable<string>): Promise<void> {
   await writeFile(`${path}.new`, text, { mode: 0o600, flush: true });
   await rename(`${path}.new`, path);
   await syncDirectory(dirname(path));

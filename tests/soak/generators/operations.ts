@@ -121,7 +121,7 @@ export const OPERATIONS: Readonly<Record<string, Feature>> = {
   reports: {
     share: 0.5,
     weight: 4,
-    methods: ['POST report', 'NodeService/UpdateNodeState'],
+    methods: ['POST report', 'POST updates', 'NodeService/UpdateNodeState'],
     draw: (dice) => {
       const node = dice.node();
       if (dice.chance(0.2))

@@ -12,10 +12,19 @@ import type { Outcome, Run, Step } from './step.ts';
 const FACTS =
   'sockets=1 cores_per_socket=32 threads_per_core=1 memory_mib=9000 gpus=0 cpu_model= gpu_models= interfaces= kernel= image=';
 
+const INVENTORY = {
+  system: 'debian-12-x64',
+  pending: [],
+  marksSecurity: true,
+  awaitsRestart: [],
+  awaitsReboot: [],
+  broken: [],
+};
+
 const outcomeOf = (status: number): Outcome =>
   status === 200 || status === 204 ? 'done' : status >= 400 && status < 500 ? 'refused' : 'unknown';
 
-/** `report NODE MEMBER CPUS [PATH]`: the node reports its hardware, and a file that differs or none. */
+/** `report NODE MEMBER CPUS [PATH]`: the node reports its hardware, its packages, and a file that differs or none. */
 export const report: Step = async (run, [node = '', position, cpus = '', path]) => {
   const { ledger, site } = run;
   const archive = await site.https.send(site.address(site.witness), '/boot/self.tar', { node });
@@ -39,6 +48,9 @@ export const report: Step = async (run, [node = '', position, cpus = '', path]) 
     (listed.drift?.first.join() ?? '') === (path === undefined ? '' : `files ${path}`),
     `an acknowledged report is lost: ${JSON.stringify(listed)}`,
   );
+  const inventory = { node, body: JSON.stringify({ ...INVENTORY, installed: `ssl ${cpus}\n` }) };
+  const sent = await site.https.send(site.address(site.memberAt(position)), '/boot/self/updates', inventory);
+  demand(sent.status !== 400, `an inventory is refused: ${String(sent.body)}`);
   ledger.count('reports');
   await observe(run);
   return 'done';

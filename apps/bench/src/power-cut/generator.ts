@@ -5,7 +5,16 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
 
-export type BootKind = 'grpc' | 'archive' | 'cached' | 'enroll' | 'sequence' | 'cached-sequence' | 'records';
+export type BootKind =
+  | 'grpc'
+  | 'archive'
+  | 'cached'
+  | 'enroll'
+  | 'sequence'
+  | 'cached-sequence'
+  | 'records'
+  | 'pending'
+  | 'patched';
 
 /** See `job` in main.go. */
 export interface Load {

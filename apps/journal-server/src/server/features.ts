@@ -16,6 +16,7 @@ import { checkReports } from './nodes/abandoned-versions.ts';
 import { nodeRequests } from './nodes/node-requests.ts';
 import { rollouts } from './rollouts/rollouts.ts';
 import { secretsFeature } from './secrets/secret-service.ts';
+import { updatesFeature } from './updates/updates.ts';
 import { createClientPort, type ClientPort } from './wiring/client-port.ts';
 import { monitoring } from './wiring/monitoring.ts';
 
@@ -51,11 +52,12 @@ export function createFeatures(member: ServerMember): Features {
   const enrolled = add(enrollment(member, (nodeId) => nodes.files.addressesWithPrefixes(nodeId)));
   const booting = add(boots(member, nodes, enrolled.sessions));
   const { hardware } = add(hardwareFeature(member, enrolled.unknown));
+  const { inventories } = add(updatesFeature(member));
   add(rollouts(member, nodes, fleet, secrets.outputs, hardware.table));
   add(audit(member, enrolled.writer, protection.backup));
   // It answers each POST that the features above do not know.
   add(nodeRequests(member, nodes, fleet, hardware, methodsOf(all)));
-  add(members(member, { protection, secrets, hardware, bootLoad: booting.load }));
+  add(members(member, { protection, secrets, hardware, inventories, bootLoad: booting.load }));
   const { loki } = add(lokiExport(member, booting.source));
 
   const clientPort = createClientPort(member, all, enrolled, booting.bootServer);

@@ -32,6 +32,9 @@ function faultIn(program: Command, words: readonly string[]): string | undefined
       continue;
     }
     const [name = ''] = word.split('=');
+    // `updates` alone runs `updates list`.
+    if (command.name() === 'updates')
+      command = command.commands.find((one) => one.name() === 'list') ?? command;
     const option = [...command.options, ...program.options].find(
       ({ short, long }) => name === short || name === long,
     );

@@ -4,6 +4,7 @@ import { get } from 'node:https';
 import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
 import { findBarriers, launchBrowser, type Browser, type Page } from '../../../console/browser.mjs';
 import { ALARM_CODES } from '../../src/server/alarms/alarms.ts';
+import { anInventory, postAs, SSL_FIX } from '../support/inventories.ts';
 import { People } from '../support/people.ts';
 import { isInstalled, needs } from '../support/programs.ts';
 import { SecuredCluster } from '../support/secured-cluster.ts';
@@ -16,6 +17,7 @@ const VIEWS = {
   'nodes?condition=silent': 'no contact since',
   'config?node=node-1': 'no contact since',
   'config?node=node-1&keys=all': 'vm.swappiness',
+  updates: '<b>ssh</b>',
   boots: 'Boots per second',
   timeline: 'Enter the name of a compute node',
   audit: 'No operation matches',
@@ -42,6 +44,7 @@ beforeAll(async () => {
   await people.done('admin', 'policy', 'set', 'climate', ...strict);
   await people.done('admin', 'set', 'kernel', 'vm.secret', '2', '--vcluster', 'climate');
   await people.done('admin', 'emergency', 'start', '--vcluster', 'climate', '-m', 'fan failure');
+  await postAs(cluster, 'node-1', anInventory({ pending: [SSL_FIX], awaitsRestart: ['<b>ssh</b>'] }));
   browser = await launchBrowser();
 }, 300_000);
 afterAll(async () => {

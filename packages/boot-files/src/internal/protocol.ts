@@ -11,5 +11,6 @@ export * from '../protocol/http.ts';
 export * from '../protocol/items.ts';
 export * from '../protocol/lines.ts';
 export * from '../protocol/refusals.ts';
+export * from '../protocol/update-states.ts';
 export * from '../protocol/updates.ts';
 export { VERSION_PATH } from '../system-file.ts';

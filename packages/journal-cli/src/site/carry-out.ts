@@ -140,6 +140,7 @@ export async function carryOut(
       'usage',
       '--rollout: the nodes would get different interfaces: use "apply" with a site',
     );
+  for (const warning of (await flags.downgrades?.()) ?? []) context.out.warn(warning);
   await storeContents(journal, change.contents ?? [], authorOf(flags));
   const receipts = await (commit?.() ?? commitSteps(context, steps, true));
   await change.finish?.();

@@ -14,12 +14,14 @@ import { CliError, isRecord } from '../errors.ts';
 import { fittingEntries } from '../input/entry-sized.ts';
 import { sentContents, type DescribedChange } from '../output/effect.ts';
 import type { Step } from './commit-plan.ts';
+import { canDowngrade, downgradeWarnings } from './downgrades.ts';
 import { ROLLOUT_FLAGS, strictPlanOf, type RolloutFlags } from './rollout.ts';
 
 export interface Decided {
   readonly delivery: Omit<ChangeDelivery, 'has_policy'>;
   /** Lets a plan describe the delivery. */
   readonly rolloutOptions?: RolloutOptions;
+  readonly downgrades?: () => Promise<readonly string[]>;
 }
 
 interface Subject
@@ -52,6 +54,18 @@ const hasRolloutFlag = (flags: RolloutFlags): boolean =>
 
 /** Returns the flags with the decision, which `carryOut` needs. Throws if the rollout cannot work. */
 export async function withDelivery<Flags extends RolloutFlags>(
+  journal: JournalClient,
+  flags: Flags,
+  subject: Subject,
+): Promise<Flags & Decided> {
+  const { plan, contents, changes = [], entries = [], replace = false } = subject;
+  const downgrades = (): Promise<readonly string[]> =>
+    downgradeWarnings(journal, { changes: plan ? changesOf(plan) : changes, entries, replace }, contents);
+  const isHarmless = plan?.parts.every(({ delta }) => !canDowngrade(delta)) === true;
+  return { ...(await decide(journal, flags, subject)), ...(!isHarmless && { downgrades }) };
+}
+
+async function decide<Flags extends RolloutFlags>(
   journal: JournalClient,
   flags: Flags,
   { plan, contents, is_removal, policies, ...subject }: Subject,

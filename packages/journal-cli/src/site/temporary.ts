@@ -1,4 +1,5 @@
 /** Finds what would make the values of a site temporary. */
+import { UPDATES_PATH } from '@pact-journal/boot-files/internal/protocol';
 import {
   formatScope,
   nodesIn,
@@ -35,14 +36,17 @@ export async function withTtls(
   });
 }
 
-/** Returns what the scopes will declare when all TTLs have ended, and says so if that differs. */
+/** Returns what the scopes will declare when all TTLs have ended, and says so if that differs. Adopted updates are left out. */
 export async function lastingDeclarations(
   { out }: CliContext,
   journal: JournalClient,
   declarations: readonly Declaration[],
 ): Promise<readonly Declaration[]> {
   const level = await levelOf(journal);
-  const marked = await withTtls(journal, declarations, level);
+  const exported = declarations.filter(({ kind, item }) => kind !== 'files' || item.key !== UPDATES_PATH);
+  if (exported.length < declarations.length)
+    out.note(`left out ${UPDATES_PATH}, because applying it later would revert newer updates`);
+  const marked = await withTtls(journal, exported, level);
   const keys = new Set(
     marked.flatMap(({ kind, lasting }) => (lasting === undefined ? [] : [`${kind} ${lasting.key}`])),
   );

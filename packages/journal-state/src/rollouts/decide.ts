@@ -128,12 +128,16 @@ function refusalOf(census: Census): RolloutDecision | undefined {
     return { reason: ONLY_SUBSCRIBERS, step: 'undo' };
   if (settings.isTogether && remaining.some((nodeId) => isDisturbed(census, nodeId)))
     return { reason: TOGETHER_WITH_DRAIN, step: 'undo' };
-  const old = remaining.filter((nodeId) =>
-    reboot
-      ? cannotReboot(facts, nodeId)
-      : facts.installsPackages === true && facts.sightings.get(nodeId)?.boot === '',
+  const onlyWrites = (nodeId: string): boolean =>
+    facts.installsUpdates === true && facts.sightings.get(nodeId)?.canObserve === false;
+  const old = remaining.filter(
+    (nodeId) =>
+      onlyWrites(nodeId) ||
+      (reboot
+        ? cannotReboot(facts, nodeId)
+        : facts.installsPackages === true && facts.sightings.get(nodeId)?.boot === ''),
   );
-  const task = reboot ? 'reboot' : 'change packages';
+  const task = reboot && !old.some(onlyWrites) ? 'reboot' : 'change packages';
   if (old.length === 0) return undefined;
   return {
     failures: [{ nodes: old.sort(), output: `cannot ${task}: needs a newer pact-node` }],

@@ -64,6 +64,8 @@ export type Occupation = 'checking' | 'down' | undefined;
 export interface RolloutFacts {
   /** The change has packages that nodes must install or remove. An older pact-node would pass without them. */
   readonly installsPackages?: boolean;
+  /** Only nodes that can observe can install adopted updates. */
+  readonly installsUpdates?: boolean;
   readonly nowMs: number;
   /** Since when this leader has watched the nodes. It cannot know about earlier contacts. */
   readonly watchedSinceMs: number;

@@ -1,4 +1,5 @@
 /** What only `pact-node` can carry out, from feature level 10 on. */
+import { UPDATES_PATH } from '@pact-journal/boot-files/internal/protocol';
 import {
   accountAt,
   fileSpecOf,
@@ -8,6 +9,7 @@ import {
 import type { journal } from '@pact-journal/journal-proto';
 import { RULES_FOR_MANAGED_NODES, RULES_FOR_TAKEOVERS } from '@pact-journal/journal-state/internal/commands';
 import type { ItemEffect } from '@pact-journal/journal-state/internal/effect';
+import { RULES_FOR_OBSERVERS } from '@pact-journal/journal-state/internal/rollouts';
 
 export type Need =
   | 'check'
@@ -24,6 +26,8 @@ export type Need =
   | 'purge'
   | 'reboot'
   | 'run'
+  | 'unpin'
+  | 'updates'
   | 'user';
 
 const HOME_FIELD = /^[+-].*"(?:absent|home)"/u;
@@ -31,6 +35,15 @@ const HOME_FIELD = /^[+-].*"(?:absent|home)"/u;
 /** Options that are flags of mount(2). The Rust agent gives them to the file system, which refuses the mount. */
 const MOUNT_FLAG =
   /(?:^|,)(?:no(?:suid|dev|exec|atime|diratime|symfollow)|strictatime|users?|owner|group|r?(?:bind|shared|slave|private))(?:,|$)/u;
+
+/** A package that must not be installed has a note. */
+const endsPin = ({ note, previous, value }: ItemEffect): boolean =>
+  value === null && note === undefined && !['', '*'].includes(previous ?? '');
+
+const LEVELS: Readonly<Partial<Record<Need, number>>> = {
+  takeover: RULES_FOR_TAKEOVERS,
+  updates: RULES_FOR_OBSERVERS,
+};
 
 export function needsOf(item: ItemEffect): readonly Need[] {
   if (
@@ -40,7 +53,9 @@ export function needsOf(item: ItemEffect): readonly Need[] {
     MOUNT_FLAG.test(item.spec.options)
   )
     return ['mount'];
-  if (item.kind !== 'files') return item.kind === 'packages' ? ['package'] : [];
+  if (item.kind === 'packages') return endsPin(item) ? ['package', 'unpin'] : ['package'];
+  if (item.kind !== 'files') return [];
+  if (item.key === UPDATES_PATH) return ['updates'];
   const [account, spec] = [accountAt(item.key), fileSpecOf(item)];
   const fields: Need[] = (['check', 'edit', 'purge', 'run'] as const).filter(
     (name) => spec[name] !== undefined,
@@ -63,7 +78,7 @@ export const isOlderNode = ({ level = 0 }: Pick<journal.NodePoll, 'level'>): boo
 
 /** Returns what configures a node in place of a present `pact-node`. Undefined also if no member has heard from the node. */
 export function lesserClient(contact: journal.NodeContact | undefined, need?: Need): string | undefined {
-  const level = need === 'takeover' ? RULES_FOR_TAKEOVERS : RULES_FOR_MANAGED_NODES;
+  const level = (need && LEVELS[need]) ?? RULES_FOR_MANAGED_NODES;
   if (contact?.subscribes === true) return 'the Rust agent';
   if (contact?.lastPoll !== undefined)
     return (contact.lastPoll.level ?? 0) < level ? 'an older pact-node' : undefined;

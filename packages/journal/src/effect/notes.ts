@@ -4,6 +4,7 @@ import type { journal } from '@pact-journal/journal-proto';
 import { formatScope, type ComputeNodeId } from '@pact-journal/journal-state';
 import type { Steps } from '@pact-journal/journal-state/internal/config';
 import type { Effect } from '@pact-journal/journal-state/internal/effect';
+import { adoptionNotes, pinNote } from './downgrades.ts';
 import { hostsOf, type Findings } from './findings.ts';
 import { lesserClient, type Need } from './needs.ts';
 import type { Side } from './side.ts';
@@ -45,8 +46,13 @@ const CANNOT: Readonly<Partial<Record<Need, string>>> = {
   reboot: 'reboot',
   run: 'run the command of',
   takeover: 'apply the fields of feature level 12 in',
+  updates: 'install the updates, and only writes',
   user: 'manage',
 };
+
+const listed = (names: ReadonlySet<string>): string =>
+  [...names].slice(0, NAMES_MAX).join(', ') +
+  (names.size > NAMES_MAX ? ` and ${String(names.size - NAMES_MAX)} more` : '');
 
 export function managesPackages({ version }: Side, id: ComputeNodeId): boolean {
   const vcluster = version.assignment(id);
@@ -90,7 +96,15 @@ export function* notesOf(
 ): Steps<Note[]> {
   const isCompared = (need: Need, id: ComputeNodeId): boolean =>
     need === 'package' && !managesPackages(after, id);
+  const adoptionNote = adoptionNotes(before, after);
+  const unpinned = pinNote(listed(findings.needs.get('unpin')?.names ?? new Set()));
   return [
+    ...(yield* notesBy('undo', findings.needs, (need, id) => {
+      if (need === 'updates') return adoptionNote(id);
+      return need === 'unpin' && managesPackages(before, id) && managesPackages(after, id)
+        ? unpinned
+        : undefined;
+    })),
     ...(yield* notesBy('reboot', findings.needs, (need) =>
       need === 'reboot' ? 'each node drains and reboots, and once more after an undo' : undefined,
     )),
@@ -131,9 +145,6 @@ function* newlyManaged(
 }
 
 export function unsupportedNotes(needs: Findings['needs'], contacts: NodeContacts): Steps<Note[]> {
-  const listed = (names: ReadonlySet<string>): string =>
-    [...names].slice(0, NAMES_MAX).join(', ') +
-    (names.size > NAMES_MAX ? ` and ${String(names.size - NAMES_MAX)} more` : '');
   const lists = new Map(Array.from(needs, ([need, { names }]) => [need, listed(names)]));
   return notesBy('unsupported', needs, (need, id) => {
     const contact = contacts.get(id)?.contact;

@@ -23,7 +23,7 @@ export { statusOf, validationError } from '../rpc/grpc-status.ts';
 export { LagGuard } from '../rpc/lag-guard.ts';
 export { LeaderClient, wasForwarded } from '../rpc/leader-client.ts';
 export { LeaderHold } from '../rpc/leader-hold.ts';
-export { READ_TURNS, runWithPauses } from '../rpc/pages.ts';
+export { READ_TURNS, runWithPauses, withPauses } from '../rpc/pages.ts';
 export {
   requestBytesMax,
   SMALL_REQUEST_BYTES_MAX,

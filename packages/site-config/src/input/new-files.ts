@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
+import { parseUpdates, UPDATES_PATH } from '@pact-journal/boot-files/internal/protocol';
 import {
   ignoredWordSteps,
   isPasswordHash,
@@ -255,7 +256,10 @@ export class NewFiles {
   #add(content: Uint8Array, options: FileOptions, where: string): string {
     if (content.length > SIZE_LIMITS.contentBytes) throw tooLarge(where, content.length);
     const problem =
-      problemIn(content, options) ?? (this.#isForced ? undefined : problemOfAccounts(content, options));
+      problemIn(content, options) ??
+      (this.#isForced
+        ? undefined
+        : (problemOfAccounts(content, options) ?? problemOfUpdates(content, options)));
     if (problem !== undefined) throw new SiteConfigError('invalidInput', `${where}: ${problem}`);
     const hash = `sha256:${createHash('sha256').update(content).digest('hex')}`;
     const notSecret = options.secret === false || this.#files.get(hash)?.notSecret === true;
@@ -312,6 +316,15 @@ function problemOfAccounts(content: Uint8Array, { path, template }: FileOptions)
   return SYSUSERS_PATH.test(path) && path.endsWith('.conf')
     ? problemOfSysusers(Buffer.from(content).toString())
     : problemOfAccountFile(path, content);
+}
+
+function problemOfUpdates(content: Uint8Array, { path, template }: FileOptions): string | undefined {
+  try {
+    if (path === UPDATES_PATH && template !== true) parseUpdates(Buffer.from(content).toString());
+    return undefined;
+  } catch (error) {
+    return `${error instanceof Error ? error.message : String(error)}: use "pact-journal updates adopt"`;
+  }
 }
 
 function problemIn(content: Uint8Array, { template, syntax }: FileOptions): string | undefined {

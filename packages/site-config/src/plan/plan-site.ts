@@ -1,4 +1,5 @@
 /** Compares a site with a journal. After the plan is committed, the plan of the same site is empty. */
+import { UPDATES_PATH } from '@pact-journal/boot-files/internal/protocol';
 import { DELTA_KINDS, deltaSize, emptyDelta, formatScope } from '@pact-journal/journal-state';
 import { VARIABLES_FOLDER } from '@pact-journal/journal-state/internal/config';
 import type { Declaration, DeltaItem, DeltaKind, NodeGroup, StateDelta } from '@pact-journal/journal-state';
@@ -13,6 +14,8 @@ import { keepSecrets } from './kept-secrets.ts';
 
 /** The variable of `node adopt`. It describes one machine, and comes from no site. */
 export const FACTS_PATH = `${VARIABLES_FOLDER}facts`;
+/** Commands write these files, so a site prunes them only if it has declared them itself. */
+const ADOPTED = [FACTS_PATH, UPDATES_PATH];
 
 export interface PlanOptions {
   /**
@@ -103,7 +106,8 @@ function prunedKeys(
     .filter(
       ([name, { kind, item, site }]) =>
         !items.has(name) &&
-        ((withOthers && kinds.has(kind) && item.key !== FACTS_PATH) || (site !== undefined && site === id)),
+        ((withOthers && kinds.has(kind) && !ADOPTED.includes(item.key)) ||
+          (site !== undefined && site === id)),
     )
     .map(([, { kind, item }]) => ({
       kind,

@@ -15,6 +15,8 @@ var boots = map[string]func(*boot) error{
 	"archive": (*boot).fetchArchive,
 	"cached":  (*boot).fetchOwnParts,
 	"records": (*boot).sendRecords,
+	"pending": sendInventory(false),
+	"patched": sendInventory(true),
 	"enroll": func(b *boot) error {
 		_, err := b.enroll()
 		return err

@@ -1,4 +1,5 @@
 /** The JSON answers of the console's server. The page imports these types, and nothing else of the server. */
+import type { UpdateGroup } from '@pact-journal/boot-files/internal/protocol';
 import type { BlamedItem, OverlayInfo } from '@pact-journal/journal-proto';
 import type {
   AdminOperation,
@@ -15,7 +16,7 @@ import type { TimelineRow } from '@pact-journal/journal-state/internal/history';
 import type { RolloutStatus } from '@pact-journal/journal-state/internal/rollouts';
 import type { Condition } from '../fleet/condition.ts';
 
-export type { Condition };
+export type { Condition, UpdateGroup };
 export type {
   ConfigEntry,
   ConfigState,
@@ -254,4 +255,10 @@ export interface BootsAnswer {
     readonly refused: number;
     readonly periods: readonly BootPeriodAnswer[];
   }[];
+}
+
+export interface UpdatesAnswer {
+  readonly groups: readonly UpdateGroup[];
+  /** Smaller groups are left out. */
+  readonly more: boolean;
 }

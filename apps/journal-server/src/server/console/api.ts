@@ -29,7 +29,7 @@ import type * as answers from './answers.ts';
 import type { ApiSources } from './api-sources.ts';
 import type { ServiceCalls } from './calls.ts';
 import { SIMULATED_GROUP } from './demo.ts';
-import { fleetAnswer, nodeAnswer, nodesAnswer, rolloutsAnswer } from './fleet-api.ts';
+import { fleetAnswer, nodeAnswer, nodesAnswer, rolloutsAnswer, updatesAnswer } from './fleet-api.ts';
 import { findEntries, timelineAnswer } from './timeline-api.ts';
 import { contentAnswer, contentsOf, groupAnswer, hasName } from './values-api.ts';
 import { SITE_KINDS, siteKey } from '@pact-journal/journal-state/internal/effect';
@@ -65,6 +65,7 @@ export const API_ROUTES: ReadonlyMap<string, Route> = new Map<string, Route>([
   ['/api/nodes', nodesAnswer],
   ['/api/node', nodeAnswer],
   ['/api/rollouts', rolloutsAnswer],
+  ['/api/updates', updatesAnswer],
   ['/api/config', configAnswer],
   ['/api/content', contentAnswer],
   ['/api/group', groupAnswer],

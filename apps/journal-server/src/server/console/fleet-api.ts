@@ -97,6 +97,22 @@ export async function rolloutsAnswer(
   return { rollouts: rollouts.map((json) => fromJson<answers.RolloutStatus>(json, 'rollouts')) };
 }
 
+export async function updatesAnswer(
+  calls: ServiceCalls,
+  parameters: URLSearchParams,
+): Promise<answers.UpdatesAnswer> {
+  const responses = await calls.list(journal.UpdateServiceDefinition.listUpdates, {
+    nodeIds: [],
+    vclusterIds: parameters.getAll('vcluster'),
+    onlySecurity: parameters.has('security'),
+    limit: PAGE + 1,
+  });
+  return {
+    groups: responses.slice(0, PAGE).map(({ group }) => fromJson<answers.UpdateGroup>(group, 'group')),
+    more: responses.length > PAGE,
+  };
+}
+
 /** Returns the nodes that the caller can read and that match the parameters. */
 async function selected(
   calls: ServiceCalls,

@@ -29,7 +29,8 @@ export interface OwnHoldings {
   /** Returns a page of the hardware facts, from 0, or undefined after the last one. */
   factsPage(page: number): string | undefined;
   addFacts(page: string): void;
-  /** Saves the facts, and reads and repairs each file of the history. Rejects if a file stays damaged. */
+  inventoryPages(): Iterable<string>;
+  /** Saves the facts and the inventories, and reads and repairs each file of the history. Rejects if a file stays damaged. */
   check(): Promise<void>;
 }
 
@@ -97,6 +98,9 @@ export class OtherHoldings {
     const { shareFacts } = journal.HardwareServiceDefinition;
     for (let at = 0, page; (page = this.#own.factsPage(at)) !== undefined; at += 1)
       await this.#client.ask(to, shareFacts, { page }, ASK_TIMEOUT_MS).catch(ignoreOlder);
+    const { shareInventories } = journal.UpdateServiceDefinition;
+    for (const page of this.#own.inventoryPages())
+      await this.#client.ask(to, shareInventories, { page }, ASK_TIMEOUT_MS).catch(ignoreOlder);
   }
 
   /** Runs {@link OwnHoldings.check} on it. */

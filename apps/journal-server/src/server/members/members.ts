@@ -1,6 +1,7 @@
 /** The members of the cluster: their status, their changes, and what they keep outside the log. */
 import { journal } from '@pact-journal/journal-proto';
 import { byPath } from '@pact-journal/journal/internal/member';
+import type { SharedTable } from '../fleet/shared-table.ts';
 import type { Hardware } from '../hardware/hardware.ts';
 import type { Feature, ServerMember } from '../member.ts';
 import { LeaderWatch } from '../raft/leader-watch.ts';
@@ -12,10 +13,14 @@ import { holdingsMethods, type OwnHoldings } from './holdings.ts';
 
 export function members(
   member: ServerMember,
-  parts: ClusterParts & { readonly hardware: Hardware; readonly secrets: Secrets },
+  parts: ClusterParts & {
+    readonly hardware: Hardware;
+    readonly inventories: SharedTable;
+    readonly secrets: Secrets;
+  },
 ): Feature {
   const { group, keys } = member;
-  const { hardware, secrets } = parts;
+  const { hardware, inventories, secrets } = parts;
   const holdings: OwnHoldings = {
     keys: () =>
       keys.kept(
@@ -32,7 +37,9 @@ export function members(
     },
     factsPage: (page) => hardware.table.pageAt(page),
     addFacts: (page) => hardware.receive(page),
-    check: () => hardware.save().then(() => member.history.guard.checkAll()),
+    inventoryPages: () => inventories.lines(),
+    check: () =>
+      Promise.all([hardware.save(), inventories.save()]).then(() => member.history.guard.checkAll()),
   };
   const handover = new Handover(member.facts, holdings, member.leaderClient);
   const [leader, silent] = [new LeaderWatch(group.node, () => group.voters()), new SilentMembers()];

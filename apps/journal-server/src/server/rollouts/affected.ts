@@ -1,5 +1,6 @@
 /** Finds the nodes that a rollout changes, and what the change means for each of them. */
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import { UPDATES_PATH } from '@pact-journal/boot-files/internal/protocol';
 import { factsIn } from '@pact-journal/host-capture/internal/readers';
 import { DELTA_KINDS, deltaSize, type JournalState, type StateDelta } from '@pact-journal/journal-state';
 import { policyAfter } from '@pact-journal/journal-state/internal/commands';
@@ -18,7 +19,7 @@ import { isTemplateInput, itemsIn } from './own-items.ts';
 
 export type Affected = Pick<
   RolloutFacts,
-  'affected' | 'followers' | 'installsPackages' | 'isTogether' | 'kinds' | 'trials'
+  'affected' | 'followers' | 'installsPackages' | 'installsUpdates' | 'isTogether' | 'kinds' | 'trials'
 >;
 
 export interface AffectedOptions {
@@ -126,7 +127,7 @@ async function followersIn({ fleet }: AffectedOptions): Promise<ReadonlySet<stri
 /** Lists the nodes in the order of their waves. Works in short turns. */
 export async function affectedBy(options: AffectedOptions, rollout: ActiveRollout): Promise<Affected> {
   if (rollout.isResting === true) return { affected: [] };
-  let installsPackages = false;
+  let [installsPackages, installsUpdates] = [false, false];
   const trials = new RolloutTrials(rollout.change);
   let kinds = rollout.plan.rolling && new Kinds(options, rollout);
   const journal = options.journal();
@@ -155,6 +156,9 @@ export async function affectedBy(options: AffectedOptions, rollout: ActiveRollou
       effect.packages.length > 0 &&
       policyAfter(journal.policy(vcluster ?? ''), rollout.change).manage_packages === true;
     installsPackages ||= manages;
+    // A move can bring the file too, but its versions have had their own rollout.
+    installsUpdates ||=
+      moves.length === 0 && effect.files.some(({ key, value }) => key === UPDATES_PATH && value !== null);
     if (
       deltaSize(effect) === 0 &&
       !(reachesTemplates && (await options.files.changesOutputs(rollout, nodeId)))
@@ -183,6 +187,7 @@ export async function affectedBy(options: AffectedOptions, rollout: ActiveRollou
     affected,
     trials,
     installsPackages,
+    installsUpdates,
     ...(kinds && {
       kinds: kinds.ofNodes,
       isTogether: kinds.isTogether,

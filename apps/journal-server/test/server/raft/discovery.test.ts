@@ -103,6 +103,7 @@ describe('server reflection', () => {
       'pact.journal.OverlayService',
       'pact.journal.RolloutService',
       'pact.journal.SecretService',
+      'pact.journal.UpdateService',
       'pact.journal.UserService',
       'pact.policy.PolicyService',
       'pact.stream.BootConfigService',

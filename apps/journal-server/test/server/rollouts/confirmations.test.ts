@@ -216,6 +216,14 @@ it('names an older pact-node in the plan of a reboot, and changes no node', asyn
   expect((await status()).wave).toBe(0);
 });
 
+it('an older pact-node does not pass a rollout of adopted updates', async () => {
+  await following('z1', 2);
+  await shows('node status z1', 'current');
+  const line = 'set files /etc/pact/updates --content adoptions --vcluster z --rollout 1';
+  expect((await attempt(`${line} --plan`)).stdout).toContain('an older pact-node cannot install the updates');
+  expect((await attempt(`${line} --wait`)).stdout).toContain('z1: failed: cannot change packages');
+});
+
 it('an older pact-node does not pass a rollout of managed packages', async () => {
   await following('p1', 2);
   await pact('policy set p --set manage_packages=true');

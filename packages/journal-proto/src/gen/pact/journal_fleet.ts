@@ -235,6 +235,42 @@ export interface UnknownMachine {
   agoSeconds: number;
 }
 
+/** Selects nodes and updates. */
+export interface ListUpdatesRequest {
+  /** Only these nodes. Empty: all. */
+  nodeIds: string[];
+  /** Only the nodes of these virtual clusters. Empty: all. */
+  vclusterIds: string[];
+  /** Only security updates, and the packages that they need. */
+  onlySecurity: boolean;
+  /** Lists the installed versions of this package instead. */
+  packageName?:
+    | string
+    | undefined;
+  /** At most this many groups. */
+  limit?: number | undefined;
+}
+
+/** Nodes with the same result. */
+export interface ListUpdatesResponse {
+  /** As a line of `pact-journal updates --json`, or of `updates show --json`. */
+  group: Uint8Array;
+  /** The journal's time, in milliseconds since 1970. */
+  nowMs: number;
+  /** The number of entries in the journal. */
+  entryCount: number;
+}
+
+/** Reports of nodes. */
+export interface ShareInventoriesRequest {
+  /** As a line of a member's file `updates.jsonl`. */
+  page: string;
+}
+
+/** The member has the reports in memory. */
+export interface ShareInventoriesResponse {
+}
+
 function createBaseListConditionsRequest(): ListConditionsRequest {
   return { nodeIds: [], withinMs: undefined, after: undefined };
 }
@@ -1847,6 +1883,286 @@ export const UnknownMachine: MessageFns<UnknownMachine> = {
   },
 };
 
+function createBaseListUpdatesRequest(): ListUpdatesRequest {
+  return { nodeIds: [], vclusterIds: [], onlySecurity: false, packageName: undefined, limit: undefined };
+}
+
+export const ListUpdatesRequest: MessageFns<ListUpdatesRequest> = {
+  encode(message: ListUpdatesRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.nodeIds ?? []) {
+      writer.uint32(10).string(v!);
+    }
+    for (const v of message.vclusterIds ?? []) {
+      writer.uint32(18).string(v!);
+    }
+    if (message.onlySecurity !== false) {
+      writer.uint32(24).bool(message.onlySecurity);
+    }
+    if (message.packageName !== undefined) {
+      writer.uint32(34).string(message.packageName);
+    }
+    if (message.limit !== undefined) {
+      writer.uint32(40).uint32(message.limit);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ListUpdatesRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseListUpdatesRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.nodeIds.push(reader.string());
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.vclusterIds.push(reader.string());
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.onlySecurity = reader.bool();
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.packageName = reader.string();
+            continue;
+          }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.limit = reader.uint32();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ListUpdatesRequest>): ListUpdatesRequest {
+    return ListUpdatesRequest.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ListUpdatesRequest>): ListUpdatesRequest {
+    const message = createBaseListUpdatesRequest();
+    message.nodeIds = object.nodeIds?.map((e) => e) || [];
+    message.vclusterIds = object.vclusterIds?.map((e) => e) || [];
+    message.onlySecurity = object.onlySecurity ?? false;
+    message.packageName = object.packageName ?? undefined;
+    message.limit = object.limit ?? undefined;
+    return message;
+  },
+};
+
+function createBaseListUpdatesResponse(): ListUpdatesResponse {
+  return { group: new Uint8Array(0), nowMs: 0, entryCount: 0 };
+}
+
+export const ListUpdatesResponse: MessageFns<ListUpdatesResponse> = {
+  encode(message: ListUpdatesResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.group.length !== 0) {
+      writer.uint32(10).bytes(message.group);
+    }
+    if (message.nowMs !== 0) {
+      writeUint64(writer.uint32(16), message.nowMs);
+    }
+    if (message.entryCount !== 0) {
+      writeUint64(writer.uint32(24), message.entryCount);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ListUpdatesResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseListUpdatesResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.group = reader.bytes();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.nowMs = readUint64(reader);
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.entryCount = readUint64(reader);
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ListUpdatesResponse>): ListUpdatesResponse {
+    return ListUpdatesResponse.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ListUpdatesResponse>): ListUpdatesResponse {
+    const message = createBaseListUpdatesResponse();
+    message.group = object.group ?? new Uint8Array(0);
+    message.nowMs = object.nowMs ?? 0;
+    message.entryCount = object.entryCount ?? 0;
+    return message;
+  },
+};
+
+function createBaseShareInventoriesRequest(): ShareInventoriesRequest {
+  return { page: "" };
+}
+
+export const ShareInventoriesRequest: MessageFns<ShareInventoriesRequest> = {
+  encode(message: ShareInventoriesRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.page !== "") {
+      writer.uint32(10).string(message.page);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ShareInventoriesRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseShareInventoriesRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.page = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ShareInventoriesRequest>): ShareInventoriesRequest {
+    return ShareInventoriesRequest.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ShareInventoriesRequest>): ShareInventoriesRequest {
+    const message = createBaseShareInventoriesRequest();
+    message.page = object.page ?? "";
+    return message;
+  },
+};
+
+function createBaseShareInventoriesResponse(): ShareInventoriesResponse {
+  return {};
+}
+
+export const ShareInventoriesResponse: MessageFns<ShareInventoriesResponse> = {
+  encode(_: ShareInventoriesResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ShareInventoriesResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseShareInventoriesResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ShareInventoriesResponse>): ShareInventoriesResponse {
+    return ShareInventoriesResponse.fromPartial(base ?? {});
+  },
+  fromPartial(_: DeepPartial<ShareInventoriesResponse>): ShareInventoriesResponse {
+    const message = createBaseShareInventoriesResponse();
+    return message;
+  },
+};
+
 /** Combines the journal with what all members have heard from the compute nodes. */
 export type FleetServiceDefinition = typeof FleetServiceDefinition;
 export const FleetServiceDefinition = {
@@ -2048,6 +2364,75 @@ export const HardwareServiceClient = makeGenericClientConstructor(
 ) as unknown as {
   new (address: string, credentials: ChannelCredentials, options?: Partial<ClientOptions>): HardwareServiceClient;
   service: typeof HardwareServiceDefinition;
+  serviceName: string;
+};
+
+/** The packages of compute nodes. The members keep them outside of the journal. */
+export type UpdateServiceDefinition = typeof UpdateServiceDefinition;
+export const UpdateServiceDefinition = {
+  /** Lists the pending updates of the nodes that the caller can read, or their versions of one package. */
+  listUpdates: {
+    path: "/pact.journal.UpdateService/ListUpdates" as const,
+    requestStream: false as const,
+    responseStream: true as const,
+    requestSerialize: (value: ListUpdatesRequest): Buffer => asBuffer(ListUpdatesRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): ListUpdatesRequest => ListUpdatesRequest.decode(value),
+    responseSerialize: (value: ListUpdatesResponse): Buffer => asBuffer(ListUpdatesResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): ListUpdatesResponse => ListUpdatesResponse.decode(value),
+  },
+  /** For calls between members: passes on what nodes have reported. */
+  shareInventories: {
+    path: "/pact.journal.UpdateService/ShareInventories" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: ShareInventoriesRequest): Buffer =>
+      asBuffer(ShareInventoriesRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): ShareInventoriesRequest => ShareInventoriesRequest.decode(value),
+    responseSerialize: (value: ShareInventoriesResponse): Buffer =>
+      asBuffer(ShareInventoriesResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): ShareInventoriesResponse => ShareInventoriesResponse.decode(value),
+  },
+} as const;
+
+export interface UpdateServiceServer extends UntypedServiceImplementation {
+  /** Lists the pending updates of the nodes that the caller can read, or their versions of one package. */
+  listUpdates: handleServerStreamingCall<ListUpdatesRequest, ListUpdatesResponse>;
+  /** For calls between members: passes on what nodes have reported. */
+  shareInventories: handleUnaryCall<ShareInventoriesRequest, ShareInventoriesResponse>;
+}
+
+export interface UpdateServiceClient extends Client {
+  /** Lists the pending updates of the nodes that the caller can read, or their versions of one package. */
+  listUpdates(request: ListUpdatesRequest, options?: Partial<CallOptions>): ClientReadableStream<ListUpdatesResponse>;
+  listUpdates(
+    request: ListUpdatesRequest,
+    metadata?: Metadata,
+    options?: Partial<CallOptions>,
+  ): ClientReadableStream<ListUpdatesResponse>;
+  /** For calls between members: passes on what nodes have reported. */
+  shareInventories(
+    request: ShareInventoriesRequest,
+    callback: (error: ServiceError | null, response: ShareInventoriesResponse) => void,
+  ): ClientUnaryCall;
+  shareInventories(
+    request: ShareInventoriesRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: ShareInventoriesResponse) => void,
+  ): ClientUnaryCall;
+  shareInventories(
+    request: ShareInventoriesRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: ShareInventoriesResponse) => void,
+  ): ClientUnaryCall;
+}
+
+export const UpdateServiceClient = makeGenericClientConstructor(
+  UpdateServiceDefinition,
+  "pact.journal.UpdateService",
+) as unknown as {
+  new (address: string, credentials: ChannelCredentials, options?: Partial<ClientOptions>): UpdateServiceClient;
+  service: typeof UpdateServiceDefinition;
   serviceName: string;
 };
 

@@ -1,0 +1,139 @@
+/**
+ * Keeps reports of compute nodes outside of Raft. A member passes the reports of its nodes to all others, and each one writes its
+ * table to a file. So the reports survive a power cut of all nodes and members.
+ */
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
+import type { MethodDefinition } from '@grpc/grpc-js';
+import { ignoreMissing, reasonOf, replaceFileDurably } from '@pact-journal/utilities/internal/system';
+import type { ServerMember } from '../member.ts';
+
+interface SharingOptions {
+  /** `revision` grows when the file is outdated. */
+  readonly table: { readonly nodes: readonly string[]; readonly revision: number };
+  /** Encodes the rows of these nodes. A page is one line of the file, or one message to another member. */
+  readonly pages: (nodeIds: readonly string[]) => Iterable<string>;
+  /** Throws if the page is damaged. */
+  readonly receive: (page: string) => void;
+  /** Commits wait for such a step. */
+  readonly nodesPerStep: number;
+  readonly method: MethodDefinition<{ page: string }, object>;
+  /** From this feature level on, all members have the method. */
+  readonly level: number;
+  readonly file: string;
+  /** Multiplies the rest after each write of the file. */
+  readonly savingPatience?: number;
+  /** Tells the administrator what follows if the file is lost. */
+  readonly afterLoss: string;
+}
+
+const REST_MS_MIN = 500;
+const REST_MS_MAX = 10_000;
+const REST_FACTOR = 20;
+/** After a power cut, all members send their whole tables at the same time. */
+const STEP_REST_MS = 25;
+const SEND_TIMEOUT_MS = 2_000;
+
+/** Empties a set, one page at a time. If `work` rejects, its nodes stay. */
+export async function drain(
+  nodes: Set<string>,
+  pageSize: number,
+  work: (page: readonly string[]) => Promise<unknown>,
+): Promise<void> {
+  for (const all = [...nodes]; all.length > 0;) {
+    const page = all.splice(-pageSize);
+    for (const nodeId of page) nodes.delete(nodeId);
+    await work(page).catch((error: unknown) => {
+      for (const nodeId of page) nodes.add(nodeId);
+      throw error;
+    });
+    if (all.length > 0) await sleep(STEP_REST_MS);
+  }
+}
+
+export class SharedTable {
+  readonly #member: ServerMember;
+  readonly #options: SharingOptions;
+  readonly #path: string;
+  /** By member. */
+  #unsent = new Map<number, Set<string>>();
+  #savedRevision = 0;
+  #saving: Promise<void> = Promise.resolve();
+
+  constructor(member: ServerMember, options: SharingOptions) {
+    this.#member = member;
+    this.#options = options;
+    this.#path = join(member.config.node.dataDir, options.file);
+  }
+
+  /** Sends the node's row to the other members soon. */
+  share(nodeId: string): void {
+    for (const unsent of this.#unsent.values()) unsent.add(nodeId);
+  }
+
+  /** Reads the file. Then saves, sends and repeats the `jobs` in the background until the signal aborts. Never rejects. */
+  async start(signal: AbortSignal, ...jobs: readonly (() => Promise<void>)[]): Promise<void> {
+    const [path, { log }] = [this.#path, this.#member];
+    const { afterLoss, file, receive, savingPatience, table } = this.#options;
+    try {
+      for (const line of (await readFile(path, 'utf8').catch(ignoreMissing))?.split('\n') ?? []) {
+        if (line !== '') receive(line);
+        await nextTurn();
+      }
+    } catch (error) {
+      log.warn(`cannot read ${path}: ${reasonOf(error)}; ${afterLoss}`);
+    }
+    this.#savedRevision = table.revision;
+    const repeat = async (work: () => Promise<void>, patience = 1): Promise<void> => {
+      while (!signal.aborted) {
+        const startedMs = performance.now();
+        await work().catch((err: unknown) =>
+          log.debug({ err, file }, 'cannot process reports; trying again'),
+        );
+        const restMs = patience * Math.min(REST_MS_MAX, REST_FACTOR * (performance.now() - startedMs));
+        await sleep(Math.max(restMs, REST_MS_MIN), undefined, { ref: false });
+      }
+    };
+    void repeat(() => this.save(), savingPatience);
+    for (const work of [() => this.#send(), ...jobs]) void repeat(work);
+  }
+
+  /** Writes the file if it is outdated. Never rejects. */
+  save(): Promise<void> {
+    const [path, { log }, { table }] = [this.#path, this.#member, this.#options];
+    return (this.#saving = this.#saving.then(async () => {
+      if (this.#savedRevision === table.revision) return;
+      this.#savedRevision = table.revision;
+      await replaceFileDurably(path, this.lines()).catch((error: unknown) =>
+        log.warn(`cannot write ${path}: ${reasonOf(error)}`),
+      );
+    }));
+  }
+
+  /** Yields the pages of the whole table, each with a line break. */
+  *lines(): Generator<string> {
+    const { nodesPerStep, pages, table } = this.#options;
+    for (let at = 0; at < table.nodes.length; at += nodesPerStep)
+      for (const page of pages(table.nodes.slice(at, at + nodesPerStep))) yield `${page}\n`;
+  }
+
+  /** A member that does not answer gets its rows later. A new one gets all. */
+  async #send(): Promise<void> {
+    const { facts, featureLevel, leaderClient } = this.#member;
+    const { level, method, nodesPerStep, pages, table } = this.#options;
+    if (table.nodes.length === 0 || featureLevel() < level) return;
+    const { members, nodeId } = facts();
+    const others = members
+      .filter(({ id }) => id !== nodeId)
+      .map((member) => ({ member, unsent: this.#unsent.get(member.id) ?? new Set(table.nodes) }));
+    this.#unsent = new Map(others.map(({ member, unsent }) => [member.id, unsent]));
+    await Promise.allSettled(
+      others.map(({ member, unsent }) =>
+        drain(unsent, nodesPerStep, async (nodes) => {
+          for (const page of pages(nodes)) await leaderClient.ask(member, method, { page }, SEND_TIMEOUT_MS);
+        }),
+      ),
+    );
+  }
+}

@@ -1,0 +1,203 @@
+/** Decides whether nodes are patched, and groups equal ones. It never compares versions: only a node can call one outdated. */
+import type {
+  ListedUpdate,
+  PackageGroup,
+  ReportingNodes,
+  UpdateGroup,
+} from '@pact-journal/boot-files/internal/protocol';
+import type { Steps } from '@pact-journal/journal-state/internal/config';
+import { foldSteps } from '@pact-journal/journal-state/internal/names';
+import type { InventoryTable } from './inventory-table.ts';
+import { statusOf, updateIn, type Status } from './inventory.ts';
+import { fromLines, linesAbout, linesIn, nameIn, valueIn, type PackageLines } from './package-lines.ts';
+import type { InventoryRow } from './version-history.ts';
+
+export interface AskedNode {
+  readonly nodeId: string;
+  readonly vcluster: string | null;
+  readonly row: InventoryRow | undefined;
+  /** Its drift report names the file of the adopted updates. */
+  readonly lacksAdopted: boolean;
+}
+
+const FRESH_DAYS = 3;
+const HINT = 'run "pact-node updates" there';
+const UNMARKED = 'no repository marks security updates';
+
+function whyUnknown(row: InventoryRow | undefined, nowMs: number): string | undefined {
+  if (row === undefined) return `no report: ${HINT}`;
+  if (nowMs - row.atMs > FRESH_DAYS * 86_400_000)
+    return `the report is older than ${String(FRESH_DAYS)} days: ${HINT}`;
+  const { unknown } = statusOf(row);
+  return unknown === undefined ? undefined : `${unknown}: ${HINT}`;
+}
+
+const listed = (what: string, names: readonly string[] = []): readonly string[] =>
+  names.length === 0 ? [] : [`${what}: ${names.join(', ')}`];
+
+const unfinishedNotes = (status: Status | undefined): readonly string[] => [
+  ...listed('not completely installed', status?.broken),
+  ...listed('outdated until a reboot', status?.awaitsReboot),
+  ...listed('outdated until a restart', status?.awaitsRestart),
+];
+
+function awaited({ awaitsReboot, awaitsRestart }: Status): 'needs-reboot' | 'needs-restart' | undefined {
+  if (awaitsReboot.length > 0) return 'needs-reboot';
+  return awaitsRestart.length > 0 ? 'needs-restart' : undefined;
+}
+
+type Alike = [AskedNode, ...AskedNode[]];
+
+function* described(alike: Alike): Steps<Omit<ReportingNodes, 'notes'>> {
+  const [{ row, vcluster }] = alike;
+  const time = (pick: typeof Math.min): string | undefined =>
+    row && new Date(alike.reduce((ms, each) => pick(ms, each.row?.atMs ?? ms), row.atMs)).toISOString();
+  return {
+    nodes: yield* foldSteps(alike.map(({ nodeId }) => nodeId)),
+    count: alike.length,
+    vcluster_id: vcluster,
+    system: row && statusOf(row).system,
+    oldest_report: time(Math.min),
+    newest_report: time(Math.max),
+  };
+}
+
+function stateOf(
+  status: Status,
+  pending: readonly ListedUpdate[],
+  lacksAdopted: boolean,
+): UpdateGroup['state'] {
+  if (status.broken.length > 0) return 'broken';
+  if (pending.some(({ held_by }) => held_by === undefined)) return 'pending';
+  return awaited(status) ?? (lacksAdopted ? 'pending' : pending.length > 0 ? 'held' : 'patched');
+}
+
+/** Yields the groups, the largest first, and undefined where the caller can pause. */
+export function* updateGroups(
+  nodes: readonly AskedNode[],
+  onlySecurity: boolean,
+  nowMs: number,
+): Generator<UpdateGroup | void, void, undefined> {
+  const filtered = new Map<string, PackageLines>();
+  const shown = ({ pending }: InventoryRow): PackageLines => {
+    if (!onlySecurity) return pending;
+    const lines =
+      filtered.get(pending.id) ??
+      fromLines(pending.parts.flatMap(linesIn).filter((line) => updateIn(line).security));
+    filtered.set(pending.id, lines);
+    return lines;
+  };
+  const groups = new Map<string, Alike>();
+  for (const node of nodes) {
+    const { lacksAdopted, row, vcluster } = node;
+    const key = JSON.stringify([
+      vcluster,
+      lacksAdopted,
+      whyUnknown(row, nowMs),
+      row?.status,
+      row && shown(row).id,
+    ]);
+    if (groups.get(key)?.push(node) === undefined) groups.set(key, [node]);
+    yield;
+  }
+  for (const alike of [...groups.values()].sort((a, b) => b.length - a.length)) {
+    const [{ lacksAdopted, row }] = alike;
+    const [status, unknown] = [row && statusOf(row), whyUnknown(row, nowMs)];
+    const pending = row ? shown(row).parts.flatMap(linesIn).sort().map(updateIn) : [];
+    const isKnown = status !== undefined && unknown === undefined && (status.marksSecurity || !onlySecurity);
+    yield {
+      ...(yield* described(alike)),
+      state: isKnown ? stateOf(status, pending, lacksAdopted) : 'unknown',
+      notes: [
+        unknown ?? (status?.marksSecurity === false ? UNMARKED : []),
+        unfinishedNotes(status),
+        lacksAdopted ? 'the adopted updates are not in effect' : [],
+        status?.imageLacks
+          ? `the image should be rebuilt: it lacks ${String(status.imageLacks)} of the updates`
+          : [],
+      ].flat(),
+      pending,
+      awaits_restart: status?.awaitsRestart ?? [],
+      awaits_reboot: status?.awaitsReboot ?? [],
+      image_lacks: status?.imageLacks,
+    };
+  }
+}
+
+type Verdict = Pick<PackageGroup, 'name' | 'notes' | 'state' | 'version'>;
+
+/** `outdated`: lines of `SYSTEM NAME VERSION`. A report does not tell which package a service awaits, so each one counts. */
+function verdictOn(
+  line: string,
+  row: InventoryRow,
+  outdated: ReadonlySet<string>,
+  unknown: string | undefined,
+): Verdict {
+  const [name, status] = [nameIn(line), statusOf(row)];
+  const update = linesAbout(row.pending, name)
+    .map(updateIn)
+    .find((each) => each.name === name);
+  const offer =
+    update &&
+    `${update.version} is ${update.held_by === undefined ? 'available' : `held by ${update.held_by}`}`;
+  const found = {
+    name,
+    version: valueIn(line),
+    notes: [unknown ?? [], offer ?? [], unfinishedNotes(status)].flat(),
+  };
+  if (update !== undefined || outdated.has(`${status.system} ${line}`))
+    return { ...found, state: 'outdated' };
+  if (unknown !== undefined) return { ...found, state: 'unknown' };
+  return { ...found, state: status.broken.includes(name) ? 'broken' : (awaited(status) ?? 'current') };
+}
+
+/** Like `updateGroups`, for one package. Nodes that got their version in the same minute are one group. */
+export function* packageGroups(
+  nodes: readonly AskedNode[],
+  name: string,
+  table: InventoryTable,
+  nowMs: number,
+): Generator<PackageGroup | void, void, undefined> {
+  const outdated = new Set<string>();
+  for (const nodeId of table.nodes) {
+    const row = table.get(nodeId);
+    if (row)
+      for (const line of linesAbout(row.outdated, name)) outdated.add(`${statusOf(row).system} ${line}`);
+    yield;
+  }
+  const groups = new Map<string, { readonly alike: Alike; readonly verdict: Verdict; sinceMs: number }>();
+  const add = (node: AskedNode, verdict: Verdict, sinceMs = 0): void => {
+    const key = JSON.stringify([
+      node.vcluster,
+      node.row && statusOf(node.row).system,
+      verdict,
+      Math.floor(sinceMs / 60_000),
+    ]);
+    const group = groups.get(key);
+    group?.alike.push(node);
+    groups.set(key, {
+      alike: group?.alike ?? [node],
+      verdict,
+      sinceMs: Math.max(sinceMs, group?.sinceMs ?? 0),
+    });
+  };
+  for (const node of nodes) {
+    const { row } = node;
+    const [lines, unknown] = [row ? linesAbout(row.installed, name) : [], whyUnknown(row, nowMs)];
+    if (row && lines.length > 0)
+      for (const line of lines) {
+        const arrival = row.arrivals.find(([, each]) => linesAbout(each, name).includes(line));
+        add(node, verdictOn(line, row, outdated, unknown), arrival?.[0]);
+      }
+    else if (unknown !== undefined) add(node, { name, state: 'unknown', notes: [unknown] });
+    else
+      add(node, { name, state: row && statusOf(row).broken.includes(name) ? 'broken' : 'absent', notes: [] });
+    yield;
+  }
+  for (const { alike, sinceMs, verdict } of [...groups.values()].sort((a, b) => a.sinceMs - b.sinceMs))
+    yield {
+      ...(yield* described(alike)),
+      ...verdict,
+      since: sinceMs === 0 ? undefined : new Date(sinceMs).toISOString(),
+    };
+}

@@ -1,0 +1,130 @@
+/** The package inventories of compute nodes: `POST /boot/NODE/updates`, and the methods that list and share them. Begin here. */
+import { status } from '@grpc/grpc-js';
+import { UPDATES_PATH } from '@pact-journal/boot-files/internal/protocol';
+import type { Caller } from '@pact-journal/journal-auth/internal/access';
+import { journal, toJson } from '@pact-journal/journal-proto';
+import { RULES_FOR_OBSERVERS } from '@pact-journal/journal-state/internal/rollouts';
+import type { Steps } from '@pact-journal/journal-state/internal/config';
+import {
+  byPath,
+  invalid,
+  readableBy,
+  unknownNode,
+  withLimits,
+  withPauses,
+} from '@pact-journal/journal/internal/member';
+import { RpcError, type GetRequest } from '@pact-journal/rpc-server';
+import { reasonOf } from '@pact-journal/utilities/internal/system';
+import { nodeOf } from '../boots/http-boots.ts';
+import { SharedTable } from '../fleet/shared-table.ts';
+import type { Feature, ServerMember } from '../member.ts';
+import { answerAs, type HttpResponse } from '../rpc/http-response.ts';
+import { InventoryTable } from './inventory-table.ts';
+import { INVENTORY_BYTES_MAX, parseInventory } from './inventory.ts';
+import { packageGroups, updateGroups, type AskedNode } from './update-states.ts';
+
+const methods = withLimits(journal.UpdateServiceDefinition, {
+  listUpdates: { size: 'large' },
+  shareInventories: { size: 'large' },
+});
+/** A report needs the same rights as this method. */
+const { path } = journal.NodeServiceDefinition.reportNodes;
+
+export function updatesFeature(member: ServerMember): Feature & { readonly inventories: SharedTable } {
+  const { access, clock, rpc } = member;
+  const table = new InventoryTable();
+  const inventories = new SharedTable(member, {
+    table,
+    pages: (nodeIds) => table.pages(nodeIds),
+    receive: (page) => table.mergePage(page),
+    nodesPerStep: 500,
+    method: methods.shareInventories,
+    level: RULES_FOR_OBSERVERS,
+    file: 'updates.jsonl',
+    // Unlike hardware facts, each report changes the file, because its time counts.
+    savingPatience: 6,
+    afterLoss: 'the nodes report their packages again within a day',
+  });
+
+  async function store(request: GetRequest<Caller>, nodeId: string): Promise<HttpResponse> {
+    const caller = access.callerOf(request.identity);
+    access.authorize(caller, path, { nodes: [{ nodeId }], differences: [] }, request);
+    if (caller.kind === 'user')
+      throw new RpcError(status.PERMISSION_DENIED, 'only the node can report: use its certificate');
+    const inventory = parseInventory(await request.body(INVENTORY_BYTES_MAX));
+    const isKnown = (): boolean => member.journal().nodeState(nodeId) !== undefined;
+    if (!isKnown()) await member.lag.catchUp();
+    if (!isKnown()) throw unknownNode(nodeId);
+    table.report(nodeId, inventory, clock.now());
+    inventories.share(nodeId);
+    return [204, {}, []];
+  }
+
+  return {
+    inventories,
+    methods: byPath(methods, {
+      listUpdates: rpc.stream(methods.listUpdates, (request, caller) =>
+        withPauses(responses(member, table, request, caller)),
+      ),
+      shareInventories: rpc.unary(methods.shareInventories, ({ page }) => {
+        try {
+          table.mergePage(page);
+        } catch (error) {
+          throw invalid(`page: ${reasonOf(error)}`);
+        }
+        return {};
+      }),
+    }),
+    routes: {
+      POST: (request) => {
+        const nodeId = nodeOf(request, '/updates');
+        return nodeId !== undefined && answerAs(path, request, store(request, nodeId), member);
+      },
+    },
+    start: () => inventories.start(member.signal),
+    stop: () => inventories.save(),
+  };
+}
+
+function* askedNodes(
+  member: ServerMember,
+  table: InventoryTable,
+  { nodeIds, vclusterIds }: journal.ListUpdatesRequest,
+  caller: Caller,
+): Steps<readonly AskedNode[]> {
+  const [state, isReadable] = [member.journal(), readableBy(caller, member)];
+  const [named, vclusters] = [new Set(nodeIds), new Set<string | null>(vclusterIds)];
+  const nodes: AskedNode[] = [];
+  for (const { node_id: Node, vcluster_id: vcluster, drift } of state.nodes()) {
+    yield;
+    if ((named.size > 0 && !named.has(Node)) || (vclusters.size > 0 && !vclusters.has(vcluster))) continue;
+    if (state.registry.get(Node)?.state === 'Revoked' || isReadable?.({ scope: { Node } }) === false)
+      continue;
+    const differing = (drift && state.entry(drift.sequence)?.state_delta?.files) ?? [];
+    const lacksAdopted = differing.some(({ key }) => key === UPDATES_PATH);
+    nodes.push({ nodeId: Node, vcluster, row: table.get(Node), lacksAdopted });
+  }
+  return nodes;
+}
+
+/** Yields undefined where the caller can pause. */
+function* responses(
+  member: ServerMember,
+  table: InventoryTable,
+  request: journal.ListUpdatesRequest,
+  caller: Caller,
+): Generator<journal.ListUpdatesResponse | undefined> {
+  const [nowMs, { entryCount }] = [Math.floor(member.clock.now()), member.journal()];
+  function* groups(): Generator<object | void, void, undefined> {
+    const nodes = yield* askedNodes(member, table, request, caller);
+    yield* request.packageName === undefined
+      ? updateGroups(nodes, request.onlySecurity, nowMs)
+      : packageGroups(nodes, request.packageName, table, nowMs);
+  }
+  let left = request.limit ?? Infinity;
+  for (const group of groups()) {
+    if (left === 0) return;
+    if (group !== undefined) left -= 1;
+    yield group === undefined ? undefined : { group: toJson(group), nowMs, entryCount };
+  }
+}

@@ -1,0 +1,195 @@
+/** Package updates, from the report of a node to their adoption. The nodes are simulated. */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { parseUpdates, type PackageInventory } from '@pact-journal/boot-files/internal/protocol';
+import { afterAll, beforeAll, expect, it, vi } from 'vitest';
+import { runHere } from '../../cli/run-cli.ts';
+import { anInventory, postAs, SSL_FIX } from '../../support/inventories.ts';
+import { People } from '../../support/people.ts';
+import { SecuredCluster } from '../../support/secured-cluster.ts';
+
+vi.setConfig({ testTimeout: 240_000 });
+const PATIENCE = { timeout: 60_000, interval: 200 };
+const NODES = ['a1', 'a2', 'a3', 'b1', 'b2', 'c1', 'd1', 'e1', 'f1', 'g1', 'h1'];
+const FILE = 'files /etc/pact/updates';
+const DOWNGRADE = 'packages can be downgraded';
+const folder = mkdtempSync(join(tmpdir(), 'pact-updates-'));
+let cluster: SecuredCluster;
+let people: People;
+
+beforeAll(async () => {
+  cluster = await SecuredCluster.start({ nodes: 3, computeNodes: NODES });
+  people = await People.of(cluster, {
+    viewer: ['pact-viewer-b'],
+    ada: ['pact-ops-g'],
+    bob: ['pact-platform-admin'],
+  });
+  for (const node of NODES) await pact(`node assign ${node} ${node.charAt(0)} --create`);
+}, 240_000);
+
+afterAll(async () => {
+  await cluster.stop();
+  rmSync(folder, { recursive: true });
+});
+
+async function pact(line: string, status = 0, member = 1): Promise<string> {
+  const { code, stdout, stderr } = await runHere([
+    '--endpoint',
+    cluster.localSocket(member),
+    ...line.split(' '),
+  ]);
+  expect(code, `${line}\n${stdout}${stderr}`).toBe(status);
+  return stdout + stderr;
+}
+
+const report = async (node: string, fields: Partial<PackageInventory> = { pending: [SSL_FIX] }) =>
+  expect(await postAs(cluster, node, anInventory(fields))).toBe(204);
+const fileOf = async (vcluster: string) =>
+  parseUpdates(await pact(`file get /etc/pact/updates --vcluster ${vcluster}`));
+const adopted = async (vcluster: string) =>
+  (await fileOf(vcluster)).versions.map(({ name, version }) => `${name}=${version}`).join();
+
+it('does not take unknown nodes for patched ones', async () => {
+  expect(await pact('updates --vcluster a')).toContain('a[1-3]: unknown');
+  expect(await pact('updates adopt', 1)).toContain('run "pact-node updates" there');
+});
+
+it('accepts a large inventory with new fields, but only from its node', async () => {
+  const names = Array.from({ length: 5_000 }, (_, at) => `a-package-with-a-long-name-${String(at)}.x86_64`);
+  const [from, version] = ['1:23.02.6-150500.5.15.1', '1:23.02.7-150500.5.15.1'];
+  const large = anInventory({
+    installed: names.map((name) => `${name} ${from}\n`).join(''),
+    pending: names.slice(0, 1_000).map((name) => ({ name, from, version, security: 'fix', heldBy: 'a pin' })),
+  });
+  expect(await postAs(cluster, 'h1', { ...large, future: 1 })).toBe(204);
+  expect(await postAs(cluster, 'h1', anInventory(), 'a1/updates')).toBe(403);
+  expect(await postAs(cluster, 'h1', '{')).toBe(400);
+  await expect.poll(() => pact('updates --node h1', 0, 2), PATIENCE).toContain('h1: held');
+});
+
+it('a node whose drift report names the file is not patched', async () => {
+  await report('h1', { imageLacks: 2 });
+  expect(await pact('updates --node h1')).toMatch(/h1: patched.*\n.*the image should be rebuilt/u);
+  expect(await postAs(cluster, 'h1', `${FILE}\n`, 'self/report')).toBe(204);
+  expect(await pact('updates --node h1')).toContain('h1: pending');
+});
+
+it('adopts the security updates of all virtual clusters in one change, and keeps them in the next one', async () => {
+  const pending = [
+    SSL_FIX,
+    { name: 'passwd', from: '1', version: '1:4.13+dfsg1-1' },
+    { ...SSL_FIX, name: 'slurmd', heldBy: 'its pin\u001B' },
+  ];
+  for (const node of ['a1', 'a2', 'c1']) await report(node, { pending });
+  expect(await pact('updates --security')).toMatch(
+    /a\[1-2\]: pending .* ago\)\n {2}slurmd .*\n {2}ssl 1 -> 2 \[security\]/u,
+  );
+  expect(await people.done('viewer', 'updates', 'show', 'ssl', '--json')).toMatch(
+    /^.*"nodes":"b\[1-2\]".*\n$/u,
+  );
+  const plan = await pact('updates adopt --security --plan');
+  for (const text of ['a[1-2]: held back: slurmd', 'a3: unknown', '1,10%,100%']) expect(plan).toContain(text);
+  expect(plan).not.toContain('\u001B');
+  expect((await pact('updates adopt --security --now')).match(/committed/gu)).toHaveLength(1);
+  expect([await adopted('a'), await fileOf('a')]).toEqual(['ssl=2', await fileOf('c')]);
+  expect(await pact('updates adopt --security')).toContain('nothing new to adopt');
+
+  const second = await pact('updates adopt --now');
+  expect(second).not.toContain(DOWNGRADE);
+  expect(await adopted('a')).toBe('passwd=1:4.13+dfsg1-1,ssl=2');
+  const rollback = `rollback --change ${/committed (\d+)/u.exec(second)?.[1] ?? ''}`;
+  for (const line of [`${rollback} --plan`, rollback]) expect(await pact(line)).toContain(DOWNGRADE);
+  expect(await adopted('a')).toBe('ssl=2');
+});
+
+it('the freshest report wins, unless it is older than the adoption', async () => {
+  await report('b1', { pending: [{ ...SSL_FIX, version: '9' }] });
+  await report('b2');
+  await pact('updates adopt --vcluster b --now');
+  await report('b2', { installed: 'ssl 2' });
+  expect(await pact('updates adopt --vcluster b --now')).toContain('nothing new');
+  expect(await pact('updates show ssl --vcluster b')).toMatch(
+    /\nb1 +outdated +ssl +1 .*\nb2 +current +ssl +2 +20/u,
+  );
+  await report('b2', { pending: [{ ...SSL_FIX, version: '3' }] });
+  await pact('updates adopt --vcluster b --now');
+  expect(await adopted('b')).toBe('ssl=3');
+});
+
+it('starts a rollout with reboots once the loss is accepted, and no second one', async () => {
+  await report('d1', {
+    pending: [{ ...SSL_FIX, name: 'kernel.x86_64', needsReboot: true, isIrreversible: true }],
+  });
+  const [line, accept] = ['updates adopt --vcluster d', '--accept-loss package:kernel'];
+  expect(await pact(line, 4)).toContain(`${accept},`);
+  expect(await pact(`${line} --plan`)).toContain(accept);
+  expect(await pact(`${line} ${accept}`)).toMatch(
+    /reboots the nodes, because the update of kernel.*started rollout-/su,
+  );
+  expect(await pact(`${line} ${accept} --queue`, 4)).toContain('already changes the adopted updates');
+  await pact('rollout abort');
+});
+
+it('a site neither prunes nor exports the file, and only a move loses it without a warning', async () => {
+  await report('e1');
+  await pact('updates adopt --vcluster e --now');
+  const site = join(folder, 'site.toml');
+  writeFileSync(site, 'name = "e"\ncomplete = true\n[vclusters.e.files."/etc/motd"]\ncontent = "hi"\n');
+  await pact(`apply ${site} --prune`);
+  expect(await adopted('e')).toBe('ssl=2');
+  for (const line of ['export', 'export --vcluster e', `export ${join(folder, 'exported')}`])
+    expect((await pact(line)).match(/.*pact\/updates/gu)).toEqual(['left out /etc/pact/updates']);
+  expect(await pact(`set ${FILE} --vcluster e --content ssl`, 2)).toContain('line 1');
+  expect(await pact('node assign e1 h --plan')).not.toContain(DOWNGRADE);
+  for (const line of [`set ${FILE} --content adoptions --plan`, `unset ${FILE} --now`])
+    expect(await pact(`${line} --vcluster e`)).toContain(DOWNGRADE);
+});
+
+it('the end of a managed pin names the command that keeps its version', async () => {
+  await report('f1');
+  const site = join(folder, 'pins.toml');
+  writeFileSync(site, '[vclusters.f.packages]\nhtop = "*"\n');
+  await pact('set packages slurmd 1 --vcluster f');
+  expect(await pact('unset packages slurmd --vcluster f --plan')).not.toContain(DOWNGRADE);
+  await pact('policy set f --set manage_packages=true');
+  expect(await pact(`apply ${site} --prune`)).toMatch(
+    /f1: packages can be downgraded.*slurmd.*updates adopt NAME=VERSION/u,
+  );
+  expect(await pact('updates adopt slurm=1', 4)).toContain('no node has reported');
+  expect(await pact('updates adopt slurmd=1*', 2)).toContain('exact version');
+  await pact('updates adopt slurmd=1 --vcluster f --now');
+  expect(await adopted('f')).toBe('slurmd=1');
+});
+
+it('of two simultaneous adoptions, none is lost silently', async () => {
+  const names = ['passwd=7', 'ssl=7'];
+  const results = await Promise.all(
+    names.map((name) =>
+      runHere(['--endpoint', cluster.localSocket(1), 'updates', 'adopt', name, '--vcluster=h', '--now']),
+    ),
+  );
+  expect(await adopted('h')).toBe(names.filter((_, at) => results[at]?.code === 0).join());
+});
+
+it('an adoption waits for its approval, and blocks the next one', async () => {
+  await report('g1');
+  await pact('policy set g --set two_person_approval=true');
+  const { sequence } = JSON.parse((await people.as('ada', 'updates', 'adopt', '--now', '--json')).stdout) as {
+    sequence: number;
+  };
+  expect((await people.as('ada', 'updates', 'adopt', 'passwd=2')).stderr).toContain(
+    'approve or deny it first',
+  );
+  await people.done('bob', 'policy', 'approve', String(sequence));
+  expect(await adopted('g')).toBe('ssl=2');
+});
+
+it('the reports survive a restart of all members, and a damaged file', async () => {
+  const line = 'updates show ssl --json';
+  const before = await pact(line);
+  await Promise.all(cluster.nodes.map(({ server }) => server.stop()));
+  writeFileSync(join(cluster.dataDir(2), 'updates.jsonl'), '{"texts":');
+  await Promise.all([1, 2, 3].map((id) => cluster.startAlone(id)));
+  await expect.poll(() => pact(line, 0, 2), PATIENCE).toBe(before);
+});

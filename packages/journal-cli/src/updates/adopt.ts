@@ -1,0 +1,218 @@
+/** `pact-journal updates adopt`: freezes the versions of pending updates in one change. */
+import {
+  acceptedLossesIn,
+  coversSign,
+  formatUpdates,
+  isExactVersion,
+  signName,
+  UPDATES_PATH,
+  withoutArchitecture,
+  type AdoptedUpdates,
+  type UpdateGroup,
+} from '@pact-journal/boot-files/internal/protocol';
+import type { JournalClient } from '@pact-journal/journal-client';
+import { deltaOfDocument, NewFiles } from '@pact-journal/site-config/internal/files';
+import type { CliContext } from '../context.ts';
+import { CliError } from '../errors.ts';
+import { DRY_RUN, effectOfPlan, NEEDS_APPROVAL, previewOfPlan, printPreview } from '../output/preview.ts';
+import { counted, shorten } from '../output/tables.ts';
+import { carryOut, reasonIn, type WayFlags } from '../site/carry-out.ts';
+import { checkSteps, stepsOf } from '../site/commit-plan.ts';
+import { withDelivery } from '../site/delivery.ts';
+import { levelOf } from '../site/present.ts';
+import { adoptedIn, checkNoOtherAdoption } from './adopted.ts';
+import { namedChoices, pendingChoices, withChoices, type Choice } from './choice.ts';
+import { readPackage, readUpdates, updateWords, type Reports, type Selection } from './reports.ts';
+
+interface Adoption {
+  readonly vcluster: string;
+  readonly groups: readonly UpdateGroup[];
+  readonly present: AdoptedUpdates;
+  readonly choices: readonly Choice[];
+}
+
+const WAVES = '1,10%,100%';
+
+/** `named`: versions by package. Without any, adopts what is pending. */
+export async function adopt(
+  context: CliContext,
+  journal: JournalClient,
+  selection: Selection,
+  named: ReadonlyMap<string, string>,
+  flags: WayFlags,
+): Promise<void> {
+  const { globals, out } = context;
+  const reports = await readUpdates(journal, selection);
+  const print = (lines: readonly string[]): void => {
+    for (const line of lines) out[globals.json ? 'note' : 'line'](line);
+  };
+  const exceptions = reports.groups.flatMap(exceptionsOf);
+  if (named.size === 0 && reports.groups.every(({ state }) => state === 'unknown')) {
+    print(exceptions);
+    throw new CliError('failed', 'cannot adopt updates: they are unknown for all nodes');
+  }
+  const adoptions = await adoptionsOf(journal, reports.groups, selection, named);
+  if (adoptions.length === 0) {
+    const unfinished = reports.groups.filter(({ state }) => !['patched', 'held', 'unknown'].includes(state));
+    const lines = [
+      ...exceptions,
+      ...unfinished.map(({ nodes, state }) => `${nodes}: not patched yet: ${state}`),
+      'nothing new to adopt',
+    ];
+    return printPreview(context, flags, { effect: undefined, json: () => print(lines), notes: lines });
+  }
+  await checkNoOtherAdoption(
+    journal,
+    adoptions.map(({ vcluster }) => vcluster),
+  );
+  const loss = unacceptedLoss(adoptions, flags);
+  if (loss !== undefined && flags.dryRun !== true) throw new CliError('refused', loss);
+  const reboot = (flags.now ?? flags.reboot) === true ? undefined : whyReboot(adoptions);
+  const notes = [
+    ...adoptions.flatMap(linesOf),
+    ...exceptions,
+    ...(reboot === undefined ? [] : [`the rollout reboots the nodes, because ${reboot}`]),
+    ...(loss === undefined ? [] : [`warning: ${loss}`]),
+  ];
+  const isInPlan = flags.markdown === true;
+  if (!isInPlan) print(notes);
+  const way = {
+    message: selection.onlySecurity ? 'adopt security updates' : 'adopt updates',
+    ...(flags.now !== true && (await rollingFlags(journal, adoptions))),
+    ...(reboot !== undefined && { reboot: true }),
+    ...flags,
+  };
+  await commit(context, journal, { adoptions, ...reports }, way, isInPlan ? notes : []);
+}
+
+async function adoptionsOf(
+  journal: JournalClient,
+  all: readonly UpdateGroup[],
+  selection: Selection,
+  named: ReadonlyMap<string, string>,
+): Promise<readonly Adoption[]> {
+  const holders = [];
+  for (const [name, wanted] of named) {
+    const found = (await readPackage(journal, selection, name)).groups.filter(
+      ({ version }) => version !== undefined,
+    );
+    if (found.length === 0)
+      throw new CliError(
+        'refused',
+        `no node has reported the package ${name}: check its name, or run "pact-node updates" on a node that has it`,
+      );
+    holders.push(...found.map((group) => ({ ...group, wanted })));
+  }
+  const adoptions: Adoption[] = [];
+  for (const vcluster of new Set(all.flatMap(({ vcluster_id }) => vcluster_id ?? []).sort())) {
+    const groups = all.filter(({ vcluster_id }) => vcluster_id === vcluster);
+    const present = await adoptedIn(journal, vcluster);
+    const choices =
+      named.size === 0
+        ? pendingChoices(groups, present).filter(({ name, version }) => isExactVersion(name, version))
+        : namedChoices(
+            holders.filter(({ vcluster_id }) => vcluster_id === vcluster),
+            groups,
+            present,
+          );
+    if (choices.length > 0) adoptions.push({ vcluster, groups, present, choices });
+  }
+  return adoptions;
+}
+
+/** Returns what an adoption leaves out for these nodes. */
+function exceptionsOf({ nodes, notes, pending, state, vcluster_id }: UpdateGroup): readonly string[] {
+  if (state === 'unknown') return [`${nodes}: unknown: ${notes[0] ?? ''}`];
+  if (vcluster_id === null && pending.length > 0) return [`${nodes}: left out: no virtual cluster`];
+  return pending.flatMap((update) => {
+    if (update.held_by !== undefined) return `${nodes}: held back: ${updateWords(update)}`;
+    return isExactVersion(update.name, update.version)
+      ? []
+      : `${nodes}: left out: ${updateWords(update)}: not a valid name and version`;
+  });
+}
+
+const linesOf = ({ choices, vcluster }: Adoption): readonly string[] =>
+  [...new Set(choices.map(({ system }) => system))].flatMap((system) => {
+    const lines = choices.flatMap((each) => (each.system === system ? `  ${updateWords(each)}` : []));
+    return [`${counted(lines.length, 'updates')} for vcluster ${vcluster} (${system}):`, ...lines.sort()];
+  });
+
+const namesWith = (
+  adoptions: readonly Adoption[],
+  mark: 'irreversible' | 'needs_reboot',
+): readonly string[] => [
+  ...new Set(
+    adoptions.flatMap(({ choices }) =>
+      choices.flatMap((each) => (each[mark] === true ? withoutArchitecture(each.name) : [])),
+    ),
+  ),
+];
+
+function unacceptedLoss(adoptions: readonly Adoption[], { message }: WayFlags): string | undefined {
+  const names = namesWith(adoptions, 'irreversible').filter(
+    (name) => !coversSign(acceptedLossesIn(message), signName('package', name)),
+  );
+  const [first] = names;
+  if (first === undefined) return undefined;
+  return `the update of ${shorten(names.join(', '), 200)} cannot be reverted, because no repository has the installed version: accept that with --accept-loss ${signName('package', first)}, or for all with --accept-loss package`;
+}
+
+/** A reboot would not help a diskless node, whose kernel comes from its image. */
+function whyReboot(adoptions: readonly Adoption[]): string | undefined {
+  const names = namesWith(adoptions, 'needs_reboot');
+  if (names.length > 0) return `the update of ${shorten(names.join(', '), 200)} needs it`;
+  const waiting = adoptions
+    .flatMap(({ groups }) => groups)
+    .find(
+      (group) =>
+        group.state !== 'unknown' && group.image_lacks === undefined && group.awaits_reboot.length > 0,
+    );
+  return waiting && `of outdated programs on ${waiting.nodes}: ${waiting.awaits_reboot.join(', ')}`;
+}
+
+/** Updates get a rolling plan even without the policy `rollout`. */
+async function rollingFlags(journal: JournalClient, adoptions: readonly Adoption[]): Promise<WayFlags> {
+  const policies = await Promise.all(adoptions.map(({ vcluster }) => journal.policy(vcluster)));
+  if (policies.some(({ rollout }) => rollout !== undefined)) return {};
+  return {
+    drain: true,
+    rollout: policies.find((each) => each.required_rollout !== undefined)?.required_rollout ?? WAVES,
+  };
+}
+
+async function commit(
+  context: CliContext,
+  journal: JournalClient,
+  { adoptions, entryCount, nowMs }: Reports<unknown> & { readonly adoptions: readonly Adoption[] },
+  flags: WayFlags,
+  notes: readonly string[],
+): Promise<void> {
+  const files = new NewFiles();
+  const parts = adoptions.map(({ choices, present, vcluster: VCluster }) => {
+    const lines = formatUpdates(withChoices(present, choices, new Date(nowMs).toISOString()));
+    // The files of two virtual clusters always differ, so that a node notices its move.
+    const content = `# vcluster ${encodeURIComponent(VCluster)}\n${lines}`;
+    // A line about the package passwd must not count as a secret.
+    const document = { files: { [UPDATES_PATH]: { content, drain: true, secret: false } } };
+    return {
+      scope: { VCluster },
+      delta: deltaOfDocument(files.takeFrom(document, '-', 'updates'), 'updates'),
+    };
+  });
+  const [plan, contents] = [{ groups: [], moves: [], parts }, await files.checked(journal)];
+  const decided = await withDelivery(journal, flags, { plan, contents });
+  // The journal refuses the change if the file has changed since it was read.
+  const intent = { base: entryCount - 1 };
+  const steps = stepsOf(journal, plan, { ...reasonIn(decided), intent }, await levelOf(journal));
+  const isWaiting = await checkSteps(steps);
+  await carryOut(context, journal, decided, {
+    contents,
+    steps: () => steps,
+    plan: async () => {
+      const effect = await effectOfPlan(journal, plan, contents, decided);
+      await printPreview(context, decided, previewOfPlan(context, plan, effect, notes));
+      context.out.note(isWaiting ? `${DRY_RUN}; ${NEEDS_APPROVAL}` : DRY_RUN);
+    },
+  });
+}
