@@ -10,8 +10,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { gunzipSync, gzipSync } from 'node:zlib';
-import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
-import { NodeView } from '../../src/server/boots/node-view.ts';
+import { afterAll, assert, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
+import { ChangeWaits } from '../../src/server/boots/change-waits.ts';
+import { appliedBy, NodeView } from '../../src/server/boots/node-view.ts';
 import { runCli } from '../cli/run-cli.ts';
 import { SecuredCluster } from '../support/secured-cluster.ts';
 import { startWorker } from '../support/workers.ts';
@@ -21,18 +22,21 @@ import { admin, Image } from './image.ts';
 const EXAMPLE = join(import.meta.dirname, '../../../examples/slurm-site');
 const RACKS = Number(process.env['PACT_TEST_RACKS'] ?? 4);
 const CHANGE_BYTES_MAX = 2_000;
+/** A slow node sends a sign of life every few seconds. It gets two TLS records: the answer to a ping, and a 412. */
+const SIGN_OF_LIFE_BYTES = 39 + 60;
 const STORED = '/etc/pact/state/bundle';
 const LINES = createHash('shake256', { outputLength: RACKS * 100_000 })
   .digest('base64')
   .replaceAll(/.{76}/gu, '$&\n');
 
 const folder = mkdtempSync(join(tmpdir(), 'pact-patches-'));
-const confirm: NodeView['confirm'] = Reflect.get(NodeView.prototype, 'confirm');
+const serve: ChangeWaits['serve'] = Reflect.get(ChangeWaits.prototype, 'serve');
+const requests = vi.spyOn(ChangeWaits.prototype, 'serve');
+const prepareStamp: NodeView['prepareStamp'] = Reflect.get(NodeView.prototype, 'prepareStamp');
+const comparisons = vi.spyOn(NodeView.prototype, 'prepareStamp');
 const waits = vi.spyOn(NodeView.prototype, 'confirm');
 let cluster: SecuredCluster;
 let added = 0;
-
-vi.setConfig({ testTimeout: 120_000 });
 
 /** For a large site, a command in this process would hold up the member until the node drops its connection. */
 async function pact(...args: string[]): Promise<void> {
@@ -116,20 +120,36 @@ async function watching(name: string, { caches = '', isInWave = false } = {}) {
   };
   const used = () => sockets.filter(({ bytesRead }) => bytesRead > 0);
   const received = (): number => sockets.reduce((sum, { bytesRead }) => sum + bytesRead, 0);
-  /** `change` returns a test of whether it has arrived. All bytes count, with TLS and HTTP. */
+  /** What the node had received at the start of each wait. A sign of life is a wait with the entry -1. */
+  const marks: { applied: number; bytes: number; connections: number }[] = [];
+  requests.mockImplementation(function (this: ChangeWaits, exchange, node, wishes) {
+    if (node === name)
+      marks.push({ applied: appliedBy(exchange), bytes: received(), connections: used().length });
+    return serve.call(this, exchange, node, wishes);
+  });
+  // The member pings a waiting node, so the count begins with the comparison that finds the change.
+  comparisons.mockImplementation(function (this: NodeView, node, applied) {
+    const last = marks.at(-1);
+    if (node === name && last?.applied === applied && applied >= 0)
+      marks.push({ ...last, bytes: received() });
+    return prepareStamp.call(this, node, applied);
+  });
+  /** `change` returns a test of whether it has arrived. The bytes of TLS and HTTP count too. */
   const expectSmall = async (change: () => Promise<() => boolean | undefined>): Promise<void> => {
     const entry = await waitsAfter(-1);
-    let [bytes, connections] = [received(), used().length];
-    // Without its programs, the node retries some items now and then. So the count begins at its last wait before the change.
-    waits.mockImplementation(function (this: NodeView, node, applied) {
-      if (applied === entry) [bytes, connections] = [received(), used().length];
-      confirm.call(this, node, applied);
-    });
     const hasArrived = await change();
     await waitsAfter(entry);
     expect(hasArrived()).toBe(true);
-    expect(received() - bytes).toBeLessThan(CHANGE_BYTES_MAX);
-    expect(used()).toHaveLength(connections);
+    // Without its programs, the node retries some items now and then. So only the round that brings the change counts.
+    const [before, ...signsOfLife] = marks.slice(
+      marks.findLastIndex(({ applied }) => applied === entry),
+      marks.findIndex(({ applied }) => applied > entry),
+    );
+    const after = marks.find(({ applied }) => applied > entry);
+    assert(before && after);
+    const bytes = after.bytes - before.bytes - signsOfLife.length * SIGN_OF_LIFE_BYTES;
+    expect(bytes).toBeLessThan(CHANGE_BYTES_MAX);
+    expect(after.connections).toBe(before.connections);
   };
   return {
     used,
