@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"crypto/sha256"
 	"fmt"
 	"strings"
 	"sync"
@@ -38,7 +39,11 @@ func inventoryOf(variant int, isPatched bool) []byte {
 func sendInventory(isPatched bool) func(*boot) error {
 	return func(b *boot) error {
 		body := inventoryOf(b.number%variants, isPatched)
-		received, err := b.watch.send(context.Background(), request{path: "/boot/self/updates", body: body})
+		digest := []byte(fmt.Sprintf("sha256:%x", sha256.Sum256(body)))
+		received, err := b.watch.send(context.Background(), request{path: "/boot/self/updates", body: digest})
+		if err == nil && received.StatusCode == 200 {
+			received, err = b.watch.send(context.Background(), request{path: "/boot/self/updates", body: body})
+		}
 		if err != nil {
 			return err
 		}

@@ -13,9 +13,10 @@ const Page = z.object({
   rows: z.array(z.tuple([z.string(), time, place, place, place, place, z.array(z.tuple([time, place]))])),
 });
 
-/** A page ends after the row that reaches one of these. Its receiver hashes each list. */
+/** A page that has reached one of these takes no further lists. Its receiver hashes each list. */
 const PAGE_LENGTH = 512 * 1024;
 const PAGE_LISTS = 100;
+const PAGE_ROWS = 1_000;
 
 function itemAt<Item>(items: readonly Item[], at: number): Item {
   const item = items[at];
@@ -40,7 +41,14 @@ export class InventoryTable {
 
   /** Yields lines of JSON. */
   *pages(nodeIds: readonly string[]): Generator<string> {
-    for (const left = nodeIds.toReversed(); left.length > 0;) yield this.#takePage(left);
+    // Similar nodes must be neighbors. Otherwise, each page would repeat all variants, and have room for only a few nodes.
+    const alike = new Map<string | undefined, string[]>();
+    const idOf = (nodeId: string): string => this.get(nodeId)?.installed.id ?? '';
+    for (const nodeId of nodeIds.toSorted((a, b) => Number(idOf(a) > idOf(b)) - Number(idOf(a) < idOf(b)))) {
+      const sample = this.get(nodeId)?.installed.parts[0];
+      if (alike.get(sample)?.push(nodeId) === undefined) alike.set(sample, [nodeId]);
+    }
+    for (const left = [...alike.values()].flat(); left.length > 0;) yield this.#takePage(left);
   }
 
   /** Throws if the page is damaged. */
@@ -88,10 +96,16 @@ export class InventoryTable {
       lists.set(id, at);
       return at;
     };
-    while (left.length > 0 && length < PAGE_LENGTH && lists.size < PAGE_LISTS) {
+    while (left.length > 0 && page.rows.length < PAGE_ROWS) {
       const nodeId = left.pop() ?? '';
       const row = this.get(nodeId);
       if (row === undefined) continue;
+      const needed = [row.installed, row.pending, row.outdated, ...row.arrivals.map(([, lines]) => lines)];
+      const isFree = texts.has(row.status) && needed.every(({ id }) => lists.has(id));
+      if (!isFree && (length >= PAGE_LENGTH || lists.size >= PAGE_LISTS)) {
+        left.push(nodeId);
+        break;
+      }
       const arrivals = row.arrivals.map(([atMs, lines]): [number, number] => [atMs, list(lines)]);
       page.rows.push([
         nodeId,

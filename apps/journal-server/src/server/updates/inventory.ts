@@ -92,15 +92,24 @@ function convert(body: Buffer): Inventory {
 
 const parsed = new LRUCache<string, Inventory>({ max: 64 });
 
+/** A node first sends only the digest of its inventory, because an equal node has usually sent the text. */
+export const isDigest = (body: Buffer): boolean =>
+  /^sha256:[\da-f]{64}$/u.test(body.toString('latin1', 0, 80));
+
+export const recentInventory = (digest: Buffer): Inventory | undefined => parsed.get(String(digest));
+
 /** Throws INVALID_ARGUMENT for a malformed body. Ignores unknown fields. */
 export function parseInventory(body: Buffer): Inventory {
-  const key = hash('sha256', body, 'base64');
+  const key = `sha256:${hash('sha256', body)}`;
   const inventory = parsed.get(key) ?? convert(body);
   parsed.set(key, inventory);
   return inventory;
 }
 
-export const statusOf = ({ status }: Pick<Inventory, 'status'>): Status => JSON.parse(status) as Status;
+const statuses = new LRUCache<string, Status>({ max: 100, memoMethod: (json) => JSON.parse(json) as Status });
+
+export const statusOf = ({ status }: Pick<Inventory, 'status'>): Status =>
+  statuses.get(status) ?? statuses.memo(status);
 
 export const updateIn = (line: string): ListedUpdate => ({
   name: nameIn(line),

@@ -2,7 +2,7 @@
  * Lists of lines that begin with the name of a package. The name selects one of 64 parts, and equal parts and lists are stored once.
  * So a node that differs from the others in one package costs one part, and the search for a package reads one part.
  */
-import { hash } from 'node:crypto';
+import { createHash } from 'node:crypto';
 import { crc32 } from 'node:zlib';
 import { withoutArchitecture } from '@pact-journal/boot-files/internal/protocol';
 import { LRUCache } from 'lru-cache';
@@ -36,7 +36,9 @@ export function sharedText(text: string): string {
 }
 
 export function fromParts(parts: readonly string[]): PackageLines {
-  const id = hash('sha256', parts.join('\0'), 'base64');
+  const id = parts
+    .reduce((sum, part) => sum.update(part).update('\0'), createHash('sha256'))
+    .digest('base64');
   const list = lists.get(id) ?? { id, parts: parts.map(sharedText) };
   lists.set(id, list);
   return list;

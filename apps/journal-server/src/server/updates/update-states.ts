@@ -158,11 +158,16 @@ export function* packageGroups(
   table: InventoryTable,
   nowMs: number,
 ): Generator<PackageGroup | void, void, undefined> {
+  const found = new Map<PackageLines, readonly string[]>();
+  const about = (list: PackageLines): readonly string[] => {
+    const lines = found.get(list) ?? linesAbout(list, name);
+    found.set(list, lines);
+    return lines;
+  };
   const outdated = new Set<string>();
   for (const nodeId of table.nodes) {
     const row = table.get(nodeId);
-    if (row)
-      for (const line of linesAbout(row.outdated, name)) outdated.add(`${statusOf(row).system} ${line}`);
+    if (row) for (const line of about(row.outdated)) outdated.add(`${statusOf(row).system} ${line}`);
     yield;
   }
   const groups = new Map<string, { readonly alike: Alike; readonly verdict: Verdict; sinceMs: number }>();
@@ -183,10 +188,10 @@ export function* packageGroups(
   };
   for (const node of nodes) {
     const { row } = node;
-    const [lines, unknown] = [row ? linesAbout(row.installed, name) : [], whyUnknown(row, nowMs)];
+    const [lines, unknown] = [row ? about(row.installed) : [], whyUnknown(row, nowMs)];
     if (row && lines.length > 0)
       for (const line of lines) {
-        const arrival = row.arrivals.find(([, each]) => linesAbout(each, name).includes(line));
+        const arrival = row.arrivals.find(([, each]) => about(each).includes(line));
         add(node, verdictOn(line, row, outdated, unknown), arrival?.[0]);
       }
     else if (unknown !== undefined) add(node, { name, state: 'unknown', notes: [unknown] });

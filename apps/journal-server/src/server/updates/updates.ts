@@ -20,7 +20,7 @@ import { SharedTable } from '../fleet/shared-table.ts';
 import type { Feature, ServerMember } from '../member.ts';
 import { answerAs, type HttpResponse } from '../rpc/http-response.ts';
 import { InventoryTable } from './inventory-table.ts';
-import { INVENTORY_BYTES_MAX, parseInventory } from './inventory.ts';
+import { INVENTORY_BYTES_MAX, isDigest, parseInventory, recentInventory } from './inventory.ts';
 import { packageGroups, updateGroups, type AskedNode } from './update-states.ts';
 
 const methods = withLimits(journal.UpdateServiceDefinition, {
@@ -37,7 +37,7 @@ export function updatesFeature(member: ServerMember): Feature & { readonly inven
     table,
     pages: (nodeIds) => table.pages(nodeIds),
     receive: (page) => table.mergePage(page),
-    nodesPerStep: 500,
+    nodesPerStep: 5_000,
     method: methods.shareInventories,
     level: RULES_FOR_OBSERVERS,
     file: 'updates.jsonl',
@@ -51,7 +51,9 @@ export function updatesFeature(member: ServerMember): Feature & { readonly inven
     access.authorize(caller, path, { nodes: [{ nodeId }], differences: [] }, request);
     if (caller.kind === 'user')
       throw new RpcError(status.PERMISSION_DENIED, 'only the node can report: use its certificate');
-    const inventory = parseInventory(await request.body(INVENTORY_BYTES_MAX));
+    const body = await request.body(INVENTORY_BYTES_MAX);
+    const inventory = isDigest(body) ? recentInventory(body) : parseInventory(body);
+    if (inventory === undefined) return [200, { 'content-type': 'text/plain' }, [Buffer.from('send\n')]];
     const isKnown = (): boolean => member.journal().nodeState(nodeId) !== undefined;
     if (!isKnown()) await member.lag.catchUp();
     if (!isKnown()) throw unknownNode(nodeId);

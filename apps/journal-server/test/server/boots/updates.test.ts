@@ -1,4 +1,5 @@
 /** Package updates, from the report of a node to their adoption. The nodes are simulated. */
+import { hash } from 'node:crypto';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -66,6 +67,14 @@ it('accepts a large inventory with new fields, but only from its node', async ()
   expect(await postAs(cluster, 'h1', anInventory(), 'a1/updates')).toBe(403);
   expect(await postAs(cluster, 'h1', '{')).toBe(400);
   await expect.poll(() => pact('updates --node h1', 0, 2), PATIENCE).toContain('h1: held');
+});
+
+it('takes a digest in place of an inventory that an equal node has sent', async () => {
+  const body = JSON.stringify(anInventory({ broken: ['rare'] }));
+  const digest = `sha256:${hash('sha256', body)}`;
+  expect(await postAs(cluster, 'h1', digest)).toBe(200);
+  expect([await postAs(cluster, 'a1', body), await postAs(cluster, 'h1', digest)]).toEqual([204, 204]);
+  expect(await pact('updates --node h1')).toContain('h1: broken');
 });
 
 it('a node whose drift report names the file is not patched', async () => {

@@ -113,5 +113,18 @@ it('nodes that differ in one package share most of their lists', () => {
   const [pages, copy] = [[...table.pages(table.nodes)], new InventoryTable()];
   expect(pages.join().length).toBeLessThan(6 * common.length);
   for (const page of pages) copy.mergePage(page);
-  expect([pages.length, copy.nodes, copy.get('n119')]).toEqual([2, table.nodes, table.get('n119')]);
+  expect([pages.length, copy.nodes.length, copy.get('n119')]).toEqual([2, 120, table.get('n119')]);
+});
+
+it('alternating variants that are too large for one page are still encoded once', () => {
+  const variants = [1, 2, 3].map((version) =>
+    parse({
+      installed: Array.from(
+        { length: 1_000 },
+        (_, at) => `p${String(at)} ${String(version).repeat(300)}`,
+      ).join('\n'),
+    }),
+  );
+  for (let at = 0; at < 30; at += 1) table.report(`n${String(at)}`, variants[at % 3] ?? expect.fail(), 1);
+  expect([...table.pages(table.nodes)].length).toBe(2);
 });
