@@ -13,7 +13,7 @@ export interface ReportingNodes {
   readonly notes: readonly string[];
 }
 
-/** The fields are those of `PendingUpdate`. */
+/** `PendingUpdate` explains the fields. */
 export interface ListedUpdate {
   readonly name: string;
   readonly version: string;

@@ -1,6 +1,6 @@
 /** The newest package inventory of each compute node, and its form in the file and between members. */
 import { z } from 'zod';
-import { statusOf, type Inventory } from './inventory.ts';
+import { statusOf, type KeptInventory } from './inventory.ts';
 import { fromParts, PARTS, sharedText, type PackageLines } from './package-lines.ts';
 import { combined, type InventoryRow } from './version-history.ts';
 
@@ -33,7 +33,7 @@ export class InventoryTable {
     return this.#rows.get(nodeId);
   }
 
-  report(nodeId: string, inventory: Inventory, nowMs: number): void {
+  report(nodeId: string, inventory: KeptInventory, nowMs: number): void {
     // The clock of another member can be ahead.
     const atMs = Math.max(Math.floor(nowMs), (this.get(nodeId)?.atMs ?? 0) + 1);
     this.#merge(nodeId, { ...inventory, atMs, arrivals: [[atMs, inventory.installed]] });

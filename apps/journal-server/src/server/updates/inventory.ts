@@ -10,10 +10,10 @@ export const INVENTORY_BYTES_MAX = 2 ** 20;
 const TEXT_LENGTH_MAX = 500;
 const NAMES_MAX = 100;
 
-export type Status = Omit<PackageInventory, 'installed' | 'pending'>;
+export type InventoryStatus = Omit<PackageInventory, 'installed' | 'pending'>;
 
-export interface Inventory {
-  /** A `Status` as JSON. */
+export interface KeptInventory {
+  /** A `InventoryStatus` as JSON. */
   readonly status: string;
   /** Lines of `NAME VERSION`. */
   readonly installed: PackageLines;
@@ -70,7 +70,7 @@ function jsonIn(body: Buffer): unknown {
   }
 }
 
-function convert(body: Buffer): Inventory {
+function convert(body: Buffer): KeptInventory {
   const { data, error } = Body.safeParse(jsonIn(body));
   if (data === undefined)
     throw invalid(
@@ -78,7 +78,7 @@ function convert(body: Buffer): Inventory {
     );
   const { installed, pending, ...status } = data;
   return {
-    status: sharedText(JSON.stringify(status satisfies Status)),
+    status: sharedText(JSON.stringify(status satisfies InventoryStatus)),
     installed: fromLines(installed),
     pending: fromLines(
       pending.map(({ name, heldBy, needsReboot, isIrreversible, ...rest }) => {
@@ -90,25 +90,28 @@ function convert(body: Buffer): Inventory {
   };
 }
 
-const parsed = new LRUCache<string, Inventory>({ max: 64 });
+const parsed = new LRUCache<string, KeptInventory>({ max: 64 });
 
 /** A node first sends only the digest of its inventory, because an equal node has usually sent the text. */
 export const isDigest = (body: Buffer): boolean =>
   /^sha256:[\da-f]{64}$/u.test(body.toString('latin1', 0, 80));
 
-export const recentInventory = (digest: Buffer): Inventory | undefined => parsed.get(String(digest));
+export const recentInventory = (digest: Buffer): KeptInventory | undefined => parsed.get(String(digest));
 
 /** Throws INVALID_ARGUMENT for a malformed body. Ignores unknown fields. */
-export function parseInventory(body: Buffer): Inventory {
+export function parseInventory(body: Buffer): KeptInventory {
   const key = `sha256:${hash('sha256', body)}`;
   const inventory = parsed.get(key) ?? convert(body);
   parsed.set(key, inventory);
   return inventory;
 }
 
-const statuses = new LRUCache<string, Status>({ max: 100, memoMethod: (json) => JSON.parse(json) as Status });
+const statuses = new LRUCache<string, InventoryStatus>({
+  max: 100,
+  memoMethod: (json) => JSON.parse(json) as InventoryStatus,
+});
 
-export const statusOf = ({ status }: Pick<Inventory, 'status'>): Status =>
+export const statusOf = ({ status }: Pick<KeptInventory, 'status'>): InventoryStatus =>
   statuses.get(status) ?? statuses.memo(status);
 
 export const updateIn = (line: string): ListedUpdate => ({

@@ -8,7 +8,7 @@ import type {
 import type { Steps } from '@pact-journal/journal-state/internal/config';
 import { foldSteps } from '@pact-journal/journal-state/internal/names';
 import type { InventoryTable } from './inventory-table.ts';
-import { statusOf, updateIn, type Status } from './inventory.ts';
+import { statusOf, updateIn, type InventoryStatus } from './inventory.ts';
 import { fromLines, linesAbout, linesIn, nameIn, valueIn, type PackageLines } from './package-lines.ts';
 import type { InventoryRow } from './version-history.ts';
 
@@ -35,13 +35,16 @@ function whyUnknown(row: InventoryRow | undefined, nowMs: number): string | unde
 const listed = (what: string, names: readonly string[] = []): readonly string[] =>
   names.length === 0 ? [] : [`${what}: ${names.join(', ')}`];
 
-const unfinishedNotes = (status: Status | undefined): readonly string[] => [
+const unfinishedNotes = (status: InventoryStatus | undefined): readonly string[] => [
   ...listed('not completely installed', status?.broken),
   ...listed('outdated until a reboot', status?.awaitsReboot),
   ...listed('outdated until a restart', status?.awaitsRestart),
 ];
 
-function awaited({ awaitsReboot, awaitsRestart }: Status): 'needs-reboot' | 'needs-restart' | undefined {
+function awaited({
+  awaitsReboot,
+  awaitsRestart,
+}: InventoryStatus): 'needs-reboot' | 'needs-restart' | undefined {
   if (awaitsReboot.length > 0) return 'needs-reboot';
   return awaitsRestart.length > 0 ? 'needs-restart' : undefined;
 }
@@ -63,7 +66,7 @@ function* described(alike: Alike): Steps<Omit<ReportingNodes, 'notes'>> {
 }
 
 function stateOf(
-  status: Status,
+  status: InventoryStatus,
   pending: readonly ListedUpdate[],
   lacksAdopted: boolean,
 ): UpdateGroup['state'] {
@@ -72,7 +75,7 @@ function stateOf(
   return awaited(status) ?? (lacksAdopted ? 'pending' : pending.length > 0 ? 'held' : 'patched');
 }
 
-/** Yields the groups, the largest first, and undefined where the caller can pause. */
+/** Yields the groups, the largest first, and undefined when the caller can pause. */
 export function* updateGroups(
   nodes: readonly AskedNode[],
   onlySecurity: boolean,

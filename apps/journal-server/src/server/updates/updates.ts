@@ -109,7 +109,7 @@ function* askedNodes(
   return nodes;
 }
 
-/** Yields undefined where the caller can pause. */
+/** Yields undefined when the caller can pause. */
 function* responses(
   member: ServerMember,
   table: InventoryTable,

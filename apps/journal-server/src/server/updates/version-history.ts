@@ -1,16 +1,16 @@
 /** Combines what two reports of a node know about its past: when it got each version, and which versions had an update. */
 import { LRUCache } from 'lru-cache';
-import { statusOf, type Inventory } from './inventory.ts';
+import { statusOf, type KeptInventory } from './inventory.ts';
 import { fromParts, linesIn, nameIn, type PackageLines } from './package-lines.ts';
 
 /** The lines of `NAME VERSION` that a node first reported at this time. */
-export type Arrival = readonly [atMs: number, lines: PackageLines];
+export type VersionArrival = readonly [atMs: number, lines: PackageLines];
 
 /** Times come from the clock of the journal. */
-export interface InventoryRow extends Inventory {
+export interface InventoryRow extends KeptInventory {
   readonly atMs: number;
   /** The oldest comes first. */
-  readonly arrivals: readonly Arrival[];
+  readonly arrivals: readonly VersionArrival[];
 }
 
 /** Beyond this, the two oldest arrivals are joined under the later time. */
@@ -81,7 +81,7 @@ export function combined(older: InventoryRow, newer: InventoryRow): InventoryRow
         firstMentions(lists, newer.installed, keepsLast),
       )
     : lists.map((list, at) => (lists.findIndex(({ id }) => id === list.id) === at ? list : undefined));
-  const arrivals = all.flatMap(([atMs], at): Arrival[] =>
+  const arrivals = all.flatMap(([atMs], at): VersionArrival[] =>
     kept[at]?.parts.some(Boolean) ? [[atMs, kept[at]]] : [],
   );
   if (arrivals.length > ARRIVALS_MAX)
