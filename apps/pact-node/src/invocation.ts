@@ -11,6 +11,7 @@ export const USAGE = `Usage: pact-node COMMAND [OPTION]...
   commit PATH... -m WHY  commit files as they are on this node, under your own identity
   signs                  list what works on this node now. Changes nothing
   check                  list what will not work on this system, and why. Changes nothing, and needs no journal
+  updates                list the available package updates, and report them to the journal. Changes no package
   apply                  fetch the configuration, apply it, and revert manual changes
   boot                   the same while the node boots. It waits for the journal, and activates the network
   fetch                  for the initramfs: only wait for the configuration, and leave it in /run/pact-node/download
@@ -27,10 +28,21 @@ export const USAGE = `Usage: pact-node COMMAND [OPTION]...
   --secret, --no-secret  for commit: who can read the content. Default: secret unless every user can read the file
 
 For apply, GPUs and packages that the node only compares do not count as differences, unless a package must be absent.
-Exit status: 0 if nothing differs, 1 if something differs or check finds a limit, 2 for wrong arguments or settings,
-3 if the journal does not respond or refuses.`;
+Exit status: 0 if nothing differs, 1 if something differs, check finds a limit or the node is not patched,
+2 for wrong arguments or settings, 3 if the journal does not respond or refuses, or the updates are unknown.`;
 
-const COMMANDS = ['diff', 'commit', 'signs', 'check', 'apply', 'boot', 'fetch', 'guard', 'watch'] as const;
+const COMMANDS = [
+  'diff',
+  'commit',
+  'signs',
+  'check',
+  'updates',
+  'apply',
+  'boot',
+  'fetch',
+  'guard',
+  'watch',
+] as const;
 export type Subcommand = (typeof COMMANDS)[number];
 
 export interface Invocation {

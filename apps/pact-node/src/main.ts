@@ -12,6 +12,7 @@ const COMMANDS: Record<Subcommand, () => Promise<(invocation: Invocation) => Pro
   diff: async () => (await import('./commands/diff.ts')).commandDiff,
   signs: async () => (await import('./commands/signs.ts')).commandSigns,
   check: async () => (await import('./commands/check.ts')).commandCheck,
+  updates: async () => (await import('./commands/updates.ts')).commandUpdates,
   guard: async () => (await import('./commands/guard.ts')).commandGuard,
   watch: async () => (await import('./commands/watch.ts')).commandWatch,
 };

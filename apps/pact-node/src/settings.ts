@@ -16,6 +16,7 @@ export interface NodeSettings {
   readonly fallbackSeconds: number;
   readonly confirmSeconds: number;
   readonly bootSeconds: number;
+  readonly updatesSeconds: number;
 }
 
 type Variables = Record<string, string | undefined>;
@@ -27,6 +28,7 @@ export const DEFAULTS = {
   FALLBACK_SECONDS: '60',
   CONFIRM_SECONDS: '30',
   BOOT_SECONDS: '600',
+  UPDATES_SECONDS: '86400',
 };
 const PLAIN_LINE = /^[ \t]*(?:#.*|(\w+)=(?:"([^"$`\\]*)"|'([^']*)'|([\w.,:/@-]*))(?:[ \t]+(?:#.*)?)?)?$/u;
 
@@ -84,6 +86,7 @@ export async function readSettings({
     fallbackSeconds: seconds('FALLBACK_SECONDS'),
     confirmSeconds: seconds('CONFIRM_SECONDS'),
     bootSeconds: seconds('BOOT_SECONDS'),
+    updatesSeconds: seconds('UPDATES_SECONDS'),
   };
 }
 

@@ -67,6 +67,7 @@ function settingsOf(ports: readonly number[], ca = 'server-ca'): NodeSettings {
     caFile: `${root}/certs/${ca}.pem`,
     fallbackSeconds: 0,
     bootSeconds: 600,
+    updatesSeconds: 0,
     confirmSeconds: 0,
   };
 }

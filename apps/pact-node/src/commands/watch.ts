@@ -8,6 +8,7 @@ import { runBundle } from '../follow/configuration.ts';
 import { known, type FollowAction, type ResultOf } from '../follow/decide/model.ts';
 import { Driver } from '../follow/driver.ts';
 import { Observer } from '../follow/observer.ts';
+import { UpdateSchedule } from '../follow/update-schedule.ts';
 import type { Invocation } from '../invocation.ts';
 import { JournalError } from '../journal/members.ts';
 import { print } from '../messages.ts';
@@ -15,6 +16,7 @@ import { outboxPaths } from '../sessions/outbox.ts';
 import { Recorder } from '../sessions/recorder.ts';
 import type { Host } from '../system/host.ts';
 import { withLock } from '../system/lock.ts';
+import { reportUpdates } from './updates.ts';
 
 /** How long the end of the process waits for its last records. */
 const FINISH_MS = 2_000;
@@ -41,12 +43,19 @@ async function isHarmless(host: Host, bundle: Bundle): Promise<boolean> {
 
 class Watcher extends Driver {
   readonly #observer = new Observer(this.contact);
+  readonly #updates = new UpdateSchedule(this.host, () => reportUpdates(this.#invocation));
+  readonly #invocation: Invocation;
   #recorder: Recorder | undefined;
   #isWaiting = false;
   #comparison: Promise<boolean> | undefined;
   /** The manual changes in the last report. */
   #reportedDrift = '';
   #printed = '';
+
+  constructor(invocation: Invocation) {
+    super(invocation);
+    this.#invocation = invocation;
+  }
 
   async watch(): Promise<number> {
     this.#record(loadStored(this.host)?.bundle);
@@ -82,8 +91,11 @@ class Watcher extends Driver {
     return this.contact.withSignsOfLife(known(this.fetched).download.bundle.header, work, () => []);
   }
 
-  override report(action: FollowAction<'report'>): Promise<ResultOf<'report'>> {
-    const { mode } = known(this.fetched).download.bundle.header;
+  override async report(action: FollowAction<'report'>): Promise<ResultOf<'report'>> {
+    const { bundle } = known(this.fetched).download;
+    const { mode } = bundle.header;
+    if (this.host.hasSystemd)
+      this.#updates.notice(bundle, action.outcome, (await this.contact.open()).settings.updatesSeconds);
     this.#reportedDrift = driftOf(action.outcome);
     // systemd reads <4> as a warning.
     const text = differenceLines(action.outcome.differences)

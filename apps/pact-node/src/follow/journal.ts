@@ -5,6 +5,7 @@ import {
   waitForBundle,
   type BundleHeader,
   type BundleItem,
+  type PackageInventory,
   type SentHeaders,
   type WaitProgress,
 } from '@pact-journal/boot-files/internal/protocol';
@@ -93,6 +94,12 @@ export class Journal {
 
   async record(batch: string): Promise<void> {
     await this.#request({ path: '/boot/self/records', body: batch }).catch(throwJournalError);
+  }
+
+  async reportInventory(inventory: PackageInventory): Promise<void> {
+    await this.#request({ path: '/boot/self/updates', body: JSON.stringify(inventory) }).catch(
+      throwJournalError,
+    );
   }
 
   /** Returns true if the order of this report is still open. */

@@ -27,6 +27,7 @@ import { recallHeldItems, unreachableHeldItems } from './storage/forgotten.ts';
 import { withStores } from './storage/stored-kind.ts';
 import { sysctlKind } from './sysctl.ts';
 import { unitKind } from './unit.ts';
+import { updatesKind } from './updates/updates.ts';
 
 export * as laterEffects from './later-effects.ts';
 
@@ -57,6 +58,7 @@ const KINDS = [
   shadowKind,
   memberKind,
   kernelKind,
+  updatesKind,
   packageKind,
   userKind,
   exclusiveKind,

@@ -28,6 +28,7 @@ const PROPERTIES = [
     'Result',
   ] as const),
   ...(['Type', 'RemainAfterExit', 'BusName', 'Transient', 'Triggers', 'RefuseManualStart'] as const),
+  ...(['RefuseManualStop', 'KillMode'] as const),
   ...([
     'ExecStop',
     'ExecStopPost',

@@ -5,6 +5,8 @@ import { coversSign } from '@pact-journal/journal-state/internal/signs';
 export interface BundleHeader {
   /** Encoded as in a URL. */
   readonly node: string;
+  /** Encoded in the same way, and empty without an assignment. Older members do not send it. */
+  readonly vcluster?: string | undefined;
   readonly sequence: number;
   readonly stamp: string;
   readonly tag: string;
@@ -165,6 +167,7 @@ const FIELDS: { readonly [Field in keyof Required<BundleHeader>]: HeaderField<Bu
   ignoredSigns: words('ignore'),
   requiredChecks: words('require'),
   acceptedLosses: words('accept'),
+  vcluster: line('vcluster', String, String),
 };
 const NAMES = Object.keys(FIELDS) as readonly (keyof BundleHeader)[];
 

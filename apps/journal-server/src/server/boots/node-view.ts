@@ -204,6 +204,7 @@ export class NodeView {
     const [duties, { compared, gpus }] = [this.#duties(nodeId), this.#declared(nodeId)];
     const header: BundleHeader = {
       node: encodeURIComponent(nodeId),
+      vcluster: encodeURIComponent(journalOfWave(this.#options.journal(), nodeId).assignment(nodeId) ?? ''),
       sequence: this.sequence,
       stamp,
       tag: stamp,

@@ -4,11 +4,14 @@ import { derivedFile } from '../../bundle/derived.ts';
 import { listFolder } from '../../system/files.ts';
 import type { Host } from '../../system/host.ts';
 import { mustRun, type ProgramResult } from '../../system/programs.ts';
+import { updatesOfApt } from './listings.ts';
 import {
   askManager,
   inside,
   isVersion,
   LOCK_SECONDS,
+  outputOf,
+  packagesIn,
   runToTheEnd,
   withoutArchitecture,
   type InstalledPackage,
@@ -50,10 +53,10 @@ const versionsOf = async (host: Host, name: string): Promise<readonly string[]> 
     .flatMap((line) => line.split('|')[1]?.trim() ?? []);
 
 /** apt needs the whole version. */
-async function argumentFor(host: Host, name: string, version: string): Promise<string> {
+async function argumentFor(host: Host, name: string, version: string, isExact: boolean): Promise<string> {
   if (version === ANY_VERSION || version === NOT_INSTALLED)
     return version === ANY_VERSION ? name : `${name}-`;
-  const offered = await versionsOf(host, name);
+  const offered = isExact ? [] : await versionsOf(host, name);
   return `${name}=${offered.includes(version) ? version : (offered.find((each) => isVersion(version, each)) ?? version)}`;
 }
 
@@ -136,12 +139,33 @@ export const apt: PackageManager = {
       'APT::Update::Error-Mode=any',
     ]),
 
-  async plan(host, wishes, installed) {
-    // apt refuses to work after a power cut during a transaction.
+  /** apt refuses to work after a power cut during a transaction. */
+  async repair(host) {
     if (listFolder(`${host.root}/var/lib/dpkg/updates`).length > 0)
       await runToTheEnd(host, inside(host, ['dpkg', '--force-confold', '--configure', '--pending']));
+  },
+
+  async areOlder(host, pairs) {
+    const script = 'while read -r a b; do dpkg --compare-versions "$a" lt "$b"; echo $?; done';
+    const input = pairs.map((pair) => `${pair.join(' ')}\n`).join('');
+    const statuses = (await mustRun(host, 'sh', ['-c', script], { input })).match(/^[01]$/gmu) ?? [];
+    if (statuses.length !== pairs.length) throw new Error('dpkg cannot compare the versions');
+    return statuses.map((status) => status === '0');
+  },
+
+  async updates(host, installed) {
+    const policy = async (names: readonly string[]): Promise<string> =>
+      outputOf(await ask(host, ['apt-cache', ...OPTIONS, 'policy', '--', ...names]));
+    return updatesOfApt(await policy([]), await policy(packagesIn(installed).map(({ name }) => name)));
+  },
+
+  outdatedServices: async (host) =>
+    (await ask(host, ['needrestart', '-b', '-l', '-r', 'l'])).stdout.match(/(?<=^NEEDRESTART-SVC: )\S+/gmu) ??
+    [],
+
+  async plan(host, wishes, installed, isExact = false) {
     const args = new Map<string, string>();
-    for (const [name, version] of wishes) args.set(name, await argumentFor(host, name, version));
+    for (const [name, version] of wishes) args.set(name, await argumentFor(host, name, version, isExact));
     for (;;) {
       const { status, stdout, output } = await ask(host, [...INSTALL, '--simulate', '--', ...args.values()]);
       if (status === 0) {
@@ -193,6 +217,7 @@ export const apt: PackageManager = {
     return Array.from(rows, ([, name = '', version = '', release = '']) => ({ name, version, release }));
   },
 
+  held: async (host) => outputOf(await ask(host, ['apt-mark', 'showhold'])).match(/^\S+$/gmu) ?? [],
   automatic: async (host) => (await ask(host, ['apt-mark', 'showauto'])).stdout.split('\n'),
   mark: (host, names, isAutomatic) =>
     ask(host, ['apt-mark', isAutomatic ? 'auto' : 'manual', '--', ...names]),

@@ -1,19 +1,22 @@
 /** Packages with rpm and dnf 4. */
+import { randomUUID } from 'node:crypto';
 import { ANY_VERSION, NOT_INSTALLED } from '@pact-journal/boot-files/internal/translation';
 import { derivedFile } from '../../bundle/derived.ts';
-import { writeFile } from '../../system/files.ts';
+import { removeFile, writeFile } from '../../system/files.ts';
 import type { Host } from '../../system/host.ts';
 import type { ProgramResult } from '../../system/programs.ts';
+import { updatesOfDnf } from './listings.ts';
 import {
   askManager,
   isKernel,
+  outputOf,
   runToTheEnd,
   withoutArchitecture,
   type PackageManager,
   type PackageWishes,
 } from './manager.ts';
 import { changesOfDnf } from './plans.ts';
-import { rpm } from './rpm.ts';
+import { rpm, scriptErrorsIn } from './rpm.ts';
 
 const OPTIONS = [
   'clean_requirements_on_remove=False',
@@ -74,10 +77,24 @@ export const dnf: PackageManager = {
 
   refresh: (host) => ask(host, ['--assumeyes', '--refresh', 'makecache']),
 
+  /** By default, dnf can skip a repository that it cannot reach, and then finds no updates. */
+  async updates(host) {
+    const list = (...args: readonly string[]): Promise<ProgramResult> =>
+      ask(host, ['--quiet', '--setopt=*.skip_if_unavailable=False', ...args]);
+    const candidates = updatesOfDnf(await list('--refresh', 'check-update'));
+    const fixes = updatesOfDnf(await list('--disableplugin=versionlock', '--security', 'check-update'));
+    const hasAdvisories = fixes.size > 0 || /\S/u.test(outputOf(await list('updateinfo', '--list', '--all')));
+    return { candidates, insecure: hasAdvisories ? new Set(fixes.keys()) : undefined };
+  },
+
+  outdatedServices: async (host) =>
+    (await ask(host, ['--disablerepo=*', 'needs-restarting', '--services'])).stdout.match(
+      /^\S+\.service$/gmu,
+    ) ?? [],
+
   /** Only `dnf shell` installs and removes in one transaction. Its exit status says nothing about the result. */
   async plan(host, wishes, installed) {
     if (!host.programs.has('dnf')) throw new Error('this system has none of apt, dnf and zypper');
-    const file = `${host.run}/packages.dnf`;
     const architectureOf = (name: string): string => {
       const all = installed.get(`${name}.*`);
       return all === undefined ? '' : all.versions.length > 0 && !installed.has(name) ? NATIVE : '.*';
@@ -92,11 +109,14 @@ export const dnf: PackageManager = {
         ? removalOf(installed.get(name)?.name ?? name)
         : `install ${specsOf(name, version, architectureOf(name)).join(' ')}\n`,
     );
-    const script = (): string => {
+    const script = (file: string): string => {
       writeFile(file, `${lines.toSorted().join('')}run\n`);
       return file;
     };
-    const { stdout, output } = await ask(host, ['--verbose', '--assumeno', 'shell', script()]);
+    // A search for updates can plan at the same time.
+    const trial = script(`${host.run}/plan-${randomUUID()}.dnf`);
+    const { stdout, output } = await ask(host, ['--verbose', '--assumeno', 'shell', trial]);
+    removeFile(trial);
     const changes = changesOfDnf(stdout);
     // dnf also prints errors for a repository that it can skip.
     const planned = [...changes.keys()].map(withoutArchitecture);
@@ -105,9 +125,11 @@ export const dnf: PackageManager = {
       throw new Error(`dnf cannot change ${missing}: ${errorsIn(output) ?? output.slice(-300)}`);
     return {
       changes,
-      run: async () =>
-        errorsIn(await runToTheEnd(host, ['dnf', ...optionsOf(host), '--assumeyes', 'shell', script()])) ??
-        '',
+      async run() {
+        const file = script(`${host.run}/packages.dnf`);
+        const log = await runToTheEnd(host, ['dnf', ...optionsOf(host), '--assumeyes', 'shell', file]);
+        return [errorsIn(log) ?? '', ...scriptErrorsIn(log)].join(' ');
+      },
     };
   },
 

@@ -110,7 +110,7 @@ function surplusOf(
         versions.length > 1
           ? wish === ANY_VERSION || !isAmong(wish, version)
           : change[1] === NOT_INSTALLED && wish === NOT_INSTALLED;
-      const label = `${plain}-${version.replace(/^\d+:/u, '')}${name.slice(plain.length)}`;
+      const label = labelOf(name, version);
       return canGo && versions.includes(version) && hasBrought(change, plain, version)
         ? { change: change.join(), label, release }
         : [];
@@ -118,11 +118,14 @@ function surplusOf(
   });
 }
 
-/** The running kernel keeps its modules until the reboot. rpm refuses if another package needs one of these. */
-async function removeSurplus(host: Host, { surplus, running }: Kernels): Promise<void> {
-  const gone = surplus.filter(({ release }) => release !== running);
-  if (gone.length === 0) return;
-  const labels = [...new Set(gone.map(({ label }) => label))];
+/** Returns rpm's name for one of the installed versions of a package. */
+export function labelOf(name: string, version: string): string {
+  const plain = withoutArchitecture(name);
+  return `${plain}-${version.replace(/^\d+:/u, '')}${name.slice(plain.length)}`;
+}
+
+/** rpm refuses if another package needs one of these. */
+export async function eraseKernels(host: Host, labels: readonly string[]): Promise<void> {
   const rpm = (action: string): readonly string[] => [`--root=${host.root}/`, action, '--', ...labels];
   const output = await runToTheEnd(host, ['rpm', ...rpm('--erase')]);
   // The status is the number of missing packages.
@@ -130,6 +133,13 @@ async function removeSurplus(host: Host, { surplus, running }: Kernels): Promise
     throw new Error(
       `cannot remove the kernel of the undone change: ${output.replaceAll(/\s+/gu, ' ').slice(-300)}`,
     );
+}
+
+/** The running kernel keeps its modules until the reboot. */
+async function removeSurplus(host: Host, { surplus, running }: Kernels): Promise<void> {
+  const gone = surplus.filter(({ release }) => release !== running);
+  if (gone.length === 0) return;
+  await eraseKernels(host, [...new Set(gone.map(({ label }) => label))]);
   const stays = (change: VersionChange): boolean => !gone.some((each) => each.change === change.join());
   saveHistory(
     host,

@@ -1,10 +1,11 @@
 /** What apt, dnf and zypper have in common. */
 import { NOT_INSTALLED } from '@pact-journal/boot-files/internal/translation';
+import type { Bundle } from '../../bundle/bundle.ts';
 import type { DerivedItem } from '../../bundle/derived.ts';
 import type { Scene } from '../../scene.ts';
 import { exists, readText } from '../../system/files.ts';
 import type { Host } from '../../system/host.ts';
-import type { ProgramResult } from '../../system/programs.ts';
+import { failureOf, type ProgramResult } from '../../system/programs.ts';
 import { unless } from '../kind.ts';
 
 export interface InstalledPackage {
@@ -14,6 +15,10 @@ export interface InstalledPackage {
   readonly versions: readonly string[];
   /** False if its installation has not finished. */
   readonly isWhole: boolean;
+  /** Only with rpm: identifies the transactions that have installed it. */
+  readonly installation?: string;
+  /** A script has failed in its transaction, although the manager counts the package as installed. */
+  readonly failure?: string;
   /** The manager removes it when nothing needs it. This is only read for a new declaration. */
   readonly isAutomatic?: boolean;
 }
@@ -32,24 +37,50 @@ export type InstalledPackages = ReadonlyMap<string, InstalledPackage>;
 /** For each name a version, `*` for any, or `-` for none. */
 export type PackageWishes = ReadonlyMap<string, string>;
 
+export type VersionPair = readonly [string, string];
+
+export interface PackagePlan {
+  readonly changes: PackageWishes;
+  /** Returns the errors of the manager. */
+  run(): Promise<string>;
+}
+
+export interface AvailableUpdates {
+  /** The version that the manager would upgrade each package to. */
+  readonly candidates: PackageWishes;
+  /** The packages that lack a security fix, including pinned ones. Undefined if no repository has this information. */
+  readonly insecure: ReadonlySet<string> | undefined;
+}
+
 export interface PackageManager {
   installed(host: Host): Promise<InstalledPackages>;
   /** Returns the files that keep these versions in a manual upgrade. */
   pins(host: Host, versions: PackageWishes, locksKernelParts: boolean): readonly DerivedItem[];
   /** Downloads the lists of the repositories if they have changed. */
-  refresh(host: Host): Promise<ProgramResult>;
-  /** Returns all that a transaction would change, and a function that runs it and returns its errors. Throws if it is impossible. */
+  refresh(host: Host, bundle: Pick<Bundle, 'items'>): Promise<ProgramResult>;
+  /** Finishes an interrupted transaction. */
+  repair?(host: Host): Promise<void>;
+  /** Returns for each pair whether its first version is older than its second. */
+  areOlder(host: Host, pairs: readonly VersionPair[]): Promise<readonly boolean[]>;
+  /** Call `refresh` first. Throws if a repository cannot be read, or if there is none. */
+  updates(host: Host, installed: InstalledPackages): Promise<AvailableUpdates>;
+  /** Returns the services that the distribution's tool would restart, and none without that tool. */
+  outdatedServices(host: Host): Promise<readonly string[]>;
+  /** Returns all that a transaction would change, or throws if it is impossible. `isExact`: no version is abbreviated. */
   plan(
     host: Host,
     wishes: PackageWishes,
     installed: InstalledPackages,
-  ): Promise<{ readonly changes: PackageWishes; run(): Promise<string> }>;
+    isExact?: boolean,
+  ): Promise<PackagePlan>;
   /** Returns the versions that the node can return to, as `NAME VERSION` without an architecture or the epoch 0. */
   offered(host: Host, names: readonly string[]): Promise<ReadonlySet<string>>;
   /** Returns true if the downloaded lists have no native package with this name. */
   lacksNative?(host: Host, name: string): Promise<boolean>;
   /** Returns the kernels that these packages contain, or depend on. */
   kernels(host: Host, packages: readonly InstalledPackage[]): Promise<readonly InstalledKernel[]>;
+  /** Returns the packages that an administrator has put on hold, if a plan would ignore that. */
+  held?(host: Host): Promise<readonly string[]>;
   /** Returns the names of the packages that are only installed as dependencies. */
   automatic?(host: Host): Promise<readonly string[]>;
   mark?(host: Host, names: readonly string[], isAutomatic: boolean): Promise<ProgramResult>;
@@ -89,7 +120,7 @@ export async function kernelsOn(
   manager: PackageManager,
   installed: InstalledPackages,
 ): Promise<readonly InstalledKernel[]> {
-  const packages = [...installed].flatMap(([key, each]) => (key === each.name && isKernel(key) ? each : []));
+  const packages = packagesIn(installed).filter(({ name }) => isKernel(name));
   return (packages.length === 0 ? [] : await manager.kernels(host, packages)).toSorted((a, b) =>
     byVersion(b.release, a.release),
   );
@@ -101,10 +132,24 @@ export function differenceFrom(version: string, found: InstalledPackage | undefi
   const isRight = version
     .split(',')
     .every((wanted) => found.versions.some((each) => isVersion(wanted, each)));
-  return (
-    unless(isRight, `has the version ${found.versions.join()}`) ??
-    unless(found.isWhole, 'is only partly installed')
-  );
+  return unless(isRight, `has the version ${found.versions.join()}`) ?? damageOf(found);
+}
+
+export const damageOf = ({ failure, isWhole }: InstalledPackage): string | undefined =>
+  failure ?? unless(isWhole, 'is only partly installed');
+
+/** Returns each package once. */
+export const packagesIn = (installed: InstalledPackages): readonly InstalledPackage[] =>
+  [...installed].flatMap(([key, each]) => (key === each.name ? each : []));
+
+/** Compares exact versions. rpm prints the epoch 0 if a package states it, and its managers do not. */
+export const hasVersion = (found: Pick<InstalledPackage, 'versions'> | undefined, version: string): boolean =>
+  found?.versions.some((each) => each.replace(/^0:/u, '') === version.replace(/^0:/u, '')) === true;
+
+/** Returns the output, or throws if the status is not one of these. */
+export function outputOf(result: ProgramResult, statuses: readonly number[] = [0]): string {
+  if (!statuses.includes(result.status)) throw new Error(failureOf(result));
+  return result.stdout;
 }
 
 export const withoutArchitecture = (name: string): string =>

@@ -7,12 +7,16 @@ import type { Host } from '../../system/host.ts';
 import { apt } from './apt.ts';
 import { dnf } from './dnf.ts';
 import type { InstalledPackages, PackageManager } from './manager.ts';
+import { withScriptFailures } from './scripts.ts';
 import { zypper } from './zypper.ts';
 
 export function managerOf({ root }: Host): PackageManager {
   if ((statOf(`${root}/var/lib/dpkg/status`)?.size ?? 0) > 0) return apt;
   return exists(`${root}/etc/zypp`) && !exists(`${root}/usr/bin/dnf`) ? zypper : dnf;
 }
+
+export const readInstalled = async (host: Host): Promise<InstalledPackages> =>
+  withScriptFailures(host, await managerOf(host).installed(host));
 
 /**
  * A name without an architecture stands for all of them. But if a foreign package was there before the declaration, the name needs
@@ -24,7 +28,7 @@ export async function installedOn(
   originals: ReadonlyMap<string, unknown>,
 ): Promise<InstalledPackages> {
   const manager = managerOf(host);
-  const installed = new Map(await manager.installed(host));
+  const installed = new Map(await readInstalled(host));
   const declared = new Map(PACKAGE.all(items).map(({ packageName, version }) => [packageName, version]));
   for (const [key, all] of installed) {
     if (!key.endsWith('.*')) continue;

@@ -7,17 +7,17 @@ import {
   type Reason,
 } from '@pact-journal/boot-files/internal/protocol';
 import { ANY_VERSION, NOT_INSTALLED, problemOfPackage } from '@pact-journal/boot-files/internal/translation';
-import { doubled } from '@pact-journal/utilities/internal/timing';
 import type { Bundle } from '../../bundle/bundle.ts';
 import { derivedItem, withDerived } from '../../bundle/derived.ts';
 import { failedWith, say } from '../../messages.ts';
 import { cached, groupedBy, type Scene } from '../../scene.ts';
-import { addJob, isDeferred } from '../../state/records.ts';
+import { isDeferred } from '../../state/records.ts';
 import { failureOf } from '../../system/programs.ts';
-import { isDeclaredOff, isOwnUnit } from '../../units/memory.ts';
-import { isTask, listUnits, showUnits } from '../../units/systemd.ts';
+import { listUnits } from '../../units/systemd.ts';
 import { LATER, NotApplied, STAGES, unless, type ItemKind, type Sight } from '../kind.ts';
 import { leftOut, NOTE } from '../reports.ts';
+import { adoptedOn } from './adopted.ts';
+import { TransactionBackoff } from './backoff.ts';
 import { versionIn } from './history.ts';
 import { kernelItems } from './kernels.ts';
 import {
@@ -29,7 +29,9 @@ import {
 } from './manager.ts';
 import { installedOn, managerOf } from './managers.ts';
 import { followOriginals } from './originals.ts';
-import { historyOf, PackageTransaction } from './transaction.ts';
+import { watchServices } from './services.ts';
+import { historyOf, runTransaction } from './transaction.ts';
+import { onlyUpgrades } from './version-order.ts';
 import { findLostVersions } from './way-back.ts';
 
 type PackageSight = Sight<
@@ -116,49 +118,22 @@ function wishOf({
     : { version: former, rank: 1 };
 }
 
-/** The services of changed packages must run afterward. A job lets the node watch them, and start them after the files. */
-async function watchServices(
-  { scene, item }: PackageSight,
-  changes: PackageWishes,
-  before: Awaited<ReturnType<typeof listUnits>>,
-): Promise<void> {
-  const { host, bundle, state } = scene;
-  const units =
-    (await managerOf(host).files(host, [...changes.keys()])).match(
-      /(?<=\/systemd\/system\/)[^/@\n]+\.service$/gmu,
-    ) ?? [];
-  await host.programs.run('systemctl', ['daemon-reload']);
-  const [lookup, after] = [await showUnits(host, units), await listUnits(host)];
-  for (const unit of units.map(lookup)) {
-    const { Id } = unit;
-    const hasRun =
-      [...before.running, ...after.running].includes(Id) ||
-      (after.failed.includes(Id) && !before.failed.includes(Id));
-    if (
-      !(hasRun || (host.isBooting && unit.UnitFileState === 'enabled')) ||
-      isTask(unit) ||
-      isOwnUnit(Id) ||
-      isDeclaredOff(bundle, Id)
-    )
-      continue;
-    const cause = {
-      itemId: item.id,
-      origin: state.records.get(item.id)?.origin ?? { since: -1 },
-      isDeclared: false,
-    };
-    addJob(state, `${host.isBooting && hasRun ? 'restart' : 'start'}/${Id}`, cause);
-  }
+/** Returns the versions that ended pins return to, if an adopted update has replaced the version from before the pin. */
+async function adoptedInstead(
+  { host, bundle }: Scene,
+  chosen: Iterable<readonly [PackageSight, string]>,
+): Promise<PackageWishes> {
+  const returns = [...chosen].flatMap(([{ item, observed, scene }, former]) => {
+    if (item.role !== 'version' || scene.state.records.get(item.id)?.isEnded !== true) return [];
+    const version = adoptedOn(host, bundle).versions.get(observed.get(item.packageName)?.name ?? '')?.version;
+    return version === undefined ? [] : { name: item.packageName, versions: former.split(','), version };
+  });
+  return new Map(
+    (await onlyUpgrades(host, managerOf(host), returns)).map(({ name, version }) => [name, version]),
+  );
 }
 
-/** The last transaction of this process, if it has failed. The same one is repeated only after growing pauses. */
-let failed:
-  | {
-      readonly wishes: string;
-      readonly reasons: ReadonlyMap<string, Reason>;
-      readonly failures: number;
-      readonly at: number;
-    }
-  | undefined;
+const backoff = new TransactionBackoff();
 
 /** Returns the reasons of the failures, by the names of the packages. */
 async function change(
@@ -168,14 +143,9 @@ async function change(
   const { scene, observed } = newest;
   const { host, bundle } = scene;
   const all = groups.flatMap((group) => [...group]);
-  // A commit can repair the repository.
-  const wishes = JSON.stringify([all, bundle.header.stamp]);
-  const last = failed?.wishes === wishes ? failed : undefined;
-  if (last !== undefined && host.clock.uptime() < last.at + doubled(last.failures, 60, 3_000))
-    return last.reasons;
-  const [manager, units] = [managerOf(host), host.hasSystemd ? await listUnits(host) : undefined];
-  const transaction = new PackageTransaction(scene, manager, observed);
-  const { changes, errors } = await followOriginals(scene, () => transaction.run(groups));
+  const units = host.hasSystemd ? await listUnits(host) : undefined;
+  const transaction = await followOriginals(scene, () => runTransaction(scene, observed, groups));
+  const { changes, errors } = transaction;
   if (units !== undefined && changes.size > 0) await watchServices(newest, changes, units);
   const installed = await installedOn(host, bundle, scene.state.originals);
   // dpkg also drops a package if several others replace its files together.
@@ -186,25 +156,17 @@ async function change(
       ![name, withoutArchitecture(name)].some((each) => installed.has(each))
     )
       say(`the package ${name} is gone, although the plan did not remove it`);
-  const reasons = new Map(
+  return new Map(
     all.flatMap(([name, version]) => {
       const difference = differenceFrom(version, installed.get(name));
-      const cause = (transaction.refusals.get(name) ?? errors).replaceAll(/\s+/gu, ' ').trim();
+      const cause = (transaction.refusals.get(name) ?? installed.get(name)?.failure ?? errors)
+        .replaceAll(/\s+/gu, ' ')
+        .trim();
       return difference === undefined || transaction.needed.has(name)
         ? []
         : [[name, failedWith(cause || difference)]];
     }),
   );
-  failed =
-    reasons.size === 0
-      ? undefined
-      : {
-          wishes,
-          reasons,
-          failures: (last?.failures ?? 0) + 1,
-          at: host.clock.uptime(),
-        };
-  return reasons;
 }
 
 const sinceOf = ({ scene, item }: PackageSight): number =>
@@ -302,6 +264,8 @@ export const packageKind: ItemKind<
     );
     for (const { sight, version } of ranked.sort((a, b) => a.rank - b.rank))
       chosen.set(sight.declared.wish[0], [sight, version]);
+    const adopted = sights[0] && (await adoptedInstead(sights[0].scene, chosen.values()));
+    for (const [name, [sight, version]] of chosen) chosen.set(name, [sight, adopted?.get(name) ?? version]);
     const due = [...chosen].filter(
       ([name, [{ observed, scene }, version]]) =>
         isManaged(scene) && differenceFrom(version, observed.get(name)),
@@ -317,10 +281,11 @@ export const packageKind: ItemKind<
         ? name
         : sinceOf(sight),
     );
-    const reasons = await change(
-      newest,
-      Array.from(groups.values(), (group) => new Map(group.map(([name, [, version]]) => [name, version]))),
+    const wished = Array.from(
+      groups.values(),
+      (group) => new Map(group.map(([name, [, version]]) => [name, version])),
     );
+    const reasons = await backoff.attempt(newest.scene, wished, () => change(newest, wished));
     return new Map(sights.map(({ item, declared: { wish } }) => [item.id, reasons.get(wish[0])]));
   },
   put({

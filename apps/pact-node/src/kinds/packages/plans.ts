@@ -46,8 +46,11 @@ export function changesOfDnf(output: string): PackageWishes {
 }
 
 /** Returns the attributes of each package in the XML of zypper. */
-export const solvablesIn = (xml: string): readonly Readonly<Record<string, string | undefined>>[] =>
-  (xml.match(/<solvable [^>]*/gu) ?? []).map((tag) =>
+export const solvablesIn = (
+  xml: string,
+  element = 'solvable',
+): readonly Readonly<Record<string, string | undefined>>[] =>
+  (xml.match(new RegExp(`<${element} [^>]*`, 'gu')) ?? []).map((tag) =>
     Object.fromEntries(
       Array.from(tag.matchAll(/([\w-]+)="([^"]*)"/gu), ([, name = '', value]) => [name, value]),
     ),

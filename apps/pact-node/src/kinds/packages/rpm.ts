@@ -3,6 +3,7 @@ import { exists } from '../../system/files.ts';
 import type { Host } from '../../system/host.ts';
 import { mustRun } from '../../system/programs.ts';
 import type { InstalledPackage, PackageManager } from './manager.ts';
+import { scriptError } from './scripts.ts';
 
 const VERSION = '%|EPOCH?{%{EPOCH}:}|%{VERSION}-%{RELEASE}';
 
@@ -11,7 +12,29 @@ const query = async (host: Host, format: string, ...what: readonly string[]): Pr
     await mustRun(host, 'rpm', [`--root=${host.root}/`, '--query', '--queryformat', `${format}\\n`, ...what])
   ).split('\n');
 
-export const rpm: Pick<PackageManager, 'installed' | 'kernels' | 'files'> = {
+/** Before version 4.16, rpm compares only single parts, so it gets the epoch, the version and the release in turn. */
+const COMPARISON = `%{lua:
+  for line in io.lines() do
+    local order = 0
+    for a, b in line:gmatch("([^ ]+) ([^ ]+)") do if order == 0 then order = rpm.vercmp(a, b) end end
+    io.write(order < 0 and "older\\n" or "other\\n")
+  end}`.replaceAll(/\n +/gu, ' ');
+
+function partsOf(text: string): readonly string[] {
+  const [, epoch = '0', version = '0', release = '0'] = /^(?:(\d+):)?([^-]+)(?:-(.+))?/u.exec(text) ?? [];
+  return [epoch, version, release];
+}
+
+/** Returns a sentence for each install script that has failed. rpm only warns, and counts the package as installed. */
+export const scriptErrorsIn = (output: string): readonly string[] =>
+  Array.from(
+    output.matchAll(
+      /^(?=.*\bscript(?:let)? failed\b).*%(?:post|posttrans|\w*triggerin)\(([^\s)]+)-[^-\s]+-[^-\s]+(\.\w+)\)/gmu,
+    ),
+    ([, name = '', architecture = '']) => scriptError(name + architecture),
+  );
+
+export const rpm: Pick<PackageManager, 'installed' | 'areOlder' | 'kernels' | 'files'> = {
   async installed(host) {
     const found = new Map<string, InstalledPackage>();
     // rpm would create a database in an empty folder.
@@ -22,17 +45,20 @@ export const rpm: Pick<PackageManager, 'installed' | 'kernels' | 'files'> = {
       )
     )
       return found;
+    const transactions = new Map<string, string>();
     const add = (key: string, name: string, ...versions: readonly string[]): unknown =>
       found.set(key, {
         name,
         versions: [...new Set([...(found.get(key)?.versions ?? []), ...versions])],
         isWhole: true,
+        installation: transactions.get(name) ?? '',
       });
     const foreign: (readonly [string, string])[] = [];
-    for (const line of await query(host, `%{NAME} %{ARCH} ${VERSION}`, '--all')) {
-      const [plain = '', architecture = '', version] = line.split(' ');
+    for (const line of await query(host, `%{NAME} %{ARCH} ${VERSION} %{INSTALLTID}`, '--all')) {
+      const [plain = '', architecture = '', version, transaction = ''] = line.split(' ');
       if (version === undefined) continue;
       const name = `${plain}.${architecture}`;
+      transactions.set(name, `${transactions.get(name) ?? ''}${transaction} `);
       add(name, name, version);
       if (/^i\d86$/u.test(architecture)) foreign.push([plain, version]);
       else add(plain, name, version);
@@ -40,6 +66,15 @@ export const rpm: Pick<PackageManager, 'installed' | 'kernels' | 'files'> = {
     for (const [plain, version] of foreign)
       add(`${plain}.*`, plain, ...(found.get(plain)?.versions ?? []), version);
     return found;
+  },
+
+  async areOlder(host, pairs) {
+    const lines = pairs.map(([a, b]) => partsOf(a).flatMap((part, at) => [part, partsOf(b)[at]]));
+    const input = lines.map((line) => `${line.join(' ')}\n`).join('');
+    const answers =
+      (await mustRun(host, 'rpm', ['--eval', COMPARISON], { input })).match(/older|other/gu) ?? [];
+    if (answers.length !== pairs.length) throw new Error('rpm cannot compare the versions');
+    return answers.map((answer) => answer === 'older');
   },
 
   kernels: async (host, packages) =>

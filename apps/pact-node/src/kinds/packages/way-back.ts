@@ -4,7 +4,13 @@ import { ANY_VERSION, NOT_INSTALLED, problemOfPackage } from '@pact-journal/boot
 import type { Bundle } from '../../bundle/bundle.ts';
 import { loadRecords } from '../../state/records.ts';
 import type { Host } from '../../system/host.ts';
-import { differenceFrom, withoutArchitecture, type PackageWishes } from './manager.ts';
+import {
+  differenceFrom,
+  withoutArchitecture,
+  type InstalledPackage,
+  type InstalledPackages,
+  type PackageWishes,
+} from './manager.ts';
 import { installedOn, managerOf } from './managers.ts';
 import { refreshInTurn } from './transaction.ts';
 
@@ -42,29 +48,48 @@ export async function findLostVersions(host: Host, stored: Bundle, next: Bundle)
   ];
   const due = new Map(wishes.filter(([name, version]) => differenceFrom(version, installed.get(name))));
   if (due.size === 0) return [];
-  const refresh = await refreshInTurn(host, manager, next.header);
+  const refresh = await refreshInTurn(host, next);
   // The new versions can be in a repository that comes with the change.
   const { changes } = await manager.plan(host, due, installed).catch(() => ({ changes: due }));
-  const replaced = [...changes.keys()].flatMap((name) =>
-    acceptsLoss(next.header, signName('package', withoutArchitecture(name)))
-      ? []
-      : (installed.get(name) ?? []),
+  return describeLosses(host, next, { changes, installed, refresh });
+}
+
+/** Returns the packages whose installed version no repository has, each with only these versions. */
+export async function findIrreplaceable(
+  host: Host,
+  packages: readonly InstalledPackage[],
+): Promise<readonly InstalledPackage[]> {
+  if (packages.length === 0) return [];
+  const offered = await managerOf(host).offered(
+    host,
+    packages.map(({ name }) => name),
   );
-  const offered =
-    replaced.length === 0
-      ? undefined
-      : await manager.offered(
-          host,
-          replaced.map(({ name }) => name),
-        );
-  return replaced.flatMap(({ name: full, versions }) => {
-    const name = withoutArchitecture(full);
-    const lost = versions.filter(
-      (version) => offered?.has(`${name} ${version.replace(/^0:/u, '')}`) !== true,
+  return packages.flatMap((each) => {
+    const versions = each.versions.filter(
+      (version) => !offered.has(`${withoutArchitecture(each.name)} ${version.replace(/^0:/u, '')}`),
     );
+    return versions.length === 0 ? [] : { ...each, versions };
+  });
+}
+
+interface Replacement {
+  readonly changes: PackageWishes;
+  readonly installed: InstalledPackages;
+  /** The result of `refreshInTurn`. */
+  readonly refresh: string;
+}
+
+export async function describeLosses(
+  host: Host,
+  { header }: Bundle,
+  { changes, installed, refresh }: Replacement,
+): Promise<readonly string[]> {
+  const replaced = [...changes.keys()].flatMap((name) =>
+    acceptsLoss(header, signName('package', withoutArchitecture(name))) ? [] : (installed.get(name) ?? []),
+  );
+  return (await findIrreplaceable(host, replaced)).map(({ name: full, versions }) => {
+    const name = withoutArchitecture(full);
     const remedy = `Add it, or pass --accept-loss package:${name}`;
-    return lost.length === 0
-      ? []
-      : `packages ${name}: failed: no repository has the installed version, so an undo could not restore it: ${lost.join()}. ${remedy}${refresh}`;
+    return `packages ${name}: failed: no repository has the installed version, so an undo could not restore it: ${versions.join()}. ${remedy}${refresh}`;
   });
 }

@@ -1,21 +1,36 @@
 /** Packages with rpm and zypper. */
+import { FILE } from '@pact-journal/boot-files/internal/protocol';
 import { ANY_VERSION, NOT_INSTALLED } from '@pact-journal/boot-files/internal/translation';
+import type { Bundle } from '../../bundle/bundle.ts';
 import { derivedFile } from '../../bundle/derived.ts';
+import { say } from '../../messages.ts';
+import { exists, listFolder, readText } from '../../system/files.ts';
 import type { Host } from '../../system/host.ts';
+import { failureOf } from '../../system/programs.ts';
+import { updatesOfZypper } from './listings.ts';
 import {
   askManager,
   byVersion,
   isVersion,
   kernelsOn,
   LOCK_SECONDS,
+  outputOf,
   runToTheEnd,
   withoutArchitecture,
   type PackageManager,
 } from './manager.ts';
 import { changesOfZypper, solvablesIn } from './plans.ts';
-import { rpm } from './rpm.ts';
+import { rpm, scriptErrorsIn } from './rpm.ts';
+import { onlyUpgrades } from './version-order.ts';
 
-const INSTALL = ['--no-refresh', 'install', '--name', '--oldpackage', '--no-recommends'];
+const INSTALL = [
+  '--no-refresh',
+  'install',
+  '--name',
+  '--oldpackage',
+  '--no-recommends',
+  '--auto-agree-with-licenses',
+];
 /** A plan shows what a change would remove. The transaction removes nothing else, also if another zypper has run since. */
 const [PLAN, RUN] = [
   ['--dry-run', '--force-resolution'],
@@ -68,6 +83,18 @@ function otherThan(versions: string): string {
   return `${/[,*]/u.test(versions) ? '>' : '!='} ${last.replace(/[.-]?\*$/u, '.999999999')}`;
 }
 
+/** Returns the declared files that a repository names as its key. zypper's own option would also trust a key from the mirror. */
+function declaredKeys({ root }: Host, { items }: Pick<Bundle, 'items'>): readonly string[] {
+  const folder = `${root}/etc/zypp/repos.d`;
+  const settings = listFolder(folder).flatMap((file) =>
+    file.endsWith('.repo')
+      ? (readText(`${folder}/${file}`)?.match(/^gpgkey *=.*(?:\r?\n[ \t].*)*/gmu) ?? [])
+      : [],
+  );
+  const named = new Set(settings.join(' ').match(/(?<=file:\/*)\/[^\s,/][^\s,]*/gu));
+  return FILE.all(items).flatMap(({ path }) => (named.has(path) && exists(root + path) ? path : []));
+}
+
 export const zypper: PackageManager = {
   ...rpm,
 
@@ -83,7 +110,40 @@ export const zypper: PackageManager = {
     ),
   ],
 
-  refresh: (host) => askManager(host, commandOf(host, '--quiet', 'refresh')),
+  async refresh(host, bundle) {
+    for (const path of declaredKeys(host, bundle)) {
+      const result = await askManager(host, ['rpm', `--root=${host.root}/`, '--import', host.root + path]);
+      if (result.status !== 0) say(`cannot import the key ${path}: ${failureOf(result)}`);
+    }
+    return askManager(host, commandOf(host, '--quiet', 'refresh'));
+  },
+
+  /** A patch conflicts with the versions that lack its fix. */
+  async updates(host, installed) {
+    const ask = async (...args: readonly string[]): Promise<string> =>
+      outputOf(await askManager(host, commandOf(host, '--no-refresh', ...args)));
+    const packages = updatesOfZypper(await ask('--xmlout', 'list-updates'));
+    const patches = updatesOfZypper(await ask('--xmlout', 'list-patches', '--all'));
+    const needed = patches.flatMap(({ name = '', category, status }) =>
+      category === 'security' && status !== 'applied' && status !== 'not-needed' ? name : [],
+    );
+    const details =
+      needed.length === 0 ? '' : await ask('info', '--conflicts', '--type', 'patch', '--', ...needed);
+    const fixes = Array.from(details.matchAll(/(\S+) < (\S+)$/gmu)).flatMap(([, key = '', version = '']) => {
+      const found = installed.get(key);
+      return found === undefined ? [] : { ...found, version };
+    });
+    const lacking = await onlyUpgrades(host, zypper, fixes);
+    return {
+      candidates: new Map(packages.map(({ name, arch, edition = '' }) => [[name, arch].join('.'), edition])),
+      insecure: patches.length === 0 ? undefined : new Set(lacking.map(({ name }) => name)),
+    };
+  },
+
+  async outdatedServices(host) {
+    const { stdout } = await askManager(host, commandOf(host, 'ps', '--print', '%s.service'));
+    return stdout.match(/^\S+\.service$/gmu) ?? [];
+  },
 
   async plan(host, wishes, installed) {
     const args: string[] = [];
@@ -98,7 +158,13 @@ export const zypper: PackageManager = {
     const changes = changesOfZypper(stdout);
     const removals = [...changes].flatMap(([name, version]) => (version === NOT_INSTALLED ? `-${name}` : []));
     const exact = [...args.filter((each) => !each.startsWith('-')), ...removals];
-    return { changes, run: async () => errorsIn(await runToTheEnd(host, install(...RUN, '--', ...exact))) };
+    return {
+      changes,
+      async run() {
+        const log = await runToTheEnd(host, install(...RUN, '--', ...exact));
+        return [errorsIn(log), ...scriptErrorsIn(log)].join(' ');
+      },
+    };
   },
 
   /** A kernel stays installed next to its successor. */

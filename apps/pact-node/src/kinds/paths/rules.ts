@@ -2,13 +2,14 @@
 import {
   DIRECTORY,
   LINK,
+  UPDATES_PATH,
   VERSION_PATH,
   withContent,
   type BundleItem,
 } from '@pact-journal/boot-files/internal/protocol';
-import { contentOf } from '../../bundle/bundle.ts';
+import { contentOf, type Bundle } from '../../bundle/bundle.ts';
 import { USERS_JOB } from '../../jobs/commands.ts';
-import type { Scene } from '../../scene.ts';
+import { cached, type Scene } from '../../scene.ts';
 import { statOf } from '../../system/files.ts';
 import { STAGES } from '../kind.ts';
 import { canUserChangePath } from './user-changes.ts';
@@ -49,11 +50,15 @@ function isForLogins(item: BundleItem, scene: Scene): boolean {
   return KEYS.test(item.key) || (/^[\d:]*$/u.test(owner) && statOf(host.root + program) !== undefined);
 }
 
+const changesPackages = cached(
+  ({ header, items }: Bundle) => header.managesPackages || items.some(({ key }) => key === UPDATES_PATH),
+);
+
 export const PATH_RULES = {
   stage: STAGES.paths,
   canUserCause: canUserChangePath,
   stageOf(item: BundleItem, scene: Scene): number {
-    const [{ key, jobs }, { managesPackages }] = [item, scene.bundle.header];
+    const [{ key, jobs }, managesPackages] = [item, changesPackages(scene.bundle)];
     if (key === VERSION_PATH) return STAGES.last;
     const isSource = jobs.includes(USERS_JOB) || (managesPackages && PACKAGE_SOURCES.test(key));
     if (isSource) return STAGES.sources;

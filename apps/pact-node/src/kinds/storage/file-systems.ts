@@ -46,9 +46,10 @@ export function lastingAmong({ root, state }: Host, all: readonly MountEntry[]):
 
 const VOLATILE_FILE_SYSTEMS = ['tmpfs', 'ramfs', 'rootfs', 'overlay'];
 
-/** Returns true during the boot of a node that keeps its state in memory. */
-export const isDisklessBoot = (host: Host): boolean =>
-  (host.isBooting || host.isOffline) &&
+/** Returns true if the node keeps its state in memory. */
+export const isDiskless = (host: Host): boolean =>
   VOLATILE_FILE_SYSTEMS.includes(
     fileSystemAt(readFileSystems(host), realDirectory(host.state) ?? host.state)?.type ?? '',
   );
+
+export const isDisklessBoot = (host: Host): boolean => (host.isBooting || host.isOffline) && isDiskless(host);

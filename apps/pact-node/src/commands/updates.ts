@@ -1,0 +1,64 @@
+/** The command updates, and the same report from `watch`. */
+import type { PackageInventory, PendingUpdate } from '@pact-journal/boot-files/internal/protocol';
+import { loadStored } from '../bundle/store.ts';
+import { JournalContact } from '../follow/contact.ts';
+import type { Invocation } from '../invocation.ts';
+import { takeInventory } from '../kinds/updates/inventory.ts';
+import { ExitError, messageOf, print } from '../messages.ts';
+import type { Host } from '../system/host.ts';
+import { makeOwnFolders } from '../system/lock.ts';
+
+/** This takes no lock, so that a slow mirror delays no commit. */
+function inventoryOf(host: Host): Promise<PackageInventory> {
+  makeOwnFolders(host);
+  return takeInventory(host, { items: loadStored(host)?.bundle.items ?? [] });
+}
+
+/** Uses its own connection, because `watch` is waiting for changes on the other one. */
+async function send(invocation: Invocation, inventory: PackageInventory): Promise<void> {
+  const { journal } = await new JournalContact(invocation).open();
+  await journal.reportInventory(inventory).finally(() => journal.close());
+}
+
+/** Returns false if the updates are unknown. */
+export async function reportUpdates(invocation: Invocation): Promise<boolean> {
+  const inventory = await inventoryOf(invocation.host);
+  await send(invocation, inventory);
+  return inventory.unknown === undefined;
+}
+
+function lineOf({
+  name,
+  from = 'new',
+  version,
+  security,
+  heldBy,
+  needsReboot,
+  isIrreversible,
+}: PendingUpdate): string {
+  const notes = [
+    security && (security === 'fix' ? 'security' : 'needed by a security update'),
+    heldBy && `held back by ${heldBy}`,
+    needsReboot && 'needs a reboot',
+    isIrreversible && 'no repository has the installed version',
+  ].filter(Boolean);
+  return `${name} ${from} -> ${version}${notes.length === 0 ? '' : ` (${notes.join('; ')})`}`;
+}
+
+export async function commandUpdates(invocation: Invocation): Promise<number> {
+  const inventory = await inventoryOf(invocation.host);
+  const { pending, unknown, marksSecurity, awaitsRestart, awaitsReboot, broken } = inventory;
+  const lines = [
+    ...pending.map(lineOf),
+    ...(pending.length === 0 || marksSecurity ? [] : ['no repository marks its security updates']),
+    ...awaitsRestart.map((unit) => `needs a restart: ${unit}`),
+    ...awaitsReboot.map((unit) => `needs a reboot: ${unit}`),
+    ...broken.map((name) => `not completely installed: ${name}`),
+    ...(unknown === undefined ? [] : [`unknown: ${unknown}`]),
+  ];
+  print(lines.length === 0 ? 'up to date' : lines.join('\n'));
+  await send(invocation, inventory).catch((error: unknown) => {
+    throw new ExitError(3, `cannot report the updates: ${messageOf(error)}`);
+  });
+  return unknown === undefined ? Number(lines.length > 0) : 3;
+}

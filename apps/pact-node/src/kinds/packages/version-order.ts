@@ -1,0 +1,26 @@
+/** Asks the package manager which versions are newer. */
+import type { Host } from '../../system/host.ts';
+import { hasVersion, type PackageManager } from './manager.ts';
+
+interface VersionOffer {
+  /** The installed ones. */
+  readonly versions: readonly string[];
+  readonly version: string;
+}
+
+/** Returns the offers whose version is newer than all installed ones. Equal versions need no program. */
+export async function onlyUpgrades<Offer extends VersionOffer>(
+  host: Host,
+  manager: PackageManager,
+  offers: readonly Offer[],
+): Promise<readonly Offer[]> {
+  const open = offers.filter((offer) => !hasVersion(offer, offer.version));
+  const questions = open.flatMap((offer) => offer.versions.map((installed) => ({ offer, installed })));
+  if (questions.length === 0) return open;
+  const answers = await manager.areOlder(
+    host,
+    questions.map(({ offer, installed }) => [installed, offer.version]),
+  );
+  const others = new Set(questions.flatMap(({ offer }, at) => (answers[at] === true ? [] : [offer])));
+  return open.filter((offer) => !others.has(offer));
+}

@@ -1,0 +1,91 @@
+/** Installs and reverts adopted updates in one transaction. */
+import { NOT_INSTALLED } from '@pact-journal/boot-files/internal/translation';
+import { failedWith } from '../../messages.ts';
+import { listUnits } from '../../units/systemd.ts';
+import type { Sight } from '../kind.ts';
+import type { PackageFailures } from '../packages/backoff.ts';
+import { versionIn } from '../packages/history.ts';
+import { eraseKernels } from '../packages/kernels.ts';
+import { managerOf } from '../packages/managers.ts';
+import { followOriginals } from '../packages/originals.ts';
+import type { PackagePlanner } from '../packages/planner.ts';
+import { watchServices } from '../packages/services.ts';
+import { explain, refreshInTurn, runPlan } from '../packages/transaction.ts';
+import { holdKey, readBacklog, saveUpdateLog, type UpdateBacklog, type UpdateLog } from './backlog.ts';
+import { holdIn, planUpdates } from './holds.ts';
+import { findServices } from './processes.ts';
+import { noteReplaced, restartServices } from './restarts.ts';
+
+type UpdatesSight = Pick<Sight<unknown, unknown>, 'scene' | 'item'>;
+
+export const planBacklog = (backlog: UpdateBacklog): Promise<PackagePlanner> =>
+  planUpdates(backlog, backlog.wishes, { adopted: backlog.adopted.versions, reverted: backlog.reverted });
+
+/** Returns the log with the planned steps. It is stored before the transaction, so that a killed run can be reverted. */
+function logWith(
+  { scene }: UpdatesSight,
+  backlog: UpdateBacklog,
+  { plan, refusals }: PackagePlanner,
+): UpdateLog {
+  const { adopted, installed, log, reverted, wishes } = backlog;
+  const { vcluster, rollout } = scene.bundle.header;
+  const causes = new Set(
+    [...wishes.keys()].flatMap((name) => (reverted.has(name) ? [] : adopted.versions.get(name)?.adoption)),
+  );
+  const newest = adopted.adoptions.findLast((id) => causes.has(id));
+  const added = [...(plan?.changes ?? [])].flatMap(([name, to]) => {
+    const listed = adopted.versions.get(name);
+    const [adoption, from] = [listed?.version === to ? listed.adoption : newest, versionIn(installed, name)];
+    const isLogged = log.steps.some(
+      (step) => step.name === name && step.to === to && step.adoption === adoption,
+    );
+    return adoption === undefined || reverted.has(name) || isLogged || from === to
+      ? []
+      : { name, from, to, adoption, vcluster, rollout: rollout?.id };
+  });
+  const held = [...refusals].flatMap(([name, refusal]) =>
+    reverted.has(name) || holdIn(backlog, name, refusal) === undefined
+      ? []
+      : holdKey(backlog, name, wishes.get(name) ?? ''),
+  );
+  // If only removals are refused, other packages need these dependencies by now.
+  const areNeeded = [...refusals.keys()].every(
+    (name) => !reverted.has(name) || wishes.get(name) === NOT_INSTALLED,
+  );
+  const kept = log.steps.filter(({ name }) => !(areNeeded && reverted.has(name) && refusals.has(name)));
+  return { steps: [...kept, ...added], held: [...log.held, ...held] };
+}
+
+/** Installs what is possible, and schedules the restarts. */
+export async function installUpdates(sight: UpdatesSight, backlog: UpdateBacklog): Promise<PackageFailures> {
+  const [{ scene }, { host, installed, surplus, wishes }] = [sight, backlog];
+  const manager = managerOf(host);
+  const refresh = wishes.size === 0 ? '' : await refreshInTurn(host, scene.bundle);
+  await manager.repair?.(host);
+  const planner = await planBacklog(backlog);
+  const changes = planner.plan?.changes ?? new Map<string, string>();
+  saveUpdateLog(host, logWith(sight, backlog, planner));
+  const units = host.hasSystemd && changes.size > 0 ? await listUnits(host) : undefined;
+  await noteReplaced(
+    backlog,
+    [...changes.keys()].filter((name) => installed.has(name)),
+  );
+  const errors = await followOriginals(scene, () => runPlan(host, planner, installed));
+  // The manager takes a dependency with an exact version for an administrator's choice.
+  const dependencies = [...changes.keys()].filter((name) => !installed.has(name));
+  if (dependencies.length > 0) await manager.mark?.(host, dependencies, true);
+  if (units !== undefined) {
+    await watchServices(sight, changes, units);
+    await restartServices(sight, await findServices(host, 'replaced', await manager.outdatedServices(host)));
+  }
+  if (surplus.length > 0) await eraseKernels(host, surplus);
+  const left = (await readBacklog(scene)).wishes;
+  await explain(host, planner, left, refresh);
+  return new Map(
+    Array.from(left, ([name, version]) => {
+      const cause = (planner.refusals.get(name) ?? errors).replaceAll(/\s+/gu, ' ').trim();
+      const action = version === NOT_INSTALLED ? `remove ${name}` : `install ${name} ${version}`;
+      return [name, failedWith(`cannot ${action}: ${cause || 'read /run/pact-node/packages.log'}`)];
+    }),
+  );
+}

@@ -1,0 +1,183 @@
+/** Lists a node's packages and their available updates. It downloads the lists of the repositories, and changes no package. */
+import type { PackageInventory, PendingUpdate } from '@pact-journal/boot-files/internal/protocol';
+import { ANY_VERSION } from '@pact-journal/boot-files/internal/translation';
+import type { Bundle } from '../../bundle/bundle.ts';
+import { messageOf, say } from '../../messages.ts';
+import type { Host } from '../../system/host.ts';
+import { systemOf } from '../packages/adopted.ts';
+import {
+  awaitTransaction,
+  damageOf,
+  isKernel,
+  outputOf,
+  packagesIn,
+  withoutArchitecture,
+  type PackageWishes,
+} from '../packages/manager.ts';
+import { managerOf, readInstalled } from '../packages/managers.ts';
+import { declaredPackages } from '../packages/planner.ts';
+import { onlyUpgrades } from '../packages/version-order.ts';
+import { findIrreplaceable } from '../packages/way-back.ts';
+import { readUpdateLog } from './backlog.ts';
+import { bootsFromImage, holdIn, holdOn, KERNEL_OF_IMAGE, planUpdates, type UpdateContext } from './holds.ts';
+import { findServices } from './processes.ts';
+import { filesOf, readKernels, runsOldKernel } from './restarts.ts';
+
+type FoundUpdates = Pick<PackageInventory, 'pending' | 'marksSecurity' | 'unknown'>;
+
+/** A pin or a lock hides an update from the manager's list. Returns the newest version of each of these packages that has a newer one. */
+async function hiddenUpdates(
+  { host, installed }: UpdateContext,
+  names: readonly string[],
+): Promise<PackageWishes> {
+  const offered = names.length === 0 ? [] : [...(await managerOf(host).offered(host, names))];
+  const offers = names.flatMap((name) => {
+    const start = `${withoutArchitecture(name)} `;
+    const all = offered.flatMap((each) => (each.startsWith(start) ? each.slice(start.length) : []));
+    const own = installed.get(name)?.versions ?? [];
+    return all.map((version) => ({
+      name,
+      version,
+      versions: [...own, ...all.filter((other) => other !== version)],
+    }));
+  });
+  return new Map(
+    (await onlyUpgrades(host, managerOf(host), offers)).map(({ name, version }) => [name, version]),
+  );
+}
+
+/** Returns the packages that contain one of the files. Few of them do, so halving saves most questions. */
+async function ownersAmong(
+  host: Host,
+  names: readonly string[],
+  files: ReadonlySet<string>,
+): Promise<readonly string[]> {
+  if (names.length === 0 || files.size === 0 || !(await filesOf(host, names)).some((path) => files.has(path)))
+    return [];
+  const half = Math.floor(names.length / 2);
+  if (half === 0) return names;
+  return [
+    ...(await ownersAmong(host, names.slice(0, half), files)),
+    ...(await ownersAmong(host, names.slice(half), files)),
+  ];
+}
+
+/** Returns the packages whose update takes effect only after a reboot. */
+async function needingReboot(context: UpdateContext, names: readonly string[]): Promise<readonly string[]> {
+  const { host } = context;
+  if (names.length === 0 || bootsFromImage(host)) return [];
+  const loaded = (await findServices(host, 'all')).flatMap(({ files, canRestart }) =>
+    canRestart ? [] : files,
+  );
+  const kernels = (await readKernels(context)).running.length === 0 ? [] : names.filter(isKernel);
+  return [...kernels, ...(await ownersAmong(host, names, new Set(loaded)))];
+}
+
+/** Returns what the manager would change for these candidates, and why it would leave out the others. */
+async function tryCandidates(
+  context: UpdateContext,
+  candidates: PackageWishes,
+): Promise<Readonly<Record<'changes' | 'holds', ReadonlyMap<string, string>>>> {
+  const holds = new Map<string, string>();
+  for (const [name, version] of candidates) {
+    const hold = context.installed.has(name)
+      ? holdOn(context, name, version)
+      : 'a change of its architecture';
+    if (hold !== undefined) holds.set(name, hold);
+  }
+  const { plan, refusals } = await planUpdates(
+    context,
+    new Map([...candidates].filter(([name]) => !holds.has(name))),
+  );
+  for (const [name, refusal] of refusals) {
+    const hold = holdIn(context, name, refusal);
+    if (hold === undefined) say(`cannot update ${name}: ${refusal}`);
+    holds.set(name, hold ?? 'a conflict, which pact-node updates explains');
+  }
+  return { changes: plan?.changes ?? new Map(), holds };
+}
+
+/** The plans add the dependencies, so that an adoption can freeze their versions too. */
+async function findUpdates(base: UpdateContext): Promise<FoundUpdates> {
+  const { host, installed, declared } = base;
+  const context = { ...base, manualHolds: await managerOf(host).held?.(host) };
+  const { candidates, insecure } = await managerOf(host).updates(host, installed);
+  const { changes, holds } = await tryCandidates(context, candidates);
+  const fixes = new Map([...changes].filter(([name]) => insecure?.has(name)));
+  const forFixes = fixes.size === changes.size ? changes : (await planUpdates(context, fixes)).plan?.changes;
+  const mayBeHidden = (name: string): boolean =>
+    !candidates.has(name) &&
+    (insecure?.has(name) === true ||
+      (declared.get(withoutArchitecture(name)) ?? ANY_VERSION) !== ANY_VERSION);
+  const hidden = await hiddenUpdates(
+    context,
+    packagesIn(installed)
+      .map(({ name }) => name)
+      .filter(mayBeHidden),
+  );
+  const replaced = [...changes.keys()].flatMap((name) => installed.get(name) ?? []);
+  const irreversible = (await findIrreplaceable(host, replaced)).map(({ name }) => name);
+  const reboots = await needingReboot(
+    context,
+    replaced.map(({ name }) => name),
+  );
+  const pending = Array.from(
+    new Map([...hidden, ...candidates, ...changes]),
+    ([name, version]): PendingUpdate => ({
+      name,
+      version,
+      from: installed.get(name)?.versions.join(),
+      security:
+        insecure?.has(name) === true ? 'fix' : forFixes?.has(name) === true ? 'dependency' : undefined,
+      heldBy: changes.has(name)
+        ? undefined
+        : (holds.get(name) ?? holdOn(context, name, version) ?? 'a setting of the package manager'),
+      needsReboot: reboots.includes(name) || undefined,
+      isIrreversible: irreversible.includes(name) || undefined,
+    }),
+  );
+  return {
+    pending: pending.toSorted((a, b) => (a.name < b.name ? -1 : 1)),
+    marksSecurity: insecure !== undefined,
+  };
+}
+
+/** The manager's own words stay on the node, because the address of a mirror can contain a password. */
+async function askMirror(context: UpdateContext, bundle: Pick<Bundle, 'items'>): Promise<FoundUpdates> {
+  try {
+    outputOf(await managerOf(context.host).refresh(context.host, bundle));
+    return await findUpdates(context);
+  } catch (error) {
+    say(`cannot find the updates: ${messageOf(error)}`);
+    return { pending: [], marksSecurity: false, unknown: 'the package manager cannot read its repositories' };
+  }
+}
+
+/** Throws if the node cannot read its own packages or processes. */
+export async function takeInventory(host: Host, bundle: Pick<Bundle, 'items'>): Promise<PackageInventory> {
+  await awaitTransaction(host);
+  const context = { host, installed: await readInstalled(host), declared: declaredPackages(bundle) };
+  // rpm lists its trusted keys as packages without an architecture.
+  const packages = packagesIn(context.installed).filter(({ name }) => !name.startsWith('gpg-pubkey.'));
+  if (packages.length === 0) throw new Error('neither dpkg nor rpm has installed a package on this system');
+  const found = await askMirror(context, bundle);
+  const outdated = await findServices(host, 'replaced');
+  const units = (isRestart: boolean): readonly string[] =>
+    outdated.flatMap(({ unit, canRestart }) => (canRestart === isRestart ? unit : [])).toSorted();
+  const missing = [
+    ...readUpdateLog(host).steps,
+    ...found.pending.filter(({ heldBy }) => heldBy === KERNEL_OF_IMAGE),
+  ];
+  return {
+    system: systemOf(host),
+    installed: packages
+      .map(({ name, versions }) => `${name} ${versions.join()}\n`)
+      .toSorted()
+      .join(''),
+    ...found,
+    awaitsRestart: units(true),
+    awaitsReboot: [...((await runsOldKernel(context, () => true)) ? ['kernel'] : []), ...units(false)],
+    broken: packages.flatMap((each) => (damageOf(each) === undefined ? [] : each.name)).toSorted(),
+    imageLacks: bootsFromImage(host) ? new Set(missing.map(({ name }) => name)).size : undefined,
+  };
+}

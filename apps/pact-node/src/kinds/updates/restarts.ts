@@ -1,0 +1,96 @@
+/** An update takes effect only when no service and no running kernel uses the files that it has replaced. */
+import { readJson, readText, writeDurably } from '../../system/files.ts';
+import type { Host } from '../../system/host.ts';
+import { isOwnUnit } from '../../units/memory.ts';
+import type { Sight } from '../kind.ts';
+import { kernelsOn, type InstalledKernel } from '../packages/manager.ts';
+import { managerOf } from '../packages/managers.ts';
+import { addPackageJob } from '../packages/services.ts';
+import { onlyUpgrades } from '../packages/version-order.ts';
+import { bootsFromImage, hasKernelPin, type UpdateContext } from './holds.ts';
+import { findServices, libraryKey, SERVICE_MANAGER, type RunningService } from './processes.ts';
+
+/** What updates have replaced since the boot. An earlier manual upgrade must not fail their rollout. */
+interface ReplacedFiles {
+  readonly files: readonly string[];
+  /** The packages of the running kernel before the first update, as `NAME VERSION`. */
+  readonly kernel: readonly string[];
+}
+
+const notePath = ({ run }: Host): string => `${run}/replaced.json`;
+const readNote = (host: Host): ReplacedFiles | undefined =>
+  readJson(notePath(host)) as ReplacedFiles | undefined;
+const labelsOf = (kernels: readonly InstalledKernel[]): readonly string[] =>
+  kernels.map(({ name, version }) => `${name} ${version}`);
+
+/** Returns the paths in these installed packages, as from `libraryKey`. */
+export const filesOf = async (host: Host, names: readonly string[]): Promise<readonly string[]> =>
+  (await managerOf(host).files(host, names)).match(/^\/.*/gmu)?.map(libraryKey) ?? [];
+
+/** `running` is empty if the kernel comes from elsewhere, as in a container. */
+export async function readKernels({
+  host,
+  installed,
+}: UpdateContext): Promise<Readonly<Record<'all' | 'running', readonly InstalledKernel[]>>> {
+  const release = readText(`${host.root}/proc/sys/kernel/osrelease`)?.trim();
+  const all = release === undefined ? [] : await kernelsOn(host, managerOf(host), installed);
+  return { all, running: all.filter((kernel) => kernel.release === release) };
+}
+
+/** Call this before the transaction, because a new version of a library can have another path. */
+export async function noteReplaced(context: UpdateContext, names: readonly string[]): Promise<void> {
+  const { host } = context;
+  const { files = [], kernel = labelsOf((await readKernels(context)).running) } = readNote(host) ?? {};
+  const loaded = new Set((await findServices(host, 'all')).flatMap((service) => service.files));
+  // A service can start during the transaction.
+  const added = host.hasSystemd
+    ? (await filesOf(host, names)).filter((path) => loaded.has(path) || /\.so\b|bin\//u.test(path))
+    : [];
+  writeDurably(notePath(host), JSON.stringify({ files: [...new Set([...files, ...added])], kernel }));
+}
+
+/** Returns true if an update or its revert has replaced the running kernel, or if a newer one of its flavor is installed and `counts`. */
+export async function runsOldKernel(
+  context: UpdateContext,
+  counts: (kernel: InstalledKernel) => boolean,
+): Promise<boolean> {
+  const { host, declared } = context;
+  // A declared kernel has its own item.
+  if (hasKernelPin(declared)) return false;
+  const { all, running } = await readKernels(context);
+  const booted = readNote(host)?.kernel ?? [];
+  if (booted.length > 0 && !labelsOf(running).some((label) => booted.includes(label))) return true;
+  // Debian has the release in the name of the package.
+  const flavorOf = ({ name }: InstalledKernel): string => name.replaceAll(/\d[\d.+-]*/gu, '');
+  const rivals = running.flatMap((own) =>
+    all
+      .filter((other) => flavorOf(other) === flavorOf(own) && counts(other))
+      .map(({ version }) => ({ version, versions: [own.version] })),
+  );
+  return (await onlyUpgrades(host, managerOf(host), rivals)).length > 0;
+}
+
+/**
+ * Returns the services that keep the updates from taking effect. This program restarts after its run. A reboot of a diskless node would
+ * load the same files again, so only the inventory lists its services that cannot restart.
+ */
+export async function findLaggards(host: Host): Promise<readonly RunningService[]> {
+  const replaced = new Set(readNote(host)?.files);
+  return (replaced.size === 0 ? [] : await findServices(host, 'replaced')).filter(
+    ({ unit, files, canRestart, isChanging }) =>
+      files.some((path) => replaced.has(path) || path.includes('/.nfs')) &&
+      !isOwnUnit(unit) &&
+      !isChanging &&
+      (canRestart || !bootsFromImage(host)),
+  );
+}
+
+/** The restarts are jobs of the item, so the site's hook can refuse them, and the rollout watches their units. */
+export async function restartServices(
+  sight: Pick<Sight<unknown, unknown>, 'scene' | 'item'>,
+  services: readonly RunningService[],
+): Promise<void> {
+  for (const { unit } of services.filter(({ canRestart }) => canRestart))
+    if (unit === SERVICE_MANAGER) await sight.scene.host.programs.run('systemctl', ['daemon-reexec']);
+    else addPackageJob(sight, `restart/${unit}`);
+}
