@@ -35,7 +35,7 @@ const PREREQUISITES = '. .ci/machine.sh && . .ci/missing-prerequisites.sh';
 
 /** Two suites run side by side in the lane `members`. */
 const WORKERS = '--maxWorkers=2';
-const IMAGE_TOOLS = ['bindfs', 'createrepo-c', 'curl', 'dnf', 'dnf-plugins-core', 'rpm'];
+const IMAGE_TOOLS = ['bindfs', 'createrepo-c', 'curl', 'dnf', 'dnf-plugins-core', 'gnupg', 'rpm'];
 const CLUSTER_TOOLS = ['clustershell', 'dnsmasq-base', 'openssh-client', 'rsync'];
 
 /** The test scripts of etcd-io/raft are not a part of this repository. */

@@ -14,6 +14,7 @@ import { CHANGES, FIRST_START, OPT_OUT, POWER_CUT, quickStart } from './scenario
 import { FIRST_SESSIONS, LOGIN_COST, SESSIONS } from './sessions.ts';
 import { RETIREMENT, SIGNS, SIGNS_COST } from './signs.ts';
 import { SITE_LIFE } from './site-life.ts';
+import { downloadPackages, OLD_IMAGE, UPDATES } from './updates.ts';
 import { VERDICTS } from './verdicts.ts';
 import { VM_CHECKS, VM_NODE } from './vm-checks.ts';
 import { OUTAGE, WAYS_BACK } from './ways-back.ts';
@@ -28,6 +29,8 @@ export interface Group {
   readonly keepsCluster?: boolean;
   /** Matches the checks that CI has time for with every change. The others run on schedule, and before a release. */
   readonly essential?: RegExp;
+  /** Fills a cache from Debian's mirror, which the group itself cannot reach. */
+  readonly download?: () => unknown;
 }
 
 export interface Selection {
@@ -71,6 +74,12 @@ export const GROUPS: readonly Group[] = [
     name: 'rollouts',
     setup: quickStart(NODE_NAMES),
     checks: { ...OUTAGE, ...ROLLOUTS, ...MEMBER_LOSS, ...REBOOTS },
+  },
+  {
+    name: 'updates',
+    setup: { ...OLD_IMAGE, ...quickStart(NODE_NAMES, { keepsPolicy: true }) },
+    checks: UPDATES,
+    download: downloadPackages,
   },
 ];
 

@@ -33,6 +33,8 @@ const directory = createSandbox('pact-first-cluster-', [
   ...(options.vm ? VM_HOST_PACKAGES : []),
 ]);
 if (options.vm) vmBaseImage();
+for (const group of selectGroups(options))
+  if (!options.essential || group.essential !== undefined) group.download?.();
 // All groups boot this image. Their networks are separate, so they can also have the same addresses and certificates.
 copyGuideImage(join(directory, 'image'));
 writeNodeDeb(directory);

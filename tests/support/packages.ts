@@ -13,6 +13,8 @@ export interface TestPackage {
   readonly displaces?: string;
   /** More lines for the head of an RPM. */
   readonly tags?: string;
+  /** Its last install script fails, so its files are there. */
+  readonly failsAfterUnpacking?: boolean;
   /** Of an RPM. */
   readonly architecture?: string;
   /** Each package also has `/opt/NAME` with its version. Files in `/DEBIAN` are its scripts. With `postinst`, an RPM fails to install. */
@@ -42,7 +44,12 @@ export function buildAptRepository(folder: string, packages: readonly TestPackag
       .join('');
     writeTree(tree, {
       ...each,
-      files: { ...files, '/DEBIAN/control': control, '/DEBIAN/conffiles': conffiles },
+      files: {
+        ...files,
+        ...(each.failsAfterUnpacking === true && { '/DEBIAN/postinst': '#!/bin/sh\nexit 1\n' }),
+        '/DEBIAN/control': control,
+        '/DEBIAN/conffiles': conffiles,
+      },
     });
     const file = `${name}_${version}.deb`;
     execFileSync('dpkg-deb', ['--build', '-Znone', tree, join(folder, file)]);
@@ -57,7 +64,8 @@ export function buildDnfRepository(folder: string, packages: readonly TestPackag
   for (const each of packages) {
     const [version = '', release = '1'] = each.version.split('-');
     const { '/DEBIAN/postinst': script, ...files } = each.files ?? {};
-    const scriptlet = script === undefined ? '' : `%pre -p <lua>\nerror("for tests")\n`;
+    const failing = each.failsAfterUnpacking === true ? '%post' : script && '%pre';
+    const scriptlet = failing === undefined ? '' : `${failing} -p <lua>\nerror("for tests")\n`;
     const paths = writeTree(tree, { ...each, files }).map((path) =>
       path.startsWith('/etc/') ? `%config(noreplace) ${path}` : path,
     );

@@ -9,7 +9,7 @@ import { asFromEarlierRelease } from './earlier-release.ts';
 import { itOutsideCi, MANAGERS, managing, skipScheduledTests, withZypperAndGrub } from './managers.ts';
 
 skipScheduledTests();
-const { applies, commit, ends, image, name, pact } = declaring(12);
+const { applies, commit, ends, image, name, pact } = declaring(15);
 const release = (number: number) => `6.1.${String(number)}-hpc`;
 
 /** The packages as Debian, RHEL and SLES divide them. The last one is declared. */
@@ -177,4 +177,22 @@ describe.each(MANAGERS)('%s', { timeout: 240_000 }, (manager) => {
       );
     },
   );
+
+  itOutsideCi('an adopted kernel needs a reboot, and so does its revert', async () => {
+    expect(await ends('updates', 1)).toContain('6.1.1-1 -> 6.1.3-1 (needs a reboot)');
+    await pact('updates', 'adopt', '--vcluster', name(), '--now');
+    expect(await ends('apply', 1)).toContain('updates (needs reboot)');
+    expect(await ends('updates', 1)).toBe('needs a reboot: kernel\n');
+    expect(kernels()).toBe('1,3');
+    const boot = (number: number) => {
+      rmSync(image().at('/run/pact-node/replaced.json'));
+      running(number);
+      return ends('apply', 0);
+    };
+    await boot(3);
+    await pact('unset', 'files', '/etc/pact/updates', '--vcluster', name());
+    expect(await ends('apply', 1)).toContain('updates (needs reboot)');
+    expect(kernels()).toBe('1');
+    await boot(1);
+  });
 });

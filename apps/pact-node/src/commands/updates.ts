@@ -52,7 +52,9 @@ export async function commandUpdates(invocation: Invocation): Promise<number> {
     ...pending.map(lineOf),
     ...(pending.length === 0 || marksSecurity ? [] : ['no repository marks its security updates']),
     ...awaitsRestart.map((unit) => `needs a restart: ${unit}`),
-    ...awaitsReboot.map((unit) => `needs a reboot: ${unit}`),
+    ...awaitsReboot.map(
+      (unit) => `needs ${inventory.imageLacks === undefined ? 'a reboot' : 'a new image'}: ${unit}`,
+    ),
     ...broken.map((name) => `not completely installed: ${name}`),
     ...(unknown === undefined ? [] : [`unknown: ${unknown}`]),
   ];

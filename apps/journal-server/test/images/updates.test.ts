@@ -1,0 +1,157 @@
+/** Package updates with the real apt, dnf and zypper. Each package writes its version to /opt, which is the oracle. */
+import { readdirSync, rmSync } from 'node:fs';
+import { beforeEach, describe, expect, it } from 'vitest';
+import { declaring } from '../node/declaring.ts';
+import { inside, installDebian } from './debian.ts';
+import { itOutsideCi, MANAGERS, managing, skipScheduledTests } from './managers.ts';
+import { signedMirror } from './signed-mirror.ts';
+
+skipScheduledTests();
+const { applies, attempt, commit, ends, image, name, pact } = declaring(24);
+
+const tool = (version: string) => [
+  { name: 'libtool9', version },
+  { name: 'tool', version, needs: `libtool9 = ${version}` },
+];
+const OLD = [...tool('1-1'), { name: 'crypto', version: '1.9-1' }, { name: 'spare', version: '1-1' }];
+const JANUARY = [
+  ...OLD,
+  ...tool('2-1'),
+  { name: 'crypto', version: '1.10-1', needs: 'helper', isSecurity: true },
+  { name: 'helper', version: '1-1' },
+  { name: 'spare', version: '2-1' },
+];
+const FEBRUARY = [
+  ...JANUARY,
+  { name: 'crypto', version: '1.11-1', needs: 'helper', isSecurity: true },
+  { name: 'helper', version: '2-1' },
+];
+const AT_FIRST = 'crypto 1.9-1, libtool9 1-1, spare 1-1, tool 1-1';
+
+const installed = () =>
+  readdirSync(image().at('/opt'))
+    .map((each) => `${each} ${String(image().read(`/opt/${each}`))}`)
+    .join(', ');
+const listing = async (status = 1) => (await ends('updates', status)).replaceAll('.noarch', '');
+const manage = () => pact('policy', 'set', name(), '--set', 'manage_packages=true');
+
+/** Returns a function that reverts the adoption on the node. */
+async function adopt(...flags: string[]) {
+  const output = await pact('updates', 'adopt', '--vcluster', name(), '--now', ...flags);
+  return async () => {
+    await pact('rollback', '--change', /committed (\d+)/u.exec(output)?.[1] ?? output, '--now');
+    await ends('apply', 0);
+  };
+}
+
+describe.each(MANAGERS)('%s', { timeout: 480_000 }, (manager) => {
+  const { offer, byHand } = managing(manager, image, OLD);
+  const { publish, key, source } = signedMirror(manager, image);
+  const itWithApt = manager === 'apt' ? it : itOutsideCi;
+  beforeEach(async () => {
+    if (manager === 'apt') installDebian(image());
+    offer();
+    byHand('install tool crypto spare');
+    publish(JANUARY);
+    await applies({ files: source() });
+  }, 240_000);
+
+  it('lists the updates, installs the adopted versions after the mirror has moved on, and reverts them', async () => {
+    await applies({ files: key() });
+    expect((await listing()).trim().split('\n')).toEqual([
+      'crypto 1.9-1 -> 1.10-1 (security)',
+      'helper new -> 1-1 (needed by a security update)',
+      'libtool9 1-1 -> 2-1',
+      'spare 1-1 -> 2-1',
+      'tool 1-1 -> 2-1',
+    ]);
+    expect(installed()).toBe(AT_FIRST);
+    const revert = await adopt('--security');
+    publish(FEBRUARY);
+    await ends('apply', 0);
+    expect(installed()).toBe('crypto 1.10-1, helper 1-1, libtool9 1-1, spare 1-1, tool 1-1');
+    await revert();
+    expect(installed()).toBe(AT_FIRST);
+
+    rmSync(image().at('/mirror'), { recursive: true });
+    expect(await listing(3)).toContain('unknown: ');
+    expect((await attempt('updates', '--vcluster', name())).stdout).toContain('cannot read its repositories');
+  });
+
+  itOutsideCi('trusts no key that only the mirror offers', async () => {
+    expect(await listing(3)).toContain('unknown: ');
+  });
+
+  itOutsideCi("replaces a month's updates with the next ones, and downgrades only for a revert", async () => {
+    await applies({ files: key() });
+    await listing();
+    await adopt();
+    byHand('remove spare');
+    await ends('apply', 0);
+    expect(await listing(0)).toBe('up to date\n');
+    if (manager === 'apt')
+      expect(inside(image(), 'apt-mark showauto helper libtool9 tool')).toBe('helper\nlibtool9');
+    publish(FEBRUARY);
+    await listing();
+    const revert = await adopt();
+    await ends('apply', 0);
+    expect(installed()).toBe('crypto 1.11-1, helper 2-1, libtool9 2-1, tool 2-1');
+    await revert();
+    expect(installed()).toBe('crypto 1.10-1, helper 1-1, libtool9 2-1, tool 2-1');
+    byHand('install crypto=1.11-1');
+    await ends('apply', 0);
+    await pact('node', 'assign', name(), `${name()}-spare`, '--create');
+    await ends('apply', 0);
+    expect(installed()).toBe('crypto 1.11-1, helper 1-1, libtool9 2-1, tool 2-1');
+  });
+
+  itOutsideCi('reverts to the month before on a node that has installed both at once', async () => {
+    await applies({ files: key() });
+    await listing();
+    const revertFirst = await adopt('--security');
+    publish(FEBRUARY);
+    await listing();
+    const revertSecond = await adopt('--security');
+    await ends('apply', 0);
+    await revertSecond();
+    expect(installed()).toBe('crypto 1.10-1, helper 1-1, libtool9 1-1, spare 1-1, tool 1-1');
+    await revertFirst();
+    expect(installed()).toBe(AT_FIRST);
+  });
+
+  itWithApt('lets a pin win, and ends a pin without a downgrade', async () => {
+    await manage();
+    await applies({ files: key() });
+    await listing();
+    await adopt();
+    await applies({ packages: { tool: '1-1', spare: '2-1' } });
+    expect(installed()).toBe('crypto 1.10-1, helper 1-1, libtool9 1-1, spare 2-1, tool 1-1');
+    expect(await listing()).toBe(
+      'libtool9 1-1 -> 2-1 (held back by the pin of tool)\ntool 1-1 -> 2-1 (held back by the pin of tool)\n',
+    );
+    // A downgrade in between would fail.
+    publish(JANUARY.filter((each) => each !== OLD.at(-1)));
+    for (const each of ['tool', 'spare']) await pact('unset', 'packages', each, '--vcluster', name());
+    await ends('apply', 0);
+    expect(installed()).toBe('crypto 1.10-1, helper 1-1, libtool9 2-1, spare 2-1, tool 2-1');
+  });
+
+  itOutsideCi('reports a failed install script until its revert, also for a declared package', async () => {
+    publish([...OLD, { name: 'spare', version: '2-1', failsAfterUnpacking: true }]);
+    await applies({ files: key() });
+    await listing();
+    const revert = await adopt();
+    expect(await ends('apply', 1)).toMatch(/updates \(failed: .*spare.*script/u);
+    await ends('apply', 1);
+    expect(await listing()).toContain('not completely installed: spare');
+    await revert();
+    expect(installed()).toBe(AT_FIRST);
+
+    await manage();
+    const undo = await commit({ packages: { spare: '2-1' } });
+    expect(await ends('apply', 1)).toMatch(/packages spare \(failed: .*script/u);
+    expect(await ends('apply', 1)).toMatch(/packages spare \(failed: .*script/u);
+    await undo();
+    expect(installed()).toBe(AT_FIRST);
+  });
+});

@@ -1,0 +1,156 @@
+/** Package updates from a local mirror, with real libraries of Debian. dpkg, /proc and Slurm are the oracles. */
+import assert from 'node:assert/strict';
+import { createReadStream } from 'node:fs';
+import { createServer } from 'node:http';
+import { join, normalize } from 'node:path';
+import { quoted } from '../../scripts/lib/workspace.mjs';
+import { cachedImage } from '../support/debian-root.ts';
+import { assertInService, underJobs } from './busy.ts';
+import { assertOn, awaitBoot, COMPUTE_NODES, reboot, type Checks, type Cluster } from './cluster.ts';
+import { baseImage } from './debian.ts';
+import { guideSystem } from './guide.ts';
+import { ADMIN_ADDRESS, NODE_NAMES, type NodeName } from './network.ts';
+import { eventually } from './processes.ts';
+
+/** Returns a folder with the packages that the nodes have at first, a newer OpenSSL, and needrestart. This needs Debian's mirror once. */
+export function downloadPackages(): string {
+  const { release } = guideSystem();
+  return cachedImage(
+    'two versions of OpenSSL',
+    `cp -a ${quoted(baseImage())} system; cp -L --remove-destination /etc/resolv.conf system/etc/
+    printf 'deb http://deb.debian.org/%s main\\n' 'debian ${release}' 'debian ${release}-updates' 'debian-security ${release}-security' \\
+      >system/etc/apt/sources.list
+    chroot system sh -ec 'apt-get -qq update; mkdir -p /debs/old /debs/new /debs/tool
+      old=$(apt-cache madison libssl3 | tail -n 1 | cut -d "|" -f 2 | xargs)
+      cd /debs/old; apt-get download libssl3=$old openssl=$old libwrap0 libexpat1
+      cd /debs/new; apt-get download libssl3 openssl
+      [ ! -e "../old/$(ls libssl3*)" ] || { echo the mirror has only one version of OpenSSL; exit 1; }
+      apt-get -qq install --download-only --no-install-recommends needrestart; mv /var/cache/apt/archives/*.deb /debs/tool'
+    mv system/debs image`,
+  );
+}
+
+const INDEX = `for suite in main security; do (cd mirror/$suite
+    for deb in *.deb; do
+      dpkg-deb --field $deb; printf 'Filename: ./%s\\nSize: %s\\nSHA256: %s\\n\\n' $deb $(wc -c <$deb) $(sha256sum <$deb | cut -c-64)
+    done >Packages
+    printf 'Suite: stable-%s\\nDate: %s\\nSHA256:\\n %s %s Packages\\n' $suite "$(date -Ru)" $(sha256sum <Packages | cut -c-64) $(wc -c <Packages) >Release
+  ); done`;
+const versionOf = (name: string): string =>
+  `dpkg-query --show --showformat='\${Version} \${db:Status-Status}' ${name}`;
+/** Prints the processes that map a deleted library. A user's own processes are no services. */
+const OUTDATED = `for each in $(grep -ls '\\.so.* (deleted)' /proc/[0-9]*/maps); do grep -qs user.slice \${each%maps}cgroup || cat \${each%maps}comm; done`;
+const BOOT = 'cat /proc/sys/kernel/random/boot_id';
+
+/** Offers a new version of an installed package, which `edit` changes in its unpacked tree. */
+async function offer(
+  { admin }: Cluster,
+  name: string,
+  edit: string,
+  nodes: readonly NodeName[],
+): Promise<void> {
+  await admin.run(`rm -rf tree; dpkg-deb --raw-extract mirror/main/${name}_*.deb tree
+    (cd tree; sed -i "/^Version:/s/$/+$(date +%s)/" DEBIAN/control; ${edit}); dpkg-deb --build tree mirror/main/offer.deb; ${INDEX}`);
+  for (const node of nodes)
+    assert.match(await admin.on(node, 'pact-node updates || :'), new RegExp(`^${name} `, 'mu'));
+}
+
+async function checkReverted(cluster: Cluster, edit: string, failure: RegExp): Promise<void> {
+  const { admin } = cluster;
+  const traces = (): Promise<readonly string[]> =>
+    Promise.all([
+      admin.on('cpu001', versionOf('libwrap0')),
+      ...COMPUTE_NODES.slice(1).map((node) => admin.on(node, 'cksum /var/log/dpkg.log')),
+    ]);
+  const before = await traces();
+  await offer(cluster, 'libwrap0', edit, ['cpu001']);
+  await underJobs(cluster, ['cpu003'], async () => {
+    const { output, succeeded } = await admin.try('pact-journal updates adopt --wait');
+    assert.ok(!succeeded, output);
+    assert.match(output, /undone by entry/u);
+    assert.match(output, failure);
+    await eventually(async () => assert.deepEqual(await traces(), before));
+  });
+  await assertInService(cluster);
+  await admin.run(`rm mirror/main/offer.deb; ${INDEX}`);
+  await assertOn(cluster, ['cpu001'], `${OUTDATED}; pact-node updates | grep libwrap; pact-node diff`, '');
+}
+
+export const OLD_IMAGE: Checks = {
+  async 'the image gets an older OpenSSL, and a local mirror'({ admin }) {
+    const debs = quoted(downloadPackages());
+    await admin.run(`umount image; cp -a ../image/. image; cp -r ${debs} image/debs; chroot image sh -c 'dpkg --install /debs/old/*'
+      rm -f image/etc/apt/sources.list.d/*
+      printf 'deb [trusted=yes] http://${ADMIN_ADDRESS}/%s ./\\n' main security >image/etc/apt/sources.list
+      mkdir mirror; cp -r ${debs}/old mirror/main; cp -r ${debs}/new mirror/security; ${INDEX}`);
+    createServer(({ url = '' }, response) => {
+      createReadStream(join(admin.directory, 'mirror', normalize(decodeURIComponent(url))))
+        .on('error', () => response.writeHead(404).end())
+        .pipe(response);
+    }).listen(80, ADMIN_ADDRESS);
+  },
+};
+
+export const UPDATES: Checks = {
+  async 'updates: OpenSSL is patched under jobs, no service keeps the old library, and a reboot keeps the fix'(
+    cluster,
+  ) {
+    const { admin } = cluster;
+    const old = await admin.on('cpu001', versionOf('libssl3'));
+    const fixed = `${await admin.run('dpkg-deb --field mirror/security/libssl3_*.deb Version')} installed`;
+    await admin.on('cpu003', 'dpkg --install /debs/tool/*');
+    for (const node of NODE_NAMES)
+      assert.match(await admin.on(node, 'pact-node updates || :'), /^libssl3 .*\(security\)/mu);
+    await underJobs(cluster, ['cpu001'], async () => {
+      await admin.run('pact-journal updates adopt --security');
+      await admin.run('pact-journal rollout status --wait');
+      await assertOn(cluster, ['ctl1', 'cpu002', 'cpu003'], `${OUTDATED}; ${versionOf('libssl3')}`, fixed);
+      await assertOn(cluster, ['cpu001'], versionOf('libssl3'), old);
+      assert.match(
+        await admin.run('pact-journal updates show libssl3 || :'),
+        /outdated.*cpu001|cpu001.*outdated/u,
+      );
+    });
+    await eventually(() => assertOn(cluster, ['cpu001'], `${OUTDATED}; ${versionOf('libssl3')}`, fixed));
+    await assertInService(cluster);
+    await assertOn(cluster, ['cpu003'], 'needrestart -b -l | grep SVC | grep -v user@ || :', '');
+    await reboot(cluster, 'cpu002');
+    await eventually(() =>
+      assertOn(cluster, ['cpu002'], `${OUTDATED}; ${versionOf('libssl3')}; pact-node diff`, fixed),
+    );
+    await eventually(async () =>
+      assert.match(await admin.run('pact-journal updates || :'), /\b4 patched[^]*rebuil/u),
+    );
+  },
+
+  'updates: a library that breaks sshd reaches only the canary': (cluster) =>
+    checkReverted(
+      cluster,
+      "find . -type f -name 'libwrap.so*' -exec truncate --size 0 {} +",
+      /cpu001: failed: .*ssh/u,
+    ),
+
+  'updates: a failed install script reaches only the canary': (cluster) =>
+    checkReverted(
+      cluster,
+      "printf '#!/bin/sh\\nexit 1\\n' >DEBIAN/postinst; chmod +x DEBIAN/postinst",
+      /cpu001: failed: .*cannot install libwrap0/u,
+    ),
+
+  async 'updates: a library of dbus reboots a node with a disk, and needs a new image on the others'(
+    cluster,
+  ) {
+    const { admin } = cluster;
+    await admin.run('cp -a image disk');
+    await reboot(cluster, 'cpu003', { keepDisk: true });
+    const boot = await admin.on('cpu003', BOOT);
+    await offer(cluster, 'libexpat1', ':', ['cpu003']);
+    await admin.run('pact-journal updates adopt --max-down 2');
+    await admin.run('pact-journal rollout status --wait');
+    await awaitBoot(cluster, COMPUTE_NODES);
+    assert.notEqual(await admin.on('cpu003', BOOT), boot);
+    await assertOn(cluster, ['cpu003'], `${OUTDATED}; pact-node updates`, 'up to date');
+    assert.match(await admin.on('cpu001', 'pact-node updates || :'), /new image: dbus/u);
+    await assertInService(cluster);
+  },
+};
