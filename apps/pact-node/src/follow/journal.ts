@@ -1,4 +1,5 @@
 /** The requests of this node, with its certificate. TLS and HTTP are loaded with the first one. */
+import { hash } from 'node:crypto';
 import {
   encodeProgress,
   HEADERS,
@@ -96,10 +97,11 @@ export class Journal {
     await this.#request({ path: '/boot/self/records', body: batch }).catch(throwJournalError);
   }
 
+  /** Most nodes are equal, so a member usually knows the inventory by its digest. */
   async reportInventory(inventory: PackageInventory): Promise<void> {
-    await this.#request({ path: '/boot/self/updates', body: JSON.stringify(inventory) }).catch(
-      throwJournalError,
-    );
+    const [path, body] = ['/boot/self/updates', JSON.stringify(inventory)];
+    const answer = await this.#request({ path, body: `sha256:${hash('sha256', body)}` }).catch(throwJournalError);
+    if (String(answer.body) === 'send\n') await this.#request({ path, body }).catch(throwJournalError);
   }
 
   /** Returns true if the order of this report is still open. */
