@@ -79,7 +79,7 @@ async function checkReverted(cluster: Cluster, edit: string, failure: RegExp): P
 export const OLD_IMAGE: Checks = {
   async 'the image gets an older OpenSSL, and a local mirror'({ admin }) {
     const debs = quoted(downloadPackages());
-    await admin.run(`umount image; cp -a ../image/. image; cp -r ${debs} image/debs; chroot image sh -c 'dpkg --install /debs/old/*'
+    await admin.run(`umount image; cp -a ../image/. image; cp -r ${debs} image/debs; chroot image sh -c 'dpkg --install /debs/old/* /debs/tool/*'
       rm -f image/etc/apt/sources.list.d/*
       printf 'deb [trusted=yes] http://${ADMIN_ADDRESS}/%s ./\\n' main security >image/etc/apt/sources.list
       mkdir mirror; cp -r ${debs}/old mirror/main; cp -r ${debs}/new mirror/security; ${INDEX}`);
@@ -98,7 +98,8 @@ export const UPDATES: Checks = {
     const { admin } = cluster;
     const old = await admin.on('cpu001', versionOf('libssl3'));
     const fixed = `${await admin.run('dpkg-deb --field mirror/security/libssl3_*.deb Version')} installed`;
-    await admin.on('cpu003', 'dpkg --install /debs/tool/*');
+    // One node has only /proc to find its outdated services.
+    await admin.on('cpu002', 'dpkg --purge needrestart');
     for (const node of NODE_NAMES)
       assert.match(await admin.on(node, 'pact-node updates || :'), /^libssl3 .*\(security\)/mu);
     await underJobs(cluster, ['cpu001'], async () => {

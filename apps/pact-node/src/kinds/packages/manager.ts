@@ -1,4 +1,5 @@
 /** What apt, dnf and zypper have in common. */
+import { withoutArchitecture } from '@pact-journal/boot-files/internal/protocol';
 import { NOT_INSTALLED } from '@pact-journal/boot-files/internal/translation';
 import type { Bundle } from '../../bundle/bundle.ts';
 import type { DerivedItem } from '../../bundle/derived.ts';
@@ -7,6 +8,8 @@ import { exists, readText } from '../../system/files.ts';
 import type { Host } from '../../system/host.ts';
 import { failureOf, type ProgramResult } from '../../system/programs.ts';
 import { unless } from '../kind.ts';
+
+export { withoutArchitecture };
 
 export interface InstalledPackage {
   /** The name that the manager uses in its plans. */
@@ -48,6 +51,8 @@ export interface PackagePlan {
 export interface AvailableUpdates {
   /** The version that the manager would upgrade each package to. */
   readonly candidates: PackageWishes;
+  /** Further packages with a newer version, if `candidates` has only those that the manager can install. */
+  readonly blocked?: readonly string[];
   /** The packages that lack a security fix, including pinned ones. Undefined if no repository has this information. */
   readonly insecure: ReadonlySet<string> | undefined;
 }
@@ -151,9 +156,6 @@ export function outputOf(result: ProgramResult, statuses: readonly number[] = [0
   if (!statuses.includes(result.status)) throw new Error(failureOf(result));
   return result.stdout;
 }
-
-export const withoutArchitecture = (name: string): string =>
-  name.replace(/:.*|\.(?:noarch|x86_64|i686|aarch64|ppc64le|s390x|riscv64)$/u, '');
 
 export const inside = ({ root }: Host, command: readonly string[]): readonly string[] =>
   root === '' ? command : ['chroot', root, ...command];

@@ -136,6 +136,9 @@ export const zypper: PackageManager = {
     const lacking = await onlyUpgrades(host, zypper, fixes);
     return {
       candidates: new Map(packages.map(({ name, arch, edition = '' }) => [[name, arch].join('.'), edition])),
+      blocked: updatesOfZypper(await ask('--xmlout', 'list-updates', '--all')).map(({ name, arch }) =>
+        [name, arch].join('.'),
+      ),
       insecure: patches.length === 0 ? undefined : new Set(lacking.map(({ name }) => name)),
     };
   },

@@ -70,9 +70,12 @@ export async function installUpdates(sight: UpdatesSight, backlog: UpdateBacklog
     backlog,
     [...changes.keys()].filter((name) => installed.has(name)),
   );
+  const automatic = new Set(await manager.automatic?.(host));
   const errors = await followOriginals(scene, () => runPlan(host, planner, installed));
-  // The manager takes a dependency with an exact version for an administrator's choice.
-  const dependencies = [...changes.keys()].filter((name) => !installed.has(name));
+  // The manager takes each package that it gets by name for an administrator's choice.
+  const dependencies = [...changes].flatMap(([name, version]) =>
+    version !== NOT_INSTALLED && (automatic.has(name) || !installed.has(name)) ? name : [],
+  );
   if (dependencies.length > 0) await manager.mark?.(host, dependencies, true);
   if (units !== undefined) {
     await watchServices(sight, changes, units);

@@ -101,13 +101,14 @@ async function tryCandidates(
 async function findUpdates(base: UpdateContext): Promise<FoundUpdates> {
   const { host, installed, declared } = base;
   const context = { ...base, manualHolds: await managerOf(host).held?.(host) };
-  const { candidates, insecure } = await managerOf(host).updates(host, installed);
+  const { candidates, blocked = [], insecure } = await managerOf(host).updates(host, installed);
   const { changes, holds } = await tryCandidates(context, candidates);
   const fixes = new Map([...changes].filter(([name]) => insecure?.has(name)));
   const forFixes = fixes.size === changes.size ? changes : (await planUpdates(context, fixes)).plan?.changes;
   const mayBeHidden = (name: string): boolean =>
     !candidates.has(name) &&
-    (insecure?.has(name) === true ||
+    (blocked.includes(name) ||
+      insecure?.has(name) === true ||
       (declared.get(withoutArchitecture(name)) ?? ANY_VERSION) !== ANY_VERSION);
   const hidden = await hiddenUpdates(
     context,
@@ -115,6 +116,7 @@ async function findUpdates(base: UpdateContext): Promise<FoundUpdates> {
       .map(({ name }) => name)
       .filter(mayBeHidden),
   );
+  const reasons = new Map([...holds, ...(await tryCandidates(context, hidden)).holds]);
   const replaced = [...changes.keys()].flatMap((name) => installed.get(name) ?? []);
   const irreversible = (await findIrreplaceable(host, replaced)).map(({ name }) => name);
   const reboots = await needingReboot(
@@ -129,9 +131,7 @@ async function findUpdates(base: UpdateContext): Promise<FoundUpdates> {
       from: installed.get(name)?.versions.join(),
       security:
         insecure?.has(name) === true ? 'fix' : forFixes?.has(name) === true ? 'dependency' : undefined,
-      heldBy: changes.has(name)
-        ? undefined
-        : (holds.get(name) ?? holdOn(context, name, version) ?? 'a setting of the package manager'),
+      heldBy: changes.has(name) ? undefined : (reasons.get(name) ?? 'a setting of the package manager'),
       needsReboot: reboots.includes(name) || undefined,
       isIrreversible: irreversible.includes(name) || undefined,
     }),
