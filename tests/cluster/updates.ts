@@ -21,10 +21,10 @@ export function downloadPackages(): string {
     printf 'deb http://deb.debian.org/%s main\\n' 'debian ${release}' 'debian ${release}-updates' 'debian-security ${release}-security' \\
       >system/etc/apt/sources.list
     chroot system sh -ec 'apt-get -qq update; mkdir -p /debs/old /debs/new /debs/tool
-      old=$(apt-cache madison libssl3 | tail -n 1 | cut -d "|" -f 2 | xargs)
+      old=$(apt-cache madison libssl3 | cut -d "|" -f 2 | uniq | sed -n 2p | xargs)
+      [ -n "$old" ] || { echo the mirror has only one version of OpenSSL; exit 1; }
       cd /debs/old; apt-get download libssl3=$old openssl=$old libwrap0 libexpat1
       cd /debs/new; apt-get download libssl3 openssl
-      [ ! -e "../old/$(ls libssl3*)" ] || { echo the mirror has only one version of OpenSSL; exit 1; }
       apt-get -qq install --download-only --no-install-recommends needrestart; mv /var/cache/apt/archives/*.deb /debs/tool'
     mv system/debs image`,
   );
@@ -79,7 +79,7 @@ async function checkReverted(cluster: Cluster, edit: string, failure: RegExp): P
 export const OLD_IMAGE: Checks = {
   async 'the image gets an older OpenSSL, and a local mirror'({ admin }) {
     const debs = quoted(downloadPackages());
-    await admin.run(`umount image; cp -a ../image/. image; cp -r ${debs} image/debs; chroot image sh -c 'dpkg --install /debs/old/* /debs/tool/*'
+    await admin.run(`umount image; cp -a ../image/. image; cp -r ${debs} image/debs; chroot image sh -c 'dpkg --install /debs/old/* /debs/tool/* && apt-get check'
       rm -f image/etc/apt/sources.list.d/*
       printf 'deb [trusted=yes] http://${ADMIN_ADDRESS}/%s ./\\n' main security >image/etc/apt/sources.list
       mkdir mirror; cp -r ${debs}/old mirror/main; cp -r ${debs}/new mirror/security; ${INDEX}`);

@@ -7,7 +7,7 @@ import { itOutsideCi, MANAGERS, managing, skipScheduledTests } from './managers.
 import { signedMirror } from './signed-mirror.ts';
 
 skipScheduledTests();
-const { applies, attempt, commit, ends, image, name, pact } = declaring(24);
+const { applies, attempt, commit, ends, image, name, pact } = declaring(30);
 
 const tool = (version: string) => [
   { name: 'libtool9', version },
@@ -118,6 +118,49 @@ describe.each(MANAGERS)('%s', { timeout: 480_000 }, (manager) => {
     await revertFirst();
     expect(installed()).toBe(AT_FIRST);
   });
+
+  itOutsideCi('takes a sibling along that the adoption lacks, or has in an older version', async () => {
+    publish([...JANUARY, ...tool('3-1')]);
+    await applies({ files: key() });
+    await listing();
+    const revert = await adopt('libtool9=2-1');
+    await ends('apply', 0);
+    expect(installed()).toBe('crypto 1.9-1, libtool9 2-1, spare 1-1, tool 2-1');
+    await revert();
+    await adopt('libtool9=3', 'tool=2-1');
+    await ends('apply', 0);
+    expect(installed()).toBe('crypto 1.9-1, libtool9 3-1, spare 1-1, tool 3-1');
+  });
+
+  itOutsideCi(
+    'holds back an update that would remove a package of this node, until that is gone',
+    async () => {
+      publish([...JANUARY, { name: 'plugin', version: '1-1', needs: 'spare = 1-1' }]);
+      await manage();
+      await applies({ files: key(), remove: { packages: [manager === 'apt' ? 'tool:i386' : 'tool.i686'] } });
+      await listing();
+      await adopt();
+      byHand('install plugin');
+      await ends('apply', 0);
+      expect(installed()).toContain('plugin 1-1, spare 1-1, tool 2-1');
+      expect(await listing()).toContain('spare 1-1 -> 2-1 (held back by a conflict');
+      byHand('remove plugin');
+      await ends('apply', 0);
+      expect(installed()).toContain('spare 2-1');
+    },
+  );
+
+  if (manager !== 'apt')
+    itOutsideCi("lists a renamed package, and a fix that the manager's settings exclude", async () => {
+      const renamed = { name: 'renamed', version: '2-1', displaces: 'spare', tags: 'Provides: spare' };
+      publish([...OLD, renamed, { name: 'crypto', version: '2-1', isSecurity: true }]);
+      await applies({ files: key() });
+      if (manager === 'dnf') image().put('/etc/dnf/dnf.conf', '[main]\nexclude=crypto\n');
+      else byHand('addlock crypto');
+      expect(await listing()).toMatch(
+        /^crypto 1.9-1 -> 2-1 \(security; held back.*\nspare 1-1 .*held back by its replacement/mu,
+      );
+    });
 
   itWithApt('lets a pin win, and ends a pin without a downgrade', async () => {
     await manage();

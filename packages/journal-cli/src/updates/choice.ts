@@ -5,6 +5,7 @@ import type {
   PackageGroup,
   UpdateGroup,
 } from '@pact-journal/boot-files/internal/protocol';
+import { CliError } from '../errors.ts';
 
 export interface Choice extends ListedUpdate {
   readonly system: string;
@@ -41,6 +42,22 @@ export function pendingChoices(groups: readonly UpdateGroup[], present: AdoptedU
   });
 }
 
+/** A pin can leave out the epoch and the release. Without them, a manager would take the version for an older one. */
+function completed(name: string, wanted: string, reported: readonly string[]): string {
+  const formsOf = (version: string): readonly string[] =>
+    [version, version.replace(/^\d+:/u, '')].flatMap((each) => [each, each.replace(/-[^-]*$/u, '')]);
+  const [match, other] = new Set(reported.filter((version) => formsOf(version).includes(wanted)));
+  if (match !== undefined && other === undefined) return match;
+  const fuller = reported.find((each) =>
+    [':', '-'].some((sign) => each.includes(sign) && !wanted.includes(sign)),
+  );
+  if (fuller === undefined || reported.includes(wanted)) return wanted;
+  throw new CliError(
+    'refused',
+    `${name}=${wanted}: expected the whole version with its epoch and release, as in ${fuller}`,
+  );
+}
+
 /** `holders`: the nodes that have a named package, each with the version to adopt. */
 export function namedChoices(
   holders: readonly (PackageGroup & { readonly wanted: string })[],
@@ -48,8 +65,14 @@ export function namedChoices(
   present: AdoptedUpdates,
 ): readonly Choice[] {
   const [offers, choices] = [offersIn(groups), new Map<string, Choice>()];
-  for (const { system = '', name, version: from, wanted: version } of holders) {
+  for (const { system = '', name, version: from, wanted } of holders) {
     const key = keyOf({ system, name });
+    const version = completed(name, wanted, [
+      ...holders.flatMap((each) =>
+        each.system === system && each.name === name ? (each.version?.split(',') ?? []) : [],
+      ),
+      ...[offers.get(key)?.choice.version ?? []].flat(),
+    ]);
     if (from === version && choices.has(key)) continue;
     const { needs_reboot, irreversible } = (from === version ? undefined : offers.get(key)?.choice) ?? {};
     choices.set(key, { system, name, from, version, needs_reboot, irreversible });

@@ -90,6 +90,9 @@ export function* updateGroups(
     filtered.set(pending.id, lines);
     return lines;
   };
+  // One repository can mark its security updates while another one does not.
+  const hasOthers = (row: InventoryRow | undefined): boolean =>
+    row !== undefined && shown(row).id !== row.pending.id;
   const groups = new Map<string, Alike>();
   for (const node of nodes) {
     const { lacksAdopted, row, vcluster } = node;
@@ -99,6 +102,7 @@ export function* updateGroups(
       whyUnknown(row, nowMs),
       row?.status,
       row && shown(row).id,
+      hasOthers(row),
     ]);
     if (groups.get(key)?.push(node) === undefined) groups.set(key, [node]);
     yield;
@@ -114,6 +118,7 @@ export function* updateGroups(
       notes: [
         unknown ?? (status?.marksSecurity === false ? UNMARKED : []),
         unfinishedNotes(status),
+        isKnown && hasOthers(row) ? 'updates without a security mark are pending too' : [],
         lacksAdopted ? 'the adopted updates are not in effect' : [],
         status?.imageLacks
           ? `the image should be rebuilt: it lacks ${String(status.imageLacks)} of the updates`

@@ -81,10 +81,15 @@ export const dnf: PackageManager = {
   async updates(host) {
     const list = (...args: readonly string[]): Promise<ProgramResult> =>
       ask(host, ['--quiet', '--setopt=*.skip_if_unavailable=False', ...args]);
-    const candidates = updatesOfDnf(await list('--refresh', 'check-update'));
-    const fixes = updatesOfDnf(await list('--disableplugin=versionlock', '--security', 'check-update'));
+    const allowed = updatesOfDnf(await list('--refresh', 'check-update'));
+    const candidates = new Map([...allowed].filter(([, version]) => version !== NOT_INSTALLED));
+    const unfiltered = ['--disableplugin=versionlock', '--disableexcludes=all', 'check-update'];
+    const withheld = new Map(
+      [...updatesOfDnf(await list(...unfiltered))].filter(([name]) => !candidates.has(name)),
+    );
+    const fixes = updatesOfDnf(await list('--security', ...unfiltered));
     const hasAdvisories = fixes.size > 0 || /\S/u.test(outputOf(await list('updateinfo', '--list', '--all')));
-    return { candidates, insecure: hasAdvisories ? new Set(fixes.keys()) : undefined };
+    return { candidates, withheld, insecure: hasAdvisories ? new Set(fixes.keys()) : undefined };
   },
 
   outdatedServices: async (host) =>

@@ -1,4 +1,5 @@
 /** Reads the lists of updates that apt, dnf and zypper print. Unexpected output throws, because it must not mean "no updates". Pure. */
+import { NOT_INSTALLED } from '@pact-journal/boot-files/internal/translation';
 import type { ProgramResult } from '../../system/programs.ts';
 import { outputOf, type AvailableUpdates, type PackageWishes } from './manager.ts';
 import { solvablesIn } from './plans.ts';
@@ -33,11 +34,14 @@ export function updatesOfDnf(result: ProgramResult): PackageWishes {
   const rows = [...table.matchAll(/^(\S+\.\w+)\s+(\S+-\S+)\s+\S+ *$/gmu)];
   if (result.status === DNF_HAS_UPDATES && rows.length === 0 && obsoleting === undefined)
     throw new Error('cannot understand the updates that dnf lists');
-  return new Map(
-    Array.from(rows, ([, name = '', version = '']) => [name, version] as const).filter(
-      ([name]) => !name.endsWith('.src'),
-    ),
-  );
+  // Each package that would be replaced is indented below its successor.
+  const replaced = obsoleting?.match(/(?<=^ {4})\S+/gmu) ?? [];
+  return new Map([
+    ...replaced.map((name) => [name, NOT_INSTALLED] as const),
+    ...rows
+      .map(([, name = '', version = '']) => [name, version] as const)
+      .filter(([name]) => !name.endsWith('.src')),
+  ]);
 }
 
 /** Returns the attributes of each package or patch. */

@@ -53,6 +53,8 @@ export interface AvailableUpdates {
   readonly candidates: PackageWishes;
   /** Further packages with a newer version, if `candidates` has only those that the manager can install. */
   readonly blocked?: readonly string[];
+  /** The updates that the manager's settings exclude, and `-` for each package that another one would replace. */
+  readonly withheld?: PackageWishes;
   /** The packages that lack a security fix, including pinned ones. Undefined if no repository has this information. */
   readonly insecure: ReadonlySet<string> | undefined;
 }

@@ -24,6 +24,8 @@ export class PackagePlanner {
   plan: PackagePlan | undefined;
   /** By the names of the wishes. */
   readonly refusals = new Map<string, string>();
+  /** For each wish whose plan would remove other packages: their names. */
+  readonly displaced = new Map<string, readonly string[] | undefined>();
   /** The packages that stay after the end of their declaration, because a declared one needs them. */
   readonly needed = new Set<string>();
 
@@ -79,6 +81,7 @@ export class PackagePlanner {
       const { cause } = error as { readonly cause?: readonly string[] };
       for (const [name, version] of half === 0 ? (groups[0] ?? []) : []) {
         this.refusals.set(name, messageOf(error));
+        this.displaced.set(name, cause);
         const isEnded = version === NOT_INSTALLED && !this.#declared.has(withoutArchitecture(name));
         if (isEnded && cause?.some((other) => this.#declared.has(other)) === true) this.needed.add(name);
       }

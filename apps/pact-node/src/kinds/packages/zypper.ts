@@ -133,12 +133,19 @@ export const zypper: PackageManager = {
       const found = installed.get(key);
       return found === undefined ? [] : { ...found, version };
     });
+    // Only a plan shows a renamed package. It has no summary if zypper finds a conflict, and `blocked` then names the packages.
+    const { stdout } = await askManager(
+      host,
+      commandOf(host, '--no-refresh', '--xmlout', 'update', '--dry-run'),
+    );
+    const steps = stdout.includes('<to-remove>') ? [...changesOfZypper(stdout)] : [];
     const lacking = await onlyUpgrades(host, zypper, fixes);
     return {
       candidates: new Map(packages.map(({ name, arch, edition = '' }) => [[name, arch].join('.'), edition])),
       blocked: updatesOfZypper(await ask('--xmlout', 'list-updates', '--all')).map(({ name, arch }) =>
         [name, arch].join('.'),
       ),
+      withheld: new Map(steps.filter(([, version]) => version === NOT_INSTALLED)),
       insecure: patches.length === 0 ? undefined : new Set(lacking.map(({ name }) => name)),
     };
   },

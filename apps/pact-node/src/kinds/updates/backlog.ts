@@ -11,9 +11,8 @@ import { adoptedOn, type OwnAdoptions } from '../packages/adopted.ts';
 import { labelOf } from '../packages/kernels.ts';
 import { hasVersion, isAmong, withoutArchitecture, type PackageWishes } from '../packages/manager.ts';
 import { managerOf, readInstalled } from '../packages/managers.ts';
-import { declaredPackages } from '../packages/planner.ts';
 import { onlyUpgrades } from '../packages/version-order.ts';
-import { holdOn, type UpdateContext } from './holds.ts';
+import { holdOn, pinsIn, type UpdateContext } from './holds.ts';
 
 export interface UpdateStep {
   readonly name: string;
@@ -26,11 +25,18 @@ export interface UpdateStep {
   readonly rollout?: number | undefined;
 }
 
+/** An update that conflicts with a hold on another package, or would remove the `displaced` ones. Only a plan can find that. */
+interface HeldUpdate {
+  readonly name: string;
+  readonly displaced: readonly string[];
+  /** A digest of the circumstances. If they change, the node tries again. */
+  readonly key: string;
+}
+
 export interface UpdateLog {
   /** The oldest comes first. */
   readonly steps: readonly UpdateStep[];
-  /** The updates that conflict with a hold on another package, as from `holdKey`. Only a plan can find these. */
-  readonly held: readonly string[];
+  readonly held: readonly HeldUpdate[];
 }
 
 export interface UpdateBacklog extends UpdateContext {
@@ -55,11 +61,15 @@ export function saveUpdateLog(host: Host, { steps, held }: UpdateLog): void {
   writeDurably(logPath(host), JSON.stringify({ steps: steps.slice(-STEPS_MAX), held }));
 }
 
-export const holdKey = (
-  { declared, manualHolds = [] }: UpdateContext,
+export function heldUpdate(
+  { declared, installed, manualHolds = [] }: UpdateContext,
   name: string,
   version: string,
-): string => digestOf(JSON.stringify([name, version, [...declared], manualHolds]));
+  displaced: readonly string[] = [],
+): HeldUpdate {
+  const others = displaced.map((other) => installed.get(other)?.versions);
+  return { name, displaced, key: digestOf(JSON.stringify([version, [...declared], manualHolds, others])) };
+}
 
 /** Returns the version that the withdrawn steps of one package return to, or undefined if something else has changed it since. */
 function previousVersion(
@@ -111,7 +121,7 @@ export async function readBacklog(scene: Pick<Scene, 'host' | 'bundle' | 'undoes
   const base: UpdateContext = {
     host,
     installed: await readInstalled(host),
-    declared: declaredPackages(bundle),
+    declared: pinsIn(bundle),
   };
   const { steps, withdrawn } = sortSteps(scene, base, adopted, log.steps);
   const [previous, wishes, surplus] = [
@@ -137,10 +147,10 @@ export async function readBacklog(scene: Pick<Scene, 'host' | 'bundle' | 'undoes
   });
   const upgrades = await onlyUpgrades(host, manager, offers);
   const context = { ...base, manualHolds: upgrades.length === 0 ? [] : await manager.held?.(host) };
-  const held: string[] = [];
+  const held: HeldUpdate[] = [];
   for (const { name, version } of upgrades) {
-    const key = holdKey(context, name, version);
-    if (log.held.includes(key)) held.push(key);
+    const known = log.held.find((each) => each.name === name);
+    if (known?.key === heldUpdate(context, name, version, known?.displaced).key) held.push(known);
     else if (holdOn(context, name, version) === undefined) wishes.set(name, version);
   }
   const finished = new Set(withdrawn.filter(({ name }) => !previous.has(name)));

@@ -11,8 +11,9 @@ import { followOriginals } from '../packages/originals.ts';
 import type { PackagePlanner } from '../packages/planner.ts';
 import { watchServices } from '../packages/services.ts';
 import { explain, refreshInTurn, runPlan } from '../packages/transaction.ts';
-import { holdKey, readBacklog, saveUpdateLog, type UpdateBacklog, type UpdateLog } from './backlog.ts';
-import { holdIn, planUpdates } from './holds.ts';
+import { heldUpdate, readBacklog, saveUpdateLog, type UpdateBacklog, type UpdateLog } from './backlog.ts';
+import { holdIn } from './holds.ts';
+import { planUpdates } from './planning.ts';
 import { findServices } from './processes.ts';
 import { noteReplaced, restartServices } from './restarts.ts';
 
@@ -25,7 +26,7 @@ export const planBacklog = (backlog: UpdateBacklog): Promise<PackagePlanner> =>
 function logWith(
   { scene }: UpdatesSight,
   backlog: UpdateBacklog,
-  { plan, refusals }: PackagePlanner,
+  { plan, refusals, displaced }: PackagePlanner,
 ): UpdateLog {
   const { adopted, installed, log, reverted, wishes } = backlog;
   const { vcluster, rollout } = scene.bundle.header;
@@ -44,9 +45,9 @@ function logWith(
       : { name, from, to, adoption, vcluster, rollout: rollout?.id };
   });
   const held = [...refusals].flatMap(([name, refusal]) =>
-    reverted.has(name) || holdIn(backlog, name, refusal) === undefined
+    reverted.has(name) || (displaced.get(name) ?? holdIn(backlog, name, refusal)) === undefined
       ? []
-      : holdKey(backlog, name, wishes.get(name) ?? ''),
+      : heldUpdate(backlog, name, wishes.get(name) ?? '', displaced.get(name)),
   );
   // If only removals are refused, other packages need these dependencies by now.
   const areNeeded = [...refusals.keys()].every(

@@ -1,6 +1,6 @@
 /** Lists a node's packages and their available updates. It downloads the lists of the repositories, and changes no package. */
 import type { PackageInventory, PendingUpdate } from '@pact-journal/boot-files/internal/protocol';
-import { ANY_VERSION } from '@pact-journal/boot-files/internal/translation';
+import { ANY_VERSION, NOT_INSTALLED } from '@pact-journal/boot-files/internal/translation';
 import type { Bundle } from '../../bundle/bundle.ts';
 import { messageOf, say } from '../../messages.ts';
 import type { Host } from '../../system/host.ts';
@@ -15,13 +15,13 @@ import {
   type PackageWishes,
 } from '../packages/manager.ts';
 import { managerOf, readInstalled } from '../packages/managers.ts';
-import { declaredPackages } from '../packages/planner.ts';
 import { onlyUpgrades } from '../packages/version-order.ts';
 import { findIrreplaceable } from '../packages/way-back.ts';
 import { readUpdateLog } from './backlog.ts';
-import { bootsFromImage, holdIn, holdOn, KERNEL_OF_IMAGE, planUpdates, type UpdateContext } from './holds.ts';
+import { bootsFromImage, holdIn, holdOn, KERNEL_OF_IMAGE, pinsIn, type UpdateContext } from './holds.ts';
+import { planUpdates } from './planning.ts';
 import { findServices } from './processes.ts';
-import { filesOf, readKernels, runsOldKernel } from './restarts.ts';
+import { filesOf, readKernels, runsOldKernel, runsUnpinnedKernel } from './restarts.ts';
 
 type FoundUpdates = Pick<PackageInventory, 'pending' | 'marksSecurity' | 'unknown'>;
 
@@ -97,16 +97,26 @@ async function tryCandidates(
   return { changes: plan?.changes ?? new Map(), holds };
 }
 
+const whyWithheld = (context: UpdateContext, name: string, version: string): string =>
+  holdOn(context, name, version) ??
+  (version === NOT_INSTALLED ? 'its replacement by another package' : 'a setting of the package manager');
+
 /** The plans add the dependencies, so that an adoption can freeze their versions too. */
 async function findUpdates(base: UpdateContext): Promise<FoundUpdates> {
   const { host, installed, declared } = base;
   const context = { ...base, manualHolds: await managerOf(host).held?.(host) };
-  const { candidates, blocked = [], insecure } = await managerOf(host).updates(host, installed);
+  const {
+    candidates,
+    blocked = [],
+    withheld = new Map<string, string>(),
+    insecure,
+  } = await managerOf(host).updates(host, installed);
   const { changes, holds } = await tryCandidates(context, candidates);
   const fixes = new Map([...changes].filter(([name]) => insecure?.has(name)));
   const forFixes = fixes.size === changes.size ? changes : (await planUpdates(context, fixes)).plan?.changes;
   const mayBeHidden = (name: string): boolean =>
     !candidates.has(name) &&
+    !withheld.has(name) &&
     (blocked.includes(name) ||
       insecure?.has(name) === true ||
       (declared.get(withoutArchitecture(name)) ?? ANY_VERSION) !== ANY_VERSION);
@@ -124,14 +134,14 @@ async function findUpdates(base: UpdateContext): Promise<FoundUpdates> {
     replaced.map(({ name }) => name),
   );
   const pending = Array.from(
-    new Map([...hidden, ...candidates, ...changes]),
+    new Map([...withheld, ...hidden, ...candidates, ...changes]),
     ([name, version]): PendingUpdate => ({
       name,
       version,
       from: installed.get(name)?.versions.join(),
       security:
         insecure?.has(name) === true ? 'fix' : forFixes?.has(name) === true ? 'dependency' : undefined,
-      heldBy: changes.has(name) ? undefined : (reasons.get(name) ?? 'a setting of the package manager'),
+      heldBy: changes.has(name) ? undefined : (reasons.get(name) ?? whyWithheld(context, name, version)),
       needsReboot: reboots.includes(name) || undefined,
       isIrreversible: irreversible.includes(name) || undefined,
     }),
@@ -156,7 +166,7 @@ async function askMirror(context: UpdateContext, bundle: Pick<Bundle, 'items'>):
 /** Throws if the node cannot read its own packages or processes. */
 export async function takeInventory(host: Host, bundle: Pick<Bundle, 'items'>): Promise<PackageInventory> {
   await awaitTransaction(host);
-  const context = { host, installed: await readInstalled(host), declared: declaredPackages(bundle) };
+  const context = { host, installed: await readInstalled(host), declared: pinsIn(bundle) };
   // rpm lists its trusted keys as packages without an architecture.
   const packages = packagesIn(context.installed).filter(({ name }) => !name.startsWith('gpg-pubkey.'));
   if (packages.length === 0) throw new Error('neither dpkg nor rpm has installed a package on this system');
@@ -176,7 +186,12 @@ export async function takeInventory(host: Host, bundle: Pick<Bundle, 'items'>): 
       .join(''),
     ...found,
     awaitsRestart: units(true),
-    awaitsReboot: [...((await runsOldKernel(context, () => true)) ? ['kernel'] : []), ...units(false)],
+    awaitsReboot: [
+      ...((await runsOldKernel(context, () => true)) || (await runsUnpinnedKernel(context))
+        ? ['kernel']
+        : []),
+      ...units(false),
+    ],
     broken: packages.flatMap((each) => (damageOf(each) === undefined ? [] : each.name)).toSorted(),
     imageLacks: bootsFromImage(host) ? new Set(missing.map(({ name }) => name)).size : undefined,
   };

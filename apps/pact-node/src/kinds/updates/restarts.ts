@@ -1,9 +1,10 @@
 /** An update takes effect only when no service and no running kernel uses the files that it has replaced. */
+import { ANY_VERSION } from '@pact-journal/boot-files/internal/translation';
 import { readJson, readText, writeDurably } from '../../system/files.ts';
 import type { Host } from '../../system/host.ts';
 import { isOwnUnit } from '../../units/memory.ts';
 import type { Sight } from '../kind.ts';
-import { kernelsOn, type InstalledKernel } from '../packages/manager.ts';
+import { isAmong, kernelsOn, type InstalledKernel } from '../packages/manager.ts';
 import { managerOf } from '../packages/managers.ts';
 import { addPackageJob } from '../packages/services.ts';
 import { onlyUpgrades } from '../packages/version-order.ts';
@@ -68,6 +69,16 @@ export async function runsOldKernel(
       .map(({ version }) => ({ version, versions: [own.version] })),
   );
   return (await onlyUpgrades(host, managerOf(host), rivals)).length > 0;
+}
+
+/** Returns true if a pinned kernel is installed, and another one runs. */
+export async function runsUnpinnedKernel(context: UpdateContext): Promise<boolean> {
+  const { all, running } = await readKernels(context);
+  const isPinned = ({ name, version }: InstalledKernel): boolean => {
+    const pin = context.declared.get(name) ?? ANY_VERSION;
+    return pin !== ANY_VERSION && isAmong(pin, version);
+  };
+  return all.some(isPinned) && !running.some(isPinned);
 }
 
 /**
