@@ -112,6 +112,11 @@ describe.each(MANAGERS)('%s', { timeout: 480_000 }, (manager) => {
     publish(FEBRUARY);
     await listing();
     const revertSecond = await adopt('--security');
+    publish(OLD);
+    await ends('apply', 1);
+    publish(JANUARY);
+    expect(await listing()).toContain('held back by the adopted version 1.11-1');
+    publish(FEBRUARY);
     await ends('apply', 0);
     await revertSecond();
     expect(installed()).toBe('crypto 1.10-1, helper 1-1, libtool9 1-1, spare 1-1, tool 1-1');

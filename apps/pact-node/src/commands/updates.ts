@@ -11,7 +11,7 @@ import { makeOwnFolders } from '../system/lock.ts';
 /** This takes no lock, so that a slow mirror delays no commit. */
 function inventoryOf(host: Host): Promise<PackageInventory> {
   makeOwnFolders(host);
-  return takeInventory(host, { items: loadStored(host)?.bundle.items ?? [] });
+  return takeInventory(host, loadStored(host)?.bundle ?? { items: [], contents: new Map() });
 }
 
 /** Uses its own connection, because `watch` is waiting for changes on the other one. */

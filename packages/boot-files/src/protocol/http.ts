@@ -147,7 +147,7 @@ function encodeProblems(problems: readonly DatedProblem[]): string {
     .map(({ since, name, reason }) =>
       withoutMiddle(
         `${String(since)} ${name === '' ? '' : `${name}: `}${textOf(reason)}`
-          .replaceAll(/[^ -{]/gu, '?')
+          .replaceAll(/[^ -{~]/gu, '?')
           .trimEnd(),
       ),
     )

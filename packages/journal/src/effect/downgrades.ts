@@ -6,6 +6,9 @@ import type { Side } from './side.ts';
 export const pinNote = (names: string): string =>
   `${DOWNGRADE_NOTE}: without the pin of ${names}, a node returns to the version from before the pin. To keep a version, first run "pact-journal updates adopt NAME=VERSION"`;
 
+export const dependencyNote = (names: string): string =>
+  `${DOWNGRADE_NOTE}: the dependencies that were upgraded for ${names} return to their previous versions`;
+
 /** Returns the IDs, or undefined if the file is malformed or secret. */
 function adoptionsIn({ journal }: Side, hash: string): readonly string[] | undefined {
   if (hash === '') return [];

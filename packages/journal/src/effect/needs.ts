@@ -27,6 +27,7 @@ export type Need =
   | 'reboot'
   | 'run'
   | 'unpin'
+  | 'undeclare'
   | 'updates'
   | 'user';
 
@@ -37,8 +38,10 @@ const MOUNT_FLAG =
   /(?:^|,)(?:no(?:suid|dev|exec|atime|diratime|symfollow)|strictatime|users?|owner|group|r?(?:bind|shared|slave|private))(?:,|$)/u;
 
 /** A package that must not be installed has a note. */
-const endsPin = ({ note, previous, value }: ItemEffect): boolean =>
-  value === null && note === undefined && !['', '*'].includes(previous ?? '');
+function endOf({ note, previous, value }: ItemEffect): readonly Need[] {
+  if (value !== null || note !== undefined) return [];
+  return [['', '*'].includes(previous ?? '') ? 'undeclare' : 'unpin'];
+}
 
 const LEVELS: Readonly<Partial<Record<Need, number>>> = {
   takeover: RULES_FOR_TAKEOVERS,
@@ -53,7 +56,7 @@ export function needsOf(item: ItemEffect): readonly Need[] {
     MOUNT_FLAG.test(item.spec.options)
   )
     return ['mount'];
-  if (item.kind === 'packages') return endsPin(item) ? ['package', 'unpin'] : ['package'];
+  if (item.kind === 'packages') return ['package', ...endOf(item)];
   if (item.kind !== 'files') return [];
   if (item.key === UPDATES_PATH) return ['updates'];
   const [account, spec] = [accountAt(item.key), fileSpecOf(item)];

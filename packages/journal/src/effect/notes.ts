@@ -4,7 +4,7 @@ import type { journal } from '@pact-journal/journal-proto';
 import { formatScope, type ComputeNodeId } from '@pact-journal/journal-state';
 import type { Steps } from '@pact-journal/journal-state/internal/config';
 import type { Effect } from '@pact-journal/journal-state/internal/effect';
-import { adoptionNotes, pinNote } from './downgrades.ts';
+import { adoptionNotes, dependencyNote, pinNote } from './downgrades.ts';
 import { hostsOf, type Findings } from './findings.ts';
 import { lesserClient, type Need } from './needs.ts';
 import type { Side } from './side.ts';
@@ -97,12 +97,16 @@ export function* notesOf(
   const isCompared = (need: Need, id: ComputeNodeId): boolean =>
     need === 'package' && !managesPackages(after, id);
   const adoptionNote = adoptionNotes(before, after);
-  const unpinned = pinNote(listed(findings.needs.get('unpin')?.names ?? new Set()));
+  const namesOf = (need: Need): string => listed(findings.needs.get(need)?.names ?? new Set());
+  const ends: Partial<Record<Need, string>> = {
+    unpin: pinNote(namesOf('unpin')),
+    undeclare: dependencyNote(namesOf('undeclare')),
+  };
   return [
     ...(yield* notesBy('undo', findings.needs, (need, id) => {
       if (need === 'updates') return adoptionNote(id);
-      return need === 'unpin' && managesPackages(before, id) && managesPackages(after, id)
-        ? unpinned
+      return need in ends && managesPackages(before, id) && managesPackages(after, id)
+        ? ends[need]
         : undefined;
     })),
     ...(yield* notesBy('reboot', findings.needs, (need) =>

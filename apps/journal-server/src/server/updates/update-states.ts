@@ -1,9 +1,10 @@
 /** Decides whether nodes are patched, and groups equal ones. It never compares versions: only a node can call one outdated. */
-import type {
-  ListedUpdate,
-  PackageGroup,
-  ReportingNodes,
-  UpdateGroup,
+import {
+  withoutArchitecture,
+  type ListedUpdate,
+  type PackageGroup,
+  type ReportingNodes,
+  type UpdateGroup,
 } from '@pact-journal/boot-files/internal/protocol';
 import type { Steps } from '@pact-journal/journal-state/internal/config';
 import { foldSteps } from '@pact-journal/journal-state/internal/names';
@@ -142,9 +143,10 @@ function verdictOn(
   unknown: string | undefined,
 ): Verdict {
   const [name, status] = [nameIn(line), statusOf(row)];
-  const update = linesAbout(row.pending, name)
+  const update = linesAbout(row.pending, withoutArchitecture(name))
     .map(updateIn)
-    .find((each) => each.name === name);
+    // An update that changes the architecture is held, and has no installed version.
+    .find((each) => each.name === name || (each.from === undefined && each.held_by !== undefined));
   const offer =
     update &&
     `${update.version} is ${update.held_by === undefined ? 'available' : `held by ${update.held_by}`}`;

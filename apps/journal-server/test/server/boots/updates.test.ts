@@ -169,6 +169,7 @@ it('the end of a managed pin names the command that keeps its version', async ()
   expect(await pact('updates adopt slurmd=1*', 2)).toContain('exact version');
   await pact('updates adopt slurmd=1 --vcluster f --now');
   expect(await adopted('f')).toBe('slurmd=1');
+  expect(await pact('unset packages htop --vcluster f')).toMatch(/downgraded: the dependencies .* htop/u);
 });
 
 it('of two simultaneous adoptions, none is lost silently', async () => {

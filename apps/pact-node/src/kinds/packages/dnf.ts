@@ -127,7 +127,10 @@ export const dnf: PackageManager = {
     const planned = [...changes.keys()].map(withoutArchitecture);
     const missing = [...wishes.keys()].find((name) => !planned.includes(withoutArchitecture(name)));
     if (missing !== undefined)
-      throw new Error(`dnf cannot change ${missing}: ${errorsIn(output) ?? output.slice(-300)}`);
+      throw new Error(`dnf cannot change ${missing}: ${errorsIn(output) ?? output.slice(-300)}`, {
+        // The other managers would plan to remove these.
+        cause: output.match(/(?<=problem with installed package )\S+(?=-[^-\s]+-[^-\s]+$)/gmu) ?? undefined,
+      });
     return {
       changes,
       async run() {

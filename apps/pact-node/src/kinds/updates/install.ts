@@ -89,7 +89,10 @@ export async function installUpdates(sight: UpdatesSight, backlog: UpdateBacklog
     Array.from(left, ([name, version]) => {
       const cause = (planner.refusals.get(name) ?? errors).replaceAll(/\s+/gu, ' ').trim();
       const action = version === NOT_INSTALLED ? `remove ${name}` : `install ${name} ${version}`;
-      return [name, failedWith(`cannot ${action}: ${cause || 'read /run/pact-node/packages.log'}`)];
+      const remedy = backlog.reverted.has(name)
+        ? `. To keep it, run updates adopt ${name}=${versionIn(installed, name)}`
+        : '';
+      return [name, failedWith(`cannot ${action}: ${cause || 'read /run/pact-node/packages.log'}${remedy}`)];
     }),
   );
 }

@@ -4,7 +4,7 @@ import { ANY_VERSION, NOT_INSTALLED } from '@pact-journal/boot-files/internal/tr
 import type { Bundle } from '../../bundle/bundle.ts';
 import { messageOf, say } from '../../messages.ts';
 import type { Host } from '../../system/host.ts';
-import { systemOf } from '../packages/adopted.ts';
+import { adoptedOn, systemOf, type OwnAdoptions } from '../packages/adopted.ts';
 import {
   awaitTransaction,
   damageOf,
@@ -152,11 +152,39 @@ async function findUpdates(base: UpdateContext): Promise<FoundUpdates> {
   };
 }
 
+/** A mirror that lags must not make the next adoption lower a version. */
+async function withoutSetbacks(
+  host: Host,
+  pending: readonly PendingUpdate[],
+  adopted: OwnAdoptions,
+): Promise<readonly PendingUpdate[]> {
+  const offers = pending.map(({ name, version }) => ({
+    name,
+    versions: [version],
+    version: adopted.versions.get(name)?.version ?? version,
+  }));
+  const newer = await onlyUpgrades(host, managerOf(host), offers);
+  return pending.map((update) => {
+    const version = newer.find(({ name }) => name === update.name)?.version;
+    return {
+      ...update,
+      heldBy: update.heldBy ?? (version && `the adopted version ${version}, which is newer`),
+    };
+  });
+}
+
 /** The manager's own words stay on the node, because the address of a mirror can contain a password. */
-async function askMirror(context: UpdateContext, bundle: Pick<Bundle, 'items'>): Promise<FoundUpdates> {
+async function askMirror(
+  context: UpdateContext,
+  bundle: Pick<Bundle, 'items' | 'contents'>,
+): Promise<FoundUpdates> {
   try {
     outputOf(await managerOf(context.host).refresh(context.host, bundle));
-    return await findUpdates(context);
+    const found = await findUpdates(context);
+    return {
+      ...found,
+      pending: await withoutSetbacks(context.host, found.pending, adoptedOn(context.host, bundle)),
+    };
   } catch (error) {
     say(`cannot find the updates: ${messageOf(error)}`);
     return { pending: [], marksSecurity: false, unknown: 'the package manager cannot read its repositories' };
@@ -164,7 +192,10 @@ async function askMirror(context: UpdateContext, bundle: Pick<Bundle, 'items'>):
 }
 
 /** Throws if the node cannot read its own packages or processes. */
-export async function takeInventory(host: Host, bundle: Pick<Bundle, 'items'>): Promise<PackageInventory> {
+export async function takeInventory(
+  host: Host,
+  bundle: Pick<Bundle, 'items' | 'contents'>,
+): Promise<PackageInventory> {
   await awaitTransaction(host);
   const context = { host, installed: await readInstalled(host), declared: pinsIn(bundle) };
   // rpm lists its trusted keys as packages without an architecture.
