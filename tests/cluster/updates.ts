@@ -18,8 +18,8 @@ export function downloadPackages(): string {
   return cachedImage(
     'two versions of OpenSSL',
     `cp -a ${quoted(baseImage())} system; cp -L --remove-destination /etc/resolv.conf system/etc/
-    printf 'deb http://deb.debian.org/%s main\\n' 'debian ${release}' 'debian ${release}-updates' 'debian-security ${release}-security' \\
-      >system/etc/apt/sources.list
+    mirror=$(grep -om 1 'http[^ ]*[^/ ]' system/etc/apt/sources.list)
+    printf 'deb %s main\\n' "$mirror ${release}" "$mirror ${release}-updates" "$mirror-security ${release}-security" >system/etc/apt/sources.list
     chroot system sh -ec 'apt-get -qq update; mkdir -p /debs/old /debs/new /debs/tool
       old=$(apt-cache madison libssl3 | cut -d "|" -f 2 | uniq | sed -n 2p | xargs)
       [ -n "$old" ] || { echo the mirror has only one version of OpenSSL; exit 1; }

@@ -138,7 +138,7 @@ describe.each(MANAGERS)('%s', { timeout: 480_000 }, (manager) => {
   });
 
   itOutsideCi(
-    'holds back an update that would remove a package of this node, until that is gone',
+    'holds back an update that would remove a package of this node, until that allows it',
     async () => {
       publish([...JANUARY, { name: 'plugin', version: '1-1', needs: 'spare = 1-1' }]);
       await manage();
@@ -149,7 +149,8 @@ describe.each(MANAGERS)('%s', { timeout: 480_000 }, (manager) => {
       await ends('apply', 0);
       expect(installed()).toContain('plugin 1-1, spare 1-1, tool 2-1');
       expect(await listing()).toContain('spare 1-1 -> 2-1 (held back by a conflict');
-      byHand('remove plugin');
+      publish([...JANUARY, { name: 'plugin', version: '5-1', needs: 'spare' }]);
+      await adopt('plugin=5-1');
       await ends('apply', 0);
       expect(installed()).toContain('spare 2-1');
     },

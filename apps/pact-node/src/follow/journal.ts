@@ -100,7 +100,9 @@ export class Journal {
   /** Most nodes are equal, so a member usually knows the inventory by its digest. */
   async reportInventory(inventory: PackageInventory): Promise<void> {
     const [path, body] = ['/boot/self/updates', JSON.stringify(inventory)];
-    const answer = await this.#request({ path, body: `sha256:${hash('sha256', body)}` }).catch(throwJournalError);
+    const answer = await this.#request({ path, body: `sha256:${hash('sha256', body)}` }).catch(
+      throwJournalError,
+    );
     if (String(answer.body) === 'send\n') await this.#request({ path, body }).catch(throwJournalError);
   }
 

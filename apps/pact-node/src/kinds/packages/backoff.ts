@@ -18,7 +18,7 @@ export class TransactionBackoff {
       }
     | undefined;
 
-  /** Returns the failures of `work`, or those of its last attempt during a pause. */
+  /** Returns the failures of `work`. During a pause, it returns the last failures instead. */
   async attempt(
     { host, bundle }: Scene,
     groups: readonly PackageWishes[],

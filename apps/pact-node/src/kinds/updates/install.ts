@@ -19,6 +19,8 @@ import { noteReplaced, restartServices } from './restarts.ts';
 
 type UpdatesSight = Pick<Sight<unknown, unknown>, 'scene' | 'item'>;
 
+const ROUNDS_MAX = 3;
+
 export const planBacklog = (backlog: UpdateBacklog): Promise<PackagePlanner> =>
   planUpdates(backlog, backlog.wishes, { adopted: backlog.adopted.versions, reverted: backlog.reverted });
 
@@ -58,7 +60,11 @@ function logWith(
 }
 
 /** Installs what is possible, and schedules the restarts. */
-export async function installUpdates(sight: UpdatesSight, backlog: UpdateBacklog): Promise<PackageFailures> {
+export async function installUpdates(
+  sight: UpdatesSight,
+  backlog: UpdateBacklog,
+  round = 1,
+): Promise<PackageFailures> {
   const [{ scene }, { host, installed, surplus, wishes }] = [sight, backlog];
   const manager = managerOf(host);
   const refresh = wishes.size === 0 ? '' : await refreshInTurn(host, scene.bundle);
@@ -83,7 +89,11 @@ export async function installUpdates(sight: UpdatesSight, backlog: UpdateBacklog
     await restartServices(sight, await findServices(host, 'replaced', await manager.outdatedServices(host)));
   }
   if (surplus.length > 0) await eraseKernels(host, surplus);
-  const left = (await readBacklog(scene)).wishes;
+  const next = await readBacklog(scene);
+  const left = next.wishes;
+  // An update can end the conflict that has held another one back.
+  if (round < ROUNDS_MAX && [...left.keys()].some((name) => !wishes.has(name)))
+    return installUpdates(sight, next, round + 1);
   await explain(host, planner, left, refresh);
   return new Map(
     Array.from(left, ([name, version]) => {
