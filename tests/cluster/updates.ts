@@ -120,7 +120,10 @@ export const UPDATES: Checks = {
       assertOn(cluster, ['cpu002'], `${OUTDATED}; ${versionOf('libssl3')}; pact-node diff`, fixed),
     );
     await eventually(async () =>
-      assert.match(await admin.run('pact-journal updates || :'), /\b4 patched[^]*rebuil/u),
+      assert.match(
+        await admin.run('pact-journal updates || :'),
+        /image should be rebuilt[^]*4 nodes: 4 patched/u,
+      ),
     );
   },
 
