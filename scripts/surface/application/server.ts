@@ -107,7 +107,8 @@ async function bootRoutes(address: string, candidates: readonly string[]): Promi
   const listed = (await ask('GET', `/boot${NO_SUCH_PATH}`)).match(/\/boot\/[\w./-]+/gu) ?? [];
   const lines = listed.map((path) => `route client GET ${path}`);
   const unknown = await ask('POST', `/boot/NODE${NO_SUCH_PATH}`);
-  const endings = candidates.filter((each) => !each.endsWith('/'));
+  // The server would take the first parts of a longer ending for the name of the node.
+  const endings = candidates.filter((each) => /^(?:\/boot(?:\/.*)?)?\/[^/]+$/u.test(each));
   for (const path of endings.map((each) => (each.startsWith('/boot/') ? each : `/boot/NODE${each}`)))
     if ((await ask('POST', path)) !== unknown) lines.push(`route client POST ${path}`);
   session.close();
