@@ -92,7 +92,7 @@ it('adopts the security updates of all virtual clusters in one change, and keeps
   ];
   for (const node of ['a1', 'a2', 'c1']) await report(node, { pending });
   expect(await pact('updates --security')).toMatch(
-    /a\[1-2\]: pending .* ago\)\n {2}slurmd .*\n {2}ssl 1 -> 2 \[security\]/u,
+    /a\[1-2\]: pending .* ago\)\n.*without a security mark.*\n {2}slurmd .*\n {2}ssl 1 -> 2 \[security\]/u,
   );
   expect(await people.done('viewer', 'updates', 'show', 'ssl', '--json')).toMatch(
     /^.*"nodes":"b\[1-2\]".*\n$/u,
