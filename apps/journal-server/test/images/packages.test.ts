@@ -243,11 +243,15 @@ describe.each(MANAGERS)('%s', { timeout: 240_000 }, (manager) => {
           ? ['/var/lib/dnf/rpmdb_lock.pid', '/var/log/dnf.log', 'Waiting for process']
           : ['/run/zypp.pid', '/run/zypper.log', 'has a ZYpp lock'];
       vi.stubEnv('ZYPP_LOGFILE', image().at(log));
-      image().put(lock, String(process.pid));
+      // zypper waits for the end of the process, and not for the removal of its lock.
+      const holder = spawn('sleep', ['infinity']);
+      onTestFinished(() => void holder.kill());
+      image().put(lock, String(holder.pid));
       await manage();
       const release = async () => {
         await expect.poll(() => image().read(log)?.includes(words), { timeout: 120_000 }).toBe(true);
         rmSync(image().at(lock));
+        holder.kill();
       };
       await Promise.all([applies({ packages: { spare: '2-1' } }), release()]);
       expect(installed()).toBe('spare 2-1');
