@@ -19,8 +19,12 @@ export interface RollingPlan {
 export interface RolloutPlan {
   /** How long each node must stay healthy. */
   readonly healthy_seconds: number;
-  /** Each node drains and reboots. It has `boot_seconds` to come back. */
-  readonly reboot?: { readonly boot_seconds: number; readonly max_down: number };
+  /** Each node drains and reboots. It has `boot_seconds` to come back. With `nodes`, the others get the change without a reboot. */
+  readonly reboot?: {
+    readonly boot_seconds: number;
+    readonly max_down: number;
+    readonly nodes?: readonly ComputeNodeId[];
+  };
   /** Without it, the rollout is strict: every node drains in its wave, and any failure undoes the change. */
   readonly rolling?: RollingPlan;
   /** A node that no member has seen for this long is silent. */

@@ -24,6 +24,13 @@ class SimulatedNode {
     this.harm = harm;
   }
 
+  /** For a node that the plan does not reboot. */
+  followWithoutReboot({ rollouts }: JournalState): NodeCheck | undefined {
+    const { check, reboot } = rollouts.dutyOf(this.name);
+    if (reboot !== undefined) throw new Error(`${this.name} has an order to reboot`);
+    return check && { rollout: check.rollout.id, state: 'passed', output: '' };
+  }
+
   /** `bootSeconds` is 0 while a job runs. */
   follow({ rollouts }: JournalState, bootSeconds: number): NodeCheck | undefined {
     const { id = 0, end, reached } = rollouts.of(this.name) ?? rollouts.returning[0] ?? {};
@@ -49,7 +56,7 @@ class SimulatedNode {
   }
 }
 
-function simulate(seed: number): string {
+function simulate(seed: number, spared: readonly SimulatedNode[] = []): string {
   const random = seeded(seed);
   const where = `seed ${String(seed)}`;
   const nodes = Array.from(
@@ -57,8 +64,13 @@ function simulate(seed: number): string {
     (_, at) =>
       new SimulatedNode(`n${String(at)}`, random.chance(0.15) ? random.pick(['sick', 'dead']) : 'none'),
   );
-  const affected = [...nodes.map(({ name }) => name), 'off'];
-  const reboot = { boot_seconds: 20, max_down: 1 + random.below(3) };
+  const rebooting = [...nodes.map(({ name }) => name), 'off'];
+  const affected = [...spared.map(({ name }) => name), ...rebooting];
+  const reboot = {
+    boot_seconds: 20,
+    max_down: 1 + random.below(3),
+    ...(spared.length > 0 && { nodes: rebooting }),
+  };
   let [journal, nowMs] = [new JournalState({ sha256 }), Date.UTC(2026, 0, 1)];
   let leader = { sightings: new Map<string, Sighting>(), watchedSinceMs: nowMs };
   const apply = (command?: JournalCommand) =>
@@ -77,6 +89,8 @@ function simulate(seed: number): string {
       const check = node.follow(journal, random.pick([0, 0, 2, 12]));
       if (random.chance(0.95)) leader.sightings.set(node.name, { seenMs: nowMs, boot, check });
     }
+    for (const node of spared)
+      leader.sightings.set(node.name, { seenMs: nowMs, boot: '1', check: node.followWithoutReboot(journal) });
     mostDown = Math.max(mostDown, nodes.filter(({ isDown }) => isDown).length);
     const facts = { ...leader, affected, nowMs, isInEmergency: () => false, isGone: () => false };
     const command = active
@@ -104,4 +118,9 @@ function simulate(seed: number): string {
 test('300 rollouts keep the limit on nodes that are down, also on the way back', () => {
   const ends = Array.from({ length: 300 }, (_, at) => simulate(at + 1));
   expect(new Set(ends)).toEqual(new Set(['blocked', 'complete', 'undone']));
+});
+
+test('a node that the plan does not list reboots neither for the change nor for its undo', () => {
+  const ends = Array.from({ length: 30 }, (_, at) => simulate(at + 1, [new SimulatedNode('login', 'none')]));
+  expect(ends).toEqual(expect.arrayContaining(['complete', 'undone']));
 });

@@ -46,7 +46,7 @@ export function printRollout({ globals, out }: CliContext, status: RolloutStatus
   out.line(`  ${scopes}, by ${out.names.of(author)}${message === '' ? '' : `: ${inSiteWords(message)}`}`);
   if (status.plan.reboot && (status.ended_by === undefined || undo?.rebooting))
     out.line(
-      `  reboots its nodes${undo ? ' again' : ''}, at most ${formatCount(status.plan.reboot.max_down)} at a time`,
+      `  reboots ${status.plan.reboot.nodes ? `${formatCount(status.plan.reboot.nodes.length)} of ` : ''}its nodes${undo ? ' again' : ''}, at most ${formatCount(status.plan.reboot.max_down)} at a time`,
     );
   if (undo !== undefined)
     out.line(`  undone on ${formatCount(undo.confirmed)} of ${formatCount(undo.total)}`);

@@ -44,6 +44,7 @@ const optionsOf = (flags: RolloutFlags): RolloutOptions => ({
   timeout_seconds: flags.waveTimeout,
   boot_seconds: flags.bootTimeout,
   reboot: flags.reboot,
+  reboot_nodes: flags.rebootNodes,
   drain: flags.drain,
   together: flags.together,
   queue: flags.queue,

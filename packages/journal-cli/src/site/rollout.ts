@@ -22,6 +22,8 @@ export interface RolloutFlags {
   readonly silentAfter?: number;
   readonly waveTimeout?: number;
   readonly reboot?: boolean;
+  /** Limits `reboot` to these sorted nodes. No option sets it. */
+  readonly rebootNodes?: readonly string[] | undefined;
   readonly maxDown?: number;
   readonly bootTimeout?: number;
   readonly maxFailed?: string;
@@ -126,6 +128,7 @@ export function strictPlanOf({
   silentAfter,
   waveTimeout,
   reboot,
+  rebootNodes,
   maxDown,
   bootTimeout,
 }: RolloutFlags): RolloutPlan | undefined {
@@ -145,7 +148,9 @@ export function strictPlanOf({
     healthy_seconds: healthyFor ?? 30,
     silent_seconds: silentAfter ?? 90,
     timeout_seconds: waveTimeout ?? (reboot === true ? 7 * 86_400 : 3_600),
-    ...(reboot === true && { reboot: { boot_seconds: bootTimeout ?? 900, max_down: maxDown ?? 1 } }),
+    ...(reboot === true && {
+      reboot: { boot_seconds: bootTimeout ?? 900, max_down: maxDown ?? 1, nodes: rebootNodes },
+    }),
   };
   try {
     if (maxFailed !== undefined) parseNodeLimit(maxFailed, '--max-failed', 0);

@@ -219,6 +219,13 @@ const FEATURES: readonly Feature[] = [
   ),
 
   feature(15, 'use observers or required checks', usesObservers),
+
+  feature(
+    16,
+    'reboot only some nodes',
+    (command) =>
+      command.type !== 'StepRollout' && 'rollout' in command && command.rollout.reboot?.nodes !== undefined,
+  ),
 ];
 
 /** Returns what the command does with the features of exactly this level. */

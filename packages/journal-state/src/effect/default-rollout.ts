@@ -1,4 +1,5 @@
 /** Combines the policies of the virtual clusters that a change reaches with the options of its command. */
+import { parseMembers } from '../parse/change.ts';
 import { boolean } from '../parse/fields.ts';
 import { arrayOf, objectOf, type Parser } from '../parse/object.ts';
 import { parsePolicy } from '../parse/policy.ts';
@@ -6,7 +7,7 @@ import { optional, parseRolloutPlan, parseSequence } from '../parse/rollout.ts';
 import { parseNodeLimit, parseWaves, waveSizes } from '../parse/waves.ts';
 import type { RolloutPlan } from '../rollout-types.ts';
 import { countOf, ROLLING_DEFAULTS } from '../rollouts/settings.ts';
-import type { VClusterPolicy } from '../types.ts';
+import type { ComputeNodeId, VClusterPolicy } from '../types.ts';
 
 /** What a command asks for. Each value overrides the policies. */
 export interface RolloutOptions {
@@ -18,6 +19,8 @@ export interface RolloutOptions {
   readonly timeout_seconds?: number | undefined;
   readonly boot_seconds?: number | undefined;
   readonly reboot?: boolean | undefined;
+  /** Limits `reboot` to these nodes. */
+  readonly reboot_nodes?: readonly ComputeNodeId[] | undefined;
   readonly drain?: boolean | undefined;
   readonly together?: boolean | undefined;
   readonly queue?: boolean | undefined;
@@ -37,6 +40,7 @@ export const parseRolloutOptions: Parser<RolloutOptions> = objectOf<RolloutOptio
   timeout_seconds: optional(parseSequence),
   boot_seconds: optional(parseSequence),
   reboot: optional(boolean),
+  reboot_nodes: optional(parseMembers),
   drain: optional(boolean),
   together: optional(boolean),
   queue: optional(boolean),
@@ -82,7 +86,11 @@ export function rollingPlanOf(
         options.healthy_seconds ??
         Math.max(...sources.map((each) => each.healthy_seconds ?? ROLLING_DEFAULTS.healthy_seconds)),
       ...(options.reboot === true && {
-        reboot: { boot_seconds: options.boot_seconds ?? ROLLING_DEFAULTS.boot_seconds, max_down },
+        reboot: {
+          boot_seconds: options.boot_seconds ?? ROLLING_DEFAULTS.boot_seconds,
+          max_down,
+          nodes: options.reboot_nodes,
+        },
       }),
       rolling: { drain, max_down, max_failed: limit('max_failed'), queue, together },
       silent_seconds: options.silent_seconds ?? ROLLING_DEFAULTS.silent_seconds,

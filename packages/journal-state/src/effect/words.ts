@@ -247,7 +247,9 @@ export const planWords = ({
   waves,
 }: RolloutPlan): string =>
   `the waves ${waves} (healthy for ${String(healthy_seconds)} s, silent after ${String(silent_seconds)} s, ${rolling ? '' : 'wave '}timeout ${String(timeout_seconds)} s)` +
-  (reboot ? `, and reboots each node, at most ${String(reboot.max_down)} at a time` : '') +
+  (reboot
+    ? `, and reboots ${reboot.nodes ? counted(reboot.nodes.length, 'node') : 'each node'}, at most ${String(reboot.max_down)} at a time`
+    : '') +
   (rolling
     ? `; at most ${counted(rolling.max_down, 'node')} out of service, and ${number(rolling.max_failed)} set aside per day`
     : '');

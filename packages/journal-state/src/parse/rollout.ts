@@ -38,6 +38,7 @@ export const parseRolloutPlan: Parser<RolloutPlan> = objectOf<RolloutPlan>({
     objectOf<NonNullable<RolloutPlan['reboot']>>({
       boot_seconds: seconds(1),
       max_down: (json, path) => integer(json, path, 1, DOWN_MAX),
+      nodes: optional(parseMembers),
     }),
   ),
   rolling: optional(

@@ -35,8 +35,9 @@
  *   A policy can make that the default. A file can ask for a drain, or to arrive on all nodes together.
  *   A template in a rollout counts for approvals and required rollouts, even if no committed file is a Liquid template.
  * - 15: a policy can name observers and require checks. A rollout records what it asks of an observer, and can pause for an unknown result.
+ * - 16: a rollout can reboot only some of its nodes.
  */
-export const RULES_NEWEST = 15;
+export const RULES_NEWEST = 16;
 
 /** Before this version, a command that changes several nodes or removes nodes is malformed. */
 export const RULES_FOR_SEVERAL_NODES = 3;
@@ -82,6 +83,9 @@ export const RULES_FOR_INTENTS = 14;
 
 /** Version 15. A `pact-node` with this level can be an observer. @internal */
 export const RULES_FOR_OBSERVERS = 15;
+
+/** Version 16. @internal */
+export const RULES_FOR_SELECTED_REBOOTS = 16;
 
 /** Returns the feature level that a version of the rules belongs to. Every release that knows version 1 also knows 3. */
 export function levelOfRules(rules: number): number {

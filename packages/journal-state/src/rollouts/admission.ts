@@ -11,6 +11,7 @@ import type { Steps } from '../steps.ts';
 import type { ComputeNodeId } from '../types.ts';
 import { cannotReboot, kindOf, type Census } from './census.ts';
 import type { NodeKind } from './facts.ts';
+import { rebootOf } from './settings.ts';
 
 type Nodes = readonly ComputeNodeId[];
 
@@ -135,7 +136,7 @@ function* withinLimits(
   const few = ordered.filter((nodeId) => !isNewKind(nodeId) || hasRoom(nodeId));
   const allowed = (yield* withinTrials(census, few, passed)).filter((nodeId) => !rollout.reached.has(nodeId));
   const isServer = (nodeId: ComputeNodeId): boolean =>
-    rollout.plan.reboot !== undefined && kindOf(census, nodeId).isServer;
+    rebootOf(rollout.plan, nodeId) !== undefined && kindOf(census, nodeId).isServer;
   if (down.some(isServer)) return [];
   // A server is not the first canary if another node can be.
   const server = passed.length > 0 || allowed.every(isServer) ? allowed.find(isServer) : undefined;
@@ -234,7 +235,7 @@ function afterTheOthers(census: Census): NextNodes {
   const uninvited = [...draining, ...absent].filter((nodeId) => !isInvited(nodeId));
   if (uninvited.length > 0) return { step: 'invite', nodes: uninvited };
   const keepsTurn = (nodeId: ComputeNodeId): boolean =>
-    mustDrain(census, nodeId) && (plan.reboot ? !cannotReboot(facts, nodeId) : isInvited(nodeId));
+    mustDrain(census, nodeId) && (rebootOf(plan, nodeId) ? !cannotReboot(facts, nodeId) : isInvited(nodeId));
   const off = census.remaining.filter((nodeId) => !keepsTurn(nodeId));
   return off.length > 0 ? { step: 'wave', nodes: [], off } : { step: 'complete' };
 }

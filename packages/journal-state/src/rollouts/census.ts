@@ -14,7 +14,7 @@ import {
   type RolloutFacts,
 } from './facts.ts';
 import { DRAIN_MS, judge, OFF, SUBSCRIBER, UNCHECKED, WAITS_FOR_JOBS } from './judge.ts';
-import { settingsOf, type RolloutSettings } from './settings.ts';
+import { rebootOf, settingsOf, type RolloutSettings } from './settings.ts';
 
 /**
  * Whether a node can join a wave. A strict plan has only the first three.
@@ -72,7 +72,8 @@ export const cannotReboot = ({ sightings }: RolloutFacts, nodeId: ComputeNodeId)
 
 /** Returns true if the change would disturb the jobs of a node in a rolling plan. */
 export function isDisturbed(census: Census, nodeId: ComputeNodeId): boolean {
-  const { reboot, rolling } = census.rollout.plan;
+  const { rolling } = census.rollout.plan;
+  const reboot = rebootOf(census.rollout.plan, nodeId);
   return (
     rolling !== undefined && (reboot !== undefined || rolling.drain === true || kindOf(census, nodeId).drains)
   );
@@ -81,8 +82,9 @@ export function isDisturbed(census: Census, nodeId: ComputeNodeId): boolean {
 function readinessOf(census: Census, nodeId: ComputeNodeId): Readiness {
   const { facts, rollout, settings } = census;
   const { plan } = rollout;
+  const reboot = rebootOf(plan, nodeId);
   const { boot, isOlder = false, seenMs = -Infinity } = facts.sightings.get(nodeId) ?? {};
-  if (facts.subscribers?.has(nodeId) === true || (plan.reboot && cannotReboot(facts, nodeId))) return 'off';
+  if (facts.subscribers?.has(nodeId) === true || (reboot && cannotReboot(facts, nodeId))) return 'off';
   // An older node would drain first. As a node that is off, it gets the change in the same wave, without a check.
   if (settings.isTogether && isOlder) return 'off';
   const turn = rollout.waiting?.get(nodeId);
@@ -99,7 +101,7 @@ function readinessOf(census: Census, nodeId: ComputeNodeId): Readiness {
   if (occupation === 'checking') return 'soon';
   const reported = turn === undefined || isOlder ? 'ready' : reportedFor(facts, rollout.id, nodeId, turn);
   if (reported === 'busy' || reported === 'arriving') return reported;
-  return facts.nowMs - seenMs <= CONNECTED_MS && (!plan.reboot || boot) ? reported : 'unsure';
+  return facts.nowMs - seenMs <= CONNECTED_MS && (!reboot || boot) ? reported : 'unsure';
 }
 
 /** Returns what the report of a node says about its turn in the rollout `id`. */

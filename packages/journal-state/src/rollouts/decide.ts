@@ -18,6 +18,7 @@ import { SUBSCRIBER, TOO_SLOW, UNCHECKED } from './judge.ts';
 import { pauseForUnknown } from './observers/required.ts';
 import { continueSurvey, withSurvey } from './observers/survey.ts';
 import { addObservations } from './observers/verdicts.ts';
+import { rebootOf } from './settings.ts';
 
 /** A catch-up ends if its last nodes have been off for this long. */
 const CATCH_UP_DAYS = 30;
@@ -133,7 +134,7 @@ function refusalOf(census: Census): RolloutDecision | undefined {
   const old = remaining.filter(
     (nodeId) =>
       onlyWrites(nodeId) ||
-      (reboot
+      (rebootOf(rollout.plan, nodeId)
         ? cannotReboot(facts, nodeId)
         : facts.installsPackages === true && facts.sightings.get(nodeId)?.boot === ''),
   );
@@ -174,8 +175,9 @@ function stepFor(census: Census, next: NextNodes): RolloutDecision {
   }
   if (next.step !== 'wave') return next;
   const { canaries = [], nodes, off } = next;
-  const boots =
-    rollout.plan.reboot && [...nodes].sort().map((nodeId) => facts.sightings.get(nodeId)?.boot ?? '');
+  const bootOf = (nodeId: ComputeNodeId): string =>
+    (rebootOf(rollout.plan, nodeId) && facts.sightings.get(nodeId)?.boot) ?? '';
+  const boots = rollout.plan.reboot && [...nodes].sort().map(bootOf);
   return {
     ...(boots && { boots }),
     ...(canaries.length > 0 && { canaries: [...canaries].sort() }),

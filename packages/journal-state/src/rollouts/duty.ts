@@ -4,6 +4,7 @@ import type { ActiveRollout, RolloutTable } from '../tables/rollouts.ts';
 import type { ComputeNodeId } from '../types.ts';
 import type { Occupation, Sighting, TurnOrder } from './facts.ts';
 import { orderOf, type ObserverOrder } from './observers/findings.ts';
+import { rebootOf } from './settings.ts';
 
 export interface Duty {
   /** What the node must test as an observer. */
@@ -44,7 +45,7 @@ function checkIn(rollout: ActiveRollout, nodeId: ComputeNodeId): Check | undefin
   const place = rollout.reached.get(nodeId);
   if (place === undefined) return undefined;
   // A node that was off must not drain beyond the limit, so it takes the change like a commit.
-  if (rollout.plan.reboot !== undefined && place.boot === undefined) return undefined;
+  if (rebootOf(rollout.plan, nodeId) && place.boot === undefined) return undefined;
   if (rollout.plan.rolling === undefined) return { rollout, place, phase: undefined, isLive: false };
   if (place.result === 'passed' && rollout.isResting === true) return undefined;
   const phase = place.result === undefined ? 'try' : place.result === 'aside' ? 'retry' : 'watch';
@@ -60,9 +61,9 @@ function turnIn({ id, isPaused, waiting }: ActiveRollout, nodeId: ComputeNodeId)
 }
 
 function wayBackOf({ returning }: RolloutTable, nodeId: ComputeNodeId): Duty['reboot'] {
-  for (const { end = 0, reached, waiting } of [...returning.values()].sort((a, b) => a.id - b.id)) {
+  for (const { end = 0, plan, reached, waiting } of [...returning.values()].sort((a, b) => a.id - b.id)) {
     const { boot, bootBack } = reached.get(nodeId) ?? {};
-    if (boot !== undefined && waiting?.has(nodeId) !== true)
+    if (boot !== undefined && rebootOf(plan, nodeId) && waiting?.has(nodeId) !== true)
       return { id: end, phase: bootBack === undefined ? 'wait' : 'back', boot: bootBack ?? boot };
   }
   return undefined;
@@ -90,7 +91,7 @@ function ownDutyOf(table: RolloutTable, nodeId: ComputeNodeId): Duty {
   const wayBack = wayBackOf(table, nodeId);
   if (first === undefined || (wayBack !== undefined && rankOf(first) > 1))
     return { ...(wayBack && { reboot: wayBack }), ...(turn && { turn }) };
-  const boot = first.isLive ? undefined : first.place.boot;
+  const boot = first.isLive || !rebootOf(first.rollout.plan, nodeId) ? undefined : first.place.boot;
   return {
     check: first,
     ...(boot !== undefined && { reboot: { id: first.rollout.id, phase: 'forward', boot } }),

@@ -4,7 +4,7 @@ import type { Place } from '../tables/rollout-nodes.ts';
 import type { ActiveRollout } from '../tables/rollouts.ts';
 import type { ComputeNodeId } from '../types.ts';
 import { CANNOT_TAKE_PART, NOT_REBOOTED, unseenMs, type NodeVerdict, type RolloutFacts } from './facts.ts';
-import type { RolloutSettings } from './settings.ts';
+import { rebootOf, type RolloutSettings } from './settings.ts';
 
 export const SUBSCRIBER: NodeVerdict = { state: 'off', output: CANNOT_TAKE_PART };
 export const OFF: NodeVerdict = { state: 'off', output: '' };
@@ -33,11 +33,10 @@ function observe(
   if (facts.isInEmergency(nodeId))
     return { state: wasOff ? 'off' : 'checking', output: 'the node has an emergency' };
   if (wasOff && facts.subscribers?.has(nodeId) === true) return SUBSCRIBER;
-  if (wasOff && plan.reboot) return { state: 'off', output: NOT_REBOOTED };
+  const reboot = rebootOf(plan, nodeId);
+  if (wasOff && reboot) return { state: 'off', output: NOT_REBOOTED };
   const silentS =
-    plan.reboot && result === undefined && check?.state !== 'passed'
-      ? plan.reboot.boot_seconds
-      : plan.silent_seconds;
+    reboot && result === undefined && check?.state !== 'passed' ? reboot.boot_seconds : plan.silent_seconds;
   const [unseen, silentMs] = [unseenMs(facts, nodeId), silentS * 1000];
   if (wasOff && check === undefined && (sighting === undefined || unseen >= silentMs)) return OFF;
   if (unseen >= silentMs) return { state: 'silent', output: `silent for ${String(silentS)} s` };

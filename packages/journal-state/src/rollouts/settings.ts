@@ -1,6 +1,7 @@
 /** Turns strict and rolling plans into the settings of one decision. */
 import { DOWN_MAX } from '../parse/rollout.ts';
 import type { RolloutPlan } from '../rollout-types.ts';
+import type { ComputeNodeId } from '../types.ts';
 
 export interface RolloutSettings {
   /** The journal records the result of each node, so nodes proceed, fail and time out independently of their wave. */
@@ -40,3 +41,13 @@ export const countOf = (limit: string, total: number): number =>
     DOWN_MAX,
     Math.ceil((parseInt(limit, 10) * (limit.endsWith('%') ? Math.max(1, total) : 100)) / 100),
   );
+
+const rebootSets = new WeakMap<readonly ComputeNodeId[], ReadonlySet<ComputeNodeId>>();
+
+/** Returns undefined if the plan does not reboot this node. */
+export function rebootOf({ reboot }: RolloutPlan, nodeId: ComputeNodeId): RolloutPlan['reboot'] {
+  if (reboot?.nodes === undefined) return reboot;
+  const nodes = rebootSets.get(reboot.nodes) ?? new Set(reboot.nodes);
+  rebootSets.set(reboot.nodes, nodes);
+  return nodes.has(nodeId) ? reboot : undefined;
+}

@@ -14,7 +14,8 @@ import type { ComputeNodeId } from '../types.ts';
 import { NODES_PER_STEP, NOT_REBOOTED, type NodeVerdict, type RolloutVerdict } from './facts.ts';
 import { OFF, UNCHECKED, WAITS_FOR_JOBS } from './judge.ts';
 import { blockerOf } from './conflicts.ts';
-import { settingsOf } from './settings.ts';
+import { rebootOf, settingsOf } from './settings.ts';
+import { awaitsDecision } from './restored.ts';
 
 /** What a reader may see. */
 interface StatusFilter {
@@ -41,8 +42,8 @@ function recordedNodes(
   const isCommitted = stepAt(tables, record.end)?.step === 'complete';
   for (const [nodeId, { wasOff }] of isCommitted ? rollouts.reachOf(record, entries).reached : [])
     nodes.set(nodeId, {
-      state: wasOff && (!plan.rolling || plan.reboot) ? 'off' : 'passed',
-      output: wasOff && plan.reboot ? NOT_REBOOTED : '',
+      state: wasOff && (!plan.rolling || rebootOf(plan, nodeId)) ? 'off' : 'passed',
+      output: wasOff && rebootOf(plan, nodeId) ? NOT_REBOOTED : '',
     });
   const { reached, waiting } = rollouts.catchingUp.get(record.id) ?? {};
   for (const nodeId of record.unchecked ?? []) nodes.set(nodeId, UNCHECKED);
@@ -84,6 +85,9 @@ export function* statusSteps(
   const seen = (active ?? late) && verdict;
   const blocker = active && blockerOf(tables, active);
   const waitsFor = blocker === undefined ? seen?.waitsFor : `the end of ${rolloutName(blocker)}`;
+  const open = active ?? late ?? rollouts.returning.get(id);
+  const advice = late ? '' : `: run "pact-journal rollout resume ${rolloutName(id)}", or abort it`;
+  const decision = open && awaitsDecision(tables, open) ? `a decision after the restore${advice}` : undefined;
   const nodes = active
     ? (seen?.nodes ?? new Map<ComputeNodeId, NodeVerdict>())
     : new Map([...recordedNodes(tables, record, start.plan), ...(seen?.nodes ?? [])]);
@@ -99,8 +103,8 @@ export function* statusSteps(
     wave: waves.length,
     wave_count: waves.length + (active ? laterWaves(active, nodes.size) : 0),
     reason: undo
-      ? (undo.reason ?? 'aborted')
-      : (late?.stopped ?? (active ?? late)?.unknown?.reason ?? waitsFor ?? ''),
+      ? `${undo.reason ?? 'aborted'}${decision === undefined ? '' : `; the undo waits for ${decision}`}`
+      : (decision ?? late?.stopped ?? (active ?? late)?.unknown?.reason ?? waitsFor ?? ''),
     ...(end === undefined ? {} : { ended_by: end }),
     ...(late && {
       catch_up: late.isPaused ? 'paused' : late.isResting === true && !seen?.waitsFor ? 'resting' : 'running',

@@ -6,7 +6,7 @@ import type { ActiveRollout } from '../tables/rollouts.ts';
 import type { ComputeNodeId, JournalCommand } from '../types.ts';
 import { reportedFor } from './census.ts';
 import { CONNECTED_MS, NODES_PER_STEP, type RolloutFacts } from './facts.ts';
-import { settingsOf } from './settings.ts';
+import { rebootOf, settingsOf } from './settings.ts';
 
 interface WayBackFacts extends Pick<RolloutFacts, 'nowMs' | 'sightings' | 'isInEmergency'> {
   /** Since when this leader has watched the nodes. A rolling plan does not wait for a node that has been silent for long. */
@@ -60,12 +60,13 @@ export function* wayBackSteps(
     if ((count += 1) % NODES_PER_STEP === 0) yield;
     if (wasOff || isGone(nodeId) || waiting?.has(nodeId) === true) continue;
     const { boot, check: said, seenMs = -Infinity, turn } = sightings.get(nodeId) ?? {};
-    if (plan.reboot === undefined) {
+    const reboot = rebootOf(plan, nodeId);
+    if (reboot === undefined) {
       // The node replaces this report once it has reverted and resumed.
       if (turn?.state === 'drained' && nowMs - seenMs < plan.silent_seconds * 1000) down += 1;
       continue;
     }
-    if (plan.rolling && nowMs - Math.max(seenMs, watchedSinceMs) >= plan.reboot.boot_seconds * 1000) continue;
+    if (plan.rolling && nowMs - Math.max(seenMs, watchedSinceMs) >= reboot.boot_seconds * 1000) continue;
     const check = said?.rollout === end ? said : undefined;
     const isSilent = nowMs - seenMs >= (plan.silent_seconds * 1000) / 2;
     const isBack = check?.state === 'passed';

@@ -36,6 +36,8 @@ export interface Reader {
   readonly renderer?: RendererSource;
   /** The proposed change would be a rollout with reboots. */
   readonly reboots?: boolean | undefined;
+  /** Only these nodes would reboot. */
+  readonly rebootNodes?: readonly string[] | undefined;
   /** The proposed change would wait for the end of conflicting rollouts. */
   readonly isQueued?: boolean | undefined;
   /** Gets the comparison for a change that is not committed. */
@@ -213,7 +215,7 @@ const restriction = ({ readsEverything }: Rights): Pick<Effect, 'restricted'> =>
   readsEverything ? {} : { restricted: true };
 
 function* effectOf(
-  { rights, focus, isLate, onCompared, readsGroup, reboots, renderer }: Reader,
+  { rights, focus, isLate, onCompared, readsGroup, rebootNodes, reboots, renderer }: Reader,
   before: Side,
   after: Side,
   changes: readonly Described[],
@@ -263,8 +265,10 @@ function* effectOf(
     }));
   const hasPolicy = policy.some(({ field }) => field === 'manage_packages');
   const rearranged = hasPolicy ? after.version.knownNodes() : allMoves.length > 0 ? touched.nodes : [];
-  if (reboots === true || changes.some(({ rollout }) => rollout?.step === 'start' && rollout.plan.reboot))
-    comparison.findings.addReboots();
+  if (reboots === true) comparison.findings.addReboots(rebootNodes);
+  for (const { rollout } of changes)
+    if (rollout?.step === 'start' && rollout.plan.reboot)
+      comparison.findings.addReboots(rollout.plan.reboot.nodes);
   const notes = yield* notesOf(comparison.findings, before, after, rearranged);
   if (after.journal.isDraft === true) onCompared?.({ findings: comparison.findings, before, after, changes });
   return {

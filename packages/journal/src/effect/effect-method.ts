@@ -94,6 +94,7 @@ export function effectMethod(
       onCompared: (compared) => void comparisons.push(compared),
       ...readerFor(caller, context),
       reboots: request.reboot,
+      rebootNodes: options?.reboot_nodes,
       isQueued: options?.queue,
       renderer: () => rendererFor(state, 'questions'),
       isLate: () => isCancelled || performance.now() > endMs,

@@ -132,9 +132,16 @@ export class Findings {
     return [...this.#reached, ...this.#unchecked];
   }
 
-  /** Call this after the comparison. */
-  addReboots(): void {
-    for (const whom of this.affected) this.addNeed('reboot', 'the node', whom);
+  /** Call this after the comparison. Without `nodes`, all affected nodes reboot. */
+  addReboots(nodes?: readonly ComputeNodeId[]): void {
+    const listed = new Set(nodes);
+    const rebooting =
+      nodes === undefined
+        ? this.affected
+        : this.affected
+            .flatMap((whom) => (typeof whom === 'string' ? whom : whom.nodes))
+            .filter((id) => listed.has(id));
+    for (const whom of rebooting) this.addNeed('reboot', 'the node', whom);
   }
 
   addNeed(need: Need, name: string, whom: Whom): void {

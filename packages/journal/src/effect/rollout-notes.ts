@@ -42,7 +42,7 @@ function* whyTogether(compared: Compared, { rolling }: RolloutPlan): Steps<strin
 }
 
 const optionThatDrains = ({ reboot, rolling }: RolloutPlan): string | undefined =>
-  reboot ? '--reboot' : rolling?.drain && '--drain';
+  reboot && !reboot.nodes ? '--reboot' : rolling?.drain && '--drain';
 
 /** Returns which nodes drain and why, and whether they switch together. */
 export function* rolloutNotes(compared: Compared, plan: RolloutPlan, contacts: NodeContacts): Steps<Note[]> {

@@ -87,7 +87,7 @@ export class Undo {
       return { reason: 'was not rebooted', weight: 'harmless' };
     const { plan, reached } = this.returning ?? {};
     const { boot, bootBack } = reached?.get(node_id) ?? {};
-    if (boot === undefined || contact?.rolloutCheck === `${String(this.#end)} passed`) return undefined;
+    if (!boot || contact?.rolloutCheck === `${String(this.#end)} passed`) return undefined;
     const failure = contact?.problems.find((text) => nameIn(text) === 'reboot' && isFailure(reasonIn(text)));
     if (failure !== undefined) return { reason: failure, weight: 'failed' };
     if ((contact?.agoMs ?? Infinity) > (plan?.reboot?.boot_seconds ?? 0) * 1000)
