@@ -15,6 +15,7 @@ export const PACKAGES = {
   findmnt: 'util-linux',
   go: 'golang-go',
   haproxy: 'haproxy',
+  needrestart: 'needrestart',
   nginx: 'nginx-light',
   wget: 'wget',
   nmcli: 'network-manager',

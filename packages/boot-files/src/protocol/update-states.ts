@@ -21,6 +21,7 @@ export interface ListedUpdate {
   readonly security?: 'fix' | 'dependency' | undefined;
   readonly held_by?: string | undefined;
   readonly needs_reboot?: boolean | undefined;
+  readonly restarts?: readonly string[] | undefined;
   readonly irreversible?: boolean | undefined;
 }
 

@@ -32,6 +32,8 @@ export interface PendingUpdate {
   readonly heldBy?: string | undefined;
   /** It is a kernel, or a service that cannot be restarted uses it. */
   readonly needsReboot?: boolean | undefined;
+  /** The services that the node would restart. An older node omits this, and ignores the site's exclusions. */
+  readonly restarts?: readonly string[] | undefined;
   /** No repository has the installed version, so the update could not be reverted. */
   readonly isIrreversible?: boolean | undefined;
 }

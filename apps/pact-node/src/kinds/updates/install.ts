@@ -14,8 +14,7 @@ import { explain, refreshInTurn, runPlan } from '../packages/transaction.ts';
 import { heldUpdate, readBacklog, saveUpdateLog, type UpdateBacklog, type UpdateLog } from './backlog.ts';
 import { holdIn } from './holds.ts';
 import { planUpdates } from './planning.ts';
-import { findServices } from './processes.ts';
-import { noteReplaced, restartServices } from './restarts.ts';
+import { noteReplaced, restartOutdated } from './restarts.ts';
 
 type UpdatesSight = Pick<Sight<unknown, unknown>, 'scene' | 'item'>;
 
@@ -86,7 +85,7 @@ export async function installUpdates(
   if (dependencies.length > 0) await manager.mark?.(host, dependencies, true);
   if (units !== undefined) {
     await watchServices(sight, changes, units);
-    await restartServices(sight, await findServices(host, 'replaced', await manager.outdatedServices(host)));
+    await restartOutdated(sight);
   }
   if (surplus.length > 0) await eraseKernels(host, surplus);
   const next = await readBacklog(scene);

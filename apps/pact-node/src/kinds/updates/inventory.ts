@@ -20,8 +20,8 @@ import { findIrreplaceable } from '../packages/way-back.ts';
 import { readUpdateLog } from './backlog.ts';
 import { bootsFromImage, holdIn, holdOn, KERNEL_OF_IMAGE, pinsIn, type UpdateContext } from './holds.ts';
 import { planUpdates } from './planning.ts';
-import { findServices } from './processes.ts';
-import { filesOf, readKernels, runsOldKernel, runsUnpinnedKernel } from './restarts.ts';
+import { findServices, SERVICE_MANAGER, type RunningService } from './processes.ts';
+import { filesOf, findOutdated, readKernels, runsOldKernel, runsUnpinnedKernel } from './restarts.ts';
 
 type FoundUpdates = Pick<PackageInventory, 'pending' | 'marksSecurity' | 'unknown'>;
 
@@ -46,31 +46,42 @@ async function hiddenUpdates(
   );
 }
 
-/** Returns the packages that contain one of the files. Few of them do, so halving saves most questions. */
-async function ownersAmong(
+/** Returns the services that have loaded a file of each package. Few packages have any, so halving saves most questions. */
+async function usersOfPackages(
   host: Host,
   names: readonly string[],
-  files: ReadonlySet<string>,
-): Promise<readonly string[]> {
-  if (names.length === 0 || files.size === 0 || !(await filesOf(host, names)).some((path) => files.has(path)))
-    return [];
+  services: readonly RunningService[],
+): Promise<ReadonlyMap<string, readonly RunningService[]>> {
+  if (services.length === 0) return new Map();
+  const paths = new Set(await filesOf(host, names));
+  const users = services.filter(({ files }) => files.some((path) => paths.has(path)));
   const half = Math.floor(names.length / 2);
-  if (half === 0) return names;
-  return [
-    ...(await ownersAmong(host, names.slice(0, half), files)),
-    ...(await ownersAmong(host, names.slice(half), files)),
-  ];
+  if (half === 0) return new Map(names.map((name) => [name, users]));
+  return new Map([
+    ...(await usersOfPackages(host, names.slice(0, half), users)),
+    ...(await usersOfPackages(host, names.slice(half), users)),
+  ]);
 }
 
-/** Returns the packages whose update takes effect only after a reboot. */
-async function needingReboot(context: UpdateContext, names: readonly string[]): Promise<readonly string[]> {
+/** Returns what the update of each package needs to take effect. */
+async function findNeeds(
+  context: UpdateContext,
+  names: readonly string[],
+): Promise<ReadonlyMap<string, Pick<PendingUpdate, 'needsReboot' | 'restarts'>>> {
   const { host } = context;
-  if (names.length === 0 || bootsFromImage(host)) return [];
-  const loaded = (await findServices(host, 'all')).flatMap(({ files, canRestart }) =>
-    canRestart ? [] : files,
+  if (names.length === 0) return new Map();
+  const users = await usersOfPackages(host, names, await findServices(host, 'all'));
+  const [hasDisk, ownsKernel] = [!bootsFromImage(host), (await readKernels(context)).running.length > 0];
+  return new Map(
+    names.map((name) => {
+      const services = users.get(name) ?? [];
+      const isStuck = (ownsKernel && isKernel(name)) || services.some(({ canRestart }) => !canRestart);
+      const units = services.flatMap(({ unit, canRestart, dependents }) =>
+        canRestart ? [unit === SERVICE_MANAGER ? 'systemd' : unit, ...dependents] : [],
+      );
+      return [name, { needsReboot: (hasDisk && isStuck) || undefined, restarts: [...new Set(units)].sort() }];
+    }),
   );
-  const kernels = (await readKernels(context)).running.length === 0 ? [] : names.filter(isKernel);
-  return [...kernels, ...(await ownersAmong(host, names, new Set(loaded)))];
 }
 
 /** Returns what the manager would change for these candidates, and why it would leave out the others. */
@@ -129,7 +140,7 @@ async function findUpdates(base: UpdateContext): Promise<FoundUpdates> {
   const reasons = new Map([...holds, ...(await tryCandidates(context, hidden)).holds]);
   const replaced = [...changes.keys()].flatMap((name) => installed.get(name) ?? []);
   const irreversible = (await findIrreplaceable(host, replaced)).map(({ name }) => name);
-  const reboots = await needingReboot(
+  const needs = await findNeeds(
     context,
     replaced.map(({ name }) => name),
   );
@@ -142,7 +153,7 @@ async function findUpdates(base: UpdateContext): Promise<FoundUpdates> {
       security:
         insecure?.has(name) === true ? 'fix' : forFixes?.has(name) === true ? 'dependency' : undefined,
       heldBy: changes.has(name) ? undefined : (reasons.get(name) ?? whyWithheld(context, name, version)),
-      needsReboot: reboots.includes(name) || undefined,
+      ...(needs.get(name) ?? { restarts: [] }),
       isIrreversible: irreversible.includes(name) || undefined,
     }),
   );
@@ -202,7 +213,7 @@ export async function takeInventory(
   const packages = packagesIn(context.installed).filter(({ name }) => !name.startsWith('gpg-pubkey.'));
   if (packages.length === 0) throw new Error('neither dpkg nor rpm has installed a package on this system');
   const found = await askMirror(context, bundle);
-  const outdated = await findServices(host, 'replaced');
+  const outdated = await findOutdated(host);
   const units = (isRestart: boolean): readonly string[] =>
     outdated.flatMap(({ unit, canRestart }) => (canRestart === isRestart ? unit : [])).toSorted();
   const missing = [

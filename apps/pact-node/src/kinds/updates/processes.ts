@@ -1,6 +1,7 @@
 /** Finds the programs and libraries that services have loaded, and decides which services can restart. */
 import { groupedBy } from '../../scene.ts';
 import type { Host } from '../../system/host.ts';
+import { isOwnUnit } from '../../units/memory.ts';
 import {
   DEPENDENTS,
   hasJob,
@@ -11,13 +12,16 @@ import {
   type UnitFacts,
 } from '../../units/systemd.ts';
 import { outputOf } from '../packages/manager.ts';
+import { findExcluded } from './exclusions.ts';
 
 export interface RunningService {
   readonly unit: string;
   /** As from `libraryKey`. */
   readonly files: readonly string[];
-  /** False if a restart could disturb a job or a session, or break the system. */
+  /** False if a restart could disturb a job or a session, or break the system, or if the site has excluded it. */
   readonly canRestart: boolean;
+  /** The running services that systemd restarts with it. */
+  readonly dependents: readonly string[];
   /** systemd is about to start or stop it. */
   readonly isChanging: boolean;
 }
@@ -25,9 +29,15 @@ export interface RunningService {
 /** Stands for systemd itself, which restarts with `daemon-reexec`. */
 export const SERVICE_MANAGER = 'init.scope';
 
-/** Their clients, mounts, devices or guests do not survive a restart. */
-const FRAGILE =
-  /^(?:dbus|(?:g|x|sd|light)dm|network(?:ing)?\.|ifup@|wicked|openibd|gpfs|mmfs|lnet|lustre|beegfs-client|iscsi|nvidia-|docker|containerd|virtlo|systemd-nspawn@|rc-local|emergency|rescue|debug-shell)/u;
+/** Their clients, connections, mounts, devices or guests do not survive a restart. This also applies without needrestart. */
+const FRAGILE = [
+  /^(?:dbus|(?:g|k|w|x|lx|no|sd|light)dm|slim\.|systemd-logind|elogind)/u,
+  /^(?:network(?:ing)?\.|NetworkManager\.|ModemManager|wpa_supplicant|bluetooth|ifup@|wicked|openibd)/u,
+  /^(?:bird|frr|quagga|openvpn|tinc|ipsec|\w+swan)/u,
+  /^(?:gpfs|mmfs|lnet|lustre|beegfs-client|iscsi|zfs-fuse|nvidia-)/u,
+  /^(?:docker|containerd|lxcfs|libvirt|virtlo|xendomains|systemd-nspawn@)/u,
+  /^(?:rc-local|emergency|rescue|debug-shell|unattended-upgrades)/u,
+];
 /** The sessions of users, and the services of single connections. */
 const OF_USERS = /^user@|^sshd?@/u;
 /** NFS renames a deleted file while it is open. */
@@ -121,20 +131,38 @@ export async function findServices(
     dependentsOf,
   );
   const statuses = await search(host, pids, 'status', '^(Name|Uid):');
+  const countedOf = (unit: string): readonly string[] =>
+    sparesChildren(lookup(unit)) && Number(lookup(unit).MainPID) > 0
+      ? [lookup(unit).MainPID]
+      : (processes.get(unit) ?? []);
+  const restartedWith = (unit: string): readonly string[] =>
+    reachedFrom(unit, lookup, dependentsOf).filter(
+      (each) => each === unit || (each.endsWith('.service') && !isStopped(lookup(each))),
+    );
+  // needrestart excludes apt-get, which this program runs.
+  const excluded = await findExcluded(
+    host,
+    new Map(
+      found
+        .flatMap(([unit]) => restartedWith(unit))
+        .map((unit) => [unit, isOwnUnit(unit) ? [] : countedOf(unit)]),
+    ),
+  );
   const mustStay = (unit: string): boolean =>
-    lookup(unit).ActiveState === 'active' &&
-    (FRAGILE.test(unit) ||
-      OF_USERS.test(unit) ||
-      unit.endsWith('.mount') ||
-      lookup(unit).Transient === 'yes' ||
-      hasUsers(lookup(unit), processes.get(unit) ?? [], statuses));
-  return found.flatMap(([unit, own]): readonly RunningService[] => {
+    excluded.includes(unit) ||
+    (lookup(unit).ActiveState === 'active' &&
+      (FRAGILE.some((pattern) => pattern.test(unit)) ||
+        OF_USERS.test(unit) ||
+        unit.endsWith('.mount') ||
+        lookup(unit).Transient === 'yes' ||
+        hasUsers(lookup(unit), processes.get(unit) ?? [], statuses)));
+  return found.flatMap(([unit]): readonly RunningService[] => {
     const facts = lookup(unit);
-    const counted = sparesChildren(facts) && Number(facts.MainPID) > 0 ? [facts.MainPID] : own;
-    const files = counted
+    const files = countedOf(unit)
       .flatMap((pid) => maps.get(pid) ?? [])
       .map((line) => libraryKey(line.slice(line.indexOf('/'))));
-    if (unit === SERVICE_MANAGER) return [{ unit, files, canRestart: true, isChanging: false }];
+    if (unit === SERVICE_MANAGER)
+      return [{ unit, files, canRestart: !excluded.includes(unit), dependents: [], isChanging: false }];
     const endsByItself =
       facts.Transient === 'yes' ||
       isStopped(facts) ||
@@ -144,6 +172,6 @@ export async function findServices(
       facts.Type !== 'oneshot' &&
       ![facts.RefuseManualStart, facts.RefuseManualStop].includes('yes') &&
       !reachedFrom(unit, lookup, dependentsOf).some(mustStay);
-    return [{ unit, files, canRestart, isChanging: hasJob(facts) }];
+    return [{ unit, files, canRestart, dependents: restartedWith(unit).slice(1), isChanging: hasJob(facts) }];
   });
 }

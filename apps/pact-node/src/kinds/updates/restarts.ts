@@ -16,6 +16,8 @@ interface ReplacedFiles {
   readonly files: readonly string[];
   /** The packages of the running kernel before the first update, as `NAME VERSION`. */
   readonly kernel: readonly string[];
+  /** The services that could not restart, and that only the distribution's tool has found outdated, such as scripts. */
+  readonly spared?: readonly string[];
 }
 
 const notePath = ({ run }: Host): string => `${run}/replaced.json`;
@@ -41,13 +43,17 @@ export async function readKernels({
 /** Call this before the transaction, because a new version of a library can have another path. */
 export async function noteReplaced(context: UpdateContext, names: readonly string[]): Promise<void> {
   const { host } = context;
-  const { files = [], kernel = labelsOf((await readKernels(context)).running) } = readNote(host) ?? {};
+  const {
+    files = [],
+    spared,
+    kernel = labelsOf((await readKernels(context)).running),
+  } = readNote(host) ?? {};
   const loaded = new Set((await findServices(host, 'all')).flatMap((service) => service.files));
   // A service can start during the transaction.
   const added = host.hasSystemd
     ? (await filesOf(host, names)).filter((path) => loaded.has(path) || /\.so\b|bin\//u.test(path))
     : [];
-  writeDurably(notePath(host), JSON.stringify({ files: [...new Set([...files, ...added])], kernel }));
+  writeDurably(notePath(host), JSON.stringify({ files: [...new Set([...files, ...added])], kernel, spared }));
 }
 
 /** Returns true if an update or its revert has replaced the running kernel, or if a newer one of its flavor is installed and `counts`. */
@@ -104,4 +110,26 @@ export async function restartServices(
   for (const { unit } of services.filter(({ canRestart }) => canRestart))
     if (unit === SERVICE_MANAGER) await sight.scene.host.programs.run('systemctl', ['daemon-reexec']);
     else addPackageJob(sight, `restart/${unit}`);
+}
+
+/** Call this after the transaction. */
+export async function restartOutdated(sight: Pick<Sight<unknown, unknown>, 'scene' | 'item'>): Promise<void> {
+  const { host } = sight.scene;
+  const services = await findServices(host, 'replaced', await managerOf(host).outdatedServices(host));
+  const spared = services.flatMap(({ unit, files, canRestart }) =>
+    canRestart || files.length > 0 ? [] : unit,
+  );
+  writeDurably(notePath(host), JSON.stringify({ ...readNote(host), spared }));
+  await restartServices(sight, services);
+}
+
+/** Returns all services that still run replaced code. */
+export async function findOutdated(host: Host): Promise<readonly RunningService[]> {
+  const { spared = [] } = readNote(host) ?? {};
+  const named = spared.length === 0 ? [] : await managerOf(host).outdatedServices(host);
+  return findServices(
+    host,
+    'replaced',
+    named.filter((unit) => spared.includes(unit)),
+  );
 }
