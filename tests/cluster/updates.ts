@@ -38,8 +38,8 @@ const INDEX = `for suite in main security; do (cd mirror/$suite
   ); done`;
 const versionOf = (name: string): string =>
   `dpkg-query --show --showformat='\${Version} \${db:Status-Status}' ${name}`;
-/** Prints the processes that map a deleted library. A user's own processes are no services. */
-const OUTDATED = `for each in $(grep -ls '\\.so.* (deleted)' /proc/[0-9]*/maps); do grep -qs user.slice \${each%maps}cgroup || cat \${each%maps}comm; done`;
+/** Prints the processes that map a deleted library. A user's own processes are no services, and logind must not restart. */
+const OUTDATED = `for each in $(grep -ls '\\.so.* (deleted)' /proc/[0-9]*/maps); do grep -qsE 'user.slice|systemd-logind' \${each%maps}cgroup || cat \${each%maps}comm; done`;
 const BOOT = 'cat /proc/sys/kernel/random/boot_id';
 
 /** Offers a new version of an installed package, which `edit` changes in its unpacked tree. */
@@ -92,7 +92,7 @@ export const OLD_IMAGE: Checks = {
 };
 
 export const UPDATES: Checks = {
-  async 'updates: OpenSSL is patched under jobs, no service keeps the old library, and a reboot keeps the fix'(
+  async 'updates: OpenSSL is patched under jobs, only logind keeps the old library, and a reboot keeps the fix'(
     cluster,
   ) {
     const { admin } = cluster;
@@ -114,7 +114,7 @@ export const UPDATES: Checks = {
     });
     await eventually(() => assertOn(cluster, ['cpu001'], `${OUTDATED}; ${versionOf('libssl3')}`, fixed));
     await assertInService(cluster);
-    await assertOn(cluster, ['cpu003'], 'needrestart -b -l | grep SVC | grep -v user@ || :', '');
+    await assertOn(cluster, ['cpu003'], 'needrestart -b -l | grep SVC | grep -vE "user@|logind" || :', '');
     await reboot(cluster, 'cpu002');
     await eventually(() =>
       assertOn(cluster, ['cpu002'], `${OUTDATED}; ${versionOf('libssl3')}; pact-node diff`, fixed),
@@ -122,7 +122,7 @@ export const UPDATES: Checks = {
     await eventually(async () =>
       assert.match(
         await admin.run('pact-journal updates || :'),
-        /image should be rebuilt[^]*4 nodes: 4 patched/u,
+        /until a reboot: systemd-logind.service\n.*image should be rebuilt[^]*4 nodes:(?: \d (?:needs-reboot|patched),?)+$/u,
       ),
     );
   },
@@ -141,18 +141,55 @@ export const UPDATES: Checks = {
       /cpu001: failed: .*cannot install libwrap0/u,
     ),
 
-  async 'updates: a library of dbus reboots a node with a disk, and needs a new image on the others'(
+  async 'updates: services that needrestart excludes keep running, and the plan names the others'(cluster) {
+    const { admin } = cluster;
+    const units = 'runner datafs plain';
+    await admin.on(
+      'cpu001',
+      `for unit in ${units}; do
+        printf '[Service]\\nEnvironment=LD_PRELOAD=libwrap.so.0\\nExecStart=/bin/sleep infinity\\n' >/run/systemd/system/$unit.service
+      done
+      echo '$nrconf{override_rc}{qr(^runner)} = 0; $nrconf{blacklist_rc} = [qr(^datafs)];' >/etc/needrestart/conf.d/site.conf
+      systemctl daemon-reload; systemctl start ${units}`,
+    );
+    const pids = async (): Promise<readonly string[]> =>
+      (await admin.on('cpu001', `systemctl show --value -p MainPID ${units}`)).split(/\s+/u);
+    const before = await pids();
+    await offer(cluster, 'libwrap0', ':', ['cpu001']);
+    const plan = await admin.run(
+      'pact-journal updates adopt libwrap0=$(dpkg-deb --field mirror/main/offer.deb Version) --wait',
+    );
+    assert.deepEqual(
+      (await pids()).map((pid) => before.includes(pid)),
+      [true, true, false],
+    );
+    assert.match(plan, /cpu001: will restart plain.service, ssh.service\n/u);
+    assert.match(
+      await admin.on('cpu001', 'pact-node updates || :'),
+      /new image: datafs[^]*new image: runner/u,
+    );
+    await admin.on('cpu001', `systemctl stop ${units}`);
+    await admin.run(`mv mirror/main/offer.deb mirror/main/adopted.deb; ${INDEX}`);
+  },
+
+  async 'updates: a library of dbus reboots only the node with a disk, and needs a new image on the others'(
     cluster,
   ) {
     const { admin } = cluster;
     await admin.run('cp -a image disk');
     await reboot(cluster, 'cpu003', { keepDisk: true });
-    const boot = await admin.on('cpu003', BOOT);
-    await offer(cluster, 'libexpat1', ':', ['cpu003']);
+    const boots = (): Promise<readonly string[]> =>
+      Promise.all(NODE_NAMES.map((node) => admin.on(node, BOOT)));
+    const before = await boots();
+    await offer(cluster, 'libexpat1', ':', COMPUTE_NODES);
     await admin.run('pact-journal updates adopt --max-down 2');
     await admin.run('pact-journal rollout status --wait');
     await awaitBoot(cluster, COMPUTE_NODES);
-    assert.notEqual(await admin.on('cpu003', BOOT), boot);
+    const after = await boots();
+    assert.deepEqual(
+      NODE_NAMES.filter((_, at) => after[at] !== before[at]),
+      ['cpu003'],
+    );
     await assertOn(cluster, ['cpu003'], `${OUTDATED}; pact-node updates`, 'up to date');
     assert.match(await admin.on('cpu001', 'pact-node updates || :'), /new image: dbus/u);
     await assertInService(cluster);

@@ -7,10 +7,11 @@ import {
   signName,
   UPDATES_PATH,
   withoutArchitecture,
-  type AdoptedUpdates,
   type UpdateGroup,
 } from '@pact-journal/boot-files/internal/protocol';
 import type { JournalClient } from '@pact-journal/journal-client';
+import { foldNames } from '@pact-journal/journal-state';
+import { RULES_FOR_SELECTED_REBOOTS } from '@pact-journal/journal-state/internal/rollouts';
 import { deltaOfDocument, NewFiles } from '@pact-journal/site-config/internal/files';
 import type { CliContext } from '../context.ts';
 import { CliError } from '../errors.ts';
@@ -21,15 +22,9 @@ import { checkSteps, stepsOf } from '../site/commit-plan.ts';
 import { withDelivery } from '../site/delivery.ts';
 import { levelOf } from '../site/present.ts';
 import { adoptedIn, checkNoOtherAdoption } from './adopted.ts';
-import { namedChoices, pendingChoices, withChoices, type Choice } from './choice.ts';
+import { namedChoices, offersOf, pendingChoices, withChoices, type Adoption } from './choice.ts';
+import { impactOf, nodesOf } from './impact.ts';
 import { readPackage, readUpdates, updateWords, type Reports, type Selection } from './reports.ts';
-
-interface Adoption {
-  readonly vcluster: string;
-  readonly groups: readonly UpdateGroup[];
-  readonly present: AdoptedUpdates;
-  readonly choices: readonly Choice[];
-}
 
 const WAVES = '1,10%,100%';
 
@@ -65,21 +60,35 @@ export async function adopt(
     journal,
     adoptions.map(({ vcluster }) => vcluster),
   );
-  const loss = unacceptedLoss(adoptions, flags);
-  if (loss !== undefined && flags.dryRun !== true) throw new CliError('refused', loss);
-  const reboot = (flags.now ?? flags.reboot) === true ? undefined : whyReboot(adoptions);
+  const impacts = [];
+  for (const adoption of adoptions) {
+    const own = { ...selection, vclusterIds: [adoption.vcluster] };
+    const impact = await impactOf(adoption, async (name) => (await readPackage(journal, own, name)).groups);
+    impacts.push({ ...impact, lines: [...linesOf(adoption), ...impact.lines] });
+  }
+  const rebootNodes =
+    (flags.now ?? flags.reboot) === true ? [] : impacts.flatMap((each) => each.rebootNodes).sort();
+  const canSelect = (await levelOf(journal)) >= RULES_FOR_SELECTED_REBOOTS;
+  const obstacles = [
+    unacceptedLoss(adoptions, flags),
+    canSelect ? undefined : needlessReboots(adoptions, rebootNodes),
+  ].flatMap((text) => text ?? []);
+  if (obstacles.length > 0 && flags.dryRun !== true) throw new CliError('refused', obstacles.join('; '));
   const notes = [
-    ...adoptions.flatMap(linesOf),
+    ...impacts.flatMap(({ lines }) => lines),
     ...exceptions,
-    ...(reboot === undefined ? [] : [`the rollout reboots the nodes, because ${reboot}`]),
-    ...(loss === undefined ? [] : [`warning: ${loss}`]),
+    "a package's own scripts can restart further services",
+    ...(rebootNodes.length === 0
+      ? []
+      : [`the rollout reboots ${canSelect ? foldNames(rebootNodes) : 'all its nodes'}`]),
+    ...obstacles.map((text) => `warning: ${text}`),
   ];
   const isInPlan = flags.markdown === true;
   if (!isInPlan) print(notes);
   const way = {
     message: selection.onlySecurity ? 'adopt security updates' : 'adopt updates',
     ...(flags.now !== true && (await rollingFlags(journal, adoptions))),
-    ...(reboot !== undefined && { reboot: true }),
+    ...(rebootNodes.length > 0 && { reboot: true, rebootNodes: canSelect ? rebootNodes : undefined }),
     ...flags,
   };
   await commit(context, journal, { adoptions, ...reports }, way, isInPlan ? notes : []);
@@ -103,19 +112,29 @@ async function adoptionsOf(
       );
     holders.push(...found.map((group) => ({ ...group, wanted })));
   }
+  // An update can have its security mark on only some nodes, and the others install it too.
+  const unfiltered = selection.onlySecurity
+    ? (await readUpdates(journal, { ...selection, onlySecurity: false })).groups
+    : all;
   const adoptions: Adoption[] = [];
   for (const vcluster of new Set(all.flatMap(({ vcluster_id }) => vcluster_id ?? []).sort())) {
     const groups = all.filter(({ vcluster_id }) => vcluster_id === vcluster);
     const present = await adoptedIn(journal, vcluster);
     const choices =
       named.size === 0
-        ? pendingChoices(groups, present).filter(({ name, version }) => isExactVersion(name, version))
+        ? pendingChoices(groups, present)
         : namedChoices(
             holders.filter(({ vcluster_id }) => vcluster_id === vcluster),
             groups,
             present,
           );
-    if (choices.length > 0) adoptions.push({ vcluster, groups, present, choices });
+    if (choices.length > 0)
+      adoptions.push({
+        vcluster,
+        groups: unfiltered.filter(({ vcluster_id }) => vcluster_id === vcluster),
+        present,
+        choices,
+      });
   }
   return adoptions;
 }
@@ -138,37 +157,30 @@ const linesOf = ({ choices, vcluster }: Adoption): readonly string[] =>
     return [`${counted(lines.length, 'updates')} for vcluster ${vcluster} (${system}):`, ...lines.sort()];
   });
 
-const namesWith = (
-  adoptions: readonly Adoption[],
-  mark: 'irreversible' | 'needs_reboot',
-): readonly string[] => [
-  ...new Set(
-    adoptions.flatMap(({ choices }) =>
-      choices.flatMap((each) => (each[mark] === true ? withoutArchitecture(each.name) : [])),
-    ),
-  ),
-];
-
 function unacceptedLoss(adoptions: readonly Adoption[], { message }: WayFlags): string | undefined {
-  const names = namesWith(adoptions, 'irreversible').filter(
-    (name) => !coversSign(acceptedLossesIn(message), signName('package', name)),
-  );
+  const isAccepted = (name: string): boolean =>
+    coversSign(acceptedLossesIn(message), signName('package', withoutArchitecture(name)));
+  const losses = adoptions.map(({ choices, groups }) => {
+    const names = choices.flatMap(({ irreversible, name }) =>
+      irreversible === true && !isAccepted(name) ? name : [],
+    );
+    const reporters = groups.filter((group) =>
+      offersOf(group).some(({ irreversible, name }) => irreversible === true && names.includes(name)),
+    );
+    return { names, nodes: reporters.flatMap(nodesOf) };
+  });
+  const names = [...new Set(losses.flatMap((each) => each.names.map(withoutArchitecture)))].sort();
   const [first] = names;
   if (first === undefined) return undefined;
-  return `the update of ${shorten(names.join(', '), 200)} cannot be reverted, because no repository has the installed version: accept that with --accept-loss ${signName('package', first)}, or for all with --accept-loss package`;
+  const nodes = shorten(foldNames(losses.flatMap((each) => each.nodes).sort()), 200);
+  return `the update of ${shorten(names.join(', '), 200)} cannot be reverted on ${nodes}, because no repository has the installed version: accept that with --accept-loss ${signName('package', first)}, or for all with --accept-loss package`;
 }
 
-/** A reboot would not help a diskless node, whose kernel comes from its image. */
-function whyReboot(adoptions: readonly Adoption[]): string | undefined {
-  const names = namesWith(adoptions, 'needs_reboot');
-  if (names.length > 0) return `the update of ${shorten(names.join(', '), 200)} needs it`;
-  const waiting = adoptions
-    .flatMap(({ groups }) => groups)
-    .find(
-      (group) =>
-        group.state !== 'unknown' && group.image_lacks === undefined && group.awaits_reboot.length > 0,
-    );
-  return waiting && `of outdated programs on ${waiting.nodes}: ${waiting.awaits_reboot.join(', ')}`;
+/** For a feature level at which a rollout reboots all its nodes or none. */
+function needlessReboots(adoptions: readonly Adoption[], nodes: readonly string[]): string | undefined {
+  const total = adoptions.flatMap(({ groups }) => groups).reduce((sum, { count }) => sum + count, 0);
+  if (nodes.length === 0 || nodes.length === total) return undefined;
+  return `cannot reboot only ${shorten(foldNames(nodes), 200)} below feature level ${String(RULES_FOR_SELECTED_REBOOTS)}: finish the upgrade of the members, or reboot all nodes with --reboot`;
 }
 
 /** Updates get a rolling plan even without the policy `rollout`. */

@@ -1,45 +1,58 @@
-/** Chooses the versions that one virtual cluster adopts. It never compares versions, so the time of a report decides. */
-import type {
-  AdoptedUpdates,
-  ListedUpdate,
-  PackageGroup,
-  UpdateGroup,
+/** Chooses the versions that one virtual cluster adopts. The order and the times of the reports do not matter. */
+import {
+  isExactVersion,
+  type AdoptedUpdates,
+  type ListedUpdate,
+  type PackageGroup,
+  type UpdateGroup,
 } from '@pact-journal/boot-files/internal/protocol';
 import { CliError } from '../errors.ts';
+import { byVersion, isUpgrade } from './version-order.ts';
 
 export interface Choice extends ListedUpdate {
   readonly system: string;
 }
 
-interface Offer {
-  readonly choice: Choice;
-  readonly atMs: number;
+export interface Adoption {
+  readonly vcluster: string;
+  /** With all pending updates, also if only security updates are adopted. */
+  readonly groups: readonly UpdateGroup[];
+  readonly present: AdoptedUpdates;
+  readonly choices: readonly Choice[];
 }
 
-const keyOf = ({ system, name }: Pick<Choice, 'name' | 'system'>): string => `${system} ${name}`;
+export const keyOf = ({ system, name }: Pick<Choice, 'name' | 'system'>): string => `${system} ${name}`;
 
-/** The freshest report gives the version. One node is enough to need a reboot, or to have no way back. */
-function offersIn(groups: readonly UpdateGroup[]): ReadonlyMap<string, Offer> {
-  const offers = new Map<string, Offer>();
-  const timeOf = ({ newest_report = '' }: UpdateGroup): number => Date.parse(newest_report);
-  for (const group of groups.filter(({ state }) => state !== 'unknown').sort((a, b) => timeOf(a) - timeOf(b)))
-    for (const update of group.pending.filter(({ held_by }) => held_by === undefined)) {
-      const choice = { ...update, system: group.system ?? '' };
-      const earlier = offers.get(keyOf(choice))?.choice;
-      if (earlier?.needs_reboot === true) choice.needs_reboot = true;
-      if (earlier?.irreversible === true) choice.irreversible = true;
-      offers.set(keyOf(choice), { choice, atMs: timeOf(group) });
-    }
+/** Returns the updates that these nodes would install. */
+export const offersOf = ({ pending, state, system = '' }: UpdateGroup): readonly Choice[] =>
+  state === 'unknown'
+    ? []
+    : pending.flatMap((update) => (update.held_by === undefined ? { ...update, system } : []));
+
+/** Returns the newest offer of each package, with the oldest installed version and the marks of all offers. */
+function newestOffers(groups: readonly UpdateGroup[]): ReadonlyMap<string, Choice> {
+  const offers = new Map<string, Choice>();
+  for (const offer of groups.flatMap(offersOf).filter(({ name, version }) => isExactVersion(name, version))) {
+    const [{ name, system }, other] = [offer, offers.get(keyOf(offer)) ?? offer];
+    offers.set(keyOf(offer), {
+      name,
+      system,
+      version: byVersion(name, offer.version, other.version) > 0 ? offer.version : other.version,
+      from: [offer.from, other.from].sort((a, b) => byVersion(name, a, b))[0],
+      security: other.security === 'fix' ? 'fix' : (offer.security ?? other.security),
+      needs_reboot: offer.needs_reboot === true || other.needs_reboot,
+      irreversible: offer.irreversible === true || other.irreversible,
+    });
+  }
   return offers;
 }
 
-/** Returns the pending updates that are not adopted yet. A report from before an adoption never replaces its version. */
+/** Returns the pending updates that are newer than the adopted versions. */
 export function pendingChoices(groups: readonly UpdateGroup[], present: AdoptedUpdates): readonly Choice[] {
-  const lines = new Map(present.versions.map((line) => [keyOf(line), line]));
-  return [...offersIn(groups)].flatMap(([key, { choice, atMs }]) => {
-    const line = lines.get(key);
-    return line && (line.version === choice.version || atMs <= Date.parse(line.adoption)) ? [] : choice;
-  });
+  const adopted = new Map(present.versions.map((line) => [keyOf(line), line.version]));
+  return [...newestOffers(groups).values()].filter((each) =>
+    isUpgrade(each.name, adopted.get(keyOf(each)), each.version),
+  );
 }
 
 /** A pin can leave out the epoch and the release. Without them, a manager would take the version for an older one. */
@@ -64,17 +77,21 @@ export function namedChoices(
   groups: readonly UpdateGroup[],
   present: AdoptedUpdates,
 ): readonly Choice[] {
-  const [offers, choices] = [offersIn(groups), new Map<string, Choice>()];
-  for (const { system = '', name, version: from, wanted } of holders) {
+  const [offers, choices] = [newestOffers(groups), new Map<string, Choice>()];
+  const offered = groups.flatMap(offersOf);
+  const newestFirst = holders.toSorted(
+    (a, b) => a.name.localeCompare(b.name) || byVersion(a.name, b.version, a.version),
+  );
+  for (const { system = '', name, version: from, wanted } of newestFirst) {
     const key = keyOf({ system, name });
     const version = completed(name, wanted, [
-      ...holders.flatMap((each) =>
+      ...newestFirst.flatMap((each) =>
         each.system === system && each.name === name ? (each.version?.split(',') ?? []) : [],
       ),
-      ...[offers.get(key)?.choice.version ?? []].flat(),
+      ...offered.flatMap((each) => (keyOf(each) === key ? each.version : [])),
     ]);
     if (from === version && choices.has(key)) continue;
-    const { needs_reboot, irreversible } = (from === version ? undefined : offers.get(key)?.choice) ?? {};
+    const { needs_reboot, irreversible } = (from === version ? undefined : offers.get(key)) ?? {};
     choices.set(key, { system, name, from, version, needs_reboot, irreversible });
   }
   for (const line of present.versions)

@@ -45,6 +45,7 @@ const Body = z.object({
       security: z.enum(['fix', 'dependency']).optional(),
       heldBy: text.optional(),
       needsReboot: z.boolean().optional(),
+      restarts: names.optional(),
       isIrreversible: z.boolean().optional(),
     }),
   ),

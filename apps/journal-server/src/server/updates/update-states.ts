@@ -8,7 +8,6 @@ import {
 } from '@pact-journal/boot-files/internal/protocol';
 import type { Steps } from '@pact-journal/journal-state/internal/config';
 import { foldSteps } from '@pact-journal/journal-state/internal/names';
-import type { InventoryTable } from './inventory-table.ts';
 import { statusOf, updateIn, type InventoryStatus } from './inventory.ts';
 import { fromLines, linesAbout, linesIn, nameIn, valueIn, type PackageLines } from './package-lines.ts';
 import type { InventoryRow } from './version-history.ts';
@@ -22,6 +21,7 @@ export interface AskedNode {
 }
 
 const FRESH_DAYS = 3;
+const WITNESSES_MAX = 10;
 const HINT = 'run "pact-node updates" there';
 const UNMARKED = 'no repository marks security updates';
 
@@ -135,11 +135,11 @@ export function* updateGroups(
 
 type Verdict = Pick<PackageGroup, 'name' | 'notes' | 'state' | 'version'>;
 
-/** `outdated`: lines of `SYSTEM NAME VERSION`. A report does not tell which package a service awaits, so each one counts. */
+/** `witnesses`: the nodes that have reported an update for this version. A report does not tell which package a service awaits, so each one counts. */
 function verdictOn(
   line: string,
   row: InventoryRow,
-  outdated: ReadonlySet<string>,
+  witnesses: string | undefined,
   unknown: string | undefined,
 ): Verdict {
   const [name, status] = [nameIn(line), statusOf(row)];
@@ -147,25 +147,27 @@ function verdictOn(
     .map(updateIn)
     // An update that changes the architecture is held, and has no installed version.
     .find((each) => each.name === name || (each.from === undefined && each.held_by !== undefined));
-  const offer =
-    update &&
-    `${update.version} is ${update.held_by === undefined ? 'available' : `held by ${update.held_by}`}`;
+  const offer = update
+    ? `${update.version} is ${update.held_by === undefined ? 'available' : `held by ${update.held_by}`}`
+    : witnesses && `an update for this version was reported by ${witnesses}`;
   const found = {
     name,
     version: valueIn(line),
     notes: [unknown ?? [], offer ?? [], unfinishedNotes(status)].flat(),
   };
-  if (update !== undefined || outdated.has(`${status.system} ${line}`))
-    return { ...found, state: 'outdated' };
+  if (offer !== undefined) return { ...found, state: 'outdated' };
   if (unknown !== undefined) return { ...found, state: 'unknown' };
   return { ...found, state: status.broken.includes(name) ? 'broken' : (awaited(status) ?? 'current') };
 }
 
-/** Like `updateGroups`, for one package. Nodes that got their version in the same minute are one group. */
+/**
+ * Like `updateGroups`, for one package. Nodes that got their version in the same minute are one group. The report of one of the `peers`
+ * also counts for the nodes with its virtual cluster and its system.
+ */
 export function* packageGroups(
   nodes: readonly AskedNode[],
   name: string,
-  table: InventoryTable,
+  peers: readonly AskedNode[],
   nowMs: number,
 ): Generator<PackageGroup | void, void, undefined> {
   const found = new Map<PackageLines, readonly string[]>();
@@ -174,11 +176,23 @@ export function* packageGroups(
     found.set(list, lines);
     return lines;
   };
-  const outdated = new Set<string>();
-  for (const nodeId of table.nodes) {
-    const row = table.get(nodeId);
-    if (row) for (const line of about(row.outdated)) outdated.add(`${statusOf(row).system} ${line}`);
+  const keyOf = ({ nodeId, row, vcluster }: AskedNode, line: string): string =>
+    JSON.stringify([vcluster ?? [nodeId], row && statusOf(row).system, line]);
+  const reporters = new Map<string, string[]>();
+  for (const peer of peers) {
+    for (const line of peer.row ? about(peer.row.outdated) : []) {
+      const key = keyOf(peer, line);
+      if (reporters.get(key)?.push(peer.nodeId) === undefined) reporters.set(key, [peer.nodeId]);
+    }
     yield;
+  }
+  const witnesses = new Map<string, string>();
+  for (const [key, nodeIds] of reporters) {
+    const [first, more] = [
+      yield* foldSteps(nodeIds.sort().slice(0, WITNESSES_MAX)),
+      nodeIds.length - WITNESSES_MAX,
+    ];
+    witnesses.set(key, more > 0 ? `${first} and ${String(more)} more` : first);
   }
   const groups = new Map<string, { readonly alike: Alike; readonly verdict: Verdict; sinceMs: number }>();
   const add = (node: AskedNode, verdict: Verdict, sinceMs = 0): void => {
@@ -202,7 +216,7 @@ export function* packageGroups(
     if (row && lines.length > 0)
       for (const line of lines) {
         const arrival = row.arrivals.find(([, each]) => about(each).includes(line));
-        add(node, verdictOn(line, row, outdated, unknown), arrival?.[0]);
+        add(node, verdictOn(line, row, witnesses.get(keyOf(node, line)), unknown), arrival?.[0]);
       }
     else if (unknown !== undefined) add(node, { name, state: 'unknown', notes: [unknown] });
     else

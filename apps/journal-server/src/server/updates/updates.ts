@@ -119,9 +119,12 @@ function* responses(
   const [nowMs, { entryCount }] = [Math.floor(member.clock.now()), member.journal()];
   function* groups(): Generator<object | void, void, undefined> {
     const nodes = yield* askedNodes(member, table, request, caller);
-    yield* request.packageName === undefined
-      ? updateGroups(nodes, request.onlySecurity, nowMs)
-      : packageGroups(nodes, request.packageName, table, nowMs);
+    if (request.packageName === undefined) return yield* updateGroups(nodes, request.onlySecurity, nowMs);
+    const peers =
+      request.nodeIds.length === 0
+        ? nodes
+        : yield* askedNodes(member, table, { ...request, nodeIds: [] }, caller);
+    yield* packageGroups(nodes, request.packageName, peers, nowMs);
   }
   let left = request.limit ?? Infinity;
   for (const group of groups()) {

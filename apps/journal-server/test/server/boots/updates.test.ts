@@ -12,7 +12,7 @@ import { SecuredCluster } from '../../support/secured-cluster.ts';
 
 vi.setConfig({ testTimeout: 240_000 });
 const PATIENCE = { timeout: 60_000, interval: 200 };
-const NODES = ['a1', 'a2', 'a3', 'b1', 'b2', 'c1', 'd1', 'e1', 'f1', 'g1', 'h1'];
+const NODES = ['a1', 'a2', 'a3', 'b1', 'b2', 'c1', 'd1', 'e1', 'f1', 'g1', 'h1', 'i1', 'i2', 'i3', 'j1'];
 const FILE = 'files /etc/pact/updates';
 const DOWNGRADE = 'packages can be downgraded';
 const folder = mkdtempSync(join(tmpdir(), 'pact-updates-'));
@@ -112,18 +112,72 @@ it('adopts the security updates of all virtual clusters in one change, and keeps
   expect(await adopted('a')).toBe('ssl=2');
 });
 
-it('the freshest report wins, unless it is older than the adoption', async () => {
-  await report('b1', { pending: [{ ...SSL_FIX, version: '9' }] });
-  await report('b2');
+it('adopts the newest offer in any order of the reports, and never lowers an adopted version', async () => {
+  const offers = Object.entries({ b1: '3.10', b2: '3.9' });
+  const plans = [];
+  for (const order of [offers, offers.toReversed()]) {
+    for (const [node, version] of order) await report(node, { pending: [{ ...SSL_FIX, version }] });
+    plans.push((await pact('updates adopt --vcluster b --security --plan')).split('/etc/pact/updates')[0]);
+  }
+  expect(plans[0]).toBe(plans[1]);
+  expect(plans[0]).toMatch(/ssl 1 -> 3.10.*b1: offered 3.10.*b2: offered 3.9/su);
   await pact('updates adopt --vcluster b --now');
-  await report('b2', { installed: 'ssl 2' });
+  await report('b2', { installed: 'ssl 3.10' });
+  await report('b1');
   expect(await pact('updates adopt --vcluster b --now')).toContain('nothing new');
   expect(await pact('updates show ssl --vcluster b')).toMatch(
-    /\nb1 +outdated +ssl +1 .*\nb2 +current +ssl +2 +20/u,
+    /\nb1 +outdated +ssl +1 .*\nb2 +current +ssl +3.10 +20/u,
   );
-  await report('b2', { pending: [{ ...SSL_FIX, version: '3' }] });
+  await report('b2', { pending: [{ ...SSL_FIX, version: '4' }] });
   await pact('updates adopt --vcluster b --now');
-  expect(await adopted('b')).toBe('ssl=3');
+  expect(await adopted('b')).toBe('ssl=4');
+});
+
+it('a report makes a version outdated only in its virtual cluster, and is named as the reason', async () => {
+  const pending = [{ ...SSL_FIX, name: 'slurmd', version: '99' }];
+  await report('i1', {});
+  await report('j1', { pending });
+  expect(await pact('updates show slurmd')).toMatch(/\ni1 +current/u);
+  await report('i2', { pending });
+  expect(await pact('updates show slurmd --node i1')).toMatch(/\ni1 +outdated.*reported by i2\n/u);
+});
+
+it('the plan shows that only one node reports a security update, and what the others report', async () => {
+  await report('i1', { installed: 'ssl 3' });
+  await report('i2');
+  await report('i3', { pending: [{ name: 'ssl', from: '1', version: '4' }] });
+  expect(await pact('updates adopt --vcluster i --security --plan')).toContain(
+    '  i1: no update offered for 3\n  i2: offered 2 as a security update\n  i3: offered 4\n',
+  );
+});
+
+it('the plan names the restarts of each node, or that they are unknown', async () => {
+  await report('i1', {
+    pending: [{ ...SSL_FIX, restarts: ['ssh.service'] }],
+    awaitsRestart: ['cron.service'],
+  });
+  await report('i2');
+  await report('i3', {});
+  expect(await pact('updates adopt --vcluster i --plan')).toMatch(
+    /i1: will restart cron.service, ssh.service\ni2: .*unknown.*upgrade pact-node.*\ni3: .*unknown/u,
+  );
+});
+
+it('plans reboots for the nodes that need one, and for similar nodes that have not reported the update', async () => {
+  const line = 'updates adopt --vcluster i --vcluster j --plan';
+  for (const node of ['i1', 'i2', 'i3']) await report(node);
+  await report('j1', { pending: [SSL_FIX], awaitsReboot: ['dbus.service'] });
+  expect(await pact(line)).toMatch(/rollout reboots j1\n.*\sj1: each node drains and reboots/su);
+  expect(await pact(`${line} --reboot`)).toContain('reboots each node');
+
+  await report('j1');
+  await report('i1', { pending: [{ ...SSL_FIX, needsReboot: true }] });
+  await report('i3', {});
+  expect(await pact(line)).toMatch(/i3: presumably needs a reboot.*rollout reboots i\[1,3\]\n/su);
+  for (const fields of [{ installed: 'ssl 2' }, { installed: 'passwd 1' }, { imageLacks: 0 }]) {
+    await report('i3', fields);
+    expect(await pact(line)).toContain('rollout reboots i1\n');
+  }
 });
 
 it('starts a rollout with reboots once the loss is accepted, and no second one', async () => {
@@ -134,7 +188,7 @@ it('starts a rollout with reboots once the loss is accepted, and no second one',
   expect(await pact(line, 4)).toContain(`${accept},`);
   expect(await pact(`${line} --plan`)).toContain(accept);
   expect(await pact(`${line} ${accept}`)).toMatch(
-    /reboots the nodes, because the update of kernel.*started rollout-/su,
+    /update of kernel.*the rollout reboots d1.*started rollout-/su,
   );
   expect(await pact(`${line} ${accept} --queue`, 4)).toContain('already changes the adopted updates');
   await pact('rollout abort');

@@ -18,7 +18,7 @@ const asked = () =>
 const states = (onlySecurity = false, hour = 9) =>
   [...updateGroups(asked(), onlySecurity, hour * HOUR_MS)].flatMap((group) => group?.state ?? []).join();
 const versions = (name = 'ssl') =>
-  [...packageGroups(asked(), name, table, 9 * HOUR_MS)].flatMap((group) =>
+  [...packageGroups(asked(), name, asked(), 9 * HOUR_MS)].flatMap((group) =>
     group
       ? `${group.nodes} ${group.state} ${group.since ? String(Date.parse(group.since) / HOUR_MS) : '-'}`
       : [],
@@ -49,7 +49,7 @@ it.each([
   expect(() => parse(fields)).toThrow(`inventory.${Object.keys(fields).join()}`),
 );
 
-it('a version is outdated if any node of its system has ever had an update for it', () => {
+it('a version is outdated if any node of its virtual cluster and system has ever had an update for it', () => {
   report('n1', 1, { pending: [SSL_FIX] });
   report('n1', 2, { installed: 'ssl 2' });
   report('n2', 3);
