@@ -2,6 +2,7 @@
 import { rmSync } from 'node:fs';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { runHere } from '../cli/run-cli.ts';
+import { anInventory, postAs, SSL_FIX } from '../support/inventories.ts';
 import { SecuredCluster } from '../support/secured-cluster.ts';
 import { admin, Image } from './image.ts';
 
@@ -14,7 +15,7 @@ let cluster: SecuredCluster;
 let boots = 0;
 
 beforeAll(async () => {
-  cluster = await SecuredCluster.start({ computeNodes: ['a1', 'a2', 'b1', 'c1', 'd1'] });
+  cluster = await SecuredCluster.start({ computeNodes: ['a1', 'a2', 'b1', 'c1', 'd1', 'e1', 'e2'] });
 });
 
 afterAll(() => cluster.stop());
@@ -151,4 +152,26 @@ it('stops to wait for a dead node after a second abort', async () => {
   await pact(`rollout abort ${name}`);
   await shows('d1: was not rebooted');
   expect((await attempt(`rollout abort ${name}`)).stderr).toContain('has ended');
+});
+
+it('an adoption and its undo reboot only the node that needs it', async () => {
+  const [spared, rebooted] = [await started('e1'), await started('e2')];
+  for (const node of ['e1', 'e2'])
+    await postAs(
+      cluster,
+      node,
+      anInventory({ system: 'other', pending: [{ ...SSL_FIX, needsReboot: node === 'e2' }] }),
+    );
+  await pact('updates adopt --vcluster e --healthy-for 0s --silent-after 10m --max-down 2 --rollout 100%');
+  await shows('e1: passed');
+  await shows('e2: checking: reboots');
+  await rebooted.stop();
+  hook(rebooted, 'idle', 'touch drained asked');
+  await pact('rollout abort');
+  await boot(rebooted);
+  await goesDown(rebooted);
+  await boot(rebooted);
+  expect((await attempt('rollout status --wait')).stdout).toContain('undone on 2 of 2');
+  expect(spared.read('/etc/pact/updates')).toBeUndefined();
+  await expect.poll(() => [spared, rebooted].map(isDrained), PATIENCE).toEqual([false, false]);
 });
