@@ -234,6 +234,55 @@ test('the import keeps strings and groups, and resolves references with the prec
   expect(omitted.lists).toEqual([]);
 });
 
+async function withTwoRoles(files: Readonly<Record<string, string>>) {
+  const folder = folderWith({
+    hosts: '[g]\nn1\nn2 cache_dir=/own',
+    'a/tasks/main.yml': '',
+    'b/tasks/main.yml': '',
+    ...files,
+  });
+  const roles = ['a', 'b'].map((name) => join(folder, name));
+  const context = { stdin: process.stdin, out: console };
+  const source = await readSourceAt(context, join(folder, 'hosts'), new Omissions(), { roles });
+  return {
+    warnings: source.warnings?.join('\n').replaceAll(`${folder}/`, ''),
+    render: (jinja: string, node = 'n1') => new ImportedSite(source).render(convertJinja(jinja).liquid, node),
+  };
+}
+
+test.each([
+  ['defaults', '/own'],
+  ['vars', 'left out'],
+])('a role never gets the %s of another role in place of its own', async (part, withHostValue) => {
+  const { render, warnings } = await withTwoRoles({
+    [`a/${part}/main.yml`]:
+      'cache_dir: /a\nsame: [1]\nlog: "{{ cache_dir | default(0) }}/log"\nmine: "{{ role_name | default(0) }}"\norder: {x: 1, z: 2}',
+    [`b/${part}/main.yml`]: 'cache_dir: /b\nsame: [1]\norder: {z: 2, x: 1}',
+  });
+  expect(warnings).toMatch(/^cache_dir: .*the roles a and b .*\norder: .*$/u);
+  for (const name of ['cache_dir', 'log', 'mine', 'order'])
+    expect(render(`{{ ${name} | default(0) }}`)).toContain(`left out the variable ${name}`);
+  expect(render('{{ same[0] }}')).toBe('1');
+  expect(render('{{ cache_dir }}', 'n2')).toContain(withHostValue);
+});
+
+test.each([
+  [
+    { 'a/defaults/main.yml': 'x: 1', 'b/vars/main.yml': 'x: 2' },
+    'x: the vars of the role b override the default of a',
+  ],
+  [
+    { 'a/meta/main.yml': 'dependencies: [{role: b, x: 1, when: z, vars: {w: 2}}]' },
+    'x, w: the role a passes',
+  ],
+  [
+    { 'a/meta/main.yml': 'dependencies: [b, c]' },
+    /^the role a also reads the variables of its dependency c:.*$/u,
+  ],
+])('the import names a value that depends on the play or on a dependency: %j', async (files, warning) => {
+  expect((await withTwoRoles(files)).warnings).toMatch(warning);
+});
+
 test('a site can keep a stored template with ignored words, but cannot add one', async () => {
   const files = new NewFiles();
   files.take(['{% for n in nodes | reverse %}{% endfor %}'], { path: '/f', template: true });

@@ -12,6 +12,7 @@ import {
   type Source,
   type SourceNode,
 } from './source.ts';
+import { RoleConflict } from './ansible-roles.ts';
 
 export type Variables = Map<string, Definition>;
 
@@ -88,6 +89,7 @@ export function sourceOf(
     const fromRoles: [string, true][] = [];
     for (const name of new Set([...host.inherited.keys(), ...host.own.keys()])) {
       const value = references.value(host, name);
+      if (value instanceof RoleConflict) references.warnings.add(value.message);
       const items = itemsOf(name, value);
       if (!firstItems.has(host.definition(name))) firstItems.set(host.definition(name), items);
       for (const item of items) all.push(item);

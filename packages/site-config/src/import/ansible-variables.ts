@@ -16,6 +16,7 @@ import { VARIABLES_FOLDER } from '@pact-journal/journal-state/internal/config';
 import { asJson, asTexts, hasPart, UNSTORABLE } from './ansible-values.ts';
 import { isList, type ImportedItem, type Omissions } from './source.ts';
 import { isSecret, SECRETS, settingOf, settingsIn, TEMPLATES } from './variables.ts';
+import { RoleConflict } from './ansible-roles.ts';
 
 /** Such a name is about a secret, but its value is none. */
 const HARMLESS_NAME =
@@ -138,6 +139,10 @@ export function ansibleItems(
 ): readonly ImportedItem[] {
   if (CONNECTION_SETTING.test(name)) {
     omitted.add(isSecret(name, value) ? SECRETS : 'connection settings of Ansible', name);
+    return [];
+  }
+  if (value instanceof RoleConflict) {
+    omitted.add('variables whose value depends on the role that reads them', name);
     return [];
   }
   const settings = settingsIn(name, asTexts(value), omitted);

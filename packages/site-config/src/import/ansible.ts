@@ -8,6 +8,7 @@ import type { Definition } from './ansible-references.ts';
 import { sourceOf, type MergedHost, type Variables } from './ansible-source.ts';
 import { asTexts } from './ansible-values.ts';
 import type { Omissions, Source, Table } from './source.ts';
+import { RoleVariables } from './ansible-roles.ts';
 
 /** Groups that Ansible adds itself. They are no virtual clusters. */
 const IMPLICIT: ReadonlySet<string> = new Set(['all', 'ungrouped']);
@@ -39,12 +40,9 @@ const merge = (layers: readonly Variables[]): Variables => new Map(layers.flatMa
 
 /** Collects groups and hosts, which the files can mention several times. */
 export class AnsibleInventory {
+  readonly roles: RoleVariables = new RoleVariables();
   readonly #groups = new Map<string, Group>();
   readonly #hosts = new Map<string, Host>();
-  readonly #roles: Readonly<Record<'defaults' | 'vars', Variables>> = {
-    defaults: new Map(),
-    vars: new Map(),
-  };
   /** The groups in the order of their sections. A list of children can name them earlier. */
   readonly #sections = new Set<string>();
   readonly #budget = new NodeBudget();
@@ -118,16 +116,10 @@ export class AnsibleInventory {
       this.group(name).fromFiles.set(variable, definition);
   }
 
-  /** The `defaults` of a role lose against the inventory, and its `vars` win. */
-  addRoleFile(part: 'defaults' | 'vars', variables: Table): void {
-    for (const [variable, definition] of definitionsIn(variables))
-      this.#roles[part].set(variable, definition);
-  }
-
   /** `publicNames`: the variables that are no secrets. */
   toSource(publicNames: readonly string[] = []): Source {
     const order = this.#order();
-    const { defaults, vars } = this.#roles;
+    const [defaults, vars] = [this.roles.merged('defaults'), this.roles.merged('vars')];
     const merged = new Map<
       string,
       Pick<MergedHost, 'groups' | 'candidates' | 'inherited'> & { readonly ofGroups: Variables }

@@ -1,6 +1,6 @@
 /** Reads the nodes of other systems. */
 import { existsSync, readdirSync, statSync } from 'node:fs';
-import { dirname, extname, join } from 'node:path';
+import { basename, dirname, extname, join, resolve } from 'node:path';
 import { isMap, parseExactly } from '@pact-journal/boot-files/internal/ansible';
 import { SiteConfigError } from '../errors.ts';
 import { parseJson, readInput, withUnixLines, type InputContext, type InputText } from '../input/input.ts';
@@ -9,7 +9,7 @@ import { FORMATS_READ, readAnsibleIni } from './ansible-ini.ts';
 import { asTexts, fieldsOf, withIndentedQuotes, yamlScalar } from './ansible-values.ts';
 import { readAnsibleYaml } from './ansible-yaml.ts';
 import { AnsibleInventory } from './ansible.ts';
-import { tableOf, type Omissions, type Source, type Table } from './source.ts';
+import { isList, tableOf, type Omissions, type Source, type Table } from './source.ts';
 import { SECRETS } from './variables.ts';
 import { isWarewulf, readWarewulf } from './warewulf.ts';
 import { isStanzas } from './xcat-stanzas.ts';
@@ -67,8 +67,13 @@ export async function readSourceAt(
   // What Ansible prints contains these variables already.
   if (path !== '-' && !isPrinted)
     await addVariableFiles(context, inventory, isWhole ? path : dirname(path), omitted);
-  for (const role of roles) await addRole(context, inventory, role, omitted);
-  return naming(path === '-' ? 'standard input' : path, () => inventory.toSource(publicNames));
+  const warnings: string[] = [];
+  for (const role of roles) {
+    await addRole(context, inventory, role, omitted);
+    for await (const warning of dependencyWarnings(context, role, roles)) warnings.push(warning);
+  }
+  const source = naming(path === '-' ? 'standard input' : path, () => inventory.toSource(publicNames));
+  return { ...source, warnings: [...(source.warnings ?? []), ...inventory.roles.warnings, ...warnings] };
 }
 
 /** Returns undefined for an inventory of Ansible, which it adds to `inventory`. */
@@ -185,7 +190,40 @@ async function addRole(
       if (name !== main) omitted.add('files of roles that only a task reads', join(folder, name));
       else
         for await (const variables of variablesAt(context, join(folder, name), omitted))
-          inventory.addRoleFile(part, variables);
+          inventory.roles.add(role, part, variables);
+  }
+}
+
+/** What a playbook can say about a role, apart from its variables. */
+const ROLE_KEYWORDS = /^(?:role|name|src|scm|version|when|tags|become(?:_\w+)?)$/u;
+
+/** A role also reads the variables of its dependencies, and can pass them other values. The import does neither. */
+async function* dependencyWarnings(
+  context: InputContext,
+  role: string,
+  roles: readonly string[],
+): AsyncGenerator<string> {
+  const file = ['yml', 'yaml', 'json'].map((end) => join(role, 'meta', `main.${end}`)).find(existsSync);
+  if (file === undefined) return;
+  let dependencies: unknown;
+  try {
+    ({ dependencies } = fieldsOf(parseDocument(withUnixLines(await readInput(context, file)), true), file));
+  } catch (error) {
+    if (!(error instanceof SiteConfigError)) throw error;
+    yield `cannot check the dependencies of the role ${role}: ${error.message}`;
+  }
+  const shortName = (path: string): string => basename(resolve(path)).replace(/^.*\./u, '');
+  for (const each of isList(dependencies) ? dependencies : []) {
+    const { vars, ...fields }: Table = isMap(each) ? fieldsOf(each, file) : { role: each };
+    const name = String(fields['role'] ?? fields['name'] ?? fields['src']);
+    const passed = [
+      ...Object.keys(fields).filter((key) => !ROLE_KEYWORDS.test(key)),
+      ...(isMap(vars) ? vars.keys() : []),
+    ];
+    if (passed.length > 0)
+      yield `${passed.join(', ')}: the role ${role} passes its own value to the role ${name}, and the import does not: declare that value`;
+    if (!roles.some((other) => shortName(other) === shortName(name)))
+      yield `the role ${role} also reads the variables of its dependency ${name}: add that role to --ansible-role`;
   }
 }
 
