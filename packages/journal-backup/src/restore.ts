@@ -38,6 +38,8 @@ export interface BackupRestoreOptions {
   readonly members: readonly Member[];
   readonly learners: readonly NodeId[];
   readonly onProgress?: (progress: RestoreProgress) => void;
+  /** Appends a pause for each unfinished rollout. The result describes the state before these entries. @internal */
+  readonly pausesRollouts?: boolean;
   /** Runs before the result appears. It can add durable files to `staging`, which a rehearsal does not have. */
   readonly complete?: (state: JournalState, staging: string | undefined) => Promise<void>;
 }
@@ -128,11 +130,13 @@ async function fill(
     await options.complete?.(replay.state, staging);
     // Certificates of compute nodes contain the name of the old cluster, and stay valid.
     if (clusterId !== source.clusterId) replay.state.addFormerCluster(source.clusterId);
+    const restored = outcomeOf(replay);
+    if (options.pausesRollouts === true) replay.state.pauseAfterRestore();
     const meta = metaOf(replay, options, snapshots.latest()?.meta.groupId);
     await saveState(snapshots, replay, meta);
     await removeOthers(staging, meta);
     await log.reset(meta.index, meta.term, { term: meta.term, vote: NO_NODE, commit: meta.index });
-    return outcomeOf(replay);
+    return restored;
   } finally {
     await snapshots.close();
     await unused.close();

@@ -177,6 +177,16 @@ export class ChangeCalls {
     );
   }
 
+  /** Returns what all scopes or all groups declare, with the origins. The result can have other kinds than `kind`. @internal */
+  origins(of: 'scopes' | 'groups', kind?: string): AsyncGenerator<Declaration, void> {
+    const [doing, request] = ['reading declarations', { kind, scope: undefined, withOrigins: true }];
+    const decode = ({ declarations }: journal.ListDeclarationsResponse): Declaration[] =>
+      declarations.map((declaration) => fromJson<Declaration>(declaration, 'declarations'));
+    return of === 'groups'
+      ? this.#calls.list(doing, changes.listGroupValues, request, {}, decode)
+      : this.#calls.list(doing, journal.JournalQueryServiceDefinition.listDeclarations, request, {}, decode);
+  }
+
   /** Returns what the groups declare. */
   groupValues(options: CallOptions = {}): AsyncGenerator<Declaration, void> {
     return this.#calls.list('reading the values of groups', changes.listGroupValues, {}, options, (answer) =>

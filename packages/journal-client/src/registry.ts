@@ -46,10 +46,19 @@ export class RegistryCalls extends FileCalls {
    * was already revoked. @internal
    */
   async revokeUser(name: string, author: Identity, message = ''): Promise<number | undefined> {
+    return (await this.revokeUserWithOutcomes(name, author, message)).sequence;
+  }
+
+  /** Like `revokeUser`, but also returns what has happened to the user's unfinished changes. @internal */
+  async revokeUserWithOutcomes(
+    name: string,
+    author: Identity,
+    message: string,
+  ): Promise<journal.RevokeUserResponse> {
     const request = { name, author: identityToWire(author), message };
     const call = writing(`revoking the certificates of ${name}`, {});
     const { revokeUser } = journal.UserServiceDefinition;
-    return await this.#calls.unary(revokeUser, request, call, ({ sequence }) => sequence);
+    return await this.#calls.unary(revokeUser, request, call, (response) => response);
   }
 }
 

@@ -70,6 +70,9 @@ import type {
   StoredOverlay,
 } from './view.ts';
 import type { Assignment } from './view.ts';
+import { pauseAfterRestore } from './apply/rollout.ts';
+import { UnfinishedChanges } from './query/unfinished.ts';
+import { originFinder } from './query/declaration-origins.ts';
 
 export interface JournalStateOptions {
   /**
@@ -267,6 +270,22 @@ export class JournalState implements JournalView {
   addFormerCluster(clusterId: string): void {
     const { formerClusters } = this.#tables;
     if (!formerClusters.includes(clusterId)) this.#tables.formerClusters = [...formerClusters, clusterId];
+  }
+
+  /** @internal */
+  get unfinished(): UnfinishedChanges {
+    return new UnfinishedChanges(this.#tables);
+  }
+
+  /** Appends a pause for each unfinished rollout. Like `addFormerCluster`, this is only for a cluster that does not exist yet. @internal */
+  pauseAfterRestore(): void {
+    this.#digest = undefined;
+    for (const { id } of this.unfinished.rollouts) pauseAfterRestore(this.#tables, id);
+  }
+
+  /** Returns a function that adds its `origin` to a declaration. @internal */
+  originFinder(): (declaration: Declaration) => Declaration {
+    return originFinder(this.#tables);
   }
 
   entry(sequence: EntrySeq): ConfigEntry | undefined {

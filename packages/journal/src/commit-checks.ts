@@ -8,7 +8,7 @@ import { OverlayLimit } from './writes/overlay-limit.ts';
 import { precheckOf } from './writes/precheck.ts';
 import { checkWithdrawnTemplates } from './writes/withdrawn-templates.ts';
 import type { CommitCheck } from './writes/writer.ts';
-import { refuseNewApproval } from './writes/approvers.ts';
+import { checkRequester, refuseNewApproval } from './writes/approvers.ts';
 
 type Checked = Pick<
   JournalMember,
@@ -34,6 +34,7 @@ export function commitChecks(member: Checked, compressor: OverlayCompressor): re
     member.security.enforced && !member.hasProvider
       ? { ofCallers: (command) => refuseNewApproval(command, journal) }
       : {},
+    { ofCallers: (command) => (leads() ? checkRequester(command, journal) : undefined) },
     { ofCallers: (command) => (leads() ? checkWithdrawnTemplates(command, journal) : undefined) },
     { first: (command) => (leads() || featureLevel() > FIRST_LEVEL ? levelWait.before(command) : undefined) },
     { first: (command) => (leads() ? overlayLimit.check(command) : undefined) },

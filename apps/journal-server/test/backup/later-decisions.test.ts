@@ -155,6 +155,7 @@ test('a restore lists the decisions that it takes back, with commands that repea
   const newestMs = Math.max(...chunks.map((path) => statSync(path).mtimeMs));
   for (const path of chunks) if (statSync(path).mtimeMs === newestMs) truncateSync(path);
   expect(await restore(url, newPlace(), '--only-needed', ...point)).toEqual([
+    expect.stringContaining('is unfinished at this point'),
     expect.stringContaining('cannot list'),
   ]);
 });

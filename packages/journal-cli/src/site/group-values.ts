@@ -16,7 +16,7 @@ import { checkRehearsal, rehearseOn, reportRehearsal, type RehearsalFlags } from
 import { levelOf, readPresent } from './present.ts';
 import { carryOut, reasonIn, type WayFlags } from './carry-out.ts';
 import { withDelivery } from './delivery.ts';
-import { hiddenAccounts } from './hidden-accounts.ts';
+import { overrideWarnings } from './overrides.ts';
 
 interface GroupFlags extends CreateFlags, RehearsalFlags, WayFlags {
   readonly replace?: boolean;
@@ -75,7 +75,7 @@ export async function commitToGroup(
   const decided = await withDelivery(journal, flags, { plan: rehearsal.plan, contents });
   const steps = stepsOf(journal, rehearsal.plan, { ...reasonIn(decided), intent }, await levelOf(journal));
   const isWaiting = decided.delivery.already_in === undefined && (await checkSteps(steps));
-  for (const warning of hiddenAccounts(present, rehearsal.plan.parts)) context.out.warn(warning);
+  for (const warning of overrideWarnings(present, rehearsal.plan)) context.out.warn(warning);
   reportRehearsal(context, rehearsal, decided);
   await carryOut(context, journal, decided, {
     contents,

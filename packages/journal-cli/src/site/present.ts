@@ -1,10 +1,12 @@
 /** Reads what a plan needs to know about the journal. */
-import type { ComputeNodeId, Declaration, DeltaItem, Scope } from '@pact-journal/journal-state';
+import type { ComputeNodeId, Declaration, DeltaItem, Scope, StateDelta } from '@pact-journal/journal-state';
 import { RULES_FOR_LARGE_SITES, RULES_FOR_SITES } from '@pact-journal/journal-state/internal/commands';
 import type { JournalClient } from '@pact-journal/journal-client';
 import type { NewFiles } from '@pact-journal/site-config/internal/files';
 import {
+  itemsIn,
   nameOfKey,
+  NOTHING_PRESENT,
   accountAt,
   VARIABLES_FOLDER,
   type KnownContent,
@@ -59,7 +61,7 @@ export async function readPresent(
   const [scopes, groups, ofGroups] = await Promise.all([
     nodes.length > 0 && nodes.length <= QUESTIONS_MAX ? readSome(journal, nodes) : readAll(journal),
     ifImplemented(journal.groups()),
-    ifImplemented(journal.changes.groupValues()),
+    ifImplemented(journal.changes.origins('groups')),
   ]);
   const declarations = [...scopes.declarations, ...ofGroups];
   const isPartial = nodes.length > 0 && nodes.length <= QUESTIONS_MAX;
@@ -67,15 +69,43 @@ export async function readPresent(
   return { ...scopes, declarations, groups };
 }
 
+/** Like `readPresent`, for the keys of a delta. It reads no nodes if no narrower scope declares one of these keys. */
+export async function readNarrower(
+  journal: JournalClient,
+  scope: Scope,
+  delta: StateDelta,
+): Promise<Present> {
+  const keys = new Set(itemsIn(delta).map(({ kind, item }) => nameOfKey(kind, item.key)));
+  const [only, other] = new Set(itemsIn(delta).map(({ kind }) => kind));
+  const lists = await Promise.all([
+    all(journal.changes.origins('scopes', other === undefined ? only : undefined)),
+    ifImplemented(journal.changes.origins('groups')),
+  ]);
+  const isNarrower = (each: Declaration): boolean =>
+    each.group !== undefined || (each.scope !== 'Global' && (scope === 'Global' || 'Node' in each.scope));
+  const declarations = lists
+    .flat()
+    .filter((each) => isNarrower(each) && keys.has(nameOfKey(each.kind, each.item.key)));
+  if (declarations.length === 0) return NOTHING_PRESENT;
+  const [assignments, groups] = await Promise.all([
+    readAssignments(journal),
+    ifImplemented(journal.groups()),
+  ]);
+  return { assignments, declarations, groups };
+}
+
+const readAssignments = async (journal: JournalClient): Promise<Present['assignments']> =>
+  new Map((await all(journal.nodes())).map(({ node_id, vcluster_id }) => [node_id, vcluster_id]));
+
 export const seesOtherNodes = ({ spec }: DeltaItem): boolean =>
   spec !== undefined && 'syntax' in spec && spec.syntax === 'liquid';
 
 async function readAll(journal: JournalClient): Promise<Omit<Present, 'groups'>> {
-  const [declarations, nodes] = await Promise.all([all(journal.declarations()), all(journal.nodes())]);
-  return {
-    declarations,
-    assignments: new Map(nodes.map(({ node_id, vcluster_id }) => [node_id, vcluster_id])),
-  };
+  const [declarations, assignments] = await Promise.all([
+    all(journal.changes.origins('scopes')),
+    readAssignments(journal),
+  ]);
+  return { declarations, assignments };
 }
 
 async function readSome(

@@ -13,15 +13,15 @@ import {
 } from '@pact-journal/site-config/internal/plan';
 import { withWholeInterfaces } from '../input/network-attributes.ts';
 import { rehearseOn, type RehearsalFlags } from './omissions.ts';
-import { hasSites, levelOf, readPresent, seesOtherNodes } from './present.ts';
-import { hiddenAccounts } from './hidden-accounts.ts';
+import { hasSites, levelOf, readNarrower, readPresent, seesOtherNodes } from './present.ts';
+import { overrideWarnings } from './overrides.ts';
 
 type Entry = NewConfigEntry & { readonly state_delta: StateDelta };
 
 export interface RehearsedEntries extends Pick<Rehearsal, 'objections' | 'omissions'> {
   /** One entry per set of nodes that get the same values. */
   readonly entries: readonly NewConfigEntry[];
-  /** Warnings of accounts that a narrower scope hides. */
+  /** Warnings of items that a narrower scope hides. */
   readonly hidden?: readonly string[];
   /** The same with complete items, if the rehearsal was possible. */
   readonly plan?: Rehearsal['plan'];
@@ -41,7 +41,7 @@ export async function rehearsedEntries(
       ? !/\p{Cc}/u.test((item.value ?? '').replaceAll('\t', ''))
       : dryRun !== true && (kind === 'packages' || kind === 'gpu'),
   );
-  if (isPlain) return { entries: [entry], ...NOTHING_FOUND };
+  if (isPlain) return { entries: [entry], hidden: await hiddenIn(journal, entry), ...NOTHING_FOUND };
   const hasInterfaces = delta.network.length > 0;
   const present = await presentFor(journal, entry);
   const parts = withWholeInterfaces(
@@ -62,7 +62,22 @@ export async function rehearsedEntries(
     if (isSiteConfigError(error) && error.code === 'refused') return NOTHING_FOUND;
     throw error;
   });
-  return { entries, hidden: hiddenAccounts(present, parts), ...rehearsal };
+  return {
+    entries,
+    hidden: 'plan' in rehearsal ? overrideWarnings(present, rehearsal.plan) : [],
+    ...rehearsal,
+  };
+}
+
+/** Returns the warnings for an entry that needs no rehearsal. No scope is narrower than a node. */
+async function hiddenIn(
+  journal: JournalClient,
+  { scope, state_delta: delta }: Entry,
+): Promise<readonly string[]> {
+  if (scope !== 'Global' && !('VCluster' in scope)) return [];
+  // An author can have the permission to commit, but not to read.
+  const present = await readNarrower(journal, scope, delta).catch(() => NOTHING_PRESENT);
+  return overrideWarnings(present, { groups: [], moves: [], parts: [{ scope, delta }] });
 }
 
 function entriesOf(entry: Entry, parts: readonly ChangePart[]): readonly NewConfigEntry[] {

@@ -1,7 +1,12 @@
 /** Compares a site with the journal, and decides what `apply` changes. */
 import type { JournalClient } from '@pact-journal/journal-client';
 import { formatScope, nodesIn, type Declaration } from '@pact-journal/journal-state';
-import { RULES_FOR_INTENTS, type Holding, type Intent } from '@pact-journal/journal-state/internal/commands';
+import {
+  partsOf,
+  RULES_FOR_INTENTS,
+  type Holding,
+  type Intent,
+} from '@pact-journal/journal-state/internal/commands';
 import { inSiteWords } from '@pact-journal/journal-state/internal/effect';
 import type { NewFiles, Site } from '@pact-journal/site-config/internal/files';
 import { nameOfKey, planSite, type Plan, type Present } from '@pact-journal/site-config/internal/plan';
@@ -14,6 +19,7 @@ import { changedPolicies, type ChangedPolicy } from './policies.ts';
 import { all, hasSites, levelOf, readPresent } from './present.ts';
 import { nameOf, rolloutsWith, stagedEntries, withStaged } from './staged.ts';
 import { withTtls } from './temporary.ts';
+import { overrideWarnings } from './overrides.ts';
 
 export interface PlanFlags {
   readonly dryRun?: boolean;
@@ -32,6 +38,8 @@ interface SitePlan {
   readonly intent: Intent | undefined;
   readonly notes: readonly string[];
   readonly warnings: readonly string[];
+  /** Warns of the nodes that will not get an item of the site. Pass `wanted` with complete items. */
+  readonly overrides: (plan: Plan) => readonly string[];
 }
 
 export async function sitePlanOf(
@@ -109,9 +117,18 @@ export async function sitePlanOf(
   warnings.push(...checkSecrets(wanted, files, options.keptSecrets, flags));
 
   const base = isProtected && replaced.length > 0 ? Math.min(...replaced.map((each) => each.base)) : -1;
+  const running = staged.length === 0 ? [] : rolloutsWith(staged, planSite(site, compared, options), wanted);
+  const underWay = staged.flatMap(({ change, sequence }) =>
+    change && running.includes(sequence) ? [...partsOf(change)] : [],
+  );
   return {
-    ...{ level, present, wanted, policies, warnings },
-    running: staged.length === 0 ? [] : rolloutsWith(staged, planSite(site, compared, options), wanted),
+    ...{ level, present, wanted, policies, running, warnings },
+    overrides: (plan) =>
+      overrideWarnings(
+        staged.reduce<Present>(withStaged, present),
+        { ...plan, parts: [...underWay, ...plan.parts] },
+        site,
+      ),
     intent: base < 0 ? intent : { ...intent, base },
     notes: prune || isComplete ? [] : leftoverNotes(site, expected, wanted),
   };

@@ -16,7 +16,7 @@ export const nameOf = ({ group, scope, kind, item }: Declaration): string =>
   `${formatScope(group === undefined ? scope : { Group: group })} ${nameOfKey(kind, item.key)}`;
 
 /** Returns what the journal will declare after the commit of a rollout. */
-export function withStaged(present: Present, { change, policy_ref, sequence }: ConfigEntry): Present {
+export function withStaged(present: Present, { author, change, policy_ref, sequence }: ConfigEntry): Present {
   if (change === undefined) return present;
   const declarations = new Map(present.declarations.map((each) => [nameOf(each), each]));
   for (const { scope, delta } of partsOf(change))
@@ -27,7 +27,7 @@ export function withStaged(present: Present, { change, policy_ref, sequence }: C
         ...place,
         kind,
         item,
-        set_by: sequence,
+        origin: { author: author.principal, sequence },
         ...(policy_ref !== null && { site: policy_ref }),
       };
       if (item.action === 'Unset') declarations.delete(nameOf(declaration));

@@ -20,6 +20,7 @@ import { wholeEntry } from './modify.ts';
 import { checkHistory } from './quota.ts';
 import { holdsBack } from '../moment/staged.ts';
 import { isSystem } from '../policy/system.ts';
+import { RESTORE_IDENTITY } from '../rollouts/restored.ts';
 
 export type StepRollout = Extract<JournalCommand, { readonly type: 'StepRollout' }>;
 
@@ -133,6 +134,16 @@ export function stepRollout(tables: Tables, command: StepRollout): Appended {
   }
 }
 
+/** Pauses a rollout in any state, even during its undo. Each member that restores the same point appends the same entry. */
+export function pauseAfterRestore(tables: Tables, id: number): void {
+  const { rules } = tables;
+  const message = `${rolloutName(id)} paused: it was unfinished at the point of a restore`;
+  tables.past.command += 1;
+  tables.rules = tables.featureLevel;
+  appendSpecial(tables, { ...NOTE, author: RESTORE_IDENTITY, message }, { rollout: { id, step: 'pause' } });
+  tables.rules = rules;
+}
+
 const NODE_STEP_WORDS: Readonly<Record<NodeStep, string>> = {
   enlist: 'needs a drain',
   invite: 'drain',
@@ -163,10 +174,13 @@ export function checkStep(tables: Tables, { after, author, nodes, rollout }: Ste
     step === 'reboot' || step === 'revert' || step === 'complete'
       ? undefined
       : tables.rollouts.catchingUp.get(id);
+  const returning = tables.rollouts.returning.get(id);
+  // Only a restore can pause an undo.
+  const resumesUndo = step === 'resume' && returning?.isPaused === true;
   const active =
     tables.rollouts.active.get(id) ??
     catchingUp ??
-    (isAfterUndo || step === 'undo' || step === 'invite' ? tables.rollouts.returning.get(id) : undefined);
+    (isAfterUndo || step === 'undo' || step === 'invite' || resumesUndo ? returning : undefined);
   const end = tables.rollouts.all.get(id)?.end;
   if (active === undefined)
     return wrong(end === undefined ? 'does not exist' : `has ended with entry ${String(end)}`);

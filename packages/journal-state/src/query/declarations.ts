@@ -24,6 +24,11 @@ export interface Declaration {
    * Servers before 0.4.0 never set it.
    */
   readonly lasting?: DeltaItem;
+  /**
+   * The entry that has set or kept the value, if the request asks for it. `removed_by`: a site that has removed the key from a wider
+   * scope, after this value was first set. @internal
+   */
+  readonly origin?: { readonly author: string; readonly removed_by?: string; readonly sequence: number };
 }
 
 /**

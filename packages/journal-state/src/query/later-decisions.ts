@@ -18,7 +18,7 @@ export type LaterDecision =
     }
   | { readonly kind: 'encryption' | 'rotation'; readonly keyId: string }
   | {
-      readonly kind: 'revokedUser' | 'revokedNode' | 'removedNode' | 'pin' | 'denial' | 'abort' | 'pause';
+      readonly kind: 'revokedUser' | 'revokedNode' | 'removedNode' | 'pin' | 'denial' | 'abort';
       readonly name: string;
     }
   | { readonly kind: 'registration'; readonly name: string; readonly hardware: HardwareIdentity }
@@ -37,10 +37,9 @@ export function laterDecisions(earlier: Tables, later: Tables): readonly LaterDe
 }
 
 function* aboutChanges(earlier: Tables, later: Tables): Generator<LaterDecision> {
-  for (const { id, isPaused } of earlier.rollouts.active.values()) {
+  for (const { id } of earlier.rollouts.active.values()) {
     const [name, end] = [rolloutName(id), later.rollouts.all.get(id)?.end];
     if (end !== undefined && later.entries.get(end).rollout?.step === 'undo') yield { kind: 'abort', name };
-    else if (!isPaused && later.rollouts.active.get(id)?.isPaused === true) yield { kind: 'pause', name };
   }
   for (const { sequence } of earlier.approvals.all()) {
     const by = later.approvals.decidedBy(sequence);

@@ -63,12 +63,13 @@ export function changeService(
       const found = take(state().groups(), Infinity, ({ name }) => ownerOf(name) === site);
       yield* map(found, ({ name }) => ({ names: [name] }));
     }),
-    listGroupValues: rpc.stream(methods.listGroupValues, (_request, caller) => {
+    listGroupValues: rpc.stream(methods.listGroupValues, ({ withOrigins }, caller) => {
       const isReadable = groupsReadableBy(caller, context);
       const found = take(state().nodeGroups.declarations(), Infinity, ({ group = '' }: Declaration) =>
         isReadable(group),
       );
-      return map(pages(map(found, toJson), ITEMS_PER_MESSAGE), (declarations) => ({ declarations }));
+      const listed = withOrigins === true ? map(found, state().originFinder()) : found;
+      return map(pages(map(listed, toJson), ITEMS_PER_MESSAGE), (declarations) => ({ declarations }));
     }),
   };
 }

@@ -95,13 +95,18 @@ export function queryService(context: JournalMember): ServiceMethods<typeof meth
         yield* orOne(messages, { items: [], asOf: answered });
       },
     ),
-    listDeclarations: rpc.stream(methods.listDeclarations, ({ scope }, caller) => {
+    listDeclarations: rpc.stream(methods.listDeclarations, ({ kind, scope, withOrigins }, caller) => {
       const wanted = optionalScopeFromWire(scope);
       checkKnown(state(), wanted ?? 'Global');
       const isReadable = wanted === undefined ? readableBy(caller, context) : undefined;
       const scopes = isReadable === undefined ? undefined : readableScopes(caller, state());
       const found = scopes === undefined ? state().declarations(wanted) : declarationsIn(state(), scopes);
-      const declarations = map(take(found, Infinity, isReadable), toJson);
+      const listed = take(
+        found,
+        Infinity,
+        (each) => each.kind === (kind ?? each.kind) && isReadable?.(each) !== false,
+      );
+      const declarations = map(withOrigins === true ? map(listed, state().originFinder()) : listed, toJson);
       return map(pages(declarations, ITEMS_PER_MESSAGE), (page) => ({ declarations: page }));
     }),
     diff: rpc.unary(withBothForms(methods.diff), async (request, { call }) => {

@@ -16,3 +16,4 @@ export {
 export { omissionsOf, rehearse, type Omission, type Rehearsal } from '../plan/rehearse.ts';
 export { addressConflicts } from '../plan/addresses.ts';
 export { accountAt } from '@pact-journal/boot-files/internal/translation';
+export { overridesOf, type Override } from '../plan/overrides.ts';

@@ -54,8 +54,7 @@ function describe(decision: Decision): string {
     case 'denial':
       return `the denial of the request ${decision.name}: ${run('policy deny', decision.name)}`;
     case 'abort':
-    case 'pause':
-      return `the ${decision.kind} of ${decision.name}: ${run('rollout', decision.kind, decision.name)}`;
+      return `the abort of ${decision.name}: ${run('rollout abort', decision.name)}`;
     case 'emergencyEnd':
       return `the end of an emergency: ${run('emergency end', ...flagsOf(decision.scope))}`;
     case 'policy': {

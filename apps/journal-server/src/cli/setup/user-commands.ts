@@ -36,7 +36,7 @@ export function registerUserCommands(certs: Command, context: CliContext): void 
   const command = certs
     .command('revoke')
     .description(
-      'permanently revoke all certificates with a name, including future ones, and close their connections',
+      'permanently revoke all certificates with a name, including future ones, close their connections, and end the unfinished changes of that user',
     )
     .argument('<name>', 'the user')
     .option('-m, --message <text>', 'the reason, for the log', '')
@@ -94,11 +94,22 @@ async function revoke(context: CliContext, name: string, flags: RevokeFlags): Pr
       `${resolve(flags.dir)} has no user ${name}${others}: check the name, or pass --force`,
     );
   }
-  const sequence = await withJournal(context, (journal) =>
-    journal.revokeUser(name, authorOf(flags), flags.message),
+  const { sequence, unfinished } = await withJournal(context, (journal) =>
+    journal.revokeUserWithOutcomes(name, authorOf(flags), flags.message),
   );
   const principal = certifiedPrincipal(name);
-  if (context.globals.json) context.out.json({ principal, sequence: sequence ?? null });
-  else if (sequence === undefined) context.out.line(`${principal} is revoked already`);
+  const { texts = [] } = unfinished ?? {};
+  if (unfinished === undefined)
+    context.out.warn(
+      `this cluster is too old to end the unfinished changes of ${principal}: look at "pact-journal rollout status" and "pact-journal policy approvals"`,
+    );
+  if (context.globals.json)
+    return context.out.json({
+      principal,
+      sequence: sequence ?? null,
+      ...(texts.length > 0 && { unfinished: texts }),
+    });
+  if (sequence === undefined) context.out.line(`${principal} is revoked already`);
   else context.out.line(`revoked ${principal} with entry ${String(sequence)}`);
+  for (const text of texts) context.out.line(`  ${text}`);
 }

@@ -1,12 +1,14 @@
 /** UserService: revokes the certificates of users. */
 import { identityFromWire, journal } from '@pact-journal/journal-proto';
-import { certifiedName } from '@pact-journal/journal-state/internal/names';
+import { certifiedName, certifiedPrincipal } from '@pact-journal/journal-state/internal/names';
 import { notPossible, type ServiceMethods } from '@pact-journal/journal/internal/member';
 import type { ServerMember } from '../member.ts';
+import { endChangesOf, rolloutsBy } from './revoked-changes.ts';
 
 const methods = journal.UserServiceDefinition;
 
-export function userService({ rpc, writer }: ServerMember): ServiceMethods<typeof methods> {
+export function userService(member: ServerMember): ServiceMethods<typeof methods> {
+  const { rpc, writer } = member;
   return {
     revokeUser: rpc.write(methods.revokeUser, async ({ name, message, author: claimed }, context) => {
       const author = context.author ?? identityFromWire(claimed);
@@ -16,8 +18,13 @@ export function userService({ rpc, writer }: ServerMember): ServiceMethods<typeo
           `${name} is your own name: use a certificate with another name, or run the command with sudo on a member`,
         );
       const command = { type: 'RevokeUser', author, name, ...(message && { message }) } as const;
+      const principal = certifiedPrincipal(name);
+      const earlier = rolloutsBy(member.journal(), principal);
       const { sequence } = await writer.submit(command, context.requestId);
-      return { sequence };
+      return {
+        sequence,
+        unfinished: { texts: [...(await endChangesOf(member, { author, earlier, principal }))] },
+      };
     }),
   };
 }

@@ -16,6 +16,7 @@ import type { Logger } from '../lifecycle/log.ts';
 import type { FailureOutputs } from '../secrets/failure-outputs.ts';
 import { updateSightings, type SightingsOptions } from './sightings.ts';
 import { affectedBy, type Affected, type AffectedOptions } from './affected.ts';
+import { permittedStep } from './permitted-step.ts';
 
 export interface RolloutDriverOptions extends SightingsOptions, AffectedOptions {
   readonly outputs: Pick<FailureOutputs, 'submit'>;
@@ -150,7 +151,7 @@ export class RolloutDriver {
       memory.restingUntilMs = isResting ? startedMs + BACKGROUND_FACTOR * (performance.now() - startedMs) : 0;
     for (const rollout of open) await this.#advance(memory, rollout, facts);
     const watchedSinceMs = isResting ? facts.nowMs : (memory.sinceMs ??= facts.nowMs);
-    for (const rollout of returning)
+    for (const rollout of returning.filter(({ isPaused }) => !isPaused))
       await this.#submit(memory, await runWithPauses(wayBackSteps(rollout, { ...facts, watchedSinceMs })));
   }
 
@@ -202,7 +203,8 @@ export class RolloutDriver {
             ? occupationOf(rollouts.dutyOf(nodeId), rollout, seen.sightings.get(nodeId))
             : undefined,
       };
-      const { command } = (known.verdict = await runWithPauses(decisionSteps(rollout, facts)));
+      known.verdict = await runWithPauses(decisionSteps(rollout, facts));
+      const command = permittedStep(this.#options.journal(), rollout, known.verdict.command, seen.nowMs);
       const completes = command?.type === 'StepRollout' && command.rollout.step === 'complete';
       if (completes && !isCurrent && (isCurrent = await this.#learn(memory, rollout, true))) continue;
       if (!(await this.#submit(memory, command))) return;

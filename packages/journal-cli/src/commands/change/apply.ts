@@ -24,7 +24,6 @@ import { addWayOptions, carryOut, reasonIn, type WayFlags } from '../../site/car
 import { inSiteWords } from '@pact-journal/journal-state/internal/effect';
 import { printPlan, printShortPlan } from '../../output/plan.ts';
 import { checkPackagePolicy, withDelivery } from '../../site/delivery.ts';
-import { hiddenAccounts } from '../../site/hidden-accounts.ts';
 import { sitePlanOf, type PlanFlags } from '../../site/site-plan.ts';
 import { RULES_FOR_INTENTS } from '@pact-journal/journal-state/internal/commands';
 import { rolloutName } from '@pact-journal/journal-state/internal/rollouts';
@@ -139,11 +138,15 @@ export async function apply(
   const shown = new Set(
     [...items, ...rehearsal.shown.flatMap(({ delta }) => delta.files)].map(({ key }) => key),
   );
-  const foreign = present.declarations.filter((each) => each.site !== site.id);
+  const overrides = remarks.overrides(rehearsal.plan);
+  const unchanged =
+    overrides.length === 0
+      ? 'nothing to change'
+      : 'nothing to commit, but other values override the site on some nodes';
   const warnings = [
     ...remarks.warnings,
     ...(decided.dryRun === true && policies.length > 0 ? await policyRightWarnings(journal) : []),
-    ...hiddenAccounts({ ...present, declarations: foreign }, wanted.parts),
+    ...overrides,
   ];
   const notes = [
     ...new Set(policies.flatMap((each) => each.notes)),
@@ -154,7 +157,7 @@ export async function apply(
     ...running.map(
       (sequence) => `${steps.length === 0 ? '' : 'other changes are '}already in ${rolloutName(sequence)}`,
     ),
-    ...(steps.length + missing.length + policies.length + running.length === 0 ? ['nothing to change'] : []),
+    ...(steps.length + missing.length + policies.length + running.length === 0 ? [unchanged] : []),
     ...(steps.length > 0 && site.acceptedLosses?.length
       ? [`accepts the loss of ${site.acceptedLosses.join(', ')}`]
       : []),

@@ -1,6 +1,6 @@
 /** `pact-journal rollout`: shows, pauses, resumes and aborts staged rollouts. */
 import type { JournalClient } from '@pact-journal/journal-client';
-import { rolloutName, type RolloutStatus } from '@pact-journal/journal-state/internal/rollouts';
+import { isQueued, rolloutName, type RolloutStatus } from '@pact-journal/journal-state/internal/rollouts';
 import type { Command } from 'commander';
 import { withJournal } from '../../connection/journal.ts';
 import type { CliContext } from '../../context.ts';
@@ -70,6 +70,7 @@ export function register(program: Command, context: CliContext): void {
       (named: number | undefined, flags: AuthorFlags & { readonly message?: string }) =>
         withJournal(context, async (journal) => {
           const sequence = named ?? (await onlyActive(journal, action));
+          const queued = action === 'abort' ? await queuedRollouts(journal) : [];
           const receipt = await journal.changes.rollouts.steer(
             sequence,
             action,
@@ -79,12 +80,25 @@ export function register(program: Command, context: CliContext): void {
           const [after] =
             action === 'abort' ? await journal.changes.rollouts.list({ sequence }).catch(() => []) : [];
           const outcome = after?.state === 'complete' ? 'stays committed; its catch-up has ended' : done;
-          if (context.globals.json) context.out.json({ ...receipt, rollout: rolloutName(sequence) });
-          else context.out.line(`${rolloutName(sequence)} ${outcome} with entry ${String(receipt.sequence)}`);
+          const stillQueued = queued.length === 0 ? [] : await queuedRollouts(journal);
+          const released = queued.filter(({ name }) => !stillQueued.some((each) => each.name === name));
+          const names = released.length > 0 && { released: released.map(({ name }) => name) };
+          if (context.globals.json)
+            return context.out.json({ ...receipt, rollout: rolloutName(sequence), ...names });
+          context.out.line(`${rolloutName(sequence)} ${outcome} with entry ${String(receipt.sequence)}`);
+          if (released.length > 0) await context.out.names.load(journal);
+          for (const { author, message, name, scopes } of released)
+            context.out.line(
+              `  this releases the queued ${name}: ${scopes}, by ${context.out.names.of(author)}: ${message}`,
+            );
         }),
     );
   }
 }
+
+/** An abort must not fail because of this list. */
+const queuedRollouts = async (journal: JournalClient): Promise<readonly RolloutStatus[]> =>
+  (await journal.changes.rollouts.list({}).catch(() => [])).filter(isQueued);
 
 function parseName(text: string): number {
   const digits = /^(?:rollout-)?(\d{1,15})$/u.exec(text)?.[1];

@@ -140,6 +140,8 @@ export interface GetInverseResponse {
 
 /** Lists the values of all groups. */
 export interface ListGroupValuesRequest {
+  /** Adds `origin` to each declaration, with the entry and its author. Servers up to 0.19.0 ignore this field. */
+  withOrigins?: boolean | undefined;
 }
 
 /** Some of the values. */
@@ -932,11 +934,14 @@ export const GetInverseResponse: MessageFns<GetInverseResponse> = {
 };
 
 function createBaseListGroupValuesRequest(): ListGroupValuesRequest {
-  return {};
+  return { withOrigins: undefined };
 }
 
 export const ListGroupValuesRequest: MessageFns<ListGroupValuesRequest> = {
-  encode(_: ListGroupValuesRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+  encode(message: ListGroupValuesRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.withOrigins !== undefined) {
+      writer.uint32(8).bool(message.withOrigins);
+    }
     return writer;
   },
 
@@ -953,6 +958,14 @@ export const ListGroupValuesRequest: MessageFns<ListGroupValuesRequest> = {
       while (reader.pos < end) {
         const tag = reader.uint32();
         switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.withOrigins = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -968,8 +981,9 @@ export const ListGroupValuesRequest: MessageFns<ListGroupValuesRequest> = {
   create(base?: DeepPartial<ListGroupValuesRequest>): ListGroupValuesRequest {
     return ListGroupValuesRequest.fromPartial(base ?? {});
   },
-  fromPartial(_: DeepPartial<ListGroupValuesRequest>): ListGroupValuesRequest {
+  fromPartial(object: DeepPartial<ListGroupValuesRequest>): ListGroupValuesRequest {
     const message = createBaseListGroupValuesRequest();
+    message.withOrigins = object.withOrigins ?? undefined;
     return message;
   },
 };

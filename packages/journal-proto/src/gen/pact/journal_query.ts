@@ -102,7 +102,15 @@ export interface GetEffectiveConfigResponse {
 /** The scope to read. */
 export interface ListDeclarationsRequest {
   /** The scope. If it is missing, lists all scopes. */
-  scope: Scope | undefined;
+  scope:
+    | Scope
+    | undefined;
+  /** Adds `origin` to each declaration, with the entry and its author. Servers up to 0.19.0 ignore this field. */
+  withOrigins?:
+    | boolean
+    | undefined;
+  /** Lists only this kind of item, such as `kernel`. Servers up to 0.19.0 ignore this field. */
+  kind?: string | undefined;
 }
 
 /** Some of the declarations. */
@@ -798,13 +806,19 @@ export const GetEffectiveConfigResponse: MessageFns<GetEffectiveConfigResponse> 
 };
 
 function createBaseListDeclarationsRequest(): ListDeclarationsRequest {
-  return { scope: undefined };
+  return { scope: undefined, withOrigins: undefined, kind: undefined };
 }
 
 export const ListDeclarationsRequest: MessageFns<ListDeclarationsRequest> = {
   encode(message: ListDeclarationsRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     if (message.scope !== undefined) {
       Scope.encode(message.scope, writer.uint32(10).fork()).join();
+    }
+    if (message.withOrigins !== undefined) {
+      writer.uint32(16).bool(message.withOrigins);
+    }
+    if (message.kind !== undefined) {
+      writer.uint32(26).string(message.kind);
     }
     return writer;
   },
@@ -830,6 +844,22 @@ export const ListDeclarationsRequest: MessageFns<ListDeclarationsRequest> = {
             message.scope = Scope.decode(reader, reader.uint32());
             continue;
           }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.withOrigins = reader.bool();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.kind = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -848,6 +878,8 @@ export const ListDeclarationsRequest: MessageFns<ListDeclarationsRequest> = {
   fromPartial(object: DeepPartial<ListDeclarationsRequest>): ListDeclarationsRequest {
     const message = createBaseListDeclarationsRequest();
     message.scope = (object.scope !== undefined && object.scope !== null) ? Scope.fromPartial(object.scope) : undefined;
+    message.withOrigins = object.withOrigins ?? undefined;
+    message.kind = object.kind ?? undefined;
     return message;
   },
 };

@@ -33,7 +33,17 @@ export interface RevokeUserRequest {
 /** The result of RevokeUser. */
 export interface RevokeUserResponse {
   /** The entry that records it. Missing if the name was already revoked. */
-  sequence?: number | undefined;
+  sequence?:
+    | number
+    | undefined;
+  /** What has happened to the user's unfinished changes. Missing if the server is too old to end them. */
+  unfinished?: UnfinishedOutcomes | undefined;
+}
+
+/** The outcomes of a user's rollouts, requests and emergencies. */
+export interface UnfinishedOutcomes {
+  /** One line for each, written for people. */
+  texts: string[];
 }
 
 function createBaseRevokeUserRequest(): RevokeUserRequest {
@@ -118,13 +128,16 @@ export const RevokeUserRequest: MessageFns<RevokeUserRequest> = {
 };
 
 function createBaseRevokeUserResponse(): RevokeUserResponse {
-  return { sequence: undefined };
+  return { sequence: undefined, unfinished: undefined };
 }
 
 export const RevokeUserResponse: MessageFns<RevokeUserResponse> = {
   encode(message: RevokeUserResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     if (message.sequence !== undefined) {
       writeUint64(writer.uint32(8), message.sequence);
+    }
+    if (message.unfinished !== undefined) {
+      UnfinishedOutcomes.encode(message.unfinished, writer.uint32(18).fork()).join();
     }
     return writer;
   },
@@ -150,6 +163,14 @@ export const RevokeUserResponse: MessageFns<RevokeUserResponse> = {
             message.sequence = readUint64(reader);
             continue;
           }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.unfinished = UnfinishedOutcomes.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -168,6 +189,64 @@ export const RevokeUserResponse: MessageFns<RevokeUserResponse> = {
   fromPartial(object: DeepPartial<RevokeUserResponse>): RevokeUserResponse {
     const message = createBaseRevokeUserResponse();
     message.sequence = object.sequence ?? undefined;
+    message.unfinished = (object.unfinished !== undefined && object.unfinished !== null)
+      ? UnfinishedOutcomes.fromPartial(object.unfinished)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseUnfinishedOutcomes(): UnfinishedOutcomes {
+  return { texts: [] };
+}
+
+export const UnfinishedOutcomes: MessageFns<UnfinishedOutcomes> = {
+  encode(message: UnfinishedOutcomes, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.texts ?? []) {
+      writer.uint32(10).string(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): UnfinishedOutcomes {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseUnfinishedOutcomes();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.texts.push(reader.string());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<UnfinishedOutcomes>): UnfinishedOutcomes {
+    return UnfinishedOutcomes.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<UnfinishedOutcomes>): UnfinishedOutcomes {
+    const message = createBaseUnfinishedOutcomes();
+    message.texts = object.texts?.map((e) => e) || [];
     return message;
   },
 };

@@ -32,6 +32,7 @@ import { withOrigin, type RestoreOrigin } from '../../backup/restore-origins.ts'
 import { takenBack } from '../../backup/taken-back.ts';
 import { asUsageError } from '../../server-errors.ts';
 import { readVersion } from '../../version.ts';
+import { checkExactPoint, unfinishedWarnings } from '../../backup/unfinished.ts';
 
 interface RestoreFlags {
   readonly from: string;
@@ -95,7 +96,9 @@ async function run(
     );
   await requireTarget(dataDir);
   const dry = flags.dryRun === true;
-  await withOrigin(context, flags, targetOf(flags), async (origin) => {
+  const target = targetOf(flags);
+  const isEarlier = target.kind !== 'end';
+  await withOrigin(context, flags, target, async (origin) => {
     const { source, readBytes } = origin;
     if (flags.fromCluster !== undefined && flags.fromCluster !== source.clusterId)
       throw new CliError(
@@ -110,13 +113,19 @@ async function run(
       members: founding.members,
       learners: founding.learners ?? [],
       onProgress: ({ doneBytes, entries }) => progress.update(doneBytes, entries),
+      pausesRollouts: isEarlier,
       complete: async (state, into) => {
+        checkExactPoint(state, target);
         const keys = await restoreKeys(state, {
           from: origin.directory,
           into,
           keyDir: config.storage.secretKeyDir,
         });
-        leftToDo = targetOf(flags).kind === 'end' ? keys : [...keys, ...(await takenBack(state, origin))];
+        leftToDo = [
+          ...keys,
+          ...unfinishedWarnings(state, isEarlier),
+          ...(isEarlier ? await takenBack(state, origin) : []),
+        ];
       },
     }).finally(() => progress.stop());
     const warnings = [
