@@ -1,3 +1,7 @@
+/** The steps of catching up that can be slow. */
+export const SLOW_STEPS = ['transfer', 'install', 'restore', 'apply'] as const;
+export type SlowStep = (typeof SLOW_STEPS)[number];
+
 /** Faults and other events that the simulator causes. */
 export type FaultKind =
   | 'crash'
@@ -15,6 +19,7 @@ export type FaultKind =
   | 'reorder'
   | 'delay'
   | 'slow_disk'
+  | `slow_${SlowStep}`
   | 'full_disk'
   | 'sync_failure'
   | 'read_failure'

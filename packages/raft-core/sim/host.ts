@@ -2,16 +2,19 @@ import { NO_TERM } from '../src/core/index.ts';
 import type { Entry, EntryId, NodeId, RaftEvent, SeededRandom } from '../src/core/index.ts';
 import type { RaftEvents } from '../src/runtime/events.ts';
 import { reaches } from '../src/runtime/handshake/hello.ts';
+import type { AsyncStateMachine } from '../src/runtime/interfaces.ts';
 import { RaftNode } from '../src/runtime/raft-node.ts';
 import type { RaftNodeOptions } from '../src/runtime/options.ts';
 import { LedgerStateMachine } from '../src/testing/ledger-state-machine.ts';
 import { MemorySnapshotStore } from '../src/testing/memory-snapshot-store.ts';
+import type { SlowStep } from './faults.ts';
 import { NodeClock } from './sim-clock.ts';
 import type { SimClock } from './sim-clock.ts';
 import { INJECTED_FAILURE, LogImage, SimLogStore } from './sim-log-store.ts';
 import type { DiskBehaviour } from './sim-log-store.ts';
 import { SimTransport } from './sim-network.ts';
 import type { SimNetwork } from './sim-network.ts';
+import { SLOW_MS } from './tuning.ts';
 
 /** Options that all nodes of a cluster share. */
 export type Tuning = Partial<
@@ -41,6 +44,7 @@ export interface HostHooks {
   onDurable(host: Host, entries: readonly Entry[]): void;
   onMembership(host: Host, change: RaftEvents['membershipChange']): void;
   onSnapshot(host: Host, what: 'taken' | 'installed'): void;
+  onSlow(step: SlowStep): void;
   /** Called after a crash that `crashDuring` caused. */
   onCrash(host: Host): void;
   /** Called when the node stops with an error. `injected` is true if the simulator caused the error. */
@@ -87,6 +91,8 @@ export class Host {
   readonly disk = new LogImage();
   /** True while the disk is full. */
   isFull = false;
+  /** The next step of this kind takes `SLOW_MS`. */
+  slowStep: SlowStep | undefined;
   readonly #world: Environment;
   readonly #bootstrap: RaftNodeOptions<number>['bootstrap'];
   #snapshots: MemorySnapshotStore;
@@ -174,8 +180,8 @@ export class Host {
       id: this.id,
       logStore,
       snapshotStore: this.#snapshots,
-      stateMachine: machine,
-      transport: new SimTransport(network, this.id, clock),
+      stateMachine: this.#withSlowSteps(machine, clock),
+      transport: new SimTransport(network, this.id, clock, () => this.#delayMs('transfer')),
       clock,
       randomSeed: random.nextInt(2 ** 31),
       ...(this.#bootstrap === undefined ? {} : { bootstrap: this.#bootstrap }),
@@ -221,6 +227,7 @@ export class Host {
 
   /** Cancels all faults that were requested but have not happened yet. */
   clearFaults(): void {
+    this.slowStep = undefined;
     this.#crashDuring = undefined;
     if (this.#process === undefined) return;
     this.#process.logStore.failNextSync = false;
@@ -269,6 +276,27 @@ export class Host {
     if (this.#process !== undefined) this.#process.diskDelayMs = delayMs;
   }
 
+  #delayMs(step: SlowStep): number {
+    if (this.slowStep !== step || this.node === undefined) return 0;
+    this.slowStep = undefined;
+    this.#world.hooks.onSlow(step);
+    return SLOW_MS;
+  }
+
+  #withSlowSteps(machine: LedgerStateMachine, clock: NodeClock): AsyncStateMachine<number> {
+    return {
+      snapshot: () => machine.snapshot(),
+      apply: (entries) => {
+        const [results, delayMs] = [machine.apply(entries), this.#delayMs('apply')];
+        return delayMs === 0 ? results : clock.sleep(delayMs).then(() => results);
+      },
+      restore: (sections) => {
+        const [restored, delayMs] = [machine.restore(sections), this.#delayMs('restore')];
+        return delayMs === 0 ? restored : restored.then(() => clock.sleep(delayMs));
+      },
+    };
+  }
+
   #newSnapshotStore(): MemorySnapshotStore {
     return new MemorySnapshotStore({
       beforeSync: async (operation) => {
@@ -277,7 +305,8 @@ export class Host {
         if (this.isFull && operation === 'save')
           throw Object.assign(new Error('no space for a snapshot'), { temporary: true });
         this.#maybeCrashDuring(operation);
-        await running.clock.sleep(1 + this.#world.random.nextInt(10));
+        const delayMs = operation === 'install' ? this.#delayMs(operation) : 0;
+        await running.clock.sleep(delayMs + 1 + this.#world.random.nextInt(10));
       },
     });
   }

@@ -224,10 +224,17 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'stuck-snapshot',
     bug: 'a lost snapshot is never sent again',
-    file: 'runtime/leadership/leader-tasks.ts',
-    find: "snapshotTimeoutMs))\n      core.reportSnapshot(peer, 'failed');\n",
-    replace: 'snapshotTimeoutMs))\n      void peer;\n',
+    file: 'runtime/leadership/catch-up.ts',
+    find: 'if (!isOverdue && !isReadyAgain) return;',
+    replace: 'if (!isReadyAgain) return;',
     firstSeed: 30,
+  },
+  {
+    name: 'snapshot-deadline',
+    bug: 'a snapshot fails after a fixed time, and the leader drops the log that a slow member needs',
+    file: 'runtime/leadership/catch-up.ts',
+    find: '      if (offer.index !== index) continue;\n',
+    replace: '      if (offer.index > 0) continue;\n',
   },
   {
     name: 'applied-twice',

@@ -23,6 +23,9 @@ interface Endpoint {
   readonly handler: TransportHandler;
 }
 
+/** The time per byte of a slow transfer. */
+const TRICKLE_MS = 100;
+
 const nothing = (): boolean => false;
 
 export const NO_FAULTS: NetworkQuality = { loss: 0, duplication: 0, reordering: 0, delayMsMax: 1 };
@@ -134,8 +137,11 @@ export class SimTransport implements Transport {
   readonly #network: SimNetwork;
   readonly #id: NodeId;
   readonly #clock: NodeClock;
+  readonly #transferDelayMs: () => number;
 
-  constructor(network: SimNetwork, id: NodeId, clock: NodeClock) {
+  /** `transferDelayMs` returns how long the next transfer only trickles. */
+  constructor(network: SimNetwork, id: NodeId, clock: NodeClock, transferDelayMs: () => number) {
+    this.#transferDelayMs = transferDelayMs;
     this.#network = network;
     this.#id = id;
     this.#clock = clock;
@@ -164,11 +170,15 @@ export class SimTransport implements Transport {
     signal.throwIfAborted();
     const stored = this.#network.peer(this.#id, from).describeSnapshot(index, term);
     if (stored === undefined) throw new Error(`node ${from} has no snapshot at ${index}`);
+    const slowUntil = this.#clock.now() + this.#transferDelayMs();
     const read: SnapshotSource['read'] = async (sha256, offset, maxBytes) => {
-      await this.#clock.sleep(this.#network.delayMs());
+      const isSlow = this.#clock.now() < slowUntil;
+      await this.#clock.sleep(isSlow ? TRICKLE_MS : this.#network.delayMs());
       signal.throwIfAborted();
       // Use small chunks, so that faults interrupt transfers.
-      return this.#network.peer(this.#id, from).readSnapshot(sha256, offset, Math.min(maxBytes, 512));
+      return this.#network
+        .peer(this.#id, from)
+        .readSnapshot(sha256, offset, Math.min(maxBytes, isSlow ? 1 : 512));
     };
     return { stored, source: { read } };
   }

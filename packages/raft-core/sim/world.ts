@@ -3,13 +3,14 @@ import type { EntryId, NodeId, RaftEvent, Term } from '../src/core/index.ts';
 import type { Member } from '../src/runtime/interfaces.ts';
 import { Client } from './clients.ts';
 import type { ClientView } from './clients.ts';
-import { FaultCounts } from './faults.ts';
+import { FaultCounts, SLOW_STEPS } from './faults.ts';
 import { Host } from './host.ts';
 import type { HostHooks } from './host.ts';
 import { Nemesis } from './nemesis.ts';
 import { Oracle, Violation } from './oracle.ts';
 import { SimClock } from './sim-clock.ts';
 import { NO_FAULTS, SimNetwork } from './sim-network.ts';
+import { checkSlowMember } from './slow-member.ts';
 import { TraceHash } from './trace-hash.ts';
 import { planWorld, TICK_MS } from './tuning.ts';
 import type { WorldPlan } from './tuning.ts';
@@ -27,6 +28,8 @@ export interface RunResult {
 const MAX_HOSTS = 11;
 /** After the last fault, the cluster must work again within this time. */
 const RECOVERY_MS = 15_000;
+/** One in this many seeds has slow steps. They leave less time for other faults. */
+const SLOW_SEEDS = 4;
 
 /** One simulation: hosts, a network, clients, and a nemesis that causes faults. */
 export class World {
@@ -92,6 +95,8 @@ export class World {
       const waiting = [...this.hosts.values()].filter(({ hasAllData }) => !hasAllData).map(({ id }) => id);
       if (!done() && !this.#oracle.cannotCommitWithout(new Set([...this.#lost, ...waiting]))) {
         this.#reportViolation(new Violation('liveness', this.#describeHosts()));
+      } else if (this.#hasSlowSteps && done() && !broken()) {
+        await this.#addSlowMember((durationMs) => this.clock.run(durationMs, observe, broken));
       }
     }
     return {
@@ -142,6 +147,28 @@ export class World {
     return this.clock.now < this.#quietUntil;
   }
 
+  get #hasSlowSteps(): boolean {
+    return this.#seed % SLOW_SEEDS === 0;
+  }
+
+  #slowDown(host: Host | undefined): void {
+    if (host !== undefined) host.slowStep = SLOW_STEPS[this.random.nextInt(SLOW_STEPS.length)];
+  }
+
+  async #addSlowMember(run: (durationMs: number) => Promise<void>): Promise<void> {
+    for (const host of this.hosts.values()) host.clearFaults();
+    const [leader, joiner] = [this.leader(), this.addHost()];
+    if (leader?.node === undefined || joiner === undefined) return;
+    this.#slowDown(joiner);
+    const { logRetentionMaxEntries = 0 } = this.#plan.tuning;
+    const write = (): void => void this.#clients[0]?.write(leader);
+    const { node } = leader;
+    const isLeaderUp = (): boolean => leader.node === node;
+    await checkSlowMember({ leader: node, isLeaderUp, joiner, logRetentionMaxEntries, write, run }).catch(
+      (error: unknown) => this.#reportViolation(error),
+    );
+  }
+
   #bootstrap(): void {
     const { initialVoters, clients, faultEveryMs } = this.#plan;
     const members = Array.from({ length: initialVoters }, (_, position): Member => {
@@ -170,6 +197,8 @@ export class World {
     const nextFault = (): void => {
       if (!this.#chaos) return;
       this.#guard(() => nemesis.injectFault());
+      if (this.#hasSlowSteps && !this.isQuiet() && this.random.nextInt(8) === 0)
+        this.#slowDown([...this.hosts.values()][this.random.nextInt(this.hosts.size)]);
       this.clock.schedule(1 + this.random.nextInt(2 * faultEveryMs), nextFault);
     };
     // This is usually enough time for the first election.
@@ -193,6 +222,7 @@ export class World {
       onMembership: (_host, { index, members }) => this.#oracle.configured(index, members),
       onSnapshot: (_host, what) =>
         this.faults.count(what === 'taken' ? 'snapshot_taken' : 'snapshot_installed'),
+      onSlow: (step) => this.faults.count(`slow_${step}`),
       onCrash: (host) => {
         this.faults.count('crash');
         this.clock.schedule(this.random.nextInt(100), () => this.#restart(host));
@@ -249,7 +279,10 @@ export class World {
     for (const client of this.#clients) client.stop();
     this.network.heal();
     this.network.quality = NO_FAULTS;
-    for (const host of this.hosts.values()) host.slowDisk(0);
+    for (const host of this.hosts.values()) {
+      host.slowDisk(0);
+      host.slowStep = undefined;
+    }
     const hosts = [...this.hosts.values()];
     if (hosts.some(({ node }) => node?.status().membershipChangePending === true)) return;
     // A host without all data needs all others.

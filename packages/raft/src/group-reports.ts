@@ -30,15 +30,19 @@ export class OutageReport {
 }
 
 /**
- * Reports why a snapshot cannot be copied, once per transfer. Returns a function that describes the present transfer, or
- * returns undefined if there is none.
+ * Reports why a snapshot cannot be copied, once per transfer, and why a second one is needed. Returns a function that
+ * describes the present transfer, or returns undefined if there is none.
  */
 export function reportTransfers(
   node: Pick<RaftNode<unknown>, 'id' | 'on' | 'status'>,
   warn: (message: string) => void,
 ): () => string | undefined {
   let transfer: { readonly index: number; readonly text: string; readonly hasFailed: boolean } | undefined;
-  node.on('snapshotTransfer', ({ from, index, phase, error }) => {
+  node.on('snapshotTransfer', ({ from, index, phase, error, skipsFrom }) => {
+    if (skipsFrom !== undefined)
+      warn(
+        `member ${node.id} skips to the snapshot of entry ${index}, because member ${from} no longer has the log after entry ${skipsFrom}; if this repeats, raise logRetentionMaxEntries and logRetentionBytes in nodeOptions`,
+      );
     const hasFailed = phase === 'failed';
     const text = hasFailed
       ? `member ${node.id} is behind, and cannot copy the snapshot of member ${from} yet: ${describeFailure(error)}`

@@ -220,6 +220,40 @@ describe('a snapshot', () => {
     expect(await read(store, second)).toHaveLength(1);
   });
 
+  it('is kept for a slow reader, although many newer ones share a chunk with it', async () => {
+    const store = openStore();
+    await store.open();
+    const section = (key: string): Section => ({ key, sealed: true, records: [Buffer.from(key)] });
+    const first = await store.save(meta(1), content([section('shared'), section('1')]));
+    const [shared = '', own = ''] = first.chunks.map(({ sha256 }) => sha256);
+    await store.read(first.manifest.sha256, 0, 1);
+    for (let index = 2; index < 10; index += 1) {
+      await store.save(meta(index), content([section('shared'), section(String(index))]));
+      await store.read(shared, index, 1);
+    }
+    expect(await store.read(own, 0, 1)).toHaveLength(1);
+  });
+
+  it('serves a retry while the first read is still verifying the file', async () => {
+    const fileSystem = new FaultyFileSystem();
+    const store = openStore(fileSystem);
+    await store.open();
+    const { manifest } = await store.save(meta(1), content([]));
+    const open = fileSystem.open.bind(fileSystem);
+    await new Promise<void>((isVerifying) => {
+      fileSystem.open = async (...given) => {
+        const file = await open(...given);
+        const readFile = file.read.bind(file);
+        // Only the verification reads more than the requested byte.
+        file.read = (into, position) =>
+          into.length === 1 ? readFile(into, position) : new Promise(() => isVerifying());
+        return file;
+      };
+      void store.read(manifest.sha256, 0, 1);
+    });
+    expect(await store.read(manifest.sha256, 0, 1)).toHaveLength(1);
+  });
+
   it('can be received after a hanging transfer was aborted, and close aborts a transfer too', async () => {
     const from = openStore();
     await from.open();

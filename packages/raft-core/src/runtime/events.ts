@@ -49,6 +49,11 @@ export interface RaftEvents {
     readonly index: LogIndex;
     readonly phase: 'started' | 'failed' | 'received';
     readonly error?: unknown;
+    /**
+     * Set at `started` if the leader no longer has the log after the snapshot that this node has just received: the index of
+     * that snapshot. If this repeats, raise `logRetentionMaxEntries` and `logRetentionBytes`.
+     */
+    readonly skipsFrom?: LogIndex;
   };
   /** The local disk has not responded for `stalledMs`, so this leader transfers its leadership to `transferee`. */
   diskStalled: { readonly stalledMs: number; readonly transferee: NodeId };

@@ -32,6 +32,7 @@ import { createHandshake } from './handshake/create-handshake.ts';
 import type { MemberHandshake } from './handshake/member-handshake.ts';
 import { readCommitted } from './storage/committed-entries.ts';
 import type { CommittedEntries, StoredSnapshot, TransportHandler } from './interfaces.ts';
+import { CatchUp } from './leadership/catch-up.ts';
 import { LeaderTasks } from './leadership/leader-tasks.ts';
 import { LeadershipView } from './leadership/leadership-view.ts';
 import { LeadershipTransfer } from './leadership/leadership-transfer.ts';
@@ -72,6 +73,7 @@ export class NodeLoop<Result> implements TransportHandler, NodeParts<Result> {
   readonly inbox: Inbox;
   readonly leadership: LeadershipView;
   readonly leaderTasks: LeaderTasks;
+  readonly catchUp: CatchUp = new CatchUp(this);
   readonly handshake: MemberHandshake;
   readonly duplicates: DuplicateGuard;
   readonly warnings: StateWarnings = new StateWarnings(this);
@@ -101,7 +103,7 @@ export class NodeLoop<Result> implements TransportHandler, NodeParts<Result> {
     this.#onFatal = onFatal;
     this.#hardState = recovered.hardState;
     this.groupId = recovered.groupId;
-    const { clock, logStore, snapshotStore, transport, stateMachine } = options;
+    const { clock, logStore, snapshotStore, stateMachine } = options;
     const electionMs = options.electionTicks * options.tickIntervalMs;
     const random = new SeededRandom(mixSeeds(options.randomSeed, options.id, Math.round(clock.now() * 1000)));
     this.core = createCore(options, recovered, random, {
@@ -174,13 +176,10 @@ export class NodeLoop<Result> implements TransportHandler, NodeParts<Result> {
         onFailure: (error) => this.fail(storageFailed('saving a snapshot', error)),
       },
     );
-    this.receiver = new SnapshotReceiver(transport, snapshotStore, clock, {
+    this.receiver = new SnapshotReceiver(options, {
       commitIndex: () => this.core.basicStatus().committed,
       onReceived: (message) => this.call(() => this.#step(message)),
-      onPhase: (message, phase, error) => {
-        const index = message.snapshot?.metadata.index ?? (0 as LogIndex);
-        this.events.emit('snapshotTransfer', { from: message.from, index, phase, error });
-      },
+      onPhase: (event) => this.events.emit('snapshotTransfer', event),
     });
     this.appendWorker = new AppendWorker(logStore, clock, {
       onDurable: (responses) => this.#onDurable(responses),
@@ -328,13 +327,13 @@ export class NodeLoop<Result> implements TransportHandler, NodeParts<Result> {
     this.handshake.lost(peer);
     this.call(() => {
       this.core.reportUnreachable(peer);
-      // The peer may have restarted during the transfer of a snapshot and lost track of it.
-      this.core.reportSnapshot(peer, 'failed');
+      this.catchUp.noteUnreachable(peer);
       if (this.transfer.targetLost(peer)) this.#directTransfer();
     });
   }
 
   readSnapshot(sha256: string, offset: number, maxBytes: number): Promise<Uint8Array> {
+    this.catchUp.noteRead(sha256, offset);
     return this.options.snapshotStore.read(sha256, offset, maxBytes).catch((error: unknown) => {
       if (this.outbox.withdrawSnapshots(sha256)) this.leaderTasks.noteUnserved();
       throw error;
@@ -342,6 +341,7 @@ export class NodeLoop<Result> implements TransportHandler, NodeParts<Result> {
   }
 
   describeSnapshot(index: LogIndex): StoredSnapshot | undefined {
+    this.catchUp.noteRequest(index);
     return this.outbox.describeSnapshot(index);
   }
 
@@ -511,10 +511,12 @@ export class NodeLoop<Result> implements TransportHandler, NodeParts<Result> {
           snapshot: message.snapshot,
           responses: held.length === 0 ? message.responses : [...held, ...message.responses],
         };
+        if (message.snapshot !== undefined) this.receiver.noteInstalling(message.snapshot);
         this.#slowEntries.appended(message.entries);
         // The followers' writes take longest, so their messages leave first.
         this.appendWorker.enqueue(request, replicates);
       } else if (message.type === 'MsgStorageApply') this.applyWorker.enqueue(message);
+      else if (message.type === 'MsgSnap') this.catchUp.noteOffer(message);
     }
   }
 

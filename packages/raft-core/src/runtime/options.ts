@@ -116,14 +116,17 @@ export interface RaftNodeOptions<Result, Machine = StateMachine<Result>> {
   readonly snapshotIntervalBytes?: number;
   /** Entries kept in the log before the newest snapshot, for slow followers. Default 10,000. */
   readonly logRetentionEntries?: number;
-  /** The same limit while a follower receives a snapshot. Default ten times `logRetentionEntries`. */
+  /** The same limit while a follower catches up. Default ten times `logRetentionEntries`. */
   readonly logRetentionMaxEntries?: number;
   /**
    * Bytes of entries kept in the log before the newest snapshot, if that is less than `logRetentionEntries`. Ten times as
-   * much while a follower receives a snapshot. Default 64 MiB.
+   * much while a follower catches up. Default 64 MiB.
    */
   readonly logRetentionBytes?: number;
-  /** How long a follower may take for a snapshot before it is sent again. Default 30,000. */
+  /**
+   * How long the transfer of a snapshot may make no progress before it is retried. It does not limit the duration of a
+   * transfer or a restore. Default 30,000.
+   */
   readonly snapshotTimeoutMs?: number;
 
   /** The largest lag in committed entries at which a learner may be promoted. Default 100. */

@@ -42,6 +42,8 @@ export class MemorySnapshotStore implements SnapshotStore {
   readonly #installed: StoredSnapshot[] = [];
   /** Received snapshots that are not installed yet, oldest first. Their chunks must be kept. */
   #arriving: StoredSnapshot[] = [];
+  /** The snapshots that peers began to read most recently. A slow transfer still needs their chunks. */
+  #served: StoredSnapshot[] = [];
   #crashed = false;
   #fetchedBytes = 0;
 
@@ -123,6 +125,9 @@ export class MemorySnapshotStore implements SnapshotStore {
     const blob = this.#blobs.get(sha256);
     if (blob === undefined)
       return Promise.reject(new Error(`reading chunk ${sha256}: no snapshot here has it`));
+    const begun = this.#installed.find(({ manifest }) => manifest.sha256 === sha256);
+    if (begun !== undefined && !this.#served.includes(begun))
+      this.#served = [...this.#served, begun].slice(-SNAPSHOTS_KEPT);
     return Promise.resolve(blob.slice(offset, offset + maxBytes));
   }
 
@@ -185,7 +190,7 @@ export class MemorySnapshotStore implements SnapshotStore {
     this.#installed.sort((a, b) => a.meta.index - b.meta.index);
     this.#installed.splice(0, Math.max(0, this.#installed.length - SNAPSHOTS_KEPT));
     const wanted = new Set<string>();
-    for (const kept of [...this.#installed, ...this.#arriving]) {
+    for (const kept of [...this.#installed, ...this.#arriving, ...this.#served]) {
       wanted.add(kept.manifest.sha256);
       for (const chunk of kept.chunks) wanted.add(chunk.sha256);
     }

@@ -80,6 +80,10 @@ export class SnapshotCatalog {
   #unread: (() => Promise<SnapshotRecord | undefined>)[] = [];
   /** Time of the last read by another member, by hash of the manifest. In monotonic milliseconds. */
   readonly #leases = new Map<string, number>();
+  /** Snapshots whose manifest another member has read. Others may have a lease only because they share a chunk. */
+  readonly #requested = new WeakSet<SnapshotRecord>();
+  /** Hashes of the files that a read is verifying. */
+  readonly #verifying = new Set<string>();
   /** Describes the newest snapshot that was ignored only because its records are split. */
   splitRecords: WalStorageError | undefined;
 
@@ -271,10 +275,20 @@ export class SnapshotCatalog {
     const hasHash = async (): Promise<boolean> =>
       size === found.sizeBytes
         ? createHash('sha256').update(into).digest('hex') === sha256
-        : await isIntact(this.#fileSystem, found.path, { ...found, sha256 });
+        : await this.#verifyOnce(found.path, { ...found, sha256 });
     if ((await this.#fill(into, found.path, offset)) && (offset > 0 || (await hasHash()))) return into;
     // A newer snapshot can have replaced this one during the read.
     throw this.#locate(sha256) === undefined ? unknownChunk(this.#layout, sha256) : damagedFile(found.path);
+  }
+
+  /**
+   * Returns false if the file is damaged. Verifying a large file can outlast the reader's timeout, so a retry passes while
+   * the first read is still verifying. That read reports any damage, and the receiver checks the hash too.
+   */
+  async #verifyOnce(path: string, file: SnapshotChunkRef): Promise<boolean> {
+    if (this.#verifying.has(file.sha256)) return true;
+    this.#verifying.add(file.sha256);
+    return await isIntact(this.#fileSystem, path, file).finally(() => this.#verifying.delete(file.sha256));
   }
 
   /** Returns false if the file is missing, too short or unreadable. */
@@ -315,8 +329,10 @@ export class SnapshotCatalog {
     for (const record of this.#records) {
       const { path, stored } = record;
       const chunk = sectionWith(record, sha256)?.chunks.find((candidate) => candidate.sha256 === sha256);
-      if (stored.manifest.sha256 === sha256) found = { path, sizeBytes: stored.manifest.sizeBytes };
-      else if (chunk !== undefined)
+      if (stored.manifest.sha256 === sha256) {
+        found = { path, sizeBytes: stored.manifest.sizeBytes };
+        this.#requested.add(record);
+      } else if (chunk !== undefined)
         found ??= { path: join(this.#layout.chunks, chunkFileName(sha256)), sizeBytes: chunk.sizeBytes };
       else continue;
       this.#leases.set(stored.manifest.sha256, performance.now());
@@ -335,8 +351,9 @@ export class SnapshotCatalog {
       const [kept, rest] = [this.#records.slice(0, KEPT_SNAPSHOTS), this.#records.slice(KEPT_SNAPSHOTS)];
       const leased = rest
         .filter((record) => (this.#leases.get(record.stored.manifest.sha256) ?? -Infinity) > since)
+        .sort((a, b) => Number(this.#requested.has(b)) - Number(this.#requested.has(a)))
         .slice(0, LEASED_SNAPSHOTS_MAX);
-      this.#records = [...kept, ...leased];
+      this.#records = [...kept, ...rest.filter((record) => leased.includes(record))];
       await this.#removeSnapshots(rest.filter((record) => !leased.includes(record)));
       await this.#removeChunks();
     } catch (error) {

@@ -37,7 +37,12 @@ export function watchRaft(
     metrics.snapshotOf(Date.now());
     log.info({ index: snapshot.meta.index }, 'installed the snapshot of another member');
   });
-  node.on('snapshotTransfer', ({ from, index, phase, error }) => {
+  node.on('snapshotTransfer', ({ from, index, phase, error, skipsFrom }) => {
+    if (skipsFrom !== undefined)
+      log.warn(
+        { from, index, previous_index: skipsFrom },
+        'skipping to the newest snapshot, because the leader no longer has the log after the previous one: if this repeats, raise storage.retained_entries and storage.snapshot_interval_size',
+      );
     if (phase === 'failed')
       log.warn({ from, index, err: error }, 'cannot copy the snapshot of another member');
     else

@@ -13,9 +13,9 @@ import {
   type MembershipView,
 } from '../membership/membership-rules.ts';
 import type { ResolvedNodeOptions } from '../options.ts';
-import type { Outbox } from '../peers/outbox.ts';
 import type { PeerActivity } from '../peers/peer-activity.ts';
 import type { AppliedSizes } from '../storage/applied-sizes.ts';
+import type { CatchUp } from './catch-up.ts';
 
 export interface LeaderContext {
   readonly options: Pick<
@@ -23,7 +23,6 @@ export interface LeaderContext {
     | 'id'
     | 'clock'
     | 'logStore'
-    | 'snapshotTimeoutMs'
     | 'logRetentionEntries'
     | 'logRetentionMaxEntries'
     | 'logRetentionBytes'
@@ -32,7 +31,7 @@ export interface LeaderContext {
   >;
   readonly core: RawNode;
   readonly peers: PeerActivity;
-  readonly outbox: Pick<Outbox, 'describeSnapshot'>;
+  readonly catchUp: CatchUp;
   readonly directory: MemberDirectory;
   readonly membership: MembershipOperations;
   readonly appendWorker: AppendWorker;
@@ -42,7 +41,7 @@ export interface LeaderContext {
   propose(put: () => ProposalPosition | undefined, doing: string): ProposalPosition;
 }
 
-/** How many more bytes of the log are kept while a follower receives a snapshot. */
+/** How many more bytes of the log are kept while a follower catches up. */
 const RECEIVING_FACTOR = 10;
 /** How long a follower waits for files that this leader cannot read, before another voter leads. */
 const UNSERVED_MS = 5_000;
@@ -50,7 +49,7 @@ const UNSERVED_MS = 5_000;
 const SERVED_AFTER_MS = 15_000;
 
 /**
- * The periodic work of a leader that is not part of Raft: it ends overdue snapshot transfers, promotes learners that
+ * The periodic work of a leader that is not part of Raft: it watches snapshot transfers, promotes learners that
  * have caught up, and transfers the leadership if the local disk stalls or has lost what a follower needs.
  */
 export class LeaderTasks {
@@ -65,18 +64,9 @@ export class LeaderTasks {
   }
 
   tick(): void {
-    const { core, peers, options, outbox } = this.#node;
+    const { core, catchUp } = this.#node;
     const { progress } = core.status();
-    for (const peer of peers.overdueSnapshots(progress, options.snapshotTimeoutMs))
-      core.reportSnapshot(peer, 'failed');
-    for (const [peer, { state, match, pendingSnapshot }] of progress) {
-      if (state !== 'snapshot') continue;
-      // The core keeps waiting if the log was compacted beyond the acknowledged snapshot.
-      if (match >= pendingSnapshot) core.reportSnapshot(peer, 'finished');
-      // The follower would keep requesting a snapshot that is gone.
-      else if (outbox.describeSnapshot(pendingSnapshot)?.meta.index !== pendingSnapshot)
-        core.reportSnapshot(peer, 'failed');
-    }
+    catchUp.tick(progress);
     this.#watchDisk(progress);
     this.#watchUnserved(progress);
     this.#promoteLearners(progress);
@@ -91,14 +81,13 @@ export class LeaderTasks {
 
   /** Compacts the log up to a snapshot, except for entries that slow followers still need. */
   async compactBehind(snapshotIndex: LogIndex): Promise<void> {
-    const { appliedSizes, core, peers, options } = this.#node;
+    const { appliedSizes, catchUp, options } = this.#node;
     const { logRetentionBytes, logRetentionEntries, logRetentionMaxEntries, logStore } = options;
     const outside = (bytes: number): number => appliedSizes.lastBefore(snapshotIndex, bytes);
-    let target = Math.max(snapshotIndex - logRetentionEntries, outside(logRetentionBytes));
-    const loading = peers.lowestPendingSnapshot(core.status().progress);
-    if (loading !== undefined) target = Math.min(target, loading);
+    const usual = Math.max(snapshotIndex - logRetentionEntries, outside(logRetentionBytes));
     const most = RECEIVING_FACTOR * logRetentionBytes;
-    target = Math.max(target, snapshotIndex - logRetentionMaxEntries, outside(most));
+    const floor = Math.max(snapshotIndex - logRetentionMaxEntries, outside(most));
+    let target = Math.min(usual, catchUp.neededAfter(floor));
     appliedSizes.forget(target);
     target = Math.min(target, logStore.lastIndex());
     if (target >= logStore.firstIndex()) await logStore.compact(target as LogIndex);

@@ -45,6 +45,7 @@ export async function installSnapshot<Result>(
     await stateMachine.restore(snapshotStore.load(stored), stored);
   });
   if (!loop.running) return;
+  loop.receiver.noteInstalled(index);
   loop.applyWorker.restored(index, term);
   loop.directory.replace(confState, members);
   loop.proposals.coveredBySnapshot(index);

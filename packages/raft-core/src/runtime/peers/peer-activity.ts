@@ -1,14 +1,13 @@
-import type { LogIndex, NodeId } from '../../core/types.ts';
+import type { NodeId } from '../../core/types.ts';
 import type { ProgressStatus } from '../../core/tracker/progress.ts';
 import type { Clock } from '../interfaces.ts';
 
-/** Records when each peer was last heard from, and how long it has been receiving a snapshot. */
+/** Records when each peer was last heard from. */
 export class PeerActivity {
   readonly #clock: Clock;
   readonly #self: NodeId;
   readonly #silentAfterMs: number;
   readonly #heardAt = new Map<NodeId, number>();
-  readonly #snapshotSince = new Map<NodeId, number>();
 
   constructor(clock: Clock, self: NodeId, silentAfterMs: number) {
     this.#clock = clock;
@@ -29,35 +28,6 @@ export class PeerActivity {
     if (peer === this.#self) return true;
     const at = this.#heardAt.get(peer);
     return at !== undefined && this.#clock.now() - at <= this.#silentAfterMs;
-  }
-
-  /** Returns the peers that have been receiving a snapshot for longer than `timeoutMs`, once per timeout. */
-  overdueSnapshots(progress: ReadonlyMap<NodeId, ProgressStatus>, timeoutMs: number): readonly NodeId[] {
-    const now = this.#clock.now();
-    const overdue: NodeId[] = [];
-    for (const [peer, { state }] of progress) {
-      if (state !== 'snapshot') {
-        this.#snapshotSince.delete(peer);
-        continue;
-      }
-      const since = this.#snapshotSince.get(peer);
-      if (since === undefined) this.#snapshotSince.set(peer, now);
-      else if (now - since >= timeoutMs) {
-        this.#snapshotSince.delete(peer);
-        overdue.push(peer);
-      }
-    }
-    return overdue;
-  }
-
-  /** Returns the lowest index of a snapshot that a responding peer is receiving. The log after it is still needed. */
-  lowestPendingSnapshot(progress: ReadonlyMap<NodeId, ProgressStatus>): LogIndex | undefined {
-    let lowest: LogIndex | undefined;
-    for (const [peer, { state, pendingSnapshot }] of progress) {
-      if (state !== 'snapshot' || !this.responds(peer)) continue;
-      if (lowest === undefined || pendingSnapshot < lowest) lowest = pendingSnapshot;
-    }
-    return lowest;
   }
 
   /** Returns the responding voter, other than this node, with the longest log. */

@@ -1,8 +1,19 @@
 import type { LogIndex, Message, Snapshot } from '../../core/types.ts';
-import type { Clock, SnapshotStore, StoredSnapshot, Transport } from '../interfaces.ts';
+import type { RaftEvents } from '../events.ts';
+import type { SnapshotSource, StoredSnapshot } from '../interfaces.ts';
+import type { ResolvedNodeOptions } from '../options.ts';
+import { WatchedTransfer } from './watched-transfer.ts';
+
+type ReceiverOptions = Pick<
+  ResolvedNodeOptions<unknown>,
+  'transport' | 'snapshotStore' | 'clock' | 'snapshotTimeoutMs'
+>;
+type TransferEvent = RaftEvents['snapshotTransfer'];
 
 const RETRY_MIN_MS = 100;
 const RETRY_MAX_MS = 5_000;
+/** A longer timer would fire at once. */
+const TIMER_MAX_MS = 2 ** 31 - 1;
 /** The number of received snapshots that stores keep. */
 const RECEIVED_MAX = 3;
 
@@ -11,7 +22,7 @@ export interface SnapshotReceiverHooks {
   commitIndex(): LogIndex;
   /** Called when the content is durable, so that the core may step the message. */
   onReceived(message: Message): void;
-  onPhase(message: Message, phase: 'started' | 'failed' | 'received', error?: unknown): void;
+  onPhase(event: TransferEvent): void;
 }
 
 interface Transfer {
@@ -23,24 +34,27 @@ interface Transfer {
 /**
  * Fetches the content of a leader's snapshot before the core steps its `MsgSnap`. Runs one transfer at a time and
  * retries it with backoff. The store keeps received chunks, so a repeated transfer fetches only the missing ones.
+ *
+ * No transfer runs while a snapshot is being installed, because the leader's log usually continues after that one.
  */
 export class SnapshotReceiver {
-  readonly #transport: Transport;
-  readonly #store: SnapshotStore;
-  readonly #clock: Clock;
+  readonly #options: ReceiverOptions;
   readonly #hooks: SnapshotReceiverHooks;
   #transfer: Transfer | undefined;
   /** A newer snapshot from the same leader, fetched if the current transfer fails. */
   #newer: Message | undefined;
   /** Received but not installed, oldest first. */
   #received: StoredSnapshot[] = [];
+  /** The snapshot that the core has accepted, until the state machine has restored it. */
+  #installing: Snapshot | undefined;
+  #lastReceived: LogIndex | undefined;
+  /** Each stall doubles the timeout until a transfer succeeds, so that a slow peer still gets through. */
+  #stalls = 0;
   #running: Promise<void> = Promise.resolve();
   #stopped = false;
 
-  constructor(transport: Transport, store: SnapshotStore, clock: Clock, hooks: SnapshotReceiverHooks) {
-    this.#transport = transport;
-    this.#store = store;
-    this.#clock = clock;
+  constructor(options: ReceiverOptions, hooks: SnapshotReceiverHooks) {
+    this.#options = options;
     this.#hooks = hooks;
   }
 
@@ -57,7 +71,12 @@ export class SnapshotReceiver {
       this.#hooks.onReceived(message);
       return;
     }
-    if (this.#transfer !== undefined) {
+    if (this.#installing !== undefined) {
+      // The core acknowledges this one when it is restored. The leader then sends its log, or another offer.
+      this.#hooks.onReceived({ ...message, snapshot: this.#installing });
+      return;
+    }
+    if (this.#transfer?.abort.signal.aborted === false) {
       // The current snapshot is new enough to continue with the leader's log after it.
       if (message.term <= this.#transfer.message.term) {
         this.#newer = message;
@@ -72,8 +91,27 @@ export class SnapshotReceiver {
     const transfer: Transfer = { message, snapshot, abort: new AbortController() };
     this.#transfer = transfer;
     this.#newer = undefined;
-    this.#hooks.onPhase(message, 'started');
+    const commit = this.#hooks.commitIndex();
+    this.#report(transfer, { phase: 'started', ...(commit === this.#lastReceived && { skipsFrom: commit }) });
     this.#running = this.#running.then(() => this.#run(transfer));
+  }
+
+  #report({ message, snapshot }: Transfer, event: Omit<TransferEvent, 'from' | 'index'>): void {
+    this.#hooks.onPhase({ from: message.from, index: snapshot.metadata.index, ...event });
+  }
+
+  /** Records that the core has accepted a snapshot, and cancels a transfer that began just before. */
+  noteInstalling(snapshot: Snapshot): void {
+    this.#installing = snapshot;
+    const transfer = this.#transfer;
+    if (transfer === undefined) return;
+    this.#transfer = undefined;
+    transfer.abort.abort(new Error('another snapshot is being installed'));
+    this.offer(transfer.message);
+  }
+
+  noteInstalled(index: LogIndex): void {
+    if (this.#installing?.metadata.index === index) this.#installing = undefined;
   }
 
   /** Returns the content of a snapshot that the core wants to install. */
@@ -112,7 +150,9 @@ export class SnapshotReceiver {
         const stored = await this.#pull(transfer);
         this.#transfer = undefined;
         this.#received = [...this.#received, stored].slice(-RECEIVED_MAX);
-        this.#hooks.onPhase(message, 'received');
+        this.#lastReceived = stored.meta.index;
+        this.#stalls = 0;
+        this.#report(transfer, { phase: 'received' });
         const { index, term, confState } = stored.meta;
         this.#hooks.onReceived({
           ...message,
@@ -120,7 +160,7 @@ export class SnapshotReceiver {
         });
         return;
       } catch (error) {
-        this.#hooks.onPhase(message, 'failed', error);
+        this.#report(transfer, { phase: 'failed', error });
         if (this.#replaced(transfer)) return;
         await this.#pause(delayMs, abort.signal);
         delayMs = Math.min(RETRY_MAX_MS, 2 * delayMs);
@@ -140,10 +180,25 @@ export class SnapshotReceiver {
 
   async #pull({ message, snapshot, abort }: Transfer): Promise<StoredSnapshot> {
     const { index, term } = snapshot.metadata;
-    const { stored, source } = await this.#transport.fetchSnapshot(message.from, index, term, abort.signal);
-    await this.#store.receive(stored, source, abort.signal);
-    abort.signal.throwIfAborted();
-    return stored;
+    const { transport, snapshotStore, clock, snapshotTimeoutMs } = this.#options;
+    const timeoutMs = Math.min(snapshotTimeoutMs * 2 ** this.#stalls, TIMER_MAX_MS);
+    const attempt = new WatchedTransfer(clock, timeoutMs, abort.signal);
+    const { signal } = attempt;
+    try {
+      const { stored, source } = await attempt.watch(
+        transport.fetchSnapshot(message.from, index, term, signal),
+      );
+      const read: SnapshotSource['read'] = (...range) => attempt.watch(source.read(...range));
+      await snapshotStore.receive(stored, { read }, signal);
+      signal.throwIfAborted();
+      return stored;
+    } catch (error) {
+      if (attempt.stall === undefined) throw error;
+      this.#stalls += 1;
+      throw attempt.stall;
+    } finally {
+      attempt.close();
+    }
   }
 
   #pause(delayMs: number, signal: AbortSignal): Promise<void> {
@@ -154,7 +209,7 @@ export class SnapshotReceiver {
         signal.removeEventListener('abort', finish);
         resolve();
       };
-      const cancel = this.#clock.setTimer(delayMs, finish);
+      const cancel = this.#options.clock.setTimer(delayMs, finish);
       signal.addEventListener('abort', finish, { once: true });
     });
   }
