@@ -253,7 +253,7 @@ async function withTwoRoles(files: Readonly<Record<string, string>>) {
 test.each([
   ['defaults', '/own'],
   ['vars', 'left out'],
-])('a role never gets the %s of another role in place of its own', async (part, withHostValue) => {
+])('a role never gets the %s of another role by mistake', async (part, withHostValue) => {
   const { render, warnings } = await withTwoRoles({
     [`a/${part}/main.yml`]:
       'cache_dir: /a\nsame: [1]\nlog: "{{ cache_dir | default(0) }}/log"\nmine: "{{ role_name | default(0) }}"\norder: {x: 1, z: 2}',
