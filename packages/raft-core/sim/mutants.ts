@@ -247,7 +247,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'reinstalled-votes-at-once',
     bug: 'a reinstalled member votes before it has asked the others which entries it needs',
-    firstSeed: 1010,
+    firstSeed: 37_747,
     file: 'runtime/handshake/member-handshake.ts',
     find: '    if (newest === undefined) return;\n',
     replace:
@@ -256,7 +256,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'old-copy-votes',
     bug: 'a member with an old copy of its data votes for a candidate that lacks committed entries',
-    firstSeed: 1340,
+    firstSeed: 37_747,
     file: 'core/raft/election.ts',
     find: ' && raft.hasRequired(candidateLast)',
     replace: '',

@@ -28,8 +28,8 @@ export interface RunResult {
 const MAX_HOSTS = 11;
 /** After the last fault, the cluster must work again within this time. */
 const RECOVERY_MS = 15_000;
-/** One in this many seeds has slow steps. They leave less time for other faults. */
-const SLOW_SEEDS = 4;
+/** Only these seeds have slow steps, which leave less time for other faults. The mutants' first seeds depend on the choice. */
+const SLOW_SEEDS = { first: 2, every: 6 } as const;
 
 /** One simulation: hosts, a network, clients, and a nemesis that causes faults. */
 export class World {
@@ -148,7 +148,7 @@ export class World {
   }
 
   get #hasSlowSteps(): boolean {
-    return this.#seed % SLOW_SEEDS === 0;
+    return this.#seed % SLOW_SEEDS.every === SLOW_SEEDS.first;
   }
 
   #slowDown(host: Host | undefined): void {
