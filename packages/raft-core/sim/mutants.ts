@@ -104,7 +104,7 @@ export const MUTANTS: readonly Mutant[] = [
     file: 'runtime/storage/snapshotter.ts',
     find: 'if (isTemporary(error)) {',
     replace: 'if (!this.#store) {',
-    firstSeed: 20,
+    firstSeed: 69,
   },
   {
     name: 'full-disk-acknowledges',
@@ -235,6 +235,7 @@ export const MUTANTS: readonly Mutant[] = [
     file: 'runtime/leadership/catch-up.ts',
     find: '      if (offer.index !== index) continue;\n',
     replace: '      if (offer.index > 0) continue;\n',
+    firstSeed: 20,
   },
   {
     name: 'applied-twice',
