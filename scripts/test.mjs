@@ -10,7 +10,7 @@ import { command, ensureInstalled, pinnedNode, root, run, scriptArgs, sourceArgs
 
 await ensureInstalled();
 const [tier, ...args] = scriptArgs();
-if (['undo', 'campaign', 'linux', 'takeover'].includes(tier))
+if (['undo', 'campaign', 'linux', 'takeover', 'slurm'].includes(tier))
   process.exit(await run(pinnedNode(), sourceArgs(`tests/${tier}/main.ts`, ...args)));
 
 const isPath = (arg, at) =>

@@ -175,6 +175,7 @@ export const SUITES: Readonly<Record<string, Suite>> = {
   'conformance-exact': conformance('--exact'),
 
   linux: { lane: 'containers', kind: 'scheduled', command: npm('test:linux'), packages: IMAGE_TOOLS },
+  slurm: { lane: 'containers', kind: 'scheduled', command: npm('test:slurm') },
   takeover: { lane: 'containers', kind: 'scheduled', command: npm('test:takeover') },
   'slow-images': {
     lane: 'containers',

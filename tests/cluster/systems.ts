@@ -36,14 +36,18 @@ export const RPM_SETTINGS = '%_dbpath /var/lib/rpm\n%_pkgverify_level digest';
 /** The lists of sid expire after a week, and a mirror can be a snapshot. Their signatures still count. */
 const OLD_LISTS = "; echo 'Acquire::Check-Valid-Until false;' >image/etc/apt/apt.conf.d/snapshot";
 
+/** Returns a minimal Debian of any release, including sid. */
+export const bootstrapped = (name: string): string =>
+  cachedImage(
+    `a minimal Debian ${name}`,
+    `debootstrap --variant=minbase ${name} image${name === 'sid' ? OLD_LISTS : ''}`,
+  );
+
 /** Returns the folder of a small Debian of the selected release, with at least these packages. Do not change it. */
 export function debianWith(...packages: readonly string[]): string {
   if (RELEASE === 'bookworm') return layeredImage(RELEASE, [...NODE_PACKAGES, ...packages]);
   const other = OTHER_RELEASES[RELEASE] ?? fail(`unknown system "${RELEASE}": use bullseye, bookworm or sid`);
-  const minimal = cachedImage(
-    `a minimal Debian ${RELEASE}`,
-    `debootstrap --variant=minbase ${RELEASE} image${RELEASE === 'sid' ? OLD_LISTS : ''}`,
-  );
+  const minimal = bootstrapped(RELEASE);
   const base = cachedImage(
     `the base image of ${RELEASE}`,
     `cp -a ${quoted(withPackages([...NODE_PACKAGES, ...other.packages], minimal))} image

@@ -20,6 +20,8 @@ export interface Scene {
   readonly isRescue: boolean;
   /** The whole bundle takes back the entries from this one on. */
   readonly undoes?: number | undefined;
+  /** The values of `--accept-loss`, from the entries and from the command line. */
+  readonly acceptedLosses?: readonly string[];
   readonly askJournal?: AskJournal | undefined;
 }
 

@@ -21,7 +21,7 @@ async function check(complaint: (hasFolder: boolean) => string) {
   const host = hostAt(root);
   const model = { ...host, isRoot: true, programs: { ...host.programs, run } };
   const outcome = await checkCandidate(
-    model,
+    { host: model },
     ITEM as unknown as Parameters<typeof checkCandidate>[1],
     `${root}/new`,
   ).then(() => 'accepted', String);

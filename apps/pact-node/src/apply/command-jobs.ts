@@ -10,7 +10,6 @@ import {
 import { failedWith, say } from '../messages.ts';
 import type { Scene } from '../scene.ts';
 import { isCommand, type Job } from '../state/records.ts';
-import type { Host } from '../system/host.ts';
 import {
   hasJob,
   isRunning,
@@ -31,17 +30,18 @@ const isReady = (unit: UnitFacts): boolean =>
 
 /** A unit can be active before it answers, so the command is repeated until its time limit. */
 async function runAfter(
-  host: Host,
+  scene: Scene,
   units: readonly string[],
   command: TimedCommand,
 ): Promise<CommandFailure | undefined> {
-  if (units.length === 0 || !host.hasSystemd) return runCommand(host, command);
+  const { host } = scene;
+  if (units.length === 0 || !host.hasSystemd) return runCommand(scene, command);
   for (const end = host.clock.uptime() + command[0]; ; await host.clock.sleep(RETRY_SECONDS)) {
     const lookup = await showUnits(host, units);
     const off = units.find((unit) => !isReady(lookup(unit)));
     const failure =
       off === undefined
-        ? await runCommand(host, command)
+        ? await runCommand(scene, command)
         : { status: NO_UNIT, reason: failedWith(`the command waits for ${off}, which does not run`) };
     const isHopeless = off !== undefined && !isStarting(lookup(off));
     if (failure === undefined || isHopeless || host.clock.uptime() >= end) return failure;
@@ -77,7 +77,7 @@ export class CommandJobs {
       const command = isDropped ? undefined : commandOfJob(host, job.verb, job.target);
       const text = JSON.stringify([command, awaitedUnits(job)]);
       if (command !== undefined && !failures.has(text))
-        failures.set(text, await runAfter(host, awaitedUnits(job), command));
+        failures.set(text, await runAfter(this.#scene, awaitedUnits(job), command));
       const { status, reason } = failures.get(text) ?? {};
       const failure = reason && textOf(reason);
       // A command that has never worked, or whose program or unit has gone too, does not fail the undo.

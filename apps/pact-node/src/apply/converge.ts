@@ -119,7 +119,7 @@ class Run {
       header: bundle.header,
       undoes: this.#options.undoes,
       repairsFrom: this.#origin.undoes,
-      acceptedLosses: [...(bundle.header.acceptedLosses ?? []), ...(this.#options.accepts ?? [])],
+      acceptedLosses: this.#scene.acceptedLosses ?? [],
       corrects: this.#options.task === 'correct',
       declared,
       ended: this.#findingsOf(this.#ended),
@@ -346,11 +346,8 @@ class Run {
 export async function converge(host: Host, declared: Bundle, options: ConvergeOptions): Promise<RunOutcome> {
   const canWrite = options.task !== 'look';
   const state = loadRecords(host, canWrite);
-  const moves = loadDirectories(
-    host,
-    [...(declared.header.acceptedLosses ?? []), ...(options.accepts ?? [])],
-    directoryJudge(host, declared.items, state),
-  );
+  const acceptedLosses = [...(declared.header.acceptedLosses ?? []), ...(options.accepts ?? [])];
+  const moves = loadDirectories(host, acceptedLosses, directoryJudge(host, declared.items, state));
   beginFileAccess(host, () => declaredDirectories(declared, state), moves);
   const takeOver = readFirstFormat(host, state);
   try {
@@ -366,6 +363,7 @@ export async function converge(host: Host, declared: Bundle, options: ConvergeOp
     pausedUnits: new Set(),
     isRescue: options.isRescue ?? false,
     undoes: options.undoes,
+    acceptedLosses,
     askJournal: options.askJournal,
   };
   const recall = async (): Promise<boolean> => canWrite && recallRecords({ ...scene, bundle: declared });

@@ -4,6 +4,7 @@ import { failedWith } from '../messages.ts';
 import type { Job } from '../state/records.ts';
 import type { Host } from '../system/host.ts';
 import { failureOf } from '../system/programs.ts';
+import { guardEnvironment, type GuardedRun } from '../units/guard-environment.ts';
 import { loaderOf } from './loaders.ts';
 
 export type TimedCommand = readonly [seconds: number, ...words: string[]];
@@ -50,12 +51,13 @@ export function commandOfJob(host: Host, verb: string, target: string): TimedCom
 
 /** `shown` returns what the reason can have of the output. */
 export async function runCommand(
-  { programs }: Host,
+  run: GuardedRun,
   [seconds, program = '', ...args]: TimedCommand,
   what = 'command',
   shown = (output: string): string => `: ${output}`,
 ): Promise<CommandFailure | undefined> {
-  const result = await programs.run(program, args, {
+  const result = await run.host.programs.run(program, args, {
+    variables: guardEnvironment(run),
     timeoutMs: 1_000 * seconds,
     onlyTail: true,
     isForSystem: true,

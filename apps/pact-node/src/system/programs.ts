@@ -27,6 +27,8 @@ export interface ProgramOptions {
   readonly input?: string | undefined;
   /** Replaces the whole environment. */
   readonly env?: NodeJS.ProcessEnv;
+  /** Adds to the default environment. */
+  readonly variables?: NodeJS.ProcessEnv;
   /** The program changes the system, so it starts in `/` with the usual umask. */
   readonly isForSystem?: boolean;
 }
@@ -106,7 +108,8 @@ function runProgram(
     onlyTail = false,
     onlyStatus = false,
     input,
-    env = { ...process.env, LC_ALL: 'C', LANGUAGE: 'C', SYSTEMD_COLORS: '0' },
+    variables,
+    env = { ...process.env, ...variables, LC_ALL: 'C', LANGUAGE: 'C', SYSTEMD_COLORS: '0' },
     isForSystem = false,
   }: ProgramOptions = {},
 ): Promise<ProgramResult> {

@@ -2,7 +2,8 @@
 import { signName, type Reason } from '@pact-journal/boot-files/internal/protocol';
 import type { Scene } from '../scene.ts';
 import type { Job, Origin } from '../state/records.ts';
-import { runHook } from '../system/hooks.ts';
+import { hasHook, runHook } from '../system/hooks.ts';
+import { guardEnvironment } from './guard-environment.ts';
 import type { Host } from '../system/host.ts';
 import { declaredStates, isDeclaredOff, isOwnUnit, type UnitMemory } from './memory.ts';
 import { canBeOwed, stopUnits } from './stopping.ts';
@@ -129,14 +130,16 @@ class JobRun {
 
   /** Lets the site keep a unit from reading new files that would cause a lasting loss. Nothing may block a boot or an undo. */
   async askSite(): Promise<void> {
-    const { host, bundle } = this.#scene;
-    if (host.isBooting) return;
+    const { host, acceptedLosses = [] } = this.#scene;
+    if (host.isBooting || !hasHook(host, 'restart')) return;
     for (const [unit, { rollout, undoes }] of this.#units('restart', 'reload')) {
       // A new rollout can also return to an earlier version.
       const isUndo = undoes !== undefined && rollout === undefined;
       if (isUndo || (isStopped(this.#before(unit)) && !this.#memory.owed.has(unit))) continue;
-      if (bundle.header.acceptedLosses?.includes(signName('unit', unit)) === true) continue;
-      const { failure } = await runHook(host, 'restart', {}, [unit]);
+      if (acceptedLosses.includes(signName('unit', unit))) continue;
+      const { failure } = await runHook(host, 'restart', { variables: guardEnvironment(this.#scene) }, [
+        unit,
+      ]);
       if (failure === undefined) continue;
       this.#vetoes.set(unit, failure.replaceAll('\n', ': '));
       this.#tried.add(unit);

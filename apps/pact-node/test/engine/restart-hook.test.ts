@@ -8,10 +8,15 @@ import { Machine } from './machine.ts';
 async function nodeWithHook(verb: string) {
   const machine = new Machine();
   onTestFinished(() => machine.remove());
-  const apply = async (sequence: number, text: string, acceptedLosses: string[] = []) => {
+  const apply = async (
+    sequence: number,
+    text: string,
+    acceptedLosses: string[] = [],
+    accepts: string[] = [],
+  ) => {
     const { header, ...rest } = bundleOf(sequence, [file('/etc/solo.conf', text, `${verb}/solo.service`)]);
     const bundle = { ...rest, header: { ...header, acceptedLosses } };
-    const outcome = await machine.run((host) => converge(host, bundle, { task: 'follow' }));
+    const outcome = await machine.run((host) => converge(host, bundle, { task: 'follow', accepts }));
     return [machine.takeLoads(), outcome?.differences.map(({ reason }) => reason.detail)];
   };
   await apply(1, 'old');
@@ -35,4 +40,10 @@ it('yields only to an accepted loss of exactly that unit', async () => {
   const apply = await nodeWithHook('restart');
   expect((await apply(2, 'new', ['unit', 'unit:base.service']))[0]).toEqual([]);
   expect(await apply(3, 'newer', ['unit:solo.service'])).toEqual([['solo.service'], []]);
+});
+
+it('yields to a loss that is accepted on the node after the refusal', async () => {
+  const apply = await nodeWithHook('restart');
+  expect((await apply(2, 'new'))[0]).toEqual([]);
+  expect(await apply(2, 'new', [], ['unit:solo.service'])).toEqual([['solo.service'], []]);
 });

@@ -13,7 +13,7 @@ import { checkJob, checkOf, isCheck, loadJob, runCommand, runJob } from '../../j
 import { loaderOf } from '../../jobs/loaders.ts';
 import { groupedBy, type Scene } from '../../scene.ts';
 import { exists } from '../../system/files.ts';
-import type { Host } from '../../system/host.ts';
+import type { GuardedRun } from '../../units/guard-environment.ts';
 import { NotApplied } from '../kind.ts';
 import { makeFolderOfSshd } from '../accounts/sshd.ts';
 
@@ -39,15 +39,15 @@ export function withCommands({ bundle }: Scene): Bundle {
 
 /** Throws if a check of the item refuses the file `candidate`. An image with programs runs its own. */
 export async function checkCandidate(
-  host: Host,
+  run: GuardedRun,
   { jobs, isSecret }: ItemOf<typeof FILE | typeof EDIT>,
   candidate: string,
 ): Promise<void> {
-  for (const check of new Set(jobs.filter(isCheck))) await runCheck(host, check, candidate, isSecret);
+  for (const check of new Set(jobs.filter(isCheck))) await runCheck(run, check, candidate, isSecret);
 }
 
-async function runCheck(host: Host, check: string, candidate: string, isSecret: boolean): Promise<void> {
-  const { root, isRoot } = host;
+async function runCheck(run: GuardedRun, check: string, candidate: string, isSecret: boolean): Promise<void> {
+  const { root, isRoot } = run.host;
   const isInside = root !== '' && isRoot && exists(`${root}/bin/sh`);
   const [seconds, ...words] = checkOf(check, isInside ? candidate.slice(root.length) : candidate);
   let printed = '';
@@ -57,7 +57,7 @@ async function runCheck(host: Host, check: string, candidate: string, isSecret: 
     return isSecret ? '' : `: ${output.replaceAll(/\S*\.pact-new-[\w-]*/gu, 'FILE')}`;
   };
   const attempt = (): ReturnType<typeof runCommand> =>
-    runCommand(host, [seconds, ...(isInside ? ['chroot', root] : []), ...words], 'check', shown);
+    runCommand(run, [seconds, ...(isInside ? ['chroot', root] : []), ...words], 'check', shown);
   let failure = await attempt();
   if (isRoot && (root === '' || isInside) && makeFolderOfSshd(root, printed)) failure = await attempt();
   if (failure !== undefined) throw new NotApplied(failure.reason);

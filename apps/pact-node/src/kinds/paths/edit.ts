@@ -228,7 +228,7 @@ export const editKind: ItemKind<DeclaredEdit, EditFacts, Attributes | null, Item
     };
     makePrivateFolder(dirname(storeOf(sight)));
     await write(sight, next.result, wanted, async (candidate) => {
-      await checkCandidate(scene.host, item, candidate);
+      await checkCandidate(scene, item, candidate);
       writeDurably(
         storeOf(sight),
         JSON.stringify([next, { ...next, result: text, version: edits[0]?.version ?? version }]),

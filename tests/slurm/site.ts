@@ -1,0 +1,110 @@
+/** One machine that is both controller and compute node, with the example site's guard and a real member. */
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { eventually } from '../cluster/processes.ts';
+import { ADMIN, Member } from '../undo/member.ts';
+import { TestNode } from '../undo/node.ts';
+import { root } from '../../scripts/lib/workspace.mjs';
+
+export const CONFIG = '/etc/slurm/slurm.conf';
+export const HOOK = '/etc/pact/hooks/restart';
+export const PARTITION = 'PartitionName=long Nodes=n1';
+
+const example = (path: string): string => readFileSync(join(root, 'apps/examples/slurm-site', path), 'utf8');
+const GUARD = example('files/slurm-keeps-jobs.sh');
+const CONFIG_FIELDS = /slurm\.liquid", template = true, (.*) \}$/mu.exec(example('site.toml'))?.[1];
+const JOBS = 'squeue -h -S i -o "%A %P %T"; pgrep -xf "sleep 1d"';
+
+export const file = (path: string, content: string, fields = 'restart = "slurmctld"'): string =>
+  `files."${path}" = { content = ${JSON.stringify(content)}, ${fields} }\n`;
+export const guard = (mode: string): string => file(HOOK, GUARD, `mode = "${mode}"`);
+
+const settingsFor = (auth: string): string => `ClusterName=test
+SlurmctldHost=n1
+SlurmUser=slurm
+AuthType=auth/${auth}
+CredType=cred/${auth}
+StateSaveLocation=/var/spool/slurmctld
+SlurmdSpoolDir=/var/spool/slurmd
+SlurmctldLogFile=/var/log/slurm/slurmctld.log
+ProctrackType=proctrack/linuxproc
+SelectType=select/cons_tres
+MessageTimeout=5
+ReturnToService=2
+NodeName=n1
+NodeName=n2
+PartitionName=short Nodes=ALL Default=YES
+${PARTITION}
+`;
+
+export class SlurmSite {
+  readonly auth: 'munge' | 'slurm';
+  readonly #member = new Member(1);
+  readonly #node: TestNode;
+  #jobs = '';
+
+  constructor(directory: string, auth: SlurmSite['auth']) {
+    this.#node = new TestNode(1, directory);
+    this.auth = auth;
+  }
+
+  /** Starts an empty journal and a clean node, whose partition `long` has a running and a held job. */
+  async start(): Promise<void> {
+    const [member, node] = [this.#member, this.#node];
+    await Promise.all([member.start(), node.boot()]);
+    // A new journal needs a moment to reach its feature level.
+    await eventually(() => this.#commit(guard('0755') + this.config(), []));
+    await member.command(['node', 'assign', node.name, 'site']);
+    await member.command(['node', 'register', node.name, `--mac=${node.mac}`]);
+    await node.follow(member.address, readFileSync(ADMIN.PACT_CA, 'utf8'));
+    await this.run(`plugin=disabled; case $(slurmd -V) in *' 22.'*) plugin=cgroup/v1; esac
+      echo CgroupPlugin=$plugin >/etc/slurm/cgroup.conf
+      systemctl --quiet enable --now ${this.auth === 'munge' ? 'munge' : ''} slurmctld slurmd`);
+    await this.submit();
+  }
+
+  async submit(): Promise<void> {
+    for (const flag of ['', '--hold'])
+      await eventually(() => this.run(`sbatch -D /tmp -p long ${flag} --wrap 'sleep 1d'`), 60_000);
+    await eventually(async () => assert.match((this.#jobs = await this.run(JOBS)), /RUNNING/u), 60_000);
+  }
+
+  async run(script: string): Promise<string> {
+    return (await this.#node.run(script)).trim();
+  }
+
+  /** Returns the declaration of slurm.conf after one replacement. */
+  config(from: string | RegExp = '', to = ''): string {
+    return file(CONFIG, settingsFor(this.auth).replace(from, to), CONFIG_FIELDS ?? assert.fail('no check'));
+  }
+
+  apply(toml: string, ...flags: readonly string[]): Promise<string> {
+    return this.#commit(toml, ['--now', '--wait', ...flags]);
+  }
+
+  rollOut(toml: string): Promise<string> {
+    return this.#commit(toml, ['--rollout=100%', '--wait']);
+  }
+
+  async assertKept(): Promise<void> {
+    assert.equal(await eventually(() => this.run(JOBS), 30_000), this.#jobs);
+  }
+
+  async assertPasses(toml: string, ...flags: readonly string[]): Promise<void> {
+    const show = 'systemctl show --property=InvocationID slurmctld';
+    const before = await this.run(show);
+    await this.apply(toml, ...flags);
+    assert.notEqual(await this.run(show), before);
+    await this.assertKept();
+  }
+
+  async assertRefused(toml: string, reason: RegExp): Promise<void> {
+    await assert.rejects(this.apply(toml), reason);
+    await this.assertKept();
+  }
+
+  #commit(toml: string, flags: readonly string[]): Promise<string> {
+    return this.#member.command(['commit', '-f', '-', '--format=toml', '--vcluster=site', ...flags], toml);
+  }
+}
