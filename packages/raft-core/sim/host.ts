@@ -14,7 +14,9 @@ import { INJECTED_FAILURE, LogImage, SimLogStore } from './sim-log-store.ts';
 import type { DiskBehaviour } from './sim-log-store.ts';
 import { SimTransport } from './sim-network.ts';
 import type { SimNetwork } from './sim-network.ts';
-import { SLOW_MS } from './tuning.ts';
+
+/** The duration of a slow step. It outlasts every timeout of the plan. */
+export const SLOW_MS = 1600;
 
 /** Options that all nodes of a cluster share. */
 export type Tuning = Partial<

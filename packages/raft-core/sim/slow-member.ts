@@ -1,7 +1,6 @@
 import type { RaftNode } from '../src/runtime/raft-node.ts';
-import type { Host } from './host.ts';
+import { SLOW_MS, type Host } from './host.ts';
 import { Violation } from './oracle.ts';
-import { SLOW_MS } from './tuning.ts';
 
 /** The parts of a recovered cluster that the scenario uses. */
 export interface SlowMemberScene {

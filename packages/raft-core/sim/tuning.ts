@@ -17,8 +17,6 @@ export interface WorldPlan {
 
 export const TICK_MS = 10;
 export const ELECTION_TICKS = 10;
-/** The duration of a slow step. It outlasts every timeout of the plan. */
-export const SLOW_MS = 1600;
 
 /** Chooses random parameters. The limits are small, so that the simulation reaches them. */
 export function planWorld(random: SeededRandom): WorldPlan {

@@ -2,7 +2,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { FailedValue } from '@pact-journal/boot-files/internal/ansible';
 import type { Definition } from './ansible-references.ts';
-import type { Variables } from './ansible-source.ts';
 import type { Table } from './source.ts';
 
 export type RolePart = 'defaults' | 'vars';
@@ -33,7 +32,7 @@ export class RoleVariables {
   }
 
   /** The `defaults` lose against the inventory, and the `vars` win. */
-  merged(part: RolePart): Variables {
+  merged(part: RolePart): Map<string, Definition> {
     return new Map(
       Array.from(this.#values[part], ([name, byRole]): [string, Definition] => {
         const values = [...byRole.values()];
