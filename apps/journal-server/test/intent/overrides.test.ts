@@ -77,9 +77,21 @@ test('a manual copy outlives the removal of its item', async () => {
   await apply('global.files."/etc/access" = { content = "leaver" }');
   await done('set files /etc/access --content leaver,vendor --node n1');
   expect(await apply('')).toContain('this change has no effect on n1:');
+  await done('set files /etc/access --mode 0600 --node n1');
   await repair('');
   await done('set files /etc/access --content new --node n1');
   expect(await apply('')).toBe('nothing to change\n');
+});
+
+test.each(['a copy', 'a rollback'])('%s keeps the item of a group that the node has left', async (way) => {
+  const site = (nodes: string) =>
+    `[groups.h]\nnodes = "${nodes}"\nfiles."/etc/access" = { content = "leaver" }`;
+  await apply(site('n[1-2]'));
+  const before = newest();
+  if (way === 'a copy') await done('set files /etc/access --content leaver,vendor --node n1');
+  expect((await apply(site('n2'))).includes('no effect on n1:')).toBe(way === 'a copy');
+  if (way === 'a rollback') await done(`rollback --node n1 --to ${before}`);
+  expect(await apply(site('n2'), '--plan')).toContain('files /etc/access: the site has no effect on n1:');
 });
 
 test('a temporary value replaces the item in its own scope', async () => {

@@ -1,8 +1,12 @@
 /** Finds the entry behind a declaration, so that a plan can say who has overridden a site. */
+import { UNSET, type KeyCell } from '../config/cell.ts';
 import { layersOf } from '../config/layers-of.ts';
 import { cellAt } from '../intent/fields.ts';
 import type { Tables } from '../tables/tables.ts';
 import type { Declaration } from './declarations.ts';
+
+/** A key can have millions of versions, most of them on disk. */
+const VERSIONS_MAX = 100;
 
 interface Source {
   readonly author: string;
@@ -21,19 +25,30 @@ export function originFinder(tables: Tables): (declaration: Declaration) => Decl
     sources.set(sequence, source);
     return source;
   };
+  /** Follows the edits of a value back to the last `unset`. A node can have had other scopes at each of them. */
+  const overriddenSite = (cell: KeyCell): string | undefined => {
+    let count = 0;
+    for (const { isKept, setBy } of cell.versions()) {
+      if (setBy === UNSET || (count += 1) > VERSIONS_MAX) break;
+      // A kept value still names the entry that has set it in the wider scope.
+      if (isKept === true && sourceOf(setBy).site !== undefined) return sourceOf(setBy).site;
+      for (const layer of [...layersOf(tables, cell.scope, setBy)].reverse()) {
+        const wider = layer.cell(cell.of);
+        const setter = wider === cell ? UNSET : (wider?.versionAt(setBy)?.setBy ?? UNSET);
+        if (setter !== UNSET && sourceOf(setter).site !== undefined) return sourceOf(setter).site;
+      }
+    }
+    return undefined;
+  };
   return (declaration) => {
-    const { group, item, kind } = declaration;
+    const { group, item, kind, site } = declaration;
     const scope = group === undefined ? declaration.scope : { Group: group };
     const cell = cellAt(tables, { scope, kind, key: item.key });
     // The key can be unset while a listing is under way.
     if (cell === undefined || cell.isUnset) return declaration;
     const sequence = cell.isKept ? cell.seq : cell.setBy;
-    const isOlderThan = (entry: number): boolean => cell.isKept || cell.setBy < entry;
-    const removed_by = layersOf(tables, scope)
-      .flatMap((layer) => layer.cell(cell.of) ?? [])
-      .flatMap(({ isUnset, seq }) => (isUnset && isOlderThan(seq) ? (sourceOf(seq).site ?? []) : []))
-      .at(-1);
-    const origin = { author: sourceOf(sequence).author, ...(removed_by && { removed_by }), sequence };
+    const over_site = site === undefined && cell.of.cells.length > 1 ? overriddenSite(cell) : undefined;
+    const origin = { author: sourceOf(sequence).author, ...(over_site && { over_site }), sequence };
     return { ...declaration, origin };
   };
 }

@@ -25,10 +25,10 @@ export interface Declaration {
    */
   readonly lasting?: DeltaItem;
   /**
-   * The entry that has set or kept the value, if the request asks for it. `removed_by`: a site that has removed the key from a wider
-   * scope, after this value was first set. @internal
+   * The entry that has set or kept the value, if the request asks for it. `over_site`: the site whose item this value replaced
+   * when it was written, even if the scope no longer inherits that item. @internal
    */
-  readonly origin?: { readonly author: string; readonly removed_by?: string; readonly sequence: number };
+  readonly origin?: { readonly author: string; readonly over_site?: string; readonly sequence: number };
 }
 
 /**

@@ -133,7 +133,11 @@ function overridesIn(stack: readonly Layer[], site: string | undefined): readonl
     }
     // A rollback keeps a value only until a wider scope changes the key.
     if (foreign === undefined || (foreign.kept === true && hidesChange)) continue;
-    const isRemoved = site !== undefined && foreign.origin?.removed_by === site;
+    // Without pruning, an item that the site no longer has stays in effect anyway.
+    const isRemoved =
+      site !== undefined &&
+      foreign.origin?.over_site === site &&
+      !stack.some((layer) => layer.foreign?.site === site);
     if (wanted === undefined && !isRemoved) continue;
     if (differs(foreign, wanted))
       found.push({ declaration: foreign, hidesChange, isInPlace: own !== undefined });

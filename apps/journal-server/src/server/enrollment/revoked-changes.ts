@@ -15,6 +15,8 @@ interface Revocation {
   readonly author: Identity;
   /** The result of `rolloutsBy` before the revocation. The leader can end these rollouts at any time. */
   readonly earlier: readonly EntrySeq[];
+  /** The result of `queuedBehind` before the revocation. */
+  readonly queued: readonly EntrySeq[];
 }
 
 const reasonFor = (principal: string): string => `its author ${principal} was revoked`;
@@ -22,22 +24,29 @@ const reasonFor = (principal: string): string => `its author ${principal} was re
 export const rolloutsBy = ({ unfinished }: JournalState, principal: string): readonly EntrySeq[] =>
   unfinished.rollouts.flatMap((each) => (unfinished.authorOf(each).principal === principal ? each.id : []));
 
+/** Returns the other rollouts that wait for one of these. */
+export const queuedBehind = ({ rollouts }: JournalState, ids: readonly number[]): readonly EntrySeq[] =>
+  rollouts.active.flatMap((each) =>
+    !ids.includes(each.id) && ids.includes(rollouts.blockerOf(each) ?? -1) ? each.id : [],
+  );
+
 /** Returns one line for each rollout, request and emergency of the principal. */
 export async function endChangesOf(member: Member, revocation: Revocation): Promise<readonly string[]> {
   const { journal, now } = member;
-  const { earlier, principal } = revocation;
+  const { earlier, principal, queued } = revocation;
   const lines: string[] = [];
   for (const id of new Set([...earlier, ...rolloutsBy(journal(), principal)])) {
     await stopRollout(member, id, revocation);
     lines.push(outcomeOf(journal(), id));
   }
+  for (const id of queued) lines.push(`this releases the queued ${rolloutName(id)} of another user`);
   for (const { expired, requester, sequence } of journal().approvals(now()))
     if (requester.principal === principal && !expired) lines.push(await deny(member, sequence, revocation));
   // Ending an emergency could revert a repair on its nodes, so a person decides that.
   for (const { scope, sequence } of journal().emergencies(now()))
     if (journal().entry(sequence)?.author.principal === principal)
       lines.push(
-        `the emergency of ${formatScope(scope)} continues: end it with "pact-journal emergency end"`,
+        `the emergency of ${formatScope(scope)} continues, and its nodes keep what they have: end it with "pact-journal emergency end --${formatScope(scope)}"`,
       );
   return lines;
 }

@@ -3,7 +3,7 @@ import { identityFromWire, journal } from '@pact-journal/journal-proto';
 import { certifiedName, certifiedPrincipal } from '@pact-journal/journal-state/internal/names';
 import { notPossible, type ServiceMethods } from '@pact-journal/journal/internal/member';
 import type { ServerMember } from '../member.ts';
-import { endChangesOf, rolloutsBy } from './revoked-changes.ts';
+import { endChangesOf, queuedBehind, rolloutsBy } from './revoked-changes.ts';
 
 const methods = journal.UserServiceDefinition;
 
@@ -20,10 +20,11 @@ export function userService(member: ServerMember): ServiceMethods<typeof methods
       const command = { type: 'RevokeUser', author, name, ...(message && { message }) } as const;
       const principal = certifiedPrincipal(name);
       const earlier = rolloutsBy(member.journal(), principal);
+      const queued = queuedBehind(member.journal(), earlier);
       const { sequence } = await writer.submit(command, context.requestId);
       return {
         sequence,
-        unfinished: { texts: [...(await endChangesOf(member, { author, earlier, principal }))] },
+        unfinished: { texts: [...(await endChangesOf(member, { author, earlier, principal, queued }))] },
       };
     }),
   };

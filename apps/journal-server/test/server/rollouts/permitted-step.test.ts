@@ -114,7 +114,7 @@ test('a revocation pauses the catch-up of a committed change, and names the reve
   const writer = { submitOwn: (command: JournalCommand) => Promise.resolve(site.must(command)) };
   const member = { journal: () => site.journal, now: () => site.journal.clock, writer };
   expect(
-    await endChangesOf(member as never, { author: admin, earlier: [], principal: bob.principal }),
+    await endChangesOf(member as never, { author: admin, earlier: [], queued: [], principal: bob.principal }),
   ).toEqual([expect.stringContaining(`rollback --change ${String(end)}`)]);
   expect(site.journal.rollouts.status(id)?.catch_up).toBe('paused');
 });

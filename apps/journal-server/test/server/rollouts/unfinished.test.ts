@@ -56,7 +56,8 @@ test("a revocation ends and lists the user's rollouts and requests, and no other
   const output = await pact('certs revoke bob --force');
   for (const name of [running, queued]) expect(output).toContain(`${name} (vcluster lab) is undone`);
   expect(output).toContain(`request ${pending} is denied`);
-  expect(output).toContain('the emergency of node p1 continues');
+  expect(output).toContain(`releases the queued ${other}`);
+  await pact(/emergency end [^"]+/u.exec(output)?.[0] ?? '');
   expect(await status(queued)).toMatchObject({ wave: 0, reason: 'its author cert:bob was revoked' });
   expect(await cluster.journal.approvals()).toEqual([]);
   expect(await status(other)).toMatchObject({ state: 'running' });
@@ -71,6 +72,8 @@ test('an abort names the queued rollout, which must meet the policy of its start
   const running = await start(`${CHANGE} one`);
   await becomes(running, { wave: 1 });
   const queued = await start(`${CHANGE} two --queue`);
+  // The leader has looked at it, so its status still names the blocker right after the abort.
+  await expect.poll(async () => (await status(queued)).nodes, PATIENCE).not.toEqual([]);
   await pact('policy set lab --set two_person_approval=true');
   expect(await pact(`rollout abort ${running}`)).toContain(`releases the queued ${queued}`);
   await becomes(queued, { state: 'undone', wave: 0 });

@@ -80,8 +80,7 @@ export function register(program: Command, context: CliContext): void {
           const [after] =
             action === 'abort' ? await journal.changes.rollouts.list({ sequence }).catch(() => []) : [];
           const outcome = after?.state === 'complete' ? 'stays committed; its catch-up has ended' : done;
-          const stillQueued = queued.length === 0 ? [] : await queuedRollouts(journal);
-          const released = queued.filter(({ name }) => !stillQueued.some((each) => each.name === name));
+          const released = await releasedBy(journal, sequence, queued);
           const names = released.length > 0 && { released: released.map(({ name }) => name) };
           if (context.globals.json)
             return context.out.json({ ...receipt, rollout: rolloutName(sequence), ...names });
@@ -99,6 +98,18 @@ export function register(program: Command, context: CliContext): void {
 /** An abort must not fail because of this list. */
 const queuedRollouts = async (journal: JournalClient): Promise<readonly RolloutStatus[]> =>
   (await journal.changes.rollouts.list({}).catch(() => [])).filter(isQueued);
+
+/** Returns those of the `queued` rollouts that wait for no other one after this abort. They start when its undo has ended. */
+async function releasedBy(
+  journal: JournalClient,
+  aborted: number,
+  queued: readonly RolloutStatus[],
+): Promise<readonly RolloutStatus[]> {
+  const isBehind = ({ reason }: RolloutStatus): boolean => reason.endsWith(rolloutName(aborted));
+  const behind = queued.filter(isBehind);
+  const now = behind.length === 0 ? [] : await queuedRollouts(journal);
+  return behind.filter(({ name }) => now.every((each) => each.name !== name || isBehind(each)));
+}
 
 function parseName(text: string): number {
   const digits = /^(?:rollout-)?(\d{1,15})$/u.exec(text)?.[1];
