@@ -38,7 +38,8 @@ stop
 started=$EPOCHREALTIME
 start
 echo "ready again after $(since) s"
-[ "$(./pact-journal apply site --plan)" = 'nothing to change' ] || { echo 'The entries are gone.'; exit 1; }
+# The tour has overridden one of the site's accounts on a node.
+[[ $(./pact-journal apply site --plan) == 'nothing to commit'* ]] || { echo 'The entries are gone.'; exit 1; }
 rm -r site
 ./pact-journal boot login1 --full | grep /etc/slurm/slurm.conf
 stop
