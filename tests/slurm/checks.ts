@@ -85,6 +85,19 @@ export const CHECKS: Readonly<Record<string, (site: SlurmSite) => Promise<void>>
     await site.assertPasses(options('-v'));
   },
 
+  async 'a return to an earlier file and the KillMode of slurmd are checked too'(site) {
+    const included = (text: string): string => file('/etc/slurm/test.conf', `${PARTITION}\n${text}\n`);
+    await site.apply(site.config(PARTITION, 'Include test.conf') + included(''));
+    await site.apply(included('PartitionName=new Nodes=n1'));
+    const job = await site.run('sbatch --parsable --hold -D /tmp -p new --wrap true');
+    await assert.rejects(site.apply(included('')), /would drop 1 of its jobs/u);
+    await site.run(`scancel ${job}`);
+    await site.assertPasses(included('# empty'));
+    await site.run(`mkdir -p /etc/systemd/system/slurmd.service.d
+      printf '[Service]\\nKillMode=control-group\\n' >/etc/systemd/system/slurmd.service.d/kill.conf; systemctl daemon-reload`);
+    await site.assertRefused(added(site, '# a comment'), /KillMode=process/u);
+  },
+
   async 'a controller that hangs or is down keeps its jobs, and can be repaired'(site) {
     const breakController = async (): Promise<void> => {
       await site.run(`echo SchedulerType=sched/typo >>${CONFIG}; systemctl restart slurmctld || :`);
@@ -97,6 +110,7 @@ export const CHECKS: Readonly<Record<string, (site: SlurmSite) => Promise<void>>
     await breakController();
     await assert.rejects(site.apply(renamed(site)));
     assert.match(await site.run('journalctl -t pact-node | grep would | tail -n 1'), DROPS);
+    await assert.rejects(site.apply(site.config('spool/slurmctld', 'spool/empty')));
     await site.assertPasses(added(site, '# repaired'));
     await breakController();
     await shadow(site, 'unshare', 'exit 1');

@@ -147,8 +147,9 @@ compare_with_state() {
     saved=$survivors
     [ -n "$saved" ] || return 0
   elif ! has_saved_jobs "$1"; then
+    ! has_saved_jobs $CONFIG || fail 'the controller would not find its saved jobs: keep StateSaveLocation, copy the state there'
     # A new controller has no state yet.
-    [ -n "$was_down" ] && ! has_saved_jobs $CONFIG && return
+    [ -z "$was_down" ] || return 0
     # A controller creates this file when it starts, and job_state only when it has something to save.
     { read_settings "$1" && as_slurm test -e "$state/clustername"; } || unknown 'neither squeue nor StateSaveLocation shows the jobs'
   fi
@@ -221,10 +222,21 @@ check_controller() {
   ! has_includes $CONFIG || check_jobs $CONFIG
 }
 
+# Unless Slurm moves the steps to other control groups, they belong to slurmd's unit.
+stop_ends_steps() {
+  local pid
+  [[ $(systemctl show --property=KillMode --value "$unit") =~ ^(process|none)$ ]] && return 1
+  for pid in $(pgrep -f '^slurmstepd: \[[0-9]'); do
+    if grep -qsE "^(0:|[0-9]+:name=systemd):.*/$unit(/|$)" "/proc/$pid/cgroup"; then return; fi
+  done
+  return 1
+}
+
 check_slurmd() {
   unit=slurmd.service
   has_steps || exit 0
   ! clears_state || fail 'with the option -c, slurmd would end its running jobs: pass --drain'
+  ! stop_ends_steps || fail 'systemd would end the running jobs together with slurmd: set KillMode=process in its unit'
   ! has_includes $CONFIG || check_steps $CONFIG
 }
 

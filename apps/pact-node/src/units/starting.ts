@@ -128,13 +128,14 @@ class JobRun {
     ]);
   }
 
-  /** Lets the site keep a unit from reading new files that would cause a lasting loss. Nothing may block a boot or an undo. */
+  /** Lets the site keep a unit from reading new files that would cause a lasting loss. Nothing may block a boot or an automatic undo. */
   async askSite(): Promise<void> {
     const { host, acceptedLosses = [] } = this.#scene;
     if (host.isBooting || !hasHook(host, 'restart')) return;
+    const isAutomatic = this.#scene.undoes !== undefined || this.#scene.isRescue;
     for (const [unit, { rollout, undoes }] of this.#units('restart', 'reload')) {
-      // A new rollout can also return to an earlier version.
-      const isUndo = undoes !== undefined && rollout === undefined;
+      // A rollback or a new rollout can also return to an earlier version, which jobs may no longer fit.
+      const isUndo = isAutomatic && undoes !== undefined && rollout === undefined;
       if (isUndo || (isStopped(this.#before(unit)) && !this.#memory.owed.has(unit))) continue;
       if (acceptedLosses.includes(signName('unit', unit))) continue;
       const { failure } = await runHook(host, 'restart', { variables: guardEnvironment(this.#scene) }, [

@@ -13,10 +13,11 @@ async function nodeWithHook(verb: string) {
     text: string,
     acceptedLosses: string[] = [],
     accepts: string[] = [],
+    undoes?: number,
   ) => {
     const { header, ...rest } = bundleOf(sequence, [file('/etc/solo.conf', text, `${verb}/solo.service`)]);
     const bundle = { ...rest, header: { ...header, acceptedLosses } };
-    const outcome = await machine.run((host) => converge(host, bundle, { task: 'follow', accepts }));
+    const outcome = await machine.run((host) => converge(host, bundle, { task: 'follow', accepts, undoes }));
     return [machine.takeLoads(), outcome?.differences.map(({ reason }) => reason.detail)];
   };
   await apply(1, 'old');
@@ -25,15 +26,24 @@ async function nodeWithHook(verb: string) {
   return apply;
 }
 
-it.each(['restart', 'reload'])('keeps a unit from its %s, but not from the way back', async (verb) => {
-  const apply = await nodeWithHook(verb);
-  const refused = [
-    [],
-    expect.arrayContaining([`did not ${verb}, because the hook restart has ended with status 127`]),
-  ];
-  expect(await apply(2, 'new')).toEqual(refused);
-  expect(await apply(2, 'new')).toEqual(refused);
-  expect(await apply(3, 'old')).toEqual([['solo.service'], []]);
+it.each(['restart', 'reload'])(
+  'keeps a unit from its %s, but not from the undo of a rollout',
+  async (verb) => {
+    const apply = await nodeWithHook(verb);
+    const refused = [
+      [],
+      expect.arrayContaining([`did not ${verb}, because the hook restart has ended with status 127`]),
+    ];
+    expect(await apply(2, 'new')).toEqual(refused);
+    expect(await apply(2, 'new')).toEqual(refused);
+    expect(await apply(3, 'old', [], [], 2)).toEqual([['solo.service'], []]);
+  },
+);
+
+it('can refuse a rollback, which may come long after its change', async () => {
+  const apply = await nodeWithHook('restart');
+  expect((await apply(2, 'new', ['unit:solo.service']))[0]).toEqual(['solo.service']);
+  expect((await apply(3, 'old'))[0]).toEqual([]);
 });
 
 it('yields only to an accepted loss of exactly that unit', async () => {

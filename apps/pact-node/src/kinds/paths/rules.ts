@@ -18,6 +18,9 @@ import { canUserChangePath } from './user-changes.ts';
 const PACKAGE_SOURCES =
   /^\/(?:etc\/(?:apt|dnf|zypp|yum\.repos\.d|pki\/(?:rpm-gpg|ca-trust)|hosts|resolv\.conf)|usr\/share\/keyrings|usr\/local\/share\/ca-certificates)(?:\/|$)/u;
 
+/** An update reads these to find the services that it must not restart. */
+const RESTART_EXCLUSIONS = /^\/etc\/(?:needrestart|sysconfig\/services)(?:\/|$)/u;
+
 /** The declared keys need no package. */
 const KEYS = /^\/etc\/ssh\/(?:pact-keys\/|sshd_config\.d\/00-pact-keys\.conf$)/u;
 /** With the program that reads them. */
@@ -60,7 +63,9 @@ export const PATH_RULES = {
   stageOf(item: BundleItem, scene: Scene): number {
     const [{ key, jobs }, managesPackages] = [item, changesPackages(scene.bundle)];
     if (key === VERSION_PATH) return STAGES.last;
-    const isSource = jobs.includes(USERS_JOB) || (managesPackages && PACKAGE_SOURCES.test(key));
+    const isSource =
+      jobs.includes(USERS_JOB) ||
+      (managesPackages && (PACKAGE_SOURCES.test(key) || RESTART_EXCLUSIONS.test(key)));
     if (isSource) return STAGES.sources;
     return managesPackages && isForLogins(item, scene) ? STAGES.logins : STAGES.paths;
   },
