@@ -58,6 +58,50 @@ describe('a peer that reads nothing', () => {
   );
 });
 
+describe('a slow link', () => {
+  it('gets no copies of a large append until that append is sent', async () => {
+    const [first, second] = [await startNode(1), await startNode(2)];
+    first.transport.setPeers([member(2, second.address)]);
+    for (const index of [1, 1, 1, 2]) first.transport.send(TWO, [append(index, 64 * KIB)]);
+    await vi.waitFor(() => expect(second.recorder.indexes()).toContain(2), WAIT);
+    expect(second.recorder.indexes()).toEqual([1, 2]);
+
+    await vi.waitFor(() => expect(first.transport.stats(TWO)?.queuedBytes).toBe(0), WAIT);
+    first.transport.send(TWO, [append(2, 64 * KIB)]);
+    await vi.waitFor(() => expect(second.recorder.indexes()).toEqual([1, 2, 2]), WAIT);
+  });
+
+  it(
+    'carries an append that outlasts the keepalive timeout, and is disconnected when it stops',
+    withClock(async (clock) => {
+      const timings = { keepaliveTimeoutMs: 3_000 };
+      const second = await startNode(2, { timings });
+      const relay = await Relay.to(second.address);
+      const first = await startNode(1, { timings });
+      relay.stall();
+      first.transport.setPeers([member(2, relay.address)]);
+      // The append takes at least 10 seconds. Like a leader, the test repeats it on each new connection.
+      let attempts = 0;
+      while (second.recorder.received.length === 0) {
+        const connections = first.events.filter(
+          (event) => event.type === 'connected' && event.lane === 'bulk',
+        );
+        if (connections.length > attempts) first.transport.send(TWO, [append(1, 400 * KIB)]);
+        attempts = connections.length;
+        expect(attempts).toBeLessThan(10);
+        relay.trickle(4 * KIB);
+        await clock.advance(100);
+      }
+
+      first.events.length = 0;
+      await clock.advance(6_000);
+      await clock.waitFor(() =>
+        expect(first.events).toContainEqual(expect.objectContaining({ type: 'disconnected', lane: 'bulk' })),
+      );
+    }),
+  );
+});
+
 describe('heartbeats', () => {
   it('arrive although entries are delayed', async () => {
     const second = await startNode(2);

@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import type { SnapshotContent, SnapshotMeta, StoredSnapshot } from '@pact-journal/raft-core';
 import { toLogIndex, toNodeId, toTerm } from '@pact-journal/raft-core';
 import fc from 'fast-check';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { DirectorySnapshotStore } from '../src/index.ts';
 import type { PayloadFormat } from '../src/index.ts';
 import { FaultyFileSystem } from '../src/testing/index.ts';
@@ -252,6 +252,30 @@ describe('a snapshot', () => {
       void store.read(manifest.sha256, 0, 1);
     });
     expect(await store.read(manifest.sha256, 0, 1)).toHaveLength(1);
+  });
+
+  it.each([
+    { bytesPerMs: 16, latencyMs: 0, largestRead: 16_000 },
+    { bytesPerMs: 16_384, latencyMs: 0, largestRead: 512 * 1024 },
+    { bytesPerMs: 16_384, latencyMs: 2_000, largestRead: 512 * 1024 },
+  ])('is received in reads that suit the link: %o', async ({ bytesPerMs, latencyMs, largestRead }) => {
+    const [from, store] = [openStore(), openStore()];
+    await Promise.all([from.open(), store.open()]);
+    const stored = await from.save(
+      meta(5),
+      content([{ key: 's', sealed: true, records: [randomBytes(3_000_000)] }]),
+    );
+    let nowMs = 0;
+    const clock = vi.spyOn(performance, 'now').mockImplementation(() => nowMs);
+    onTestFinished(() => clock.mockRestore());
+    const sizes: number[] = [];
+    const readSlowly: typeof from.read = (sha256, offset, maxBytes) => {
+      sizes.push(maxBytes);
+      nowMs += latencyMs + maxBytes / bytesPerMs;
+      return from.read(sha256, offset, maxBytes);
+    };
+    await store.receive(stored, { read: readSlowly }, new AbortController().signal);
+    expect(Math.max(...sizes)).toBe(largestRead);
   });
 
   it('can be received after a hanging transfer was aborted, and close aborts a transfer too', async () => {

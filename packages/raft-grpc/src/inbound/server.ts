@@ -12,7 +12,7 @@ import { readCommitted } from './committed-service.ts';
 import type { InboundHost } from './host.ts';
 import { serveMessages } from './message-stream.ts';
 import { describeSnapshot, readSnapshot } from './snapshot-service.ts';
-import { widenWindows } from './windows.ts';
+import { sizeWindows } from './windows.ts';
 
 /** Messages arrive as bytes, so that a malformed one is counted. grpc-js would throw. */
 const definition = {
@@ -45,7 +45,7 @@ export async function listen(host: InboundHost): Promise<PeerServer> {
   );
   const listener = createListener(options, (socket) => injector.injectConnection(socket));
   const port = await bind(listener, options.listen);
-  const leaveWindows = widenWindows(port, options.limits.windowBytes);
+  const leaveWindows = sizeWindows(port, options.limits.windowBytes, options.timings.keepaliveTimeoutMs);
   return {
     port,
     renewTls: (context) => {

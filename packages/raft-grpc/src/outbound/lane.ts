@@ -37,6 +37,9 @@ export type LaneState = 'waiting' | 'connecting' | 'ready' | 'closed';
 
 type MessageStream = ClientDuplexStream<Buffer, SendResponse>;
 
+/** Copies of a smaller append do not delay the lane for long. */
+const LARGE_APPEND_BYTES = 8 * 1024;
+
 /** One kind of traffic to one peer: a connection, a stream, and a queue of messages. */
 export class Lane {
   readonly name: LaneName;
@@ -53,6 +56,8 @@ export class Lane {
   /** True after `write` returned false, until the stream drains. */
   #blocked = false;
   #flushScheduled = false;
+  /** The newest large append, until the network has accepted it. */
+  #unsentAppend: Message | undefined;
 
   sentMessages = 0;
   sentBytes = 0;
@@ -88,8 +93,11 @@ export class Lane {
     }
     let dropped = 0;
     for (const message of messages) {
+      if (repeatsAppend(message, this.#unsentAppend)) continue;
       const sized = sizeMessage(message);
       dropped += sized.sizeBytes > this.#host.limits.maxFrameBytes - 16 ? 1 : this.#queue.push(sized);
+      if (dropped === 0 && message.type === 'MsgApp' && sized.sizeBytes >= LARGE_APPEND_BYTES)
+        this.#unsentAppend = message;
     }
     if (dropped > 0) {
       this.droppedMessages += dropped;
@@ -199,6 +207,7 @@ export class Lane {
     this.#client?.close();
     this.#client = undefined;
     this.#unsentBytes = 0;
+    this.#unsentAppend = undefined;
     this.#blocked = false;
     this.droppedMessages += this.#queue.clear();
     this.#state = 'waiting';
@@ -239,11 +248,20 @@ export class Lane {
       const more = stream.write(frame, () => {
         if (stream !== this.#stream) return;
         this.#unsentBytes -= frame.length;
+        if (batch.some(({ message }) => message === this.#unsentAppend)) this.#unsentAppend = undefined;
         this.#flush();
       });
       if (!more) this.#blocked = true;
     }
   }
+}
+
+/**
+ * Returns true if both appends start at the same entry. A leader repeats its first append on a new connection after each
+ * heartbeat, until the follower responds. On a slow link, those copies would fill the queue.
+ */
+function repeatsAppend(message: Message, previous: Message | undefined): boolean {
+  return message.type === 'MsgApp' && message.term === previous?.term && message.index === previous.index;
 }
 
 function encodeHello(hello: Hello): Buffer {

@@ -132,6 +132,7 @@ export class Relay {
       this.#pairs.delete(pair);
     };
     for (const socket of pair) socket.on('error', end).on('close', end);
+    for (const socket of pair) socket.setNoDelay();
     inbound.pipe(outbound);
     outbound.pipe(inbound);
     if (this.#stalled) inbound.unpipe(outbound).pause();
@@ -146,6 +147,14 @@ export class Relay {
   stall(): void {
     this.#stalled = true;
     for (const [inbound, outbound] of this.#pairs) inbound.unpipe(outbound).pause();
+  }
+
+  /** Forwards up to `maxBytes` from each stalled caller. */
+  trickle(maxBytes: number): void {
+    for (const [inbound, outbound] of this.#pairs) {
+      const bytes = inbound.read(Math.min(maxBytes, inbound.readableLength)) as Buffer | null;
+      if (bytes !== null) outbound.write(bytes);
+    }
   }
 
   /** Stops sending to callers. Their connections stay open. */

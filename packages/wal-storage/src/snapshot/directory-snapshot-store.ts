@@ -33,6 +33,7 @@ import type { ChunkInfo, SealedSection, Section } from './manifest.ts';
 import { readManifest } from './manifest-reader.ts';
 import type { ReadManifest } from './manifest-reader.ts';
 import { ManifestWriter } from './manifest-writer.ts';
+import { pacedSource } from './paced-source.ts';
 import { fetchChunk, throwIfAborted } from './receiver.ts';
 import { checkKey, checkedRecords } from './section-checks.ts';
 import { SectionLoader } from './section-loader.ts';
@@ -253,7 +254,14 @@ export class DirectorySnapshotStore implements SnapshotStore {
     const manifestPath = this.#partialManifest(sha256);
     if (!(await isIntact(this.#fileSystem, manifestPath, stored.manifest))) {
       await this.#fileSystem.remove(manifestPath);
-      await fetchChunk(this.#fileSystem, source, stored.manifest, this.#layout.partial, manifestPath, signal);
+      await fetchChunk(
+        this.#fileSystem,
+        pacedSource(source),
+        stored.manifest,
+        this.#layout.partial,
+        manifestPath,
+        signal,
+      );
     }
     const read = await this.#checkReceived(manifestPath, stored);
     const record = recordOf(manifestPath, read);
@@ -266,9 +274,13 @@ export class DirectorySnapshotStore implements SnapshotStore {
       const wanted = await this.#catalog.lacking(chunks);
       const take = (sections: readonly Section[]): readonly ChunkInfo[] =>
         chunksOf(sections).filter((chunk) => wanted.delete(chunk.sha256));
-      await this.#fetchChunks(take(read.sections.filter((section) => !waits(section))), source, signal);
+      await this.#fetchChunks(
+        take(read.sections.filter((section) => !waits(section))),
+        pacedSource(source),
+        signal,
+      );
       if (wanted.size > 0) await watcher?.onPresent(this.#hold(record));
-      await this.#fetchChunks(take(read.sections), source, signal);
+      await this.#fetchChunks(take(read.sections), pacedSource(source), signal);
       await this.#fileSystem.syncDirectory(this.#layout.chunks);
       await this.#fileSystem.syncDirectory(this.#layout.partial);
       this.#received.set(sha256, read);

@@ -7,7 +7,7 @@ import type { FileSystem } from '../fs/file-system.ts';
 import { isSha256 } from '../layout.ts';
 import { hashFile } from './chunks.ts';
 
-/** Size of one request. */
+/** Maximum size of one request. */
 const READ_SIZE_BYTES = 512 * 1024;
 
 export function throwIfAborted(signal: AbortSignal): void {
