@@ -200,7 +200,7 @@ test('values follow the nodes of a group, in the order of the groups', async () 
   await done('group set gpu n10 --order 2');
   await done('group set rack n[10-11] --order 1');
   await done('set kernel vm.pages 4096 --group gpu');
-  await done('set kernel vm.pages 7 --group rack');
+  expect((await run('set kernel vm.pages 7 --group rack')).stderr).toContain('no effect on n10:');
   await done('group set gpu n11');
   expect([await booted('n10', 'kernel'), await booted('n11', 'kernel')]).toEqual([
     { 'vm.pages': '7' },

@@ -107,7 +107,7 @@ test('an urgent set stays until the site has it, and a site without the setting 
     await done(`apply ${bob}`);
   }
   await done('set kernel vm.swappiness 7 --vcluster compute --ttl 1h');
-  expect(await done(`apply ${bob}`)).toContain('nothing to change');
+  expect(await done(`apply ${bob}`)).toMatch(/nothing to commit[^]*until its TTL ends/u);
   edit(bob, 'on_conflict = "refuse"', '');
   expect(await done(`apply ${bob}`)).toContain('this site overwrites kernel vm.swappiness');
   await done(`apply ${ann} --overwrite`);
@@ -138,7 +138,8 @@ test('git revert removes values, nodes, groups and policies, and leaves the work
 
 test('the recipe for CI works in a clone without secrets', async () => {
   const guide = readFileSync(join(import.meta.dirname, '../../../../docs/guides/site-file.md'), 'utf8');
-  const recipe = /## Pull requests[^]*?```sh\n([^]*?)```/u.exec(guide)?.[1] ?? '';
+  // This journal has no nodes to wait for. server/rollouts/unfinished.test.ts tests that part of the recipe.
+  const recipe = /## Pull requests[^]*?```sh\n([^]*?)```/u.exec(guide)?.[1]?.replace(' --wait', '') ?? '';
   const key = valueOf('files', '/etc/munge/munge.key');
   edit(bob, 'swappiness = 1', 'swappiness = 2');
   const script = `pact-journal() { "${process.execPath}" --conditions=@pact-journal/source "${MAIN}" "$@"; }\n${recipe}`;

@@ -81,9 +81,19 @@ function layersAfter(present: Present, plan: Plan, site: Site | undefined): Laye
   for (const { scope, delta } of plan.parts)
     for (const { kind, item } of itemsIn(delta)) {
       const own = item.action === 'Modify' ? { ...item, action: 'Add' as const } : item;
-      put(formatScope(scope), nameOfKey(kind, item.key), { own, isChanged: true });
+      const [place, key] = [formatScope(scope), nameOfKey(kind, item.key)];
+      const previous =
+        site === undefined && kind === 'network' ? layers.get(place)?.get(key)?.foreign?.item : undefined;
+      put(place, key, { own: previous ? changedAttributes(previous, own) : own, isChanged: true });
     }
   return layers;
+}
+
+/** A command that changes one attribute of an interface takes effect even if a node overrides another one. */
+function changedAttributes(previous: DeltaItem, next: DeltaItem): DeltaItem {
+  const before = mergeAttributes('', previous.value ?? '');
+  const changed = mergeAttributes('', next.value ?? '').filter((part) => !before.includes(part));
+  return changed.length === 0 ? next : { ...next, value: changed.join(' ') };
 }
 
 function placesAfter(present: Present, { groups, moves }: Plan): Omit<Present, 'declarations'> {

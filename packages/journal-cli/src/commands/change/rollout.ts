@@ -99,7 +99,7 @@ export function register(program: Command, context: CliContext): void {
 const queuedRollouts = async (journal: JournalClient): Promise<readonly RolloutStatus[]> =>
   (await journal.changes.rollouts.list({}).catch(() => [])).filter(isQueued);
 
-/** Returns those of the `queued` rollouts that wait for no other one after this abort. They start when its undo has ended. */
+/** Returns the `queued` rollouts that wait for no other one after this abort. They start when its undo has ended. */
 async function releasedBy(
   journal: JournalClient,
   aborted: number,
