@@ -70,7 +70,7 @@ export function register(program: Command, context: CliContext): void {
       (named: number | undefined, flags: AuthorFlags & { readonly message?: string }) =>
         withJournal(context, async (journal) => {
           const sequence = named ?? (await onlyActive(journal, action));
-          const queued = action === 'abort' ? await queuedRollouts(journal) : [];
+          const queued = action === 'abort' ? await queuedRollouts(journal).catch(() => undefined) : [];
           const receipt = await journal.changes.rollouts.steer(
             sequence,
             action,
@@ -80,7 +80,12 @@ export function register(program: Command, context: CliContext): void {
           const [after] =
             action === 'abort' ? await journal.changes.rollouts.list({ sequence }).catch(() => []) : [];
           const outcome = after?.state === 'complete' ? 'stays committed; its catch-up has ended' : done;
-          const released = await releasedBy(journal, sequence, queued);
+          // An abort must not fail because of this list.
+          if (queued === undefined)
+            context.out.warn(
+              'cannot check which queued rollouts this releases: run "pact-journal rollout status"',
+            );
+          const released = await releasedBy(journal, sequence, queued ?? []);
           const names = released.length > 0 && { released: released.map(({ name }) => name) };
           if (context.globals.json)
             return context.out.json({ ...receipt, rollout: rolloutName(sequence), ...names });
@@ -95,9 +100,8 @@ export function register(program: Command, context: CliContext): void {
   }
 }
 
-/** An abort must not fail because of this list. */
 const queuedRollouts = async (journal: JournalClient): Promise<readonly RolloutStatus[]> =>
-  (await journal.changes.rollouts.list({}).catch(() => [])).filter(isQueued);
+  (await journal.changes.rollouts.list({})).filter(isQueued);
 
 /** Returns the `queued` rollouts that wait for no other one after this abort. They start when its undo has ended. */
 async function releasedBy(
@@ -107,7 +111,7 @@ async function releasedBy(
 ): Promise<readonly RolloutStatus[]> {
   const isBehind = ({ reason }: RolloutStatus): boolean => reason.endsWith(rolloutName(aborted));
   const behind = queued.filter(isBehind);
-  const now = behind.length === 0 ? [] : await queuedRollouts(journal);
+  const now = behind.length === 0 ? [] : await queuedRollouts(journal).catch(() => behind);
   return behind.filter(({ name }) => now.every((each) => each.name !== name || isBehind(each)));
 }
 
