@@ -36,6 +36,7 @@ import {
 import type { Change, JournalView, NewConfigEntry } from '@pact-journal/journal-state';
 import {
   GLOBAL,
+  appending,
   assigning,
   booting,
   changeIn,
@@ -204,12 +205,7 @@ export const ROLES: readonly Row[] = [
     {
       recordsRefusals: true,
       ...row(configs.appendEntry, 'write', {
-        on: ({ entry }, view) =>
-          configAt(
-            entry?.scope,
-            entry?.entryType === config.EntryType.ROLLBACK ? entry.parent : undefined,
-            view,
-          ),
+        on: appending,
         node: ({ entry }) => REPORTS.has(entry?.entryType ?? config.EntryType.UNSPECIFIED),
       }),
     },

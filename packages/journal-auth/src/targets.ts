@@ -1,5 +1,5 @@
 /** Finds the scopes that a request concerns. The table of roles decides who can access them. */
-import { fromJson, type config, type journal, type policy, type stream } from '@pact-journal/journal-proto';
+import { config, fromJson, type journal, type policy, type stream } from '@pact-journal/journal-proto';
 import { JournalStateError, moveOf, nodesIn, parseEntryScope, scopesIn } from '@pact-journal/journal-state';
 import { parseChange } from '@pact-journal/journal-state/internal/commands';
 import { nodeSetOf } from '@pact-journal/journal-state/internal/names';
@@ -213,9 +213,20 @@ export const ofEntry = (
   if (scope === undefined) return EVERYTHING;
   const of = parseEntryScope(scope, 'entry.scope');
   if (entry_type !== 'Rollback' || typeof parent !== 'number') return ofScope(of);
-  const ids = nodesIn(of);
-  return [...ofScope(of), ...formerVClusters(ids, view, parent), ...formerGroups(ids, view, parent)];
+  return [...ofScope(of), ...rolledBack(nodesIn(of), view, parent)];
 };
+
+/** Like `ofEntry`, for an entry that a client sends as a protobuf message. */
+export const appending = ({ entry }: journal.AppendEntryRequest, view: JournalView): readonly CallTarget[] =>
+  entry?.entryType === config.EntryType.ROLLBACK && entry.parent !== undefined
+    ? [...scope(entry.scope), ...rolledBack(nodesOf(entry.scope), view, entry.parent)]
+    : scope(entry?.scope);
+
+/** Returns the owners of the values that a rollback gives back to these nodes. */
+const rolledBack = (ids: readonly string[], view: JournalView, parent: number): readonly CallTarget[] => [
+  ...formerVClusters(ids, view, parent),
+  ...formerGroups(ids, view, parent),
+];
 
 /** A rollout needs the same rights as its change or its entry. */
 export const rolledOut = (
@@ -274,7 +285,8 @@ export const proposal = (
   { approvalId, decision }: policy.DecideApprovalRequest,
   view: JournalView,
 ): readonly CallTarget[] => {
-  const entry = /^\d{1,15}$/.test(approvalId) ? view.entry(Number(approvalId) as EntrySeq) : undefined;
+  // Every spelling that the service accepts must find its entry here, such as one with leading zeros.
+  const entry = /^\d+$/.test(approvalId) ? view.entry(Number(approvalId) as EntrySeq) : undefined;
   return entry === undefined ? [] : approvalScopes(entry, view, decision).flatMap(ofScope);
 };
 
