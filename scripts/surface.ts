@@ -11,6 +11,7 @@ import { collectSurface } from './surface/collect.ts';
 import { parseExceptions } from './surface/exceptions.ts';
 import {
   findDeprecatedImports,
+  findExposedMembers,
   findInternalBreaks,
   findInternalExports,
   parseInternalNames,
@@ -67,6 +68,7 @@ function check(against: readonly Release[], today: Surface): void {
       internalRecords.filter((each) => each.name !== name),
       internalToday,
     ),
+    ...findExposedMembers(internalRecords.at(-1)?.lines ?? new Set(), internalToday, today.lines),
     ...findInternalExports(sources, internal),
     ...files.flatMap((file) => findDeprecatedImports(file, readFileSync(join(root, file), 'utf8'), internal)),
   ];

@@ -5,6 +5,7 @@ import { DEPRECATED_INTERNALS, specifiersIn } from '../lib/deprecated-internals.
 import { hasFlag, isDeprecatedInternal, isInternal, original, type Sources } from './sources.ts';
 import type { LineRecord } from './records.ts';
 import { findBreaks } from './types/compare.ts';
+import { Declarations } from './types/declarations.ts';
 
 /** Returns the lines of `surface/internal-names.txt`, such as `utilities reasonOf`. */
 export const parseInternalNames = (text: string): ReadonlySet<string> =>
@@ -15,6 +16,28 @@ export const findInternalBreaks = (records: readonly LineRecord[], today: Readon
   records.flatMap(({ name, lines }) =>
     findBreaks(lines, today).map(({ line, reason }) => `${name} ${line}\n    ${reason}`),
   );
+
+/**
+ * Finds the new members of private types, such as `Tables`, which only deprecated names expose. The next release would
+ * freeze them. A type that also has lines in the public surface can grow.
+ */
+export function findExposedMembers(
+  recorded: ReadonlySet<string>,
+  today: ReadonlySet<string>,
+  publicLines: ReadonlySet<string>,
+): string[] {
+  const old = new Declarations(recorded);
+  const publicNames = new Set(
+    [...new Declarations(publicLines).types.keys()].map((name) => name.replace(/(?:\/.*)?:/u, '~')),
+  );
+  return [...new Declarations(today).types]
+    .filter(([name]) => /^[\w-]*~\w+$/u.test(name) && old.types.has(name) && !publicNames.has(name))
+    .flatMap(([name, members]) => members.filter(({ key }) => old.membersOf(name, key).length === 0))
+    .map(
+      ({ line }) =>
+        `${line}\n    a deprecated name exposes this new member of a private type: tag it @internal`,
+    );
+}
 
 export function findInternalExports(
   { program, entryPoints }: Sources,

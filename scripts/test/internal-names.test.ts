@@ -3,7 +3,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import ts from 'typescript';
 import { expect, onTestFinished, test } from 'vitest';
-import { findDeprecatedImports, findInternalBreaks, findInternalExports } from '../surface/internal-names.ts';
+import {
+  findDeprecatedImports,
+  findExposedMembers,
+  findInternalBreaks,
+  findInternalExports,
+} from '../surface/internal-names.ts';
 import type { Sources } from '../surface/sources.ts';
 import { internalLines } from '../surface/types/exports.ts';
 
@@ -64,4 +69,18 @@ test.each([
   const linesOf = (text: string) =>
     new Set(internalLines(sourcesOf('', 'old', `/** @internal */\nexport ${text}`), RECORDED));
   expect(findInternalBreaks([{ name: 'one', lines: linesOf(before) }], linesOf(after))).toHaveLength(count);
+});
+
+test('a new member of a private type needs the tag @internal, unless the type is public too', () => {
+  const linesWith = (member: string) => {
+    const declarations = `interface Table { a: string;\n${member} }\nexport declare const old: Table;`;
+    return new Set(
+      internalLines(sourcesOf('', 'old', declarations), RECORDED).map((line) => line.replace(/\S+~/u, 'a~')),
+    );
+  };
+  const problems = (member: string, ...publicLines: string[]) =>
+    findExposedMembers(linesWith(''), linesWith(member), new Set(publicLines));
+  expect(problems('b: number')).toEqual([expect.stringMatching(/^a~Table \.b number\n.*tag it @internal/u)]);
+  expect(problems('/** @internal */\nb: number')).toEqual([]);
+  expect(problems('b: number', 'a/testing:Table is object')).toEqual([]);
 });

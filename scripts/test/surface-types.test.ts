@@ -12,6 +12,7 @@ const takes = (members: string): string =>
 const gives = (members: string): string =>
   `export interface O { ${members} } export declare function f(): O;`;
 const fn = (signature: string): string => `export declare function f${signature};`;
+const typeOnly = (members: string): string => `declare class C { ${members} } export type { C };`;
 
 /** The name of a change, the source before it, and the source after it. */
 type Change = readonly [string, string, string];
@@ -41,6 +42,11 @@ const COMPATIBLE: readonly Change[] = [
   ],
   ['a name for an inline type', fn('(o: { a: string }): void'), takes('a: string')],
   ['a changed private member', 'export class C { private a = 1; #b = 1; }', 'export class C {}'],
+  [
+    'another constructor of a class that is only a type',
+    typeOnly('constructor(t: { a: string }); static s: 1'),
+    typeOnly('constructor(t: { b: string })'),
+  ],
   ['a removed internal export', 'const a = 1;\n/** @internal */\nexport { a };', 'export {};'],
   ['a removed internal name', '/** @internal */\nexport const a = 1;', 'export {};'],
   ['a removed internal member', gives('\n/** @internal */\na: string; b: string'), gives('b: string')],
@@ -63,6 +69,8 @@ const BREAKING: readonly (readonly [...Change, string])[] = [
   ['an option that becomes required', takes('a?: string'), takes('a: string'), 'O .a? string'],
   ['a field of a result that becomes optional', gives('a: string'), gives('a?: string'), 'O .a string'],
   ['a retyped inner field', gives('a: { b: string }[]'), gives('a: { b: number }[]'), 'O~a .b string'],
+  ['a class that becomes only a type', 'export class C {}', typeOnly(''), 'C value NAME:C~static'],
+  ['a removed field of a class that is only a type', typeOnly('a: string'), typeOnly(''), 'C .a string'],
   ['a removed code', 'export type C = "a" | "b" | "c";', 'export type C = "a" | "c";', 'C type "b"'],
   [
     'a constructor that needs more',

@@ -8,6 +8,17 @@ interface Export {
   readonly name: string;
   readonly symbol: ts.Symbol;
   readonly isPublic: boolean;
+  /** False for a class behind `export type`: no program can call its constructor or its static methods. */
+  readonly hasValue: boolean;
+}
+
+/** Returns true if `export type` or `import type` is on the way from an entry point to the declaration. */
+function isTypeOnly(checker: ts.TypeChecker, symbol: ts.Symbol | undefined): boolean {
+  if (symbol === undefined || !hasFlag(symbol, ts.SymbolFlags.Alias)) return false;
+  return (
+    symbol.declarations?.some(ts.isTypeOnlyImportOrExportDeclaration) === true ||
+    isTypeOnly(checker, checker.getImmediateAliasedSymbol(symbol))
+  );
 }
 
 function allExports({ program, entryPoints }: Sources): Export[] {
@@ -16,9 +27,10 @@ function allExports({ program, entryPoints }: Sources): Export[] {
     (module === undefined ? [] : checker.getExportsOfModule(module)).flatMap((exported) => {
       const [name, symbol] = [prefix + exported.name, original(checker, exported)];
       const isPublic = !isInternal(checker, exported) && !isDeprecatedInternal(exported);
+      const hasValue = hasFlag(symbol, ts.SymbolFlags.Value) && !isTypeOnly(checker, exported);
       return isPublic && hasFlag(symbol, ts.SymbolFlags.Module)
         ? exportsOf(symbol, `${name}.`)
-        : [{ name, symbol, isPublic }];
+        : [{ name, symbol, isPublic, hasValue }];
     });
   const all = [...entryPoints].flatMap(([entry, file]) => {
     const source = program.getSourceFile(file);
@@ -30,8 +42,7 @@ function allExports({ program, entryPoints }: Sources): Export[] {
 
 function linesOf(writer: TypeWriter, all: readonly Export[]): string[] {
   for (const { name, symbol } of all) if (hasFlag(symbol, ts.SymbolFlags.Type)) writer.addType(name, symbol);
-  for (const { name, symbol } of all)
-    if (hasFlag(symbol, ts.SymbolFlags.Value)) writer.addValue(name, symbol);
+  for (const { name, symbol, hasValue } of all) if (hasValue) writer.addValue(name, symbol);
   return writer.finish();
 }
 
