@@ -9,12 +9,13 @@ import { runInSandbox } from './mutation/sandbox.ts';
 import { select, type Selection } from './mutation/selection.ts';
 import { filesOfWorkspace } from './testing/suite-files.ts';
 
-const USAGE = `usage: pnpm mutate SOURCE... [--tests PATH]... [--workers N] [--force]
+const USAGE = `usage: pnpm mutate SOURCE... [--tests PATH]... [--workers N] [--force] [--isolate]
 
   SOURCE        a file, a directory, or some lines of a file, such as FILE:10-40
   --tests PATH  runs only the quick tests in this file or directory, instead of all in the package
   --workers N   tests this many mutants at a time (default: 1)
-  --force       also tests the mutants that the previous run with the same SOURCE has killed`;
+  --force       also tests the mutants that the previous run with the same SOURCE has killed
+  --isolate     starts a process for each mutant; this is much slower, but right for modules that cache results`;
 
 /** Stryker is not in the workspace, so that only this command downloads it. */
 const STRYKER_VERSION = '10.3.0';
@@ -22,7 +23,13 @@ const cache = join(root, 'node_modules/.cache/mutation');
 const stryker = join(cache, `stryker-${STRYKER_VERSION}`);
 const inStryker = (path: string): string => join(stryker, 'node_modules/@stryker-mutator', path);
 
-async function readArguments(): Promise<Selection & { readonly workers: number; readonly force: boolean }> {
+interface Arguments extends Selection {
+  readonly workers: number;
+  readonly force: boolean;
+  readonly isolate: boolean;
+}
+
+async function readArguments(): Promise<Arguments> {
   const { values, positionals } = parseArgs({
     args: scriptArgs(),
     allowPositionals: true,
@@ -30,6 +37,7 @@ async function readArguments(): Promise<Selection & { readonly workers: number; 
       tests: { type: 'string', multiple: true, default: [] },
       workers: { type: 'string', default: '1' },
       force: { type: 'boolean', default: false },
+      isolate: { type: 'boolean', default: false },
       help: { type: 'boolean', default: false },
     },
   });
@@ -39,10 +47,10 @@ async function readArguments(): Promise<Selection & { readonly workers: number; 
   }
   if (!/^[1-9]\d*$/u.test(values.workers)) throw new Error('--workers needs a positive number');
   const selection = select(positionals, values.tests, await filesOfWorkspace());
-  return { ...selection, workers: Number(values.workers), force: values.force };
+  return { ...selection, workers: Number(values.workers), force: values.force, isolate: values.isolate };
 }
 
-const { sources, tests, workers, force } = await readArguments().catch((error: Error) =>
+const { sources, tests, workers, force, isolate } = await readArguments().catch((error: Error) =>
   fail(`${error.message}\n${USAGE}`, 2),
 );
 if (!existsSync(inStryker('vitest-runner'))) {
@@ -79,6 +87,7 @@ writeFileSync(
 
 const code = await runInSandbox([pinnedNode(), inStryker('core/bin/stryker.js'), 'run', config], results, {
   PACT_MUTATION_TESTS: JSON.stringify(tests),
+  PACT_MUTATION_WARM: String(!isolate),
 });
 if (code !== 0) fail('Stryker failed; the reason is above.');
 const { text, hasPassed } = summarize(readReport());

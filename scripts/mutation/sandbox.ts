@@ -40,7 +40,7 @@ export async function runInSandbox(
   const env = workspaceEnv({
     ...variables,
     TMPDIR: '/tmp',
-    // Each mutant starts a process, which would otherwise compile the sources and parse these certificates.
+    // Each new process would otherwise compile the sources and parse these certificates.
     NODE_COMPILE_CACHE: '/tmp/compiled',
     NODE_EXTRA_CA_CERTS: undefined,
   });
