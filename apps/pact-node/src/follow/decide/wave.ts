@@ -1,5 +1,5 @@
 /** Drains the node for its wave of a rollout, and judges it afterward. Only problems of the change count. */
-import { textOf } from '@pact-journal/boot-files/internal/protocol';
+import { isLockout, textOf } from '@pact-journal/boot-files/internal/protocol';
 import type { Difference } from '../../apply/outcome.ts';
 import {
   hasEmergency,
@@ -110,7 +110,15 @@ export function afterUnits(turn: Turn, { obstacle, wave }: ResultOf<'checkUnits'
   );
   const found = obstacle === undefined ? problems : [obstacle, ...problems];
   if (found.length === 0) return [{ type: 'checkHealth', wave }];
-  return judgeWave(turn, wave, found.find(({ state }) => state === 'failed') ?? found[0]);
+  return judgeWave(turn, wave, failureIn(found) ?? found[0]);
+}
+
+/** Returns the first failure. A lost login or sudo goes before its text, because only that stops a rollout after the canary. */
+function failureIn(checks: readonly WaveCheck[]): WaveCheck | undefined {
+  const [first, ...others] = checks.filter(({ state }) => state === 'failed');
+  if (first === undefined || isLockout(first.text)) return first;
+  const lockout = others.find(({ text }) => isLockout(text));
+  return lockout === undefined ? first : failed(`${lockout.text}\n${first.text}`);
 }
 
 /** Without an obstacle, the change is in effect and the node is healthy. */
