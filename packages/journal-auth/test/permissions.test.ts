@@ -251,6 +251,13 @@ describe('a compute node', () => {
     ['reads its own entry as JSON', call(getJournalEntry, { sequence: 0 }), true],
     ['reads the effect of its own entry', call(describeEffect, { sequence: 0 }), true],
     ['reads its earlier configuration', call(getEffectiveConfig, { scope: onNode('ml1'), asOf: 1 }), true],
+    [
+      'compares itself with its virtual cluster',
+      call(describeEffect, {
+        between: journal.DiffRequest.create({ leftScope: onNode('ml1'), rightScope: inVCluster('ml') }),
+      }),
+      true,
+    ],
     ['renews its certificate', call(renewCert), true],
     ["cannot read a neighbor's entry", call(getEntry, { sequence: 1 }), false],
     ["cannot read a neighbor's file", call(getFile, { scope: onNode('ml2') }), false],

@@ -2,7 +2,7 @@
 import { assert, expect, it } from 'vitest';
 import type { Caller } from '../src/caller.ts';
 import { CALLS, mayAt, methods, OTHERWISE, shortName, type Who } from './role-calls.ts';
-import { PLACES } from './role-places.ts';
+import { ADMIN as ONLY_ADMIN, PLACES } from './role-places.ts';
 import { ADMIN, computeNode, Site, STRANGER, user } from './site.ts';
 
 const CALLERS: readonly (readonly [Who, Caller])[] = [
@@ -48,3 +48,11 @@ it.each(Object.entries(CALLS))(
     );
   },
 );
+
+it('a call that only administrators can make tells others which role it needs', () => {
+  const site = new Site();
+  for (const { path } of methods.filter((method) => CALLS[shortName(method.path)]?.[1] === ONLY_ADMIN))
+    expect(site.refusal(user('pact-ops-ml'), { path, request: {} })).toContain(
+      'this needs the role pact-platform-admin',
+    );
+});
