@@ -7,11 +7,12 @@
  */
 import { canonicalJson, encodeUtf8, formatHash } from '../canonical.ts';
 import type { Declared, KeyCell } from '../config/cell.ts';
-import { layersOf } from '../config/layers-of.ts';
+import { isNode, layersOf } from '../config/layers-of.ts';
 import { VersionReader } from '../config/resolve.ts';
 import { JournalStateError } from '../errors.ts';
 import { partsOf } from '../parse/change-parts.ts';
 import { mapKinds } from '../parse/delta.ts';
+import { RULES_FOR_GROUP_COPIES } from '../parse/rules.ts';
 import { formatScope, scopesIn, type LayerScope } from '../parse/scope.ts';
 import { rolloutName } from '../parse/step-in.ts';
 import type { Tables } from '../tables/tables.ts';
@@ -121,10 +122,10 @@ export class Merge {
     const wanted = read(item.value);
     const texts = new Set<string>();
     for (const place of places)
-      for (const cells of this.#sourcesOf(place)) {
+      for (const { cells, heir } of this.#sourcesOf(place)) {
         const fieldsOf = (declared: Declared): ItemFields =>
           declared ? (read(declared.value) ?? { absent: true }) : {};
-        const present = this.#checkFields(place, cells, named, wanted ?? {}, fieldsOf);
+        const present = this.#checkFields(place, cells, named, wanted ?? {}, fieldsOf, heir);
         if (present['absent'] === true) throw conflict(this.#tables, placeName(place), newestOf(cells));
         texts.add(
           accountText({ ...present, ...Object.fromEntries(named.map((name) => [name, wanted?.[name]])) }),
@@ -170,12 +171,14 @@ export class Merge {
   }
 
   /** A group without its own item starts from the items of its nodes. */
-  #sourcesOf(place: ScopedKey): readonly (readonly KeyCell[])[] {
+  #sourcesOf(
+    place: ScopedKey,
+  ): readonly { readonly cells: readonly KeyCell[]; readonly heir?: LayerScope }[] {
     const { scope } = place;
-    if (scope === 'Global' || !('Group' in scope)) return [this.#cellsOf(place)];
+    if (scope === 'Global' || !('Group' in scope)) return [{ cells: this.#cellsOf(place) }];
     const [own, nodes] = [cellAt(this.#tables, place), this.#tables.groups.get(scope.Group)];
-    if (own?.isUnset === false || nodes === undefined) return [own ? [own] : []];
-    return nodes.map((Node) => this.#cellsOf({ ...place, scope: { Node } }));
+    if (own?.isUnset === false || nodes === undefined) return [{ cells: own ? [own] : [] }];
+    return nodes.map((Node) => ({ cells: this.#cellsOf({ ...place, scope: { Node } }), heir: { Node } }));
   }
 
   #cellsOf({ scope, kind, key }: ScopedKey): readonly KeyCell[] {
@@ -184,15 +187,14 @@ export class Merge {
   }
 
   /** Returns what rollouts will declare in the scopes from which a place inherits its fields. A copy of the old ones would hide that. */
-  #stagedWider(place: ScopedKey, cells: readonly KeyCell[]): ReturnType<typeof stagedAt> {
+  #stagedWider(place: ScopedKey, cells: readonly KeyCell[], heir: LayerScope): ReturnType<typeof stagedAt> {
     const source = cells.findLast((cell) => !cell.isUnset);
     if (source === undefined || this.#tables.rollouts.active.size === 0) return [];
-    const layers = layersOf(this.#tables, place.scope);
+    const layers = layersOf(this.#tables, this.#tables.rules < RULES_FOR_GROUP_COPIES ? place.scope : heir);
     const at = layers.findIndex((layer) => layer.cell(source.of) === source);
-    // A group copies the item of its nodes, which need not be in one of its own layers.
-    return (at < 0 ? [source] : layers.slice(at)).flatMap(({ scope }) =>
-      stagedAt(this.#tables, { ...place, scope }),
-    );
+    // Under the older rules, the item that a group copies need not be in these layers. No copy hides a node's own item.
+    const hidden = at < 0 ? [] : layers.slice(at + 1).filter(({ scope }) => !isNode(scope));
+    return [source, ...hidden].flatMap(({ scope }) => stagedAt(this.#tables, { ...place, scope }));
   }
 
   #checkWhole(place: ScopedKey, item: DeltaItem): void {
@@ -217,13 +219,14 @@ export class Merge {
     return (decision?.pending ?? expires ?? Infinity) < base;
   }
 
-  /** Returns the present fields. */
+  /** Returns the present fields. `heir` is the scope that gets `cells`: for a group, it can be one of its nodes. */
   #checkFields(
     place: ScopedKey,
     cells: readonly KeyCell[],
     named: readonly string[],
     wanted: ItemFields,
     fieldsOf: (declared: Declared) => ItemFields,
+    heir = place.scope,
   ): ItemFields {
     const [tables, { base, ttlSeconds }] = [this.#tables, this.#terms];
     const now = effective(cells, (cell) => cell.declared);
@@ -240,7 +243,9 @@ export class Merge {
       differing(present, fieldsOf(other))
         .filter((name) => !named.includes(name))
         .join(', ');
-    const inherited = this.#stagedWider(place, cells).filter(({ declared }) => unnamed(declared) !== '');
+    const inherited = this.#stagedWider(place, cells, heir).filter(
+      ({ declared }) => unnamed(declared) !== '',
+    );
     for (const { declared, seq } of [...stagedAt(tables, place), ...inherited])
       if (unnamed(declared) !== '' || seq > (base ?? Infinity))
         throw new JournalStateError(

@@ -35,7 +35,7 @@
  *   A policy can make that the default. A file can ask for a drain, or to arrive on all nodes together.
  *   A template in a rollout counts for approvals and required rollouts, even if no committed file is a Liquid template.
  * - 15: a policy can name observers and require checks. A rollout records what it asks of an observer, and can pause for an unknown result.
- * - 16: a rollout can reboot only some of its nodes.
+ * - 16: a rollout can reboot only some of its nodes. A group cannot copy an account that a rollout overrides for its nodes.
  */
 export const RULES_NEWEST = 16;
 
@@ -86,6 +86,9 @@ export const RULES_FOR_OBSERVERS = 15;
 
 /** Version 16. @internal */
 export const RULES_FOR_SELECTED_REBOOTS = 16;
+
+/** From this version on, a group's copy of an account is checked against the rollouts in all layers of its nodes. @internal */
+export const RULES_FOR_GROUP_COPIES = 16;
 
 /** Returns the feature level that a version of the rules belongs to. Every release that knows version 1 also knows 3. */
 export function levelOfRules(rules: number): number {
