@@ -90,9 +90,9 @@ export class Admin {
   }
 
   /** Runs a block of the guide. Its variables stay for the later blocks. */
-  follow(name: BlockName): Promise<string> {
+  follow(name: BlockName, adapt = (script: string): string => script): Promise<string> {
     this.unusedBlocks.delete(name);
-    return this.run(`set -a; . ./variables\n${guideBlock(name)}export -p >variables`);
+    return this.run(`set -a; . ./variables\n${adapt(guideBlock(name))}export -p >variables`);
   }
 
   async openShell(): Promise<void> {

@@ -1,6 +1,6 @@
 /** Changes that break only the next boot of a node with a disk. */
 import assert from 'node:assert/strict';
-import { assertOn, awaitBoot, reboot, ROLLOUT, type Checks, type Cluster } from './cluster.ts';
+import { assertOn, awaitBoot, PATIENT, reboot, type Checks, type Cluster } from './cluster.ts';
 import { Container } from './container.ts';
 import type { NodeName } from './network.ts';
 import { eventually } from './processes.ts';
@@ -34,7 +34,7 @@ export const badBootInRollout = (node: NodeName): Checks => ({
       await reboot(cluster, node, { keepDisk: true });
     }
     await countBoots(cluster, node);
-    await admin.run(`${BAD_LINE} --node ${node} ${ROLLOUT} --reboot --boot-timeout 30m`);
+    await admin.run(`${BAD_LINE} --node ${node} ${PATIENT} --reboot --boot-timeout 30m`);
     const status = await eventually(async () => {
       const output = await admin.run('pact-journal rollout status || :');
       assert.match(output, /undone on 1 of 1/u);
@@ -53,14 +53,14 @@ export const badBootAfterCommit = (node: NodeName): Checks => ({
   async 'bad boot: after a plain commit of that line, the next boot goes back and reboots once'(cluster) {
     const { admin } = cluster;
     await countBoots(cluster, node);
-    await admin.run(`${BAD_LINE} --node ${node} --wait --wait-timeout 5m`);
+    await admin.run(`${BAD_LINE} --node ${node} --now --wait --wait-timeout 5m`);
     await admin.on(node, 'grep /local /etc/fstab && sync');
     await reboot(cluster, node, { keepDisk: true });
     await eventually(async () =>
       assert.match(await admin.run(`pact-journal node status ${node} || :`), WENT_BACK),
     );
     await assertBoots(cluster, node, 2);
-    await admin.run(`pact-journal unset files /etc/fstab --node ${node} --wait --wait-timeout 5m`);
+    await admin.run(`pact-journal unset files /etc/fstab --node ${node} --now --wait --wait-timeout 5m`);
     await assertOn(cluster, [node], 'pact-node diff', '');
   },
 });

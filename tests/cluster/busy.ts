@@ -5,6 +5,7 @@ import {
   assertRanOn,
   awaitBoot,
   awaitMembers,
+  awaitOn,
   COMPUTE_NODES,
   powerOn,
   type Checks,
@@ -45,7 +46,7 @@ export async function underJobs(
 }
 
 export async function assertInService(cluster: Cluster): Promise<void> {
-  await eventually(() => assertOn(cluster, ['ctl1'], 'sinfo -h -o %E', 'none'));
+  await awaitOn(cluster, ['ctl1'], 'sinfo -h -o %E', 'none');
   assertRanOn(await cluster.admin.on('ctl1', 'srun -N3 hostname'), COMPUTE_NODES);
 }
 
@@ -81,9 +82,11 @@ export const BUSY: Checks = {
     await assertOn(cluster, ['ctl1'], 'grep -c pact-rollout /var/log/slurm/slurmctld.log || :', '0');
   },
 
-  async 'a plain apply reverts a lockout'(cluster) {
-    const output = await applyBad(cluster, addFile('"/etc/security/limits.conf" = { absent = true }'));
-    assert.match(output, /undone on 1 of 1[^]*root could log in before this change/u);
+  async 'a plain apply reverts a lockout under jobs'(cluster) {
+    await underJobs(cluster, COMPUTE_NODES, async () => {
+      const output = await applyBad(cluster, addFile('"/etc/security/limits.conf" = { absent = true }'));
+      assert.match(output, /undone on 1 of 1[^]*root could log in before this change/u);
+    });
     await assertOn(cluster, NODE_NAMES, 'id -un', 'root');
   },
 
@@ -108,10 +111,10 @@ export const BUSY: Checks = {
         `printf '[vclusters.compute.network.eth0]\\nmtu = 1400\\n' >>site/site.toml && ${APPLY} --reboot --silent-after 40s`,
       );
       await status(/cpu002: passed/u);
-      await eventually(() => assertOn(cluster, ['ctl1'], 'sinfo -h -t drng -o %N', 'cpu[001,003]'));
+      await awaitOn(cluster, ['ctl1'], 'sinfo -h -t drng -o %N', 'cpu[001,003]');
       assert.match(await admin.run('pact-journal rollout status --json'), /"jobs_end_by": ?"\d{4}-/u);
       await admin.run(`${addFile('"/etc/issue" = { content = "second" }')} && ${APPLY}`);
-      await eventually(() => assertOn(cluster, NODE_NAMES, 'cat /etc/issue', 'second'));
+      await awaitOn(cluster, NODE_NAMES, 'cat /etc/issue', 'second');
       await eventually(async () =>
         assert.doesNotMatch(await admin.run('pact-journal rollout status'), /issue/u),
       );

@@ -20,7 +20,7 @@ export type Checks = Readonly<Record<string, (cluster: Cluster) => Promise<void>
 
 export const COMPUTE_NODES = ['cpu001', 'cpu002', 'cpu003'] as const;
 /** A busy machine must not make a node look silent. */
-export const ROLLOUT = '--rollout 1 --healthy-for 2s --silent-after 10m';
+export const PATIENT = '--silent-after 10m';
 
 export async function powerOn({ machines }: Cluster, nodes: readonly NodeName[]): Promise<void> {
   for (const node of nodes) await machines[node].powerOn();
@@ -32,10 +32,17 @@ export async function reboot(cluster: Cluster, node: NodeName, boot = { keepDisk
   await awaitBoot(cluster, [node]);
 }
 
-/** Returns the command that commits values to a node. */
-export function commit(node: NodeName, values: object, flags = ''): string {
+function commit(node: NodeName, values: object, flags: string): string {
   return `printf %s ${quoted(JSON.stringify(values))} | pact-journal commit -f - --format json --node ${node} ${flags}`;
 }
+
+/** Returns the command that gives values to a node in the policy's rollout, and waits for the result. */
+export const rollOut = (node: NodeName, values: object, flags = ''): string =>
+  commit(node, values, `${PATIENT} --wait ${flags}`);
+
+/** Returns the command that skips the rollout. Use it only to prepare or clean up, or if the check is about a plain commit. */
+export const commitNow = (node: NodeName, values: object, flags = ''): string =>
+  commit(node, values, `--now ${flags}`);
 
 /** Waits until `status` shows a leader, and all members answer. */
 export async function awaitMembers({ admin }: Cluster): Promise<void> {
@@ -65,6 +72,20 @@ export async function assertOn(
     printed,
     nodes.map((node) => `${node}: ${expected}`),
   );
+}
+
+/**
+ * Waits until cheap commands print this text on each of the nodes, which must not reboot meanwhile. The nodes poll by
+ * themselves, because each login costs a key exchange and a record in the journal.
+ */
+export function awaitOn(
+  cluster: Cluster,
+  nodes: readonly NodeName[],
+  script: string,
+  expected: string,
+): Promise<void> {
+  const poll = `until text=$(${script}); [ "$text" = ${quoted(expected)} ] || [ $SECONDS -ge 60 ]; do sleep 1; done; echo "$text"`;
+  return eventually(() => assertOn(cluster, nodes, poll, expected));
 }
 
 /** Asserts that the output of `srun hostname` has exactly these nodes. */

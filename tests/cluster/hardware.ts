@@ -3,15 +3,15 @@ import assert from 'node:assert/strict';
 import {
   assertOn,
   assertRanOn,
-  commit,
+  commitNow,
   COMPUTE_NODES,
-  ROLLOUT,
+  PATIENT,
   type Checks,
   type Cluster,
 } from './cluster.ts';
 import type { NodeName } from './network.ts';
 import { eventually } from './processes.ts';
-import { startJob } from './rollouts.ts';
+import { assertAllPassed, startJob } from './rollouts.ts';
 
 const BOOT = 'cat /proc/sys/kernel/random/boot_id';
 const MTU = 'cat /sys/class/net/eth0/mtu';
@@ -42,24 +42,21 @@ export const REBOOTS: Checks = {
     const boots = (): Promise<readonly string[]> =>
       Promise.all(COMPUTE_NODES.map((node) => admin.on(node, BOOT)));
     const before = await boots();
-    await admin.run(`pact-journal set network eth0 mtu=1400 --vcluster compute ${ROLLOUT} --reboot`);
+    await admin.run(`pact-journal set network eth0 mtu=1400 --vcluster compute ${PATIENT} --reboot`);
     await eventually(async () =>
-      assert.match(
-        await admin.run('pact-journal rollout status'),
-        /cpu002: checking: waits until it is idle/u,
-      ),
+      assert.match(await admin.run('pact-journal rollout status'), /complete, committed[^]*cpu002: waiting/u),
     );
     await eventually(() => assertReason(cluster, 'cpu002', 'pact-rollout'));
     await assertReason(cluster, 'cpu001', 'none');
     const between = await boots();
     assert.deepEqual(
       between.map((boot, at) => boot !== before[at]),
-      [true, false, false],
+      [true, false, true],
     );
 
     await assertOn(cluster, ['ctl1'], `squeue -h -j ${job} -o %T`, 'RUNNING');
     await admin.on('ctl1', `scancel ${job}`);
-    assert.match(await admin.run('pact-journal rollout status --wait'), /cpu\[001-003\]: passed/u);
+    await eventually(() => assertAllPassed(cluster));
     await assertOn(cluster, COMPUTE_NODES, MTU, '1400');
     assert.equal(await admin.on('cpu001', BOOT), between[0]);
     await assertReason(cluster, 'cpu003', 'fan');
@@ -73,11 +70,11 @@ export const REBOOTS: Checks = {
     const { admin } = cluster;
     const content = `#!/bin/sh\n[ "$(${MTU})" != 1300 ]\n`;
     await admin.run(
-      commit('cpu001', { files: { '/etc/pact/hooks/health': { content, mode: '0755' } } }, '--wait'),
+      commitNow('cpu001', { files: { '/etc/pact/hooks/health': { content, mode: '0755' } } }, '--wait'),
     );
     const good = await admin.on('cpu001', MTU);
     const { output } = await admin.try(
-      `pact-journal set network eth0 mtu=1300 --vcluster compute ${ROLLOUT} --reboot --wait`,
+      `pact-journal set network eth0 mtu=1300 --vcluster compute ${PATIENT} --reboot --wait`,
     );
     assert.match(output, /undone on 1 of 1\n +cpu001: failed: the hook health/u);
     await assertOn(cluster, COMPUTE_NODES, MTU, good);

@@ -3,7 +3,7 @@
  * image, which needs Debian's mirror. vitest then runs the groups of groups.ts. The last line is `N passed, N failed`.
  *
  * `GROUP...` runs only these groups.
- * `--essential` runs only the checks that CI runs for every change, and lists the others as skipped.
+ * `--essential` runs what CI runs: the groups `guide` and `jobs` of schedule.ts, and with `PACT_TEST_TURN` the group `turn`.
  * `--only REGEXP` starts the nodes, and then runs only the checks whose titles match.
  * `--shell` runs the first selected group, and opens the administrator's shell after its last check or first failure.
  * `--login-cost` runs no checks, and measures what recording adds to a login.
@@ -13,11 +13,11 @@
 import { join } from 'node:path';
 import { command, fail, run, scriptArgs, workspaceEnv } from '../../scripts/lib/workspace.mjs';
 import { copyGuideImage } from './debian.ts';
-import { selectGroups, titlesOf, type Group } from './groups.ts';
+import { titlesOf, type Group } from './groups.ts';
 import { guideBlock, NODE_IMAGE } from './guide.ts';
 import { precompileServer, writeCertificates } from './members.ts';
 import { writeNodeDeb } from './node-deb.ts';
-import { readOptions } from './options.ts';
+import { readOptions, selectGroups } from './options.ts';
 import { RunningGroup } from './running-group.ts';
 import { createSandbox, OWN_PROCESSES } from './sandbox.ts';
 import { VM_HOST_PACKAGES, vmBaseImage } from './vm-image.ts';
@@ -33,8 +33,7 @@ const directory = createSandbox('pact-first-cluster-', [
   ...(options.vm ? VM_HOST_PACKAGES : []),
 ]);
 if (options.vm) vmBaseImage();
-for (const group of selectGroups(options))
-  if (!options.essential || group.essential !== undefined) group.download?.();
+for (const group of selectGroups(options)) group.download?.();
 // All groups boot this image. Their networks are separate, so they can also have the same addresses and certificates.
 copyGuideImage(join(directory, 'image'));
 writeNodeDeb(directory);

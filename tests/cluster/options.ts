@@ -1,7 +1,12 @@
 /** The options of `npm run test:cluster`. */
 import { parseArgs } from 'node:util';
 import { fail } from '../../scripts/lib/workspace.mjs';
-import { GROUPS, type Selection } from './groups.ts';
+import { currentTurn } from '../support/scheduled.ts';
+import { GROUPS, titlesOf, VM_GROUP, type Group } from './groups.ts';
+import { FIRST_START } from './scenarios.ts';
+import { groupsOfRun } from './schedule.ts';
+import { LOGIN_COST } from './sessions.ts';
+import { SIGNS_COST } from './signs.ts';
 
 const OPTIONS = {
   shell: { type: 'boolean', default: false },
@@ -12,10 +17,17 @@ const OPTIONS = {
   only: { type: 'string', default: '' },
 } as const;
 
-export function readOptions(
-  args: string[],
-): Selection & { readonly shell: boolean; readonly essential: boolean } {
-  const names = GROUPS.map(({ name }) => name);
+interface Options extends Readonly<Record<Exclude<keyof typeof OPTIONS, 'only'>, boolean>> {
+  /** If this is empty, all groups run. */
+  readonly groups: readonly string[];
+  readonly only: RegExp;
+}
+
+const groupsOf = (isEssential: boolean): readonly Group[] =>
+  isEssential ? groupsOfRun(currentTurn()) : GROUPS;
+
+export function readOptions(args: string[]): Options {
+  const names = groupsOf(args.includes('--essential')).map(({ name }) => name);
   try {
     const { values, positionals } = parseArgs({ args, options: OPTIONS, allowPositionals: true });
     const unknown = positionals.find((each) => !names.includes(each));
@@ -29,4 +41,18 @@ usage: npm run test:cluster -- [GROUP]... [--essential] [--shell] [--vm] [--logi
       2,
     );
   }
+}
+
+/** Returns the groups that the options select, each with only its selected checks. */
+export function selectGroups(options: Options): readonly Group[] {
+  const costs = { ...(options['login-cost'] && LOGIN_COST), ...(options['signs-cost'] && SIGNS_COST) };
+  if (Object.keys(costs).length > 0) return [{ name: 'costs', setup: FIRST_START, checks: costs }];
+  const matches = (title: string): boolean => options.only.test(title);
+  return (options.vm ? [VM_GROUP] : groupsOf(options.essential))
+    .filter(({ name }) => options.groups.length === 0 || options.groups.includes(name))
+    .filter((group) => titlesOf(group).some(matches))
+    .map((group) => ({
+      ...group,
+      checks: Object.fromEntries(Object.entries(group.checks).filter(([title]) => matches(title))),
+    }));
 }

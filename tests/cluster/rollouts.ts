@@ -4,9 +4,10 @@ import {
   assertOn,
   assertRanOn,
   awaitMembers,
-  commit,
+  awaitOn,
   COMPUTE_NODES,
-  ROLLOUT,
+  PATIENT,
+  rollOut,
   type Checks,
   type Cluster,
 } from './cluster.ts';
@@ -18,10 +19,10 @@ const OTHERS = ['cpu002', 'cpu003', 'ctl1'] as const;
 /** Changes if slurm.conf is written, or a Slurm daemon starts. */
 const TRACES =
   'stat -c %i.%Z /etc/slurm/slurm.conf; systemctl show --value --property=InvocationID slurmd slurmctld';
-/** A busy machine must not make a node look silent. */
-const START =
-  'cp -r site broken && echo "SlurmdTimeot=300" >>broken/files/slurm.liquid && ' +
-  'pact-journal apply broken --rollout 1,50%,100% --silent-after 10m -m "a typing error" && rm -r broken';
+const TYPO = 'SlurmdTimeot=300';
+const applyTypo = (text: string, flags = ''): string =>
+  `cp -r site broken && printf %s '${text}' >>broken/files/slurm.liquid &&
+  pact-journal apply broken ${PATIENT} ${flags} -m "a typing error" && rm -r broken`;
 
 /** Afterward, the clients of Slurm in this shell get no answer from the controller. */
 const DEAF =
@@ -30,7 +31,7 @@ const ALL_HOOKS = ['idle', 'health', 'resume'].map((name) => `/etc/pact/hooks/${
 
 export const ROLLOUTS: Checks = {
   'a slurm.conf that keeps slurmd from starting reaches one node, and is undone while jobs run on the others':
-    (cluster) => checkUndone(cluster, () => cluster.admin.run(START)),
+    (cluster) => checkUndone(cluster, () => cluster.admin.run(applyTypo(TYPO))),
 
   async 'the same happens if the leader is killed during the wave, after Slurm has drained the node'(
     cluster,
@@ -40,14 +41,13 @@ export const ROLLOUTS: Checks = {
     await checkUndone(cluster, async () => {
       // This job keeps the wave open until the leader is dead.
       const job = await startJob(cluster, 'cpu001');
-      await admin.run(START);
+      // The controller waits for no job, so it would be the canary if its file changed too.
+      await admin.run(applyTypo(`{% if node.name != "ctl1" %}${TYPO}{% endif %}`, '--drain'));
       const status = JSON.parse(await admin.run('pact-journal status --json')) as {
         readonly leader_id: number;
       };
       leader = MEMBERS[status.leader_id - 1] ?? assert.fail('there is no leader');
-      await eventually(() =>
-        assertOn(cluster, ['ctl1'], 'sinfo -h -n cpu001 -o "%T %E"', 'draining pact-rollout'),
-      );
+      await awaitOn(cluster, ['ctl1'], 'sinfo -h -n cpu001 -o "%T %E"', 'draining pact-rollout');
       await members.crash(leader);
       await admin.on('ctl1', `scancel ${job}`);
     });
@@ -57,8 +57,9 @@ export const ROLLOUTS: Checks = {
 
   async 'a good change that restarts slurmd passes its waves, and Slurm resumes the nodes'(cluster) {
     const set = 'pact-journal set files /etc/slurm/note --content good --restart slurmd --vcluster compute';
-    const output = await cluster.admin.run(`${set} --rollout 1 --healthy-for 2s --silent-after 10m --wait`);
-    assert.match(output, /complete[^]*cpu\[001-003\]: passed/u);
+    const output = await cluster.admin.run(`${set} --drain ${PATIENT} --wait`);
+    assert.match(output, /complete, committed/u);
+    await assertAllPassed(cluster);
     await assertOn(cluster, ['ctl1'], 'sinfo -h -o %E', 'none');
   },
 
@@ -115,16 +116,23 @@ export const ROLLOUTS: Checks = {
     const { admin } = cluster;
     const key = { content: 'x'.repeat(64), mode: '0400', owner: 'munge:munge', restart: 'munge' };
     await assert.rejects(
-      admin.run(commit('cpu002', { files: { '/etc/munge/munge.key': key } }, `${ROLLOUT} --wait`)),
+      admin.run(rollOut('cpu002', { files: { '/etc/munge/munge.key': key } })),
       /cpu002: failed: the hook health[^]*the Slurm controller does not answer/u,
     );
     assertRanOn(await admin.on('ctl1', 'srun -N3 hostname'), COMPUTE_NODES);
   },
 };
 
+/** Asserts that all compute nodes have passed the newest rollout. The status has one line per result of the observer. */
+export async function assertAllPassed({ admin }: Cluster): Promise<void> {
+  const status = await admin.run('pact-journal rollout status');
+  const passed = status.match(/\S+(?=: passed)/gu) ?? assert.fail(status);
+  assert.equal(await admin.run(`nodeset --fold '${passed.join()}'`), 'cpu[001-003]', status);
+}
+
 export async function startJob(cluster: Cluster, node: NodeName): Promise<string> {
   const job = await cluster.admin.on('ctl1', `sbatch --parsable -o /dev/null -w ${node} --wrap "sleep 1d"`);
-  await eventually(() => assertOn(cluster, [node], 'pgrep -xfc "sleep 1d"', '1'));
+  await awaitOn(cluster, [node], 'pgrep -xfc "sleep 1d"', '1');
   return job;
 }
 
@@ -144,9 +152,7 @@ async function checkUndone(cluster: Cluster, start: () => Promise<unknown>): Pro
     /Rollback[^]*cpu001: slurmd\.service does not run/u,
   );
 
-  await eventually(() =>
-    assertOn(cluster, ['cpu001'], 'systemctl is-active slurmd && pact-node diff', 'active'),
-  );
+  await awaitOn(cluster, ['cpu001'], 'systemctl is-active slurmd && pact-node diff', 'active');
   await assertOn(cluster, NODE_NAMES, 'sha256sum /etc/slurm/slurm.conf', good);
   assert.deepEqual(await traces(), before);
   await assertOn(cluster, ['ctl1'], `squeue -h -j ${jobs.join()} -o %T`, 'RUNNING\nRUNNING');

@@ -6,12 +6,12 @@ import { command } from '../../scripts/lib/workspace.mjs';
 import { Admin } from './admin.ts';
 import type { Cluster } from './cluster.ts';
 import { Container } from './container.ts';
-import { selectGroups } from './groups.ts';
 import { Members } from './members.ts';
 import { NODE_NAMES, NODES, startDhcp, startNetwork, type NodeName } from './network.ts';
-import { readOptions } from './options.ts';
+import { readOptions, selectGroups } from './options.ts';
 import type { Request, Response } from './running-group.ts';
 import { enterSandbox } from './sandbox.ts';
+import { assertKeepsPolicy } from './site-policy.ts';
 import { VM_LEASE, VM_NODE } from './vm-checks.ts';
 import { VirtualMachine } from './vm.ts';
 
@@ -48,13 +48,16 @@ process.on(
   (request: Request) => void respond(request).then((response) => process.send?.(response)),
 );
 
+async function runCheck(title: string): Promise<void> {
+  await (group.setup[title] ?? group.checks[title] ?? assert.fail('unknown check'))(cluster);
+  const site = join(directory, 'site/site.toml');
+  if (existsSync(site)) assertKeepsPolicy(readFileSync(site, 'utf8'));
+}
+
 async function respond(request: Request): Promise<Response> {
   try {
     if (request === 'shell') await cluster.admin.openShell();
-    else
-      await (group.setup[request.title] ?? group.checks[request.title] ?? assert.fail('unknown check'))(
-        cluster,
-      );
+    else await runCheck(request.title);
     return {};
   } catch (error) {
     // The summary has only the first line.

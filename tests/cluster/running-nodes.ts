@@ -1,7 +1,7 @@
-/** What only a node with a running systemd can show. */
+/** What only a node with a running systemd can show. These checks are about plain commits, whose failures stay until a repair. */
 import assert from 'node:assert/strict';
 import { quoted } from '../../scripts/lib/workspace.mjs';
-import { assertOn, COMPUTE_NODES, type Checks } from './cluster.ts';
+import { assertOn, awaitMembers, COMPUTE_NODES, type Checks } from './cluster.ts';
 import { NODE_NAMES, NODES, PREFIX_LENGTH } from './network.ts';
 import { eventually } from './processes.ts';
 
@@ -25,16 +25,18 @@ export const RUNNING_NODES: Checks = {
 
   async 'a changed MTU is reported as "needs reboot", and the interface stays as it is'(cluster) {
     const { admin } = cluster;
-    const { output } = await admin.try('pact-journal set network eth0 mtu=1400 --vcluster compute --wait');
+    const { output } = await admin.try(
+      'pact-journal set network eth0 mtu=1400 --vcluster compute --now --wait',
+    );
     assert.match(output, /cpu\[001-003\].*needs reboot/u);
     await assertOn(cluster, COMPUTE_NODES, 'cat /sys/class/net/eth0/mtu', '1500');
-    await admin.run('pact-journal unset network eth0 --vcluster compute');
+    await admin.run('pact-journal unset network eth0 --vcluster compute --now');
     await eventually(() => assertOn(cluster, COMPUTE_NODES, 'pact-node diff', ''));
   },
 
   async 'a unit that fails some seconds after its restart is reported, until a commit repairs it'({ admin }) {
     const set = (path: string, text: string, flags = ''): Promise<string> =>
-      admin.run(`pact-journal set files ${path} --content ${quoted(text)} --node cpu002 ${flags}`);
+      admin.run(`pact-journal set files ${path} --content ${quoted(text)} --node cpu002 --now ${flags}`);
     const unit = (restart: string): string =>
       `[Service]\nExecStart=/bin/sh /etc/late.sh\nRestart=${restart}\n`;
     const shown = (): Promise<string> => admin.run('pact-journal node show cpu002');
@@ -59,16 +61,16 @@ export const RUNNING_NODES: Checks = {
     };
     const expected = (await starts()).map((count) => count + 1);
     await admin.run(
-      'pact-journal set files /etc/own --content x --restart pact-node,cron --node cpu001 --wait',
+      'pact-journal set files /etc/own --content x --restart pact-node,cron --node cpu001 --now --wait',
     );
     await eventually(async () => assert.deepEqual(await starts(), expected));
-    await admin.run('pact-journal set files /etc/next --content x --node cpu001 --wait');
+    await admin.run('pact-journal set files /etc/next --content x --node cpu001 --now --wait');
     assert.deepEqual(await starts(), expected);
   },
 
   async 'a failed reload is reported until one succeeds, and a failed unit until it is off'(cluster) {
     const { admin } = cluster;
-    const set = (words: string): string => `pact-journal set ${words} --node cpu003 --wait`;
+    const set = (words: string): string => `pact-journal set ${words} --node cpu003 --now --wait`;
     const unit = '[Service]\nExecStart=/bin/sh /etc/picky.sh\nExecReload=/bin/grep -q sleep /etc/picky.sh\n';
     const script = (text: string, verb: string): string =>
       set(`files /etc/picky.sh --content ${quoted(text)} --${verb} picky`);
@@ -96,7 +98,7 @@ export const RUNNING_NODES: Checks = {
     const { admin } = cluster;
     await admin.on('cpu002', 'mount --bind -o ro /etc /etc');
     const { output } = await admin.try(
-      'pact-journal set files /etc/issue --content late --node cpu002 --wait',
+      'pact-journal set files /etc/issue --content late --node cpu002 --now --wait',
     );
     assert.match(output, /^applied on 0 of 1\n +cpu002: files \/etc\/issue: failed: cannot write/mu);
     await admin.on('cpu002', 'umount --lazy /etc');
@@ -106,15 +108,16 @@ export const RUNNING_NODES: Checks = {
   async 'in the mode warn, a manual change stays, and is logged as a warning'(cluster) {
     const { admin } = cluster;
     const warnings = 'journalctl --unit=pact-node --priority=warning --output=cat | grep ^differs || :';
-    await admin.run('pact-journal set files /etc/issue --content late --node cpu002 --wait');
+    await admin.run('pact-journal set files /etc/issue --content late --node cpu002 --now --wait');
     await admin.on('cpu002', 'echo manual >/etc/issue');
-    await admin.run('pact-journal set files /etc/issue.net --content x --node cpu002 --wait');
+    await admin.run('pact-journal set files /etc/issue.net --content x --node cpu002 --now --wait');
     await assertOn(cluster, ['cpu002'], warnings, '');
     await admin.run('pact-journal policy set compute --set enforcement_mode=warn');
     await eventually(() =>
       assertOn(cluster, ['cpu002'], warnings, 'differs: files /etc/issue (changed on the node)'),
     );
     await assertOn(cluster, ['cpu002'], 'cat /etc/issue', 'manual');
+    await admin.run('pact-journal policy set compute --set enforcement_mode=observe');
   },
 
   async 'an upgrade of the package restarts the watcher, and keeps the settings'({ admin }) {
@@ -137,7 +140,9 @@ export const MEMBER_LOSS: Checks = {
       return /([\d.]+):9443/u.exec(connections)?.[1] ?? assert.fail('cpu002 waits at no member');
     });
     await members.crash(member);
-    await admin.run('pact-journal set files /etc/motd --content "one member is down" --global --wait');
+    await admin.run('pact-journal set files /etc/motd --content "one member is down" --global --now --wait');
     await assertOn(cluster, NODE_NAMES, 'cat /etc/motd', 'one member is down');
+    members.start(member);
+    await awaitMembers(cluster);
   },
 };

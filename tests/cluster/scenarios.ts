@@ -14,30 +14,18 @@ import { guideBlock } from './guide.ts';
 import { MEMBERS } from './members.ts';
 import { NODE_NAMES, type NodeName } from './network.ts';
 import { eventually } from './processes.ts';
+import { withShortTimers } from './site-policy.ts';
 
 const FIRST_NODES = ['ctl1', 'cpu001', 'cpu002'] as const;
 const VENDOR_STATE = 'sysctl -n net.core.somaxconn; sudo -l -U hpcuser | grep -c NOPASSWD; ls /etc/sudoers.d';
 const LAST_LIMIT = 'tail -n 1 /etc/security/limits.d/90-hpc.conf';
-
-/** Most checks are about plain commits and strict rollouts, and use the site to overwrite their manual changes. */
-const WITHOUT_POLICY = `sed -i '/^policy.rollout /d; /^policy.observers /d; /^complete = /d; /^on_conflict = /d' site/site.toml &&
-  for each in service compute; do pact-journal policy set $each --set rollout= --set 'observers=[]'; done`;
-
-export const OPT_OUT: Checks = {
-  async 'without the policy, a command commits at once and says so'({ admin }) {
-    const { output } = await admin.try(
-      `${WITHOUT_POLICY} && pact-journal set files /etc/plain --content 1 --node ctl1 2>&1`,
-    );
-    assert.match(output, /committed \d+[^]*revert/u);
-  },
-};
 
 export const FIRST_START: Checks = {
   async 'a controller and two compute nodes start from one image, and run a job'(cluster) {
     const { admin, members } = cluster;
     for (const address of MEMBERS) members.start(address);
     await awaitMembers(cluster);
-    await admin.follow('Describe the site #1');
+    await admin.follow('Describe the site #1', withShortTimers);
     await admin.follow('Start the nodes #1');
     await powerOn(cluster, FIRST_NODES);
     await awaitBoot(cluster, FIRST_NODES);
@@ -68,13 +56,12 @@ export const FIRST_START: Checks = {
 };
 
 /** Reaches the same site as `FIRST_START` with less work: it declares all nodes first, and then boots only these. */
-export const quickStart = (nodes: readonly NodeName[], { keepsPolicy = false } = {}): Checks => ({
+export const quickStart = (nodes: readonly NodeName[]): Checks => ({
   async 'the cluster starts'(cluster) {
     const { admin, members } = cluster;
     for (const address of MEMBERS) members.start(address);
     await awaitMembers(cluster);
-    await admin.follow('Describe the site #1');
-    if (!keepsPolicy) await admin.run(WITHOUT_POLICY);
+    await admin.follow('Describe the site #1', withShortTimers);
     await admin.follow('Start the nodes #1');
     await admin.run(guideBlock('Add a node #1').replace(' --wait', ''));
     await powerOn(cluster, nodes);

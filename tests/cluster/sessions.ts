@@ -1,6 +1,14 @@
 /** The records of logins and commands, with real sshd, sudo and clush. */
 import assert from 'node:assert/strict';
-import { assertOn, awaitBoot, awaitMembers, commit, reboot, type Checks, type Cluster } from './cluster.ts';
+import {
+  assertOn,
+  awaitBoot,
+  awaitMembers,
+  commitNow,
+  reboot,
+  type Checks,
+  type Cluster,
+} from './cluster.ts';
 import { MEMBERS } from './members.ts';
 import { NODES } from './network.ts';
 import { eventually } from './processes.ts';
@@ -50,7 +58,7 @@ export const FIRST_SESSIONS: Checks = {
     await admin.on(NODE, "useradd -m -s /bin/bash -p '*' -G staff dave; useradd -m -s /bin/bash -p '*' erin");
     await setRecording(cluster, ['staff']);
     const users = { bob: { uid: 3100, ssh_keys: [await admin.run('cat keys/bob.pub')] } };
-    await admin.run(commit(NODE, { files, users }, '--wait'));
+    await admin.run(commitNow(NODE, { files, users }, '--wait'));
     await admin.run(
       `${sshWith('alice')} uptime; echo 'echo "# typed" >>${LIMITS}; exit' | ${sshWith('bob')} -tt`,
     );
@@ -256,7 +264,7 @@ EOF
       '/etc/pam.d/sudo': { lines: ['session optional pam_exec.so /bin/true'], replaces: ['pam_exec'] },
       '/etc/bash.bashrc': { content: 'export FROM_SITE=$FROM_SITE+\n' },
     };
-    await admin.run(commit(NODE, { files }, '--wait'));
+    await admin.run(commitNow(NODE, { files }, '--wait'));
     const recorded = await admin.run(behavior);
     assert.match(recorded, /^only this\nno anything$/mu);
     await awaitTimeline(
@@ -270,7 +278,7 @@ EOF
     await setRecording(cluster, []);
     assert.equal(recorded, await admin.run(behavior));
     for (const path of ['/etc/bash.bashrc', '/etc/pam.d/sudo'])
-      await admin.run(`pact-journal unset files ${path} --node ${NODE} --wait`);
+      await admin.run(`pact-journal unset files ${path} --node ${NODE} --now --wait`);
     await assertOn(
       cluster,
       ['cpu002', NODE],

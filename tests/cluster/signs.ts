@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { cpuSecondsOf } from './cgroups.ts';
-import { assertOn, commit, ROLLOUT, type Checks, type Cluster } from './cluster.ts';
+import { assertOn, awaitOn, commitNow, rollOut, type Checks, type Cluster } from './cluster.ts';
 import { eventually } from './processes.ts';
 import { startJob } from './rollouts.ts';
 
@@ -16,7 +16,7 @@ Match User ada
 TrustedUserCAKeys /dev/null
 `;
 
-const roll = (values: object, flags = ''): string => commit(NODE, values, `${ROLLOUT} --wait ${flags}`);
+const roll = (values: object, flags = ''): string => rollOut(NODE, values, flags);
 const line = (path: string, text: string, more = {}): object => ({
   files: { [path]: { lines: [text], ...more } },
 });
@@ -24,7 +24,7 @@ const line = (path: string, text: string, more = {}): object => ({
 async function addAdministrator({ admin }: Cluster): Promise<void> {
   const ssh_keys = [await admin.run('cat .ssh/id_ed25519.pub')];
   const files = { '/etc/sudoers.d/ada': { content: 'ada ALL=(ALL) NOPASSWD: ALL\n', mode: '0440' } };
-  await admin.run(commit(NODE, { users: { ada: { uid: 2077, ssh_keys } }, files }, '--wait'));
+  await admin.run(commitNow(NODE, { users: { ada: { uid: 2077, ssh_keys } }, files }, '--wait'));
 }
 
 async function assertUndone({ admin }: Cluster, values: object, sentence: RegExp): Promise<void> {
@@ -110,8 +110,8 @@ export const SIGNS: Checks = {
     await admin.run(roll({ users: { bea: { uid: 2078 } }, files }));
     await assertUndone(cluster, { files: asking('/usr/bin/cta') }, /bea could log in .*cta/u);
     assert.equal(await admin.run(`ssh bea@${NODE} sudo id -un`), 'root');
-    await admin.run(`pact-journal unset users bea --node ${NODE} --wait`);
-    await admin.run(`pact-journal unset files ${Object.keys(files).join(' ')} --node ${NODE} --wait`);
+    await admin.run(`pact-journal unset users bea --node ${NODE} --now --wait`);
+    await admin.run(`pact-journal unset files ${Object.keys(files).join(' ')} --node ${NODE} --now --wait`);
   },
 
   async 'signs: logins are checked on a kernel with audit, and a probe that fails before a change is reported'(
@@ -122,7 +122,7 @@ export const SIGNS: Checks = {
     // With a limit in its unit, the probe also opens a terminal, for which Debian's sshd writes an audit record.
     const path = '/etc/systemd/system/ssh.service.d/private.conf';
     await admin.run(
-      commit(
+      commitNow(
         NODE,
         { files: { [path]: { content: '[Service]\nPrivateTmp=yes\n', restart: 'ssh' } } },
         '--wait',
@@ -140,7 +140,7 @@ export const SIGNS: Checks = {
     const output = await admin.run(roll({ files: { '/etc/unchecked': { content: '' } } }));
     assert.match(output.slice(output.indexOf(': complete')), warning);
     await admin.on(NODE, 'rm /usr/local/bin/ssh');
-    await admin.run(`pact-journal unset files /etc/unchecked ${path} --node ${NODE} --wait`);
+    await admin.run(`pact-journal unset files /etc/unchecked ${path} --node ${NODE} --now --wait`);
   },
 
   async 'signs: a loss after a commit shows until it is accepted, and a probe leaves no trace'(cluster) {
@@ -148,7 +148,10 @@ export const SIGNS: Checks = {
     await addAdministrator(cluster);
     await admin.on(NODE, 'journalctl -qn0 --cursor-file=/run/cursor');
     const closed = { files: { '/etc/nologin': { content: 'closed\n' } } };
-    await assert.rejects(admin.run(commit(NODE, closed, '--wait')), /login:ada: failed: ada could log in/u);
+    await assert.rejects(
+      admin.run(commitNow(NODE, closed, '--wait')),
+      /login:ada: failed: ada could log in/u,
+    );
     await eventually(async () =>
       assert.match(await admin.run('pact-journal node list'), /ada can no longer log in/u),
     );
@@ -156,11 +159,11 @@ export const SIGNS: Checks = {
       await admin.on(NODE, 'journalctl --cursor-file=/run/cursor'),
       /(?:sshd|sudo).*\bada\b/u,
     );
-    await admin.run(`pact-journal unset files /etc/nologin --node ${NODE} --wait-timeout 1m`);
+    await admin.run(`pact-journal unset files /etc/nologin --node ${NODE} --now --wait-timeout 1m`);
     await admin.run(roll(closed, '--accept-loss login'));
-    const withdrawn = await admin.run(`pact-journal unset users ada --node ${NODE} --wait`);
+    const withdrawn = await admin.run(`pact-journal unset users ada --node ${NODE} --now --wait`);
     assert.match(withdrawn, /applied on 1 of 1/u);
-    await admin.run(`pact-journal unset files /etc/nologin /etc/sudoers.d/ada --node ${NODE} --wait`);
+    await admin.run(`pact-journal unset files /etc/nologin /etc/sudoers.d/ada --node ${NODE} --now --wait`);
   },
 
   async 'signs: the failure of a unit that only a timer wants fails no rollout'(cluster) {
@@ -175,13 +178,13 @@ export const SIGNS: Checks = {
     const files = Object.fromEntries(
       Object.entries(units).map(([name, content]) => [`/etc/systemd/system/${name}`, { content }]),
     );
-    await admin.run(commit(NODE, { files, services: { 'tick.timer': 'enabled' } }, '--wait'));
-    await eventually(() => assertOn(cluster, [NODE], 'systemctl is-active work', 'active'));
+    await admin.run(commitNow(NODE, { files, services: { 'tick.timer': 'enabled' } }, '--wait'));
+    await awaitOn(cluster, [NODE], 'systemctl is-active work', 'active');
     await admin.run(roll({ files: { '/etc/end': { content: '' } } }));
     await assertOn(cluster, [NODE], 'systemctl is-failed work', 'failed');
-    await admin.run(`pact-journal unset services tick.timer --node ${NODE} --wait`);
+    await admin.run(`pact-journal unset services tick.timer --node ${NODE} --now --wait`);
     await admin.run(
-      `pact-journal unset files /etc/end ${Object.keys(files).join(' ')} --node ${NODE} --wait`,
+      `pact-journal unset files /etc/end ${Object.keys(files).join(' ')} --node ${NODE} --now --wait`,
     );
   },
 
@@ -189,12 +192,12 @@ export const SIGNS: Checks = {
     const content =
       '[Unit]\nConditionPathExists=/etc/late\n[Service]\nExecStart=sleep inf\n[Install]\nWantedBy=multi-user.target\n';
     const files = { '/etc/systemd/system/late.service': { content } };
-    await cluster.admin.run(commit(NODE, { files, services: { late: 'enabled' } }, '--wait'));
-    await cluster.admin.run(commit(NODE, { files: { '/etc/late': { content: '' } } }, '--wait'));
+    await cluster.admin.run(commitNow(NODE, { files, services: { late: 'enabled' } }, '--wait'));
+    await cluster.admin.run(commitNow(NODE, { files: { '/etc/late': { content: '' } } }, '--wait'));
     await assertOn(cluster, [NODE], 'systemctl is-active late', 'active');
-    await cluster.admin.run(`pact-journal unset services late --node ${NODE} --wait`);
+    await cluster.admin.run(`pact-journal unset services late --node ${NODE} --now --wait`);
     await cluster.admin.run(
-      `pact-journal unset files /etc/late /etc/systemd/system/late.service --node ${NODE} --wait`,
+      `pact-journal unset files /etc/late /etc/systemd/system/late.service --node ${NODE} --now --wait`,
     );
   },
 
@@ -205,7 +208,7 @@ export const SIGNS: Checks = {
     const mounts = (options: string): object => ({ '/data': { source: 'tmpfs', type: 'tmpfs', options } });
     const files = { '/srv/bob': { directory: true, owner: 'bob:bob', mode: '0700' } };
     await admin.run(
-      commit(NODE, { users: { bob: { uid: 2079 } }, files, mounts: mounts('size=1m') }, '--wait'),
+      commitNow(NODE, { users: { bob: { uid: 2079 } }, files, mounts: mounts('size=1m') }, '--wait'),
     );
     const asUser = 'runuser -u bob chmod 750 /srv/bob; chsh -s /bin/sh bob';
     const awaitHealthyTime = `timeout 120 sh -c 'until grep -q \\"ends\\" /etc/pact/state/signs.json; do sleep 0.2; done'`;
@@ -227,7 +230,7 @@ export const RETIREMENT: Checks = {
     await admin.run(String.raw`sed -i 's/001-003/002-003/; s/\[1-3\]/[2-3]/' site/site.toml`);
     const job = await startJob(cluster, NODE);
     await admin.run('pact-journal apply site --prune');
-    await eventually(() => assertOn(cluster, ['ctl1'], 'sinfo -h -t drng -o %N', NODE));
+    await awaitOn(cluster, ['ctl1'], 'sinfo -h -t drng -o %N', NODE);
     assert.match(await admin.run('pact-journal rollout status'), /ctl1: pending/u);
     await assertOn(cluster, ['ctl1'], `squeue -h -j ${job} -o %T && scancel ${job}`, 'RUNNING');
     await admin.run('pact-journal apply site --prune --wait');
@@ -256,11 +259,12 @@ export const SIGNS_COST: Checks = {
         `pact-journal policy set compute --set 'ignored_signs=${JSON.stringify(isOn ? [] : KINDS)}'`,
       );
       await sleep(3_000);
-      const change = (name: string, flags: string): Promise<string> =>
-        admin.run(commit(NODE, { files: { '/etc/motd': { content: `${name} ${String(round)}\n` } } }, flags));
+      const motd = (name: string): object => ({
+        files: { '/etc/motd': { content: `${name} ${String(round)}\n` } },
+      });
       const costs = {
-        'a commit': await cost(() => change('commit', '--wait')),
-        'a rollout': await cost(() => change('rollout', '--rollout 1 --wait')),
+        'a commit': await cost(() => admin.run(commitNow(NODE, motd('commit'), '--wait'))),
+        'a rollout': await cost(() => admin.run(roll(motd('rollout'), '--healthy-for 5s'))),
         ...(round < 2 && { '30 s of waiting': await cost(() => sleep(WAITING_MS)) }),
       };
       for (const [name, seconds] of Object.entries(costs))

@@ -6,7 +6,16 @@ import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { buildAptRepository } from '../support/packages.ts';
 import { quoted, root } from '../../scripts/lib/workspace.mjs';
-import { assertOn, commit, COMPUTE_NODES, reboot, ROLLOUT, type Checks, type Cluster } from './cluster.ts';
+import {
+  assertOn,
+  commitNow,
+  COMPUTE_NODES,
+  PATIENT,
+  reboot,
+  rollOut,
+  type Checks,
+  type Cluster,
+} from './cluster.ts';
 import { ADMIN_ADDRESS } from './network.ts';
 
 const agent = (version: string, program: string) => ({
@@ -70,7 +79,7 @@ async function withMirror(
   await admin.run('pact-journal policy set compute --set manage_packages=false');
 }
 
-const entryBefore = (output: string): number => Number(/committed (\d+)/u.exec(output)?.[1]) - 1;
+const entryOf = (output: string): number => Number(/committed (?:as entry )?(\d+)/u.exec(output)?.[1]);
 
 export const SITE_LIFE: Checks = {
   async 'site: a user joins, runs a job, leaves, and cannot log in'(cluster) {
@@ -103,14 +112,14 @@ export const SITE_LIFE: Checks = {
       files: { '/etc/sudoers.d/ops': { content, mode: '0440', check: ['visudo', '-cf', '%s'] } },
     });
     const traces = 'stat -c %i.%z /etc/sudoers.d/ops; ls -A /etc/sudoers.d; sudo -l -U hpcuser';
-    await admin.run(commit('ctl1', rule('hpcuser ALL=(ALL) ALL\n'), '--wait'));
+    await admin.run(commitNow('ctl1', rule('hpcuser ALL=(ALL) ALL\n'), '--wait'));
     const before = await admin.on('ctl1', traces);
     await assert.rejects(
-      admin.run(commit('ctl1', rule('hpcuser ALL=(ALL ALL\n'), `${ROLLOUT} --wait`)),
+      admin.run(rollOut('ctl1', rule('hpcuser ALL=(ALL ALL\n'))),
       /the check has ended with status 1.*syntax error/u,
     );
     await assertOn(cluster, ['ctl1'], traces, before);
-    await admin.run('pact-journal unset files /etc/sudoers.d/ops --node ctl1 --wait');
+    await admin.run('pact-journal unset files /etc/sudoers.d/ops --node ctl1 --now --wait');
   },
 
   async 'site: tmpfiles, library paths and certificate authorities take effect, and end'(cluster) {
@@ -125,9 +134,9 @@ export const SITE_LIFE: Checks = {
     };
     const effects =
       'ls /run | grep -c locks2; ldconfig -p | grep -c /opt/lib; openssl verify /etc/pact/server-ca.pem 2>&1 | grep -c OK; :';
-    const before = entryBefore(await admin.run(commit('ctl1', { files }, '--wait')));
+    const entry = entryOf(await admin.run(rollOut('ctl1', { files })));
     await assertOn(cluster, ['ctl1'], effects, '1\n1\n1');
-    await admin.run(`pact-journal rollback --node ctl1 --to ${before} --wait`);
+    await admin.run(`pact-journal rollback --change ${entry} --wait`);
     await assertOn(cluster, ['ctl1'], effects, '0\n0\n0');
   },
 
@@ -135,14 +144,14 @@ export const SITE_LIFE: Checks = {
     withMirror(cluster, async (requests) => {
       const set = (words: string): Promise<string> =>
         cluster.admin.run(`pact-journal ${words} --vcluster compute --wait`);
-      const before = entryBefore(
+      const entry = entryOf(
         await set(
-          `set files /etc/apt/sources.list --content 'deb [trusted=yes] http://${ADMIN_ADDRESS}/ ./'`,
+          `set files /etc/apt/sources.list --content 'deb [trusted=yes] http://${ADMIN_ADDRESS}/ ./' --now`,
         ),
       );
-      await set('set packages site-agent 1');
+      await set('set packages site-agent 1 --now');
       await assert.rejects(
-        set(`set packages site-agent 2 ${ROLLOUT}`),
+        set(`set packages site-agent 2 ${PATIENT}`),
         /undone on 1 of 1\s+cpu001: failed: site-agent\.service does not run/u,
       );
       assert.equal(requests.filter((name) => name === 'site-agent_2.deb').length, 1);
@@ -153,7 +162,7 @@ export const SITE_LIFE: Checks = {
         'cat /opt/site-agent; systemctl is-active site-agent; pact-node diff',
         '1\nactive',
       );
-      await set(`rollback --to ${before}`);
+      await set(`rollback --to ${entry - 1} --now`);
       await assertOn(
         cluster,
         COMPUTE_NODES,
@@ -183,7 +192,7 @@ export const SITE_LIFE: Checks = {
           .join('\n');
       await assertOn(cluster, ['cpu003'], column(0), column(1));
       // The mirror lacks the removed package, so only a clean image has it again.
-      await admin.run(`pact-journal rollback --node cpu003 --to ${entryBefore(output)}`);
+      await admin.run(`pact-journal rollback --change ${entryOf(output)} --now`);
       await reboot(cluster, 'cpu003');
     }),
 };

@@ -1,12 +1,13 @@
 /** Registers each check as a test. The groups run side by side, and the checks of one group run in order. */
 import { execFileSync } from 'node:child_process';
 import { afterAll, describe, expect, it } from 'vitest';
-import { skipUnlessScheduled } from '../support/scheduled.ts';
+import { currentTurn, skipUnlessScheduled } from '../support/scheduled.ts';
 import { literalGuideImage } from './debian.ts';
-import { isEssential, selectGroups, titlesOf } from './groups.ts';
+import { titlesOf } from './groups.ts';
 import { guideSystem } from './guide.ts';
-import { readOptions } from './options.ts';
+import { readOptions, selectGroups } from './options.ts';
 import { RunningGroup } from './running-group.ts';
+import { IMAGE_TURN, SLICES } from './schedule.ts';
 
 const [directory, ...args] = JSON.parse(process.env['PACT_TEST_CLUSTER'] ?? '[]') as readonly string[];
 if (directory === undefined) throw new Error('these tests need an image: run npm run test:cluster');
@@ -15,7 +16,7 @@ const groups = selectGroups(options);
 
 if (groups.some(({ name }) => name === 'guide'))
   it("the guide's own mmdebstrap command builds the image", (context) => {
-    skipUnlessScheduled(context);
+    skipUnlessScheduled(context, IMAGE_TURN);
     const query = [literalGuideImage(), 'dpkg-query', '--show', '--showformat=${Package}\n'];
     const installed = execFileSync('chroot', query, { encoding: 'utf8' }).split('\n');
     expect(installed).toEqual(expect.arrayContaining([...guideSystem().packages]));
@@ -25,12 +26,10 @@ for (const group of groups)
   describe(group.name, { concurrent: true }, () => {
     const running = new RunningGroup(group, directory, args);
     afterAll(() => running.stop());
-    for (const title of titlesOf(group))
-      it(title, { concurrent: false }, (context) => {
-        context.skip(
-          options.essential && !isEssential(group, title),
-          'scheduled: leave out --essential to run it',
-        );
-        return running.check(title);
-      });
+    for (const title of titlesOf(group)) it(title, { concurrent: false }, () => running.check(title));
   });
+
+if (options.essential && options.groups.length === 0)
+  for (const [turn, { checks }] of SLICES.entries())
+    for (const title of turn === currentTurn() ? [] : Object.keys(checks))
+      it(title, (context) => context.skip(`scheduled: PACT_TEST_TURN=${turn} runs it`));

@@ -82,7 +82,7 @@ export const OLD_IMAGE: Checks = {
     await admin.run(`umount image; cp -a ../image/. image; cp -r ${debs} image/debs; chroot image sh -c 'dpkg --install /debs/old/* /debs/tool/* && apt-get check'
       rm -f image/etc/apt/sources.list.d/*
       printf 'deb [trusted=yes] http://${ADMIN_ADDRESS}/%s ./\\n' main security >image/etc/apt/sources.list
-      mkdir mirror; cp -r ${debs}/old mirror/main; cp -r ${debs}/new mirror/security; ${INDEX}`);
+      mkdir mirror; cp -r ${debs}/old mirror/main; cp -r ${debs}/old mirror/security; ${INDEX}`);
     createServer(({ url = '' }, response) => {
       createReadStream(join(admin.directory, 'mirror', normalize(decodeURIComponent(url))))
         .on('error', () => response.writeHead(404).end())
@@ -97,6 +97,7 @@ export const UPDATES: Checks = {
   ) {
     const { admin } = cluster;
     const old = await admin.on('cpu001', versionOf('libssl3'));
+    await admin.run(`rm mirror/security/*; cp image/debs/new/* mirror/security; ${INDEX}`);
     const fixed = `${await admin.run('dpkg-deb --field mirror/security/libssl3_*.deb Version')} installed`;
     // One node has only /proc to find its outdated services.
     await admin.on('cpu002', 'dpkg --purge needrestart');

@@ -1,7 +1,7 @@
 /** What only a real boot with dracut, NetworkManager and SELinux can show. These checks follow the power cut. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import { assertOn, commit, awaitBoot, awaitMembers, type Checks, type Cluster } from './cluster.ts';
+import { assertOn, awaitBoot, awaitMembers, commitNow, type Checks, type Cluster } from './cluster.ts';
 import { MEMBERS } from './members.ts';
 import { NODES, PREFIX_LENGTH } from './network.ts';
 import { eventually } from './processes.ts';
@@ -42,10 +42,12 @@ export const VM_CHECKS: Checks = {
     };
     const effects = 'ls -d /dev/site-null /sys/module/dummy 2>/dev/null; id -u guest 2>/dev/null; :';
     const wait = '--wait --wait-timeout 5m';
-    const output = await cluster.admin.run(commit(VM_NODE, { files, users: { guest: { uid: 4001 } } }, wait));
+    const output = await cluster.admin.run(
+      commitNow(VM_NODE, { files, users: { guest: { uid: 4001 } } }, wait),
+    );
     await assertOn(cluster, [VM_NODE], effects, '/dev/site-null\n/sys/module/dummy\n4001');
     await cluster.admin.run(
-      `pact-journal rollback --change ${String(/committed (\d+)/u.exec(output)?.[1])} ${wait}`,
+      `pact-journal rollback --change ${String(/committed (\d+)/u.exec(output)?.[1])} --now ${wait}`,
     );
     await assertOn(cluster, [VM_NODE], effects, '');
   },
@@ -62,9 +64,9 @@ export const VM_CHECKS: Checks = {
     const { admin } = cluster;
     const vm = vmOf(cluster);
     await vm.powerOff();
-    await admin.run(`pact-journal set network eth0 mtu=1400 --node ${VM_NODE}
-        pact-journal set files /etc/default --content x --node ${VM_NODE}
-        pact-journal set files ~root/.ssh/authorized_keys --from .ssh/id_ed25519.pub --mode 0600 --node ${VM_NODE}`);
+    await admin.run(`pact-journal set network eth0 mtu=1400 --node ${VM_NODE} --now
+        pact-journal set files /etc/default --content x --node ${VM_NODE} --now
+        pact-journal set files ~root/.ssh/authorized_keys --from .ssh/id_ed25519.pub --mode 0600 --node ${VM_NODE} --now`);
     await vm.powerOn({ clock: '1970-01-02' });
     await awaitBoot(cluster, [VM_NODE]);
     onConsole(vm, /the clock is in the past[^]*enrolled as cpu002/u);
@@ -73,7 +75,7 @@ export const VM_CHECKS: Checks = {
     const skipped = 'differs: files /etc/default (the path is a directory)';
     await assertOn(cluster, [VM_NODE], 'pact-node diff || :', skipped);
     assert.match(await admin.run(`pact-journal node show ${VM_NODE}`), /files \/etc\/default/u);
-    await admin.run(`pact-journal unset files /etc/default --node ${VM_NODE}`);
+    await admin.run(`pact-journal unset files /etc/default --node ${VM_NODE} --now`);
     await eventually(() => admin.on(VM_NODE, 'pact-node diff && sync'));
   },
 
@@ -88,7 +90,7 @@ export const VM_CHECKS: Checks = {
     await assertOn(cluster, [VM_NODE], NETWORK, declaredNetwork(1400));
     for (const address of MEMBERS) members.start(address);
     await awaitMembers(cluster);
-    await admin.run(`pact-journal set files /etc/motd --content back --node ${VM_NODE}`);
+    await admin.run(`pact-journal set files /etc/motd --content back --node ${VM_NODE} --now`);
     await eventually(() => assertOn(cluster, [VM_NODE], 'cat /etc/motd', 'back'));
     await eventually(() =>
       admin.run(`pact-journal log --node ${VM_NODE} --json | grep 'booted without the journal'`),

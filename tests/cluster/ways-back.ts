@@ -4,9 +4,10 @@ import {
   assertOn,
   awaitBoot,
   awaitMembers,
-  commit,
+  awaitOn,
+  commitNow,
   reboot,
-  ROLLOUT,
+  rollOut,
   type Checks,
   type Cluster,
 } from './cluster.ts';
@@ -40,7 +41,7 @@ export const WAYS_BACK: Checks = {
 
   async 'lockout: a node also goes back after a plain commit, and reports that'(cluster) {
     await confirmQuickly(cluster, 'cpu001');
-    await cluster.admin.run(commit('cpu001', LOCKOUT));
+    await cluster.admin.run(commitNow('cpu001', LOCKOUT));
     await checkWentBack(cluster, 'cpu001');
   },
 
@@ -84,14 +85,14 @@ export const WAYS_BACK: Checks = {
       [mount, 'upper declared', file],
       [file, 'upper upper', mount],
     ] as const) {
-      for (const values of [file, mount]) await admin.run(commit('cpu002', values, '--wait'));
+      for (const values of [file, mount]) await admin.run(commitNow('cpu002', values, '--wait'));
       await assertFiles('declared declared');
       await unset(cluster, 'cpu002', first);
       await assertFiles(between);
       await unset(cluster, 'cpu002', second);
       await assertFiles('upper lower');
     }
-    await admin.run(commit('cpu002', { ...file, ...mount }, '--wait'));
+    await admin.run(commitNow('cpu002', { ...file, ...mount }, '--wait'));
     for (const values of [mount, file]) await unset(cluster, 'cpu002', values);
     await assertOn(
       cluster,
@@ -105,7 +106,7 @@ export const WAYS_BACK: Checks = {
     const { admin } = cluster;
     const values = { files: { '/etc/default/cron': { content: '# new\n', restart: 'cron' } } };
     await admin.on('cpu002', 'systemctl stop cron');
-    await admin.run(commit('cpu002', values, `${ROLLOUT} --wait`));
+    await admin.run(rollOut('cpu002', values));
     await unset(cluster, 'cpu002', values);
     await assertOn(cluster, ['cpu002'], 'systemctl is-active cron; systemctl start cron', 'inactive');
   },
@@ -114,7 +115,7 @@ export const WAYS_BACK: Checks = {
     const { admin, machines } = cluster;
     await admin.run('cp -a image disk && echo CONFIRM_SECONDS=600 >>disk/etc/pact/node.conf');
     await reboot(cluster, 'cpu003', { keepDisk: true });
-    await admin.run(commit('cpu003', LOCKOUT));
+    await admin.run(commitNow('cpu003', LOCKOUT));
     await eventually(() => admin.on('cpu003', 'nft list table ip strict'));
     await machines.cpu003.powerOff();
     await admin.run(`grep strict disk/etc/nftables.conf && ${QUICK} >>disk/etc/pact/node.conf`);
@@ -142,17 +143,17 @@ export const OUTAGE: Checks = {
     const assertNoted = (text: string): Promise<void> =>
       assertOn(cluster, ['cpu001'], 'xargs </run/noted', text);
     await confirmQuickly(cluster, 'cpu001');
-    await admin.run(commit('cpu001', version('old\n'), '--wait'));
+    await admin.run(commitNow('cpu001', version('old\n'), '--wait'));
     // The restart lasts until the members are off.
     await admin.on('cpu001', 'touch /run/hold');
-    await admin.run(commit('cpu001', version('new\n')));
-    await eventually(() => assertNoted('old new'));
+    await admin.run(commitNow('cpu001', version('new\n')));
+    await awaitOn(cluster, ['cpu001'], 'xargs </run/noted', 'old new');
     await Promise.all(MEMBERS.map((address) => members.powerOff(address)));
     await admin.on('cpu001', 'rm /run/hold');
-    await eventually(() => assertNoted('old new old new'));
+    await awaitOn(cluster, ['cpu001'], 'xargs </run/noted', 'old new old new');
     for (const address of MEMBERS) members.start(address);
     await awaitMembers(cluster);
-    await admin.run('pact-journal set files /etc/outage --content over --global --wait-timeout 3m');
+    await admin.run('pact-journal set files /etc/outage --content over --global --now --wait-timeout 3m');
     await assertNoted('old new old new');
     await unset(cluster, 'cpu001', version(''));
     await reboot(cluster, 'cpu001');
@@ -161,10 +162,7 @@ export const OUTAGE: Checks = {
 
 /** Returns the status of the rollout as soon as the node has confirmed the undo. */
 async function failRollout({ admin }: Cluster, node: NodeName, values: object): Promise<string> {
-  await assert.rejects(
-    admin.run(commit(node, values, `${ROLLOUT} --wait`)),
-    new RegExp(`${node}: failed`, 'u'),
-  );
+  await assert.rejects(admin.run(rollOut(node, values)), new RegExp(`${node}: failed`, 'u'));
   return eventually(async () => {
     const status = await admin.run('pact-journal rollout status');
     assert.match(status, /undone on 1 of 1/u);
@@ -192,6 +190,6 @@ async function unset(cluster: Cluster, node: NodeName, values: object): Promise<
     ([kind, items]: [string, object]) =>
       [kind, Object.keys(items).map((key) => ({ action: 'Unset', key }))] as const,
   );
-  await cluster.admin.run(commit(node, Object.fromEntries(delta), '--wait'));
+  await cluster.admin.run(commitNow(node, Object.fromEntries(delta), '--wait'));
   await assertOn(cluster, [node], 'pact-node diff', '');
 }
