@@ -1,11 +1,9 @@
 /** Draws changes for the model of a node. */
-import { hash } from 'node:crypto';
-import { digestOf, encodeItem, parseItem, type SentFields } from '@pact-journal/boot-files/internal/protocol';
 import { pick, seeded } from '../../../../tests/chaos/random.ts';
-import type { Bundle } from '../../src/bundle/bundle.ts';
+import { bundleOf, file, type Declared } from '../bundles.ts';
 import { UNIT } from './machine.ts';
 
-type Declared = SentFields & { readonly jobs?: string[]; readonly text?: string };
+export { bundleOf, file };
 
 export interface Change {
   readonly items: readonly Declared[];
@@ -13,17 +11,6 @@ export interface Change {
   readonly effects: Readonly<Record<string, string | undefined>>;
 }
 
-export const file = (path: string, text: string, ...jobs: string[]) =>
-  ({
-    type: 'file',
-    path,
-    sha256: hash('sha256', text),
-    mode: 0o640,
-    owner: '0:0',
-    isSecret: false,
-    text,
-    jobs,
-  }) as const;
 const unit = (name: string, state: string) => ({ type: 'unit', unit: `${name}.service`, state }) as const;
 const change = (effects: Change['effects'], ...items: Declared[]): Change => ({ items, effects });
 
@@ -110,19 +97,4 @@ export function drawChanges(seed: number): readonly [Change, Change] {
     joined(TOPICS.flatMap((topic) => (random() < 0.3 ? pick(random, topic) : []))),
     joined(TOPICS.flatMap((topic) => topic[(seed + Math.floor(4 * turns())) % 4] ?? [])),
   ];
-}
-
-export function bundleOf(sequence: number, items: Change['items'] = []): Bundle {
-  const header = { node: 'n', sequence, stamp: '', tag: '', mode: 'observe', isPartial: false };
-  return {
-    header: { ...header, managesPackages: false, recordedGroups: undefined },
-    items: items.map((item) => {
-      const { key } = parseItem(encodeItem({ id: '', name: '', jobs: [] }, item));
-      const name = `${'path' in item ? 'files' : item.type} ${key}`;
-      return parseItem(
-        encodeItem({ id: `${item.type}-${digestOf(key)}`, name, jobs: item.jobs ?? [] }, item),
-      );
-    }),
-    contents: new Map(items.map(({ text = '' }) => [hash('sha256', text), Buffer.from(text)])),
-  };
 }

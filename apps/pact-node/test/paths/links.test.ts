@@ -12,7 +12,7 @@ import {
   writeFile,
 } from '../../src/system/files.ts';
 import { hostAt } from '../../src/system/host.ts';
-import { canUsersReplace } from '../../src/system/trees.ts';
+import { buildPath, canUsersReplace } from '../../src/system/trees.ts';
 import { diskWith, errorOf, OTHER, refusalOfLink, TOOL } from './access.ts';
 import {
   ADA,
@@ -138,6 +138,22 @@ it("stays in the user's own directories behind that user's link, and gives new o
   expect(disk.permissions('/scratch/bob/new/deep')).toBe(`${BOB}:${BOB} 755`);
 });
 
+it("refuses a link that a group can rename, even behind a user's link and into that user's directory", () => {
+  const disk = diskWith({
+    ...toOwn(),
+    '/scratch/bob/team': directory(BOB, 0o775, PROJECT),
+    '/scratch/bob/team/link': link('/home/bob', ADA),
+  });
+  expect(errorOf(() => listFolder(disk.at(`${TOOL}/team/link`)))).toBe(
+    refusalOfLink('/scratch/bob/team/link'),
+  );
+});
+
+it("builds no path in a user's staging directory", async () => {
+  const disk = diskWith({ '/home/bob/.pact-stage-tool': directory(BOB, 0o700) });
+  await expect(buildPath(disk.at(TOOL), () => Promise.resolve())).rejects.toThrow('belongs to another user');
+});
+
 it("resolves a user's link to a file only within that user's directories", () => {
   const disk = diskWith({
     '/home/bob/notes': text('', BOB),
@@ -191,6 +207,12 @@ describe("another owner's private directory in a user's directory", () => {
       );
     },
   );
+
+  it('is refused for other programs too', async () => {
+    await expect(buildPath(diskWith(PRIVATE).at(`${TOOL}/new`), () => Promise.resolve())).rejects.toThrow(
+      'is private',
+    );
+  });
 
   it.each<[string, Layout, string[]]>([
     ['it is declared', PRIVATE, [TOOL]],

@@ -4,6 +4,7 @@ import { setImmediate } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 import { beginFileAccess } from '../../src/system/access/lookup.ts';
 import {
+  bestEffort,
   changeAttributes,
   createFile,
   exists,
@@ -121,6 +122,17 @@ it.each([
   expect(errorOf(() => exists(disk.at('/srv/file')))).toBe(error);
 });
 
+it.each([new Error('bug'), Object.assign(new TypeError('bug'), { code: 'ERR_INVALID_ARG_TYPE' })])(
+  'does not hide a $name of the program in a cleanup',
+  (error) => {
+    expect(() =>
+      bestEffort(() => {
+        throw error;
+      }),
+    ).toThrow(error);
+  },
+);
+
 it('reads a file up to the limit', () => {
   const content = 'abc'.repeat(30_000);
   const path = diskWith({ '/large': text(content) }).at('/large');
@@ -131,6 +143,7 @@ it('reads a file up to the limit', () => {
 it('finds a directory that was missing a moment ago', () => {
   const disk = diskWith();
   expect(statOf(disk.at(FILE))).toBeUndefined();
+  expect(readText(disk.at(TOOL))).toBeUndefined();
   makeDirectory(disk.at(TOOL), 0o755);
   writeFile(disk.at(FILE), '');
   expect(disk.permissions(FILE)).toBe('0:0 600');

@@ -104,15 +104,18 @@ it.each<[string, (disk: Disk) => void]>([
   expect(() => listFolder(disk.at(TOOL))).toThrow(REPLACED);
 });
 
-it('confines a link to a file that appears between two lookups', () => {
-  const disk = diskWith({ [TOOL]: text('mine', BOB), [OTHER]: link('/srv/file', BOB) });
-  let looks = 0;
-  intercept('lstatSync', (proceed, path: string) => {
-    if (path === disk.at(TOOL) && (looks += 1) === 2) disk.swap(TOOL, OTHER);
-    return proceed();
-  });
-  expect(errorOf(() => realPath(disk.at(TOOL)))).toBe(refusalOfLink(TOOL));
-});
+it.each(['/srv/file', '/srv/missing/file', '..'])(
+  'refuses a link to %s that appears between two lookups',
+  (target) => {
+    const disk = diskWith({ [TOOL]: text('mine', BOB), [OTHER]: link(target, BOB) });
+    let looks = 0;
+    intercept('lstatSync', (proceed, path: string) => {
+      if (path === disk.at(TOOL) && (looks += 1) === 2) disk.swap(TOOL, OTHER);
+      return proceed();
+    });
+    expect(errorOf(() => realPath(disk.at(TOOL)))).toBe(refusalOfLink(TOOL));
+  },
+);
 
 describe.each(Object.entries(ON_SEEN_FILE))('%s', (_, access) => {
   it.each([{ ino: 1 }, { dev: 1 }, { uid: ADA }, { mode: 0o010_644 }])(
@@ -174,6 +177,13 @@ describe.each(Object.entries(IN_PLACE))('%s through a hard link', (_, access) =>
       expect(errorOf(() => access(disk.at(FILE), disk.stat(FILE)))).toMatch(/^UNSAFE/u);
     },
   );
+});
+
+it('neither reads nor creates a file through a link at the end of the path', () => {
+  const disk = diskWith({ [TOOL]: link('/srv/file', BOB), [OTHER]: link('/srv/new', BOB) });
+  expect(() => readBytes(disk.at(TOOL))).toThrow('ELOOP');
+  expect(() => writeFile(disk.at(OTHER), '')).toThrow('ELOOP');
+  expect(disk.list('/srv')).toEqual(['file']);
 });
 
 it('changes the owner of a link, and nothing of its target', () => {

@@ -3,7 +3,7 @@ import { expect, it, vi } from 'vitest';
 import { changeAttributes, listFolder, readText } from '../../src/system/files.ts';
 import { withHandles } from '../../src/system/trees.ts';
 import { diskWith, errorOf, OTHER, refusalOfLink, REPLACED, TOOL } from './access.ts';
-import { BOB, directory, link, PROJECT, ROOT, text } from './disk.ts';
+import { BOB, directory, Disk, link, PROJECT, ROOT, text } from './disk.ts';
 
 const { uid, gid } = vi.hoisted(() => {
   const [fs, own] = [process.getBuiltinModule('node:fs'), { uid: 777, gid: 778 }];
@@ -11,6 +11,11 @@ const { uid, gid } = vi.hoisted(() => {
   fs.existsSync = (path) => path !== '/proc/self/fd' && existsSync(path);
   Object.assign(process, { getuid: () => own.uid, getgid: () => own.gid });
   return own;
+});
+
+it('refuses a private directory below a system account before any run has begun', () => {
+  const disk = new Disk({ '/home/bob': directory(999), [TOOL]: directory(ROOT, 0o700) });
+  expect(() => listFolder(disk.at(TOOL))).toThrow('is private');
 });
 
 it("uses an image's homes by their names, and still refuses a user's link", async () => {
@@ -58,6 +63,6 @@ it('changes no attribute through a link', () => {
 });
 
 it('trusts root, and the user and the group that run it', () => {
-  const disk = diskWith({ '/opt': directory(uid, 0o775, gid), '/opt/link': link('/srv') });
-  expect(listFolder(disk.at('/opt/link'))).toEqual(['file']);
+  const disk = diskWith({ '/opt': directory(uid, 0o775, gid), '/opt/link': link('/home/bob') });
+  expect(listFolder(disk.at('/opt/link'))).toEqual([]);
 });
