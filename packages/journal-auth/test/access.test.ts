@@ -144,7 +144,7 @@ describe('a listing', () => {
   ] as const;
   const ITEMS = { global: [{ kind: 'global' }], ml: [ml], hpc: [hpc], both: [ml, hpc] } as const;
 
-  it.each<readonly [string, readonly string[], Caller, ('audit' | 'follow')?]>([
+  it.for<readonly [string, readonly string[], Caller, ('audit' | 'follow')?]>([
     ['anyone without authentication', Object.keys(ITEMS), UNAUTHENTICATED],
     ['an administrator', Object.keys(ITEMS), ADMIN],
     ['a viewer', ['global', 'ml'], VIEWER],
@@ -156,7 +156,7 @@ describe('a listing', () => {
     ['a user without a role', [], user()],
     ['a member', [], MEMBER],
     ['a caller without credentials', [], STRANGER],
-  ])('for %s contains %j', (_who, expected, caller, action = undefined) => {
+  ])('for %s contains %j', ([, expected, caller, action]) => {
     const { access } = new Site();
     expect(
       Object.entries(ITEMS).flatMap(([name, targets]) =>

@@ -128,7 +128,7 @@ it('a compute node that the journal does not know boots, but cannot choose a vir
 });
 
 describe('a change', () => {
-  it.each<readonly [string, Needed, readonly unknown[], (readonly string[])?]>([
+  it.for<readonly [string, Needed, readonly unknown[], (readonly string[])?]>([
     ['one virtual cluster', 'ml', [ML, node('ml1')]],
     ['two virtual clusters', 'ml and hpc', [ML, node('hpc1')]],
     ['a group within ml', 'ml', [GROUP], ['ml1', 'ml2']],
@@ -137,7 +137,7 @@ describe('a change', () => {
     ['a group without nodes', 'an administrator', [GROUP, { Group: 'empty' }], ['ml1']],
   ])(
     'of %s needs %s to be planned, committed, rolled out, steered and read',
-    (_what, needed, scopes, members = ['ml1']) => {
+    ([, needed, scopes, members = ['ml1']]) => {
       const site = new Site();
       site.group('g', members);
       const [change, sequence] = [json(valuesIn(...scopes)), site.change(valuesIn(...scopes))];
