@@ -3,7 +3,7 @@ import { builtRelease } from './built-release.ts';
 
 /** Replace it with the tag of each new release. */
 export const NEWEST_RELEASE = '61b9eb8f';
-/** The last release with a lower feature level than the newest one. A scheduled suite upgrades from it. */
+/** The last release with a lower feature level than the newest one. A long suite upgrades from it. */
 export const LOWER_LEVEL_RELEASE = 'f825089b';
 
 export function setup(): void {

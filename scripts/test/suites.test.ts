@@ -1,5 +1,6 @@
 /** Tests `.ci/run` in a copy of this checkout, with the real turbo. */
-import { execFileSync, spawnSync } from 'node:child_process';
+import { execFileSync, spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
 import {
   appendFileSync,
   mkdirSync,
@@ -22,8 +23,8 @@ const raftScripts = join(scratch, 'quorum');
 const shell = (script: string) =>
   execFileSync('bash', ['-euo', 'pipefail', '-c', script, 'bash', root], { cwd: copy });
 
-function ci(args: string[], PACT_RAFT_SCRIPTS = raftScripts) {
-  const env = { ...process.env, PACT_RAFT_SCRIPTS };
+function ci(args: string[], PACT_RAFT_SCRIPTS = raftScripts, PACT_TEST_TURN = '0') {
+  const env = { ...process.env, PACT_RAFT_SCRIPTS, PACT_TEST_TURN };
   const { status, stdout, stderr } = spawnSync('.ci/run', args, { cwd: copy, env, encoding: 'utf8' });
   return { status, stdout, stderr, lines: stdout.split('\n').filter((line) => line !== '') };
 }
@@ -45,7 +46,7 @@ beforeAll(() => {
 afterEach(() => void shell('git reset --quiet --hard && git clean --quiet --force'));
 afterAll(() => rmSync(scratch, { recursive: true }));
 
-it('each suite has a script, and runs either for each change or on schedule', () => {
+it('each suite has a script, and runs either for each change or as a long suite', () => {
   const manifest = readFileSync(join(root, 'tests/package.json'), 'utf8');
   const scripts = [...manifest.matchAll(/"ci:(.*)": "node ci\/task\.ts \1"/gu)].map(([, name]) => name);
   expect(scripts.sort()).toEqual(Object.keys(SUITES).sort());
@@ -97,4 +98,45 @@ it('--changed reuses a pass until the suite fails, and a named suite always runs
   expect([failed.status, failed.lines.at(-1)]).toEqual([1, '0 passed, 1 failed']);
   expect(ci(['--list', '--changed', 'HEAD']).lines).toContain('conformance');
   expect(selectedBy('packages/raft-core/src/index.ts')).toContain('conformance');
+});
+
+it('a long suite joins the run of its turn, and an unknown turn is refused', () => {
+  const listIn = (turn: unknown) => ci(['--list'], raftScripts, String(turn));
+  expect(listIn(0).lines).not.toContain('takeover');
+  expect(listIn(SUITES['takeover']?.turn).lines).toContain('takeover');
+  expect(listIn('next')).toMatchObject({
+    status: 2,
+    stderr: expect.stringContaining('PACT_TEST_TURN') as string,
+  });
+});
+
+it('--long selects the long suites that a change affects', () => {
+  expect(ci(['--list', '--long', 'HEAD']).lines).toEqual([]);
+  appendFileSync(join(copy, 'docs/getting-started/first-cluster.md'), '\n');
+  const { lines } = ci(['--list', '--long', 'HEAD']);
+  expect(['slow-cluster-guide', 'takeover', 'quick'].filter((name) => lines.includes(name))).toEqual([
+    'slow-cluster-guide',
+  ]);
+});
+
+it('--long continues after an interruption with the suites that have not passed', async () => {
+  const gate = join(scratch, 'gate');
+  appendFileSync(
+    join(copy, 'tests/ci/suites.ts'),
+    `for (const suite of Object.values(SUITES)) if (suite.kind === 'long') delete suite.kind;
+    SUITES.replicas = { lane: 'setup', kind: 'long', command: () => 'true' };
+    SUITES.simulator = { lane: 'containers', kind: 'long', command: () => 'test -e ${gate} || sleep 600' };`,
+  );
+  const run = spawn('.ci/run', ['--long'], { cwd: copy, detached: true, stdio: 'ignore' });
+  const exited = once(run, 'exit');
+  try {
+    await expect.poll(() => ci(['--list', '--long']).lines, { timeout: 150_000 }).toEqual(['simulator']);
+  } finally {
+    process.kill(-Number(run.pid), 'SIGINT');
+  }
+  expect((await exited)[0]).toBe(1);
+  writeFileSync(gate, '');
+  const { status, lines } = ci(['--long']);
+  expect([status, lines.at(-1)]).toEqual([0, '1 passed, 0 failed']);
+  expect(lines).toContain('skipped suite replicas: it has already passed with the same inputs');
 });

@@ -18,7 +18,7 @@ export const SYSTEM_SUITES = [
   'system-console',
 ] as const;
 
-/** `images` needs root, `upgrade` runs an earlier release, and CI runs `system-slow` only on schedule. */
+/** `images` needs root, `upgrade` runs an earlier release, and the files of `system-slow` take turns in CI. */
 export type SuiteName = 'quick' | 'images' | 'upgrade' | 'system-slow' | (typeof SYSTEM_SUITES)[number];
 
 /**

@@ -1,23 +1,26 @@
 /** The program behind `.ci/run`. */
-import { hash } from 'node:crypto';
 import { chmodSync, mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { capture, command, fail } from '../../scripts/lib/workspace.mjs';
+import { capture, command, fail, root } from '../../scripts/lib/workspace.mjs';
+import { currentTurn, turnOf } from '../support/scheduled.ts';
 import { removeCgroups } from './cgroup.ts';
+import { fingerprintOf } from './host-programs.ts';
 import { inRun, resultOf, setting } from './run-directory.ts';
-import { SCHEDULED, selectAll, selectChanged, selectNamed, type SuiteSelection } from './selection.ts';
+import { LONG, selectAll, selectChanged, selectLong, selectNamed, type SuiteSelection } from './selection.ts';
 import { installFor, SUITES } from './suites.ts';
 import { summarize } from './summary.ts';
 import { runTasks } from './turbo.ts';
 
-const USAGE = `usage: .ci/run                  runs every suite except the scheduled ones; this decides whether a change lands
+const USAGE = `usage: .ci/run                  runs the regular suites and a share of the slow tests; this decides whether a change lands
        .ci/run SUITE...         runs these suites
        .ci/run --changed BASE   runs the suites whose inputs differ from the commit BASE, and have not passed yet
-       .ci/run --scheduled      runs the suites that are too slow for every change
+       .ci/run --long [BASE]    does the same for the long suites, or without BASE for all of them; repeat it to continue
+       .ci/run --scheduled      runs all long suites, even those that have passed
        .ci/run --list ...       only prints the names of the suites that would run
 
-Each run includes uncommitted changes, and reuses the images and the earlier release in ~/.cache/pact-journal.`;
+Each run includes uncommitted changes, and reuses the images and the earlier release in ~/.cache/pact-journal.
+The hash of HEAD selects the share of the slow tests. PACT_TEST_TURN=N selects another one.`;
 
 /** These run before all others, so that lint and type errors are printed first. */
 const FIRST_STAGE = ['lint', 'types', 'debian'];
@@ -25,7 +28,8 @@ const FIRST_STAGE = ['lint', 'types', 'debian'];
 function selectionFor(args: readonly string[]): SuiteSelection {
   const [first, base = ''] = args;
   if (args.length === 0) return selectAll();
-  if (args.length === 1 && first === '--scheduled') return selectNamed(SCHEDULED);
+  if (args.length === 1 && first === '--scheduled') return selectNamed(LONG);
+  if (args.length <= 2 && first === '--long') return selectLong(args[1]);
   if (args.length === 2 && first === '--changed') return selectChanged(base);
   if (args.some((arg) => arg.startsWith('-'))) fail(`unknown arguments\n${USAGE}`, 2);
   return selectNamed(args);
@@ -73,13 +77,22 @@ async function runSuites({ tasks, leftOut }: SuiteSelection): Promise<boolean> {
 
   const results = new Map(tasks.map((name) => [name, resultOf(name)]));
   const { text, hasPassed } = summarize(results, leftOut, process.uptime());
-  console.log(text);
+  console.log(`\nThis run has taken the slow tests of PACT_TEST_TURN=${currentTurn()}.\n${text}`);
   return hasPassed;
 }
 
-// A cached result counts only with the same versions of this host's programs.
 const versions = [capture('dpkg-query', ['--show']), capture(setting('HOST_NODE'), ['--version'])];
-process.env['PACT_CI_PROGRAMS'] = hash('sha256', versions.map(({ output }) => output).join(''));
+process.env['PACT_CI_PROGRAMS'] = fingerprintOf(
+  versions.flatMap(({ output }) => output.split('\n')),
+  join(root, '.turbo', 'programs'),
+);
+try {
+  process.env['PACT_TEST_TURN'] = String(
+    currentTurn() ?? turnOf(command('git', ['rev-parse', 'HEAD']).trim()),
+  );
+} catch (error) {
+  fail((error as Error).message, 2);
+}
 
 const args = process.argv.slice(2);
 if (args.includes('--help')) console.log(USAGE);

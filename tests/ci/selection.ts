@@ -1,5 +1,6 @@
 /** Decides which suites run, and records why each other one does not. */
 import { capture, fail } from '../../scripts/lib/workspace.mjs';
+import { currentTurn } from '../support/scheduled.ts';
 import { SUITES } from './suites.ts';
 import { plan } from './turbo.ts';
 
@@ -10,7 +11,7 @@ export interface SuiteSelection {
 }
 
 const ALL = Object.keys(SUITES).filter((name) => SUITES[name]?.kind !== 'preparation');
-export const SCHEDULED = ALL.filter((name) => SUITES[name]?.kind === 'scheduled');
+export const LONG = ALL.filter((name) => SUITES[name]?.kind === 'long');
 
 /** Selects each suite for which there is no reason to leave it out, and all that it needs. */
 function select(reasonFor: (name: string) => string | undefined): SuiteSelection {
@@ -22,7 +23,9 @@ function select(reasonFor: (name: string) => string | undefined): SuiteSelection
 }
 
 const whyNotByDefault = (name: string): string | undefined =>
-  SCHEDULED.includes(name) ? 'the scheduled workflow runs it' : SUITES[name]?.obstacle?.();
+  LONG.includes(name) && SUITES[name]?.turn !== currentTurn()
+    ? '.ci/run --long runs it'
+    : SUITES[name]?.obstacle?.();
 
 export const selectAll = (): SuiteSelection => select(whyNotByDefault);
 
@@ -36,15 +39,32 @@ export function selectNamed(names: readonly string[]): SuiteSelection {
   return select((name) => (names.includes(name) ? undefined : 'it was not named'));
 }
 
-/** Selects by the files that differ from the common ancestor with `base`, committed or not. */
-export function selectChanged(base: string): SuiteSelection {
-  const { code, stdout } = capture('git', ['merge-base', '--end-of-options', base, 'HEAD']);
-  if (code !== 0) fail(`${base} has no common ancestor with HEAD: name a branch or a commit`, 2);
-  const affected = plan(ALL, stdout.trim());
-  const whyUnchanged = (name: string): string | undefined => {
+/**
+ * Returns a function that tells why a suite need not run. A suite is affected by the files that differ from the common
+ * ancestor with `base`, committed or not. Without `base`, all suites are affected.
+ */
+function whyUnchanged(base: string | undefined): (name: string) => string | undefined {
+  const affected = plan(ALL, base === undefined ? undefined : ancestorWith(base));
+  return (name) => {
     const task = affected.find((each) => each.name === name);
     if (task === undefined) return `none of its inputs has changed since ${base}`;
     return task.isCached ? 'it has already passed with the same inputs' : undefined;
   };
-  return select((name) => whyNotByDefault(name) ?? whyUnchanged(name));
+}
+
+function ancestorWith(base: string): string {
+  const { code, stdout } = capture('git', ['merge-base', '--end-of-options', base, 'HEAD']);
+  if (code !== 0) fail(`${base} has no common ancestor with HEAD: name a branch or a commit`, 2);
+  return stdout.trim();
+}
+
+export function selectChanged(base: string): SuiteSelection {
+  const reasonFor = whyUnchanged(base);
+  return select((name) => whyNotByDefault(name) ?? reasonFor(name));
+}
+
+/** Leaves out the suites that have passed, so the same command continues an interrupted run. */
+export function selectLong(base: string | undefined): SuiteSelection {
+  const reasonFor = whyUnchanged(base);
+  return select((name) => (LONG.includes(name) ? reasonFor(name) : 'it is not a long suite'));
 }

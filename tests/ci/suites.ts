@@ -8,6 +8,7 @@ import { LOWER_LEVEL_RELEASE, NEWEST_RELEASE } from '../../scripts/lib/release-s
 import { capture, quoted, root } from '../../scripts/lib/workspace.mjs';
 import { SYSTEM_SUITES } from '../../scripts/testing/suite-files.ts';
 import { installPackages } from '../cluster/debian.ts';
+import { SYSTEMS } from '../linux/systems.ts';
 import { debianRoot, debianWith, ROOT_TOOLS } from '../support/debian-root.ts';
 import type { Lane } from './lanes.ts';
 import { asUser, copyOf, home, machine, offline } from './machines.ts';
@@ -20,8 +21,10 @@ export interface Suite {
   readonly command: () => string;
   /** The Debian packages that it needs on this host. */
   readonly packages?: readonly string[];
-  /** A `preparation` runs only for another suite. A `scheduled` suite runs only by name, and on GitHub every week and before a release. */
-  readonly kind?: 'preparation' | 'scheduled';
+  /** A `preparation` runs only for another suite. A `long` suite runs by name, with `--long`, or in its `turn`. */
+  readonly kind?: 'preparation' | 'long';
+  /** A long suite can take turns if it is short enough, and uses no program that changes every day. */
+  readonly turn?: number;
   /** Returns the reason why it cannot run on this host, if there is one. */
   readonly obstacle?: () => string | undefined;
 }
@@ -57,6 +60,28 @@ const systemTests = (name: string): Suite => ({
   lane: 'members',
   command: () => onTestMachine(`npm run test:system -- --suite=${name} ${WORKERS}`),
 });
+
+/** The groups of tests/cluster/groups.ts, which would take each task long to load. */
+const CLUSTER_GROUPS = ['guide', 'busy', 'nodes', 'signs', 'sessions', 'rollouts', 'updates', 'site'];
+
+/** Returns one long suite for each argument of a script, so that an interruption loses only one part. */
+const inParts = (
+  name: string,
+  parts: readonly string[],
+  script: string,
+  packages: readonly string[],
+): Record<string, Suite> =>
+  Object.fromEntries(
+    parts.map((part) => [
+      `${name}-${part.replace('+', '-')}`,
+      {
+        lane: 'containers',
+        kind: 'long',
+        packages,
+        command: () => `PACT_TEST_SLOW=1 npm run --silent ${script} -- ${part}`,
+      },
+    ]),
+  );
 
 /** Installs what these suites need on this host. */
 export function installFor(names: readonly string[]): void {
@@ -111,7 +136,8 @@ export const SUITES: Readonly<Record<string, Suite>> = {
   },
   replicas: {
     lane: 'containers',
-    kind: 'scheduled',
+    kind: 'long',
+    turn: 9,
     command: npm('test:replicas'),
     packages: ['dnsmasq-base', 'golang-go', 'iproute2'],
   },
@@ -130,8 +156,9 @@ export const SUITES: Readonly<Record<string, Suite>> = {
 
   quick: { lane: 'members', command: () => offline(asUser(pristine('user'), 'npm test')) },
   upgrade: { lane: 'members', command: () => onTestMachine(`npm run test:upgrade -- ${WORKERS}`) },
-  published: { lane: 'members', kind: 'scheduled', command: publishDryRun },
+  published: { lane: 'members', command: publishDryRun },
   ...Object.fromEntries(SYSTEM_SUITES.map((name) => [name, systemTests(name)])),
+  'system-turn': systemTests('system-turn'),
   // Six of these seeds each find one of the injected bugs. tests/test/soak.test.ts names what else they must contain.
   soak: {
     lane: 'members',
@@ -159,7 +186,6 @@ export const SUITES: Readonly<Record<string, Suite>> = {
   verify: { lane: 'background', command: npm('verify -- --rest') },
   'install-git': {
     lane: 'background',
-    kind: 'scheduled',
     command: () => asUser(machine(debianWith(['git']), home('install-git')), '.ci/installs.sh git .'),
   },
   'install-tarballs': {
@@ -174,26 +200,22 @@ export const SUITES: Readonly<Record<string, Suite>> = {
   conformance: conformance(''),
   'conformance-exact': conformance('--exact'),
 
-  linux: { lane: 'containers', kind: 'scheduled', command: npm('test:linux'), packages: IMAGE_TOOLS },
-  slurm: { lane: 'containers', kind: 'scheduled', command: npm('test:slurm') },
-  takeover: { lane: 'containers', kind: 'scheduled', command: npm('test:takeover') },
+  slurm: { lane: 'containers', kind: 'long', command: npm('test:slurm') },
+  takeover: { lane: 'containers', kind: 'long', turn: 10, command: npm('test:takeover') },
   'slow-images': {
     lane: 'containers',
-    kind: 'scheduled',
+    kind: 'long',
     command: () => 'PACT_TEST_SLOW=1 npm run --silent test:images',
     packages: IMAGE_TOOLS,
   },
-  'slow-cluster': {
-    lane: 'containers',
-    kind: 'scheduled',
-    command: () => 'PACT_TEST_SLOW=1 npm run --silent test:cluster',
-    packages: CLUSTER_TOOLS,
-  },
-  'slow-undo': { lane: 'containers', kind: 'scheduled', command: npm('test:undo -- --changes 32') },
-  'system-slow': { ...systemTests('system-slow'), kind: 'scheduled' },
+  ...inParts('slow-cluster', CLUSTER_GROUPS, 'test:cluster', CLUSTER_TOOLS),
+  ...inParts('linux', Object.keys(SYSTEMS), 'test:linux', IMAGE_TOOLS),
+  'slow-undo': { lane: 'containers', kind: 'long', command: npm('test:undo -- --changes 32') },
+  'system-slow': { ...systemTests('system-slow'), kind: 'long' },
   'older-upgrade': {
     lane: 'members',
-    kind: 'scheduled',
+    kind: 'long',
+    turn: 11,
     command: () => {
       builtRelease(LOWER_LEVEL_RELEASE);
       return onTestMachine(`PACT_RELEASE=${LOWER_LEVEL_RELEASE} npm run test:upgrade -- ${WORKERS}`);
@@ -201,7 +223,7 @@ export const SUITES: Readonly<Record<string, Suite>> = {
   },
   'newest-tools': {
     lane: 'members',
-    kind: 'scheduled',
+    kind: 'long',
     command: () => `PACT_NEWEST_TOOLS=1 ${publishDryRun()}`,
   },
 };

@@ -2,7 +2,7 @@
 import { cpuOfFile, EXPENSIVE_FILES, isFileTime } from '../../scripts/testing/file-times.ts';
 import type { SuiteResult } from './run-directory.ts';
 
-/** A test may be skipped only if the scheduled workflow runs it, and its note says so. */
+/** A test may be skipped only if another turn or a long suite runs it, and its note says so. */
 const isScheduled = (line: string): boolean => line.includes(' (scheduled: ');
 
 /** Uses the last line `N passed, N failed`. A suite with a nonzero exit status has failed, whatever it has counted. */

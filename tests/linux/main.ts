@@ -3,24 +3,9 @@ import { parseArgs } from 'node:util';
 import { installPackages } from '../cluster/debian.ts';
 import { PRETEND_SELINUX } from '../cluster/systems.ts';
 import { fail, pinnedNode, run, scriptArgs, workspaceEnv } from '../../scripts/lib/workspace.mjs';
+import { SYSTEMS, UNDO } from './systems.ts';
 
 const HOST_PACKAGES = 'createrepo-c curl debootstrap dnf dnf-plugins-core iproute2 mmdebstrap rpm'.split(' ');
-const IMAGES = ['accounts', 'packages', 'keys'];
-const UNDO: Readonly<Record<string, readonly string[]>> = {
-  undo: [`--only=${Array.from({ length: 16 }, (_, at) => at + 1).join()}`],
-  'undo-packages': ['--changes=8', '--topics=packages,accounts,commands'],
-  upgrade: ['--changes=1', '--upgrade'],
-};
-const ALL = [...IMAGES, ...Object.keys(UNDO)];
-/** The parts that run on each system. Except for `takeover` and those in `UNDO`, they begin the names of test files. */
-const SYSTEMS: Readonly<Record<string, readonly string[]>> = {
-  bullseye: ALL,
-  bookworm: ALL,
-  'bookworm+selinux': ALL,
-  sid: [...ALL, 'firewall', 'takeover'],
-  'sid+dnf': Object.keys(UNDO),
-  'sid+zypper': ['undo-packages'],
-};
 const PARTS = [...new Set(Object.values(SYSTEMS).flat())];
 const USAGE = `usage: npm run test:linux -- [SYSTEM]... [--only PART,PART]
   systems: ${Object.keys(SYSTEMS).join(', ')}

@@ -27,3 +27,8 @@ export function skipUnlessScheduled(context: TestContext, turn = turnOf(context.
     `scheduled: PACT_TEST_TURN=${turn} or PACT_TEST_SLOW=1 runs it`,
   );
 }
+
+/** Returns the share of a turn. If there are fewer items than turns, some items get several turns. */
+export function shareOf<Item>(items: readonly Item[], turn: number): Item[] {
+  return items.filter((_, at) => at % TURNS === turn % items.length);
+}

@@ -3,8 +3,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { fileTime } from '../../scripts/testing/file-times.ts';
+import { fingerprintOf } from '../ci/host-programs.ts';
 import { enterLane } from '../ci/lanes.ts';
+import { SUITES } from '../ci/suites.ts';
 import { outcomeOf, summarize } from '../ci/summary.ts';
+import { GROUPS } from '../cluster/groups.ts';
+import { shareOf, turnOf, TURNS } from '../support/scheduled.ts';
 
 const resultFrom = (lines: string[]) => ({ ...outcomeOf('a', lines, true), wallSeconds: 9, cpuSeconds: 4 });
 
@@ -75,3 +79,35 @@ it.runIf(process.platform === 'linux')(
     expect(events).toEqual(['9 enters', '9 leaves', '10 enters', '10 leaves']);
   },
 );
+
+it('every run publishes the packages, and installs them in each way of the README', () => {
+  const regular = Object.keys(SUITES).filter((name) => SUITES[name]?.kind === undefined);
+  expect(regular).toEqual(
+    expect.arrayContaining(['first-start', 'published', 'install-git', 'install-tarballs', 'packages']),
+  );
+});
+
+it('each group of the cluster test is a long suite', () => {
+  const names = Object.keys(SUITES).filter((name) => name.startsWith('slow-cluster-'));
+  expect(names.sort()).toEqual(GROUPS.map(({ name }) => `slow-cluster-${name}`).sort());
+});
+
+it.each([1, TURNS - 1, TURNS, 2 * TURNS + 1])(
+  'each of %i slow files gets a turn, and no turn is empty',
+  (length) => {
+    const files = Array.from({ length }, (_, at) => at);
+    const shares = Array.from({ length: 200 }, (_, commit) => shareOf(files, turnOf(String(commit))));
+    expect(new Set(shares.flat())).toEqual(new Set(files));
+    expect(shares.filter((share) => share.length === 0 || share.length > Math.ceil(length / TURNS))).toEqual(
+      [],
+    );
+  },
+);
+
+it('a pass outlives the installation of a program, but not its upgrade or removal', () => {
+  const directory = mkdtempSync(join(tmpdir(), 'pact-programs-'));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const history = [['git 1'], ['dnf 4', 'git 1'], ['dnf 5', 'git 1'], ['git 1']];
+  const prints = history.map((versions) => fingerprintOf(versions, join(directory, 'programs')));
+  expect(prints.map((each) => prints.indexOf(each))).toEqual([0, 0, 2, 3]);
+});
