@@ -14,7 +14,7 @@ export const suites: SuiteRules = {
     'server/fleet/!(refused-boots)',
     'server/queries/query-service',
     'server/raft/removal',
-    'server/rollouts/permitted-step',
+    'server/rollouts/{permitted-step,undo-reasons}',
     'server/rpc/documented-limits',
     'server/services/{first-release,services}',
     'telemetry/{event-loop-delay,span-queue}',
