@@ -226,6 +226,13 @@ describe('an account', () => {
     expect(site.outcome(lock(site.store(LOCKED)))).toMatch(conflictWith(sequence));
   });
 
+  test('does not publish a secret that equals the merged content', () => {
+    const site = new Site();
+    const secret = site.store('{\n  "locked": true\n}\n', true);
+    site.run(lock(site.store(LOCKED)));
+    expect([site.value('files', USER.key), site.journal.contentAccess(secret)]).toEqual([secret, 'secret']);
+  });
+
   test('keeps a content that the journal does not have', () => {
     const site = siteWith(USER, USER.granted);
     const content = new Site().store(LOCKED);

@@ -93,6 +93,13 @@ test('a whole policy conflicts only in the fields that it has changed', () => {
   expect(site.outcome(change({ ...policyOf({ regulated: false }), ...seen }))).toBe('accepted');
 });
 
+test('a whole policy cannot reset a field that a rollout changes', () => {
+  const site = new Site();
+  site.run(setPolicy({ enforcement_mode: 'warn' }));
+  site.run(rolledOut(change({ ...valuesIn(A, sysctl('1')), ...policyOf({ enforcement_mode: 'enforce' }) })));
+  expect(site.outcome(setPolicy({}))).toMatch(/^rolloutActive/u);
+});
+
 test('each version of a policy gets a new ID', () => {
   const site = new Site();
   for (let version = 0; version < 12; version += 1) {
