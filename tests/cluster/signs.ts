@@ -160,7 +160,7 @@ export const SIGNS: Checks = {
       /(?:sshd|sudo).*\bada\b/u,
     );
     await admin.run(`pact-journal unset files /etc/nologin --node ${NODE} --now --wait-timeout 1m`);
-    await admin.run(roll(closed, '--accept-loss login'));
+    await admin.run(roll(closed, '--accept-loss login --accept-loss observer:login'));
     const withdrawn = await admin.run(`pact-journal unset users ada --node ${NODE} --now --wait`);
     assert.match(withdrawn, /applied on 1 of 1/u);
     await admin.run(`pact-journal unset files /etc/nologin /etc/sudoers.d/ada --node ${NODE} --now --wait`);
