@@ -4,7 +4,9 @@ import { beforeEach, expect, it } from 'vitest';
 import { declaring } from '../node/declaring.ts';
 import { inside, installDebian } from './debian.ts';
 import { asFromEarlierRelease } from './earlier-release.ts';
+import { inTurnsUnless, skipScheduledTests } from './turns.ts';
 
+skipScheduledTests();
 const { applies, attempt, commit, ends, image, name, pact } = declaring(38);
 const on = (script: string) => inside(image(), script);
 const accounts = () => on('cd /etc; sort passwd group gshadow subuid; cut -d: -f1,2,8 shadow | sort');
@@ -260,23 +262,30 @@ it('the accounts of a file in sysusers.d follow it, and survive a wrong line', a
   expect(accounts()).toBe(before);
 });
 
-it.each<[string, (named: boolean) => object]>([
+const MEMBERSHIPS: readonly [string, (named: boolean) => object][] = [
   ['groups', (named) => ({ users: { dave: { groups: named ? ['sudo'] : [] } } })],
   ['members', (named) => ({ unix_groups: { sudo: { members: named ? ['dave'] : [] } } })],
   ['sysusers.d', (named) => sysusers(named ? 'm dave sudo\n' : '# none\n')],
   ['a template', (named) => sysusers(named ? 'm dave sudo\n' : '# {{ node.name }}\n', true)],
-])('a former membership ends when %s drops it, but not in a rollback', async (_, declaration) => {
-  on('useradd --groups adm,sudo dave');
-  await commit(declaration(false));
-  const undoGrant = await applies(declaration(true));
-  await undoGrant();
-  expect(on('id -Gn dave')).toBe('dave adm sudo');
-  await applies(declaration(true));
-  const undo = await applies(declaration(false));
-  expect(on('id -Gn dave')).toBe('dave adm');
-  await undo();
-  expect(on('id -Gn dave')).toBe('dave adm sudo');
-});
+];
+
+for (const [source, declaration] of MEMBERSHIPS)
+  it(
+    `a former membership ends when ${source} drops it, but not in a rollback`,
+    inTurnsUnless(source === 'a template'),
+    async () => {
+      on('useradd --groups adm,sudo dave');
+      await commit(declaration(false));
+      const undoGrant = await applies(declaration(true));
+      await undoGrant();
+      expect(on('id -Gn dave')).toBe('dave adm sudo');
+      await applies(declaration(true));
+      const undo = await applies(declaration(false));
+      expect(on('id -Gn dave')).toBe('dave adm');
+      await undo();
+      expect(on('id -Gn dave')).toBe('dave adm sudo');
+    },
+  );
 
 it('a move takes a former membership away only if the new virtual cluster declares the user', async () => {
   const [other, rule] = [`${name()}-other`, { content: 'erin ALL=(ALL) ALL\n' }];

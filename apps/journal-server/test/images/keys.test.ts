@@ -15,11 +15,14 @@ const putAll = (files: Readonly<Record<string, string>>) => {
 };
 const declared = () => ({ root: { ssh_keys: [image().read('/declared.pub')] } });
 
-/** Returns the keys with which root logs in. sshd serves one connection on a pipe, so it needs no network. */
+/**
+ * Returns the keys with which root logs in. sshd serves one connection on a pipe, so it needs no network. The default key
+ * exchange would take most of the time.
+ */
 const working = (options = '') =>
   on(`mkdir -p /run/sshd; for key in site declared; do
     ssh -F none -i /$key -o BatchMode=yes -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null \
-      -o 'ProxyCommand=/usr/sbin/sshd -i -o UsePAM=no ${options}' root@node echo $key 2>/dev/null </dev/null
+      -o KexAlgorithms=curve25519-sha256 -o 'ProxyCommand=/usr/sbin/sshd -i -o UsePAM=no ${options}' root@node echo $key 2>/dev/null </dev/null
   done; rmdir /run/sshd`).replace('\n', ' ');
 
 beforeEach(() => {

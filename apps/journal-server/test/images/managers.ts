@@ -1,38 +1,23 @@
 /** Gives the image of each test a real package manager, and a repository for it. */
 import { execFileSync } from 'node:child_process';
-import { cpSync, mkdtempSync, rmSync } from 'node:fs';
+import { cpSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, beforeEach, it } from 'vitest';
+import { afterAll, beforeAll } from 'vitest';
 import { RELEASE } from '../../../../tests/cluster/systems.ts';
 import {
   buildAptRepository,
   buildDnfRepository,
   type TestPackage,
 } from '../../../../tests/support/packages.ts';
-import { skipUnlessScheduled } from '../../../../tests/support/scheduled.ts';
 import type { Image } from '../node/image.ts';
 import { borrowPrograms, debianWith, inside } from './debian.ts';
 
 export const MANAGERS = RELEASE === 'bullseye' ? ['apt'] : ['apt', 'dnf', 'zypper'];
+const VERSIONLOCK = '/usr/lib/python3/dist-packages/dnf-plugins/versionlock.py';
 
-declare module 'vitest' {
-  interface TaskMeta {
-    isScheduled?: boolean;
-  }
-}
-
-/** Registers a test that only the scheduled workflow and `npm run test:linux` have the time for. */
-export const itOutsideCi = (title: string, test: () => Promise<void>): void => {
-  it(title, { meta: { isScheduled: true } }, test);
-};
-
-/** Call this before a file's other hooks, so that they prepare no image for a skipped test. */
-export function skipScheduledTests(): void {
-  beforeEach((context) => {
-    if (context.task.meta.isScheduled === true) skipUnlessScheduled(context);
-  });
-}
+// Without /proc, apt tries to close every possible descriptor before it starts a program. That can take most of its time.
+execFileSync('prlimit', [`--pid=${String(process.pid)}`, '--nofile=1024']);
 
 /** Debian 12 cannot have both zypper and the plugins of dnf, so zypper comes from here. */
 export const withZypperAndGrub = debianWith('grub-common', ...(RELEASE === 'bullseye' ? [] : ['zypper']));
@@ -64,6 +49,14 @@ export function managing(manager: string, image: () => Image, packages: readonly
       image().put('/etc/yum.repos.d/site.repo', source);
       image().put('/etc/dnf/plugins/versionlock.conf', `[main]\nenabled=1\nlocklist=${image().at(list)}\n`);
       image().put(list, '');
+      // Loading the other plugins takes a fifth of each run of dnf. The tests with their own dnf.conf still load them.
+      if (RELEASE === 'bookworm') {
+        image().put('/plugins/versionlock.py', readFileSync(VERSIONLOCK, 'utf8'));
+        image().put(
+          '/etc/dnf/dnf.conf',
+          `${readFileSync('/etc/dnf/dnf.conf', 'utf8')}\npluginpath=${image().at('/plugins')}\n`,
+        );
+      }
     }
   };
 

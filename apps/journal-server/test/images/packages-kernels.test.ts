@@ -6,7 +6,8 @@ import type { TestPackage } from '../../../../tests/support/packages.ts';
 import { declaring } from '../node/declaring.ts';
 import { inside, installDebian } from './debian.ts';
 import { asFromEarlierRelease } from './earlier-release.ts';
-import { itOutsideCi, MANAGERS, managing, skipScheduledTests, withZypperAndGrub } from './managers.ts';
+import { MANAGERS, managing, withZypperAndGrub } from './managers.ts';
+import { IN_TURNS, inTurnsUnless, skipScheduledTests } from './turns.ts';
 
 skipScheduledTests();
 const { applies, commit, ends, image, name, pact } = declaring(15);
@@ -90,31 +91,35 @@ describe.each(MANAGERS)('%s', { timeout: 240_000 }, (manager) => {
     await pact('policy', 'set', name(), '--set', 'manage_packages=true');
   });
 
-  const itWith = (one: string) => (manager === one ? it : itOutsideCi);
-  itWith('dnf')('needs a reboot for a new kernel, and one more for its undo, which removes it', async () => {
-    await commit(declared(2));
-    setMenu(2, 1);
-    await needsReboot();
-    running(2);
-    await ends('apply', 0);
-    if (manager !== 'apt') byHand(manager === 'dnf' ? 'upgrade' : 'update');
-    expect(kernels()).toBe('1,2');
+  it(
+    'needs a reboot for a new kernel, and one more for its undo, which removes it',
+    inTurnsUnless(manager === 'dnf'),
+    async () => {
+      await commit(declared(2));
+      setMenu(2, 1);
+      await needsReboot();
+      running(2);
+      await ends('apply', 0);
+      if (manager !== 'apt') byHand(manager === 'dnf' ? 'upgrade' : 'update');
+      expect(kernels()).toBe('1,2');
 
-    await unset();
-    await needsReboot();
-    expect(choice()).toContain(release(1));
-    expect(kernels()).toBe(manager === 'apt' ? '1' : '1,2');
-    running(1);
-    setMenu(1);
-    expect(await ends('apply', 0)).toContain(`restored: packages ${kernel}`);
-    expect([kernels(), choice()]).toEqual([
-      '1',
-      manager === 'dnf' ? `/boot/vmlinuz-${release(1)}` : 'saved_entry=',
-    ]);
-  });
+      await unset();
+      await needsReboot();
+      expect(choice()).toContain(release(1));
+      expect(kernels()).toBe(manager === 'apt' ? '1' : '1,2');
+      running(1);
+      setMenu(1);
+      expect(await ends('apply', 0)).toContain(`restored: packages ${kernel}`);
+      expect([kernels(), choice()]).toEqual([
+        '1',
+        manager === 'dnf' ? `/boot/vmlinuz-${release(1)}` : 'saved_entry=',
+      ]);
+    },
+  );
 
-  itWith('zypper')(
+  it(
     'a boot without a disk only reports another kernel, because it can be an upgrade',
+    inTurnsUnless(manager === 'zypper'),
     async () => {
       const state = image().at('/etc/pact/state');
       await commit(declared(1));
@@ -133,8 +138,9 @@ describe.each(MANAGERS)('%s', { timeout: 240_000 }, (manager) => {
     },
   );
 
-  itWith('zypper')(
+  it(
     'an upgrade only reports another kernel, until a commit names the declared one',
+    inTurnsUnless(manager === 'zypper'),
     async () => {
       await applies(declared(1));
       asFromEarlierRelease(image(), /^kernel/u);
@@ -153,8 +159,9 @@ describe.each(MANAGERS)('%s', { timeout: 240_000 }, (manager) => {
     },
   );
 
-  itWith('zypper')(
+  it(
     'goes back to an earlier declaration, and boots it although a newer kernel is there',
+    inTurnsUnless(manager === 'zypper'),
     async () => {
       await applies(declared(1));
       const undo = await commit(declared(2));
@@ -178,7 +185,7 @@ describe.each(MANAGERS)('%s', { timeout: 240_000 }, (manager) => {
     },
   );
 
-  itOutsideCi('an adopted kernel needs a reboot, and so does its revert', async () => {
+  it('an adopted kernel needs a reboot, and so does its revert', IN_TURNS, async () => {
     expect(await ends('updates', 1)).toContain('6.1.1-1 -> 6.1.3-1 (needs a reboot)');
     await pact('updates', 'adopt', '--vcluster', name(), '--now');
     expect(await ends('apply', 1)).toContain('updates (needs reboot)');

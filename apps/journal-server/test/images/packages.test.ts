@@ -5,7 +5,8 @@ import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { declaring } from '../node/declaring.ts';
 import { inside, installDebian } from './debian.ts';
-import { itOutsideCi, MANAGERS, managing, skipScheduledTests } from './managers.ts';
+import { MANAGERS, managing } from './managers.ts';
+import { IN_TURNS, inTurnsUnless, skipScheduledTests } from './turns.ts';
 
 skipScheduledTests();
 const { applies, attempt, commit, ends, image, name, pact } = declaring(46);
@@ -46,15 +47,15 @@ describe.each(MANAGERS)('%s', { timeout: 240_000 }, (manager) => {
       ? [...TWO_ARCHITECTURES, { name: 'legacy', version: '1-1', architecture: 'i686' }]
       : []),
   ]);
-  const itMostly = manager === 'zypper' ? itOutsideCi : it;
-  const itWithApt = manager === 'apt' ? it : itOutsideCi;
+  const MOSTLY = inTurnsUnless(manager !== 'zypper');
+  const WITH_APT = inTurnsUnless(manager === 'apt');
   beforeEach(() => {
     if (manager === 'apt') installDebian(image());
     offer();
     byHand('install spare=1-1');
   });
 
-  itMostly('only compares by default, and earlier packages fail no other commit', async () => {
+  it('only compares by default, and earlier packages fail no other commit', WITH_APT, async () => {
     await commit({ packages: { tool: '1-1', spare: '2-1' } });
     image().watch();
     const set = (...args: string[]) =>
@@ -98,7 +99,7 @@ describe.each(MANAGERS)('%s', { timeout: 240_000 }, (manager) => {
     expect([installed(), image().read('/etc/tool.conf')]).toEqual(['spare 1-1', undefined]);
   });
 
-  itMostly('returns to the former version if any version is declared again', async () => {
+  it('returns to the former version if any version is declared again', IN_TURNS, async () => {
     await manage();
     await applies({ packages: { spare: '*' } });
     for (const [change, result] of [
@@ -112,8 +113,9 @@ describe.each(MANAGERS)('%s', { timeout: 240_000 }, (manager) => {
     }
   });
 
-  itMostly(
+  it(
     'keeps what a declared package needs, and gives an earlier file the original of its package',
+    MOSTLY,
     async () => {
       await manage();
       const undo = await applies({
@@ -136,8 +138,9 @@ describe.each(MANAGERS)('%s', { timeout: 240_000 }, (manager) => {
     },
   );
 
-  itMostly(
+  it(
     'refuses a wave if a repository lacks a version that it replaces, unless that is accepted',
+    WITH_APT,
     async () => {
       byHand('install tool=1-1 libtool9=1-1');
       offer(
@@ -180,7 +183,7 @@ describe.each(MANAGERS)('%s', { timeout: 240_000 }, (manager) => {
     },
   );
 
-  itMostly('installs the older dependencies that a package needs', async () => {
+  it('installs the older dependencies that a package needs', MOSTLY, async () => {
     await manage();
     const undo = await applies({ packages: { suite: '*' } });
     expect(installed()).toBe('libtool9 1-1, spare 1-1, suite 1-1, tool 1-1');
@@ -205,7 +208,7 @@ describe.each(MANAGERS)('%s', { timeout: 240_000 }, (manager) => {
     expect(installed()).toBe('libtool9 2-1, rival 2-1, spare 1-1, victim 1-1');
   });
 
-  itWithApt('waits while another program has a lock', async () => {
+  it('waits while another program has a lock', WITH_APT, async () => {
     const hold = async (path: string) => {
       const script =
         'import fcntl, sys; file = open(sys.argv[1], "w"); fcntl.lockf(file, fcntl.LOCK_EX); print(flush=True); input()';
@@ -237,7 +240,7 @@ describe.each(MANAGERS)('%s', { timeout: 240_000 }, (manager) => {
   });
 
   if (manager !== 'apt')
-    itOutsideCi(`waits for the lock of another ${manager}`, async () => {
+    it(`waits for the lock of another ${manager}`, IN_TURNS, async () => {
       const [lock, log, words] =
         manager === 'dnf'
           ? ['/var/lib/dnf/rpmdb_lock.pid', '/var/log/dnf.log', 'Waiting for process']
@@ -258,7 +261,7 @@ describe.each(MANAGERS)('%s', { timeout: 240_000 }, (manager) => {
     });
 
   if (manager !== 'zypper')
-    itWithApt('keeps a dependency from autoremove while it is declared', async () => {
+    it('keeps a dependency from autoremove while it is declared', WITH_APT, async () => {
       byHand('install plugin');
       await manage();
       const undo = await applies({ packages: { libtool9: '*' } });
@@ -271,7 +274,7 @@ describe.each(MANAGERS)('%s', { timeout: 240_000 }, (manager) => {
     });
 
   if (manager === 'dnf' && process.arch === 'x64')
-    itOutsideCi('takes a name for the native architecture, and names the versions that exist', async () => {
+    it('takes a name for the native architecture, and names the versions that exist', IN_TURNS, async () => {
       const architectures = () => ['x86_64', 'i686'].flatMap((each) => image().read(`/srv/${each}`) ?? []);
       await manage();
       await commit({ packages: { libx: '1-1' } });
@@ -293,8 +296,9 @@ describe.each(MANAGERS)('%s', { timeout: 240_000 }, (manager) => {
     });
 
   if (manager === 'dnf' && process.arch === 'x64')
-    itOutsideCi(
+    it(
       'takes a name for the foreign package if there is no other, or if it only compares',
+      IN_TURNS,
       async () => {
         byHand('install libx.i686 legacy');
         await commit({ packages: { libx: '*', legacy: '1-1' } });
@@ -366,17 +370,21 @@ describe.each(MANAGERS)('%s', { timeout: 240_000 }, (manager) => {
       expect(installed()).toBe('libtool9 2-1, plugin 1-1, spare 1-1');
     });
 
-  itMostly('refuses a removal that takes others with it, and a commit with an unknown package', async () => {
-    byHand('install plugin');
-    await manage();
-    await commit({ remove: { packages: ['libtool9'] } });
-    expect(await ends('apply', 1)).toContain(
-      'packages libtool9 (failed: that would remove other packages: plugin)',
-    );
-    await commit({ packages: { tool: '*', 'plug.n': '*' } });
-    expect(await ends('apply', 1)).toMatch(/packages tool \(failed: .*plug\.n/u);
-    await commit({ packages: { spare: '2-1' } });
-    await ends('apply', 1);
-    expect(installed()).toBe('libtool9 2-1, plugin 1-1, spare 2-1');
-  });
+  it(
+    'refuses a removal that takes others with it, and a commit with an unknown package',
+    IN_TURNS,
+    async () => {
+      byHand('install plugin');
+      await manage();
+      await commit({ remove: { packages: ['libtool9'] } });
+      expect(await ends('apply', 1)).toContain(
+        'packages libtool9 (failed: that would remove other packages: plugin)',
+      );
+      await commit({ packages: { tool: '*', 'plug.n': '*' } });
+      expect(await ends('apply', 1)).toMatch(/packages tool \(failed: .*plug\.n/u);
+      await commit({ packages: { spare: '2-1' } });
+      await ends('apply', 1);
+      expect(installed()).toBe('libtool9 2-1, plugin 1-1, spare 2-1');
+    },
+  );
 });

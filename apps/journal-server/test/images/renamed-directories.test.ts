@@ -5,7 +5,9 @@ import { join } from 'node:path';
 import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { declaring } from '../node/declaring.ts';
 import { PACT_NODE, run } from '../node/image.ts';
+import { IN_TURNS, inTurnsUnless, skipScheduledTests } from './turns.ts';
 
+skipScheduledTests();
 const { applies, commit, ends, image, name, pact } = declaring(18);
 const [BOB, PROJECT] = [4321, 5000];
 const NEW = { content: 'new' };
@@ -50,7 +52,9 @@ describe.each([
     () => `cd '${image().root}/etc/pact'; . ./node.conf
       sh '${REPORT}' --apply --root ../.. --cacert server-ca.pem --cert node.pem --key node.key https://$MEMBERS`,
   ],
-])('%s', (_, script) => {
+])('%s', (program, script) => {
+  // Only pact-node has quick tests of these rules.
+  const WITH_REPORT = inTurnsUnless(program === 'pact-report');
   const apply = () => run('sh', ['-c', script()]);
   const succeeds = async () => {
     const { code, output } = await apply();
@@ -79,7 +83,7 @@ describe.each([
     expect([listing(all), image().read('/etc/motd')]).toEqual([before, name()]);
   });
 
-  it('recognizes its own directory after a diskless boot, and refuses another one', async () => {
+  it('recognizes its own directory after a diskless boot, and refuses another one', WITH_REPORT, async () => {
     shareHomes();
     const declare = (content: string) => commit({ files: { '/home/bob/tool/deep/file': { content } } });
     await declare('first');
@@ -96,7 +100,7 @@ describe.each([
     expect(listing('home/bob/tool')).toBe(before);
   });
 
-  it('gives the user no private directory that was renamed before an undo', async () => {
+  it('gives the user no private directory that was renamed before an undo', WITH_REPORT, async () => {
     shell('mkdir -m 700 home/bob/private; touch home/bob/private/file');
     asBob('mkdir home/bob/tool');
     await commit({ files: { '/home/bob/tool': { directory: true, mode: '0700', owner: '0:0' } } });
@@ -107,7 +111,7 @@ describe.each([
     expect(shell('stat -c %u:%a home/bob/tool')).toBe('0:700\n');
   });
 
-  it("does not take the user for a member of root's group", async () => {
+  it("does not take the user for a member of root's group", WITH_REPORT, async () => {
     shell('mkdir -m 770 home/bob/private; touch home/bob/private/file');
     asBob('cd home/bob; chmod g+w .; mv private tool');
     await commit({ files: { '/home/bob/tool/new': NEW } });
@@ -186,7 +190,7 @@ it("merges no purged directory into another owner's directory", async () => {
   expect(shell('cd etc/pact/state/purged/*/in; echo */*')).toBe('audit/forged private/secret\n');
 });
 
-it('sets no mode on a refused directory, and can roll that declaration back', async () => {
+it('sets no mode on a refused directory, and can roll that declaration back', IN_TURNS, async () => {
   shell('mkdir home/bob/tool; touch home/bob/tool/other');
   const before = listing('home/bob');
   const undo = await commit({ files: { '/home/bob/tool': { mode: '0777' } } });
@@ -204,13 +208,17 @@ it('corrects a manual change in its own directory after a diskless boot', async 
   expect(shell('cat home/bob/*/file')).toBe('newnew');
 });
 
-it("takes no file that the user has planted as evidence for another owner's directory", async () => {
-  shell('install -d -m 1777 home/bob/tool/open; touch home/bob/tool/other');
-  asBob('printf new >home/bob/tool/open/file');
-  await commit({ files: { '/home/bob/tool/open/file': NEW, '/home/bob/tool/other': NEW } });
-  expect(await ends('apply', 1)).toContain(REFUSAL);
-  expect(image().read('/home/bob/tool/other')).toBe('');
-});
+it(
+  "takes no file that the user has planted as evidence for another owner's directory",
+  IN_TURNS,
+  async () => {
+    shell('install -d -m 1777 home/bob/tool/open; touch home/bob/tool/other');
+    asBob('printf new >home/bob/tool/open/file');
+    await commit({ files: { '/home/bob/tool/open/file': NEW, '/home/bob/tool/other': NEW } });
+    expect(await ends('apply', 1)).toContain(REFUSAL);
+    expect(image().read('/home/bob/tool/other')).toBe('');
+  },
+);
 
 it('trusts the directories of a clean image during a diskless boot, but not those on shared storage', async () => {
   shareHomes();

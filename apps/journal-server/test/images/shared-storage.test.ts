@@ -18,7 +18,9 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, expect, it, onTestFinished } from 'vitest';
 import { admin, Image, PACT_NODE, run } from '../node/image.ts';
 import { SecuredCluster } from '../support/secured-cluster.ts';
+import { IN_TURNS, skipScheduledTests } from './turns.ts';
 
+skipScheduledTests();
 const PACT_REPORT = join(import.meta.dirname, '../../deploy/pact-report.sh');
 const unused = Array.from({ length: 40 }, (_, at) => `n${String(at)}`);
 let [cluster, shared, scope, names, a, b] = [] as unknown as [
@@ -173,7 +175,7 @@ it('does not take the empty mount point for the former state of storage that is 
   expect([read('motd'), tree()]).toEqual(['old', UNTOUCHED]);
 });
 
-it('names a path whose declaration ends while its storage is away', async () => {
+it('names a path whose declaration ends while its storage is away', IN_TURNS, async () => {
   const undo = await commit(BOTH);
   await apply(a);
   await undo();
@@ -232,7 +234,7 @@ it.each([
   },
 );
 
-it('refuses a change if root has given the folder for the originals to a user', async () => {
+it('refuses a change if root has given the folder for the originals to a user', IN_TURNS, async () => {
   mkdirSync(`${shared}/.pact-state`);
   chownSync(`${shared}/.pact-state`, 1234, 1234);
   await commit(BOTH);
@@ -244,7 +246,7 @@ it('refuses a change if root has given the folder for the originals to a user', 
   ]);
 });
 
-it('refuses a purge that would move files out of a mount below its directory', async () => {
+it('refuses a purge that would move files out of a mount below its directory', IN_TURNS, async () => {
   await commit({ '/srv/all': { directory: true, purge: true }, '/srv/all/sw/motd': { content: 'old' } });
   mkdirSync(a.at('/srv/all/sw'), { recursive: true });
   rmSync(a.at('/sw'), { recursive: true });

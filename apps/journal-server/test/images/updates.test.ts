@@ -3,8 +3,9 @@ import { readdirSync, rmSync } from 'node:fs';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { declaring } from '../node/declaring.ts';
 import { inside, installDebian } from './debian.ts';
-import { itOutsideCi, MANAGERS, managing, skipScheduledTests } from './managers.ts';
+import { MANAGERS, managing } from './managers.ts';
 import { signedMirror } from './signed-mirror.ts';
+import { IN_TURNS, skipScheduledTests } from './turns.ts';
 
 skipScheduledTests();
 const { applies, attempt, commit, ends, image, name, pact } = declaring(30);
@@ -47,7 +48,6 @@ async function adopt(...flags: string[]) {
 describe.each(MANAGERS)('%s', { timeout: 480_000 }, (manager) => {
   const { offer, byHand } = managing(manager, image, OLD);
   const { publish, key, source } = signedMirror(manager, image);
-  const itWithApt = manager === 'apt' ? it : itOutsideCi;
   beforeEach(async () => {
     if (manager === 'apt') installDebian(image());
     offer();
@@ -78,34 +78,38 @@ describe.each(MANAGERS)('%s', { timeout: 480_000 }, (manager) => {
     expect((await attempt('updates', '--vcluster', name())).stdout).toContain('cannot read its repositories');
   });
 
-  itOutsideCi('trusts no key that only the mirror offers', async () => {
+  it('trusts no key that only the mirror offers', IN_TURNS, async () => {
     expect(await listing(3)).toContain('unknown: ');
   });
 
-  itOutsideCi("replaces a month's updates with the next ones, and downgrades only for a revert", async () => {
-    await applies({ files: key() });
-    await listing();
-    await adopt();
-    byHand('remove spare');
-    await ends('apply', 0);
-    expect(await listing(0)).toBe('up to date\n');
-    if (manager === 'apt')
-      expect(inside(image(), 'apt-mark showauto helper libtool9 tool')).toBe('helper\nlibtool9');
-    publish(FEBRUARY);
-    await listing();
-    const revert = await adopt();
-    await ends('apply', 0);
-    expect(installed()).toBe('crypto 1.11-1, helper 2-1, libtool9 2-1, tool 2-1');
-    await revert();
-    expect(installed()).toBe('crypto 1.10-1, helper 1-1, libtool9 2-1, tool 2-1');
-    byHand('install crypto=1.11-1');
-    await ends('apply', 0);
-    await pact('node', 'assign', name(), `${name()}-spare`, '--create');
-    await ends('apply', 0);
-    expect(installed()).toBe('crypto 1.11-1, helper 1-1, libtool9 2-1, tool 2-1');
-  });
+  it(
+    "replaces a month's updates with the next ones, and downgrades only for a revert",
+    IN_TURNS,
+    async () => {
+      await applies({ files: key() });
+      await listing();
+      await adopt();
+      byHand('remove spare');
+      await ends('apply', 0);
+      expect(await listing(0)).toBe('up to date\n');
+      if (manager === 'apt')
+        expect(inside(image(), 'apt-mark showauto helper libtool9 tool')).toBe('helper\nlibtool9');
+      publish(FEBRUARY);
+      await listing();
+      const revert = await adopt();
+      await ends('apply', 0);
+      expect(installed()).toBe('crypto 1.11-1, helper 2-1, libtool9 2-1, tool 2-1');
+      await revert();
+      expect(installed()).toBe('crypto 1.10-1, helper 1-1, libtool9 2-1, tool 2-1');
+      byHand('install crypto=1.11-1');
+      await ends('apply', 0);
+      await pact('node', 'assign', name(), `${name()}-spare`, '--create');
+      await ends('apply', 0);
+      expect(installed()).toBe('crypto 1.11-1, helper 1-1, libtool9 2-1, tool 2-1');
+    },
+  );
 
-  itOutsideCi('reverts to the month before on a node that has installed both at once', async () => {
+  it('reverts to the month before on a node that has installed both at once', IN_TURNS, async () => {
     await applies({ files: key() });
     await listing();
     const revertFirst = await adopt('--security');
@@ -124,7 +128,7 @@ describe.each(MANAGERS)('%s', { timeout: 480_000 }, (manager) => {
     expect(installed()).toBe(AT_FIRST);
   });
 
-  itOutsideCi('takes a sibling along that the adoption lacks, or has in an older version', async () => {
+  it('takes a sibling along that the adoption lacks, or has in an older version', IN_TURNS, async () => {
     publish([...JANUARY, ...tool('3-1')]);
     await applies({ files: key() });
     await listing();
@@ -137,8 +141,9 @@ describe.each(MANAGERS)('%s', { timeout: 480_000 }, (manager) => {
     expect(installed()).toBe('crypto 1.9-1, libtool9 3-1, spare 1-1, tool 3-1');
   });
 
-  itOutsideCi(
+  it(
     'holds back an update that would remove a package of this node, until that allows it',
+    IN_TURNS,
     async () => {
       publish([...JANUARY, { name: 'plugin', version: '1-1', needs: 'spare = 1-1' }]);
       await manage();
@@ -157,7 +162,7 @@ describe.each(MANAGERS)('%s', { timeout: 480_000 }, (manager) => {
   );
 
   if (manager !== 'apt')
-    itOutsideCi("lists a renamed package, and a fix that the manager's settings exclude", async () => {
+    it("lists a renamed package, and a fix that the manager's settings exclude", IN_TURNS, async () => {
       const renamed = { name: 'renamed', version: '2-1', displaces: 'spare', tags: 'Provides: spare' };
       publish([...OLD, renamed, { name: 'crypto', version: '2-1', isSecurity: true }]);
       await applies({ files: key() });
@@ -168,7 +173,7 @@ describe.each(MANAGERS)('%s', { timeout: 480_000 }, (manager) => {
       );
     });
 
-  itWithApt('lets a pin win, and ends a pin without a downgrade', async () => {
+  it('lets a pin win, and ends a pin without a downgrade', IN_TURNS, async () => {
     await manage();
     await applies({ files: key() });
     await listing();
@@ -185,7 +190,7 @@ describe.each(MANAGERS)('%s', { timeout: 480_000 }, (manager) => {
     expect(installed()).toBe('crypto 1.10-1, helper 1-1, libtool9 2-1, spare 2-1, tool 2-1');
   });
 
-  itOutsideCi('reports a failed install script until its revert, also for a declared package', async () => {
+  it('reports a failed install script until its revert, also for a declared package', IN_TURNS, async () => {
     publish([...OLD, { name: 'spare', version: '2-1', failsAfterUnpacking: true }]);
     await applies({ files: key() });
     await listing();

@@ -7,7 +7,9 @@ import { beforeEach, expect, it, onTestFinished } from 'vitest';
 import { declaring } from '../node/declaring.ts';
 import { PACT_NODE, run } from '../node/image.ts';
 import { inside, installDebian } from './debian.ts';
+import { IN_TURNS, inTurnsUnless, skipScheduledTests } from './turns.ts';
 
+skipScheduledTests();
 const { applies, commit, ends, image, name, pact } = declaring(45);
 const BOB = 4321;
 const SETTINGS = '/home/bob/tool/file';
@@ -48,7 +50,7 @@ it("reports a user's link, and neither writes nor deletes through it", async () 
   expect(image().read(SETTINGS)).toBe('mine');
 });
 
-it('gives up a refused path only if its loss is accepted by name', async () => {
+it('gives up a refused path only if its loss is accepted by name', IN_TURNS, async () => {
   await applies(settings('first'));
   const before = outside();
   asBob('mv home/bob/tool home/bob/aside; ln -s ../../srv/private/tool home/bob/tool');
@@ -100,7 +102,7 @@ it.each([
     'chmod 700 home/bob/x',
     { files: { '/home/bob/tool': { directory: true, owner: 'bob:bob' } } },
   ],
-])("refuses another owner's directory that a user has renamed %s", async (_, byRoot, values) => {
+])("refuses another owner's directory that a user has renamed %s", IN_TURNS, async (_, byRoot, values) => {
   shell(`cp -r srv/private/tool home/bob/x; ${byRoot}`);
   await applies(values);
   asBob('cd home/bob; mv tool aside; mv x tool');
@@ -133,7 +135,7 @@ it.each([
     'ln -s ../../srv/private/tool tool',
   ],
   ['a private directory that the user has renamed', 'mkdir -m 700 home/bob/x', 'mv x tool'],
-])('refuses %s, and applies the other files', async (_, byRoot, byBob) => {
+])('refuses %s, and applies the other files', IN_TURNS, async (_, byRoot, byBob) => {
   shell(byRoot);
   asBob(`cd home/bob; rm -r tool; ${byBob}`);
   const before = outside();
@@ -147,18 +149,22 @@ it.each([
   ['file', { mode: '0644' }],
   ['file', { lines: ['added'], owner: 'bob:bob' }],
   ['purged', { directory: true, owner: 'bob:bob' }],
-])('exposes no private path that was renamed before the first run: %s %o', async (source, fields) => {
-  shell(`cp -r srv/private/tool/${source} home/bob/x; chmod go= home/bob/x`);
-  asBob('mv home/bob/x home/bob/y');
-  await commit({ files: { '/home/bob/y': fields } });
-  expect(await ends('apply', 1)).toContain('a user could have moved');
-  await ends('apply', 1);
-  expect(asBob('grep -rs classified home/bob || true')).toBe('');
-  expect(await image().run('apply', ['--accept-loss', 'item:/home/bob/y'])).toMatchObject({ code: 0 });
-  await ends('diff', 0);
-});
+])(
+  'exposes no private path that was renamed before the first run: %s %o',
+  IN_TURNS,
+  async (source, fields) => {
+    shell(`cp -r srv/private/tool/${source} home/bob/x; chmod go= home/bob/x`);
+    asBob('mv home/bob/x home/bob/y');
+    await commit({ files: { '/home/bob/y': fields } });
+    expect(await ends('apply', 1)).toContain('a user could have moved');
+    await ends('apply', 1);
+    expect(asBob('grep -rs classified home/bob || true')).toBe('');
+    expect(await image().run('apply', ['--accept-loss', 'item:/home/bob/y'])).toMatchObject({ code: 0 });
+    await ends('diff', 0);
+  },
+);
 
-it('exposes no renamed file when a declaration ends', async () => {
+it('exposes no renamed file when a declaration ends', IN_TURNS, async () => {
   shell('install -m 600 srv/private/tool/file home/bob/x');
   await applies({ files: { [SETTINGS]: { owner: 'bob:bob', mode: '0600' } } });
   asBob('mv home/bob/x home/bob/tool/file');
@@ -167,7 +173,7 @@ it('exposes no renamed file when a declaration ends', async () => {
   expect(asBob('grep -rs classified home/bob || true')).toBe('');
 });
 
-it('opens the paths in a home again that a declaration has made private', async () => {
+it('opens the paths in a home again that a declaration has made private', IN_TURNS, async () => {
   const files = (mode: string) => ({
     files: { [SETTINGS]: { owner: '0:0', mode }, '/home/bob/tool/purged': { directory: true, mode } },
   });
@@ -185,7 +191,7 @@ it('notices a renamed directory even if it could not write its list to the disk'
   expect(await ends('apply', 1)).toContain('is not the same directory as before');
 });
 
-it("follows root's links, and a user's link to another directory of that user", async () => {
+it("follows root's links, and a user's link to another directory of that user", IN_TURNS, async () => {
   shell(`mkdir export; mv home export; ln -s export/home home; install -d -o ${BOB} scratch/bob`);
   asBob('rm -r home/bob/tool; ln -s ../../../scratch/bob home/bob/tool');
   const undo = await applies({ files: { '/home/bob/tool/new/file': { content: 'new' } } });
@@ -194,7 +200,7 @@ it("follows root's links, and a user's link to another directory of that user", 
   expect(shell('ls -A scratch/bob')).toBe('');
 });
 
-it('enters a private directory of root in a home if that directory is declared', async () => {
+it('enters a private directory of root in a home if that directory is declared', IN_TURNS, async () => {
   const undo = await applies({
     files: { '/home/bob/keys': { directory: true, mode: '0700' }, '/home/bob/keys/a': { content: 'new' } },
   });
@@ -205,6 +211,7 @@ it('enters a private directory of root in a home if that directory is declared',
 
 it.each([{ owner: 'bob:bob' }, { lines: ['added'], owner: 'bob:bob' }])(
   'gives no file away through a hard link: %o',
+  IN_TURNS,
   async (fields) => {
     // Without fs.protected_hardlinks, the user can do this.
     shell('ln -f srv/private/tool/file home/bob/tool/file');
@@ -214,14 +221,14 @@ it.each([{ owner: 'bob:bob' }, { lines: ['added'], owner: 'bob:bob' }])(
   },
 );
 
-it("does not turn a user's setuid program into one of root", async () => {
+it("does not turn a user's setuid program into one of root", IN_TURNS, async () => {
   asBob('chmod 4755 home/bob/tool/file');
   await commit({ files: { [SETTINGS]: { owner: '0:0' } } });
   expect(await ends('apply', 1)).toContain('cannot become setuid');
   expect(shell('find home -user 0 -perm /4000')).toBe('');
 });
 
-it('does not believe the records in a store that a user has forged', async () => {
+it('does not believe the records in a store that a user has forged', IN_TURNS, async () => {
   shell('mkdir srv/empty');
   asBob(`mkdir home/bob/given; echo '{"format":2,"folders":["/srv/empty"]}' >home/bob/given/records.json`);
   await applies({ files: { '/home/bob/given': { directory: true } } });
@@ -241,7 +248,7 @@ it('builds no copy in a staging directory that the user can look into', async ()
   expect(image().read(SETTINGS)).toBe('mine');
 });
 
-it('works in an image whose directories belong to a user', async () => {
+it('works in an image whose directories belong to a user', IN_TURNS, async () => {
   shell(`chown ${BOB} . etc etc/pact run`);
   const undo = await applies(settings('new'));
   await undo();
@@ -311,59 +318,60 @@ const EVERY_KIND = {
 const FIRST_SEED = 1_000 * Number(process.env['PACT_SEED'] ?? 1);
 const ROUNDS = Number(process.env['PACT_TEST_SEEDS'] ?? 6);
 
-it.each(['the system disk', 'another file system', 'shared storage'])(
-  'a user who keeps swapping links and directories on %s reaches nothing outside the home',
-  async (place) => {
-    const storage = mkdtempSync('/dev/shm/pact-home-');
-    onTestFinished(() => rmSync(storage, { recursive: true }));
-    if (place !== 'the system disk') {
-      const home = image().at('/home/bob');
-      shell(
-        `mount ${place === 'shared storage' ? `--bind ${storage}` : '-t tmpfs tmpfs'} ${home}; install -d -o ${BOB} -g ${BOB} ${home}`,
-      );
-      onTestFinished(() => void execFileSync('umount', ['--lazy', home]));
-    }
-    await ends('apply', 0);
-    shell('cp etc/pact/state/bundle reverted');
-    const files = Object.entries(EVERY_KIND).map(([path, fields]) => [`/home/bob/tool/${path}`, fields]);
-    asBob(fill('home/bob', 'mine'));
-    const undo = await applies({ files: Object.fromEntries(files) });
-    shell('cp etc/pact/state/bundle declared');
-    await undo();
-    expect(shell('cat home/bob/tool/purged/deep/deeper/c home/bob/tool/lines; ls -A home/bob')).toBe(
-      'mine\nmine\ntool\n',
-    );
-
-    const before = outside();
-    let printed = '';
-    for (let seed = FIRST_SEED; seed < FIRST_SEED + ROUNDS; seed += 1) {
-      shell('find home/bob etc/pact/state -mindepth 1 -delete');
-      asBob(fill('home/bob', 'mine'));
-      const env = {
-        TREE: image().at('/home/bob'),
-        VICTIM: image().at('/srv/private'),
-        SEED: String(seed),
-        USER_ID: String(BOB),
-      };
-      const racer = seed % 2 === 0 ? spawn(process.execPath, [SWAPPER], { env }) : undefined;
-      onTestFinished(() => void racer?.kill());
-      for (const bundle of ['declared', 'reverted']) {
-        const program = ['--import', SWAPPER, join(PACT_NODE, '../../pact-node.cjs')];
-        const { code, output } = await run(
-          process.execPath,
-          [...program, 'apply', '--root', image().root, '--bundle', image().at(bundle)],
-          env,
+for (const place of ['the system disk', 'another file system', 'shared storage'])
+  it(
+    `a user who keeps swapping links and directories on ${place} reaches nothing outside the home`,
+    { ...inTurnsUnless(place === 'another file system'), timeout: 600_000 },
+    async () => {
+      const storage = mkdtempSync('/dev/shm/pact-home-');
+      onTestFinished(() => rmSync(storage, { recursive: true }));
+      if (place !== 'the system disk') {
+        const home = image().at('/home/bob');
+        shell(
+          `mount ${place === 'shared storage' ? `--bind ${storage}` : '-t tmpfs tmpfs'} ${home}; install -d -o ${BOB} -g ${BOB} ${home}`,
         );
-        printed += output;
-        expect(outside(), `seed ${seed}: ${output}`).toBe(before);
-        expect([0, 1], `seed ${seed}: ${output}`).toContain(code);
+        onTestFinished(() => void execFileSync('umount', ['--lazy', home]));
       }
-      if (racer?.kill() === true) await once(racer, 'exit');
-      expect(shell('grep -rl classified home etc || true'), `seed ${seed}`).toBe('');
-    }
-    for (const event of ['applied: files /home', 'restored: files /home']) expect(printed).toContain(event);
-    // The race decides at which step the node notices a swap.
-    expect(printed).toMatch(/a user controls|was replaced while|the path is a link/u);
-  },
-  600_000,
-);
+      await ends('apply', 0);
+      shell('cp etc/pact/state/bundle reverted');
+      const files = Object.entries(EVERY_KIND).map(([path, fields]) => [`/home/bob/tool/${path}`, fields]);
+      asBob(fill('home/bob', 'mine'));
+      const undo = await applies({ files: Object.fromEntries(files) });
+      shell('cp etc/pact/state/bundle declared');
+      await undo();
+      expect(shell('cat home/bob/tool/purged/deep/deeper/c home/bob/tool/lines; ls -A home/bob')).toBe(
+        'mine\nmine\ntool\n',
+      );
+
+      const before = outside();
+      let printed = '';
+      for (let seed = FIRST_SEED; seed < FIRST_SEED + ROUNDS; seed += 1) {
+        shell('find home/bob etc/pact/state -mindepth 1 -delete');
+        asBob(fill('home/bob', 'mine'));
+        const env = {
+          TREE: image().at('/home/bob'),
+          VICTIM: image().at('/srv/private'),
+          SEED: String(seed),
+          USER_ID: String(BOB),
+        };
+        const racer = seed % 2 === 0 ? spawn(process.execPath, [SWAPPER], { env }) : undefined;
+        onTestFinished(() => void racer?.kill());
+        for (const bundle of ['declared', 'reverted']) {
+          const program = ['--import', SWAPPER, join(PACT_NODE, '../../pact-node.cjs')];
+          const { code, output } = await run(
+            process.execPath,
+            [...program, 'apply', '--root', image().root, '--bundle', image().at(bundle)],
+            env,
+          );
+          printed += output;
+          expect(outside(), `seed ${seed}: ${output}`).toBe(before);
+          expect([0, 1], `seed ${seed}: ${output}`).toContain(code);
+        }
+        if (racer?.kill() === true) await once(racer, 'exit');
+        expect(shell('grep -rl classified home etc || true'), `seed ${seed}`).toBe('');
+      }
+      for (const event of ['applied: files /home', 'restored: files /home']) expect(printed).toContain(event);
+      // The race decides at which step the node notices a swap.
+      expect(printed).toMatch(/a user controls|was replaced while|the path is a link/u);
+    },
+  );
