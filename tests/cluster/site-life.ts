@@ -185,7 +185,7 @@ export const SITE_LIFE: Checks = {
       );
       const output =
         await admin.run(`mkdir -p roles/files/tool/bin; cd roles; echo copied >files/motd; echo unpacked >files/tool/bin/run
-        printf '%s\\n' ${rows.map(([, , line = '']) => quoted(line)).join(' ')} >values.toml; pact-journal commit -f values.toml --node cpu003 --wait`);
+        printf '%s\\n' ${rows.map(([, , line = '']) => quoted(line)).join(' ')} >values.toml; pact-journal commit -f values.toml --node cpu003 --accept-loss package:nftables --wait`);
       const column = (at: 0 | 1): string =>
         Object.values(MODULES)
           .map((row) => row[at])
