@@ -38,6 +38,8 @@ beforeAll(async () => {
     .next()) as { readonly value?: string };
   expect(line, 'the ready line').not.toBe('');
   members = (JSON.parse(line) as { readonly nodes: readonly ReadyLine[] }).nodes;
+  // On a slow host, the rollout would end before a test looks at it.
+  await pact('rollout', 'pause');
   browser = await launchBrowser();
   const settled = /^369 of 386 booted\n +(?:\d+ current .*\n +)+16 outdated .*\n +4 drifted /u;
   const expectSettled = async (): Promise<void> => {
