@@ -47,7 +47,7 @@ else if (option === '--prepare') await prepare();
 else if (option === '--dry-run' || option === '--publish') await publish();
 else
   fail(
-    'usage: npm run release -- [--fast] [--node FILE|system] [--libraries | --tree DIR | --dry-run | --publish]',
+    'usage: npm run release -- [--fast] [--node FILE|system] [--libraries | --tree DIR | --dry-run [--essential] | --publish]',
     2,
   );
 
@@ -58,7 +58,7 @@ async function publish() {
   // These modules need installed packages.
   if (option === '--dry-run') {
     const { dryRun } = await import('./publish/dry-run.mjs');
-    process.exitCode = (await dryRun()) ? 0 : 1;
+    process.exitCode = (await dryRun({ isEssential: args.includes('--essential') })) ? 0 : 1;
     return;
   }
   const { publishPackages, stagePackages } = await import('./publish/stage.mjs');

@@ -3,6 +3,8 @@
  * installs them from there without install scripts, as a user does. Then tries them on every supported version of
  * Node, with npm and pnpm, in TypeScript, vitest and Jest, and runs the examples of each README as printed.
  *
+ * With `--essential`, it only publishes, installs with npm, and runs the examples on the workspace's Node.
+ *
  * The tools, the test frameworks and the other versions of Node come from npm. The last line is `N passed, N failed`.
  */
 import {
@@ -149,8 +151,8 @@ function checkRuntimes(node, project) {
   }
 }
 
-/** Checks the files that the registry has received. */
-function checkFiles(storage, background) {
+/** Checks the files that the registry has received, and returns the tarballs of the libraries. */
+function checkFiles(storage) {
   const libraries = [];
   for (const path of PUBLISHED) {
     const name = path.split('/').at(-1);
@@ -170,14 +172,11 @@ function checkFiles(storage, background) {
     );
     if (path.startsWith('packages/')) libraries.push(tarball);
   }
-  const lint = [join(root, 'scripts', 'publish', 'lint-tarballs.ts'), ...libraries];
-  background.add(pinnedNode(), lint, { env: workspaceEnv() }, ({ code, output }) =>
-    report(code === 0, `publint and attw accept ${libraries.length} libraries`, output),
-  );
+  return libraries;
 }
 
 /** Writes a project that uses all packages, and returns its entry points and examples. */
-function writeProject(directory, url, staged) {
+function writeProject(directory, url, staged, devDependencies = TEST_TOOLS) {
   cpSync(join(root, 'scripts', 'publish', 'consumer'), directory, { recursive: true });
   writeFileSync(join(directory, '.npmrc'), `@pact-journal:registry=${url}\n`);
   const manifests = PUBLISHED.map((path) => manifestIn(join(staged, path)));
@@ -198,7 +197,7 @@ function writeProject(directory, url, staged) {
   const dependencies = Object.fromEntries(manifests.map(({ name, version }) => [name, version]));
   writeFileSync(
     join(directory, 'package.json'),
-    JSON.stringify({ private: true, type: 'module', dependencies, devDependencies: TEST_TOOLS }),
+    JSON.stringify({ private: true, type: 'module', dependencies, devDependencies }),
   );
 }
 
@@ -305,7 +304,7 @@ function addZstdBinary(directory) {
   return true;
 }
 
-export async function dryRun() {
+export async function dryRun({ isEssential }) {
   const scratch = mkdtempSync(join(tmpdir(), 'pact-journal-release-'));
   process.on('exit', () => rmSync(scratch, { recursive: true, force: true }));
   const tools = installedOnce('tools', TOOLS);
@@ -321,15 +320,10 @@ export async function dryRun() {
   writeFileSync(join(staged, '.npmrc'), `registry=${url}\n//${new URL(url).host}/:_authToken=dry-run\n`);
   checkRefusal(staged, url);
   publishPackages(staged, ['--registry', url]);
-  const background = new Background();
-  checkFiles(storage, background);
-  const globally = [join(root, 'scripts', 'publish', 'global-install.ts'), join(scratch, 'global'), url];
-  background.add(pinnedNode(), globally, { env }, ({ code, output }) =>
-    report(code === 0, 'the server replaces a global journal-cli', output),
-  );
+  const libraries = checkFiles(storage);
 
   const project = join(scratch, 'project');
-  writeProject(project, url, staged);
+  writeProject(project, url, staged, isEssential ? {} : TEST_TOOLS);
   const npm = tool('npm', 'bin', 'npm-cli.js');
   const noScripts = ['install', '--ignore-scripts'];
   const quiet = ['--no-audit', '--no-fund'];
@@ -352,9 +346,25 @@ export async function dryRun() {
   for (const path of ['src/journal.ts', 'src/journal-replica.ts', 'test/own-journal.ts'])
     cpSync(join(root, 'apps', 'examples', path), join(project, basename(path)));
   writeMachines(join(project, 'machines'));
-  checkTypes(project, background);
   // The following programs start servers, and each gets its ports from this variable.
   env.PACT_TEST_FIRST_PORT = String(await freePorts(50));
+  check('the examples of the READMEs', pinnedNode(), ['server.mjs', ...examples], { cwd: project });
+  check("three members of raft's counter", pinnedNode(), ['counters.ts'], { cwd: project });
+  if (isEssential) {
+    checkOn(24, pinnedNode(), ['load.mjs'], project);
+    return finish(stop);
+  }
+
+  const background = new Background();
+  const lint = [join(root, 'scripts', 'publish', 'lint-tarballs.ts'), ...libraries];
+  background.add(pinnedNode(), lint, { env: workspaceEnv() }, ({ code, output }) =>
+    report(code === 0, `publint and attw accept ${libraries.length} libraries`, output),
+  );
+  const globally = [join(root, 'scripts', 'publish', 'global-install.ts'), join(scratch, 'global'), url];
+  background.add(pinnedNode(), globally, { env }, ({ code, output }) =>
+    report(code === 0, 'the server replaces a global journal-cli', output),
+  );
+  checkTypes(project, background);
   const all = nodes();
   for (const [major, node] of Object.entries(all)) {
     const hasZstd =
@@ -362,8 +372,6 @@ export async function dryRun() {
     const scripts = hasZstd ? ['jobs.mjs', 'server.mjs'] : ['without-zstd.mjs'];
     checkOn(major, node, ['load.mjs', 'trace.mjs', ...scripts], project);
   }
-  check('the examples of the READMEs', all[24], ['server.mjs', ...examples], { cwd: project });
-  check("three members of raft's counter", all[24], ['counters.ts'], { cwd: project });
   checkRuntimes(all[24], project);
   check('three members of the journal example', all[24], ['own-journal.ts'], { cwd: project });
   const jest = [join('node_modules', 'jest', 'bin', 'jest.js'), 'jest.test.cjs'];
@@ -392,8 +400,11 @@ export async function dryRun() {
   check(`pnpm ${TOOLS.pnpm} installs the packages`, tool('.bin', 'pnpm'), pnpm, { cwd: strict });
   checkOn('24 with pnpm', all[24], ['load.mjs'], strict);
   await background.finish();
-  stop();
+  return finish(stop);
+}
 
+function finish(stopRegistry) {
+  stopRegistry();
   console.log(`${passed} passed, ${failed} failed`);
   return failed === 0;
 }

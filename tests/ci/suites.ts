@@ -52,9 +52,9 @@ const conformance = (options: string): Suite => ({
 });
 
 /** The temporary files stay in memory, because a disk takes long to delete many small files. */
-const publishDryRun = (): string =>
+const publishDryRun = (options = ''): string =>
   `TMPDIR=$(mktemp -d -p ${quoted(inRun())}) unshare --mount sh -c \
-    'mount -t tmpfs tmpfs "$TMPDIR" && npm run --silent release -- --dry-run'`;
+    'mount -t tmpfs tmpfs "$TMPDIR" && npm run --silent release -- --dry-run ${options}'`;
 
 const systemTests = (name: string): Suite => ({
   lane: 'members',
@@ -156,7 +156,7 @@ export const SUITES: Readonly<Record<string, Suite>> = {
 
   quick: { lane: 'members', command: () => offline(asUser(pristine('user'), 'npm test')) },
   upgrade: { lane: 'members', command: () => onTestMachine(`npm run test:upgrade -- ${WORKERS}`) },
-  published: { lane: 'members', command: publishDryRun },
+  published: { lane: 'members', command: () => publishDryRun('--essential') },
   ...Object.fromEntries(SYSTEM_SUITES.map((name) => [name, systemTests(name)])),
   'system-turn': systemTests('system-turn'),
   // Six of these seeds each find one of the injected bugs. tests/test/soak.test.ts names what else they must contain.
@@ -221,6 +221,7 @@ export const SUITES: Readonly<Record<string, Suite>> = {
       return onTestMachine(`PACT_RELEASE=${LOWER_LEVEL_RELEASE} npm run test:upgrade -- ${WORKERS}`);
     },
   },
+  'slow-published': { lane: 'members', kind: 'long', turn: 8, command: publishDryRun },
   'newest-tools': {
     lane: 'members',
     kind: 'long',
