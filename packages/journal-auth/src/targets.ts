@@ -237,7 +237,10 @@ export const rolledOut = (
     ? ofChange(changeIn(request), view)
     : ofEntry(fromJson(request.entry, 'entry'), view);
 
-/** Everyone who could make the change of a rollout can pause, resume and abort it. An entry without a change starts none. */
+/**
+ * Everyone who could make the change of a rollout can pause, resume and abort it. An entry without a change starts none.
+ * The service must refuse an entry that does not exist yet.
+ */
 export function steered(
   { sequence }: { readonly sequence: number },
   view: JournalView,

@@ -3,8 +3,10 @@ import { mkdtemp, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { status } from '@grpc/grpc-js';
-import { journal } from '@pact-journal/journal-proto';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { journal, toJson } from '@pact-journal/journal-proto';
+import { aCommit, vcluster } from '@pact-journal/journal-state/testing';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { call } from '../support/calls.ts';
 import { People } from '../support/people.ts';
 import { callPath, clientOf } from '../support/raw-call.ts';
 import { SecuredCluster } from '../support/secured-cluster.ts';
@@ -220,4 +222,31 @@ it('the console has the values of more variables than one call can read', async 
   const authorization = `Bearer ${await cluster.provider.token({ pact_role: 'pact-viewer-ml' })}`;
   const url = `http://${cluster.only.metrics}/api/effect?sequence=${sequence}`;
   expect(await (await fetch(url, { headers: { authorization } })).text()).toContain('text 0');
+});
+
+it('a foreign rollout cannot be aborted while its first entry is on its way', async () => {
+  const client = new journal.RolloutServiceClient(cluster.only.grpc, cluster.channel());
+  onTestFinished(() => client.close());
+  const headersOf = async (role: string) => (await cluster.as(role)).getMap() as Record<string, string>;
+  const [admin, olga] = [await headersOf('pact-platform-admin'), await headersOf('pact-ops-ml')];
+  const request = journal.StartRolloutRequest.fromPartial({
+    entry: toJson(aCommit(vcluster('hpc'), { kernel: { 'vm.raced': '1' } })),
+    plan: toJson({ waves: '100%', healthy_seconds: 30, silent_seconds: 90, timeout_seconds: 3_600 }),
+  });
+  const start = () =>
+    call(client, client.startRollout.bind(client), request, admin) as Promise<journal.StartRolloutResponse>;
+  const abort = (sequence: number, headers: Record<string, string>) =>
+    call(
+      client,
+      client.steerRollout.bind(client),
+      journal.SteerRolloutRequest.fromPartial({ sequence, action: 'abort' }),
+      headers,
+    ) as Promise<journal.StartRolloutResponse>;
+
+  let { sequence } = await start();
+  await expect(abort(sequence, olga)).rejects.toMatchObject({ code: status.PERMISSION_DENIED });
+  for (let round = 0; round < 3; round += 1) {
+    const next = (await abort(sequence, admin)).sequence + 1;
+    [{ sequence }] = await Promise.all([start(), expect(abort(next, olga)).rejects.toThrow()]);
+  }
 });

@@ -25,6 +25,7 @@ import {
   notFound,
   readableBy,
   runWithPauses,
+  validationError,
   withLimits,
   type ServiceMethods,
 } from '@pact-journal/journal/internal/member';
@@ -122,6 +123,11 @@ export function rolloutService(
       const step = STEPS.get(action);
       if (step === undefined) throw invalid('action: must be pause, resume or abort');
       const author = proven ?? identityFromWire(request.author);
+      // The caller's roles were checked against this entry. If it is not applied yet, it could be in any scope.
+      if (id >= state().entryCount) {
+        const reason = `${rolloutName(id)} does not exist`;
+        throw validationError({ type: 'ValidationError', code: 'rolloutChanged', reason });
+      }
       const hasNames = caller.kind === 'user' && context.featureLevel() >= RULES_FOR_LONG_HISTORIES;
       const reason = `aborted by ${(hasNames ? caller.name : undefined) ?? author.principal}${message ? `: ${message}` : ''}`;
       const rollout = step === 'undo' ? { id, reason, step } : { id, step };
