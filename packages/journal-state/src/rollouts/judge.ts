@@ -1,5 +1,5 @@
 /** Judges one node that has joined a wave. */
-import { failedHookIn, isObservedLoss, textOf } from '../reasons.ts';
+import { failedHookIn, isLockout, isObservedLoss, summaryOf, textOf } from '../reasons.ts';
 import type { Place } from '../tables/rollout-nodes.ts';
 import type { ActiveRollout } from '../tables/rollouts.ts';
 import type { ComputeNodeId } from '../types.ts';
@@ -74,6 +74,8 @@ export function judge(
   const { drains, output = '', result, sinceMs = 0, wasOff } = place;
   if (facts.isGone?.(nodeId) === true) return UNCHECKED;
   if (result === 'aside') {
+    // A lockout can show later than the first failure. The journal records only a summary, which makes it count once.
+    if (seen.state === 'failed' && isLockout(summaryOf(seen.output)) && !isLockout(output)) return seen;
     // The node's own checks have never seen this loss, so they cannot show its repair.
     const needsPerson = isObservedLoss(output) && (rollout.forgivenMs ?? 0) <= (place.failedMs ?? 0);
     return seen.state === 'passed' && !needsPerson ? seen : { state: 'aside', output };

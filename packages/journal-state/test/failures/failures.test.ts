@@ -18,7 +18,7 @@ describe('a canary that fails stops the rollout', () => {
     expect([site.node('c01'), site.changed]).toEqual(['failed: slurmd.service does not run', []]);
   });
 
-  test('also for a later kind of node, and beside a failure that is tolerated', () => {
+  test('also for a later kind of node, and together with a failure that is tolerated', () => {
     const site = new Site([...range('c', 1, 8), 'g01', 'g02']).set(['c02', 'g01'], BROKEN);
     expect(site.rollOut().outcome).toBe('undone: wave 2 failed');
   });
@@ -60,6 +60,25 @@ test.each([
       .rollOut().outcome,
   ).toBe(outcome);
 });
+
+test.each([
+  [5, /^undone/u],
+  [2, /^committed, paused/u],
+])(
+  'a node that is already set aside stops the rollout when it loses a login (%i nodes wait)',
+  (busy, outcome) => {
+    const lockout = fails('login:root: failed: root could log in before this change, and now cannot');
+    const site = underJobs(4, busy).set('c02', BROKEN).wait(1);
+    expect(
+      site
+        .set('c02', { reports: [checking('login:root: still starts')] })
+        .wait(60)
+        .node('c02'),
+    ).toBe(ASIDE);
+    expect(site.set('c02', { reports: [lockout] }).wait(60).outcome).toMatch(outcome);
+    expect(site.node('c02')).toContain('login:root');
+  },
+);
 
 describe('the share of failed nodes', () => {
   test.each([
