@@ -11,11 +11,11 @@ import { filesOfWorkspace } from './testing/suite-files.ts';
 
 const USAGE = `usage: pnpm mutate SOURCE... [--tests PATH]... [--workers N] [--force] [--isolate]
 
-  SOURCE        a file, a directory, or some lines of a file, such as FILE:10-40
-  --tests PATH  runs only the quick tests in this file or directory, instead of all in the package
-  --workers N   tests this many mutants at a time (default: 1)
-  --force       also tests the mutants that the previous run with the same SOURCE has killed
-  --isolate     starts a process for each mutant; this is much slower, but right for modules that cache results`;
+  SOURCE        a file, a directory, or some lines of a file, such as FILE:10-40.
+  --tests PATH  runs only the quick tests in this file or directory, instead of all in the package.
+  --workers N   tests this many mutants at a time (default: 1).
+  --force       also tests the mutants that the previous run with the same SOURCE has killed.
+  --isolate     starts a process for each mutant; this is much slower, but right for modules that cache results.`;
 
 /** Stryker is not in the workspace, so that only this command downloads it. */
 const STRYKER_VERSION = '10.3.0';
@@ -85,6 +85,7 @@ writeFileSync(
   }),
 );
 
+console.log('Stryker changes only a copy of your files, which the sandbox shows under the same path.');
 const code = await runInSandbox([pinnedNode(), inStryker('core/bin/stryker.js'), 'run', config], results, {
   PACT_MUTATION_TESTS: JSON.stringify(tests),
   PACT_MUTATION_WARM: String(!isolate),

@@ -16,6 +16,9 @@ const fromRoot = (path: string): string => relative(root, resolve(root, path));
 function sourcesIn(argument: string): string[] {
   const source = fromRoot(argument);
   const path = join(root, source.replace(/:\d+-\d+$/u, ''));
+  const [, first = '1', last = '1'] = /:(\d+)-(\d+)$/u.exec(source) ?? [];
+  if (Number(first) < 1 || Number(first) > Number(last))
+    throw new Error(`${argument} has no valid range of lines`);
   if (!existsSync(path)) throw new Error(`${argument} does not exist`);
   if (!/^(?:apps|packages)\/[^/]+\/src(?:\/|$)/u.test(source))
     throw new Error(`${argument} is not in the src directory of a package`);

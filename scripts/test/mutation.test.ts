@@ -18,6 +18,7 @@ test('a directory stands for its sources, and only the quick tests of its packag
 test.each([
   [[], [], 'missing source'],
   [['packages/raft/src/none.ts'], [], 'does not exist'],
+  [['packages/raft/src/index.ts:9-5'], [], 'no valid range'],
   [['README.md'], [], 'not in the src directory'],
   [['packages/raft/src/index.ts:1-5'], ['packages/raft/test/slow.test.ts'], 'has no quick test'],
 ])('%j with the tests %j is refused', (sources, tests, message) => {

@@ -132,7 +132,7 @@ export const UPDATES: Checks = {
     checkReverted(
       cluster,
       "find . -type f -name 'libwrap.so*' -exec truncate --size 0 {} +",
-      /cpu001: failed: .*ssh/u,
+      /cpu001: failed: (?:login:.*\n)?.*ssh/u,
     ),
 
   'updates: a failed install script reaches only the canary': (cluster) =>

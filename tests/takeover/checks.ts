@@ -122,7 +122,8 @@ async function hangingMirror(room: Room): Promise<void> {
   await once(mirror, 'connection');
   await eventually(async () => assert.match(await room.ssh('oncall', SUDO), /^root$/mu), 30_000);
   assert.equal(await room.ssh('guest', 'id'), '');
-  await eventually(() => room.node.run('journalctl --unit=ssh | grep "denied for user guest by PAM"'));
+  // journald cannot tell the unit of a process that has already exited.
+  await eventually(() => room.node.run('journalctl | grep "denied for user guest by PAM"'));
   const reports = (pattern: RegExp): Promise<void> =>
     eventually(async () => assert.match(await room.member.command(['node', 'status']), pattern));
   await reports(/outdated.*packages wait for the mirror/u);

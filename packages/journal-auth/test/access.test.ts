@@ -70,7 +70,7 @@ describe('the author', () => {
     expect(authorOf(UNAUTHENTICATED, append(POLICY_UPDATE, GLOBAL))).toBeUndefined();
   });
 
-  it('can be a person whom a compute node names, but only in a record of what was done there', () => {
+  it('can be a person that a compute node names, but only in a record of what was done there', () => {
     const own = { principal: 'node:ml1', principal_type: 'Agent', role: 'pact-agent' } as const;
     const bob = { principal: 'bob', principal_type: 'Human', role: 'pact-ops-ml' } as const;
     expect(entryAuthor(ML1, own, 'ExecLog', () => bob)).toEqual({ ...bob, reported_by: 'ml1' });

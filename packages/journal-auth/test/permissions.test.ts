@@ -249,7 +249,7 @@ describe('a compute node', () => {
   it.each([
     ['reads its own entry', call(getEntry, { sequence: 0 }), true],
     ['reads its own entry as JSON', call(getJournalEntry, { sequence: 0 }), true],
-    ['reads the effect of its own entry', call(describeEffect, { sequence: 0 }), true],
+    ['reads the effect of an entry about itself', call(describeEffect, { sequence: 0 }), true],
     ['reads its earlier configuration', call(getEffectiveConfig, { scope: onNode('ml1'), asOf: 1 }), true],
     [
       'compares itself with its virtual cluster',

@@ -68,7 +68,7 @@ it.each<[string, Layout, string]>([
   ],
   [
     "a user's link through a link of root",
-    { ...OWN, '/work': link('/scratch'), [TOOL]: link('/work/bob', BOB) },
+    { ...OWN, '/fast': link('/scratch'), [TOOL]: link('/fast/bob', BOB) },
     '/scratch/bob',
   ],
 ])('follows %s', (_, layout, real) => {

@@ -69,7 +69,7 @@ it('finds the same files as the kernel', () => {
 });
 
 it.each(['/home/bob/tool/file', '/home/bob/file', '/home/bob/first/file'])(
-  'does not mistake another directory for that of %s',
+  'does not mistake another directory for the parent of %s',
   (previous) => {
     const disk = diskWith({ ...HOME, '/home/bob/toolbox': text('box'), '/home/bob/first': directory(BOB) });
     statOf(disk.at(previous));

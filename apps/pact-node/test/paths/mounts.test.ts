@@ -74,7 +74,7 @@ it('leaves each call on a remote mount to the helper, beginning with the mount p
   expect(['/nfs/deep/file', '/srv/file'].map((path) => isPlainPath(disk.at(path)))).toEqual([false, true]);
 });
 
-it('takes each name in an automounted directory for a mount of its own', () => {
+it('takes each name in an automounted directory for a separate mount', () => {
   const disk = diskWith({ '/auto/bob/deep': directory() });
   mount({ [disk.at('/auto')]: 'autofs' });
   expect(atEntry(disk.at('/auto/bob/deep/file'), ({ remote }) => remote?.point)).toBe(disk.at('/auto/bob'));

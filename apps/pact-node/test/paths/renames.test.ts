@@ -65,7 +65,7 @@ it.each<[string, Layout]>([
   expect(enter()).toBe('none');
 });
 
-it('dates a directory from its own first sight, and not from that of its predecessor', () => {
+it('dates a directory from its own first sight, and not from its predecessor', () => {
   const { disk, enter } = nodeWith({ '/home/bob/empty': directory(), ...other(ROOT, FIRST_RUN_MS + 1_000) });
   enter();
   disk.swap(TOOL, '/home/bob/empty');

@@ -240,7 +240,7 @@ describe('an account', () => {
     expect(site.value('files', USER.key)).toBe(content);
   });
 
-  test('of a group starts from its nodes only if they agree, and if the group has none of its own', () => {
+  test('of a group starts from its nodes only if they agree, and if the group declares none', () => {
     const site = siteWith(USER, USER.granted, node('n2'));
     expect(site.outcome(lock(site.store(LOCKED), GROUP))).toContain('change the nodes separately');
     site.run(set(GROUP, { files: { [USER.key]: site.store('{"uid":2001}') } }));
