@@ -1,5 +1,6 @@
 /** A model of apt and dpkg, whose versions are numbers. The image tests show that the real programs agree. */
-import type { Declared } from '../bundles.ts';
+import { formatUpdates, UPDATES_PATH } from '@pact-journal/boot-files/internal/protocol';
+import { file, type Declared } from '../bundles.ts';
 import { text } from '../paths/disk.ts';
 import { ModelNode } from './node.ts';
 
@@ -7,7 +8,7 @@ import { ModelNode } from './node.ts';
 export type Mirror = Readonly<Record<string, string>>;
 
 /** Parses words such as `tool=1 lib=2`. */
-export const pairsIn = (words = ''): (readonly [string, string])[] =>
+const pairsIn = (words = ''): (readonly [string, string])[] =>
   Array.from(words.matchAll(/(\S+)=(\S+)/gu), ([, name = '', version = '']) => [name, version]);
 
 export const packages = (words: string): Declared[] =>
@@ -18,12 +19,25 @@ export const packages = (words: string): Declared[] =>
     role: undefined,
   }));
 
+/** Takes the versions of each adoption, oldest first. */
+export function adopted(adoptions: Readonly<Record<string, string>>, system = 'debian-12-x64'): Declared {
+  const lines = Object.entries(adoptions).flatMap(([adoption, words]) =>
+    pairsIn(words).map(([name, version]) => [name, { system, name, version, adoption }] as const),
+  );
+  return file(
+    UPDATES_PATH,
+    formatUpdates({ adoptions: Object.keys(adoptions), versions: [...new Map(lines).values()] }),
+  );
+}
+
 const SOURCE = 'file:/mirror ./ Packages';
 
 export class AptNode extends ModelNode {
   readonly versions: Map<string, string>;
   mirror: Mirror;
   held = '';
+  /** The `NAME=VERSION` whose install script fails. */
+  unconfigured = '';
   suite = 'stable-security';
   isReachable = true;
 
@@ -51,8 +65,15 @@ export class AptNode extends ModelNode {
 
   #linesOf(words: readonly string[], input: string): readonly string[] {
     const names = words.slice(words.includes('--') ? words.indexOf('--') + 1 : -1);
+    if (words.includes('--listfiles')) return names.map((name) => `/usr/lib/${name}.so`);
+    if (words.some((word) => word.endsWith('${Depends}\\n')))
+      return names.map((name) => `${name} ${this.versions.get(name)} ${name},`);
     if (words[0] === 'dpkg-query')
-      return Array.from(this.versions, ([name, version]) => `${name} all installed ${version}`);
+      return Array.from(
+        this.versions,
+        ([name, version]) =>
+          `${name} all ${this.unconfigured === `${name}=${version}` ? 'half-configured' : 'installed'} ${version}`,
+      );
     if (input !== '')
       return Array.from(input.matchAll(/(\S+) (\S+)/gu), ([, a, b]) => (Number(a) < Number(b) ? '0' : '1'));
     if (words.includes('update') && !this.isReachable) throw new Error('E: Failed to fetch');

@@ -29,6 +29,8 @@ export class ModelNode {
   host: Host;
   header: Partial<BundleHeader> = {};
   readonly commands: string[] = [];
+  /** The optional programs that are installed. */
+  readonly programs = new Set<string>();
   printed = '';
   /** Returns the output of a program, or throws if the program fails. */
   respond: (words: readonly string[], input: string) => string | void = () => '';
@@ -53,7 +55,7 @@ export class ModelNode {
       ...real,
       kernel: { ...real.kernel, proc: this.disk.at('/proc'), architecture: 'x64' },
       programs: {
-        has: () => false,
+        has: (program) => this.programs.has(program),
         start: (program) => {
           throw new Error(`the model cannot start ${program}`);
         },

@@ -1,21 +1,12 @@
 /** "How updates work" in docs/guides/packages.md. */
-import { formatUpdates, UPDATES_PATH } from '@pact-journal/boot-files/internal/protocol';
+import { UPDATES_PATH } from '@pact-journal/boot-files/internal/protocol';
 import { describe, expect, it } from 'vitest';
 import { takeInventory } from '../../src/kinds/updates/inventory.ts';
+import { updatesKind } from '../../src/kinds/updates/updates.ts';
 import { file, type Declared } from '../bundles.ts';
-import { text } from '../paths/disk.ts';
-import { AptNode, packages, pairsIn, type Mirror } from './apt.ts';
-
-/** Takes the versions of each adoption, oldest first. */
-function adopted(adoptions: Readonly<Record<string, string>>, system = 'debian-12-x64'): Declared {
-  const lines = Object.entries(adoptions).flatMap(([adoption, words]) =>
-    pairsIn(words).map(([name, version]) => [name, { system, name, version, adoption }] as const),
-  );
-  return file(
-    UPDATES_PATH,
-    formatUpdates({ adoptions: Object.keys(adoptions), versions: [...new Map(lines).values()] }),
-  );
-}
+import { directory, text } from '../paths/disk.ts';
+import { adopted, AptNode, packages, type Mirror } from './apt.ts';
+import { ModelNode } from './node.ts';
 
 const inventoryOf = (node: AptNode, items: readonly Declared[] = []) =>
   takeInventory(node.host, node.bundle(items));
@@ -147,6 +138,58 @@ it("an adoption overrides apt's preferences", async () => {
   expect([await node.apply([adopted({ may: 'lib=2' })]), node.installed]).toEqual(['', 'lib=2']);
 });
 
+const RPM_UPDATE = adopted({ may: 'lib.x86_64=2-1' }, 'linux-9-x64');
+
+function rpmNode(manager: string, settings: string): ModelNode {
+  const node = new ModelNode({
+    [settings]: directory(),
+    '/var/lib/rpm': directory(),
+    '/etc/os-release': text('ID=linux\nVERSION_ID=9\n'),
+  });
+  node.header = { vcluster: 'cpu', peers: 0 };
+  node.programs.add('rpm').add(manager);
+  return node;
+}
+
+it('a failed install script fails an update until a reinstallation, although rpm counts the package as installed', async () => {
+  const node = rpmNode('dnf', '/etc/dnf');
+  let [version, transaction] = ['1-1', 1];
+  node.respond = (words) => {
+    if (words.includes('--eval')) return version === '1-1' ? 'older\n' : 'other\n';
+    if (words[0] === 'rpm') return `lib x86_64 ${version} ${transaction}\n`;
+    if (words.includes('--assumeno')) return '---> Package lib.x86_64 2-1 will be an upgrade\n';
+    if (words.includes('shell')) {
+      [version, transaction] = ['2-1', transaction + 1];
+      node.disk.add({
+        '/run/pact-node/packages.log': text(
+          'warning: %post(lib-2-1.x86_64) scriptlet failed, exit status 1\n',
+        ),
+      });
+    }
+    return '';
+  };
+  expect(await node.apply([RPM_UPDATE])).toMatch(/failed: lib.*script/u);
+  expect(await node.apply([RPM_UPDATE])).toMatch(/failed: lib.*script/u);
+  transaction += 1;
+  expect([await node.apply([RPM_UPDATE]), version]).toEqual(['', '2-1']);
+});
+
+it.each([
+  ['dnf', '/etc/dnf', 'No match for argument: lib-2-1.x86_64'],
+  ['zypper', '/etc/zypp', 'Problem: conflicting requests'],
+])('an adoption fails if the settings of %s restrict it', async (manager, settings, refusal) => {
+  const node = rpmNode(manager, settings);
+  node.respond = (words) => {
+    if (words[0] === 'rpm') return words.includes('--eval') ? 'older\n' : 'lib x86_64 1-1 1\n';
+    if (words.includes('shell')) return refusal;
+    return words.includes('install') ? `<description>${refusal}</description>` : '';
+  };
+  expect(await node.apply([RPM_UPDATE])).toMatch(
+    new RegExp(`failed: cannot install lib.x86_64 2-1: .*${refusal}`, 'u'),
+  );
+  expect(node.commands.join()).not.toMatch(/disableexcludes|disableplugin|removelock/u);
+});
+
 it('the updates are unknown if a repository is unreachable', async () => {
   const node = new AptNode('lib=1', NEWER);
   node.isReachable = false;
@@ -208,4 +251,37 @@ it('a pin ends without a downgrade if its version is adopted', async () => {
   await node.apply([...packages('lib=2'), updates]);
   expect([await node.apply([updates]), node.installed]).toEqual(['', 'lib=2']);
   expect(node.commands.join()).not.toContain('lib=1');
+});
+
+it('an update fails until its partly installed dependency is repaired', async () => {
+  const [node, updates] = [new AptNode('lib=1 tool=1', SIBLINGS), adopted({ may: 'tool=2' })];
+  node.unconfigured = 'lib=2';
+  expect(await node.apply([updates])).toContain('an install script of lib has failed');
+  expect(await node.apply([updates])).toContain('an install script of lib has failed');
+  node.unconfigured = '';
+  expect([await node.apply([updates]), node.installed]).toEqual(['', 'lib=2 tool=2']);
+});
+
+describe('if no repository has an installed version', () => {
+  const lossesOf = (node: AptNode, stored: Declared[], next: Declared) =>
+    updatesKind.findLosses?.(node.host, node.bundle(stored), node.bundle([next]));
+
+  it.each(['package:lib', 'package'])('a wave that replaces it needs --accept-loss %s', async (loss) => {
+    const node = new AptNode('lib=1 spare=1 tool=1', SIBLINGS);
+    node.withdraw('lib=1');
+    expect(await lossesOf(node, [], adopted({ may: 'tool=2' }))).toEqual([
+      expect.stringContaining('pass --accept-loss package:lib'),
+    ]);
+    expect(await lossesOf(node, [], adopted({ may: 'spare=2' }))).toEqual([]);
+    node.header = { ...node.header, acceptedLosses: [loss] };
+    expect(await lossesOf(node, [], adopted({ may: 'tool=2' }))).toEqual([]);
+    expect(node.installed).toBe('lib=1 spare=1 tool=1');
+  });
+
+  it('its adoption can still be reverted', async () => {
+    const [node, updates] = [new AptNode('lib=1', NEWER), adopted({ may: 'spare=2', june: 'lib=2' })];
+    await node.apply([updates]);
+    node.withdraw('lib=2');
+    expect(await lossesOf(node, [updates], adopted({ may: 'spare=2' }))).toEqual([]);
+  });
 });

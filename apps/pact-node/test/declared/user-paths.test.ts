@@ -116,6 +116,20 @@ describe('a directory that a user can rename, but cannot write to', () => {
     expect([await node.apply([...items, NEW]), node.disk.read(FILE)]).toEqual(['', 'new']);
   });
 
+  it.each([
+    ['is used in the image during a diskless boot', true, false, 'new'],
+    ['is refused on other storage during a diskless boot', true, true, undefined],
+    ['is refused in the image after a diskless boot', false, false, undefined],
+  ])('%s', async (_, isBooting, isMounted, content) => {
+    const node = new ModelNode(
+      { ...AUDIT, '/proc/self/mountinfo': text('1 0 0:1 / / rw - tmpfs root rw\n') },
+      { isBooting, isLive: true },
+    );
+    if (isMounted) for (const path of ['/home', '/home/bob', TOOL]) node.disk.simulate(path, { dev: 1 });
+    expect(await node.apply([NEW])).toMatch(content === undefined ? REFUSAL : /^$/u);
+    expect(node.disk.read(FILE)).toBe(content);
+  });
+
   it('is remembered once it is accepted, and a different one is refused', async () => {
     const node = new ModelNode({ ...AUDIT, [OTHER]: directory(ADA), [`${OTHER}/file`]: text('new') });
     expect([await node.apply([NEW], accepting(TOOL)), await node.apply([NEW])]).toEqual(['', '']);
@@ -158,6 +172,14 @@ describe("another owner's path in a home", () => {
     expect(await node.apply([item], accepting(TOOL))).toBe('');
   });
 
+  it('is not exposed if the user can rename a directory above it', async () => {
+    const node = new ModelNode({ [FILE]: SECRET[TOOL] });
+    const items = [folder(TOOL), edit(FILE, TO_BOB)];
+    expect(await node.apply(items)).toContain('to gain access');
+    expect(node.disk.permissions(FILE)).toBe('0:0 600');
+    expect(await node.apply(items, accepting(FILE))).toBe('');
+  });
+
   it('is not exposed by the end of a declaration', async () => {
     const node = new ModelNode({ [TOOL]: text('mine', BOB), [OTHER]: SECRET[TOOL] });
     await node.apply([edit(TOOL, { ...TO_BOB, mode: 0o600 })]);
@@ -180,6 +202,36 @@ it.each([
   const node = new ModelNode({ [TOOL]: text('', BOB, mode) });
   expect(await node.apply([edit(TOOL, { owner: '0:0' })])).toContain('cannot become setuid');
   expect(node.disk.stat(TOOL).uid).toBe(BOB);
+});
+
+it.each([
+  ['restores', '/usr/bin/tool', true],
+  ['does not restore', TOOL, false],
+])('%s the capabilities of %s after a change of the owner', async (_, path, restores) => {
+  const node = new ModelNode({ [path]: text('', ROOT, 0o755) });
+  node.programs.add('getcap');
+  node.respond = ([program, target]) => (program === 'getcap' ? `${target} cap_net_raw=ep\n` : '');
+  expect([await node.apply([edit(path, { owner: ':bob' })]), node.disk.permissions(path)]).toEqual([
+    '',
+    `0:${BOB} 755`,
+  ]);
+  expect(node.commands.filter((command) => command.startsWith('setcap'))).toEqual(
+    restores ? [`setcap cap_net_raw=ep ${node.disk.at(path)}`] : [],
+  );
+});
+
+it.each<[string, Declared, string]>([
+  ['file', { ...file('/opt/tool', 'new'), mode: 0o6755, owner: 'ada:bob' }, '6755'],
+  ['directory', folder('/opt/tool', 0o2755, 'ada:bob'), '2755'],
+])('a %s is neither setuid nor setgid until its owner is known', async (_, item, mode) => {
+  const node = new ModelNode();
+  expect(await node.apply([item])).toContain('does not know the owner ada:bob');
+  expect(node.disk.permissions('/opt/tool')).toBe('0:0 755');
+  node.disk.add({ '/etc/passwd': text(`ada:x:${ADA}:${BOB}::/:/bin/sh\n`) });
+  expect([await node.apply([item]), node.disk.permissions('/opt/tool')]).toEqual([
+    '',
+    `${ADA}:${BOB} ${mode}`,
+  ]);
 });
 
 describe('on shared storage, a node', () => {
