@@ -233,15 +233,15 @@ it('a foreign rollout cannot be aborted while its first entry is on its way', as
     entry: toJson(aCommit(vcluster('hpc'), { kernel: { 'vm.raced': '1' } })),
     plan: toJson({ waves: '100%', healthy_seconds: 30, silent_seconds: 90, timeout_seconds: 3_600 }),
   });
-  const start = () =>
-    call(client, client.startRollout.bind(client), request, admin) as Promise<journal.StartRolloutResponse>;
-  const abort = (sequence: number, headers: Record<string, string>) =>
+  const start = (): Promise<journal.StartRolloutResponse> =>
+    call(client, client.startRollout.bind(client), request, admin);
+  const abort = (sequence: number, headers: Record<string, string>): Promise<journal.SteerRolloutResponse> =>
     call(
       client,
       client.steerRollout.bind(client),
       journal.SteerRolloutRequest.fromPartial({ sequence, action: 'abort' }),
       headers,
-    ) as Promise<journal.StartRolloutResponse>;
+    );
 
   let { sequence } = await start();
   await expect(abort(sequence, olga)).rejects.toMatchObject({ code: status.PERMISSION_DENIED });
