@@ -10,7 +10,7 @@ import {
 } from 'node:fs';
 import { join, posix, relative } from 'node:path';
 import { copyManual, copyNodeFiles } from '../lib/release-tree.mjs';
-import { command, root } from '../lib/workspace.mjs';
+import { command, root, workspaceEnv } from '../lib/workspace.mjs';
 
 const COPIED = [
   '.changeset',
@@ -108,5 +108,5 @@ export function publishPackages(directory, options = []) {
     '--no-git-checks',
     ...options,
   ];
-  return command('pnpm', args, { cwd: directory });
+  return command('pnpm', args, { cwd: directory, env: workspaceEnv({ npm_config_pack_gzip_level: '9' }) });
 }
