@@ -77,7 +77,7 @@ async function runSuites({ tasks, leftOut }: SuiteSelection): Promise<boolean> {
 
   const results = new Map(tasks.map((name) => [name, resultOf(name)]));
   const { text, hasPassed } = summarize(results, leftOut, process.uptime());
-  console.log(`\nThis run has taken the slow tests of PACT_TEST_TURN=${currentTurn()}.\n${text}`);
+  console.log(`\nTo select the same slow tests again, set PACT_TEST_TURN=${currentTurn()}.\n${text}`);
   return hasPassed;
 }
 
