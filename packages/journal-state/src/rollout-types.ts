@@ -60,19 +60,38 @@ export interface Survey {
 export interface RolloutStep {
   /** For `wave` and `reboot`: the boot that each node must end, in the order of the nodes that are not off. */
   readonly boots?: readonly string[];
+  /** For `replace`, `rebase` and the `undo` of a replaced rollout: the entry of the other change. @internal */
+  readonly by?: number;
   /** For `wave` of a rolling plan: the nodes that are the first to try something. Sorted. */
   readonly canaries?: readonly ComputeNodeId[];
   /** For `undo` and `aside`: the nodes that have failed. For `complete` and `pass`: those that have passed, but could not check a vital sign. */
   readonly failures?: readonly RolloutFailure[];
   /** The entry that has started the rollout. */
   readonly id: number;
+  /** With `by`: the nodes keep the replaced values for now, and need at most this to give them up. @internal */
+  readonly kept?: 'live' | 'drain' | 'reboot';
+  /** For `wave`: the rollout whose reboot and check the nodes share. @internal */
+  readonly lead?: number;
   /** For `wave`: its nodes that were not connected. For `aside`: those whose failure has another cause. Sorted. */
   readonly off?: readonly ComputeNodeId[];
   /** For `undo`, for a `settle` that a person has caused, and for a `pause` that failures have caused. */
   readonly reason?: string;
+  /** For `wave`: the rollouts that share its reboot. Each gets a `wave` with `lead` in the same command. @internal */
+  readonly shared?: readonly number[];
   /** After an undo, `revert` takes the change from drained nodes, `reboot` lets some nodes reboot again, and `settle` ends both. */
   readonly step:
-    'wave' | 'pause' | 'resume' | 'complete' | 'undo' | 'revert' | 'reboot' | 'settle' | 'rest' | NodeStep;
+    | 'wave'
+    | 'pause'
+    | 'resume'
+    | 'complete'
+    | 'undo'
+    | 'revert'
+    | 'reboot'
+    | 'settle'
+    | 'rest'
+    | 'replace'
+    | 'rebase'
+    | NodeStep;
   /** For `observe`: replaces the rollout's survey. */
   readonly survey?: Survey;
   /** For `pause`: a check has an unknown result that a person must accept. */
@@ -80,7 +99,7 @@ export interface RolloutStep {
 }
 
 /** These steps record the progress of nodes in a rolling plan. docs/internals/rollouts.md explains them. @internal */
-export type NodeStep = 'enlist' | 'invite' | 'prepare' | 'pass' | 'aside' | 'observe';
+export type NodeStep = 'enlist' | 'invite' | 'prepare' | 'pass' | 'aside' | 'observe' | 'reserve' | 'release';
 
 /** The part of an entry that belongs to a rollout. @internal */
 export type RolloutMark = RolloutStep | { readonly plan: RolloutPlan; readonly step: 'start' };
@@ -109,6 +128,15 @@ export interface RolloutStatus {
   readonly reason: string;
   /** The Commit or the Rollback at its end. */
   readonly ended_by?: number;
+  /** The entries that have replaced the change, or a part of it. */
+  readonly replaced_by?: readonly number[];
+  /** What the nodes that have not passed do now, across all changes. `since` is the earliest start of that phase. */
+  readonly phases?: readonly {
+    readonly phase: string;
+    readonly count: number;
+    readonly names: string;
+    readonly since: string;
+  }[];
   /** The change is committed, but some nodes have not passed yet. `resting`: all of these are off or set aside. */
   readonly catch_up?: 'running' | 'paused' | 'resting';
   /** When the jobs of the waiting nodes end at the latest. `unknown` if a node cannot tell, or a job has no time limit. */

@@ -304,6 +304,8 @@ export interface BootedNode {
 export type JournalCommand =
   | {
       readonly type: 'AppendEntry';
+      /** Replaces what it overlaps in uncommitted rollouts, instead of being refused. @internal */
+      readonly supersedes?: true;
       readonly entry: NewConfigEntry;
       /** Refuses the entry if the `previous` value of an item is not the one in effect. See also `if_missing`. */
       readonly check_previous?: true;
@@ -315,6 +317,8 @@ export type JournalCommand =
   | {
       /** Appends one entry with the whole change, or changes nothing. */
       readonly type: 'CommitChange';
+      /** Replaces what it overlaps in uncommitted rollouts, instead of being refused. @internal */
+      readonly supersedes?: true;
       readonly change: Change;
       readonly author: Identity;
       readonly message?: string;
@@ -336,6 +340,8 @@ export type JournalCommand =
   | { readonly type: 'UpdateNodeState'; readonly node_id: ComputeNodeId; readonly state: ConfigState }
   | {
       readonly type: 'SetPolicy';
+      /** Replaces what it overlaps in uncommitted rollouts, instead of being refused. @internal */
+      readonly supersedes?: true;
       readonly vcluster_id: VClusterId;
       readonly policy: VClusterPolicy;
       /** Changes only these fields. @internal */
@@ -347,6 +353,8 @@ export type JournalCommand =
   | { readonly type: 'RecordOperation'; readonly operation: NewAdminOperation }
   | {
       readonly type: 'AssignNode';
+      /** Replaces what it overlaps in uncommitted rollouts, instead of being refused. @internal */
+      readonly supersedes?: true;
       readonly node_id: ComputeNodeId;
       readonly vcluster_id: VClusterId | null;
       /** If it is missing, as in old logs, the node moves at once and without an entry. */
@@ -358,6 +366,8 @@ export type JournalCommand =
   | {
       /** Moves several nodes with one entry. All of them must belong to the same virtual cluster, or to none. */
       readonly type: 'AssignNodes';
+      /** Replaces what it overlaps in uncommitted rollouts, instead of being refused. @internal */
+      readonly supersedes?: true;
       /** Sorted and without repeats, as in a `NodeList`. */
       readonly node_ids: readonly ComputeNodeId[];
       readonly vcluster_id: VClusterId | null;
@@ -369,6 +379,8 @@ export type JournalCommand =
   | {
       /** Stores the nodes of a group. */
       readonly type: 'SetGroup';
+      /** Replaces what it overlaps in uncommitted rollouts, instead of being refused. @internal */
+      readonly supersedes?: true;
       readonly name: string;
       /** Sorted and without repeats. `null` removes the group. */
       readonly node_ids: readonly ComputeNodeId[] | null;
@@ -462,6 +474,8 @@ export type JournalCommand =
     }
   | {
       readonly type: 'DecideApproval';
+      /** Replaces what it overlaps in uncommitted rollouts, instead of being refused. @internal */
+      readonly supersedes?: true;
       /** The PendingApproval entry. */
       readonly pending: EntrySeq;
       readonly approver: Identity;

@@ -17,6 +17,7 @@ import { refuseLongLists } from './large.ts';
 import { raiseLevel } from './level.ts';
 import { NO_CHANGES, type ApplyOutcome } from './outcome.ts';
 import { checkRepeat, findRequest, requestOf } from './requests.ts';
+import { isSuperseding, supersede } from './supersede.ts';
 
 /** Reasons are stored with their request IDs, so they must be short. */
 const REASON_LENGTH_MAX = 512;
@@ -60,7 +61,10 @@ export function applyEnvelope(
       // A leader raises the level as soon as it starts, when its clock may still be wrong.
       if (time > tables.clock && command.type !== 'RaiseFeatureLevel') tables.clock = time;
       const name = tables.rules < RULES_FOR_LONG_HISTORIES ? undefined : parseAuthorName(json['author_name']);
-      outcome = remembered(tables, request, rowOf(command).apply(tables, command));
+      tables.supersedes = isSuperseding(tables, command);
+      const applied = rowOf(command).apply(tables, command);
+      supersede(tables, command, applied);
+      outcome = remembered(tables, request, applied);
       if (name !== undefined) nameAuthor(tables, command, name);
     }
   } catch (error) {
@@ -69,6 +73,7 @@ export function applyEnvelope(
     outcome = remembered(tables, request, { result, changes: NO_CHANGES, repeated: false });
   } finally {
     tables.rules = RULES_NEWEST;
+    tables.supersedes = false;
   }
   return hasNoOverlays ? { ...outcome, changes: { ...outcome.changes, staleOverlays: 'all' } } : outcome;
 }
@@ -127,9 +132,12 @@ function isValidationCode(code: JournalStateError['code']): code is ValidationCo
 export function checkCommand(tables: Tables, json: unknown): CommandResult | undefined {
   try {
     const command = parseCommand(json);
+    tables.supersedes = isSuperseding(tables, command);
     rowOf(command).check?.(tables, command);
     return undefined;
   } catch (error) {
     return validationError(error);
+  } finally {
+    tables.supersedes = false;
   }
 }

@@ -219,6 +219,14 @@ const FEATURES: readonly Feature[] = [
   ),
 
   feature(15, 'use observers or required checks', usesObservers),
+  feature(16, 'replace parts of open rollouts', (command) => 'supersedes' in command),
+  feature(
+    16,
+    'share a drain between rollouts',
+    (command) =>
+      command.type === 'StepRollout' &&
+      (command.rollout.shared !== undefined || ['reserve', 'release'].includes(command.rollout.step)),
+  ),
 
   feature(
     16,

@@ -10,7 +10,7 @@ import { namesNode, scopeOfNodes } from '../parse/scope.ts';
 import { isNodeStep, undoMessage, rolloutName } from '../parse/step-in.ts';
 import type { ActiveRollout } from '../tables/rollouts.ts';
 import type { Tables } from '../tables/tables.ts';
-import type { JournalCommand, NewConfigEntry } from '../types.ts';
+import { DELTA_KINDS, type JournalCommand, type NewConfigEntry } from '../types.ts';
 import type { NodeStep, RolloutPlan, RolloutStep } from '../rollout-types.ts';
 import { appendSpecial, type Appended } from './append.ts';
 import { checkAssignment } from './assignment.ts';
@@ -21,8 +21,19 @@ import { checkHistory } from './quota.ts';
 import { holdsBack } from '../moment/staged.ts';
 import { isSystem } from '../policy/system.ts';
 import { RESTORE_IDENTITY } from '../rollouts/restored.ts';
+import { isPartial, namedBy } from '../intent/merge.ts';
 
 export type StepRollout = Extract<JournalCommand, { readonly type: 'StepRollout' }>;
+
+/** A rollout stores whole items. Its intent remembers the fields that a single `Modify` has named, because it replaces only those. */
+function intentOf({ supersedes }: Tables, { intent, state_delta }: NewConfigEntry): NewConfigEntry['intent'] {
+  const [only, ...others] = DELTA_KINDS.flatMap(
+    (kind) => state_delta?.[kind].map((item) => [kind, item] as const) ?? [],
+  );
+  return supersedes && only && others.length === 0 && isPartial(...only)
+    ? { fields: [...new Set(namedBy(...only))], ...intent }
+    : intent;
+}
 
 /** Returns the command that rolls out the values of an ordinary commit. @throws JournalStateError */
 export function rolloutOfEntry(tables: Tables, entry: NewConfigEntry, rollout: RolloutPlan): ChangeToCommit {
@@ -44,7 +55,7 @@ export function rolloutOfEntry(tables: Tables, entry: NewConfigEntry, rollout: R
   );
   return {
     author,
-    change: parseChange({ intent: entry.intent, values: [{ scope, state_delta }] }),
+    change: parseChange({ intent: intentOf(tables, entry), values: [{ scope, state_delta }] }),
     ...(message === undefined ? {} : { message }),
     ...(policy_ref === null ? {} : { policy_ref }),
     parent,
@@ -81,8 +92,13 @@ export function stepRollout(tables: Tables, command: StepRollout): Appended {
     case 'wave': {
       // The entry gives its nodes a new version, but no values. They get these from the rollout.
       const message = `${name}: wave ${String(waves.length + 1)}`;
-      return append({ entry_type: 'Commit', message, scope: scopeOfNodes(nodes) });
+      const appended = append({ entry_type: 'Commit', message, scope: scopeOfNodes(nodes) });
+      for (const shared of sharedWavesOf(command)) stepRollout(tables, shared);
+      return appended;
     }
+    case 'replace':
+    case 'rebase':
+      return refuse('rollout.step', 'a step that a command can take', rollout.step);
     case 'reboot': {
       const message = `${name}: reboot into the old configuration`;
       return append({ entry_type: 'ServiceLifecycle', message, scope: scopeOfNodes(nodes) });
@@ -134,6 +150,16 @@ export function stepRollout(tables: Tables, command: StepRollout): Appended {
   }
 }
 
+/** A node must get all changes of a shared reboot at once, or it could reboot without some of them. */
+const sharedWavesOf = ({
+  author,
+  nodes = [],
+  rollout: { boots = [], id: lead, shared = [] },
+}: StepRollout): readonly StepRollout[] =>
+  [...new Set(shared)]
+    .filter((id) => id !== lead)
+    .map((id) => ({ author, nodes, rollout: { boots, id, lead, step: 'wave' }, type: 'StepRollout' }));
+
 /** Pauses a rollout in any state, even during its undo. Each member that restores the same point appends the same entry. */
 export function pauseAfterRestore(tables: Tables, id: number): void {
   const { rules } = tables;
@@ -151,9 +177,11 @@ const NODE_STEP_WORDS: Readonly<Record<NodeStep, string>> = {
   pass: 'passed',
   aside: 'set aside',
   observe: 'observe a sample',
+  reserve: 'stays drained for it',
+  release: 'released',
 };
 
-const NOTE = {
+export const NOTE = {
   emergency_reason: null,
   entry_type: 'PolicyUpdate',
   parent: null,
@@ -164,7 +192,8 @@ const NOTE = {
 } as const;
 
 /** @throws JournalStateError with the code of the broken rule */
-export function checkStep(tables: Tables, { after, author, nodes, rollout }: StepRollout): ActiveRollout {
+export function checkStep(tables: Tables, command: StepRollout): ActiveRollout {
+  const { after, author, nodes, rollout } = command;
   const { id, step } = rollout;
   const wrong = (what: string): never => {
     throw new JournalStateError('rolloutChanged', `${rolloutName(id)} ${what}`);
@@ -180,7 +209,9 @@ export function checkStep(tables: Tables, { after, author, nodes, rollout }: Ste
   const active =
     tables.rollouts.active.get(id) ??
     catchingUp ??
-    (isAfterUndo || step === 'undo' || step === 'invite' || resumesUndo ? returning : undefined);
+    (isAfterUndo || ['undo', 'invite', 'reserve', 'release'].includes(step) || resumesUndo
+      ? returning
+      : undefined);
   const end = tables.rollouts.all.get(id)?.end;
   if (active === undefined)
     return wrong(end === undefined ? 'does not exist' : `has ended with entry ${String(end)}`);
@@ -199,7 +230,8 @@ export function checkStep(tables: Tables, { after, author, nodes, rollout }: Ste
     throw new JournalStateError('principalNotAllowed', 'author: only the journal lets a rollout continue');
   if (step === 'reboot' && nodes?.every((name) => active.reached.has(name)) !== true)
     refuse('nodes', 'nodes of its waves', nodes?.length);
-  if (step === 'revert' || (step === 'invite' && tables.rollouts.returning.has(id)))
+  if (step === 'release') return nodes === undefined ? refuse('nodes', 'the released nodes', nodes) : active;
+  if (step === 'revert' || step === 'reserve' || (step === 'invite' && tables.rollouts.returning.has(id)))
     return nodes?.every((name) => active.waiting?.has(name)) === true
       ? active
       : refuse('nodes', 'nodes that still have its change', nodes?.length);
@@ -223,6 +255,7 @@ export function checkStep(tables: Tables, { after, author, nodes, rollout }: Ste
   }
   if (nodes === undefined || rollout.off?.every((name) => namesNode({ Nodes: nodes }, name)) === false)
     return refuse('nodes', 'all nodes of the wave', nodes?.length);
+  for (const shared of sharedWavesOf(command)) checkStep(tables, shared);
   const { listedNodes } = sizeLimits(tables.rules);
   if (active.reached.size + nodes.length > listedNodes)
     wrong(`cannot have more than ${String(listedNodes)} nodes`);

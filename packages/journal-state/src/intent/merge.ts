@@ -3,7 +3,8 @@
  *
  * An item is partial if it names fields: a `Modify` names those that it contains, and an account or interface those in `intent.fields`. All other
  * fields keep their present value. The change is refused if it would overwrite what an entry after its base has set, or if it would
- * carry an unnamed field past the end of a TTL or past a rollout. The base of a request is the request itself.
+ * carry an unnamed field past the end of a TTL or past a rollout. The base of a request is the request itself. A superseding
+ * command may overlap a rollout, because `replacements.ts` then adapts that rollout.
  */
 import { canonicalJson, encodeUtf8, formatHash } from '../canonical.ts';
 import type { Declared, KeyCell } from '../config/cell.ts';
@@ -97,13 +98,7 @@ export class Merge {
     if (fields !== undefined && kind === 'network' && item.value !== null)
       return this.#interface(places, item, fields);
     const wanted = itemFields(item);
-    const named = [
-      ...Object.keys(wanted),
-      ...(item.cleared ?? []),
-      ...(kind === 'files' && (item.value !== null || 'type' in wanted)
-        ? ['value', 'syntax', 'template', 'type', 'target']
-        : []),
-    ];
+    const named = namedBy(kind, item);
     for (const place of places)
       if (isPartial(kind, item))
         this.#checkFields(place, this.#cellsOf(place), named, wanted, (each) =>
@@ -246,7 +241,13 @@ export class Merge {
     const inherited = this.#stagedWider(place, cells, heir).filter(
       ({ declared }) => unnamed(declared) !== '',
     );
-    for (const { declared, seq } of [...stagedAt(tables, place), ...inherited])
+    const isOverwritten = (declared: Declared): boolean =>
+      differing(present, fieldsOf(declared)).some(
+        (name) => named.includes(name) && differing(wanted, fieldsOf(declared)).includes(name),
+      );
+    for (const { declared, seq } of tables.supersedes ? stagedAt(tables, place) : [])
+      if (seq > (base ?? Infinity) && isOverwritten(declared)) throw conflict(tables, placeName(place), seq);
+    for (const { declared, seq } of tables.supersedes ? [] : [...stagedAt(tables, place), ...inherited])
       if (unnamed(declared) !== '' || seq > (base ?? Infinity))
         throw new JournalStateError(
           'rolloutActive',
@@ -271,6 +272,17 @@ export class Merge {
       `${placeName(place)}: ${entryBy(tables, now.set_by)} has set ${temporary} with a TTL until ${tables.expiryOf(now.set_by) ?? ''}, and this change would extend that: pass ${temporary} too, or a --ttl that ends earlier`,
     );
   }
+}
+
+/** Returns the fields that a partial file or mount names. The form of a file belongs to its content. */
+export function namedBy(kind: DeltaKind, item: DeltaItem): readonly string[] {
+  const wanted = itemFields(item);
+  const hasContent = kind === 'files' && (item.value !== null || 'type' in wanted);
+  return [
+    ...Object.keys(wanted),
+    ...(item.cleared ?? []),
+    ...(hasContent ? ['value', 'syntax', 'template', 'type', 'target'] : []),
+  ];
 }
 
 /** A link or an absent path keeps neither the content nor the mode of a file. */

@@ -7,6 +7,9 @@ import type { Tables } from '../tables/tables.ts';
 import type { Change, ComputeNodeId, EntrySeq, StateDelta } from '../types.ts';
 import type { MomentLayer } from './layer.ts';
 import { Moment, type Proposed } from './moment.ts';
+import { itemIn, ItemMerge, startingValue } from '../intent/item-merge.ts';
+import { checkedAs } from '../tables/rollout-nodes.ts';
+import { changeAt } from '../tables/rollout-revisions.ts';
 
 /** The change of a rollout. Without `end`, a node has it before its commit. With `end`, a node lacks it after that commit. */
 export interface Staged {
@@ -33,7 +36,7 @@ const NONE: readonly Staged[] = [];
 const inOrder = (staging: Staged[]): readonly Staged[] =>
   staging.sort((a, b) => (b.end ?? -1) - (a.end ?? -1) || a.id - b.id);
 
-/** Returns how the configuration of a node differs from the committed one now. `without`: as if the node lacked this change. */
+/** Returns how the configuration of a node differs from the committed one now. `without`: as if the node lacked this change, and all that share its check. */
 export function stagingOf(
   { rollouts }: Tables,
   nodeId: ComputeNodeId,
@@ -41,12 +44,21 @@ export function stagingOf(
 ): readonly Staged[] {
   if (rollouts.active.size + rollouts.catchingUp.size + rollouts.returning.size === 0) return NONE;
   const staging: Staged[] = [];
+  const checkOf = (each: ActiveRollout): number => {
+    const place = each.reached.get(nodeId);
+    return place === undefined ? each.id : checkedAs(each.id, place);
+  };
+  const isLeftOut = (each: ActiveRollout): boolean =>
+    without !== undefined && checkOf(each) === checkOf(without);
+  // Without its successor, the node would still have the replaced values.
+  const wasTakenOver = ({ held, successor }: ActiveRollout): boolean =>
+    without !== undefined && successor === without.id && held?.includes(nodeId) === true;
   for (const each of rollouts.active.values())
-    if (each !== without && each.reached.has(nodeId)) staging.push(each);
+    if (!isLeftOut(each) && each.reached.has(nodeId)) staging.push(each);
   for (const each of rollouts.catchingUp.values())
-    if (each === without || each.waiting?.get(nodeId)?.isHeld === true) staging.push(each);
+    if (isLeftOut(each) || each.waiting?.get(nodeId)?.isHeld === true) staging.push(each);
   for (const each of rollouts.returning.values())
-    if (each.waiting?.has(nodeId) === true) staging.push(keptOf(each));
+    if (each.waiting?.has(nodeId) === true || wasTakenOver(each)) staging.push(keptOf(each));
   return inOrder(staging);
 }
 
@@ -62,8 +74,9 @@ export function stagingAt(
   for (const record of records) {
     const { id, end, held, reverts, settled = Infinity } = record;
     const hasEnded = end !== undefined && end <= at;
-    if (id >= at || (hasEnded && (settled <= at || held?.includes(scope.Node) !== true))) continue;
-    const { change, reached } = rollouts.reachOf(record, entries);
+    if (id > at || (hasEnded && (settled <= at || held?.includes(scope.Node) !== true))) continue;
+    const { change: last, reached } = rollouts.reachOf(record, entries);
+    const change = (record.revisions?.at(-1) ?? at) > at ? changeAt(record, entries, at) : last;
     if (hasEnded && reverts !== undefined) {
       const own = scopes.find(scope)?.number ?? -1;
       if (!reverts.some((each) => each <= at && entries.isOfScope(each, own)))
@@ -81,7 +94,7 @@ function lastingItems(
   { scopes }: Tables,
   { scope, delta }: { readonly scope: LayerScope; readonly delta: StateDelta },
   end: number,
-  ignored: readonly Staged[],
+  ignored: readonly Pick<Staged, 'end'>[],
   at = Infinity,
 ): StateDelta {
   return mapKinds((kind) =>
@@ -104,9 +117,11 @@ function heldItems(
   staging: readonly Staged[],
   at = Infinity,
 ): StateDelta {
-  const { fold, scopes } = tables;
+  const { fold, rollouts, scopes } = tables;
   const isLacking = (sequence: number): boolean => staging.some(({ end }) => end === sequence);
-  const lasting = lastingItems(tables, part, last, staging, at);
+  // The commit of the rest of a rollout is older than the change that has replaced this part of it.
+  const rest = rollouts.all.get(rollouts.all.get(last)?.partOf ?? -1);
+  const lasting = lastingItems(tables, part, last, rest ? [...staging, rest] : staging, at);
   if (!isLacking(last)) return lasting;
   return mapKinds((kind) =>
     lasting[kind].filter(({ key }) => {
@@ -176,6 +191,25 @@ function joined(staging: readonly Staged[]): Change {
   };
 }
 
+/** Adds the fields that older uncommitted rollouts change in the same items, so that a new shell does not hide a lock. */
+function withOlderFields(
+  committed: Moment,
+  scope: LayerScope,
+  delta: StateDelta,
+  older: readonly Staged[],
+): StateDelta {
+  const merge = new ItemMerge(committed.tables);
+  return mapKinds((kind) =>
+    delta[kind].map((item) => {
+      const place = { scope, kind, key: item.key };
+      const others = older.flatMap(({ change }) => itemIn(change, place) ?? []);
+      const joint =
+        others.length === 0 ? item : merge.joined(place, startingValue(committed, place), others, item);
+      return merge.contents.has(joint.value ?? '') ? item : joint;
+    }),
+  );
+}
+
 class StagedMoment extends Moment {
   readonly #writers: readonly ((layer: MomentLayer) => void)[];
 
@@ -184,11 +218,17 @@ class StagedMoment extends Moment {
     const frozen = staging.map(({ id, change, end }) => ({ id, change, ...(end !== undefined && { end }) }));
     this.#writers = staging.map(({ id, change, end, undone }) => {
       const last = end ?? undone;
+      const older = staging.filter((each) => each.id < id && (each.end ?? each.undone) === undefined);
       const write = this.writerOf(entryWith(end === undefined ? change : { ...change, undoes: end }));
       return (layer) => {
         const delta = deltaIn(change, layer.scope);
         if (delta === undefined) return;
-        if (last === undefined) write(layer, delta, id);
+        if (last === undefined)
+          write(
+            layer,
+            older.length === 0 ? delta : withOlderFields(new Moment(tables, at), layer.scope, delta, older),
+            id,
+          );
         else write(layer, heldItems(tables, { scope: layer.scope, delta }, last, frozen, at), end ?? id);
       };
     });

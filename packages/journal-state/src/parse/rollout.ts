@@ -60,7 +60,8 @@ const failures = arrayOf(
   'an array',
 );
 
-export const parseRolloutStep: Parser<RolloutStep> = objectOf<RolloutStep>({
+/** Only the journal sets the omitted fields, and the steps `replace` and `rebase`. */
+export const parseRolloutStep: Parser<RolloutStep> = objectOf<Omit<RolloutStep, 'by' | 'kept' | 'lead'>>({
   boots: optional(arrayOf(textOf(32), 'an array')),
   canaries: optional(parseMembers),
   failures: optional((json, path) =>
@@ -71,6 +72,7 @@ export const parseRolloutStep: Parser<RolloutStep> = objectOf<RolloutStep>({
   id: parseSequence,
   off: optional(parseMembers),
   reason: optional(textOf(4_096)),
+  shared: optional(arrayOf(parseSequence, 'an array')),
   step: (json, path) =>
     oneOf(json, path, [
       'wave',

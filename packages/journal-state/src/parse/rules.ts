@@ -36,6 +36,7 @@
  *   A template in a rollout counts for approvals and required rollouts, even if no committed file is a Liquid template.
  * - 15: a policy can name observers and require checks. A rollout records what it asks of an observer, and can pause for an unknown result.
  * - 16: a rollout can reboot only some of its nodes. A group cannot copy an account that a rollout overrides for its nodes.
+ *   A command can replace parts of uncommitted rollouts, and one drain and one reboot can serve several rollouts.
  */
 export const RULES_NEWEST = 16;
 
@@ -94,3 +95,6 @@ export const RULES_FOR_GROUP_COPIES = 16;
 export function levelOfRules(rules: number): number {
   return rules === 0 ? 0 : Math.max(rules, RULES_FOR_SEVERAL_NODES);
 }
+
+/** From this version on, the newest intent wins, and rollouts share their drains. @internal */
+export const RULES_FOR_OPEN_CHANGES = 16;

@@ -4,7 +4,16 @@ import { namesNode } from './scope.ts';
 import type { ConfigEntry, Scope } from '../types.ts';
 import type { NodeStep, RolloutStep } from '../rollout-types.ts';
 
-export const NODE_STEPS: readonly NodeStep[] = ['enlist', 'invite', 'prepare', 'pass', 'aside', 'observe'];
+export const NODE_STEPS: readonly NodeStep[] = [
+  'enlist',
+  'invite',
+  'prepare',
+  'pass',
+  'aside',
+  'observe',
+  'reserve',
+  'release',
+];
 
 export const isNodeStep = (step: string): step is NodeStep => NODE_STEPS.includes(step as NodeStep);
 

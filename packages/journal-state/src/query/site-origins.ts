@@ -17,6 +17,9 @@ import type { Change, ComputeNodeId, VClusterId } from '../types.ts';
 import type { Intent } from '../intent-types.ts';
 import { allScopes } from './declarations.ts';
 import { defaultPolicy } from '../parse/policy.ts';
+import { itemIn } from '../intent/item-merge.ts';
+import { changeAt, replacedPart } from '../tables/rollout-revisions.ts';
+import type { RolloutRecord } from '../tables/rollouts.ts';
 
 const NAMES_MAX = 5;
 
@@ -53,6 +56,8 @@ export class SiteOrigins {
   readonly #tables: Tables;
   readonly #reader: VersionReader;
   readonly #origins = new Map<number, Origin>();
+  readonly #revisions = new Map<number, { readonly by: number; readonly items: Change }>();
+  #revised: readonly RolloutRecord[] | undefined;
 
   constructor(tables: Tables) {
     this.#tables = tables;
@@ -163,9 +168,26 @@ export class SiteOrigins {
   }
 
   *#historyOf(place: ScopedKey): Generator<number, void, undefined> {
-    for (const { seq } of stagedAt(this.#tables, place)) yield seq;
+    for (const { seq } of stagedAt(this.#tables, place)) yield* this.#withMerged(place, seq);
     for (const { seq, isKept } of cellAt(this.#tables, place)?.versions() ?? [])
-      if (isKept !== true) yield seq;
+      if (isKept !== true) yield* this.#withMerged(place, seq);
+  }
+
+  /** An item of a rollout can carry the fields of newer changes, such as a lock. A site must not overwrite them as if they were its own. */
+  *#withMerged(place: ScopedKey, sequence: number): Generator<number, void, undefined> {
+    const { entries, rollouts } = this.#tables;
+    this.#revised ??= [...rollouts.all.values()].filter(({ revisions }) => revisions);
+    const record = this.#revised.find(({ id, end }) => id === sequence || end === sequence);
+    for (const at of record?.revisions?.toReversed() ?? []) {
+      if (record !== undefined && !this.#revisions.has(at)) {
+        const { rollout } = entries.get(at);
+        const items = replacedPart(changeAt(record, entries, at), changeAt(record, entries, at - 1));
+        this.#revisions.set(at, { by: rollout?.step === 'start' ? at : (rollout?.by ?? at), items });
+      }
+      const revision = this.#revisions.get(at);
+      if (revision && itemIn(revision.items, place)) yield revision.by;
+    }
+    yield sequence;
   }
 
   /** A secret can move to another scope or path, so the files that the change overrides or removes count too. */

@@ -73,10 +73,10 @@ function candidatesOf(tables: Tables, scope: Scope, of: ConfigKey): ReadonlySet<
   const { entries, rollouts } = tables;
   const own = tables.scopes.find(scope)?.number ?? -1;
   const steps = [...(id === undefined ? [] : rollouts.all.values())].flatMap(
-    ({ waves, end, held, reverts, settled = -1 }) => {
+    ({ waves, end, held, reverts, revisions = [], settled = -1 }) => {
       const wave = waves.find((at) => entries.isOfScope(at, own));
       const revert = reverts ? (reverts.find((at) => entries.isOfScope(at, own)) ?? settled) : -1;
-      return wave === undefined ? (held ? settled : []) : [wave, end ?? -1, revert];
+      return wave === undefined ? (held ? [settled, revert] : []) : [wave, ...revisions, end ?? -1, revert];
     },
   );
   return new Set([...moves, ...writes, ...steps]);

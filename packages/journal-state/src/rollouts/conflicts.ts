@@ -89,11 +89,15 @@ function changesSameValue(tables: Tables, change: Change, other: ActiveRollout):
   return a.isGlobal || meet(a.scopes, b.scopes) || [...a.nodes].some(isTaken);
 }
 
-/** Returns the older rollout for which a queued one waits. */
+/** Returns the older rollout for which this one waits: because of `--queue`, or because a strict rollout does not share its nodes. */
 export function blockerOf(tables: Tables, { id, change, plan, reached }: ActiveRollout): number | undefined {
-  if (plan.rolling?.queue !== true || reached.size > 0) return undefined;
+  if (reached.size > 0) return undefined;
   const { active, returning } = tables.rollouts;
+  const waitsForAll = plan.rolling === undefined || plan.rolling.queue === true;
   return [...active.values(), ...returning.values()].find(
-    (other) => other.id < id && conflicts(tables, change, { plan }, other),
+    (other) =>
+      (other.partOf ?? other.id) < id &&
+      (waitsForAll || other.plan.rolling === undefined) &&
+      conflicts(tables, change, { plan }, other),
   )?.id;
 }

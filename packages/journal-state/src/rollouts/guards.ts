@@ -13,8 +13,9 @@ import { rolloutName } from '../parse/step-in.ts';
 import { conflicts, movesSameNode, type ChangeMethod } from './conflicts.ts';
 import { waveSizes } from '../parse/waves.ts';
 
-/** @throws JournalStateError `rolloutActive` */
+/** Only the released methods, and a queued rollout, can conflict. @throws JournalStateError `rolloutActive` */
 export function checkOverlap(tables: Tables, change: Change, proposal: ChangeMethod = {}): void {
+  if (tables.supersedes) return;
   const { active, returning } = tables.rollouts;
   const { plan } = proposal;
   for (const other of [...active.values(), ...(plan ? returning.values() : [])]) {

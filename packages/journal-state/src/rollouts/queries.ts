@@ -22,6 +22,8 @@ import type { RolloutVerdict } from './facts.ts';
 import { statusSteps } from './status.ts';
 import { reachesTemplates } from '../policy/reach.ts';
 import type { ActiveRollout } from '../tables/rollouts.ts';
+import { ItemMerge } from '../intent/item-merge.ts';
+import { arrivalOf, replacementsBy, type ChangingEntry, type Replacement } from '../intent/replacements.ts';
 
 export class RolloutQueries {
   readonly #tables: Tables;
@@ -30,7 +32,7 @@ export class RolloutQueries {
     this.#tables = tables;
   }
 
-  /** The rollouts that have not ended, the oldest first. Each object stays the same, and follows the steps. */
+  /** The rollouts that have not ended, the oldest first. Each object follows the steps, and stays the same until its change is revised. */
   get active(): readonly ActiveRollout[] {
     return [...this.#tables.rollouts.active.values()];
   }
@@ -48,6 +50,30 @@ export class RolloutQueries {
   /** Returns the rollout for which a queued one waits. */
   blockerOf(rollout: ActiveRollout): number | undefined {
     return blockerOf(this.#tables, rollout);
+  }
+
+  /** Returns what a superseding command would take from the uncommitted rollouts. `asked`: its items before they were completed. @internal */
+  replacementsBy(entry: ChangingEntry, asked?: StateDelta | null): readonly Replacement[] {
+    const tables = this.#tables;
+    if (tables.rollouts.active.size === 0) return [];
+    return replacementsBy(
+      tables,
+      new ItemMerge(tables),
+      entry,
+      arrivalOf(tables, entry, tables.entries.length, asked),
+    );
+  }
+
+  /** Returns the rollouts that an entry has replaced, wholly or in part. @internal */
+  replacedBy(sequence: number): readonly { readonly id: number; readonly isWhole: boolean }[] {
+    const { entries } = this.#tables;
+    const found = [];
+    for (let at = sequence + 1; at < entries.length; at += 1) {
+      const { rollout } = entries.get(at);
+      if (rollout === undefined || rollout.step === 'start' || rollout.by !== sequence) break;
+      if (rollout.step !== 'rebase') found.push({ id: rollout.id, isWhole: rollout.step === 'undo' });
+    }
+    return found;
   }
 
   /** Returns true if later commits have replaced the whole change of a committed rollout. */
@@ -79,7 +105,14 @@ export class RolloutQueries {
 
   /** The first entries of all rollouts, the oldest first. */
   get ids(): readonly number[] {
-    return [...this.#tables.rollouts.all.keys()];
+    const { active, all, catchingUp, returning } = this.#tables.rollouts;
+    // A replaced part appears only while no newer rollout takes care of its nodes.
+    const isOnItsOwn = (part: ActiveRollout | undefined): boolean =>
+      part !== undefined &&
+      (part.isPaused || !(active.has(part.successor ?? -1) || catchingUp.has(part.successor ?? -1)));
+    return [...all.values()].flatMap(({ id, partOf }) =>
+      partOf === undefined || isOnItsOwn(returning.get(id)) ? id : [],
+    );
   }
 
   /** Returns the last entry of a rollout, or undefined if it has not ended. */
@@ -102,8 +135,10 @@ export class RolloutQueries {
   changeOfKept(rollout: ActiveRollout, Node: ComputeNodeId): StateDelta | undefined {
     const kept = stagingOf(this.#tables, Node).filter(({ end, undone }) => (end ?? undone) !== undefined);
     if (kept.length === 0 || rollout.end !== undefined) return undefined;
+    const { returning } = this.#tables.rollouts;
+    const lasting = kept.filter(({ id }) => returning.get(id)?.successor !== rollout.id);
     return presentMoment(this.#tables, kept).difference(
-      presentMoment(this.#tables, [...kept, rollout]),
+      presentMoment(this.#tables, [...lasting, rollout]),
       { Node },
       null,
       true,

@@ -77,11 +77,16 @@ export function* statusSteps(
   const { entries, rollouts } = tables;
   const record = rollouts.all.get(id);
   if (record === undefined) return undefined;
-  const { author, change, message = '', rollout: start, timestamp } = entries.get(id);
+  const { author, change, message = '', rollout: start, timestamp } = entries.get(record.partOf ?? id);
   assert(change !== undefined && start?.step === 'start', 'a rollout begins with its change and its plan');
   const { end, waves } = record;
   const [active, late, last] = [rollouts.active.get(id), rollouts.catchingUp.get(id), stepAt(tables, end)];
-  const undo = last?.step === 'undo' ? last : undefined;
+  const part =
+    record.partOf === undefined ? undefined : { reason: `a replaced part of ${rolloutName(record.partOf)}` };
+  const undo = last?.step === 'undo' ? last : part;
+  const replacers = [...(record.revisions ?? []).map((at) => stepAt(tables, at)), last].flatMap((each) =>
+    each?.step === 'rebase' ? [] : (each?.by ?? []),
+  );
   const seen = (active ?? late) && verdict;
   const blocker = active && blockerOf(tables, active);
   const waitsFor = blocker === undefined ? seen?.waitsFor : `the end of ${rolloutName(blocker)}`;
@@ -106,6 +111,7 @@ export function* statusSteps(
       ? `${undo.reason ?? 'aborted'}${decision === undefined ? '' : `; the undo waits for ${decision}`}`
       : (decision ?? late?.stopped ?? (active ?? late)?.unknown?.reason ?? waitsFor ?? ''),
     ...(end === undefined ? {} : { ended_by: end }),
+    ...(replacers.length > 0 && { replaced_by: replacers }),
     ...(late && {
       catch_up: late.isPaused ? 'paused' : late.isResting === true && !seen?.waitsFor ? 'resting' : 'running',
     }),

@@ -15,6 +15,8 @@ export interface Place {
   readonly bootBack?: string;
   /** The time of its wave. */
   readonly sinceMs?: number;
+  /** The rollout whose reboot and check it shares. @internal */
+  readonly lead?: number;
   /** The node stays drained until it has passed. */
   readonly drains?: boolean;
   /** The node has passed after a drain, so an undo needs another one. */
@@ -36,7 +38,15 @@ export interface NodeTurn {
   readonly invited?: { readonly entry: EntrySeq; readonly atMs: number };
   /** The change is committed, but the node keeps the earlier values. */
   readonly isHeld?: boolean;
+  /** Since when the node stays drained for this rollout, after its turn in another one. @internal */
+  readonly reservedMs?: number;
 }
+
+export const withoutReservation = ({ reservedMs: _ended, ...turn }: NodeTurn): NodeTurn => turn;
+
+/** Returns the rollout under whose number the node reports its check. */
+export const checkedAs = (id: number, { lead = id, result }: Place): number =>
+  result === 'passed' ? id : lead;
 
 export const isLate = ({ result }: Place): boolean => result !== 'passed';
 
@@ -67,17 +77,22 @@ export function addBoots(
   }
 }
 
-/** Returns the nodes that must drain before they follow an undo. A node that has failed reverts at once, because that can repair it. */
+/**
+ * Returns the nodes that keep an undone change: until their drain, or with `hasSuccessor` until they get the newer rollout. A node that has
+ * failed reverts at once, because that can repair it.
+ */
 export function turnsAfterUndo(
   reached: ReadonlyMap<ComputeNodeId, Place>,
   { sequence, timestamp }: ConfigEntry,
   { failures = [] }: RolloutStep,
+  hasSuccessor: boolean,
 ): Map<ComputeNodeId, NodeTurn> {
   const failed = new Set(failures.flatMap(({ nodes }) => nodes));
   const turn = { task: 'drain', invited: { entry: sequence, atMs: timestampToMs(timestamp) ?? 0 } } as const;
   const turns = new Map<ComputeNodeId, NodeTurn>();
   for (const [nodeId, { hasDrained, result }] of reached)
-    if (hasDrained === true && result === 'passed' && !failed.has(nodeId)) turns.set(nodeId, turn);
+    if ((hasSuccessor || hasDrained === true) && result === 'passed' && !failed.has(nodeId))
+      turns.set(nodeId, hasSuccessor ? { task: 'drain' } : turn);
   return turns;
 }
 
@@ -86,7 +101,7 @@ export function followNodes(
   reached: Map<ComputeNodeId, Place>,
   waiting: Map<ComputeNodeId, NodeTurn>,
   { scope, sequence, timestamp }: ConfigEntry,
-  { canaries, failures = [], off, step }: RolloutStep,
+  { canaries, failures = [], lead, off, step }: RolloutStep,
 ): void {
   const atMs = timestampToMs(timestamp) ?? 0;
   const [first, excused] = [new Set(canaries), new Set(off)];
@@ -97,11 +112,19 @@ export function followNodes(
       waiting.set(nodeId, { task: step === 'enlist' ? 'drain' : step });
     else if (step === 'invite')
       waiting.set(nodeId, { ...turn, task: 'drain', invited: { entry: sequence, atMs } });
+    else if (step === 'reserve')
+      waiting.set(nodeId, { task: 'drain', invited: { entry: sequence, atMs }, ...turn, reservedMs: atMs });
     else if (step === 'revert') waiting.delete(nodeId);
     else if (place === undefined) continue;
     else if (step === 'wave') {
       const drains = turn?.task === 'drain';
-      reached.set(nodeId, { ...place, sinceMs: atMs, drains, isCanary: first.has(nodeId) });
+      reached.set(nodeId, {
+        ...place,
+        sinceMs: atMs,
+        drains,
+        isCanary: first.has(nodeId),
+        ...(lead !== undefined && { lead }),
+      });
       waiting.delete(nodeId);
     } else if (step === 'pass')
       reached.set(nodeId, {

@@ -11,9 +11,11 @@ import {
   followNodes,
   isLate,
   turnsAfterUndo,
+  withoutReservation,
   type Place,
   type NodeTurn,
 } from './rollout-nodes.ts';
+import { changeAt, replacedPart } from './rollout-revisions.ts';
 
 /** The entries of a rollout. */
 export interface RolloutRecord {
@@ -34,6 +36,10 @@ export interface RolloutRecord {
   readonly settled?: EntrySeq;
   /** The nodes that have left the catch-up without passing. Only a committed rolling plan has this field. */
   readonly unchecked?: readonly ComputeNodeId[];
+  /** The steps `replace` and `rebase`. Each contains the change from then on. @internal */
+  readonly revisions?: readonly EntrySeq[];
+  /** This record stands for the values that the step `id` has taken from that rollout. It counts as undone from its start. @internal */
+  readonly partOf?: EntrySeq;
 }
 
 /** A rollout that still takes steps. */
@@ -51,6 +57,8 @@ export interface ActiveRollout extends RolloutRecord {
   readonly waiting?: ReadonlyMap<ComputeNodeId, NodeTurn>;
   /** The catch-up no longer watches the nodes that have passed, and `reached` omits them. */
   readonly isResting?: boolean;
+  /** The newer rollout that has replaced these values. A node gives them up when it joins one of its waves. @internal */
+  readonly successor?: number;
   /** Why the leader has paused the catch-up. */
   readonly stopped?: string;
   /** When a person has resumed it after that. Earlier failures no longer count. */
@@ -82,7 +90,7 @@ type RolloutsRow =
 
 /** Returns what stays in memory when a rollout is over. */
 const recordOf = (
-  { id, waves, notes, held, reverts, unchecked }: RolloutRecord,
+  { id, waves, notes, held, reverts, unchecked, revisions, partOf }: RolloutRecord,
   end: EntrySeq,
 ): RolloutRecord => ({
   id,
@@ -92,6 +100,8 @@ const recordOf = (
   ...(held && { held }),
   ...(reverts && { reverts }),
   ...(unchecked && { unchecked }),
+  ...(revisions && { revisions }),
+  ...(partOf !== undefined && { partOf }),
 });
 
 const lateNodesOf = ({ reached, waiting }: ActiveRollout): readonly ComputeNodeId[] => [
@@ -146,7 +156,7 @@ export class RolloutTable {
     if (this.#around?.sequence !== sequence) {
       const found = [...this.#all.values()].filter(
         ({ id, end = Infinity, held, settled = Infinity }) =>
-          id < sequence && sequence <= (held ? settled : end),
+          (id < sequence || end === sequence) && sequence <= (held ? settled : end),
       );
       this.#around = { sequence, found };
     }
@@ -154,11 +164,12 @@ export class RolloutTable {
   }
 
   /** Reads the entries of a rollout that has ended. */
-  reachOf({ id, waves }: RolloutRecord, entries: EntryLog): RolloutReach {
+  reachOf(record: RolloutRecord, entries: EntryLog): RolloutReach {
+    const { id, partOf, waves } = record;
     const known = this.#active.get(id) ?? this.#ended.get(id);
     if (known !== undefined) return known;
-    const { change } = entries.get(id);
-    assert(change !== undefined, 'a rollout has a change');
+    const [whole, last] = [this.#all.get(partOf ?? -1), changeAt(record, entries)];
+    const change = whole === undefined ? last : replacedPart(changeAt(whole, entries, id - 1), last);
     const reach = { id, change, reached: new Map<ComputeNodeId, Place>() };
     for (const wave of waves) addWave(reach.reached, entries.get(wave));
     if (this.#ended.size >= ENDED_KEPT) this.#ended.clear();
@@ -190,6 +201,12 @@ export class RolloutTable {
     assert(active !== undefined, 'only an active rollout has steps');
     active.last = sequence;
     active.since = timestamp;
+    if (rollout.step === 'replace' || rollout.step === 'rebase') return this.#revise(active, entry, rollout);
+    if (rollout.step === 'release') return this.#release(active, nodesIn(entry.scope));
+    // The nodes of a paused rollout accept jobs again.
+    if (rollout.step === 'pause')
+      for (const [nodeId, turn] of active.waiting ?? [])
+        active.waiting?.set(nodeId, withoutReservation(turn));
     if (!isNodeStep(rollout.step)) active.isPaused = rollout.step === 'pause';
     else if (rollout.failures !== undefined) active.notes = [...(active.notes ?? []), sequence];
     if (rollout.step === 'wave') {
@@ -197,6 +214,7 @@ export class RolloutTable {
       addWave(active.reached, entry);
       const ended = this.#ended.get(active.id);
       if (ended !== undefined) addWave(ended.reached, entry);
+      this.#takeOver(active, entry);
     } else if (rollout.step === 'observe' && rollout.survey !== undefined) {
       active.survey = { ...rollout.survey, entry: sequence, atMs: timestampToMs(timestamp) ?? 0 };
     } else if (rollout.step === 'pause' && rollout.unknown === true) {
@@ -238,17 +256,70 @@ export class RolloutTable {
     return this.#active.get(id) ?? this.#returning.get(id) ?? this.#catchingUp.get(id);
   }
 
+  /** The rollout gets a new object, because caches recognize its change by that. */
+  #revise(rollout: Mutable, entry: ConfigEntry, step: RolloutStep): void {
+    const [{ change, sequence, timestamp }, { id, plan, reached, revisions = [] }] = [entry, rollout];
+    assert(change !== undefined, 'a revision has a change');
+    const revised = { ...rollout, change, revisions: [...revisions, sequence] };
+    this.#active.set(id, revised);
+    this.#all.set(id, revised);
+    if (step.kept === undefined) return;
+    const part = { id: sequence, partOf: id, change: replacedPart(rollout.change, change), plan, waves: [] };
+    this.#beginReturn(
+      { ...part, reached: new Map(reached), isPaused: false, last: sequence, since: timestamp },
+      entry,
+      step,
+    );
+  }
+
+  /** Ends a reservation, or else a turn that an uncommitted change no longer needs, or the node's way back after an undo. */
+  #release({ id, reached, waiting }: Mutable, nodes: readonly ComputeNodeId[]): void {
+    for (const nodeId of nodes) {
+      const turn = waiting?.get(nodeId);
+      if (turn?.reservedMs !== undefined) waiting?.set(nodeId, withoutReservation(turn));
+      else if (this.#active.has(id)) waiting?.delete(nodeId);
+      else if (turn === undefined && this.#returning.has(id)) reached.delete(nodeId);
+    }
+  }
+
+  /** The nodes of a wave go straight from the values that its rollout has replaced to the new ones. Its reboot also ends their way back. */
+  #takeOver({ id, reached }: Mutable, { scope, sequence }: ConfigEntry): void {
+    for (const older of this.#returning.values()) {
+      const nodes =
+        older.successor === id ? nodesIn(scope).filter((nodeId) => older.waiting?.delete(nodeId)) : [];
+      if (nodes.length === 0) continue;
+      for (const nodeId of nodes) if (reached.get(nodeId)?.boot) older.reached.delete(nodeId);
+      older.reverts = [...(older.reverts ?? []), sequence];
+      this.#all.set(older.id, recordOf(older, older.end ?? sequence));
+    }
+  }
+
   #beginReturn(rollout: Mutable, entry: ConfigEntry, undo: RolloutStep): void {
-    const { change, id, plan, reached } = rollout;
+    const [{ change, id, reached }, { by = -1, kept = 'reboot' }] = [rollout, undo];
+    const { reboot: _needless, ...withoutReboot } = rollout.plan;
+    const plan: RolloutPlan = kept === 'reboot' ? rollout.plan : withoutReboot;
+    if (kept === 'live')
+      for (const [nodeId, place] of reached) reached.set(nodeId, { ...place, hasDrained: false });
+    const hasSuccessor = this.#active.get(by)?.plan.rolling !== undefined;
+    for (const older of hasSuccessor ? this.#returning.values() : [])
+      if (older.successor === id) older.successor = by;
     // A node can keep values, but not a virtual cluster or a group that it has left.
     const waiting = turnsAfterUndo(
       change.moves.length + change.groups.length > 0 ? new Map() : reached,
       entry,
       undo,
+      hasSuccessor,
     );
     if (waiting.size === 0 && (plan.reboot === undefined || reached.size === 0)) return;
     const late = waiting.size > 0 && { held: [...waiting.keys()], reverts: [] };
-    const undone = { ...rollout, end: entry.sequence, ...(plan.rolling && { waiting }), ...late };
+    const undone = {
+      ...rollout,
+      plan,
+      end: entry.sequence,
+      ...(plan.rolling && { waiting }),
+      ...late,
+      ...(hasSuccessor && { successor: by }),
+    };
     this.#returning.set(id, undone);
     this.#all.set(id, recordOf(undone, undone.end));
   }

@@ -84,6 +84,8 @@ export class Tables {
   readonly fold: ConfigFold;
   /** The version of the rules for the present command. Outside of `apply`, the newest one. */
   rules: number = RULES_NEWEST;
+  /** The present command replaces what it overlaps in rollouts. @internal */
+  supersedes = false;
   /** See `levelOfRules`. It never decreases. */
   featureLevel = 0;
   /** The latest time of a command. No later record has an earlier time. */
@@ -217,7 +219,7 @@ export class Tables {
     this.entries.linkNodes(sequence, layers);
     for (const layer of layers) layer.list(sequence);
     if (proposal !== undefined) return;
-    if (rollout?.step === 'start') {
+    if (rollout !== undefined && rollout.step !== 'complete') {
       // The waves look up the keys of the change before a layer has them.
       for (const { state_delta } of change.values)
         for (const kind of DELTA_KINDS)
