@@ -7,20 +7,14 @@ import type {
   IdleCause,
   Surroundings,
 } from '../../../pact-node/src/follow/decide/model.ts';
-import { Machine } from './machine.ts';
+import { Machine, type MachineEvent } from './machine.ts';
 import type { SimulatedTime } from './timeline.ts';
+import { DRAIN_FIELDS, isSick, type MachineValues } from './values.ts';
 import { HOUR, type Jobs, type Draw } from './workload.ts';
-
-/** What a node can be given. A kernel takes effect at the next boot, and a file at once. */
-export type SimulatedItem = 'file' | 'kernel';
-
-/** A value says what it does to a node. `sickens-one-type` and `hangs-one-type` only affect one type of hardware. */
-export type Value =
-  'old' | 'good' | 'sickens' | 'cuts-off' | 'sickens-one-type' | 'hangs-one-type' | 'crashes-later';
 
 export interface SimulatedBundle {
   readonly header: NonNullable<FollowState['header']>;
-  readonly values: Readonly<Record<SimulatedItem, Value>>;
+  readonly values: MachineValues;
 }
 
 export type WaitRequest = FollowAction<'wait'>['progress'];
@@ -28,12 +22,17 @@ export type WaitRequest = FollowAction<'wait'>['progress'];
 export interface World {
   readonly time: SimulatedTime;
   readonly jobs: Jobs;
+  /** Leaves out more of the rounds that cannot bring news. That shifts events by seconds. */
+  readonly skipsRounds: boolean;
+  record(agent: Agent, event: MachineEvent): void;
   bundleOf(name: string): SimulatedBundle;
   /** Receives the request with which a node waits. */
   hear(agent: Agent, progress: WaitRequest): void;
 }
 
 export interface Traits {
+  /** The type of its hardware. */
+  readonly type: number;
   readonly hasDisk: boolean;
   readonly isOddType: boolean;
 }
@@ -54,8 +53,9 @@ const OUTCOME = {
 export class Agent {
   readonly name: string;
   readonly machine: Machine;
-  values: SimulatedBundle['values'] = { file: 'old', kernel: 'old' };
-  runningKernel: Value = 'old';
+  readonly type: number;
+  values: MachineValues = { file: 'old', kernel: 'old' };
+  booted = this.values;
   /** When a new value first took effect. */
   readonly changedAt = { file: Infinity, kernel: Infinity };
   /** Its hardware fails the health check, whatever its configuration is. */
@@ -77,14 +77,26 @@ export class Agent {
 
   constructor(name: string, world: World, traits: Traits, random: Draw) {
     this.name = name;
+    this.type = traits.type;
     this.#world = world;
     this.#traits = traits;
     this.#random = random;
     this.machine = new Machine(world.time, world.jobs, random, {
       onUp: () => this.#boot(),
       onDown: () => this.#stop(),
-      onJob: () => this.notice(),
+      onJob: () => {
+        if (!world.skipsRounds || this.machine.isDrained || this.#state.header?.turn !== undefined)
+          this.notice();
+      },
     });
+  }
+
+  get runningKernel(): string {
+    return this.booted.kernel;
+  }
+
+  get isSick(): boolean {
+    return isSick(this, this.#traits.isOddType);
   }
 
   /** Call this if the node's bundle can have changed. */
@@ -115,18 +127,20 @@ export class Agent {
       this.#world.time.now + (this.machine.isBroken && this.#wait ? LINGER_SECONDS : 0),
     );
     this.#wait = undefined;
+    this.#world.record(this, this.machine.isBroken ? 'break' : 'reboot');
   }
 
   #boot(): void {
     const [{ time }, { machine }, { hasDisk, isOddType }] = [this.#world, this, this.#traits];
     const { header, values } = this.#world.bundleOf(this.name);
-    this.runningKernel = (hasDisk ? this.values : values).kernel;
+    this.booted = hasDisk ? this.values : values;
     if (this.runningKernel !== 'old') this.changedAt.kernel = Math.min(this.changedAt.kernel, time.now);
     this.#disk = hasDisk ? this.#disk : {};
     this.#memory = hasDisk ? {} : { firstEntry: header.sequence };
     this.#state = firstState('watch');
     this.#idle = undefined;
-    this.#take({ header, values });
+    if (!hasDisk || header.mode !== 'emergency') this.#take({ header, values });
+    this.#world.record(this, 'boot');
     if (this.runningKernel === 'hangs-one-type' && isOddType) return machine.break();
     const { boots } = machine;
     if (this.runningKernel === 'crashes-later')
@@ -141,18 +155,19 @@ export class Agent {
 
   /** Returns how long that takes. */
   #take({ header, values }: SimulatedBundle): number {
-    const changed = (['kernel', 'file'] as const).find((item) => values[item] !== this.values[item]);
-    if (changed === 'kernel' && this.machine.bootedAt < this.#world.time.now) this.machine.disturb();
+    const hasChanged = values !== this.values;
+    const disturbs = hasChanged && DRAIN_FIELDS.some((field) => values[field] !== this.values[field]);
+    if (disturbs && this.machine.bootedAt < this.#world.time.now) this.machine.disturb();
     this.values = values;
     this.#disk.appliedRollout = header.rollout?.id;
     if (values.file !== 'old') this.changedAt.file = Math.min(this.changedAt.file, this.#world.time.now);
-    return changed === undefined ? 0 : APPLY_SECONDS[changed];
+    if (!hasChanged) return 0;
+    this.#world.record(this, 'change');
+    return APPLY_SECONDS[disturbs ? 'kernel' : 'file'];
   }
 
   get #isHealthy(): boolean {
-    const harms = (value: Value): boolean =>
-      value === 'sickens' || (value === 'sickens-one-type' && this.#traits.isOddType);
-    return !this.isFaulty && !harms(this.values.file) && !harms(this.runningKernel);
+    return !this.isFaulty && !this.isSick;
   }
 
   get #facts(): Surroundings {
@@ -206,7 +221,8 @@ export class Agent {
         this.#fetched = this.#world.bundleOf(this.name);
         return { header: this.#fetched.header };
       case 'apply': {
-        const seconds = this.#fetched ? this.#take(this.#fetched) : 0;
+        const seconds =
+          this.#fetched && this.#fetched.header.mode !== 'emergency' ? this.#take(this.#fetched) : 0;
         if (this.values.file === 'cuts-off') return void machine.break();
         return seconds === 0
           ? { outcome: OUTCOME }
@@ -229,6 +245,7 @@ export class Agent {
         };
       case 'resume':
         this.#disk.isDrained = false;
+        if (machine.isDrained) this.#world.record(this, 'resume');
         machine.resume();
         return { hasResumed: true };
       case 'reboot':
@@ -245,6 +262,7 @@ export class Agent {
     if (action.type === 'startIdle') {
       this.#idle = action;
       this.#disk.isDrained = true;
+      if (!this.machine.isDrained) this.#world.record(this, 'drain');
       this.machine.drain();
     } else if (action.type === 'endIdle') this.#idle = undefined;
     else if (action.type === 'noteDrained') this.#disk.isDrained = true;
@@ -255,14 +273,29 @@ export class Agent {
       throw new Error(`the simulation lacks the action ${action.type}`);
   }
 
+  /** Returns the seconds until the round that ends the observation period, if the node waits for nothing else. */
+  #restOfObservation({ progress, seconds }: FollowAction<'wait'>): number {
+    const [{ wave }, rollout] = [this.#memory, this.#state.header?.rollout];
+    const hasOtherWork = progress.turn !== undefined && this.machine.job === undefined;
+    if (hasOtherWork || wave?.healthySince === undefined || wave.id !== rollout?.id) return 0;
+    const left = wave.healthySince + rollout.healthySeconds - (this.#world.time.now - this.machine.bootedAt);
+    return Math.ceil(left / seconds) * seconds;
+  }
+
   #beginWait(action: FollowAction<'wait'>): void {
     const report = JSON.stringify([action.progress, action.seconds]);
     const isRepeated = report === this.#lastReport;
     this.#wait = { action, since: this.#world.time.now };
     this.seenUntil = Infinity;
     if (!isRepeated) this.#world.hear(this, action.progress);
+    const observed = this.#world.skipsRounds ? this.#restOfObservation(action) : 0;
+    if (observed > 0) this.#continueAfter(observed, { type: 'wait', hasChanged: false });
     // A short wait belongs to a check, which ends without any event.
-    if (!isRepeated || action.seconds < 15 || (action.untilIdle === true && this.machine.job === undefined))
+    else if (
+      !isRepeated ||
+      action.seconds < 15 ||
+      (action.untilIdle === true && this.machine.job === undefined)
+    )
       this.notice();
     this.#lastReport = report;
     this.compare();

@@ -1,33 +1,24 @@
 /** A simulated cluster with the real journal, and the real decisions of its leader. */
-import { JournalState, msToTimestamp, type JournalCommand } from '@pact-journal/journal-state';
-import { toEnd } from '@pact-journal/journal-state/internal/config';
 import {
-  decideRollout,
-  fieldsOfDuty,
-  hasRecorded,
-  journalOfWave,
-  nextSighting,
-  occupationOf,
-  wayBackSteps,
-  type ActiveRollout,
-  type NodeKind,
-  type RolloutPlan,
-  type RolloutStatus,
-  type RolloutVerdict,
-  type Sighting,
+  JournalState,
+  msToTimestamp,
+  type CommandResult,
+  type JournalCommand,
+} from '@pact-journal/journal-state';
+import { toEnd } from '@pact-journal/journal-state/internal/config';
+import type {
+  ActiveRollout,
+  RolloutPlan,
+  RolloutStatus,
 } from '@pact-journal/journal-state/internal/rollouts';
 import { nativeSha256 as sha256 } from '@pact-journal/journal-state/node';
 import { aCommit, anIdentity, restoreFrom, vcluster } from '@pact-journal/journal-state/testing';
-import {
-  Agent,
-  type SimulatedBundle,
-  type SimulatedItem,
-  type WaitRequest,
-  type Value,
-  type World,
-} from './agent.ts';
-import { OBSERVER, SimulatedObserver } from './observer.ts';
-import { SimulatedTime } from './timeline.ts';
+import { Agent, type WaitRequest, type World } from './agent.ts';
+import { Bundles, type Offer, type ReadValues } from './bundles.ts';
+import { SimulatedLeader, type AffectedNodes, type Led } from './leader.ts';
+import { HANDOVER_SECONDS, type MachineEvent } from './machine.ts';
+import { clockMs, SimulatedTime } from './timeline.ts';
+import type { SimulatedItem, Value } from './values.ts';
 import { outagesOf, seeded, type Faults, type Jobs } from './workload.ts';
 
 export interface ClusterOptions {
@@ -41,42 +32,58 @@ export interface ClusterOptions {
   readonly isObserved?: boolean;
 }
 
-const EPOCH_MS = Date.UTC(2026, 0, 1);
-const TYPES = 10;
-/** The leader looks this often, as in a large site. Without news, a look can only find a timeout, so the simulation takes fewer. */
-const [ROUND_SECONDS, QUIET_SECONDS] = [2, 30];
-const STEPS_PER_ROUND = 4;
-/** A drained node that finds no free place resumes within this time. */
-const HANDOVER_SECONDS = 25;
-
-/** Unlike the elapsed time, this does not include other programs. */
-function cpuMs(): number {
-  const { system, user } = process.cpuUsage();
-  return (system + user) / 1000;
+/** Replaces the default configuration, which has one file and one kernel, and whose changes affect all nodes. */
+export interface Scenario extends Pick<World, 'record' | 'skipsRounds'> {
+  /** The version of the journal's rules. */
+  readonly rules: number;
+  /** All hardware is repaired at this time, and no more fails. */
+  readonly faultsUntil: number;
+  readonly read: ReadValues;
+  /** Commits the first values. */
+  setUp(cluster: Cluster): void;
+  affectedBy(cluster: Cluster, rollout: ActiveRollout): AffectedNodes;
+  /** Receives a step of the leader that the journal has refused. */
+  onRefusal(reason: string): void;
 }
 
-export class Cluster implements World {
+const TYPES = 10;
+/** These cover the timeouts of an invitation or of silence, and the timeout of a boot. */
+const [SHORT_TIMEOUT_SECONDS, BOOT_TIMEOUT_SECONDS] = [150, 1_000];
+
+const readItems: ReadValues = (view, Node) => {
+  const valueOf = (item: SimulatedItem): string =>
+    view.effectiveItem({ Node }, 'kernel', `vm.${item}`)?.value ?? '';
+  return { file: valueOf('file'), kernel: valueOf('kernel') };
+};
+
+export class Cluster implements World, Led {
   readonly time = new SimulatedTime();
   readonly jobs: Jobs;
   readonly agents: readonly Agent[];
+  readonly byName: ReadonlyMap<string, Agent>;
+  readonly skipsRounds: boolean;
   journal = new JournalState({ sha256 });
-  /** The most working machines that were drained and without a job at one time, apart from short handovers. */
+  frozen: ReadonlySet<string> = new Set();
+  /** The most working machines that were drained and without a job at one time, apart from short handovers. A scenario counts its own. */
   mostDown = 0;
-  readonly work = { decisions: 0, ms: 0 };
-  readonly #byName: ReadonlyMap<string, Agent>;
   readonly #names: readonly string[];
-  readonly #kinds: ReadonlyMap<string, NodeKind>;
-  readonly #bundles = new Map<string, SimulatedBundle>();
-  readonly #requests = new Map<Agent, WaitRequest>();
-  readonly #verdicts = new Map<number, RolloutVerdict>();
-  #leader = { sightings: new Map<string, Sighting & { seenMs: number }>(), since: 0 };
-  readonly #observer: SimulatedObserver | undefined;
-  #hasNews = false;
+  readonly #kinds: NonNullable<AffectedNodes['kinds']>;
+  readonly #affected = new Map<ActiveRollout, AffectedNodes>();
+  readonly #bundles: Bundles;
+  readonly #leader: SimulatedLeader;
+  readonly #scenario: Scenario | undefined;
 
-  constructor({ seed, nodeCount, jobs, faults, hidesTypes = false, isObserved = false }: ClusterOptions) {
-    this.#observer = isObserved ? new SimulatedObserver() : undefined;
+  constructor(
+    { seed, nodeCount, jobs, faults, hidesTypes = false, isObserved = false }: ClusterOptions,
+    scenario?: Scenario,
+  ) {
+    this.#scenario = scenario;
+    this.skipsRounds = scenario?.skipsRounds ?? false;
+    this.#bundles = new Bundles(scenario?.read ?? readItems);
+    this.#leader = new SimulatedLeader(this, isObserved);
     const random = seeded(seed);
-    const [oddType, outages] = [Math.floor(random() * TYPES), outagesOf(faults, nodeCount, random)];
+    const oddType = Math.floor(random() * TYPES);
+    const outages = outagesOf(faults, nodeCount, random, scenario?.faultsUntil);
     const typeAt = (at: number): number => Math.floor((at * TYPES) / nodeCount);
     const kinds = Array.from({ length: TYPES }, () => ({ drains: false, isServer: false }));
     this.jobs = jobs;
@@ -91,14 +98,21 @@ export class Cluster implements World {
         new Agent(
           name,
           this,
-          { hasDisk: random() < 0.5, isOddType: typeAt(at) === oddType },
+          { type: typeAt(at), hasDisk: random() < 0.5, isOddType: typeAt(at) === oddType },
           seeded(seed, name),
         ),
     );
-    this.#byName = new Map(this.agents.map((agent) => [agent.name, agent]));
+    this.byName = new Map(this.agents.map((agent) => [agent.name, agent]));
     this.apply({ type: 'AssignNodes', author: anIdentity(), node_ids: this.#names, vcluster_id: 'compute' });
-    for (const item of ['file', 'kernel'] as const) this.change(item, 'old');
+    if (scenario) scenario.setUp(this);
+    else for (const item of ['file', 'kernel'] as const) this.change(item, 'old');
+    for (const agent of this.agents) agent.values = this.bundleOf(agent.name).values;
+    this.#bundles.forget();
     for (const [at, { machine }] of this.agents.entries()) machine.start(outages[at] ?? []);
+  }
+
+  get work(): SimulatedLeader['work'] {
+    return this.#leader.work;
   }
 
   /** Starts a rollout, or commits without a plan. Returns the entry. */
@@ -110,124 +124,95 @@ export class Cluster implements World {
 
   /** Throws if the journal refuses the command. */
   apply(command: JournalCommand): void {
-    const { entryCount } = this.journal;
-    const result = this.journal.apply({ command, time: msToTimestamp(EPOCH_MS + this.time.now * 1000) });
-    if (this.journal.entryCount === entryCount)
+    const result = this.submit(command);
+    if (result.type === 'ValidationError')
       throw new Error(`the journal has refused a command: ${JSON.stringify(result)}`);
-    this.#hasNews = true;
-    for (const name of (command.type === 'StepRollout' ? command.nodes : undefined) ?? this.#names) {
-      this.#bundles.delete(name);
-      this.#byName.get(name)?.compare();
-    }
+  }
+
+  /** Applies a step of the leader. */
+  step(command: JournalCommand): void {
+    if (this.#scenario === undefined) return this.apply(command);
+    const result = this.submit(command);
+    if (result.type === 'ValidationError') this.#scenario.onRefusal(result.reason);
+  }
+
+  /** Applies a command, and notifies the leader and the nodes. */
+  submit(command: JournalCommand): CommandResult {
+    const [{ entryCount }, time] = [this.journal, msToTimestamp(clockMs(this.time.now))];
+    const { result } = this.journal.apply({
+      command,
+      time,
+      ...(this.#scenario && { rules: this.#scenario.rules }),
+    });
+    if (this.journal.entryCount === entryCount) return result;
+    const { nodes, rollout } = command.type === 'StepRollout' ? command : {};
+    if (rollout === undefined)
+      this.frozen = new Set(this.#names.filter((name) => this.journal.nodeState(name) === 'Emergency'));
+    if (rollout === undefined || ['complete', 'settle', 'undo'].includes(rollout.step))
+      this.#affected.clear();
+    this.#leader.wake(rollout === undefined || rollout.step === 'invite' ? SHORT_TIMEOUT_SECONDS : 0);
+    this.#refresh(nodes);
+    return result;
+  }
+
+  /** Builds the bundles of these nodes again, or of all. A step can also change the duty of other nodes that are out of service. */
+  #refresh(nodes: readonly string[] | undefined): void {
+    const unused = this.#scenario ? this.agents.filter(({ machine }) => machine.unusedSince < Infinity) : [];
+    const names = nodes && [...nodes, ...unused.map(({ name }) => name)];
+    this.#bundles.forget(names);
+    for (const name of names ?? this.#names) this.byName.get(name)?.compare();
   }
 
   status(id: number): RolloutStatus | undefined {
-    return toEnd(this.journal.rollouts.statusSteps(id, this.#verdicts.get(id)));
+    return toEnd(this.journal.rollouts.statusSteps(id, this.#leader.verdicts.get(id)));
   }
 
-  /** The new leader starts from a snapshot, and learns only the requests that are open. */
+  /** The new leader starts from a snapshot. */
   changeLeader(): void {
     this.journal = restoreFrom(this.journal.snapshot(), { sha256 });
-    this.#leader = { sightings: new Map(), since: this.time.now };
-    for (const [agent, progress] of this.#requests)
-      if (agent.seenUntil >= this.time.now) this.hear(agent, progress);
+    this.#bundles.forget();
+    this.#leader.restart();
+    if (this.skipsRounds) this.#leader.wake(BOOT_TIMEOUT_SECONDS);
   }
 
-  /** Runs for at most this long. Returns false if `isDone` has not become true. */
+  /** Runs for at most this long, and calls `isDone` after each round of the leader. Returns false if it has not become true. */
   run(seconds: number, isDone: () => boolean = () => false): boolean {
     const { time } = this;
     for (const end = time.now + seconds; time.now < end;) {
       time.advance();
-      if (time.now % (this.#hasNews ? ROUND_SECONDS : QUIET_SECONDS) !== 0) continue;
-      this.#round();
+      if (!this.#leader.isDue) continue;
+      if (this.#scenario === undefined) this.#countDown();
+      this.#leader.round();
       if (isDone()) return true;
     }
     return false;
   }
 
-  bundleOf(Node: string): SimulatedBundle {
-    const known = this.#bundles.get(Node);
-    if (known !== undefined) return known;
-    const view = journalOfWave(this.journal, Node);
-    const valueOf = (item: SimulatedItem): Value =>
-      view.effectiveItem({ Node }, 'kernel', `vm.${item}`)?.value as Value;
-    const [values, duty] = [
-      { file: valueOf('file'), kernel: valueOf('kernel') },
-      fieldsOfDuty(this.journal.rollouts.dutyOf(Node)),
-    ];
-    const stamp = JSON.stringify([values, duty]);
-    const policy = { mode: 'observe', managesPackages: false, recordedGroups: undefined, isPartial: false };
-    const bundle = {
-      values,
-      header: { node: Node, sequence: view.entryCount - 1, stamp, tag: stamp, ...policy, ...duty },
-    };
-    this.#bundles.set(Node, bundle);
-    return bundle;
+  affectedBy(rollout: ActiveRollout): AffectedNodes {
+    if (this.#scenario === undefined) return { affected: this.#names, kinds: this.#kinds };
+    const known = this.#affected.get(rollout) ?? this.#scenario.affectedBy(this, rollout);
+    this.#affected.set(rollout, known);
+    return known;
+  }
+
+  bundleOf(name: string): Offer {
+    return this.#bundles.of(this.journal, name);
   }
 
   hear(agent: Agent, progress: WaitRequest): void {
-    const [{ name, machine }, { sightings }, { check, turn }] = [agent, this.#leader, progress];
-    const earlier = sightings.get(name);
-    const request = { seenMs: EPOCH_MS + this.time.now * 1000, check, turn, boot: String(machine.boots) };
-    sightings.set(
-      name,
-      nextSighting(earlier, request, (id) => hasRecorded(this.journal.rollouts.dutyOf(name), id)),
-    );
-    this.#requests.set(agent, progress);
-    this.#hasNews ||= earlier?.check?.state !== check?.state || earlier?.turn?.state !== turn?.state;
+    this.#leader.hear(agent, progress);
   }
 
-  #observe(): Pick<Parameters<typeof decideRollout>[1], 'observations' | 'policyOf'> {
-    if (this.#observer === undefined) return {};
-    const [{ now }, policy] = [this.time, { observers: [OBSERVER] }];
-    this.#leader.sightings.set(OBSERVER, { seenMs: EPOCH_MS + now * 1000, canObserve: true });
-    const isUp = (name: string): boolean => (this.#byName.get(name)?.seenUntil ?? 0) >= now;
-    this.#hasNews = this.#observer.work(this.journal.rollouts.dutyOf(OBSERVER).observe ?? [], now, isUp);
-    return { observations: this.#observer.reports, policyOf: () => policy };
+  record(agent: Agent, event: MachineEvent): void {
+    if (this.skipsRounds && event === 'break') this.#leader.wake(BOOT_TIMEOUT_SECONDS);
+    this.#scenario?.record(agent, event);
   }
 
-  #round(): void {
-    const [{ now }, { sightings, since }, { rollouts }] = [this.time, this.#leader, this.journal];
-    this.#hasNews = false;
+  #countDown(): void {
+    const { now } = this.time;
     let down = 0;
-    for (const { name, seenUntil, machine, isFaulty } of this.agents) {
-      const sighting = sightings.get(name);
-      if (sighting !== undefined) sighting.seenMs = EPOCH_MS + Math.min(now, seenUntil) * 1000;
+    for (const { machine, isFaulty } of this.agents)
       if (machine.brokeAt > now && !isFaulty && now - machine.unusedSince > HANDOVER_SECONDS) down += 1;
-    }
     this.mostDown = Math.max(this.mostDown, down);
-    const seen = {
-      nowMs: EPOCH_MS + now * 1000,
-      watchedSinceMs: EPOCH_MS + since * 1000,
-      sightings,
-      isInEmergency: () => false,
-      isGone: () => false,
-      ...this.#observe(),
-    };
-    const open = (): readonly ActiveRollout[] => [...rollouts.catchingUp, ...rollouts.active];
-    for (const rollout of open())
-      for (let left = STEPS_PER_ROUND; left > 0 && open().includes(rollout); left -= 1) {
-        const [isAlone, startedMs] = [open().length + rollouts.returning.length === 1, cpuMs()];
-        const verdict = decideRollout(rollout, {
-          ...seen,
-          affected: this.#names,
-          followers: this.#byName,
-          kinds: this.#kinds,
-          open: open(),
-          blocker: rollouts.blockerOf(rollout),
-          isReplaced: rollouts.isReplaced(rollout),
-          occupationOf: (name) =>
-            isAlone ? undefined : occupationOf(rollouts.dutyOf(name), rollout, sightings.get(name)),
-        });
-        this.work.decisions += 1;
-        this.work.ms += cpuMs() - startedMs;
-        this.#verdicts.set(rollout.id, verdict);
-        if (verdict.command === undefined) break;
-        this.apply(verdict.command);
-      }
-    for (const rollout of rollouts.returning) {
-      const command = toEnd(wayBackSteps(rollout, seen));
-      if (command !== undefined) this.apply(command);
-    }
   }
 }

@@ -3,7 +3,12 @@ import type { SimulatedTime } from './timeline.ts';
 import type { Jobs, Outage, Draw } from './workload.ts';
 
 export const BOOT_SECONDS = 600;
+/** A drained node that finds no free place resumes within this time. */
+export const HANDOVER_SECONDS = 25;
 const BUSY_SHARE = 0.9;
+
+/** `change`: the machine has got other values. `drain` and `resume` are reported just before they take effect. */
+export type MachineEvent = 'drain' | 'change' | 'reboot' | 'break' | 'boot' | 'resume';
 
 export interface MachineEvents {
   readonly onUp: () => void;

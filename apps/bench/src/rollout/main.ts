@@ -3,12 +3,15 @@
  *
  * Simulates rollouts on a cluster that is 90 % busy and loses hardware. The peer is a strict rollout on the same clusters. `--large 10000`
  * also compares the leader's costs with those in a cluster of that size, which takes about a quarter of an hour.
+ *
+ * `--month [--days 30] [--verbose] [--every-round]` simulates overlapping changes instead, with 20 seeds by default.
  */
 import { readOptions } from '../options.ts';
 import { median, percentile, print, round, type BenchReport } from '../report.ts';
-import type { SimulatedItem, Value } from './agent.ts';
 import type { ClusterOptions } from './cluster.ts';
+import { simulateMonths } from './month/month.ts';
 import { rollingPlan, rollOut, strictPlan, type TrialResult } from './trial.ts';
+import type { SimulatedItem, Value } from './values.ts';
 import { generateFaults, HOUR, loadFaults, loadJobs } from './workload.ts';
 
 type Figures = Readonly<Record<string, number>>;
@@ -111,18 +114,32 @@ function printed(title: string, figures: Figures): Figures {
 
 export function run(args: readonly string[]): Promise<BenchReport> {
   const options = readOptions(args, {
-    seeds: 100,
+    seeds: args.includes('--month') ? 20 : 100,
     seed: 1,
     nodes: 400,
     jobs: '',
     faults: '',
     large: 0,
     'skip-peers': false,
+    month: false,
+    days: 30,
+    verbose: false,
+    'every-round': false,
   });
   if (options.seeds < 1 || options.nodes < 1) throw new Error('--seeds and --nodes must be at least 1');
   const faults = options.faults === '' ? generateFaults() : loadFaults(options.faults);
   const first = { seed: options.seed, nodeCount: options.nodes, jobs: loadJobs(options.jobs), faults };
   const clusters = Array.from({ length: options.seeds }, (_, at) => ({ ...first, seed: first.seed + at }));
+  if (options.month) {
+    if (options.days < 1) throw new Error('--days must be at least 1');
+    const figures = simulateMonths(clusters, {
+      days: options.days,
+      maxDown: Math.ceil(options.nodes * DOWN_SHARE),
+      skipsRounds: !options['every-round'],
+      log: options.verbose ? print : undefined,
+    });
+    return Promise.resolve({ ours: printed('overlapping changes', figures), peer: null, ratios: {} });
+  }
   const good = printed('good changes (times are medians)', goodChanges(clusters, rollingPlan));
   const bad = printed('bad changes', badChanges(clusters));
   const sizes = (options.large > 0 ? [options.nodes, options.large] : []).map((nodeCount) =>

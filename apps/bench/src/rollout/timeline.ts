@@ -1,3 +1,8 @@
+const EPOCH_MS = Date.UTC(2026, 0, 1);
+
+/** Returns the journal's time at a simulated second, in ms since 1970. */
+export const clockMs = (seconds: number): number => EPOCH_MS + seconds * 1000;
+
 /** Simulated time, in whole seconds. */
 export class SimulatedTime {
   now = 0;

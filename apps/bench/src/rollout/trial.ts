@@ -1,8 +1,8 @@
 /** Rolls one change out on a simulated cluster, and reads the result from its machines. */
 import { countOf, ROLLING_DEFAULTS, type RolloutPlan } from '@pact-journal/journal-state/internal/rollouts';
-import type { SimulatedItem, Value } from './agent.ts';
 import { Cluster, type ClusterOptions } from './cluster.ts';
 import { BOOT_SECONDS } from './machine.ts';
+import type { SimulatedItem, Value } from './values.ts';
 import { DAY } from './workload.ts';
 
 /** The policy of the example site. */

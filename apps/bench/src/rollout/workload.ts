@@ -116,19 +116,26 @@ export function loadFaults(path: string): Faults {
   return { servers: [...byServer.values(), ...sound], seconds: (events.at(-1)?.event_time ?? 0) * DAY };
 }
 
-/** Gives each node the outages of a random server, from a random day on. A larger cluster uses the trace several times. */
+/**
+ * Gives each node the outages of a random server, from a random day on. A larger cluster uses the trace several times. With `until`, all
+ * outages have ended by that time.
+ */
 export function outagesOf(
   { servers, seconds }: Faults,
   nodeCount: number,
   random: Draw,
+  until?: number,
 ): readonly (readonly Outage[])[] {
   const nodes: (readonly Outage[])[] = [];
   while (nodes.length < nodeCount) {
-    const start = random() * Math.max(0, seconds - 3 * DAY);
+    const start = random() * Math.max(0, seconds - (until ?? 3 * DAY));
+    const end = start + (until ?? Infinity);
     const shuffled = servers.map((outages) => ({ outages, rank: random() })).sort((a, b) => a.rank - b.rank);
     for (const { outages } of shuffled)
       nodes.push(
-        outages.flatMap(({ from, to }) => (to > start ? { from: from - start, to: to - start } : [])),
+        outages.flatMap(({ from, to }) =>
+          to > start && from < end ? { from: from - start, to: Math.min(to, end) - start } : [],
+        ),
       );
   }
   return nodes.slice(0, nodeCount);
