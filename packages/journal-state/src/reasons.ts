@@ -49,14 +49,8 @@ export const textOf = ({ code, detail = '' }: Reason): string => WORDS[code].rep
 /** The node has tried, and it has not worked. */
 export const isFailure = ({ code }: Reason): boolean => WORDS[code].startsWith('failed');
 
-/** Returns the name of the hook whose failure the output of a node's check reports. */
-export const failedHookIn = (output: string): string | undefined => /^the hook (\w+) /u.exec(output)?.[1];
-
 /** Returns true if the output of a failed check reports the loss of a login or of sudo. */
 export const isLockout = (output: string): boolean => /^(?:login|sudo):/u.test(output);
-
-/** Returns true if the output of a failed check comes from an observer. */
-export const isObservedLoss = (output: string): boolean => output.startsWith('observer:');
 
 const PATTERNS = Object.entries(WORDS).map(([code, words]) => {
   const [start = '', end] = words.split('%');

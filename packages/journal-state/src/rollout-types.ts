@@ -68,7 +68,7 @@ export interface RolloutStep {
   readonly failures?: readonly RolloutFailure[];
   /** The entry that has started the rollout. */
   readonly id: number;
-  /** With `by`: the nodes keep the replaced values for now, and need at most this to give them up. @internal */
+  /** For `replace` and `undo`: the nodes keep the values for now, and need at most this to give them up. @internal */
   readonly kept?: 'live' | 'drain' | 'reboot';
   /** For `wave`: the rollout whose reboot and check the nodes share. @internal */
   readonly lead?: number;
@@ -128,6 +128,8 @@ export interface RolloutStatus {
   readonly reason: string;
   /** The Commit or the Rollback at its end. */
   readonly ended_by?: number;
+  /** The rollout whose end this one waits for. */
+  readonly blocked_by?: number;
   /** The entries that have replaced the change, or a part of it. */
   readonly replaced_by?: readonly number[];
   /** What the nodes that have not passed do now, across all changes. `since` is the earliest start of that phase. */

@@ -207,7 +207,7 @@ test.each([
   expect(cluster.run()).toMatch(expected);
 });
 
-test('10,000 nodes get one sample per wave, and one for all late nodes', () => {
+test('10,000 nodes get one sample per wave, one for the server, and one for all late nodes', () => {
   const cluster = new Cluster(10_000, { ...DRAINING, rolling: { ...DRAINING.rolling, max_down: 2_000 } });
   const late = cluster.nodes.slice(5_999, -1);
   cluster.busy = new Set(late);
@@ -217,7 +217,7 @@ test('10,000 nodes get one sample per wave, and one for all late nodes', () => {
     cluster.run();
   }
   expect(cluster.journal.rollouts.catchingUp).toEqual([]);
-  expect(cluster.runs.map(({ nodes }) => nodes.length)).toEqual([1, 1, 8, 8, 8, 8, 8, 8]);
+  expect(cluster.runs.map(({ nodes }) => nodes.length)).toEqual([1, 1, 8, 8, 8, 8, 1, 1, 8, 8]);
   expect(cluster.runs.flatMap(({ nodes }) => nodes)).toEqual(
     expect.arrayContaining(['n1', 'server', late[0]]),
   );

@@ -5,7 +5,6 @@ import {
   decideRollout,
   hasRecorded,
   nextSighting,
-  occupationOf,
   wayBackSteps,
   type ActiveRollout,
   type RolloutFacts,
@@ -177,21 +176,19 @@ export class SimulatedLeader {
     rollout: ActiveRollout,
     isForward: boolean,
   ): RolloutFacts & Required<Pick<RolloutFacts, 'isGone'>> {
-    const [cluster, sightings, open] = [this.#cluster, this.#sightings, this.#open];
+    const [cluster, sightings] = [this.#cluster, this.#sightings];
     const { rollouts } = cluster.journal;
-    const isAlone = open.length + rollouts.returning.length === 1;
     return {
       nowMs: clockMs(cluster.time.now),
       watchedSinceMs: clockMs(this.#since),
       sightings,
       followers: cluster.byName,
-      open,
+      ...rollouts.facts,
       isInEmergency: (name) => cluster.frozen.size > 0 && cluster.frozen.has(name),
       isGone: () => false,
       blocker: isForward ? rollouts.blockerOf(rollout) : undefined,
-      isReplaced: isForward && rollouts.isReplaced(rollout),
-      occupationOf: (name) =>
-        isAlone ? undefined : occupationOf(cluster.bundleOf(name).duty, rollout, sightings.get(name)),
+      isReplaced: rollouts.isReplaced(rollout),
+      knownAbout: (other) => cluster.affectedBy(other),
       ...(isForward ? cluster.affectedBy(rollout) : { affected: [] }),
       ...(this.#observer && { observations: this.#observer.reports, policyOf: () => POLICY }),
     };

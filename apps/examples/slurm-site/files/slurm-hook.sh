@@ -92,7 +92,11 @@ check() {
 list_jobs() {
   is_compute_node || exit 0
   nodes=$(own_nodes)
-  for node in $nodes; do SLURM_TIME_FORMAT=%s squeue --all --noheader --nodelist="$node" --format=%e; done
+  for node in $nodes; do
+    jobs=$(SLURM_TIME_FORMAT=%s squeue --all --noheader --nodelist="$node" --format='%e %j')
+    # An observer's test job ends within seconds. The hook idle still waits for it.
+    echo "$jobs" | awk 'NF && $2 != "pact-test" { print $1 }'
+  done
 }
 
 await_steps() {

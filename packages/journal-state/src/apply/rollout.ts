@@ -5,7 +5,7 @@ import { sizeLimits } from '../parse/sizes.ts';
 import { parseChange } from '../parse/change.ts';
 import { entrySeq, refuse } from '../parse/fields.ts';
 import { isPlainCommit } from '../parse/rollout.ts';
-import { RULES_FOR_BUSY_CLUSTERS } from '../parse/rules.ts';
+import { RULES_FOR_BUSY_CLUSTERS, RULES_FOR_OPEN_CHANGES } from '../parse/rules.ts';
 import { namesNode, scopeOfNodes } from '../parse/scope.ts';
 import { isNodeStep, undoMessage, rolloutName } from '../parse/step-in.ts';
 import type { ActiveRollout } from '../tables/rollouts.ts';
@@ -73,7 +73,7 @@ export function stepRollout(tables: Tables, command: StepRollout): Appended {
   const rollout: RolloutStep =
     end !== undefined && command.rollout.step === 'undo'
       ? { id, reason: command.rollout.reason ?? 'aborted', step: 'settle' }
-      : command.rollout;
+      : withKept(tables, reached, command.rollout);
   const name = rolloutName(id);
   const append = (fields: Partial<NewConfigEntry>, carried = {}): Appended =>
     appendSpecial(tables, { ...NOTE, author, ...fields }, { ...carried, rollout });
@@ -150,6 +150,12 @@ export function stepRollout(tables: Tables, command: StepRollout): Appended {
   }
 }
 
+/** Under the older rules, a drained node without a recorded result reverts at once. The entry shows which rule applies. */
+function withKept({ rules }: Tables, reached: ActiveRollout['reached'], step: RolloutStep): RolloutStep {
+  if (step.step !== 'undo' || rules < RULES_FOR_OPEN_CHANGES) return step;
+  return [...reached.values()].some(({ drains }) => drains) ? { kept: 'reboot', ...step } : step;
+}
+
 /** A node must get all changes of a shared reboot at once, or it could reboot without some of them. */
 const sharedWavesOf = ({
   author,
@@ -209,7 +215,10 @@ export function checkStep(tables: Tables, command: StepRollout): ActiveRollout {
   const active =
     tables.rollouts.active.get(id) ??
     catchingUp ??
-    (isAfterUndo || ['undo', 'invite', 'reserve', 'release'].includes(step) || resumesUndo
+    (isAfterUndo ||
+    ['undo', 'invite', 'reserve', 'release'].includes(step) ||
+    (step === 'pass' && tables.rules >= RULES_FOR_OPEN_CHANGES) ||
+    resumesUndo
       ? returning
       : undefined);
   const end = tables.rollouts.all.get(id)?.end;

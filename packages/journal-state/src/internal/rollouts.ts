@@ -4,7 +4,7 @@ export type { RollingPlan, RolloutPlan, RolloutStatus, RolloutStep } from '../ro
 export * from '../rollouts/decide.ts';
 export * from '../rollouts/facts.ts';
 export * from '../rollouts/disruptions.ts';
-export { fieldsOfDuty, hasRecorded, occupationOf, type Duty } from '../rollouts/duty.ts';
+export { fieldsOfDuty, hasRecorded, type Duty } from '../rollouts/duty.ts';
 export { nextSighting } from '../rollouts/sighting.ts';
 export { ROLLING_DEFAULTS, countOf } from '../rollouts/settings.ts';
 export { RolloutTrials } from '../rollouts/trials.ts';
@@ -20,3 +20,4 @@ export * from '../effect/rollout-progress.ts';
 export { RULES_FOR_OBSERVERS, RULES_FOR_OPEN_CHANGES, RULES_FOR_SELECTED_REBOOTS } from '../parse/rules.ts';
 export { findingsIn, type ObserverFinding, type ObserverOrder } from '../rollouts/observers/findings.ts';
 export type { Replacement } from '../intent/replacements.ts';
+export { forecastOf, orderNodes, type RolloutForecast } from '../rollouts/order.ts';

@@ -24,7 +24,7 @@ const keptChanges = new WeakMap<ActiveRollout, Staged>();
 
 /** Returns the same object each time, so that the nodes share their moment. */
 function keptOf(rollout: ActiveRollout): Staged {
-  const { id, change, end: undone = id } = rollout;
+  const { id, change, end = id, keptAfter: undone = end } = rollout;
   const kept = keptChanges.get(rollout) ?? { id, change, undone };
   keptChanges.set(rollout, kept);
   return kept;
@@ -80,7 +80,7 @@ export function stagingAt(
     if (hasEnded && reverts !== undefined) {
       const own = scopes.find(scope)?.number ?? -1;
       if (!reverts.some((each) => each <= at && entries.isOfScope(each, own)))
-        staging.push({ id, change, undone: end });
+        staging.push({ id, change, undone: record.keptAfter ?? end });
       continue;
     }
     const hasChange = (reached.get(scope.Node)?.wave ?? Infinity) <= at;
@@ -140,11 +140,12 @@ const hasHeldNodes = ({ waiting }: ActiveRollout): boolean =>
   [...(waiting?.values() ?? [])].some(({ isHeld }) => isHeld === true);
 
 /** Returns true if later commits have replaced each value of a committed rollout, and no node still lacks those commits. */
-export function isReplaced(tables: Tables, { change, end }: ActiveRollout): boolean {
+export function isReplaced(tables: Tables, { change, end, keptAfter, partOf }: ActiveRollout): boolean {
   if (end === undefined) return false;
-  const holding = [...tables.rollouts.catchingUp.values()].filter(hasHeldNodes);
+  const { all, catchingUp } = tables.rollouts;
+  const holding = [...[...catchingUp.values()].filter(hasHeldNodes), all.get(partOf ?? -1) ?? {}];
   for (const part of partsOf(change))
-    if (deltaSize(lastingItems(tables, part, end, holding)) > 0) return false;
+    if (deltaSize(lastingItems(tables, part, keptAfter ?? end, holding)) > 0) return false;
   return change.groups.length + change.moves.length === 0;
 }
 

@@ -9,17 +9,24 @@ import { waveSizes } from '../parse/waves.ts';
 import { rearranges } from '../policy/reach.ts';
 import type { Steps } from '../steps.ts';
 import type { ComputeNodeId } from '../types.ts';
-import { cannotReboot, kindOf, type Census } from './census.ts';
-import type { NodeKind } from './facts.ts';
+import { cannotReboot, kindOf, mustDrain, type Census } from './census.ts';
+import { candidatesOf, withinPlaces } from './candidates.ts';
+import { isReservedFor } from './drains.ts';
+import { limitPerKind } from './order.ts';
 import { rebootOf } from './settings.ts';
 
 type Nodes = readonly ComputeNodeId[];
 
 export type NextNodes =
-  | { readonly step: 'wave'; readonly nodes: Nodes; readonly off: Nodes; readonly canaries?: Nodes }
-  | { readonly step: 'enlist' | 'prepare' | 'invite'; readonly nodes: Nodes }
-  /** `isPatient`: jobs or the timeouts of single nodes end this wait, so it has no limit. */
-  | { readonly step: 'wait'; readonly waitsFor: string; readonly isPatient?: boolean }
+  | {
+      readonly step: 'wave';
+      readonly nodes: Nodes;
+      readonly off: Nodes;
+      readonly canaries?: Nodes;
+      readonly shared?: readonly number[];
+    }
+  | { readonly step: 'enlist' | 'prepare' | 'invite' | 'reserve'; readonly nodes: Nodes }
+  | { readonly step: 'wait'; readonly waitsFor: string }
   | { readonly step: 'complete' };
 
 /** The first wave waits this long for a node that is between two requests, so that it always begins with the same node. */
@@ -29,7 +36,7 @@ const UNSURE_SHARE = 0.01;
 /** How many busy nodes drain for each place of `maxDown`, and for a canary. A time limit does not tell which job really ends first. */
 const INVITED_PER = { place: 32, canary: 8 };
 
-const wait = (waitsFor: string, isPatient = false): NextNodes => ({ step: 'wait', waitsFor, isPatient });
+const wait = (waitsFor: string): NextNodes => ({ step: 'wait', waitsFor });
 
 const waitForUnsure = (unsure: Nodes): NextNodes =>
   wait(`nodes that are not connected, until they count as off: ${foldNames(unsure).slice(0, 200)}`);
@@ -39,11 +46,8 @@ const waitForAny = ({ by, facts }: Census): NextNodes =>
     `a connected node ${by.off.some(facts.isInEmergency) ? 'without an emergency' : 'that can try the change'}`,
   );
 
-const waitForWave = ({ rollout, settings }: Census): NextNodes =>
-  wait(`the nodes of wave ${String(rollout.waves.length)}`, settings.tracksNodes);
-
-const mustDrain = ({ rollout }: Census, nodeId: ComputeNodeId): boolean =>
-  rollout.waiting?.get(nodeId)?.task === 'drain';
+const waitForWave = ({ rollout }: Census): NextNodes =>
+  wait(`the nodes of wave ${String(rollout.waves.length)}`);
 
 export function* admit(census: Census): Steps<NextNodes> {
   const { by, checking, facts, remaining, rollout, settings } = census;
@@ -83,6 +87,7 @@ function* wholeWave(census: Census): Steps<NextNodes> {
     (plan.reboot !== undefined && unsure.length > 0 && ready.length > 0);
   if (!isFull && unsure.length > (isLast && !plan.reboot ? UNSURE_SHARE * remaining.length : 0))
     return waitForUnsure(unsure);
+  if (ready.length < wanted && by.soon.length + by.elsewhere.length > 0) return wait('another rollout');
   if (ready.length + reached.size === 0) return waitForAny(census);
   const taken = (yield* withinTrials(census, ready.slice(0, wanted), reached.keys())).slice(
     0,
@@ -104,30 +109,20 @@ export function newKindTest(census: Census): (nodeId: ComputeNodeId) => boolean 
   return (nodeId) => census.rollout.isResting !== true && !tried.has(kindOf(census, nodeId));
 }
 
-/** Returns a filter that accepts at most `most` nodes of each kind. */
-function limitPerKind(census: Census, most: number): (nodeId: ComputeNodeId) => boolean {
-  const counts = new Map<NodeKind, number>();
-  return (nodeId) => {
-    const count = (counts.get(kindOf(census, nodeId)) ?? 0) + 1;
-    counts.set(kindOf(census, nodeId), count);
-    return count <= most;
-  };
-}
-
 /** Returns the candidates for which all limits have room, besides the nodes that are being checked. */
 function* withinLimits(
   census: Census,
   candidates: Nodes,
   isNewKind: (nodeId: ComputeNodeId) => boolean,
 ): Steps<Nodes> {
-  const { checking, down, nodes, passed, rollout, settings } = census;
+  const { checking, facts, nodes, passed, rollout } = census;
   const size =
     rollout.end === undefined
       ? waveSizes(rollout.plan.waves, nodes.size).find((each) => each > passed.length)
       : undefined;
   const room = (size ?? Infinity) - passed.length - checking.length;
   if (room <= 0 || candidates.length === 0) return [];
-  const hasRoom = limitPerKind(census, canaryCount(census));
+  const hasRoom = limitPerKind(facts.kinds, canaryCount(census));
   const ordered = [
     ...checking,
     ...candidates.filter(isNewKind),
@@ -135,39 +130,34 @@ function* withinLimits(
   ];
   const few = ordered.filter((nodeId) => !isNewKind(nodeId) || hasRoom(nodeId));
   const allowed = (yield* withinTrials(census, few, passed)).filter((nodeId) => !rollout.reached.has(nodeId));
-  const isServer = (nodeId: ComputeNodeId): boolean =>
-    rebootOf(rollout.plan, nodeId) !== undefined && kindOf(census, nodeId).isServer;
-  if (down.some(isServer)) return [];
-  // A server is not the first canary if another node can be.
-  const server = passed.length > 0 || allowed.every(isServer) ? allowed.find(isServer) : undefined;
-  if (server !== undefined) return checking.length === 0 && down.length < settings.maxDown ? [server] : [];
-  let places = settings.maxDown - down.length;
-  return allowed
-    .filter((nodeId) => !isServer(nodeId) && (!mustDrain(census, nodeId) || (places -= 1) >= 0))
-    .slice(0, room);
+  return withinPlaces(census, allowed).slice(0, room);
+}
+
+/** Returns the wave of those nodes that share their reboot with the same rollouts as the first one. The others get the next entry. */
+function waveOf(census: Census, ready: Nodes, isNewKind: (nodeId: ComputeNodeId) => boolean): NextNodes {
+  const { drains, facts, passed, rollout } = census;
+  const ridersOf = (nodeId = ''): readonly number[] => drains.ridersOf(rollout, nodeId).map(({ id }) => id);
+  const shared = ridersOf(ready[0]);
+  const nodes = ready.filter((nodeId) => ridersOf(nodeId).join() === shared.join());
+  const hasNewValue = rollout.isResting === true ? undefined : facts.trials?.untriedAfter(passed);
+  return {
+    step: 'wave',
+    nodes,
+    off: [],
+    canaries: nodes.filter((nodeId) => isNewKind(nodeId) || hasNewValue?.(nodeId)),
+    shared,
+  };
 }
 
 /** Gives each free place to a node that is ready, or invites an idle one. Returns undefined if no node can take a step. */
 function* oneByOne(census: Census): Steps<NextNodes | undefined> {
-  const { by, facts, passed, rollout } = census;
+  const { by, rollout } = census;
   const isNewKind = newKindTest(census);
-  const isLeaving = (nodeId: ComputeNodeId): boolean => kindOf(census, nodeId).isLeaving === true;
-  const { off: _off, ...running } = by;
-  const hasLeavers = [census.checking, ...Object.values(running)].some((list) => list.some(isLeaving));
-  const candidates = [...by.ready, ...by.arriving, ...by.idle].filter(
-    (nodeId) => !hasLeavers || isLeaving(nodeId),
-  );
-  const chosen = new Set(yield* withinLimits(census, candidates, isNewKind));
-  const nodes = by.ready.filter((nodeId) => chosen.has(nodeId));
-  if (nodes.length > 0) {
-    const hasNewValue = rollout.isResting === true ? undefined : facts.trials?.untriedAfter(passed);
-    return {
-      step: 'wave',
-      nodes,
-      off: [],
-      canaries: nodes.filter((nodeId) => isNewKind(nodeId) || hasNewValue?.(nodeId)),
-    };
-  }
+  const chosen = new Set(yield* withinLimits(census, candidatesOf(census), isNewKind));
+  const ready = by.ready.filter((nodeId) => chosen.has(nodeId));
+  if (ready.length > 0) return waveOf(census, ready, isNewKind);
+  const canaries = by.elsewhere.filter((nodeId) => chosen.has(nodeId) && !isReservedFor(rollout, nodeId));
+  if (canaries.length > 0) return { step: 'reserve', nodes: canaries };
   const invited = [...by.idle.filter((nodeId) => chosen.has(nodeId)), ...busyToInvite(census, isNewKind)];
   return invited.length > 0 ? { step: 'invite', nodes: invited } : undefined;
 }
@@ -179,7 +169,7 @@ function busyToInvite(census: Census, isNewKind: (nodeId: ComputeNodeId) => bool
   const others = by.busy.filter((nodeId) => !isInvited(nodeId));
   if (others.length === 0) return [];
   const served = new Set(
-    [...checking, ...by.ready, ...by.arriving, ...by.idle, ...by.soon].map((nodeId) =>
+    [...checking, ...by.ready, ...by.arriving, ...by.idle, ...by.soon, ...census.down].map((nodeId) =>
       kindOf(census, nodeId),
     ),
   );
@@ -188,7 +178,7 @@ function busyToInvite(census: Census, isNewKind: (nodeId: ComputeNodeId) => bool
   const canaries = by.busy
     .filter((nodeId) => isNewKind(nodeId) && !served.has(kindOf(census, nodeId)))
     .sort((a, b) => endOf(a) - endOf(b))
-    .filter(limitPerKind(census, INVITED_PER.canary))
+    .filter(limitPerKind(census.facts.kinds, INVITED_PER.canary))
     .filter((nodeId) => !isInvited(nodeId));
   const room = INVITED_PER.place * settings.maxDown - (by.busy.length - others.length);
   return [...canaries, ...others.filter((nodeId) => !isNewKind(nodeId)).slice(0, Math.max(0, room))];
@@ -202,8 +192,7 @@ function afterTheOthers(census: Census): NextNodes {
   const { by, checking, facts, nodes, passed, rollout } = census;
   const { change, end, plan, reached, waiting } = rollout;
   if (checking.length > 0) return waitForWave(census);
-  if (by.soon.length + by.arriving.length > 0)
-    return wait('the next reports of its nodes', passed.length > 0);
+  if (by.soon.length + by.arriving.length > 0) return wait('the next reports of its nodes');
   const inWave = [...reached.keys()].filter((nodeId) => nodes.get(nodeId)?.state === 'waiting');
   const late = [...by.busy, ...by.elsewhere, ...by.idle, ...by.ready, ...inWave];
   const hasJobs = late.some((nodeId) => nodes.get(nodeId)?.state === 'waiting');
@@ -213,13 +202,12 @@ function afterTheOthers(census: Census): NextNodes {
     end !== undefined ||
     late.length > passed.length ||
     late.some(newKindTest(census)) ||
+    by.ready.some((nodeId) => !mustDrain(census, nodeId)) ||
     (rearranges(change) && draining.length > 0);
   if (late.length > 0 && mustWait) {
-    if (hasJobs) return wait('running jobs', true);
+    if (hasJobs) return wait('running jobs');
     if (by.busy.length + by.elsewhere.length === 0 && by.unsure.length > 0) return waitForUnsure(by.unsure);
-    return by.busy.length === 0
-      ? wait('another rollout', true)
-      : wait('a node that can drain', passed.length > 0);
+    return wait(by.busy.length === 0 ? 'another rollout' : 'a node that can drain');
   }
   if (end !== undefined) return { step: 'complete' };
   if (by.unsure.length > UNSURE_SHARE * nodes.size) return waitForUnsure(by.unsure);

@@ -1,8 +1,9 @@
 /** Tells a bad change from broken hardware. */
-import { isLockout } from '../reasons.ts';
 import type { ComputeNodeId } from '../types.ts';
 import { kindOf, type Census } from './census.ts';
 import type { NodeKind } from './facts.ts';
+import { isOccupied } from './phases.ts';
+import { codeOf } from './reports.ts';
 
 /** Hardware fails at a steady rate, so the budget applies to a sliding window. */
 const WINDOW_MS = 86_400_000;
@@ -12,11 +13,15 @@ const PATTERN = { count: 5, share: 0.2 };
 const EXCUSED_CANARIES_MAX = 3;
 
 /** Excuses the silence of nodes that have passed, if nodes without the change have just lost contact at a similar rate. */
-export function excuseOutage({ facts, failed, nodes, passed, remaining, rollout }: Census): void {
+export function excuseOutage({ facts, failed, nodes, passed, phases, remaining, rollout }: Census): void {
   const silentMs = rollout.plan.silent_seconds * 1000;
+  const isOnTrial = (nodeId: ComputeNodeId): boolean =>
+    rollout.reached.has(nodeId) && rollout.reached.get(nodeId)?.result === undefined;
   const isJustLost = (nodeId: ComputeNodeId): boolean => {
     const agoMs = facts.nowMs - (facts.sightings.get(nodeId)?.seenMs ?? -Infinity);
-    return agoMs >= silentMs / 3 && agoMs < 2 * silentMs && facts.occupationOf?.(nodeId) === undefined;
+    return (
+      agoMs >= silentMs / 3 && agoMs < 2 * silentMs && (!isOccupied(phases.get(nodeId)) || isOnTrial(nodeId))
+    );
   };
   const [controls, changed] = [remaining.filter(isJustLost).length, [...passed, ...failed]];
   if (controls < 2 || controls / remaining.length < changed.filter(isJustLost).length / changed.length / 2)
@@ -40,7 +45,7 @@ export function reasonToStop(census: Census): string | undefined {
     reached.get(nodeId)?.isCanary === true ||
     nodes.get(nodeId)?.standsForWave === true ||
     // Hardware does not take away one login, and an administrator could not repair such a node.
-    isLockout(nodes.get(nodeId)?.output ?? '');
+    codeOf(nodes.get(nodeId)) === 'lockout';
   if ([...suspects].some(isStrict)) return `wave ${String(waves.length)} failed`;
   if (suspects.size === 0) {
     const isUntried = end === undefined && passed.length + census.checking.length === 0;

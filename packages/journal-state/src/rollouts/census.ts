@@ -1,60 +1,44 @@
-/** Sorts the nodes of a rollout by what they do now, in one pass. */
-import { keysOf } from '../policy/reach.ts';
-import type { RolloutStep } from '../rollout-types.ts';
+/** Sorts the nodes of a rollout by their phases, in one pass. */
 import type { Steps } from '../steps.ts';
-import type { NodeTurn } from '../tables/rollout-nodes.ts';
 import type { ActiveRollout } from '../tables/rollouts.ts';
 import type { ComputeNodeId } from '../types.ts';
+import { Drains } from './drains.ts';
 import {
   CONNECTED_MS,
   NODES_PER_STEP,
-  unseenMs,
+  type ClusterFacts,
   type NodeKind,
   type NodeVerdict,
   type RolloutFacts,
 } from './facts.ts';
-import { DRAIN_MS, judge, OFF, SUBSCRIBER, UNCHECKED, WAITS_FOR_JOBS } from './judge.ts';
+import { judge, OFF, SUBSCRIBER, UNCHECKED, WAITS_FOR_JOBS } from './judge.ts';
+import { phaseOf, PHASES, type NodePhase, type Readiness } from './phases.ts';
 import { rebootOf, settingsOf, type RolloutSettings } from './settings.ts';
-
-/**
- * Whether a node can join a wave. A strict plan has only the first three.
- *
- * - `ready`: it can join now.
- * - `unsure`: it is not connected, but does not count as off yet.
- * - `off`: it cannot try the change.
- * - `unlisted`: it must drain or prepare, and the journal has not recorded that yet.
- * - `soon`: its next report, or the end of another short check, will tell.
- * - `idle`, `busy`: it must drain, and has no job or has one.
- * - `arriving`: it was invited while it was idle, so it has a claim to a place.
- * - `elsewhere`: another rollout has taken it out of service.
- */
-export type Readiness =
-  'ready' | 'unsure' | 'off' | 'unlisted' | 'soon' | 'idle' | 'busy' | 'arriving' | 'elsewhere';
 
 export interface Census {
   readonly rollout: ActiveRollout;
-  readonly facts: RolloutFacts;
+  readonly facts: RolloutFacts & ClusterFacts;
   readonly settings: RolloutSettings;
+  readonly drains: Drains;
   readonly nodes: Map<ComputeNodeId, NodeVerdict>;
+  /** It omits the nodes that are done and in service. */
+  readonly phases: Map<ComputeNodeId, NodePhase>;
   /** The nodes outside the waves, in the order in which they should get the change. */
-  readonly remaining: readonly ComputeNodeId[];
-  readonly by: Readonly<Record<Readiness, ComputeNodeId[]>>;
+  readonly remaining: ComputeNodeId[];
+  /** The same nodes. `unlisted`: they must drain or prepare, and the journal has not recorded that yet. */
+  readonly by: Readonly<Record<Readiness | 'unlisted', ComputeNodeId[]>>;
   /** The nodes whose check the rollout waits for. */
   readonly checking: ComputeNodeId[];
   readonly passed: ComputeNodeId[];
   /** Their failures are not in the journal yet. */
   readonly failed: ComputeNodeId[];
-  /** The nodes that any rolling plan has taken out of service, unless they are set aside. */
+  /** The nodes that any rollout has taken out of service, unless they are set aside. */
   readonly down: ComputeNodeId[];
 }
 
-/** A step with its nodes, or what the rollout waits for. */
-export type RolloutDecision =
-  (Omit<RolloutStep, 'id'> & { readonly nodes?: readonly ComputeNodeId[] }) | string;
-
 const PENDING: NodeVerdict = { state: 'pending', output: '' };
 const CANNOT_DRAIN = 'cannot drain: a hook fails';
-const VERDICTS: Readonly<Partial<Record<Readiness, NodeVerdict>>> = {
+const VERDICTS: Readonly<Partial<Record<keyof Census['by'], NodeVerdict>>> = {
   off: OFF,
   idle: { state: 'pending', output: 'waits for its turn' },
   elsewhere: { state: 'pending', output: 'waits for another rollout' },
@@ -64,6 +48,9 @@ const ANY_KIND: NodeKind = { drains: false, isServer: false };
 
 export const kindOf = ({ facts }: Census, nodeId: ComputeNodeId): NodeKind =>
   facts.kinds?.get(nodeId) ?? ANY_KIND;
+
+export const mustDrain = ({ rollout }: Census, nodeId: ComputeNodeId): boolean =>
+  rollout.waiting?.get(nodeId)?.task === 'drain';
 
 export const cannotReboot = ({ sightings }: RolloutFacts, nodeId: ComputeNodeId): boolean => {
   const boot = sightings.get(nodeId)?.boot;
@@ -79,116 +66,127 @@ export function isDisturbed(census: Census, nodeId: ComputeNodeId): boolean {
   );
 }
 
-function readinessOf(census: Census, nodeId: ComputeNodeId): Readiness {
-  const { facts, rollout, settings } = census;
-  const { plan } = rollout;
-  const reboot = rebootOf(plan, nodeId);
-  const { boot, isOlder = false, seenMs = -Infinity } = facts.sightings.get(nodeId) ?? {};
-  if (facts.subscribers?.has(nodeId) === true || (reboot && cannotReboot(facts, nodeId))) return 'off';
-  // An older node would drain first. As a node that is off, it gets the change in the same wave, without a check.
-  if (settings.isTogether && isOlder) return 'off';
-  const turn = rollout.waiting?.get(nodeId);
-  if (
-    settings.tracksNodes &&
-    turn === undefined &&
-    (settings.isTogether || isOlder || isDisturbed(census, nodeId))
-  )
-    return 'unlisted';
-  if (facts.isInEmergency(nodeId)) return 'off';
-  const occupation = settings.tracksNodes ? facts.occupationOf?.(nodeId) : undefined;
-  if (occupation === 'down') return 'elsewhere';
-  if (unseenMs(facts, nodeId) >= plan.silent_seconds * 1000) return 'off';
-  if (occupation === 'checking') return 'soon';
-  const reported = turn === undefined || isOlder ? 'ready' : reportedFor(facts, rollout.id, nodeId, turn);
-  if (reported === 'busy' || reported === 'arriving') return reported;
-  return facts.nowMs - seenMs <= CONNECTED_MS && (!reboot || boot) ? reported : 'unsure';
+/** Such a node counts as off in any phase. An older pact-node cannot switch together with the others, because it would drain first. */
+export const cannotTakePart = ({ facts, rollout, settings }: Census, nodeId: ComputeNodeId): boolean =>
+  facts.subscribers?.has(nodeId) === true ||
+  (rebootOf(rollout.plan, nodeId) !== undefined && cannotReboot(facts, nodeId)) ||
+  (settings.isTogether && facts.sightings.get(nodeId)?.isOlder === true);
+
+/** Returns true if the node must drain or prepare before its wave. */
+export const needsTurn = (census: Census, nodeId: ComputeNodeId): boolean =>
+  census.settings.tracksNodes &&
+  (census.settings.isTogether ||
+    census.facts.sightings.get(nodeId)?.isOlder === true ||
+    isDisturbed(census, nodeId));
+
+/** The job on such a node can be the observer's own, and a drain would spoil that test. */
+const isBeingTested = ({ facts, rollout }: Census, nodeId: ComputeNodeId): boolean =>
+  facts.open.some(
+    ({ id, survey }) => id !== rollout.id && survey?.phase === 'before' && survey.nodes.includes(nodeId),
+  );
+
+function readinessIn(census: Census, nodeId: ComputeNodeId, { name }: NodePhase): Readiness {
+  const { drains, facts, rollout } = census;
+  const [{ drain, live }, task] = [PHASES[name], rollout.waiting?.get(nodeId)?.task];
+  if (task === undefined || live !== 'ready') return live;
+  if (task === 'prepare') {
+    if (name === 'blocked' && facts.sightings.get(nodeId)?.turn === undefined) return 'off';
+    return name === 'prepared' && facts.sightings.get(nodeId)?.turn?.entry === rollout.id ? 'ready' : 'soon';
+  }
+  if ((name === 'busy' || name === 'idle') && isBeingTested(census, nodeId)) return 'soon';
+  return CAN_GO.includes(drain) && drains.mustYield(rollout, nodeId) ? 'elsewhere' : drain;
 }
 
-/** Returns what the report of a node says about its turn in the rollout `id`. */
-export function reportedFor(
-  facts: Pick<RolloutFacts, 'nowMs' | 'sightings'>,
-  id: number,
-  nodeId: ComputeNodeId,
-  { invited, task }: NodeTurn,
-): Readiness {
-  const report = facts.sightings.get(nodeId)?.turn;
-  if (task === 'prepare') return report?.state === 'prepared' && report.entry === id ? 'ready' : 'soon';
-  if (report === undefined || report.state === 'prepared') return 'soon';
-  if (report.state === 'drained') return 'ready';
-  if (report.state === 'busy' || report.state === 'failed') return 'busy';
-  if (invited === undefined || (report.state === 'idle' && report.entry >= invited.entry)) return 'idle';
-  if (facts.nowMs - invited.atMs < DRAIN_MS) return 'arriving';
-  return report.state === 'idle' ? 'idle' : 'busy';
+function readinessOf(census: Census, nodeId: ComputeNodeId, phase: NodePhase): keyof Census['by'] {
+  const { facts, rollout } = census;
+  if (cannotTakePart(census, nodeId)) return 'off';
+  if (rollout.waiting?.has(nodeId) !== true && needsTurn(census, nodeId)) return 'unlisted';
+  const readiness = readinessIn(census, nodeId, phase);
+  if (readiness !== 'ready') return readiness;
+  const { boot, seenMs = -Infinity } = facts.sightings.get(nodeId) ?? {};
+  return facts.nowMs - seenMs <= CONNECTED_MS && (!rebootOf(rollout.plan, nodeId) || boot)
+    ? 'ready'
+    : 'unsure';
 }
 
 function pendingVerdict(
   { facts, settings }: Census,
   nodeId: ComputeNodeId,
-  readiness: Readiness,
+  readiness: keyof Census['by'],
+  { name }: NodePhase,
 ): NodeVerdict {
   if (facts.subscribers?.has(nodeId) === true) return SUBSCRIBER;
   if (!settings.tracksNodes) return PENDING;
   if (readiness !== 'busy') return VERDICTS[readiness] ?? PENDING;
-  const { endsAt, state, output = '' } = facts.sightings.get(nodeId)?.turn ?? {};
-  return state === 'failed'
+  const { endsAt, output = '' } = facts.sightings.get(nodeId)?.turn ?? {};
+  return name === 'blocked'
     ? { state: 'pending', output: `${CANNOT_DRAIN}\n${output}`.trimEnd() }
     : { state: 'waiting', output: WAITS_FOR_JOBS.output, endsAt };
 }
 
-/** Returns the newer rollouts that change every key of a committed one, as its revert does. */
-function successorsOf(
-  { change, end, id }: ActiveRollout,
-  { open = [] }: RolloutFacts,
-): readonly ActiveRollout[] {
-  if (end === undefined) return [];
-  return open.filter(
-    (other) => other.id > id && [...keysOf(change)].every((key) => keysOf(other.change).has(key)),
-  );
+function emptyCensus(rollout: ActiveRollout, given: RolloutFacts): Census {
+  const { knownAbout, open = [rollout], returning = [] } = given;
+  const facts = {
+    ...given,
+    open,
+    returning,
+    knownAbout: (each: ActiveRollout) => (each === rollout ? given : knownAbout?.(each)),
+  };
+  return {
+    rollout,
+    facts,
+    settings: settingsOf(rollout.plan, facts.isTogether),
+    drains: new Drains(facts),
+    nodes: new Map(),
+    phases: new Map(),
+    remaining: [],
+    by: {
+      ready: [],
+      unsure: [],
+      off: [],
+      unlisted: [],
+      soon: [],
+      idle: [],
+      busy: [],
+      arriving: [],
+      elsewhere: [],
+    },
+    checking: [],
+    passed: [],
+    failed: [],
+    down: [],
+  };
 }
 
-export function* takeCensus(rollout: ActiveRollout, facts: RolloutFacts): Steps<Census> {
-  const { end, plan, reached, waiting } = rollout;
-  const settings = settingsOf(plan, facts.isTogether);
-  const remaining: ComputeNodeId[] = [];
-  const by = {
-    ready: [],
-    unsure: [],
-    off: [],
-    unlisted: [],
-    soon: [],
-    idle: [],
-    busy: [],
-    arriving: [],
-    elsewhere: [],
-  };
-  const lists = { remaining, by, checking: [], passed: [], failed: [], down: [] };
-  const census: Census = { rollout, facts, settings, nodes: new Map(), ...lists };
-  const { nodes } = census;
+export function* takeCensus(rollout: ActiveRollout, given: RolloutFacts): Steps<Census> {
+  const { end, reached, waiting } = rollout;
+  const census = emptyCensus(rollout, given);
+  const { facts, nodes, phases, settings } = census;
   for (const [nodeId, place] of reached) {
-    const verdict = judge(rollout, facts, settings, nodeId, place);
+    const phase = phaseOf(facts, settings.limits, nodeId);
+    const verdict = judge(rollout, facts, settings, nodeId, place, phase);
     const { state } = verdict;
     if (state === 'passed') census.passed.push(nodeId);
     else if (state === 'failed' || state === 'silent') census.failed.push(nodeId);
     else if (state === 'checking' && !(settings.tracksNodes && place.wasOff)) census.checking.push(nodeId);
-    const isDrained = place.drains === true && !place.wasOff && (state === 'checking' || state === 'waiting');
-    if (isDrained || facts.occupationOf?.(nodeId) === 'down') census.down.push(nodeId);
+    if (state !== 'passed' || phase.isDown) phases.set(nodeId, phase);
+    if (phase.isDown && verdict !== UNCHECKED) census.down.push(nodeId);
     if (nodes.set(nodeId, verdict).size % NODES_PER_STEP === 0) yield;
   }
-  const successors = successorsOf(rollout, facts);
   for (const nodeId of end === undefined ? facts.affected : (waiting?.keys() ?? [])) {
     if (reached.has(nodeId)) continue;
     if (end !== undefined && facts.isGone?.(nodeId) === true) {
       nodes.set(nodeId, UNCHECKED);
       continue;
     }
-    const own = readinessOf(census, nodeId);
-    // The newer values go first and hide these, so the node never runs a change that was reverted while it waited.
-    const yields = CAN_GO.includes(own) && successors.some((other) => other.waiting?.has(nodeId));
-    const readiness = yields ? 'soon' : own;
-    remaining.push(nodeId);
+    const phase = phaseOf(facts, settings.limits, nodeId);
+    const readiness = readinessOf(census, nodeId, phase);
+    census.remaining.push(nodeId);
     census.by[readiness].push(nodeId);
-    if (readiness === 'elsewhere') census.down.push(nodeId);
-    if (nodes.set(nodeId, pendingVerdict(census, nodeId, readiness)).size % NODES_PER_STEP === 0) yield;
+    phases.set(nodeId, phase);
+    if (phase.isDown) census.down.push(nodeId);
+    if (nodes.set(nodeId, pendingVerdict(census, nodeId, readiness, phase)).size % NODES_PER_STEP === 0)
+      yield;
   }
   return census;
 }

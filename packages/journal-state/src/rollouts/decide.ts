@@ -4,7 +4,6 @@
  */
 import { FAILURES_MAX } from '../parse/rollout.ts';
 import { rolloutName } from '../parse/step-in.ts';
-import { SYSTEM_IDENTITY } from '../policy/system.ts';
 import type { RolloutFailure, RolloutStep } from '../rollout-types.ts';
 import { toEnd, type Steps } from '../steps.ts';
 import type { ActiveRollout } from '../tables/rollouts.ts';
@@ -12,13 +11,31 @@ import { timestampToMs } from '../timestamp.ts';
 import type { ComputeNodeId } from '../types.ts';
 import { admit, type NextNodes } from './admission.ts';
 import { excuseOutage, reasonToStop } from './blame.ts';
-import { cannotReboot, isDisturbed, takeCensus, type Census, type RolloutDecision } from './census.ts';
-import { NOT_REBOOTED, unseenMs, type RolloutFacts, type RolloutVerdict } from './facts.ts';
-import { SUBSCRIBER, TOO_SLOW, UNCHECKED } from './judge.ts';
+import {
+  cannotReboot,
+  cannotTakePart,
+  isDisturbed,
+  kindOf,
+  mustDrain,
+  needsTurn,
+  takeCensus,
+  type Census,
+} from './census.ts';
+import {
+  commandOf,
+  unseenMs,
+  type RolloutDecision,
+  type RolloutFacts,
+  type RolloutVerdict,
+} from './facts.ts';
+import { SKIPPED, SUBSCRIBER, TOO_SLOW, UNCHECKED } from './judge.ts';
 import { pauseForUnknown } from './observers/required.ts';
 import { continueSurvey, withSurvey } from './observers/survey.ts';
 import { addObservations } from './observers/verdicts.ts';
 import { rebootOf } from './settings.ts';
+import { openRank } from './candidates.ts';
+import { rankOf, RANKS } from './order.ts';
+import { PHASES } from './phases.ts';
 
 /** A catch-up ends if its last nodes have been off for this long. */
 const CATCH_UP_DAYS = 30;
@@ -38,14 +55,10 @@ export function* decisionSteps(rollout: ActiveRollout, facts: RolloutFacts): Ste
   const census = yield* takeCensus(rollout, facts);
   addObservations(census);
   const decision = yield* decide(census);
-  if (typeof decision === 'string') return { nodes: census.nodes, waitsFor: decision };
-  const { nodes, ...step } = decision;
-  const fields = { after: last, author: SYSTEM_IDENTITY, ...(nodes && { nodes: [...nodes].sort() }) };
-  return {
-    nodes: census.nodes,
-    waitsFor: '',
-    command: { ...fields, rollout: { ...step, id }, type: 'StepRollout' },
-  };
+  const { nodes, phases } = census;
+  return typeof decision === 'string'
+    ? { nodes, phases, waitsFor: decision }
+    : { nodes, phases, waitsFor: '', command: commandOf(id, last, decision) };
 }
 
 function* decide(census: Census): Steps<RolloutDecision> {
@@ -60,8 +73,20 @@ function* decide(census: Census): Steps<RolloutDecision> {
   if (urgent !== undefined || rollout.isPaused) return urgent ?? '';
   const refusal = rollout.waves.length === 0 ? refusalOf(census) : undefined;
   if (refusal !== undefined) return refusal;
+  const upkeep = releaseNeedless(census) ?? census.drains.upkeep(rollout, census.down);
+  if (upkeep !== undefined) return upkeep;
   const next = yield* admit(census);
   return timeoutOf(census, next) ?? withEarlierSample(census, withSurvey(census, next, stepFor));
+}
+
+/** Other changes can have replaced or hidden the items for which a node had to drain. */
+function releaseNeedless(census: Census): RolloutDecision | undefined {
+  const { facts, rollout } = census;
+  if (facts.sharesDrains !== true || rollout.end !== undefined) return undefined;
+  const nodes = [...(rollout.waiting?.keys() ?? [])].filter(
+    (nodeId) => !census.nodes.has(nodeId) || (facts.sightings.has(nodeId) && !needsTurn(census, nodeId)),
+  );
+  return nodes.length > 0 ? { nodes, step: 'release' } : undefined;
 }
 
 /** A strict plan has no step `pass`, so the next survey records the results of the previous sample. */
@@ -110,8 +135,7 @@ function endOfCatchUp(census: Census): RolloutDecision | undefined {
   const { checking, facts, nodes, rollout } = census;
   if (rollout.end === undefined || checking.length > 0) return undefined;
   const late = [...nodes].filter(
-    ([, each]) =>
-      each.state !== 'passed' && each !== UNCHECKED && each !== SUBSCRIBER && each.output !== NOT_REBOOTED,
+    ([, each]) => each.state !== 'passed' && each !== UNCHECKED && each !== SUBSCRIBER && each !== SKIPPED,
   );
   if (late.length === 0) return { step: 'settle' };
   if (facts.isReplaced === true) return { reason: 'later commits have replaced its change', step: 'settle' };
@@ -147,20 +171,31 @@ function refusalOf(census: Census): RolloutDecision | undefined {
   };
 }
 
+/** Returns true if no node has tried a rolling plan, and all that could go first have been stuck for the whole time limit. */
+function isHopeless(census: Census): boolean {
+  const { facts, nodes, passed, phases, remaining, rollout, settings } = census;
+  if (rollout.end !== undefined || passed.length + census.checking.length > 0) return false;
+  if ([...rollout.reached.keys()].some((nodeId) => nodes.get(nodeId)?.state === 'waiting')) return false;
+  const rank = openRank(census);
+  return remaining.every((nodeId) => {
+    const { name = 'off', sinceMs = 0 } = phases.get(nodeId) ?? {};
+    if (cannotTakePart(census, nodeId) || (rank < RANKS.ordinary && rankOf(kindOf(census, nodeId)) > rank))
+      return true;
+    return PHASES[name].isStuck === true && facts.nowMs - sinceMs >= settings.limits.checkMs;
+  });
+}
+
 function timeoutOf(census: Census, next: NextNodes): RolloutDecision | undefined {
-  const { checking, facts, passed, rollout, settings } = census;
-  const isStuck =
-    next.step === 'wait' && next.isPatient !== true && passed.length === 0 && rollout.end === undefined;
-  const hasJobs = census.by.busy.some((nodeId) => census.nodes.get(nodeId)?.state === 'waiting');
-  if (
-    settings.tracksNodes &&
-    (!isStuck || hasJobs || facts.nowMs - facts.watchedSinceMs < settings.limitSeconds * 1000)
-  )
-    return undefined;
-  if (msSinceLastStep(census) < settings.limitSeconds * 1000) return undefined;
+  const { checking, facts, rollout, settings } = census;
+  const { checkMs } = settings.limits;
+  // A rollout can have waited for an older one.
+  const isNewlyWatched =
+    (settings.tracksNodes || rollout.waves.length === 0) && facts.nowMs - facts.watchedSinceMs < checkMs;
+  if (isNewlyWatched || msSinceLastStep(census) < checkMs) return undefined;
+  if (settings.tracksNodes && (next.step !== 'wait' || !isHopeless(census))) return undefined;
   return {
     failures: byOutput(census, checking).map(({ nodes, output }) => ({ nodes, output: output || TOO_SLOW })),
-    reason: `it has waited ${String(settings.limitSeconds)} s for ${next.step === 'wait' ? next.waitsFor : 'its last step'}`,
+    reason: `it has waited ${String(checkMs / 1000)} s for ${next.step === 'wait' ? next.waitsFor : 'its last step'}`,
     step: 'undo',
   };
 }
@@ -174,7 +209,12 @@ function stepFor(census: Census, next: NextNodes): RolloutDecision {
     return rollout.isResting === true || by.unsure.length > 0 ? '' : { step: 'rest' };
   }
   if (next.step !== 'wave') return next;
-  const { canaries = [], nodes, off } = next;
+  const { canaries = [], nodes, off, shared = [] } = next;
+  const reservation = census.drains.reservationBefore(
+    rollout,
+    nodes.filter((nodeId) => mustDrain(census, nodeId)),
+  );
+  if (reservation !== undefined) return reservation;
   const bootOf = (nodeId: ComputeNodeId): string =>
     (rebootOf(rollout.plan, nodeId) && facts.sightings.get(nodeId)?.boot) ?? '';
   const boots = rollout.plan.reboot && [...nodes].sort().map(bootOf);
@@ -183,6 +223,7 @@ function stepFor(census: Census, next: NextNodes): RolloutDecision {
     ...(canaries.length > 0 && { canaries: [...canaries].sort() }),
     nodes: [...nodes, ...off],
     ...(off.length > 0 && { off: [...off].sort() }),
+    ...(shared.length > 0 && { shared }),
     step: 'wave',
   };
 }

@@ -1,8 +1,8 @@
 /** Combines what all rollouts ask of one node. A node can have several changes, but is checked for one at a time. */
-import type { Place } from '../tables/rollout-nodes.ts';
+import { checkedAs, type Place } from '../tables/rollout-nodes.ts';
 import type { ActiveRollout, RolloutTable } from '../tables/rollouts.ts';
 import type { ComputeNodeId } from '../types.ts';
-import type { Occupation, Sighting, TurnOrder } from './facts.ts';
+import type { TurnOrder } from './facts.ts';
 import { orderOf, type ObserverOrder } from './observers/findings.ts';
 import { rebootOf } from './settings.ts';
 
@@ -18,6 +18,8 @@ export interface Duty {
     /** The node keeps running jobs. */
     readonly isLive: boolean;
   };
+  /** The other rollouts that share that check, because they share its reboot. */
+  readonly shared?: readonly ActiveRollout[];
   /** `id`: the entry of the rollout or of its undo. `boot`: the boot that must end, or for `wait` the one before the change. */
   readonly reboot?: {
     readonly id: number;
@@ -25,7 +27,7 @@ export interface Duty {
     readonly boot: string;
   };
   readonly turn?: TurnOrder;
-  /** Another rollout has drained the node and set it aside, so passing this check must not resume it. */
+  /** Passing a check must not resume the node: another rollout has reserved it, or has drained it and set it aside. */
   readonly staysDrained?: boolean;
 }
 
@@ -33,6 +35,8 @@ type Check = NonNullable<Duty['check']>;
 
 const NO_DUTY: Duty = {};
 const TASKS_BY_URGENCY: readonly TurnOrder['task'][] = ['prepare', 'drain', 'report'];
+
+const numberOf = ({ rollout, place }: Check): number => checkedAs(rollout.id, place);
 
 /** A lower number goes first. A node that joined while it was off or occupied finishes its other check before. */
 function rankOf({ phase, place }: Check): number {
@@ -43,7 +47,7 @@ function rankOf({ phase, place }: Check): number {
 
 function checkIn(rollout: ActiveRollout, nodeId: ComputeNodeId): Check | undefined {
   const place = rollout.reached.get(nodeId);
-  if (place === undefined) return undefined;
+  if (place === undefined || rollout.partOf !== undefined) return undefined;
   // A node that was off must not drain beyond the limit, so it takes the change like a commit.
   if (rebootOf(rollout.plan, nodeId) && place.boot === undefined) return undefined;
   if (rollout.plan.rolling === undefined) return { rollout, place, phase: undefined, isLive: false };
@@ -52,9 +56,12 @@ function checkIn(rollout: ActiveRollout, nodeId: ComputeNodeId): Check | undefin
   return { rollout, place, phase, isLive: place.drains !== true };
 }
 
-function turnIn({ id, isPaused, waiting }: ActiveRollout, nodeId: ComputeNodeId): TurnOrder | undefined {
+function turnIn(
+  { id, isPaused, successor, waiting }: ActiveRollout,
+  nodeId: ComputeNodeId,
+): TurnOrder | undefined {
   const turn = waiting?.get(nodeId);
-  if (turn === undefined) return undefined;
+  if (turn === undefined || (successor !== undefined && turn.invited === undefined)) return undefined;
   if (isPaused) return { entry: id, task: 'report' };
   if (turn.task === 'prepare') return { entry: id, task: 'prepare' };
   return turn.invited ? { entry: turn.invited.entry, task: 'drain' } : { entry: id, task: 'report' };
@@ -89,47 +96,41 @@ function ownDutyOf(table: RolloutTable, nodeId: ComputeNodeId): Duty {
     .flatMap((rollout) => turnIn(rollout, nodeId) ?? [])
     .sort((a, b) => TASKS_BY_URGENCY.indexOf(a.task) - TASKS_BY_URGENCY.indexOf(b.task) || b.entry - a.entry);
   const wayBack = wayBackOf(table, nodeId);
+  const isReserved = rollouts.some(({ waiting }) => waiting?.get(nodeId)?.reservedMs !== undefined);
   if (first === undefined || (wayBack !== undefined && rankOf(first) > 1))
-    return { ...(wayBack && { reboot: wayBack }), ...(turn && { turn }) };
+    return {
+      ...(wayBack && { reboot: wayBack }),
+      ...(turn && { turn }),
+      ...(isReserved && { staysDrained: true }),
+    };
   const boot = first.isLive || !rebootOf(first.rollout.plan, nodeId) ? undefined : first.place.boot;
+  const isShared = (other: Check): boolean => numberOf(other) === numberOf(first);
   return {
     check: first,
-    ...(boot !== undefined && { reboot: { id: first.rollout.id, phase: 'forward', boot } }),
+    ...(others.some(isShared) && { shared: others.filter(isShared).map(({ rollout }) => rollout) }),
+    ...(boot !== undefined && { reboot: { id: numberOf(first), phase: 'forward', boot } }),
     ...(turn && { turn }),
-    staysDrained: others.some(({ phase, isLive }) => phase === 'retry' && !isLive),
+    staysDrained:
+      isReserved || others.some((other) => other.phase === 'retry' && !other.isLive && !isShared(other)),
   };
-}
-
-/** Returns what other rollouts than `own` do with a node that has this duty. */
-export function occupationOf(
-  { check, reboot }: Duty,
-  own: ActiveRollout,
-  sighting: Sighting | undefined,
-): Occupation {
-  const said = sighting?.check;
-  if (check === undefined && reboot?.phase === 'back')
-    return said?.rollout === reboot.id && said.state === 'passed' ? undefined : 'down';
-  if (check === undefined || check.rollout === own || check.phase === 'retry' || check.phase === 'watch')
-    return undefined;
-  if (check.place.wasOff && said?.rollout !== check.rollout.id) return undefined;
-  return check.isLive ? 'checking' : 'down';
 }
 
 /** Returns true if the leader no longer needs to remember that the node has failed this rollout. */
 export const hasRecorded = ({ check }: Duty, rollout: number): boolean =>
-  check?.rollout.id !== rollout || check.phase === 'retry';
+  check === undefined || numberOf(check) !== rollout || check.phase === 'retry';
 
 /** A duty as the header of a bundle carries it. */
-export interface DutyFields extends Omit<Duty, 'check'> {
+export interface DutyFields extends Omit<Duty, 'check' | 'shared'> {
   readonly rollout?: { readonly id: number; readonly healthySeconds: number } & Pick<
     Check,
     'isLive' | 'phase'
   >;
 }
 
-export function fieldsOfDuty({ check, ...others }: Duty): DutyFields {
+export function fieldsOfDuty({ check, shared = [], ...others }: Duty): DutyFields {
   if (check === undefined) return others;
   const { isLive, phase, rollout } = check;
-  const healthySeconds = phase === 'watch' ? 0 : rollout.plan.healthy_seconds;
-  return { ...others, rollout: { id: rollout.id, healthySeconds, isLive, phase } };
+  const healthySeconds =
+    phase === 'watch' ? 0 : Math.max(...[rollout, ...shared].map(({ plan }) => plan.healthy_seconds));
+  return { ...others, rollout: { id: numberOf(check), healthySeconds, isLive, phase } };
 }

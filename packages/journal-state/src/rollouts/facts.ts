@@ -1,9 +1,10 @@
 /** What the decision about a rollout gets besides the journal, and what it returns. */
-import type { RolloutNodeState } from '../rollout-types.ts';
+import type { RolloutNodeState, RolloutStep } from '../rollout-types.ts';
 import type { ActiveRollout } from '../tables/rollouts.ts';
 import type { ComputeNodeId, JournalCommand, VClusterPolicy } from '../types.ts';
 import type { ObserverFinding } from './observers/findings.ts';
 import type { RolloutTrials } from './trials.ts';
+import { SYSTEM_IDENTITY } from '../policy/system.ts';
 
 /** What a node says about the change of a rollout. */
 export interface NodeCheck {
@@ -37,6 +38,10 @@ export interface Sighting {
   /** Identifies its present boot. `0` for an image, empty for an older pact-node, and undefined if the leader has not asked. */
   readonly boot?: string | undefined;
   readonly turn?: TurnReport | undefined;
+  /** Since when its reports have had this state of its turn. @internal */
+  readonly turnSinceMs?: number | undefined;
+  /** The first and the last failure in a series of attempts to drain. @internal */
+  readonly blocked?: { readonly sinceMs: number; readonly lastMs: number } | undefined;
   /** Its pact-node does not know rolling plans: it drains for every change, and only in its wave. */
   readonly isOlder?: boolean | undefined;
   /** Its pact-node runs the hook `observe`. */
@@ -51,14 +56,18 @@ export interface Sighting {
 export interface NodeKind {
   /** The change would disturb its jobs. */
   readonly drains: boolean;
-  /** At most one other node runs the same services, as with a controller. Others can depend on it, so it reboots alone. */
+  /** Other nodes can depend on it, as on a controller. So it goes last, and reboots alone. */
   readonly isServer: boolean;
   /** It drains and loses a service, as when it retires. It goes first, because a controller that forgets a node ends its jobs. */
   readonly isLeaving?: boolean;
+  /** For a server: the other nodes need its part of the change. @internal */
+  readonly isNeededFirst?: boolean;
+  /** How many of its items change. @internal */
+  readonly itemCount?: number;
 }
 
 /** What another rollout does with a node: a short check, or something that keeps the node out of service. */
-export type Occupation = 'checking' | 'down' | undefined;
+type Occupation = 'checking' | 'down' | undefined;
 
 /** What the leader knows besides the journal. Times come from the clock of the journal, in ms since 1970. */
 export interface RolloutFacts {
@@ -85,9 +94,18 @@ export interface RolloutFacts {
   readonly followers?: Pick<ReadonlySet<ComputeNodeId>, 'has'>;
   /** Returns true for a removed or decommissioned node. */
   readonly isGone?: (nodeId: ComputeNodeId) => boolean;
+  /** @deprecated The decision derives this from `open`. */
   readonly occupationOf?: (nodeId: ComputeNodeId) => Occupation;
   /** All rollouts that are uncommitted or catching up. */
   readonly open?: readonly ActiveRollout[];
+  /** The undone rollouts whose nodes are not back yet. @internal */
+  readonly returning?: readonly ActiveRollout[];
+  /** Returns these facts about another open rollout, or undefined if the leader has not looked at it yet. @internal */
+  readonly knownAbout?: (
+    rollout: ActiveRollout,
+  ) => Pick<RolloutFacts, 'affected' | 'kinds' | 'trials'> | undefined;
+  /** The feature level allows the steps `reserve` and `release`, and shared reboots. @internal */
+  readonly sharesDrains?: boolean;
   /** The rollout for which this one is queued. */
   readonly blocker?: number | undefined;
   /** The change is committed, and later commits have replaced all of it. */
@@ -101,6 +119,31 @@ export interface RolloutFacts {
   /** The reports of observers, by the entries of their orders. */
   readonly observations?: ReadonlyMap<number, readonly ObserverFinding[]>;
 }
+
+/** The facts that are the same for all rollouts. */
+export type ClusterFacts = Pick<
+  RolloutFacts,
+  'isInEmergency' | 'nowMs' | 'policyOf' | 'sharesDrains' | 'sightings' | 'watchedSinceMs'
+> &
+  Required<Pick<RolloutFacts, 'knownAbout' | 'open' | 'returning'>>;
+
+/** `of`: another rollout must take this step first. */
+type PlannedStep = Omit<RolloutStep, 'id'> & {
+  readonly nodes?: readonly ComputeNodeId[];
+  readonly of?: ActiveRollout;
+};
+
+/** A step with its nodes, or what the rollout waits for. */
+export type RolloutDecision = PlannedStep | string;
+
+/** `last`: the rollout's newest entry when the decision began. */
+export const commandOf = (id: number, last: number, { nodes, of, ...step }: PlannedStep): JournalCommand => ({
+  after: of?.last ?? last,
+  author: SYSTEM_IDENTITY,
+  ...(nodes && { nodes: [...nodes].sort() }),
+  rollout: { ...step, id: of?.id ?? id },
+  type: 'StepRollout',
+});
 
 export interface NodeVerdict {
   readonly state: RolloutNodeState;
@@ -120,6 +163,8 @@ export interface NodeVerdict {
 export interface RolloutVerdict {
   /** All affected nodes, and all that have the change. */
   readonly nodes: ReadonlyMap<ComputeNodeId, NodeVerdict>;
+  /** At least the nodes that have not passed. @internal */
+  readonly phases?: ReadonlyMap<ComputeNodeId, { readonly name: string; readonly sinceMs: number }>;
   /** Missing if the rollout waits. */
   readonly command?: JournalCommand;
   readonly waitsFor: string;

@@ -1,10 +1,19 @@
 /** Judges one node that has joined a wave. */
-import { failedHookIn, isLockout, isObservedLoss, summaryOf, textOf } from '../reasons.ts';
-import type { Place } from '../tables/rollout-nodes.ts';
+import { textOf } from '../reasons.ts';
+import { checkedAs, type Place } from '../tables/rollout-nodes.ts';
 import type { ActiveRollout } from '../tables/rollouts.ts';
 import type { ComputeNodeId } from '../types.ts';
-import { CANNOT_TAKE_PART, NOT_REBOOTED, unseenMs, type NodeVerdict, type RolloutFacts } from './facts.ts';
-import { rebootOf, type RolloutSettings } from './settings.ts';
+import {
+  CANNOT_TAKE_PART,
+  NOT_REBOOTED,
+  unseenMs,
+  type ClusterFacts,
+  type NodeVerdict,
+  type RolloutFacts,
+} from './facts.ts';
+import { rebootOf, type RolloutSettings, type TimeLimits } from './settings.ts';
+import { isOccupied, isOverdue, type NodePhase } from './phases.ts';
+import { codeOf, recordedCodeOf } from './reports.ts';
 
 export const SUBSCRIBER: NodeVerdict = { state: 'off', output: CANNOT_TAKE_PART };
 export const OFF: NodeVerdict = { state: 'off', output: '' };
@@ -13,10 +22,8 @@ export const UNCHECKED: NodeVerdict = { state: 'off', output: 'was not checked' 
 export const WAITS_FOR_JOBS: NodeVerdict = { state: 'waiting', output: 'waits for its jobs' };
 export const TOO_SLOW = 'did not pass in time';
 
-/** A node without a job is drained within this time. */
-export const DRAIN_MS = 60_000;
-
-const DRAINING = textOf({ code: 'draining' });
+/** The node was off during a rollout with reboots. */
+export const SKIPPED: NodeVerdict = { state: 'off', output: NOT_REBOOTED };
 
 const excused = (output: string): NodeVerdict => ({ state: 'failed', output, isExcused: true });
 
@@ -25,21 +32,22 @@ function observe(
   { id, plan }: ActiveRollout,
   facts: RolloutFacts,
   nodeId: ComputeNodeId,
-  { wasOff, result }: Place,
+  place: Place,
+  { bootMs, silentMs: usualMs }: TimeLimits,
 ): NodeVerdict {
+  const { wasOff, result } = place;
   const sighting = facts.sightings.get(nodeId);
-  const check = sighting?.check?.rollout === id ? sighting.check : undefined;
+  const check = sighting?.check?.rollout === checkedAs(id, place) ? sighting.check : undefined;
   if (check?.state === 'failed') return { state: 'failed', output: check.output };
   if (facts.isInEmergency(nodeId))
     return { state: wasOff ? 'off' : 'checking', output: 'the node has an emergency' };
   if (wasOff && facts.subscribers?.has(nodeId) === true) return SUBSCRIBER;
   const reboot = rebootOf(plan, nodeId);
-  if (wasOff && reboot) return { state: 'off', output: NOT_REBOOTED };
-  const silentS =
-    reboot && result === undefined && check?.state !== 'passed' ? reboot.boot_seconds : plan.silent_seconds;
-  const [unseen, silentMs] = [unseenMs(facts, nodeId), silentS * 1000];
+  if (wasOff && reboot) return SKIPPED;
+  const silentMs = reboot && result === undefined && check?.state !== 'passed' ? bootMs : usualMs;
+  const unseen = unseenMs(facts, nodeId);
   if (wasOff && check === undefined && (sighting === undefined || unseen >= silentMs)) return OFF;
-  if (unseen >= silentMs) return { state: 'silent', output: `silent for ${String(silentS)} s` };
+  if (unseen >= silentMs) return { state: 'silent', output: `silent for ${String(silentMs / 1000)} s` };
   // An earlier success does not count while the node may be about to go silent.
   if (sighting === undefined || facts.nowMs - sighting.seenMs >= silentMs / 2)
     return { state: 'checking', output: 'not connected' };
@@ -48,14 +56,14 @@ function observe(
 
 /** Returns true if this leader knows that the node has not begun to apply the change. */
 function lacksChange(
-  { id }: ActiveRollout,
+  id: number,
   facts: RolloutFacts,
   nodeId: ComputeNodeId,
   { sinceMs = 0 }: Place,
 ): boolean {
   const { accepted, check, isOlder, seenMs = 0 } = facts.sightings.get(nodeId) ?? {};
   if (accepted?.rollout === id) return false;
-  const wasDraining = check?.rollout === id && check.output === DRAINING;
+  const wasDraining = check?.rollout === id && codeOf(check) === 'draining';
   // An older node confirms nothing. The change can have ended it right after its last report.
   if (isOlder === true) return false;
   return wasDraining || (seenMs > 0 && facts.watchedSinceMs <= sinceMs);
@@ -64,51 +72,55 @@ function lacksChange(
 /** Returns `failed` or `silent` only for a failure that the journal has not recorded yet. */
 export function judge(
   rollout: ActiveRollout,
-  facts: RolloutFacts,
-  { limitSeconds, tracksNodes }: RolloutSettings,
+  facts: RolloutFacts & ClusterFacts,
+  { limits, tracksNodes }: RolloutSettings,
   nodeId: ComputeNodeId,
   place: Place,
+  phase: NodePhase,
 ): NodeVerdict {
-  const seen = observe(rollout, facts, nodeId, place);
+  const seen = observe(rollout, facts, nodeId, place, limits);
   if (!tracksNodes) return seen;
   const { drains, output = '', result, sinceMs = 0, wasOff } = place;
   if (facts.isGone?.(nodeId) === true) return UNCHECKED;
   if (result === 'aside') {
     // A lockout can show later than the first failure. The journal records only a summary, which makes it count once.
-    if (seen.state === 'failed' && isLockout(summaryOf(seen.output)) && !isLockout(output)) return seen;
+    if (seen.state === 'failed' && recordedCodeOf(seen) === 'lockout' && codeOf(place) !== 'lockout')
+      return seen;
     // The node's own checks have never seen this loss, so they cannot show its repair.
-    const needsPerson = isObservedLoss(output) && (rollout.forgivenMs ?? 0) <= (place.failedMs ?? 0);
+    const needsPerson =
+      codeOf(place) === 'observedLoss' && (rollout.forgivenMs ?? 0) <= (place.failedMs ?? 0);
     return seen.state === 'passed' && !needsPerson ? seen : { state: 'aside', output };
   }
   const { accepted, check, drainingMs = 0, isOlder } = facts.sightings.get(nodeId) ?? {};
   const hasFailed = seen.state === 'failed' || seen.state === 'silent';
   if (result === 'passed') {
-    const isWatched = hasFailed && rollout.isResting !== true && facts.occupationOf?.(nodeId) === undefined;
+    const isWatched = hasFailed && rollout.isResting !== true && !isOccupied(phase);
     if (!isWatched) return { state: 'passed', output };
     // The node was lost during the check of another change.
     const isOthers =
       seen.state === 'silent' &&
       accepted !== undefined &&
       accepted.rollout !== rollout.id &&
+      accepted.rollout !== place.lead &&
       check?.state !== 'passed';
     return { ...seen, isExcused: isOthers && isOlder !== true };
   }
-  const own = accepted?.rollout === rollout.id ? accepted : undefined;
+  const [id, code] = [checkedAs(rollout.id, place), codeOf(seen)];
+  const own = accepted?.rollout === id ? accepted : undefined;
   if (seen.state === 'failed') {
-    if (own?.wasUnhealthy === true && failedHookIn(seen.output) === 'health')
+    if (own?.wasUnhealthy === true && code === 'healthFails')
       return excused(textOf({ code: 'wasUnhealthy' }));
-    return failedHookIn(seen.output) === 'idle' ? excused(seen.output) : seen;
+    return code === 'idleFails' ? excused(seen.output) : seen;
   }
   if (wasOff && isOlder === true && drains !== true) return UNCHECKED;
-  if (wasOff) return seen.output.startsWith(DRAINING) ? WAITS_FOR_JOBS : seen;
-  if (
-    unseenMs(facts, nodeId) >= rollout.plan.silent_seconds * 1000 &&
-    lacksChange(rollout, facts, nodeId, place)
-  )
+  if (wasOff) return code === 'draining' ? WAITS_FOR_JOBS : seen;
+  if (unseenMs(facts, nodeId) >= limits.silentMs && lacksChange(id, facts, nodeId, place))
     return excused('never got the change');
   if (seen.state !== 'checking') return seen;
   if (facts.isInEmergency(nodeId)) return excused(seen.output);
-  if (seen.output.startsWith(DRAINING)) return facts.nowMs - sinceMs < DRAIN_MS ? seen : WAITS_FOR_JOBS;
+  if (code === 'draining') return isOverdue(facts, limits, 'draining', sinceMs) ? WAITS_FOR_JOBS : seen;
   const startedMs = Math.max(sinceMs, facts.watchedSinceMs, drainingMs);
-  return facts.nowMs - startedMs >= limitSeconds * 1000 ? { state: 'failed', output: TOO_SLOW } : seen;
+  return isOverdue(facts, limits, drains === true ? 'updating' : 'checking', startedMs)
+    ? { state: 'failed', output: TOO_SLOW }
+    : seen;
 }

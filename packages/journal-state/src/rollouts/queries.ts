@@ -10,20 +10,23 @@ import {
   stagingOf,
   type Staged,
 } from '../moment/staged.ts';
-import { mapKinds, compareKeys } from '../parse/delta.ts';
+import { deltaSize, EMPTY_DELTA, mapKinds, compareKeys } from '../parse/delta.ts';
 import { toEnd, type Steps } from '../steps.ts';
 import type { Tables } from '../tables/tables.ts';
-import type { ComputeNodeId, Scope, StateDelta, VClusterId } from '../types.ts';
+import { DELTA_KINDS, type ComputeNodeId, type Scope, type StateDelta, type VClusterId } from '../types.ts';
 import type { RolloutStatus } from '../rollout-types.ts';
 import type { EffectiveConfig, NodeDelta } from '../view.ts';
 import { blockerOf } from './conflicts.ts';
 import { dutyOf, type Duty } from './duty.ts';
-import type { RolloutVerdict } from './facts.ts';
+import type { ClusterFacts, RolloutVerdict } from './facts.ts';
 import { statusSteps } from './status.ts';
 import { reachesTemplates } from '../policy/reach.ts';
 import type { ActiveRollout } from '../tables/rollouts.ts';
 import { ItemMerge } from '../intent/item-merge.ts';
 import { arrivalOf, replacementsBy, type ChangingEntry, type Replacement } from '../intent/replacements.ts';
+import { RULES_FOR_OPEN_CHANGES } from '../parse/rules.ts';
+import { wasDrained } from '../tables/rollout-nodes.ts';
+import { disruptionBy } from './disruptions.ts';
 
 export class RolloutQueries {
   readonly #tables: Tables;
@@ -45,6 +48,15 @@ export class RolloutQueries {
   /** The committed rollouts with nodes that have not passed yet, the oldest first. */
   get catchingUp(): readonly ActiveRollout[] {
     return [...this.#tables.rollouts.catchingUp.values()].sort((a, b) => a.id - b.id);
+  }
+
+  /** What each decision must know about the other rollouts. @internal */
+  get facts(): Pick<ClusterFacts, 'open' | 'returning' | 'sharesDrains'> {
+    return {
+      open: [...this.catchingUp, ...this.active],
+      returning: this.returning,
+      sharesDrains: this.#tables.featureLevel >= RULES_FOR_OPEN_CHANGES,
+    };
   }
 
   /** Returns the rollout for which a queued one waits. */
@@ -129,6 +141,39 @@ export class RolloutQueries {
   changeFor(rollout: ActiveRollout, nodeId: ComputeNodeId, vclusterId: VClusterId | null = null): StateDelta {
     const [plain, staged] = this.momentsOf(rollout);
     return plain.difference(staged, { Node: nodeId }, vclusterId, true);
+  }
+
+  /** Returns true if the rollout replaces values that a node keeps. The node then takes part even if no committed value changes. @internal */
+  replacesOn(rollout: ActiveRollout, nodeId: ComputeNodeId): boolean {
+    return (
+      this.#predecessorsOn(rollout, nodeId).length > 0 ||
+      deltaSize(this.changeOfKept(rollout, nodeId) ?? EMPTY_DELTA) > 0
+    );
+  }
+
+  /** Returns true if the node must drain for the values of a rollout. `effect`: the result of `changeFor`. @internal */
+  disturbs(
+    rollout: ActiveRollout,
+    nodeId: ComputeNodeId,
+    effect: StateDelta,
+    managesPackages: boolean,
+  ): boolean {
+    const kept = this.changeOfKept(rollout, nodeId) ?? EMPTY_DELTA;
+    // A return to a committed value is an undo, and so drains if the change did.
+    const reverts = deltaSize(effect) === 0 || deltaSize(kept) > deltaSize(effect);
+    return (
+      (reverts &&
+        this.#predecessorsOn(rollout, nodeId).some(({ reached }) => wasDrained(reached.get(nodeId)))) ||
+      DELTA_KINDS.some((kind) =>
+        [...effect[kind], ...kept[kind]].some(
+          (item) => disruptionBy(kind, item, managesPackages) !== undefined,
+        ),
+      )
+    );
+  }
+
+  #predecessorsOn({ id }: ActiveRollout, nodeId: ComputeNodeId): readonly ActiveRollout[] {
+    return this.returning.filter(({ successor, waiting }) => successor === id && waiting?.has(nodeId));
   }
 
   /** Like `changeFor`, but starts from the values that a node keeps until its drain. Returns undefined if it keeps none. */

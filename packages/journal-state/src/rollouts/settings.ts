@@ -3,26 +3,41 @@ import { DOWN_MAX } from '../parse/rollout.ts';
 import type { RolloutPlan } from '../rollout-types.ts';
 import type { ComputeNodeId } from '../types.ts';
 
+/** The limits in the table of phases. */
+export interface TimeLimits {
+  /** How long the check of one node can take, or without `tracksNodes` a whole wave. */
+  readonly checkMs: number;
+  /** A node without a job is drained within this time. */
+  readonly drainMs: number;
+  /** How long a node can be out of contact, normally and during a reboot. */
+  readonly silentMs: number;
+  readonly bootMs: number;
+}
+
 export interface RolloutSettings {
   /** The journal records the result of each node, so nodes proceed, fail and time out independently of their wave. */
   readonly tracksNodes: boolean;
   readonly maxDown: number;
   readonly maxFailed: number;
   readonly isTogether: boolean;
-  /** How long a wave, or with `tracksNodes` the check of one node, can take. */
-  readonly limitSeconds: number;
+  readonly limits: TimeLimits;
 }
 
 /** `hasTogetherItem`: an item of the change asks to arrive together. */
 export const settingsOf = (
-  { healthy_seconds, reboot, rolling, timeout_seconds }: RolloutPlan,
+  { healthy_seconds, reboot, rolling, silent_seconds, timeout_seconds }: RolloutPlan,
   hasTogetherItem = false,
 ): RolloutSettings => ({
   tracksNodes: rolling !== undefined,
   maxDown: Math.min(reboot?.max_down ?? Infinity, rolling?.max_down ?? Infinity),
   maxFailed: rolling?.max_failed ?? 0,
   isTogether: rolling !== undefined && (rolling.together ?? hasTogetherItem),
-  limitSeconds: healthy_seconds + timeout_seconds,
+  limits: {
+    checkMs: (healthy_seconds + timeout_seconds) * 1000,
+    drainMs: 60_000,
+    silentMs: silent_seconds * 1000,
+    bootMs: (reboot ?? ROLLING_DEFAULTS).boot_seconds * 1000,
+  },
 });
 
 /** What a rolling plan has unless the policy or the command sets something else. The wait for jobs does not count toward the timeout. */

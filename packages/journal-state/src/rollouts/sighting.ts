@@ -2,8 +2,10 @@
 import { OUTPUT_LENGTH_MAX } from '../parse/rollout.ts';
 import { textOf, uncheckedLinesIn } from '../reasons.ts';
 import type { Sighting } from './facts.ts';
+import { codeOf } from './reports.ts';
 
-const [DRAINING, WAS_UNHEALTHY] = [textOf({ code: 'draining' }), textOf({ code: 'wasUnhealthy' })];
+/** A node that cannot drain tries again every minute, and reports its jobs in between. */
+const RETRY_MS_MAX = 300_000;
 
 /** Carries the unchecked vital signs of a rollout forward, because a diskless node forgets them when it reboots. */
 function withEarlierWarnings(check: Sighting['check'], earlier: Sighting['check']): Sighting['check'] {
@@ -22,18 +24,24 @@ export function nextSighting(
   isRecorded: (rollout: number) => boolean,
 ): Sighting {
   const hasFailed = earlier?.check?.state === 'failed' && !isRecorded(earlier.check.rollout);
-  const accepts =
-    check !== undefined && check.rollout !== earlier?.accepted?.rollout && check.output !== DRAINING;
+  const [code, blocked] = [codeOf(check), earlier?.blocked];
+  const blockedMs =
+    blocked !== undefined && (earlier?.turn?.state === 'failed' || seenMs - blocked.lastMs < RETRY_MS_MAX)
+      ? blocked.sinceMs
+      : seenMs;
+  const isUnchanged =
+    earlier?.turn?.state === turn?.state && (turn !== undefined || earlier?.check?.state === check?.state);
+  const accepts = check !== undefined && check.rollout !== earlier?.accepted?.rollout && code !== 'draining';
   return {
     seenMs: Math.max(seenMs, earlier?.seenMs ?? -Infinity),
     check: hasFailed ? earlier.check : withEarlierWarnings(check, earlier?.check),
     boot: boot ?? earlier?.boot,
     turn,
+    turnSinceMs: (isUnchanged ? earlier?.turnSinceMs : undefined) ?? seenMs,
+    blocked: turn?.state === 'failed' ? { sinceMs: blockedMs, lastMs: seenMs } : blocked,
     isOlder,
     canObserve,
-    drainingMs: check?.output.startsWith(DRAINING) === true ? seenMs : earlier?.drainingMs,
-    accepted: accepts
-      ? { rollout: check.rollout, wasUnhealthy: check.output === WAS_UNHEALTHY }
-      : earlier?.accepted,
+    drainingMs: code === 'draining' ? seenMs : earlier?.drainingMs,
+    accepted: accepts ? { rollout: check.rollout, wasUnhealthy: code === 'wasUnhealthy' } : earlier?.accepted,
   };
 }

@@ -111,12 +111,37 @@ export function* statusSteps(
       ? `${undo.reason ?? 'aborted'}${decision === undefined ? '' : `; the undo waits for ${decision}`}`
       : (decision ?? late?.stopped ?? (active ?? late)?.unknown?.reason ?? waitsFor ?? ''),
     ...(end === undefined ? {} : { ended_by: end }),
+    ...(blocker !== undefined && { blocked_by: blocker }),
+    ...(seen && (yield* phasesIn(seen, filter))),
     ...(replacers.length > 0 && { replaced_by: replacers }),
     ...(late && {
       catch_up: late.isPaused ? 'paused' : late.isResting === true && !seen?.waitsFor ? 'resting' : 'running',
     }),
     ...(yield* grouped(nodes, filter)),
   };
+}
+
+function* phasesIn(
+  { nodes, phases }: RolloutVerdict,
+  { isShown }: StatusFilter,
+): Steps<Pick<RolloutStatus, 'phases'>> {
+  const groups = new Map<string, { readonly alike: ComputeNodeId[]; sinceMs: number }>();
+  let count = 0;
+  for (const [nodeId, { name, sinceMs }] of phases ?? []) {
+    if ((count += 1) % NODES_PER_STEP === 0) yield;
+    if (nodes.get(nodeId)?.state === 'passed' || !isShown(nodeId)) continue;
+    const group = groups.get(name) ?? { alike: [], sinceMs };
+    group.alike.push(nodeId);
+    group.sinceMs = Math.min(group.sinceMs, sinceMs);
+    groups.set(name, group);
+  }
+  const listed = Array.from(groups, ([phase, { alike, sinceMs }]) => ({
+    phase,
+    count: alike.length,
+    names: foldNames(alike.sort()),
+    since: msToTimestamp(Math.floor(sinceMs)),
+  }));
+  return listed.length === 0 ? {} : { phases: listed };
 }
 
 function* grouped(

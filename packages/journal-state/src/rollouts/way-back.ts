@@ -1,96 +1,200 @@
-/** Decides which nodes revert or reboot next, after the undo of a rollout that has drained them. */
-import { SYSTEM_IDENTITY } from '../policy/system.ts';
-import { reasonIn } from '../reasons.ts';
+/** Decides which nodes revert or reboot next, after the undo of a rollout or of a replaced part of it. */
 import type { Steps } from '../steps.ts';
 import type { ActiveRollout } from '../tables/rollouts.ts';
 import type { ComputeNodeId, JournalCommand } from '../types.ts';
-import { reportedFor } from './census.ts';
-import { CONNECTED_MS, NODES_PER_STEP, type RolloutFacts } from './facts.ts';
+import { Drains } from './drains.ts';
+import {
+  commandOf,
+  CONNECTED_MS,
+  NODES_PER_STEP,
+  type ClusterFacts,
+  type RolloutDecision,
+  type RolloutFacts,
+} from './facts.ts';
+import { owesReboot, phaseOf, PHASES, type NodePhase } from './phases.ts';
+import { codeOf } from './reports.ts';
 import { rebootOf, settingsOf } from './settings.ts';
+import { checkedAs, wasDrained } from '../tables/rollout-nodes.ts';
 
 interface WayBackFacts extends Pick<RolloutFacts, 'nowMs' | 'sightings' | 'isInEmergency'> {
   /** Since when this leader has watched the nodes. A rolling plan does not wait for a node that has been silent for long. */
   readonly watchedSinceMs?: number;
   /** Returns true for a removed or decommissioned node. */
   readonly isGone: (nodeId: ComputeNodeId) => boolean;
+  /** Later commits have replaced the whole change, so a revert changes no value. @internal */
+  readonly isReplaced?: boolean;
 }
 
-/** Returns true if a node that still has the change cannot wait for a drain, possibly because of that change. */
-function mustRevertNow({ id, plan }: ActiveRollout, facts: WayBackFacts, nodeId: ComputeNodeId): boolean {
-  const { nowMs, sightings, isGone, watchedSinceMs = nowMs } = facts;
-  const { check, isOlder, seenMs = -Infinity, turn } = sightings.get(nodeId) ?? {};
-  const hasFailed = turn?.state === 'failed' || (check?.rollout === id && check.state === 'failed');
-  const isSilent = nowMs - Math.max(seenMs, watchedSinceMs) >= plan.silent_seconds * 1000;
-  return hasFailed || isSilent || isOlder === true || isGone(nodeId);
+type Facts = WayBackFacts & ClusterFacts;
+
+/** The nodes that no longer have the change. */
+interface Reverted {
+  /** They can reboot now, and are out of service or still have jobs. */
+  readonly drained: ComputeNodeId[];
+  readonly working: ComputeNodeId[];
+  /** Their reboot is over. */
+  readonly back: ComputeNodeId[];
+  readonly counts: { open: number; rebooting: number; down: number };
+}
+
+/** A node counts as down unless the leader has seen otherwise, so a new leader keeps the limit. */
+function* revertedNodes(rollout: ActiveRollout, facts: Facts): Steps<Reverted> {
+  const [{ end, plan, reached, waiting }, { nowMs, sightings, watchedSinceMs }] = [rollout, facts];
+  const { bootMs, silentMs } = settingsOf(plan).limits;
+  const found: Reverted = { drained: [], working: [], back: [], counts: { open: 0, rebooting: 0, down: 0 } };
+  const { counts } = found;
+  let count = 0;
+  for (const [nodeId, { wasOff, bootBack }] of reached) {
+    if ((count += 1) % NODES_PER_STEP === 0) yield;
+    if (wasOff || facts.isGone(nodeId) || waiting?.has(nodeId) === true) continue;
+    const { boot, check, seenMs = -Infinity, turn } = sightings.get(nodeId) ?? {};
+    if (rebootOf(plan, nodeId) === undefined) {
+      // The node replaces this report once it has reverted and resumed.
+      if (turn?.state === 'drained' && nowMs - seenMs < silentMs) counts.down += 1;
+      continue;
+    }
+    if (plan.rolling && nowMs - Math.max(seenMs, watchedSinceMs) >= bootMs) continue;
+    const [isSilent, code] = [
+      nowMs - seenMs >= silentMs / 2,
+      check?.rollout === end ? codeOf(check) : undefined,
+    ];
+    if (!owesReboot(rollout, nodeId, sightings.get(nodeId))) {
+      if (check?.state !== 'passed') continue;
+      found.back.push(nodeId);
+      counts.down += Number(isSilent);
+      continue;
+    }
+    counts.open += 1;
+    if (isSilent || bootBack !== undefined || code !== 'awaitsReboot') counts.down += 1;
+    if (bootBack !== undefined) counts.rebooting += 1;
+    else if (!boot || nowMs - seenMs > CONNECTED_MS || facts.isInEmergency(nodeId)) continue;
+    else if (code === 'awaitsReboot') found.working.push(nodeId);
+    else if (code === 'drained') found.drained.push(nodeId);
+  }
+  return found;
+}
+
+/** Returns true if the node will go straight to the values of the rollout that has replaced these. */
+function awaitsSuccessor({ successor }: ActiveRollout, { open }: Facts, nodeId: ComputeNodeId): boolean {
+  const newer = open.find(({ id }) => id === successor);
+  return newer !== undefined && (newer.end === undefined || newer.waiting?.has(nodeId) === true);
+}
+
+function hasJustPassed({ id, reached }: ActiveRollout, { sightings }: Facts, nodeId: ComputeNodeId): boolean {
+  const [place, check] = [reached.get(nodeId), sightings.get(nodeId)?.check];
+  return (
+    place !== undefined &&
+    place.result === undefined &&
+    check?.rollout === checkedAs(id, place) &&
+    check.state === 'passed'
+  );
+}
+
+/** Returns true if a node that still has the change needs no drain, or cannot wait for one, possibly because of that change. */
+function mustRevertNow(
+  rollout: ActiveRollout,
+  facts: Facts,
+  nodeId: ComputeNodeId,
+  { name }: NodePhase,
+): boolean {
+  const { id, partOf = id, plan, reached } = rollout;
+  const { check, isOlder } = facts.sightings.get(nodeId) ?? {};
+  const hasReported = facts.sightings.has(nodeId) || name === 'off';
+  if ((check?.rollout === partOf && check.state === 'failed') || facts.isGone(nodeId)) return true;
+  // It is still drained. The check of a replaced part continues with the rest of its rollout.
+  if (reached.get(nodeId)?.result === undefined && (partOf === id ? hasReported : name === 'off'))
+    return true;
+  if (awaitsSuccessor(rollout, facts, nodeId)) return false;
+  const isHarmless =
+    !wasDrained(reached.get(nodeId)) || (facts.isReplaced === true && !rebootOf(plan, nodeId));
+  return isHarmless || name === 'blocked' || name === 'off' || isOlder === true;
 }
 
 /** Gives the free places to the drained nodes that still have the change, and then invites idle ones. */
 function* nextReverts(
   rollout: ActiveRollout,
-  facts: WayBackFacts,
+  facts: Facts,
+  drains: Drains,
   places: number,
-): Steps<{ readonly step: 'revert' | 'invite'; readonly nodes: readonly ComputeNodeId[] }> {
-  const [urgent, ready, idle]: [ComputeNodeId[], ComputeNodeId[], ComputeNodeId[]] = [[], [], []];
-  let [count, arriving] = [0, 0];
-  for (const [nodeId, turn] of rollout.waiting ?? []) {
+): Steps<RolloutDecision | undefined> {
+  const { limits } = settingsOf(rollout.plan);
+  const by: Record<'urgent' | 'uninvited' | 'down' | 'ready' | 'arriving' | 'idle', ComputeNodeId[]> = {
+    urgent: [],
+    uninvited: [],
+    down: [],
+    ready: [],
+    arriving: [],
+    idle: [],
+  };
+  let count = 0;
+  for (const [nodeId, { invited }] of rollout.waiting ?? []) {
     if ((count += 1) % NODES_PER_STEP === 0) yield;
-    const readiness = reportedFor(facts, rollout.id, nodeId, turn);
-    if (mustRevertNow(rollout, facts, nodeId)) urgent.push(nodeId);
-    else if (facts.nowMs - (facts.sightings.get(nodeId)?.seenMs ?? 0) > CONNECTED_MS) continue;
-    else if (readiness === 'ready') ready.push(nodeId);
-    else if (readiness === 'idle') idle.push(nodeId);
-    else if (readiness === 'arriving') arriving += 1;
+    const phase = phaseOf(facts, limits, nodeId);
+    const readiness = PHASES[phase.name].drain;
+    if (phase.isDown) by.down.push(nodeId);
+    if (mustRevertNow(rollout, facts, nodeId, phase)) by.urgent.push(nodeId);
+    else if (awaitsSuccessor(rollout, facts, nodeId)) continue;
+    else if (invited === undefined) by.uninvited.push(nodeId);
+    else if (
+      (readiness === 'ready' || readiness === 'arriving' || readiness === 'idle') &&
+      !drains.mustYield(rollout, nodeId)
+    )
+      by[readiness].push(nodeId);
   }
-  const nodes = [...urgent, ...ready.slice(0, places)].sort();
-  return nodes.length > 0
-    ? { step: 'revert', nodes }
-    : { step: 'invite', nodes: idle.slice(0, Math.max(0, places - arriving)).sort() };
+  if (by.uninvited.length > 0) return { step: 'invite', nodes: by.uninvited };
+  let added = 0;
+  const hasPlace = (nodeId: ComputeNodeId): boolean => {
+    if (by.down.includes(nodeId)) return true;
+    if (added >= Math.min(places, ...[rollout, ...drains.followersOf(rollout, nodeId)].map(drains.placesOf)))
+      return false;
+    added += 1;
+    return true;
+  };
+  const [ready = [], , idle = []] = [by.ready, by.arriving, by.idle].map((nodes) => nodes.filter(hasPlace));
+  const nodes = [...by.urgent, ...ready];
+  const step =
+    nodes.length > 0 ? ({ step: 'revert', nodes } as const) : ({ step: 'invite', nodes: idle } as const);
+  return (
+    drains.upkeep(rollout, by.down) ??
+    drains.reservationBefore(rollout, ready) ??
+    (step.nodes.length > 0 ? step : undefined)
+  );
 }
 
-/** Returns undefined if it waits. A node counts as down unless the leader has seen otherwise, so a new leader keeps the limit. */
+function* decide(rollout: ActiveRollout, facts: Facts): Steps<RolloutDecision | undefined> {
+  const { plan, successor, waiting } = rollout;
+  const resumed = [...(rollout.partOf === undefined ? (waiting?.keys() ?? []) : [])].filter((nodeId) =>
+    hasJustPassed(rollout, facts, nodeId),
+  );
+  if (resumed.length > 0) return { nodes: resumed, step: 'pass' };
+  const { back, counts, drained, working } = yield* revertedNodes(rollout, facts);
+  // The check of a successor compares its nodes with the values that they had before.
+  const isInUse = facts.open.some(
+    ({ id, reached }) =>
+      id === successor &&
+      rollout.held?.some(
+        (nodeId) => reached.get(nodeId)?.wasOff === false && reached.get(nodeId)?.result === undefined,
+      ),
+  );
+  if (counts.open + (waiting?.size ?? 0) === 0 && !isInUse) return { step: 'settle' };
+  // The node's next check for another rollout replaces the report that it is back.
+  if (back.length > 0 && plan.rolling && facts.sharesDrains === true) return { nodes: back, step: 'release' };
+  const room = (used: number): number => Math.max(0, settingsOf(plan).maxDown - used);
+  // A drained node is down already, so a dead one does not hold it up.
+  const nodes = [...drained.slice(0, room(counts.rebooting)), ...working.slice(0, room(counts.down))].sort();
+  const boots = nodes.map((nodeId) => facts.sightings.get(nodeId)?.boot ?? '');
+  return nodes.length > 0
+    ? { boots, nodes, step: 'reboot' }
+    : yield* nextReverts(rollout, facts, new Drains(facts), room(counts.down));
+}
+
+/** Returns undefined if it waits. `facts` can also have the fields of `ClusterFacts`. */
 export function* wayBackSteps(
   rollout: ActiveRollout,
   facts: WayBackFacts,
 ): Steps<JournalCommand | undefined> {
-  const { id, end, last, plan, reached, waiting } = rollout;
-  const { nowMs, sightings, isGone, isInEmergency, watchedSinceMs = nowMs } = facts;
-  const [drained, working]: [ComputeNodeId[], ComputeNodeId[]] = [[], []];
-  let [count, open, rebooting, down] = [0, waiting?.size ?? 0, 0, 0];
-  for (const [nodeId, { wasOff, bootBack, result }] of reached) {
-    if ((count += 1) % NODES_PER_STEP === 0) yield;
-    if (wasOff || isGone(nodeId) || waiting?.has(nodeId) === true) continue;
-    const { boot, check: said, seenMs = -Infinity, turn } = sightings.get(nodeId) ?? {};
-    const reboot = rebootOf(plan, nodeId);
-    if (reboot === undefined) {
-      // The node replaces this report once it has reverted and resumed.
-      if (turn?.state === 'drained' && nowMs - seenMs < plan.silent_seconds * 1000) down += 1;
-      continue;
-    }
-    if (plan.rolling && nowMs - Math.max(seenMs, watchedSinceMs) >= reboot.boot_seconds * 1000) continue;
-    const check = said?.rollout === end ? said : undefined;
-    const isSilent = nowMs - seenMs >= (plan.silent_seconds * 1000) / 2;
-    const isBack = check?.state === 'passed';
-    const { code } = reasonIn(check?.output ?? '');
-    const isWorking = bootBack === undefined && code === 'awaitsReboot';
-    // Broken hardware stays unhealthy after its reboot, and must not keep the other nodes on the bad change.
-    if (result === 'aside' && bootBack !== undefined && boot !== undefined && boot !== bootBack) continue;
-    if (isSilent || !(isBack || isWorking)) down += 1;
-    if (isBack) continue;
-    open += 1;
-    if (bootBack !== undefined) rebooting += 1;
-    else if (!boot || nowMs - seenMs > CONNECTED_MS || isInEmergency(nodeId)) continue;
-    else if (isWorking) working.push(nodeId);
-    else if (code === 'drained') drained.push(nodeId);
-  }
-  const fields = { after: last, author: SYSTEM_IDENTITY, type: 'StepRollout' } as const;
-  if (open === 0) return { ...fields, rollout: { id, step: 'settle' } };
-  const room = (used: number): number => Math.max(0, settingsOf(plan).maxDown - used);
-  // A drained node is down already, so a dead one does not hold it up.
-  const nodes = [...drained.slice(0, room(rebooting)), ...working.slice(0, room(down))].sort();
-  const boots = nodes.map((nodeId) => sightings.get(nodeId)?.boot ?? '');
-  if (nodes.length > 0) return { ...fields, nodes, rollout: { boots, id, step: 'reboot' } };
-  const next = yield* nextReverts(rollout, facts, room(down));
-  return next.nodes.length === 0
-    ? undefined
-    : { ...fields, nodes: next.nodes, rollout: { id, step: next.step } };
+  const { last } = rollout;
+  const alone = { open: [], returning: [rollout], knownAbout: () => undefined, watchedSinceMs: facts.nowMs };
+  const decision = yield* decide(rollout, { ...alone, ...facts });
+  return typeof decision === 'object' ? commandOf(rollout.id, last, decision) : undefined;
 }

@@ -44,6 +44,10 @@ export interface NodeTurn {
 
 export const withoutReservation = ({ reservedMs: _ended, ...turn }: NodeTurn): NodeTurn => turn;
 
+/** Returns true if the node has got its change in a drain, and so must not lose it under a job. */
+export const wasDrained = (place: Place | undefined): boolean =>
+  (place?.hasDrained ?? place?.drains) === true;
+
 /** Returns the rollout under whose number the node reports its check. */
 export const checkedAs = (id: number, { lead = id, result }: Place): number =>
   result === 'passed' ? id : lead;
@@ -84,15 +88,21 @@ export function addBoots(
 export function turnsAfterUndo(
   reached: ReadonlyMap<ComputeNodeId, Place>,
   { sequence, timestamp }: ConfigEntry,
-  { failures = [] }: RolloutStep,
+  { failures = [], kept }: RolloutStep,
   hasSuccessor: boolean,
 ): Map<ComputeNodeId, NodeTurn> {
   const failed = new Set(failures.flatMap(({ nodes }) => nodes));
   const turn = { task: 'drain', invited: { entry: sequence, atMs: timestampToMs(timestamp) ?? 0 } } as const;
   const turns = new Map<ComputeNodeId, NodeTurn>();
-  for (const [nodeId, { hasDrained, result }] of reached)
-    if ((hasSuccessor || hasDrained === true) && result === 'passed' && !failed.has(nodeId))
+  for (const [nodeId, { drains, hasDrained, result, wasOff }] of reached) {
+    // A node resumes before the journal records its result, so it can have a job again. Only the leader can tell.
+    const mayHavePassed = kept !== undefined && result === undefined && drains === true && !wasOff;
+    if (
+      !failed.has(nodeId) &&
+      (mayHavePassed || (result === 'passed' && (hasSuccessor || hasDrained === true)))
+    )
       turns.set(nodeId, hasSuccessor ? { task: 'drain' } : turn);
+  }
   return turns;
 }
 

@@ -16,6 +16,7 @@ import {
   type NodeTurn,
 } from './rollout-nodes.ts';
 import { changeAt, replacedPart } from './rollout-revisions.ts';
+import { entrySeq } from '../parse/fields.ts';
 
 /** The entries of a rollout. */
 export interface RolloutRecord {
@@ -40,6 +41,8 @@ export interface RolloutRecord {
   readonly revisions?: readonly EntrySeq[];
   /** This record stands for the values that the step `id` has taken from that rollout. It counts as undone from its start. @internal */
   readonly partOf?: EntrySeq;
+  /** For a replaced rollout: the entry before the newer change. That change precedes the undo, but counts as a later one. @internal */
+  readonly keptAfter?: EntrySeq;
 }
 
 /** A rollout that still takes steps. */
@@ -90,7 +93,7 @@ type RolloutsRow =
 
 /** Returns what stays in memory when a rollout is over. */
 const recordOf = (
-  { id, waves, notes, held, reverts, unchecked, revisions, partOf }: RolloutRecord,
+  { id, waves, notes, held, reverts, unchecked, revisions, partOf, keptAfter }: RolloutRecord,
   end: EntrySeq,
 ): RolloutRecord => ({
   id,
@@ -101,6 +104,7 @@ const recordOf = (
   ...(reverts && { reverts }),
   ...(unchecked && { unchecked }),
   ...(revisions && { revisions }),
+  ...(keptAfter !== undefined && { keptAfter }),
   ...(partOf !== undefined && { partOf }),
 });
 
@@ -319,6 +323,7 @@ export class RolloutTable {
       ...(plan.rolling && { waiting }),
       ...late,
       ...(hasSuccessor && { successor: by }),
+      ...(by > 0 && !this.#active.has(by) && { keptAfter: entrySeq(by - 1) }),
     };
     this.#returning.set(id, undone);
     this.#all.set(id, recordOf(undone, undone.end));

@@ -2,11 +2,15 @@
 import { expect, test } from 'vitest';
 import { checking, fails, passes, range, SILENT_AFTER, Site, siteOf } from './site.ts';
 
-/** The hook prints `before` and `after` for the sample that has `node`. In other samples, jobs work. */
+/** The hook prints `before` and `after` for the sample that has `node`. In other samples, and in the choice of the canary, jobs work. */
 function observed(site: Site, node: string, before: string, after: string | undefined, policy = {}) {
   site.policy = { observers: ['login1'], ...policy };
   site.observe = ({ nodes, phase }) =>
-    !nodes.includes(node) ? 'works job *' : phase === 'before' ? before : after;
+    !nodes.includes(node) || (node !== 'c01' && nodes.includes('c01'))
+      ? 'works job *'
+      : phase === 'before'
+        ? before
+        : after;
   return site;
 }
 

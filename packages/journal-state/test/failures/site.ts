@@ -7,7 +7,7 @@ import type { JournalCommand, VClusterPolicy } from '../../src/index.ts';
 import { nativeSha256 as sha256 } from '../../src/node/index.ts';
 import type { RolloutPlan } from '../../src/rollout-types.ts';
 import { decideRollout } from '../../src/rollouts/decide.ts';
-import { hasRecorded, occupationOf } from '../../src/rollouts/duty.ts';
+import { hasRecorded } from '../../src/rollouts/duty.ts';
 import type { NodeCheck, RolloutVerdict, Sighting } from '../../src/rollouts/facts.ts';
 import {
   findingsIn,
@@ -203,7 +203,7 @@ export class Site {
       const verdict = decideRollout(rollout, {
         nowMs: this.#nowMs,
         watchedSinceMs: this.#leaderSinceMs,
-        open,
+        ...this.#rollouts.facts,
         affected: this.#names,
         kinds: new Map(this.#names.map((name) => [name, kinds.get(name[0]) ?? expect.unreachable()])),
         sightings: this.#sightings,
@@ -211,7 +211,6 @@ export class Site {
         subscribers: new Set(this.#names.filter((name) => this.#nodes.get(name)?.agent === 'rust')),
         isInEmergency: (name) => this.#nodes.get(name)?.hasEmergency === true,
         isGone: (name) => this.#nodes.get(name)?.isRemoved === true,
-        occupationOf: (name) => occupationOf(this.#rollouts.dutyOf(name), rollout, this.#sightings.get(name)),
         policyOf: () => this.policy,
       });
       this.#verdicts.set(rollout.id, verdict);

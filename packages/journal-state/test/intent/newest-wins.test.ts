@@ -59,7 +59,7 @@ class Overlaps extends Site {
 
   at(sequence: number, Node = 'n1') {
     return this.journal.rollouts.configWithWave(
-      this.journal.effectiveConfig({ Node }, sequence as never),
+      this.journal.effectiveConfigAt({ Node }, sequence as never),
       { Node },
       sequence,
     );
@@ -258,9 +258,9 @@ describe('a lock', () => {
     const older = site.start(change(valuesIn('Global', { files }), OF_SITE));
     const lock = site.now(site.account('Global', { locked: true }));
     const owners = () =>
-      toEnd(site.journal.review.siteOrigins().replacedBy(parseChange(valuesIn('Global', { files })))).entries.map(
-        ({ sequence }) => sequence,
-      );
+      toEnd(
+        site.journal.review.siteOrigins().replacedBy(parseChange(valuesIn('Global', { files }))),
+      ).entries.map(({ sequence }) => sequence);
     expect(owners()).toEqual([lock]);
     site.step(older, 'complete');
     expect(owners()).toEqual([lock]);

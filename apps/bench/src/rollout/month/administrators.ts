@@ -80,7 +80,8 @@ export class Administrators {
 
   /** Every command of an administrator goes through here. */
   #submit(command: JournalCommand): CommandResult {
-    return this.#cluster.submit(command);
+    const isChange = command.type === 'AppendEntry' || command.type === 'DecideApproval';
+    return this.#cluster.submit(isChange ? { ...command, supersedes: true } : command);
   }
 
   #request(planned: Planned, change: ModelChange): void {

@@ -10,7 +10,6 @@ import {
 } from '@pact-journal/journal-state';
 import { accountText } from '@pact-journal/journal-state/internal/commands';
 import {
-  disruptionBy,
   RolloutTrials,
   type ActiveRollout,
   type NodeKind,
@@ -109,13 +108,8 @@ export function affectedBy(
   const trials = new RolloutTrials(rollout.change);
   for (const { name, type } of agents) {
     const effect = rollouts.changeFor(rollout, name);
-    if (deltaSize(effect) === 0) continue;
-    const kept = rollouts.changeOfKept(rollout, name);
-    const drains = DELTA_KINDS.some((kind) =>
-      [...effect[kind], ...(kept?.[kind] ?? [])].some(
-        (item) => disruptionBy(kind, item, false) !== undefined,
-      ),
-    );
+    if (deltaSize(effect) === 0 && !rollouts.replacesOn(rollout, name)) continue;
+    const drains = rollouts.disturbs(rollout, name, effect, false);
     const kindName = JSON.stringify([
       type,
       drains,

@@ -34,10 +34,11 @@ export class AcceptedLosses {
 
   /** `applied`: the newest entry that the node has, or -1. Returns undefined for none. */
   of(journal: JournalState, nodeId: string, applied: number): readonly string[] | undefined {
-    const { check } = journal.rollouts.dutyOf(nodeId);
+    const { check, shared = [] } = journal.rollouts.dutyOf(nodeId);
     // A node that has passed can be watched for days. What its rollout has accepted must not cover the changes of those days.
     const start = check?.phase === 'watch' ? undefined : (check?.rollout ?? journal.rollouts.of(nodeId))?.id;
     const names = [
+      ...shared.flatMap(({ id }) => acceptedLossesIn(journal.entry(id)?.message)),
       ...(start === undefined ? [] : acceptedLossesIn(journal.entry(entrySeq(start))?.message)),
       ...(applied < 0 ? [] : this.#update(journal)).flatMap((each) =>
         each.sequence > applied && each.reaches(nodeId) ? each.names : [],

@@ -53,7 +53,9 @@ export class AddressIndex {
     const { inventory, rollouts } = this.#journal();
     return [
       inventory.revision,
-      ...[...rollouts.active, ...rollouts.catchingUp].map(({ id, waves }) => waves.at(-1) ?? id),
+      ...[...rollouts.active, ...rollouts.catchingUp].map(({ id, revisions, waves }) =>
+        Math.max(waves.at(-1) ?? id, revisions?.at(-1) ?? id),
+      ),
       ...rollouts.returning.map(({ id, reverts }) => reverts?.at(-1) ?? id),
     ].join();
   }

@@ -61,19 +61,21 @@ const isStepOfFewNodes = ({ rollout, scope }: ConfigEntry): boolean =>
 
 /** Reports, audit records and certificates change no configuration, so they cost the waiting nodes nothing. */
 function tellChanges(machine: ServerMember['machine'], waits: ChangeWaits): void {
-  let known = { revision: '', sharedRevision: '' };
+  let known = { revision: '', sharedRevision: '', hasRollouts: true };
   machine.onChanges((changes) => {
     const { revision, sharedRevision } = machine.state.inventory;
     const entries = changes.flatMap(({ entry }) =>
       entry && entry.entry_type !== 'DriftDetected' ? entry : [],
     );
-    // Most values of a single node cannot reach the others.
+    const hasRollouts = machine.state.rollouts.active.length > 0;
+    // Most values of a single node cannot reach the others, unless they end a rollout.
     const nodes = entries.flatMap(({ change, entry_type, scope }) =>
       entry_type === 'Commit' &&
       change === undefined &&
       scope !== 'Global' &&
       'Node' in scope &&
-      machine.state.rollouts.active.length === 0
+      !hasRollouts &&
+      !known.hasRollouts
         ? scope.Node
         : [],
     );
@@ -83,7 +85,7 @@ function tellChanges(machine: ServerMember['machine'], waits: ChangeWaits): void
     else if (nodes.length > 0 && nodes.length === entries.length && sharedRevision === known.sharedRevision)
       for (const nodeId of nodes) waits.changedOnly(nodeId);
     else if (revision !== known.revision || entries.length > 0) waits.changed();
-    known = { revision, sharedRevision };
+    known = { revision, sharedRevision, hasRollouts };
   });
   machine.onReplaced(() => {
     waits.changed();

@@ -153,6 +153,10 @@ export class NodeView {
         .stagingOf(nodeId)
         .map((each) => (each.end === undefined ? this.#markOf(each) : `held${String(each.id)}`)),
       ...(check?.phase === undefined ? [] : [this.#markOf(check.rollout), check.phase, Number(staysDrained)]),
+      ...(check?.phase === undefined && staysDrained === true ? ['stay'] : []),
+      ...rollouts.active.flatMap(({ reached, revisions }) =>
+        revisions && reached.has(nodeId) ? `v${String(revisions.at(-1))}` : [],
+      ),
       ...observe.map(({ entry }) => `o${String(entry)}`),
       ...(turn ? [turn.entry, turn.task] : []),
       ...(reboot ? [reboot.id, reboot.phase, reboot.boot] : []),

@@ -6,7 +6,7 @@ import { DELTA_KINDS, deltaSize, type JournalState, type StateDelta } from '@pac
 import { policyAfter } from '@pact-journal/journal-state/internal/commands';
 import {
   asksFor,
-  disruptionBy,
+  orderNodes,
   RolloutTrials,
   type ActiveRollout,
   type RolloutFacts,
@@ -16,6 +16,7 @@ import { TimeSlicer } from '@pact-journal/utilities/internal/timing';
 import type { WaveFiles } from '../boots/wave-files.ts';
 import type { Fleet } from '../fleet/fleet.ts';
 import { isTemplateInput, itemsIn } from './own-items.ts';
+import { markServers, type RoleKind } from './servers.ts';
 
 export type Affected = Pick<
   RolloutFacts,
@@ -30,15 +31,10 @@ export interface AffectedOptions {
 }
 
 const TURN_MS = 5;
-/** A service that runs on at most this many nodes has a primary and a backup. */
-const SERVERS_MAX = 2;
 
-/** Groups the nodes of a rolling plan. See `RolloutFacts.kinds`. */
+/** Groups the nodes of a rollout. See `RolloutFacts.kinds`. */
 class Kinds {
-  readonly ofNodes = new Map<
-    string,
-    { drains: boolean; isLeaving: boolean; isServer: boolean; role: string }
-  >();
+  readonly ofNodes = new Map<string, RoleKind>();
   isTogether = false;
   readonly #options: AffectedOptions;
   readonly #rollout: ActiveRollout;
@@ -55,19 +51,14 @@ class Kinds {
   add(nodeId: string, effect: StateDelta, templates: readonly SpecChange[], manages: boolean): void {
     const journal = this.#options.journal();
     const vcluster = journal.assignment(nodeId);
-    const kept = journal.rollouts.changeOfKept(this.#rollout, nodeId);
     const drains =
       templates.some((item) => asksFor('drain', item)) ||
-      DELTA_KINDS.some((kind) =>
-        [...effect[kind], ...(kept?.[kind] ?? [])].some(
-          (item) => disruptionBy(kind, item, manages) !== undefined,
-        ),
-      );
+      journal.rollouts.disturbs(this.#rollout, nodeId, effect, manages);
     this.isTogether ||= [...effect.files, ...templates].some((item) => asksFor('together', item));
-    const services = Array.from(journal.inventory.items(nodeId, 'services'), ([key, { value }]) => [
-      key,
-      value,
-    ]);
+    const services = Array.from(
+      journal.inventory.items(nodeId, 'services'),
+      ([key, { value }]) => [key, value] as const,
+    );
     const role = JSON.stringify([vcluster, services]);
     const name = JSON.stringify([
       role,
@@ -78,16 +69,23 @@ class Kinds {
     const isLeaving =
       drains &&
       effect.services.some(({ value }) => value === null || value === 'disabled' || value === 'masked');
-    const known = this.#byName.get(name) ?? { drains, isLeaving, isServer: false, role };
+    const known = this.#byName.get(name) ?? {
+      drains,
+      isLeaving,
+      isServer: false,
+      itemCount: deltaSize(effect),
+      role,
+      services,
+      effect,
+    };
     this.#byName.set(name, known);
     this.#roleSizes.set(role, (this.#roleSizes.get(role) ?? 0) + 1);
     this.ofNodes.set(nodeId, known);
   }
 
-  /** Call this after the last `add`. If all nodes have one role, none of them serves the others. */
+  /** Call this after the last `add`. */
   markServers(): void {
-    for (const kind of this.#byName.values())
-      kind.isServer = this.#roleSizes.size > 1 && (this.#roleSizes.get(kind.role) ?? 0) <= SERVERS_MAX;
+    markServers([...this.#byName.values()], this.#roleSizes);
   }
 
   /** Counts and sizes are left out, so a node that has lost a memory module is not a separate kind. */
@@ -129,7 +127,7 @@ export async function affectedBy(options: AffectedOptions, rollout: ActiveRollou
   if (rollout.isResting === true) return { affected: [] };
   let [installsPackages, installsUpdates] = [false, false];
   const trials = new RolloutTrials(rollout.change);
-  let kinds = rollout.plan.rolling && new Kinds(options, rollout);
+  const kinds = new Kinds(options, rollout);
   const journal = options.journal();
   const { inventory, rollouts } = journal;
   const reachesTemplates = rollouts.reachesTemplates(rollout);
@@ -161,13 +159,12 @@ export async function affectedBy(options: AffectedOptions, rollout: ActiveRollou
       moves.length === 0 && effect.files.some(({ key, value }) => key === UPDATES_PATH && value !== null);
     if (
       deltaSize(effect) === 0 &&
+      !rollouts.replacesOn(rollout, nodeId) &&
       !(reachesTemplates && (await options.files.changesOutputs(rollout, nodeId)))
     )
       continue;
     trials.add(nodeId, vcluster, effect);
-    // A strict plan needs the kinds only for the samples of its observers.
-    if (journal.policy(vcluster ?? '').observers !== undefined) kinds ??= new Kinds(options, rollout);
-    kinds?.add(
+    kinds.add(
       nodeId,
       effect,
       changesInputs ? await demandingTemplates(options, rollout, nodeId) : [],
@@ -177,21 +174,14 @@ export async function affectedBy(options: AffectedOptions, rollout: ActiveRollou
     alike.push(nodeId);
     byVCluster.set(vcluster, alike);
   }
-  kinds?.markServers();
-  // A change can be wrong in only one virtual cluster, so each wave has its share of all of them.
-  const affected = [...byVCluster.values()]
-    .flatMap((alike) => alike.sort().map((nodeId, at) => ({ nodeId, share: at / alike.length })))
-    .sort((a, b) => a.share - b.share || (a.nodeId < b.nodeId ? -1 : 1))
-    .map(({ nodeId }) => nodeId);
+  kinds.markServers();
   return {
-    affected,
+    affected: orderNodes(byVCluster.values(), kinds.ofNodes),
     trials,
     installsPackages,
     installsUpdates,
-    ...(kinds && {
-      kinds: kinds.ofNodes,
-      isTogether: kinds.isTogether,
-      followers: await followersIn(options),
-    }),
+    kinds: kinds.ofNodes,
+    isTogether: kinds.isTogether,
+    followers: await followersIn(options),
   };
 }

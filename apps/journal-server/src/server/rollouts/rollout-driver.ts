@@ -2,7 +2,6 @@
 import { entrySeq, msToTimestamp, type JournalCommand, type JournalState } from '@pact-journal/journal-state';
 import {
   decisionSteps,
-  occupationOf,
   rolloutName,
   wayBackSteps,
   type ActiveRollout,
@@ -61,7 +60,8 @@ function hasCommitSince(state: JournalState, sequence: number): boolean {
     from_sequence: entrySeq(sequence),
     entry_types: ['Commit', 'Rollback', 'PolicyUpdate'],
   }))
-    if (rollout === undefined || rollout.step === 'complete' || rollout.step === 'settle') return true;
+    if (rollout === undefined || ['complete', 'undo', 'replace', 'settle'].includes(rollout.step))
+      return true;
   return false;
 }
 
@@ -146,16 +146,24 @@ export class RolloutDriver {
     const isInEmergency = (nodeId: string): boolean => state.nodeState(nodeId) === 'Emergency';
     const isGone = (nodeId: string): boolean =>
       state.nodeState(nodeId) === undefined || state.registry.get(nodeId)?.state === 'Revoked';
-    const facts = { nowMs: clock.now(), sightings, ...heard, policyOf, isInEmergency, isGone };
+    const knownAbout = (rollout: ActiveRollout): Watched | undefined => watched.get(rollout);
+    const facts = { nowMs: clock.now(), sightings, ...heard, policyOf, isInEmergency, isGone, knownAbout };
     if (only === undefined)
       memory.restingUntilMs = isResting ? startedMs + BACKGROUND_FACTOR * (performance.now() - startedMs) : 0;
     for (const rollout of open) await this.#advance(memory, rollout, facts);
     const watchedSinceMs = isResting ? facts.nowMs : (memory.sinceMs ??= facts.nowMs);
-    for (const rollout of returning.filter(({ isPaused }) => !isPaused))
-      await this.#submit(memory, await runWithPauses(wayBackSteps(rollout, { ...facts, watchedSinceMs })));
+    for (const rollout of returning.filter(({ isPaused }) => !isPaused)) {
+      const current = {
+        ...facts,
+        ...state.rollouts.facts,
+        isReplaced: state.rollouts.isReplaced(rollout),
+        watchedSinceMs,
+      };
+      await this.#submit(memory, await runWithPauses(wayBackSteps(rollout, current)));
+    }
   }
 
-  /** Other commits can change which nodes a rolling plan affects. Returns true if the knowledge was computed again. */
+  /** Other commits can change which nodes a rollout affects. Returns true if the knowledge was computed again. */
   async #learn({ watched }: Memory, rollout: ActiveRollout, isUrgent = false): Promise<boolean> {
     const { clock, journal } = this.#options;
     const [known, state, startedMs] = [watched.get(rollout), journal(), performance.now()];
@@ -163,7 +171,7 @@ export class RolloutDriver {
     const blocker =
       known === undefined || known.blocker !== undefined ? rollouts.blockerOf(rollout) : undefined;
     if (known !== undefined && known.blocker === blocker) {
-      if (rollout.plan.rolling === undefined || (startedMs < known.keptUntilMs && !isUrgent)) return false;
+      if (startedMs < known.keptUntilMs && !isUrgent) return false;
       if (!hasCommitSince(state, known.entryCount)) {
         known.entryCount = entryCount;
         return false;
@@ -191,18 +199,8 @@ export class RolloutDriver {
     let isCurrent = false;
     for (let left = rollout.plan.rolling ? STEPS_PER_ROUND : 1; left > 0; left -= 1) {
       const [known, { rollouts }] = [memory.watched.get(rollout), this.#options.journal()];
-      const open = [...rollouts.active, ...rollouts.catchingUp];
-      if (known === undefined || memory !== this.#memory || !open.includes(rollout)) return;
-      const others = [...open.filter((each) => each !== rollout), ...rollouts.returning];
-      const facts: RolloutFacts = {
-        ...seen,
-        ...known,
-        open,
-        occupationOf: (nodeId) =>
-          others.some(({ reached }) => reached.has(nodeId))
-            ? occupationOf(rollouts.dutyOf(nodeId), rollout, seen.sightings.get(nodeId))
-            : undefined,
-      };
+      if (known === undefined || memory !== this.#memory || !rollouts.facts.open.includes(rollout)) return;
+      const facts: RolloutFacts = { ...seen, ...known, ...rollouts.facts };
       known.verdict = await runWithPauses(decisionSteps(rollout, facts));
       const command = permittedStep(this.#options.journal(), rollout, known.verdict.command, seen.nowMs);
       const completes = command?.type === 'StepRollout' && command.rollout.step === 'complete';

@@ -1,13 +1,16 @@
 /** Pauses a rollout if a check that the policy requires has an unknown result, or if a person must judge a failure. */
 import { coversSign, isSignName } from '../../parse/signs.ts';
-import { uncheckedIn } from '../../reasons.ts';
 import type { ComputeNodeId } from '../../types.ts';
-import type { Census, RolloutDecision } from '../census.ts';
+import type { Census } from '../census.ts';
+import type { ClusterFacts, RolloutDecision } from '../facts.ts';
+import { unknownChecksOf } from '../reports.ts';
 
 const isObserved = (name: string): boolean => coversSign(['observer'], name);
 
-export const requiredOfObserver = ({ facts }: Census, nodeId: ComputeNodeId): string | undefined =>
-  facts.policyOf?.(nodeId)?.required_checks?.find(isObserved);
+export const requiredOfObserver = (
+  { facts }: { readonly facts: ClusterFacts },
+  nodeId: ComputeNodeId,
+): string | undefined => facts.policyOf?.(nodeId)?.required_checks?.find(isObserved);
 
 const pause = (reason: string): RolloutDecision => ({ reason, step: 'pause', unknown: true });
 
@@ -17,12 +20,12 @@ export const pauseFor = (check: string, detail = ''): RolloutDecision =>
 function firstUnknown({ facts, nodes }: Census, nodeId: ComputeNodeId): string | undefined {
   const required = facts.policyOf?.(nodeId)?.required_checks;
   if (required === undefined) return undefined;
-  const { output = '', unobserved = [] } = nodes.get(nodeId) ?? {};
+  const { unobserved = [] } = nodes.get(nodeId) ?? {};
   // An older pact-node does not report what it could not check.
   const own =
     facts.sightings.get(nodeId)?.isOlder === true
       ? required
-      : uncheckedIn(output).map(({ check }) => (isSignName(check) ? check : 'health'));
+      : unknownChecksOf(nodes.get(nodeId)).map((check) => (isSignName(check) ? check : 'health'));
   const unknown = [...own.filter((name) => !isObserved(name)), ...unobserved];
   return required.find((name) =>
     unknown.some((each) => coversSign([name], each) || coversSign([each], name)),

@@ -9,12 +9,13 @@ import { waveSizes } from '../../parse/waves.ts';
 import type { Survey } from '../../rollout-types.ts';
 import type { ComputeNodeId } from '../../types.ts';
 import { newKindTest, type NextNodes } from '../admission.ts';
-import { kindOf, type Census, type RolloutDecision } from '../census.ts';
-import type { NodeKind } from '../facts.ts';
-import { baselineOf, openSample } from './findings.ts';
+import { kindOf, mustDrain, type Census } from '../census.ts';
+import type { NodeKind, RolloutDecision } from '../facts.ts';
+import { baselineOf, openSample, type ObserverFinding } from './findings.ts';
 import { mayReconnect, observersOf, whyAbsent, whyNoReport } from './presence.ts';
 import { pauseFor, requiredOfObserver } from './required.ts';
 import { AWAITS_OBSERVER } from './verdicts.ts';
+import { isReservedFor } from '../drains.ts';
 
 type Nodes = readonly ComputeNodeId[];
 
@@ -34,16 +35,33 @@ const record = ({ baseline, nodes, observer, phase, round, stage }: Survey): Rol
   survey: { ...(baseline && { baseline }), nodes, observer, phase, round, stage },
 });
 
+/** Returns true if the next wave is the single first canary. */
+const choosesCanary = ({ nodes, rollout: { plan, waves }, settings }: Census): boolean =>
+  waves.length === 0 &&
+  settings.tracksNodes &&
+  !settings.isTogether &&
+  waveSizes(plan.waves, nodes.size)[0] === 1;
+
+/** Returns the node on which the most checks work. */
+function bestOf(nodes: Nodes, findings: readonly ObserverFinding[] = []): Nodes {
+  const working = (nodeId: ComputeNodeId): number =>
+    findings.filter(({ node, result }) => node === nodeId && result === 'works').length;
+  return nodes.toSorted((a, b) => working(b) - working(a)).slice(0, 1);
+}
+
 /** Returns the step that ends the phase `before` or `wave`, once that is due. */
 export function continueSurvey(census: Census): RolloutDecision | undefined {
   const { facts, nodes, rollout } = census;
   const { survey } = rollout;
   if (survey?.phase === 'before') {
     const findings = facts.observations?.get(survey.entry);
-    if (findings === undefined) return whyNoReport(census) && record({ ...survey, phase: 'wave' });
+    const sample = choosesCanary(census) ? bestOf(survey.nodes, findings) : survey.nodes;
+    if (findings === undefined)
+      return whyNoReport(census) && record({ ...survey, nodes: sample, phase: 'wave' });
     return record({
       ...survey,
-      baseline: survey.nodes.map((nodeId) => baselineOf(findings, nodeId)),
+      baseline: sample.map((nodeId) => baselineOf(findings, nodeId)),
+      nodes: sample,
       phase: 'wave',
     });
   }
@@ -63,6 +81,12 @@ function candidatesIn(
   const observed = nodes.filter(
     (nodeId) =>
       (observersOf(census, nodeId).length > 0 || requiredOfObserver(census, nodeId) !== undefined) &&
+      // A node that stays drained for another change cannot run a test job.
+      !(
+        mustDrain(census, nodeId) &&
+        census.drains.followersOf(census.rollout, nodeId).length >
+          census.drains.ridersOf(census.rollout, nodeId).length
+      ) &&
       // A node that retires or gets another role is meant to lose what it could do.
       kindOf(census, nodeId).isLeaving !== true &&
       !census.rollout.change.moves.some((move) => namesNode({ Nodes: move.nodes }, nodeId)),
@@ -88,6 +112,16 @@ function sampleOf(census: Census, nodes: Nodes, urgent: ReadonlySet<ComputeNodeI
   return [...ordered].slice(0, SAMPLE_MAX).sort();
 }
 
+/** Returns a few nodes that could be the first canary instead. The survey shows which one can prove the most, such as one with a free CPU. */
+function alternativesTo(census: Census, [first]: Nodes): Nodes {
+  const { by } = census;
+  if (first === undefined || !choosesCanary(census) || mustDrain(census, first)) return [];
+  const alike = by.ready.filter(
+    (nodeId) => nodeId !== first && kindOf(census, nodeId) === kindOf(census, first),
+  );
+  return alike.filter((_, at) => at % Math.ceil(alike.length / (SAMPLE_MAX - 1)) === 0);
+}
+
 function beginSurvey(
   census: Census,
   candidates: ReturnType<typeof candidatesIn>,
@@ -107,14 +141,28 @@ function beginSurvey(
   const urgent = new Set(candidates.flatMap(([nodeId, limit]) => (limit > ROUNDS.ordinary ? nodeId : [])));
   return record({
     ...count,
-    nodes: sampleOf(census, served, urgent),
+    nodes: sampleOf(
+      census,
+      [...served, ...(present.length === 0 ? [] : alternativesTo(census, served))],
+      urgent,
+    ),
     observer,
     phase: present.length === 0 ? 'wave' : 'before',
   });
 }
 
 /** Keeps the sample's drained nodes from taking another long job while the observer works. */
-function keepDrained({ by, facts, rollout }: Census, sample: Nodes): RolloutDecision {
+function keepDrained(census: Census, sample: Nodes): RolloutDecision {
+  const { by, drains, facts, rollout } = census;
+  // Another rollout could take their places meanwhile.
+  const exposed = sample.filter(
+    (nodeId) =>
+      mustDrain(census, nodeId) &&
+      by.ready.includes(nodeId) &&
+      drains.canReserve(nodeId) &&
+      !isReservedFor(rollout, nodeId),
+  );
+  if (exposed.length > 0) return { nodes: exposed, step: 'reserve' };
   const nodes = sample.filter(
     (nodeId) =>
       facts.nowMs - (rollout.waiting?.get(nodeId)?.invited?.atMs ?? Infinity) >= INVITATION_MS &&

@@ -1,0 +1,219 @@
+/** The one phase of a node across all rollouts, and the table of all phases. docs/internals/rollouts.md explains each of them. */
+import type { NodeTurn, Place } from '../tables/rollout-nodes.ts';
+import type { ActiveRollout } from '../tables/rollouts.ts';
+import type { ComputeNodeId } from '../types.ts';
+import { CONNECTED_MS, type ClusterFacts, type Sighting } from './facts.ts';
+import { codeOf } from './reports.ts';
+import { rebootOf, type TimeLimits } from './settings.ts';
+
+export type PhaseName =
+  | 'serving'
+  | 'asked'
+  | 'idle'
+  | 'invited'
+  | 'draining'
+  | 'busy'
+  | 'blocked'
+  | 'drained'
+  | 'reserved'
+  | 'prepared'
+  | 'checking'
+  | 'updating'
+  | 'reverting'
+  | 'emergency'
+  | 'unreachable'
+  | 'off';
+
+/**
+ * What a phase means for a rollout that the node has not joined yet.
+ *
+ * - `ready`: it can join now.
+ * - `soon`: its next report, or the end of a short check, will tell.
+ * - `idle`, `busy`: it must drain, and has no job or has one.
+ * - `arriving`: it has a claim to a place.
+ * - `elsewhere`: another rollout goes first.
+ * - `unsure`, `off`: it cannot try the change, maybe or certainly.
+ */
+export type Readiness = 'ready' | 'soon' | 'idle' | 'busy' | 'arriving' | 'elsewhere' | 'unsure' | 'off';
+
+interface PhaseRow {
+  /** For a change that runs under jobs. */
+  readonly live: Readiness;
+  /** For a change that needs a drain. */
+  readonly drain: Readiness;
+  /** After this limit, the node has the phase `next`. Without `next`, its check has failed. */
+  readonly limit?: keyof TimeLimits;
+  readonly next?: PhaseName;
+  /** A reserved node still has no job in this phase, and so keeps its place. */
+  readonly keepsPlace?: true;
+  /** The node does not leave this phase by itself. */
+  readonly isStuck?: true;
+}
+
+export const PHASES: Readonly<Record<PhaseName, PhaseRow>> = {
+  serving: { live: 'ready', drain: 'ready' },
+  asked: { live: 'ready', drain: 'soon', limit: 'checkMs', next: 'blocked', keepsPlace: true },
+  idle: { live: 'ready', drain: 'idle' },
+  invited: { live: 'ready', drain: 'arriving', limit: 'drainMs', next: 'idle', keepsPlace: true },
+  draining: { live: 'ready', drain: 'arriving', limit: 'drainMs', next: 'busy', keepsPlace: true },
+  busy: { live: 'ready', drain: 'busy' },
+  blocked: { live: 'ready', drain: 'busy', isStuck: true },
+  drained: { live: 'ready', drain: 'ready', keepsPlace: true },
+  reserved: { live: 'ready', drain: 'idle', limit: 'checkMs', next: 'idle', keepsPlace: true },
+  prepared: { live: 'ready', drain: 'soon', keepsPlace: true },
+  checking: { live: 'soon', drain: 'soon', limit: 'checkMs', keepsPlace: true },
+  updating: { live: 'elsewhere', drain: 'elsewhere', limit: 'checkMs' },
+  reverting: { live: 'elsewhere', drain: 'elsewhere', limit: 'bootMs', next: 'off' },
+  emergency: { live: 'off', drain: 'off' },
+  unreachable: {
+    live: 'unsure',
+    drain: 'unsure',
+    limit: 'silentMs',
+    next: 'off',
+    keepsPlace: true,
+    isStuck: true,
+  },
+  off: { live: 'off', drain: 'off', isStuck: true },
+};
+
+export interface NodePhase {
+  readonly name: PhaseName;
+  /** A phase that follows a time limit keeps the start of the previous one. A new leader starts all phases again. */
+  readonly sinceMs: number;
+  /** Rollouts keep the node out of service, so it occupies a place of `maxDown`. */
+  readonly isDown: boolean;
+  /** For `updating`: the rollout that the node takes. */
+  readonly rollout?: ActiveRollout;
+}
+
+/** Returns true if the node is taking or reverting a change, which is then the suspect for a failure. */
+export const isOccupied = (phase: NodePhase | undefined): boolean =>
+  phase?.name === 'checking' || phase?.name === 'updating' || phase?.name === 'reverting';
+
+/** Returns true if a phase that began at this time has passed its limit. */
+export function isOverdue(
+  { nowMs }: ClusterFacts,
+  limits: TimeLimits,
+  name: PhaseName,
+  sinceMs: number,
+): boolean {
+  const { limit } = PHASES[name];
+  return limit !== undefined && nowMs - sinceMs >= limits[limit];
+}
+
+function phaseSince(
+  facts: ClusterFacts,
+  limits: TimeLimits,
+  first: PhaseName,
+  startMs: number,
+  isReserved = false,
+): NodePhase {
+  const sinceMs = Math.max(startMs, facts.watchedSinceMs);
+  const name = isOverdue(facts, limits, first, sinceMs) ? (PHASES[first].next ?? first) : first;
+  return { name, sinceMs, isDown: name === 'reverting' || (isReserved && PHASES[name].keepsPlace === true) };
+}
+
+/** Returns true if a node has lost the change of an undone rollout, but has not come back from the reboot for that. */
+export function owesReboot(
+  { end, plan, reached, waiting }: ActiveRollout,
+  nodeId: ComputeNodeId,
+  sighting: Sighting | undefined,
+): boolean {
+  const place = reached.get(nodeId);
+  if (place?.boot === undefined || !rebootOf(plan, nodeId) || waiting?.has(nodeId) === true) return false;
+  const { boot = place.bootBack, check } = sighting ?? {};
+  // Broken hardware stays unhealthy after its reboot, and must not keep the other nodes on the bad change.
+  if (place.result === 'aside' && place.bootBack !== undefined && boot !== place.bootBack) return false;
+  return check?.rollout !== end || check?.state !== 'passed';
+}
+
+/** A node that has joined a wave while it was away is occupied only once it reports that check. */
+const isOnTrial = (id: number, { result, wasOff }: Place, sighting: Sighting | undefined): boolean =>
+  result === undefined && (!wasOff || sighting?.check?.rollout === id);
+
+/** What the rollouts have recorded about one node. */
+interface Orders {
+  /** A rollout waits for the node's turn. */
+  isAsked: boolean;
+  invited: NodeTurn['invited'];
+  reservedMs: number | undefined;
+}
+
+function addTurn(orders: Orders, { isPaused }: ActiveRollout, turn: NodeTurn | undefined): void {
+  if (turn === undefined) return;
+  orders.isAsked = true;
+  if (isPaused) return;
+  if ((turn.invited?.entry ?? -1) > (orders.invited?.entry ?? -1)) orders.invited = turn.invited;
+  if (turn.reservedMs !== undefined) orders.reservedMs = Math.max(turn.reservedMs, orders.reservedMs ?? 0);
+}
+
+/** Returns the phase of a connected node that is in no wave. */
+function reportedPhase({ isAsked, invited, reservedMs }: Orders, { isOlder, turn }: Sighting): PhaseName {
+  if (!isAsked || isOlder === true) return 'serving';
+  // A node that is drained without an invitation is about to resume.
+  if (turn === undefined || (turn.state === 'drained' && invited === undefined)) return 'asked';
+  if (turn.state === 'failed') return 'blocked';
+  if (turn.state !== 'idle' && turn.state !== 'unknown') return turn.state;
+  if (invited === undefined) return 'idle';
+  if (turn.state === 'unknown') return 'draining';
+  if (turn.entry < invited.entry) return 'invited';
+  return reservedMs === undefined ? 'idle' : 'reserved';
+}
+
+function phaseOutsideWaves(
+  facts: ClusterFacts,
+  limits: TimeLimits,
+  orders: Orders,
+  sighting: Sighting | undefined,
+): NodePhase {
+  const name = sighting === undefined ? 'unreachable' : reportedPhase(orders, sighting);
+  const { blocked, seenMs = -Infinity, turnSinceMs = 0 } = sighting ?? {};
+  const isReserved = orders.reservedMs !== undefined;
+  // A node that runs its hooks has no open request.
+  const isWorking = PHASES[name].drain === 'busy' || PHASES[name].drain === 'arriving';
+  if (facts.nowMs - seenMs > CONNECTED_MS && !isWorking)
+    return phaseSince(facts, limits, 'unreachable', seenMs, isReserved);
+  const orderedMs = name === 'busy' ? 0 : Math.max(orders.invited?.atMs ?? 0, orders.reservedMs ?? 0);
+  return phaseSince(
+    facts,
+    limits,
+    name,
+    name === 'blocked' ? (blocked?.sinceMs ?? 0) : Math.max(turnSinceMs, orderedMs),
+    isReserved,
+  );
+}
+
+/** `limits` come from the plan of the rollout that asks. */
+export function phaseOf(facts: ClusterFacts, limits: TimeLimits, nodeId: ComputeNodeId): NodePhase {
+  const sighting = facts.sightings.get(nodeId);
+  const seenMs = Math.max(sighting?.seenMs ?? -Infinity, facts.watchedSinceMs);
+  const orders: Orders = { isAsked: false, invited: undefined, reservedMs: undefined };
+  let checkedMs: number | undefined;
+  for (const rollout of facts.open) {
+    const place = rollout.reached.get(nodeId);
+    if (place === undefined) addTurn(orders, rollout, rollout.waiting?.get(nodeId));
+    else if (!isOnTrial(rollout.id, place, sighting)) continue;
+    else if (place.drains === false) checkedMs = place.sinceMs;
+    else
+      return {
+        name: 'updating',
+        sinceMs: place.sinceMs ?? facts.watchedSinceMs,
+        isDown: !place.wasOff,
+        rollout,
+      };
+  }
+  for (const rollout of facts.returning) {
+    const turn = rollout.waiting?.get(nodeId);
+    if (turn?.invited !== undefined) addTurn(orders, rollout, turn);
+    if (!owesReboot(rollout, nodeId, sighting)) continue;
+    const isInService =
+      rollout.reached.get(nodeId)?.bootBack === undefined && codeOf(sighting?.check) === 'awaitsReboot';
+    if (!isInService) return phaseSince(facts, limits, 'reverting', seenMs);
+  }
+  if (facts.isInEmergency(nodeId)) return phaseSince(facts, limits, 'emergency', sighting?.turnSinceMs ?? 0);
+  if (checkedMs !== undefined)
+    return phaseSince(facts, limits, 'checking', checkedMs, orders.reservedMs !== undefined);
+  return isOverdue(facts, limits, 'unreachable', seenMs)
+    ? phaseSince(facts, limits, 'off', seenMs)
+    : phaseOutsideWaves(facts, limits, orders, sighting);
+}
