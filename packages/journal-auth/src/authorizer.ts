@@ -76,7 +76,7 @@ function authorizeMethod(caller: Caller, row: Row): void {
       if (row.needsNoRole === true) return;
       const roles = rolesOf(caller);
       if (roles.length === 0) throw noRole(caller);
-      const actions = row.actionOf === undefined ? [row.action] : CHANGES;
+      const actions = row.actionOf === undefined ? [row.action] : [row.action, ...CHANGES];
       const advice = row.action === 'administer' ? ': this needs the role pact-platform-admin' : '';
       if (!roles.some((role) => actions.some((action) => may(role, action))))
         throw new AuthError(

@@ -59,6 +59,7 @@ import {
   scope,
   several,
   steered,
+  submitting,
   subscribing,
   vcluster,
   type CallTarget,
@@ -152,6 +153,14 @@ function actionOfChange({ groups, moves, policies = [] }: Change): Action {
   return moves.length > 0 ? 'assign' : 'write';
 }
 
+/** Each kind of change needs the same role as in its own method. */
+function actionOfSubmission({ dryRun, subject }: journal.SubmitChangeRequest): Action {
+  if (dryRun) return 'read';
+  if (subject?.$case === 'change') return actionOfChange(changeIn(subject.value));
+  if (subject?.$case === 'move') return 'assign';
+  return subject?.$case === 'entry' ? 'write' : 'administer';
+}
+
 /** Returns what the author of an entry does. */
 function actionOfEntry(type: config.EntryType): Action {
   switch (type) {
@@ -241,6 +250,7 @@ export const ROLES: readonly Row[] = [
     row(changing.commitChange, 'write', { on: (request, view) => committing(changeIn(request), view) }),
     (request: journal.CommitChangeRequest) => actionOfChange(changeIn(request)),
   ),
+  varying(row(changing.submitChange, 'read', { on: submitting }), actionOfSubmission),
   row(changing.previewChange, 'read', { on: (request, view) => ofChange(changeIn(request), view) }),
   row(changing.describeEffect, 'read', {
     on: describing,

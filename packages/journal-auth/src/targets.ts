@@ -228,6 +228,29 @@ const rolledBack = (ids: readonly string[], view: JournalView, parent: number): 
   ...formerGroups(ids, view, parent),
 ];
 
+/** Returns the targets of a submitted change, whether it is committed, rolled out or only planned. */
+export function submitting(
+  { subject }: journal.SubmitChangeRequest,
+  view: JournalView,
+): readonly CallTarget[] {
+  switch (subject?.$case) {
+    case 'entry':
+      return ofEntry(fromJson(subject.value, 'entry'), view);
+    case 'change':
+      return committing(changeIn(subject.value), view);
+    case 'move':
+      return assigning(subject.value.nodeIds, subject.value);
+    case 'group': {
+      const { name, nodeIds } = subject.value;
+      return ofChange({ groups: [{ name, nodes: nodeIds.toSorted() }], moves: [], values: [] }, view);
+    }
+    case 'policy':
+      return vcluster(subject.value.vclusterId);
+    case undefined:
+      return EVERYTHING;
+  }
+}
+
 /** A rollout needs the same rights as its change or its entry. */
 export const rolledOut = (
   request: { readonly change: Uint8Array; readonly entry: Uint8Array },

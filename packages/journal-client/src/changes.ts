@@ -17,7 +17,7 @@ import type { Holding, Replaced } from '@pact-journal/journal-state/internal/com
 const changes = journal.ChangeServiceDefinition;
 
 /** A member compares the nodes for up to 20 seconds. */
-const LONG_CALL: CallOptions = { attemptTimeoutMs: 60_000, deadlineMs: 120_000 };
+export const LONG_CALL: CallOptions = { attemptTimeoutMs: 60_000, deadlineMs: 120_000 };
 
 export interface ChangeOptions extends WriteOptions {
   readonly message?: string | undefined;

@@ -76,6 +76,8 @@ import type {
   StoredGroup,
 } from './types.ts';
 import { resumed } from './resumed.ts';
+import { submit } from './submit/submit.ts';
+import type { ChangeRequest, SubmitOptions, SubmitResult } from './submit/types.ts';
 
 const config = journal.ConfigServiceDefinition;
 const nodes = journal.NodeServiceDefinition;
@@ -117,6 +119,14 @@ export class JournalClient extends PolicyCalls {
   close(): void {
     this.#appender.close();
     this.#endpoints.close();
+  }
+
+  /**
+   * Sends a change to the leader, which holds it for approval, rolls it out or commits it, as the policies and the options require.
+   * The change replaces what it overlaps in open rollouts. Below feature level 16, an overlap fails with `refused`.
+   */
+  async submit(request: ChangeRequest, options: SubmitOptions = {}): Promise<SubmitResult> {
+    return await submit(this.#calls, this, request, options);
   }
 
   /**
@@ -223,6 +233,7 @@ export class JournalClient extends PolicyCalls {
       entry: toJson(parseNewEntry(entry, 'entry')),
       replace: options.replace === true,
       rollout,
+      supersedes: options.supersedes,
     };
     return await this.#calls.read(
       'previewing an entry',

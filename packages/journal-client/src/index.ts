@@ -18,6 +18,7 @@ export type {
   WatchOptions,
   WriteOptions,
 } from './options.ts';
+export type { ChangeRequest, SubmitOptions, SubmitResult } from './submit/types.ts';
 export type { Configuration } from './commit.ts';
 export type { CommitTarget, ConfigTarget, WatchTarget } from './target.ts';
 export type { WatchedChange } from './watch.ts';

@@ -132,6 +132,8 @@ export interface WatchOptions {
 export interface PreviewOptions extends CallOptions, Replacing {
   /** The entry would be rolled out with this plan. @internal */
   readonly rollout?: RolloutPlan | undefined;
+  /** The entry would be sent with `submit`. @internal */
+  readonly supersedes?: boolean;
 }
 
 /** Options of {@link JournalClient.assignNode}. */

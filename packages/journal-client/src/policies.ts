@@ -1,4 +1,5 @@
 import {
+  fromJson,
   identityToWire,
   nextApprovalOf,
   pendingApprovalOf,
@@ -21,8 +22,33 @@ import type {
   PolicyQuestion,
   PolicyReceipt,
 } from './types.ts';
+import type { ChangeOutcome } from '@pact-journal/journal-state/internal/effect';
 
 const policies = policyService.PolicyServiceDefinition;
+
+/** A missing field would keep its value, so the request names those that are off too. */
+export const policyRequest = (
+  vclusterId: VClusterId,
+  policy: VClusterPolicy,
+  author: Identity,
+  message: string,
+  fields: readonly string[] | undefined,
+): policyService.UpdatePolicyRequest => ({
+  vclusterId,
+  policy: {
+    requiredRollout: '',
+    managePackages: false,
+    recordSessions: { texts: [] },
+    rollout: {},
+    ignoredSigns: { texts: [] },
+    observers: { texts: [] },
+    requiredChecks: { texts: [] },
+    ...policyToWire(policy),
+  },
+  author: identityToWire(author),
+  message,
+  fields: fields && { texts: [...fields] },
+});
 
 /** The calls about policies and approvals. */
 export class PolicyCalls extends OverlayCalls {
@@ -59,23 +85,7 @@ export class PolicyCalls extends OverlayCalls {
     } = {},
   ): Promise<PolicyReceipt> {
     const doing = `replacing the policy of ${vclusterId}`;
-    const wire = {
-      requiredRollout: '',
-      managePackages: false,
-      recordSessions: { texts: [] },
-      rollout: {},
-      ignoredSigns: { texts: [] },
-      observers: { texts: [] },
-      requiredChecks: { texts: [] },
-      ...policyToWire(policy),
-    };
-    const request = {
-      vclusterId,
-      policy: wire,
-      author: identityToWire(author),
-      message,
-      fields: options.fields && { texts: [...options.fields] },
-    };
+    const request = policyRequest(vclusterId, policy, author, message, options.fields);
     return await this.#calls.write(
       doing,
       policies.updatePolicy,
@@ -137,7 +147,8 @@ export class PolicyCalls extends OverlayCalls {
         if (!answer.success)
           throw new JournalClientError('refused', `${doing}: ${answer.error ?? 'refused'}`);
         const approvalId = nextApprovalOf(answer);
-        return approvalId === undefined ? {} : { pending_approval: true, approval_id: approvalId };
+        if (approvalId !== undefined) return { pending_approval: true, approval_id: approvalId };
+        return answer.result ? { result: fromJson<ChangeOutcome>(answer.result, 'result') } : {};
       },
     );
   }

@@ -1,9 +1,9 @@
 import { fromJson, identityToWire, journal, toJson } from '@pact-journal/journal-proto';
 import { entrySeq, type Change, type Identity, type NewConfigEntry } from '@pact-journal/journal-state';
-import type { RolloutPlan, RolloutStatus } from '@pact-journal/journal-state/internal/rollouts';
+import type { ListedRollout, RolloutPlan } from '@pact-journal/journal-state/internal/rollouts';
 import type { Calls } from './calls.ts';
 import { receiptFromWire } from './mapping.ts';
-import type { CallOptions } from './options.ts';
+import type { CallOptions, WriteOptions } from './options.ts';
 import type { EntryReceipt } from './types.ts';
 
 const rollouts = journal.RolloutServiceDefinition;
@@ -44,6 +44,12 @@ const requestOf = (what: RolledOut, plan: RolloutPlan): journal.StartRolloutRequ
       : { ...what, change: toJson(what.change), author: identityToWire(what.author) }),
   });
 
+/** Members up to 0.19.0 name the rollout for which a queued one waits only in these fixed words. */
+function withBlocker(status: ListedRollout): ListedRollout {
+  const id = status.plan.rolling?.queue && /^the end of rollout-(\d+)$/u.exec(status.reason)?.[1];
+  return id === undefined ? status : { blocked_by: Number(id), ...status };
+}
+
 /** The calls about staged rollouts. They need feature level 6. */
 export class RolloutCalls {
   readonly #calls: Calls;
@@ -53,9 +59,9 @@ export class RolloutCalls {
   }
 
   /** The sequence in the receipt identifies the rollout, unless it waits for approval. */
-  async start(what: RolledOut, plan: RolloutPlan): Promise<EntryReceipt> {
+  async start(what: RolledOut, plan: RolloutPlan, given: WriteOptions = {}): Promise<EntryReceipt> {
     const request = requestOf(what, plan);
-    const options = timeoutsFor(request.change);
+    const options = { ...timeoutsFor(request.change), ...given };
     return await this.#calls.write(
       'starting a rollout',
       rollouts.startRollout,
@@ -86,10 +92,10 @@ export class RolloutCalls {
   async list(
     { sequence, ended = 0 }: Partial<journal.ListRolloutsRequest>,
     options: CallOptions = {},
-  ): Promise<readonly RolloutStatus[]> {
+  ): Promise<readonly ListedRollout[]> {
     const call = { ...options, doing: 'reading rollouts', repeat: 'read' } as const;
     return await this.#calls.unary(rollouts.listRollouts, { sequence, ended }, call, (answer) =>
-      answer.rollouts.map((each) => fromJson<RolloutStatus>(each, 'rollouts')),
+      answer.rollouts.map((each) => withBlocker(fromJson<ListedRollout>(each, 'rollouts'))),
     );
   }
 }

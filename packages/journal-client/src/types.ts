@@ -10,6 +10,7 @@ import type {
   Timestamp,
   VClusterId,
 } from '@pact-journal/journal-state';
+import type { ChangeOutcome } from '@pact-journal/journal-state/internal/effect';
 
 /** The position of a command in the Raft log. */
 export interface CommandReceipt {
@@ -36,6 +37,8 @@ export interface AssignReceipt extends CommandReceipt {
  * the second.
  */
 export interface DecisionReceipt {
+  /** What has become of a change that was requested with `submit`. @internal */
+  readonly result?: ChangeOutcome;
   readonly pending_approval?: true;
   readonly approval_id?: string;
 }

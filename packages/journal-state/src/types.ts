@@ -8,6 +8,7 @@ import type { SecretCommand } from './secret-types.ts';
 import type { ArchivedRange } from './archive-types.ts';
 import type { ComputeNodeId, Identity, Timestamp, VClusterId } from './basic-types.ts';
 import type { GroupScope, NodeGroup, NodesMove } from './change-types.ts';
+import type { DeliveryOptions, Submission } from './submission-types.ts';
 import type { Intent, PolicyFields } from './intent-types.ts';
 import type { VClusterPolicy } from './policy-types.ts';
 import type {
@@ -228,6 +229,8 @@ export interface Proposal {
   readonly entry_type: EntryType;
   /** After this time, the change can no longer be approved. */
   readonly expires_at: Timestamp;
+  /** The leader plans the change again with these options when it is approved. @internal */
+  readonly options?: DeliveryOptions;
 }
 
 export type ApprovalOutcome = 'approved' | 'rejected' | 'expired';
@@ -306,6 +309,8 @@ export type JournalCommand =
       readonly type: 'AppendEntry';
       /** Replaces what it overlaps in uncommitted rollouts, instead of being refused. @internal */
       readonly supersedes?: true;
+      /** @internal */
+      readonly submitted?: Submission;
       readonly entry: NewConfigEntry;
       /** Refuses the entry if the `previous` value of an item is not the one in effect. See also `if_missing`. */
       readonly check_previous?: true;
@@ -319,6 +324,8 @@ export type JournalCommand =
       readonly type: 'CommitChange';
       /** Replaces what it overlaps in uncommitted rollouts, instead of being refused. @internal */
       readonly supersedes?: true;
+      /** @internal */
+      readonly submitted?: Submission;
       readonly change: Change;
       readonly author: Identity;
       readonly message?: string;
@@ -342,6 +349,8 @@ export type JournalCommand =
       readonly type: 'SetPolicy';
       /** Replaces what it overlaps in uncommitted rollouts, instead of being refused. @internal */
       readonly supersedes?: true;
+      /** @internal */
+      readonly submitted?: Submission;
       readonly vcluster_id: VClusterId;
       readonly policy: VClusterPolicy;
       /** Changes only these fields. @internal */
@@ -355,6 +364,8 @@ export type JournalCommand =
       readonly type: 'AssignNode';
       /** Replaces what it overlaps in uncommitted rollouts, instead of being refused. @internal */
       readonly supersedes?: true;
+      /** @internal */
+      readonly submitted?: Submission;
       readonly node_id: ComputeNodeId;
       readonly vcluster_id: VClusterId | null;
       /** If it is missing, as in old logs, the node moves at once and without an entry. */
@@ -368,6 +379,8 @@ export type JournalCommand =
       readonly type: 'AssignNodes';
       /** Replaces what it overlaps in uncommitted rollouts, instead of being refused. @internal */
       readonly supersedes?: true;
+      /** @internal */
+      readonly submitted?: Submission;
       /** Sorted and without repeats, as in a `NodeList`. */
       readonly node_ids: readonly ComputeNodeId[];
       readonly vcluster_id: VClusterId | null;
@@ -381,6 +394,8 @@ export type JournalCommand =
       readonly type: 'SetGroup';
       /** Replaces what it overlaps in uncommitted rollouts, instead of being refused. @internal */
       readonly supersedes?: true;
+      /** @internal */
+      readonly submitted?: Submission;
       readonly name: string;
       /** Sorted and without repeats. `null` removes the group. */
       readonly node_ids: readonly ComputeNodeId[] | null;
@@ -476,6 +491,8 @@ export type JournalCommand =
       readonly type: 'DecideApproval';
       /** Replaces what it overlaps in uncommitted rollouts, instead of being refused. @internal */
       readonly supersedes?: true;
+      /** For a request with `options`: the plan that applies now. Without one, the change is committed. @internal */
+      readonly rollout?: RolloutPlan;
       /** The PendingApproval entry. */
       readonly pending: EntrySeq;
       readonly approver: Identity;

@@ -17,14 +17,18 @@ import { identityService } from './services/identity-service.ts';
 import { nodeService, type ReportCheck } from './services/node-service.ts';
 import { policyService } from './services/policy-service.ts';
 import { Expirer } from './writes/expirer.ts';
+import type { Forecaster } from './submit/forecast.ts';
+import { Planner } from './submit/planner.ts';
 
-/** `contacts`: the programs that the nodes run, for the notes of a plan. */
+/** `contacts`: the programs that the nodes run, for the notes of a plan. Without `forecast`, the member starts no rollouts. */
 export function journalFeature(
   member: JournalMember,
   contacts: () => Promise<NodeContacts>,
   checkReports?: ReportCheck,
+  forecast?: Forecaster,
 ): Required<Omit<JournalFeature, 'stop'>> & { readonly raiser: LevelRaiser } {
   const { level } = member.group;
+  const planner = new Planner(member, contacts, forecast);
   const appends = new AppendService(member);
   const raiser = new LevelRaiser({
     ...member,
@@ -39,9 +43,9 @@ export function journalFeature(
     methods: {
       ...byPath(journal.JournalAppendServiceDefinition, appends),
       ...byPath(journal.ConfigServiceDefinition, configService(member)),
-      ...byPath(journal.ChangeServiceDefinition, changeService(member, contacts)),
+      ...byPath(journal.ChangeServiceDefinition, changeService(member, planner)),
       ...byPath(journal.NodeServiceDefinition, nodeService(member, checkReports)),
-      ...byPath(policy.PolicyServiceDefinition, policyService(member)),
+      ...byPath(policy.PolicyServiceDefinition, policyService(member, planner)),
       ...byPath(journal.AuditServiceDefinition, auditService(member)),
       ...byPath(journal.FileServiceDefinition, fileService(member)),
       ...byPath(journal.JournalQueryServiceDefinition, queryService(member)),

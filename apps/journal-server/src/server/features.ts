@@ -14,6 +14,7 @@ import type { Feature, ServerMember } from './member.ts';
 import { members } from './members/members.ts';
 import { checkReports } from './nodes/abandoned-versions.ts';
 import { nodeRequests } from './nodes/node-requests.ts';
+import { forecast } from './rollouts/forecast.ts';
 import { rollouts } from './rollouts/rollouts.ts';
 import { secretsFeature } from './secrets/secret-service.ts';
 import { updatesFeature } from './updates/updates.ts';
@@ -47,6 +48,7 @@ export function createFeatures(member: ServerMember): Features {
       member,
       () => fleet.contacts(),
       (command) => checkReports({ ...member, fleet, view: nodes.view }, command),
+      (change, plan) => forecast({ ...member, ...nodes, fleet, hardwareFacts: hardware.table }, change, plan),
     ),
   );
   const enrolled = add(enrollment(member, (nodeId) => nodes.files.addressesWithPrefixes(nodeId)));

@@ -101,7 +101,12 @@ export async function memoryJournal(running: readonly string[] = []): Promise<Me
   const server = new RpcServer({
     statusOf: member.rpc.failure,
     methods: {
-      ...journalFeature(member, () => Promise.resolve(contacts)).methods,
+      ...journalFeature(
+        member,
+        () => Promise.resolve(contacts),
+        undefined,
+        () => Promise.resolve(undefined),
+      ).methods,
       ...byPath(
         journal.ClusterServiceDefinition,
         statusMethods(member, {

@@ -108,3 +108,16 @@ function speaksAnother(details: string): boolean {
   const last = NO_CONNECTION.exec(details)?.groups?.['last'];
   return last !== undefined && OTHER_PROTOCOL.test(last);
 }
+
+const PERMISSION_DENIED = 7;
+
+/** Returns undefined if the caller lacks a right. Throws for every other refusal. */
+export async function unlessDenied<Result>(call: Promise<Result>): Promise<Result | undefined> {
+  try {
+    return await call;
+  } catch (error) {
+    if (error instanceof Error && 'grpcCode' in error && error.grpcCode === PERMISSION_DENIED)
+      return undefined;
+    throw error;
+  }
+}

@@ -6,13 +6,12 @@ import { Omissions, siteOf, type Wanted } from '@pact-journal/site-config/intern
 import { planSite, type Rehearsal } from '@pact-journal/site-config/internal/plan';
 import { checkReadable, knownVClusters } from '../input/unknown-vcluster.ts';
 import { keepSecrets } from '../input/kept-secrets.ts';
-import { checkSteps, stepsOf, type CommitReason, type Step } from '../site/commit-plan.ts';
-import { withDelivery } from '../site/delivery.ts';
-import type { DecidedFlags, WayFlags } from '../site/carry-out.ts';
+import { stepsOf, type CommitReason } from '../site/commit-plan.ts';
+import type { WayFlags } from '../site/carry-out.ts';
 import { checkRehearsal, rehearseOn, type RehearsalFlags } from '../site/omissions.ts';
 import { hasSites, levelOf, readPresent } from '../site/present.ts';
-
-const PERMISSION_DENIED = 7;
+import { planRequests, type Planned, type Step } from '../site/requests.ts';
+import { unlessDenied } from '../connection/endpoint-errors.ts';
 
 export interface ImportPlan {
   /** Virtual clusters that do not exist yet. */
@@ -22,7 +21,7 @@ export interface ImportPlan {
   /** The values of the variables. */
   readonly files: NewFiles;
   readonly contents: readonly MissingFile[];
-  readonly decided: DecidedFlags;
+  readonly planned: Planned;
   /** What this journal cannot take. */
   readonly omitted: Omissions;
 }
@@ -67,22 +66,14 @@ export async function planImport(
     const contents =
       (await unlessDenied(files.missing(journal))) ??
       (await files.missing({ missingContents: (hashes) => Promise.resolve(hashes) }));
-    const decided = await withDelivery(journal, flags, { plan: rehearsal.plan, contents });
-    const steps = stepsOf(journal, rehearsal.plan, { ...reason, rollout: decided.delivery.plan }, level);
-    if (decided.delivery.already_in === undefined) await checkSteps(steps);
-    return { contents, created, decided, rehearsal, steps, omitted, files };
+    const steps = stepsOf(rehearsal.plan, reason, level);
+    const planned = await planRequests(
+      journal,
+      { ...flags, dryRun: flags.plan === true },
+      { steps, contents },
+    );
+    return { contents, created, planned, rehearsal, steps, omitted, files };
   };
   // The administrator of a virtual cluster can import its nodes without the right to create groups.
   return (await unlessDenied(attempt(hasSites(level)))) ?? attempt(false);
-}
-
-/** Returns undefined if the caller lacks a right. Throws for every other refusal. */
-async function unlessDenied<Result>(call: Promise<Result>): Promise<Result | undefined> {
-  try {
-    return await call;
-  } catch (error) {
-    if (error instanceof Error && 'grpcCode' in error && error.grpcCode === PERMISSION_DENIED)
-      return undefined;
-    throw error;
-  }
 }

@@ -1,24 +1,24 @@
 /** Moves compute nodes to a virtual cluster: with one entry if all of them come from the same one. */
-import type { ComputeNodeId, VClusterId } from '@pact-journal/journal-state';
-import type { AssignReceipt, JournalClient } from '@pact-journal/journal-client';
+import { scopeOfNodes, type ComputeNodeId, type VClusterId } from '@pact-journal/journal-state';
+import type { JournalClient } from '@pact-journal/journal-client';
 import type { Plan } from '@pact-journal/site-config/internal/plan';
 import type { CliContext } from '../context.ts';
 import { CliError, EXIT_CODES, describeFailure } from '../errors.ts';
 import { printPending } from '../policy/approvals.ts';
-import { DRY_RUN, effectOfPlan, NEEDS_APPROVAL, previewOfPlan, printPreview } from '../output/preview.ts';
+import { DRY_RUN, NEEDS_APPROVAL, previewOfPlan, printPreview } from '../output/preview.ts';
 import { formatCount } from '../output/tables.ts';
-import { checkSteps, stepsOf, type Step } from '../site/commit-plan.ts';
-import { levelOf } from '../site/present.ts';
+import { wholeStep } from '../site/commit-plan.ts';
+import { planRequests } from '../site/requests.ts';
+import type { Receipt } from '../site/sender.ts';
+import { describeScope } from '../output/render.ts';
 import { entrySizedLists } from './entry-sized.ts';
 import { knownNodes } from './known-nodes.ts';
-import { carryOut, reasonIn, wordsOf, type WayFlags } from '../site/carry-out.ts';
-import { withDelivery } from '../site/delivery.ts';
-
-type Options = Parameters<JournalClient['assignNode']>[2];
+import { carryOut, wordsOf, type WayFlags } from '../site/carry-out.ts';
+import { unlessDenied } from '../connection/endpoint-errors.ts';
 
 interface Move {
   readonly nodes: readonly ComputeNodeId[];
-  readonly receipt: AssignReceipt;
+  readonly receipt: Receipt;
 }
 
 function printMoves(
@@ -45,7 +45,7 @@ function printMoves(
 
 /** The status of a refusal means that nothing has changed, so it is wrong after an earlier entry of the same command. */
 export const afterEntries =
-  (receipts: readonly AssignReceipt[]) =>
+  (receipts: readonly Receipt[]) =>
   (cause: unknown): never => {
     const { message, exitCode } = describeFailure(cause);
     if (receipts.length === 0 || exitCode !== EXIT_CODES.refused) throw cause;
@@ -56,47 +56,6 @@ export const afterEntries =
       { cause },
     );
   };
-
-async function moveAll(
-  journal: JournalClient,
-  nodes: readonly ComputeNodeId[],
-  vcluster: VClusterId | null,
-  options: Options,
-): Promise<readonly Move[]> {
-  try {
-    if (entrySizedLists(nodes, options).length === 1)
-      return [await moveTogether(journal, nodes, vcluster, options)];
-  } catch (error) {
-    if (nodes.length === 1 || !isFromSeveral(error)) throw error;
-  }
-  const moves: Move[] = [];
-  for (const group of groupByVCluster(nodes, await knownNodes(journal, nodes)))
-    for (const part of entrySizedLists(group, options))
-      moves.push(
-        await moveTogether(journal, part, vcluster, options).catch(
-          afterEntries(moves.map(({ receipt }) => receipt)),
-        ),
-      );
-  return moves;
-}
-
-async function moveTogether(
-  journal: JournalClient,
-  nodes: readonly ComputeNodeId[],
-  vcluster: VClusterId | null,
-  options: Options,
-): Promise<Move> {
-  const [only = ''] = nodes;
-  const receipt =
-    nodes.length === 1
-      ? await journal.assignNode(only, vcluster, options)
-      : await journal.assignNodes(nodes, vcluster, options);
-  return { nodes, receipt };
-}
-
-/** The journal refuses one entry for nodes of different virtual clusters. */
-const isFromSeveral = (error: unknown): boolean =>
-  error instanceof Error && 'validationCode' in error && error.validationCode === 'nodeChanged';
 
 export function groupByVCluster(
   nodes: Iterable<ComputeNodeId>,
@@ -132,31 +91,44 @@ export async function moveNodes(
   to: VClusterId | null,
   flags: WayFlags,
 ): Promise<void> {
-  const plan = planOfMoves(nodes, await knownNodes(journal, nodes), to);
-  const decided = await withDelivery(journal, flags, { plan });
-  const steps = async (): Promise<readonly Step[]> =>
-    stepsOf(journal, plan, reasonIn(decided), await levelOf(journal));
-  await carryOut(context, journal, decided, {
-    steps,
-    plan: async () => {
-      const effect = await effectOfPlan(journal, plan, [], decided);
-      // A server that does not describe the moves to this caller does not check them either.
-      const isWaiting = effect !== undefined && (await checkSteps(await steps()));
+  const [known, words] = [await knownNodes(journal, nodes), wordsOf(flags)];
+  const plan = planOfMoves(nodes, known, to);
+  const whole = wholeStep(plan, words);
+  // One entry can only move nodes of one virtual cluster.
+  const steps = [...groupByVCluster(nodes, known)]
+    .flatMap((group) => entrySizedLists(group, words))
+    .map((move) => ({
+      where: whole?.where ?? describeScope(scopeOfNodes(move)),
+      request: { ...words, move, to },
+    }));
+  const requests = { steps, whole: steps.length > 1 ? whole : undefined };
+  // A caller who cannot read the nodes still gets the list of the moves.
+  const planned =
+    flags.dryRun === true &&
+    ((await unlessDenied(planRequests(journal, flags, requests))) ?? { isWaiting: false });
+  await carryOut(context, journal, flags, {
+    ...requests,
+    ...(planned && { planned }),
+    plan: async ({ effect: found, isWaiting }) => {
+      const effect = plan.moves.length === 0 ? undefined : found;
       const moves = plan.moves.map(({ nodes: node_ids, from }) => ({ node_ids, from, to }));
       const notes = [
         ...(moves.length === 0 ? ['nothing would change'] : []),
         DRY_RUN,
         ...(isWaiting ? [NEEDS_APPROVAL] : []),
       ];
-      await printPreview(context, decided, {
+      await printPreview(context, flags, {
         ...previewOfPlan(context, plan, effect, notes),
         json: () => context.out.json({ dry_run: true, moves, effect }),
       });
     },
-    commit: async () => {
-      const moves = await moveAll(journal, nodes, to, wordsOf(decided));
-      printMoves(context, moves, to, entrySizedLists(nodes, wordsOf(decided)).length === 1);
-      return moves.map(({ receipt }) => receipt);
+    commit: async (sender) => {
+      const moves: Move[] = [];
+      for (const step of steps) {
+        const receipt = await sender.send(step).catch(afterEntries(sender.receipts));
+        if (receipt !== undefined) moves.push({ nodes: step.request.move, receipt });
+      }
+      printMoves(context, moves, to, entrySizedLists(nodes, words).length === 1);
     },
   });
 }

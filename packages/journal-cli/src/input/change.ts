@@ -19,7 +19,7 @@ import { countDelta, formatCounts } from '../output/render.ts';
 import { checkUnset } from './declared.ts';
 import { checkedEntry } from './new-entry.ts';
 import { addCreateOption, checkNewNames, type CreateFlags } from './new-names.ts';
-import { stepsOf } from '../site/commit-plan.ts';
+import { stepsOf, wholeStep } from '../site/commit-plan.ts';
 import { commitToGroup } from '../site/group-values.ts';
 import { checkRehearsal, reportRehearsal } from '../site/omissions.ts';
 import { levelOf } from '../site/present.ts';
@@ -29,8 +29,7 @@ import { selectScope } from './nodes.ts';
 import { parseDuration } from './parse.ts';
 import type { ChangedScope } from './present-files.ts';
 import { readableSecrets } from './secret-modes.ts';
-import { addWayOptions, carryOut, changeOfEntries, reasonIn, type WayFlags } from '../site/carry-out.ts';
-import { withDelivery } from '../site/delivery.ts';
+import { addWayOptions, carryOut, changeOfEntries, wordsOf, type WayFlags } from '../site/carry-out.ts';
 import { namedAttributes } from './network-attributes.ts';
 
 export interface ChangeFlags extends NodesFlags, CreateFlags, SecretFlags, WayFlags {
@@ -124,30 +123,23 @@ export async function commitChange(
       );
     const { plan } = rehearsal;
     const isPlain = (flags.ttl ?? flags.parent ?? flags.bootConfig ?? flags.replace) === undefined;
-    const isDivided = plan !== undefined && isPlain && entries.length > 1;
-    const decided = await withDelivery(journal, flags, {
-      ...(isDivided ? { plan } : { entries, ...options }),
-      contents,
-    });
-    // Each node has another address, so an ordinary entry cannot hold the change.
-    const needsChange =
-      delta.network.some(hasRange) || (decided.delivery.plan !== undefined && entries.length > 1);
-    await carryOut(context, journal, decided, {
-      ...changeOfEntries(context, journal, decided, {
+    const reason = { ...wordsOf(flags), intent };
+    await carryOut(context, journal, flags, {
+      ...changeOfEntries(context, journal, flags, {
         entries,
         contents,
         options,
         describe: async ({ first, sequences, scopes }) =>
           `committed ${sequences} to ${scopes}: ${await countsOf(journal, first, delta)}`,
       }),
+      // If each node has another address, an ordinary entry cannot hold the change.
       ...(plan !== undefined &&
         isPlain &&
-        needsChange && {
-          commit: undefined,
-          steps: async () => stepsOf(journal, plan, { ...reasonIn(decided), intent }, await levelOf(journal)),
-        }),
+        (delta.network.some(hasRange)
+          ? { commit: undefined, whole: undefined, steps: stepsOf(plan, reason, await levelOf(journal)) }
+          : entries.length > 1 && { whole: wholeStep(plan, reason) })),
       hasPackages: delta.packages.length > 0,
-      remark: () => reportRehearsal(context, rehearsal, decided),
+      remark: () => reportRehearsal(context, rehearsal, flags),
     });
   });
 }

@@ -1,12 +1,13 @@
 /** Changes several compute nodes with one command. */
 import {
+  entrySeq,
   formatScope,
   nodesIn,
   type EntrySeq,
   type NewConfigEntry,
   type Scope,
 } from '@pact-journal/journal-state';
-import type { AppendOptions, EntryReceipt, JournalClient } from '@pact-journal/journal-client';
+import type { JournalClient, PreviewOptions } from '@pact-journal/journal-client';
 import type { CliContext } from '../context.ts';
 import { describeFailure, type CliError, exitCodeError } from '../errors.ts';
 import { printPending } from '../policy/approvals.ts';
@@ -15,6 +16,7 @@ import { formatCount } from '../output/tables.ts';
 import { checkedPreview } from '../output/preview.ts';
 import { dividedNote, fittingEntries } from './entry-sized.ts';
 import { withStoredSpellings } from './stored-spellings.ts';
+import type { Receipt } from '../site/sender.ts';
 
 /** Maximum number of simultaneous calls. */
 const CALLS_MAX = 64;
@@ -73,41 +75,47 @@ export function entriesFor(entry: NewConfigEntry, scopes: readonly Scope[]): rea
   return scopes.map((scope) => ({ ...entry, scope }));
 }
 
+interface Appending {
+  /** Returns undefined if the entry has become a rollout. */
+  readonly append: (entry: NewConfigEntry) => Promise<Receipt | undefined>;
+  readonly checking: PreviewOptions;
+}
+
 /** Appends entries that differ only in their scope, and prints one line about them. */
 export async function appendEach(
   context: CliContext,
   journal: JournalClient,
   entries: readonly NewConfigEntry[],
   describe: (appended: AppendedEntries) => Promise<string> | string,
-  options: AppendOptions = {},
-): Promise<readonly EntryReceipt[]> {
+  appending?: Appending,
+): Promise<void> {
   const whole = await withStoredSpellings(journal, entries);
   const parts = whole.flatMap(fittingEntries);
   const isDivided = parts.length > whole.length;
   if (isDivided) {
     // A refusal of a later part would leave half of the change.
-    for (const part of parts) await checkedPreview(journal, part, options);
+    for (const part of parts) await checkedPreview(journal, part, appending?.checking);
     context.out.warn(dividedNote(parts.length));
   }
-  const { done, failure } = await changeEach(
+  const { done: sent, failure } = await changeEach<NewConfigEntry, Receipt | undefined>(
     parts,
     ({ scope }) => formatScope(scope),
-    (entry) => journal.append(entry, options),
-    isDivided ? 1 : APPENDS_MAX,
+    appending?.append ?? ((entry) => journal.append(entry)),
+    isDivided ? 1 : appending ? CALLS_MAX : APPENDS_MAX,
     isDivided ? 'lists of nodes' : 'nodes',
   );
+  const done = sent.flatMap(({ item, result }) => (result ? { item, result } : []));
   if (context.globals.json)
     for (const { item, result } of done)
       context.out.json(receiptOf(item, result, isDivided ? parts : entries));
   else await printAppended(context, done, describe);
   if (failure !== undefined) throw failure;
-  return done.map(({ result }) => result);
 }
 
 /** Adds the names of the nodes if there are several entries, because receipts arrive in any order. */
 function receiptOf(
   { scope }: NewConfigEntry,
-  receipt: EntryReceipt,
+  receipt: Receipt,
   { length }: readonly NewConfigEntry[],
 ): object {
   if (length === 1 || scope === 'Global' || 'VCluster' in scope) return receipt;
@@ -116,7 +124,7 @@ function receiptOf(
 
 async function printAppended(
   context: CliContext,
-  done: Changes<NewConfigEntry, EntryReceipt>['done'],
+  done: Changes<NewConfigEntry, Receipt>['done'],
   describe: (appended: AppendedEntries) => Promise<string> | string,
 ): Promise<void> {
   for (const { result } of done)
@@ -124,13 +132,13 @@ async function printAppended(
   const inEffect = done.filter(({ result }) => result.pending_approval !== true);
   const [first] = inEffect;
   if (first === undefined) return;
-  const sequences = inEffect.map(({ result }) => result.sequence).sort((a, b) => a - b);
+  const sequences = inEffect.map(({ result }) => result.sequence ?? 0).sort((a, b) => a - b);
   const [lowest, highest] = [String(sequences[0]), String(sequences.at(-1))];
   const count = inEffect.length;
   const nodes = inEffect.reduce((sum, { item }) => sum + nodesIn(item.scope).length, 0);
   context.out.line(
     await describe({
-      first: first.result.sequence,
+      first: entrySeq(first.result.sequence ?? 0),
       sequences: count === 1 ? lowest : `${lowest} to ${highest}`,
       scopes: count === 1 ? describeScope(first.item.scope) : `${formatCount(nodes)} nodes`,
       count,

@@ -14,6 +14,8 @@ const SPARE_BYTES = 256 * 1024;
 
 const sizeOf = (json: unknown): number => Buffer.byteLength(JSON.stringify(json));
 
+export const fitsEntry = (fields: object): boolean => sizeOf(fields) <= ENTRY_SIZE_BYTES_MAX - ADDED_BYTES;
+
 /** Returns one list per entry. `fields`: what each of the entries contains next to its nodes. */
 export function entrySizedLists(
   nodes: readonly ComputeNodeId[],

@@ -19,7 +19,7 @@ export async function readableSecrets(
     )
     .map(({ key }) => key);
   if (keepingMode.length === 0) return [];
-  const preview = await journal.preview(entry);
+  const preview = await journal.preview(entry, { supersedes: true });
   const results = [preview, ...preview.nodes].flatMap(({ delta }) => delta.files);
   return keepingMode.filter((path) =>
     results.some((item) => item.key === path && ((modeOf(item) ?? 0) & READABLE_BY_ALL) !== 0),

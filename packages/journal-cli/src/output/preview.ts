@@ -1,22 +1,19 @@
 /** Prints the result of `--plan` and `--dry-run`. */
 import type { EntryPreview, JournalClient } from '@pact-journal/journal-client';
-import { RULES_NEWEST, scopeOfNodes, type NewConfigEntry } from '@pact-journal/journal-state';
+import { scopeOfNodes, type NewConfigEntry } from '@pact-journal/journal-state';
 import type { Effect } from '@pact-journal/journal-state/internal/effect';
-import type { MissingFile } from '@pact-journal/site-config/internal/files';
-import { changesOf, type Plan } from '@pact-journal/site-config/internal/plan';
+import type { Plan } from '@pact-journal/site-config/internal/plan';
 import { Option, type Command } from 'commander';
 import type { CliContext } from '../context.ts';
 import { CliError } from '../errors.ts';
 import { dividedNote, fittingEntries } from '../input/entry-sized.ts';
-import { effectOf, printEffect, printMarkdown } from './effect.ts';
+import { printEffect, printMarkdown } from './effect.ts';
 import { jsonOfPlan, printPlan } from './plan.ts';
 import { countDelta, describeScope, formatCounts, printDelta } from './render.ts';
 import { counted } from './tables.ts';
 
 export interface PreviewFlags {
   readonly markdown?: boolean;
-  readonly reboot?: boolean;
-  readonly rolloutOptions?: object;
 }
 
 export const DRY_RUN = 'this was a dry run, so nothing was committed';
@@ -56,17 +53,6 @@ export async function printPreview(
     );
 }
 
-/** Returns the effect of a plan, or undefined if it is empty. */
-export async function effectOfPlan(
-  journal: JournalClient,
-  plan: Plan,
-  contents?: readonly MissingFile[],
-  { reboot, rolloutOptions }: PreviewFlags = {},
-): Promise<Effect | undefined> {
-  const changes = changesOf(plan, RULES_NEWEST);
-  return changes.length === 0 ? undefined : effectOf(journal, { changes, reboot, rolloutOptions }, contents);
-}
-
 /** Returns the preview of a plan with this effect. */
 export function previewOfPlan(
   { out }: CliContext,
@@ -99,7 +85,7 @@ export async function previewEntries(
   journal: JournalClient,
   entries: readonly NewConfigEntry[],
   flags: PreviewFlags,
-  contents?: readonly MissingFile[],
+  effect: Effect | undefined,
   options: Parameters<JournalClient['preview']>[1] = {},
 ): Promise<void> {
   const previews: EntryPreview[] = [];
@@ -108,16 +94,6 @@ export async function previewEntries(
   if (parts.length > entries.length && options.rollout === undefined)
     context.out.warn(dividedNote(parts.length));
   for (const entry of parts) previews.push(await checkedPreview(journal, entry, options));
-  const effect = await effectOf(
-    journal,
-    {
-      entries: parts,
-      reboot: flags.reboot,
-      rolloutOptions: flags.rolloutOptions,
-      replace: options.replace === true,
-    },
-    contents,
-  );
   const deltas = previews.flatMap(({ delta, nodes }) =>
     nodes.length === 0 ? [{ node_ids: [], delta }] : nodes,
   );

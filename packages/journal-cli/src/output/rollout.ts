@@ -4,11 +4,12 @@ import {
   isQueued,
   NODE_STATE_WORDS,
   pauseWords,
+  type ListedRollout,
   type RolloutStatus,
 } from '@pact-journal/journal-state/internal/rollouts';
 import type { CliContext } from '../context.ts';
 import { formatCount } from './tables.ts';
-import { inSiteWords } from '@pact-journal/journal-state/internal/effect';
+import { accessWords, inSiteWords } from '@pact-journal/journal-state/internal/effect';
 import { formatTime } from './render.ts';
 
 /** Returns the state and the progress in one line. */
@@ -39,11 +40,17 @@ function countsOf({ nodes, plan }: RolloutStatus): string {
 export const withoutSigns = (names: string): string =>
   `${names}: cannot check its vital signs: needs a newer pact-node`;
 
-export function printRollout({ globals, out }: CliContext, status: RolloutStatus): void {
+export const restoredAccessWords = (access: readonly string[]): string =>
+  `the undo gives access back: ${accessWords(access)}`;
+
+export function printRollout({ globals, out }: CliContext, status: ListedRollout): void {
   if (globals.json) return out.json(status);
   const { author, message, nodes, scopes, undo } = status;
   out.line(rolloutHeadline(status));
   out.line(`  ${scopes}, by ${out.names.of(author)}${message === '' ? '' : `: ${inSiteWords(message)}`}`);
+  if (status.replaced_by && status.state !== 'undone')
+    out.line(`  partly replaced by entry ${status.replaced_by.join(', ')}`);
+  if (status.restores_access) out.line(`  ${restoredAccessWords(status.restores_access)}`);
   if (status.plan.reboot && (status.ended_by === undefined || undo?.rebooting))
     out.line(
       `  reboots ${status.plan.reboot.nodes ? `${formatCount(status.plan.reboot.nodes.length)} of ` : ''}its nodes${undo ? ' again' : ''}, at most ${formatCount(status.plan.reboot.max_down)} at a time`,
@@ -60,6 +67,11 @@ export function printRollout({ globals, out }: CliContext, status: RolloutStatus
     out.line(`  ${names}: ${NODE_STATE_WORDS[state]}${first === '' ? '' : `: ${first}`}`);
     for (const line of more) out.line(`    ${line}`);
   }
+  const phases = (status.phases ?? []).filter(({ phase }) => phase !== 'serving');
+  if (phases.length > 0)
+    out.line(
+      `  phases: ${phases.map(({ count, phase, since }) => `${formatCount(count)} ${phase} since ${formatTime(since)}`).join(', ')}`,
+    );
   if (status.jobs_end_by !== undefined)
     out.line(
       status.jobs_end_by === 'unknown'

@@ -1,6 +1,6 @@
 /** `pact-journal policy approvals|approve`: changes that wait for a second person. */
 import type { DecisionReceipt, JournalClient } from '@pact-journal/journal-client';
-import { effectSummary } from '@pact-journal/journal-state/internal/effect';
+import { effectSummary, replacementWords } from '@pact-journal/journal-state/internal/effect';
 import type { Command } from 'commander';
 import type { CliContext } from '../context.ts';
 import { CliError, describeFailure, EXIT_CODES } from '../errors.ts';
@@ -9,6 +9,7 @@ import { addAuthorOptions, authorOf, type AuthorFlags } from '../options.ts';
 import { effectOf, printEffect } from '../output/effect.ts';
 import { formatTime } from '../output/render.ts';
 import { printTable, shorten } from '../output/tables.ts';
+import { rolloutName } from '@pact-journal/journal-state/internal/rollouts';
 
 /** A change of many nodes has a long scope. */
 const SCOPE_WIDTH = 60;
@@ -79,9 +80,12 @@ async function approvalsOf(
   return [...new Map(found.map((each) => [each.approval_id, each])).values()];
 }
 
-/** Returns the next approval under a separate name, if the change needs another one. */
-const nextOf = ({ approval_id }: DecisionReceipt): object =>
-  approval_id === undefined ? {} : { pending_approval: true, next_approval_id: approval_id };
+/** Returns what follows an approval: another one, a rollout, or the replacement of other changes. */
+const nextOf = ({ approval_id, result }: DecisionReceipt): object => ({
+  ...(approval_id !== undefined && { pending_approval: true, next_approval_id: approval_id }),
+  ...(result?.outcome === 'rollout' && { rollout: rolloutName(result.sequence ?? 0) }),
+  ...(result?.replaces.length && { replaces: result.replaces }),
+});
 
 /** Prints a decision for `--json`. Only an approval has a receipt and an effect. */
 export function printDecision(
@@ -102,7 +106,7 @@ export function registerApprove(policy: Command, context: CliContext): void {
   const command = policy
     .command('approve')
     .description(
-      'Approve a change of another person, and print it. It takes effect at once, so read it with "show" first.',
+      'Approve a change of another person, and print it. It is committed or rolled out at once, so read it with "show" first.',
     )
     .argument('<approval>', 'its id from "policy approvals"; "show" prints the change')
     .option('-m, --message <text>', 'why');
@@ -115,8 +119,12 @@ export function registerApprove(policy: Command, context: CliContext): void {
       const decision = 'approved';
       const next = await journal.decideApproval(approval, decision, authorOf(flags), flags.message);
       if (context.globals.json) return printDecision(context, approval, decision, next, effect);
-      if (effect !== undefined) await printEffect(context.out, effect);
+      if (effect !== undefined)
+        await printEffect(context.out, { ...effect, ...(next.result && { replaces: [] }) });
       context.out.line(`approval ${approval} ${decision}`);
+      const { outcome, replaces = [], sequence = 0 } = next.result ?? {};
+      if (outcome === 'rollout') context.out.line(`started ${rolloutName(sequence)}`);
+      for (const each of replaces) context.out.line(replacementWords(each));
       if (next.approval_id !== undefined) printPending(context, next.approval_id);
     }),
   );

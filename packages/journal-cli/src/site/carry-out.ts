@@ -2,7 +2,7 @@
 import type { AppendOptions, JournalClient } from '@pact-journal/journal-client';
 import type { NewConfigEntry } from '@pact-journal/journal-state';
 import { RULES_FOR_VITAL_SIGNS } from '@pact-journal/journal-state/internal/commands';
-import { rolloutName, type RolloutPlan } from '@pact-journal/journal-state/internal/rollouts';
+import { rolloutName } from '@pact-journal/journal-state/internal/rollouts';
 import {
   acceptedLossesIn,
   isSignName,
@@ -10,7 +10,6 @@ import {
   SIGN_NAMES_MAX,
   withAcceptedLosses,
 } from '@pact-journal/journal-state/internal/signs';
-import type { MissingFile } from '@pact-journal/site-config/internal/files';
 import type { Command } from 'commander';
 import type { CliContext } from '../context.ts';
 import { notePackagePolicy } from '../output/effect.ts';
@@ -19,17 +18,18 @@ import { storeContents } from '../input/contents.ts';
 import { appendEach, type AppendedEntries } from '../input/each-node.ts';
 import { addAuthorOptions, authorOf, type AuthorFlags } from '../options.ts';
 import { addMarkdownOption, previewEntries, type PreviewFlags } from '../output/preview.ts';
-import { commitSteps, rolloutStep, type CommitReason, type Step } from './commit-plan.ts';
+import { fittingEntries } from '../input/entry-sized.ts';
+import { entryStep, type CommitReason } from './commit-plan.ts';
+import { downgradeWarnings } from './downgrades.ts';
+import { describedBy, planRequests, type Planned, type Requests, type Step } from './requests.ts';
+import { printContained, Sender } from './sender.ts';
 import { addRolloutOptions, checkRolloutFlags, type RolloutFlags } from './rollout.ts';
-import { addWaitOptions, waitForNodes, type WaitedEntry, type WaitFlags } from './wait.ts';
-import type { Decided } from './delivery.ts';
+import { addWaitOptions, waitForNodes, type WaitFlags } from './wait.ts';
 
 export interface WayFlags extends AuthorFlags, PreviewFlags, RolloutFlags, WaitFlags {
   readonly message?: string;
   readonly dryRun?: boolean;
 }
-
-export type DecidedFlags = WayFlags & Decided;
 
 function addLoss(name: string, earlier: readonly string[] = []): readonly string[] {
   if (!isSignName(name))
@@ -70,25 +70,18 @@ export function addWayOptions(
   return addAuthorOptions(addWaitOptions(addCheckOptions(addMarkdownOption(command))));
 }
 
-export const reasonIn = (flags: DecidedFlags): CommitReason => ({
-  author: authorOf(flags),
-  message: flags.message,
-  rollout: flags.delivery.plan,
-});
-
 export const wordsOf = (flags: WayFlags): Pick<WayFlags, 'message'> & Pick<CommitReason, 'author'> => ({
   author: authorOf(flags),
   ...(flags.message === undefined ? {} : { message: flags.message }),
 });
 
-export interface CheckedChange {
-  /** The journal needs these first. */
-  readonly contents?: readonly MissingFile[] | undefined;
-  /** Prints what the change would do. Throws if the journal would refuse it. */
-  readonly plan?: () => Promise<void> | void;
-  readonly steps: (rollout: RolloutPlan | undefined) => Promise<readonly Step[]> | readonly Step[];
-  /** Without a rollout, commits in place of the steps, and prints the command's own words. */
-  readonly commit?: (() => Promise<readonly WaitedEntry[]>) | undefined;
+export interface CheckedChange extends Requests {
+  /** The dry run, if the command has already needed it. */
+  readonly planned?: Planned;
+  /** Prints what the change would do. */
+  readonly plan?: (planned: Planned) => Promise<void> | void;
+  /** Sends the steps, and prints the command's own words about them. */
+  readonly commit?: ((sender: Sender) => Promise<void>) | undefined;
   /** Without the sequence of an entry, `--wait` waits for all nodes. */
   readonly waitsForAll?: boolean;
   /** The rollouts that already contain a part of the change. `--wait` follows them too. */
@@ -114,40 +107,36 @@ async function warnOfOlderMembers({ out }: CliContext, journal: JournalClient): 
 export async function carryOut(
   context: CliContext,
   journal: JournalClient,
-  flags: DecidedFlags,
+  flags: WayFlags,
   change: CheckedChange,
 ): Promise<void> {
-  const { already_in: running, note } = flags.delivery;
-  if (running !== undefined) {
-    const receipt = { rollout: rolloutName(running), sequence: running };
-    if (context.globals.json) context.out.json(receipt);
-    else context.out.line(`already in ${receipt.rollout}`);
-    if (flags.dryRun === true) return;
-    await change.finish?.();
-    return waitForNodes(context, journal, [receipt], flags);
-  }
+  const { contents = [], steps, whole } = change;
   if (acceptedLossesIn(flags.message).length > 0) await warnOfOlderMembers(context, journal);
-  context.out.contents.add(change.contents ?? []);
+  context.out.contents.add(contents);
   if (flags.dryRun === true) {
-    await change.plan?.();
+    const planned = change.planned ?? (await planRequests(journal, flags, change));
+    if (planned.containedIn !== undefined) return void printContained(context, planned.containedIn);
+    await change.plan?.(planned);
     return change.remark?.();
   }
-  const rollout = flags.delivery.plan;
-  const commit = rollout === undefined ? change.commit : undefined;
-  const steps = commit === undefined ? await change.steps(rollout) : [];
-  if (rollout !== undefined && steps.length > 1)
-    throw new CliError(
-      'usage',
-      '--rollout: the nodes would get different interfaces: use "apply" with a site',
-    );
-  for (const warning of (await flags.downgrades?.()) ?? []) context.out.warn(warning);
-  await storeContents(journal, change.contents ?? [], authorOf(flags));
-  const receipts = await (commit?.() ?? commitSteps(context, steps, true));
-  await change.finish?.();
-  change.remark?.();
-  if (note !== undefined) context.out.note(note);
-  const started = receipts[0]?.rollout;
-  if (started !== undefined && rollout?.rolling && (flags.wait ?? flags.waitTimeout) === undefined)
+  // A rollout is one entry, so a change of several steps needs a dry run to find its form.
+  const hasForms = (whole !== undefined || steps.length > 1) && flags.now !== true;
+  const planned = change.planned ?? (hasForms ? await planRequests(journal, flags, change) : undefined);
+  for (const warning of await downgradeWarnings(journal, describedBy(steps), contents))
+    context.out.warn(warning);
+  await storeContents(journal, contents, authorOf(flags));
+  const sender = new Sender(context, journal, flags);
+  try {
+    if (whole && (planned?.rollout ?? planned?.containedIn) !== undefined) await sender.sendAll([whole]);
+    else await (change.commit?.(sender) ?? sender.sendAll(steps));
+    await change.finish?.();
+    change.remark?.();
+  } finally {
+    sender.report();
+  }
+  const { receipts } = sender;
+  const started = receipts[0]?.index === undefined ? undefined : receipts[0].rollout;
+  if (started !== undefined && (flags.wait ?? flags.waitTimeout) === undefined)
     context.out.note(`follow it with "pact-journal rollout status ${started} --wait"`);
   const sequence = receipts[0]?.sequence;
   if (change.hasPackages === true && sequence !== undefined)
@@ -167,16 +156,25 @@ interface Entries extends Pick<CheckedChange, 'contents'> {
 }
 
 /** Returns the change that consists of ordinary entries. */
-export const changeOfEntries = (
+export function changeOfEntries(
   context: CliContext,
   journal: JournalClient,
-  flags: DecidedFlags,
+  flags: WayFlags,
   { entries, describe, contents, options = {} }: Entries,
-): CheckedChange & { readonly commit: () => Promise<readonly WaitedEntry[]> } => ({
-  contents,
-  plan: () =>
-    previewEntries(context, journal, entries, flags, contents, { ...options, rollout: flags.delivery.plan }),
-  steps: (rollout) =>
-    rollout ? entries.map((entry) => rolloutStep(journal, { entry, ...options }, rollout)) : [],
-  commit: () => appendEach(context, journal, entries, describe, options),
-});
+): CheckedChange & { readonly commit: (sender: Sender) => Promise<void> } {
+  const stepOf = (entry: NewConfigEntry): Step => entryStep(entry, options.replace);
+  const [steps, [only, other]] = [entries.flatMap(fittingEntries).map(stepOf), entries];
+  const checking = { ...options, supersedes: flags.queue !== true };
+  return {
+    contents,
+    steps,
+    whole: only && !other && steps.length > 1 ? stepOf(only) : undefined,
+    plan: ({ effect, rollout }) =>
+      previewEntries(context, journal, entries, flags, effect, { ...checking, rollout }),
+    commit: (sender) =>
+      appendEach(context, journal, entries, describe, {
+        checking,
+        append: (entry) => sender.send(stepOf(entry)),
+      }),
+  };
+}

@@ -6,7 +6,7 @@ import type { MissingFile } from '@pact-journal/site-config/internal/files';
 import { effectOf, type DescribedChange } from '../output/effect.ts';
 
 /** A rollback of a whole scope has no delta. */
-export const canDowngrade = (delta: StateDelta | null, replaces = false): boolean =>
+const canDowngrade = (delta: StateDelta | null, replaces = false): boolean =>
   delta === null ||
   delta.packages.some(({ action }) => replaces || action === 'Unset') ||
   delta.files.some(({ key }) => replaces || key === UPDATES_PATH);

@@ -9,13 +9,12 @@ import { keepSecrets } from '../input/kept-secrets.ts';
 import { withWholeInterfaces } from '../input/network-attributes.ts';
 import type { CreateFlags } from '../input/new-names.ts';
 import { similar } from '../input/suggestions.ts';
-import { DRY_RUN, effectOfPlan, NEEDS_APPROVAL, previewOfPlan, printPreview } from '../output/preview.ts';
+import { DRY_RUN, NEEDS_APPROVAL, previewOfPlan, printPreview } from '../output/preview.ts';
 import { formatCount } from '../output/tables.ts';
-import { checkSteps, stepsOf, type CommitReason } from './commit-plan.ts';
+import { stepsOf, type CommitReason } from './commit-plan.ts';
 import { checkRehearsal, rehearseOn, reportRehearsal, type RehearsalFlags } from './omissions.ts';
 import { levelOf, readPresent } from './present.ts';
-import { carryOut, reasonIn, type WayFlags } from './carry-out.ts';
-import { withDelivery } from './delivery.ts';
+import { carryOut, wordsOf, type WayFlags } from './carry-out.ts';
 import { overrideWarnings } from './overrides.ts';
 
 interface GroupFlags extends CreateFlags, RehearsalFlags, WayFlags {
@@ -72,19 +71,16 @@ export async function commitToGroup(
     files,
   );
   checkRehearsal(rehearsal, flags);
-  const decided = await withDelivery(journal, flags, { plan: rehearsal.plan, contents });
-  const steps = stepsOf(journal, rehearsal.plan, { ...reasonIn(decided), intent }, await levelOf(journal));
-  const isWaiting = decided.delivery.already_in === undefined && (await checkSteps(steps));
+  const steps = stepsOf(rehearsal.plan, { ...wordsOf(flags), intent }, await levelOf(journal));
   for (const warning of overrideWarnings(present, rehearsal.plan)) context.out.warn(warning);
-  reportRehearsal(context, rehearsal, decided);
-  await carryOut(context, journal, decided, {
+  reportRehearsal(context, rehearsal, flags);
+  await carryOut(context, journal, flags, {
     contents,
     hasPackages: wanted.packages.length > 0,
-    steps: () => steps,
-    plan: async () => {
-      const effect = await effectOfPlan(journal, rehearsal.plan, contents, decided);
+    steps,
+    plan: async ({ effect, isWaiting }) => {
       const plan = { ...rehearsal.plan, parts: rehearsal.shown };
-      await printPreview(context, decided, previewOfPlan(context, plan, effect, []));
+      await printPreview(context, flags, previewOfPlan(context, plan, effect, []));
       context.out.note(`nodes in the group: ${formatCount(nodes.length)}; ${DRY_RUN}`);
       if (isWaiting) context.out.note(NEEDS_APPROVAL);
     },

@@ -4,8 +4,7 @@ import type { JournalClient } from '@pact-journal/journal-client';
 import {
   isQueued,
   parseNodeLimit,
-  parseRolloutPlan,
-  type RolloutPlan,
+  strictPlanOf,
   type RolloutStatus,
 } from '@pact-journal/journal-state/internal/rollouts';
 import { reasonIn, type ReasonCode } from '@pact-journal/journal-state/internal/reasons';
@@ -14,6 +13,7 @@ import type { CliContext } from '../context.ts';
 import { CliError, describeFailure, EXIT_CODES } from '../errors.ts';
 import { parseCount, parseDuration } from '../input/parse.ts';
 import { printRollout, rolloutHeadline, withoutSigns } from '../output/rollout.ts';
+import type { DeliveryOptions } from '@pact-journal/journal-state/internal/effect';
 
 /** Durations are in seconds. */
 export interface RolloutFlags {
@@ -24,7 +24,7 @@ export interface RolloutFlags {
   readonly reboot?: boolean;
   /** Limits `reboot` to these sorted nodes. No option sets it. */
   readonly rebootNodes?: readonly string[] | undefined;
-  readonly maxDown?: number;
+  readonly maxDown?: string;
   readonly bootTimeout?: number;
   readonly maxFailed?: string;
   readonly drain?: boolean;
@@ -33,7 +33,7 @@ export interface RolloutFlags {
   readonly now?: boolean;
 }
 
-export const ROLLOUT_FLAGS = [
+const ROLLOUT_FLAGS = [
   'rollout',
   'healthyFor',
   'silentAfter',
@@ -62,7 +62,6 @@ const OPTION_OF_FIELD: Readonly<Record<string, string>> = {
   timeout_seconds: '--wave-timeout in seconds',
   waves: '--rollout',
   'reboot.boot_seconds': '--boot-timeout in seconds',
-  'reboot.max_down': '--max-down',
 };
 
 export function addRolloutOptions(command: Command): Command {
@@ -72,7 +71,7 @@ export function addRolloutOptions(command: Command): Command {
     .addOption(
       new Option(
         '--rollout <waves>',
-        'give the change to one wave at a time, such as 1,10%,100%, canaries first; revert it if a node fails',
+        'the waves, such as 1,10%,100%; without the policy rollout, add --max-failed 4% to keep jobs running',
       ),
     )
     .addOption(
@@ -91,8 +90,8 @@ export function addRolloutOptions(command: Command): Command {
     .option('--reboot', 'for a rollout: drain, reboot, check and resume each node')
     .option(
       '--max-down <count>',
-      'how many nodes can be drained or down at a time (default: from the policy, or 1)',
-      parseCount('--max-down', 1),
+      'how many nodes can be drained or down at a time, such as 3 or 5% (default: from the policy, or 5%; strict: 1)',
+      (text) => (text.endsWith('%') ? text : String(parseCount('--max-down', 1)(text))),
     )
     .option(
       '--boot-timeout <duration>',
@@ -107,54 +106,42 @@ export function addRolloutOptions(command: Command): Command {
         'reboot',
       ]),
     )
-    .option('--queue', 'for a rollout: wait for the rollouts that conflict with it')
+    .option(
+      '--queue',
+      'for a rollout: wait for the rollouts that it overlaps, instead of replacing their values',
+    )
     .addOption(
-      new Option('--now', 'commit at once, although the policy has a rollout').conflicts([...ROLLOUT_FLAGS]),
+      new Option('--now', 'commit at once, despite the policy rollout and open rollouts').conflicts([
+        ...ROLLOUT_FLAGS,
+      ]),
     );
 }
+
+export const optionsOf = (flags: RolloutFlags): DeliveryOptions => ({
+  now: flags.now,
+  waves: flags.rollout,
+  max_down: flags.maxDown,
+  max_failed: flags.maxFailed,
+  healthy_seconds: flags.healthyFor,
+  silent_seconds: flags.silentAfter,
+  timeout_seconds: flags.waveTimeout,
+  boot_seconds: flags.bootTimeout,
+  reboot: flags.reboot,
+  reboot_nodes: flags.rebootNodes,
+  drain: flags.drain,
+  together: flags.together,
+  queue: flags.queue,
+});
 
 /** Checks the values of the options. Whether they need `--rollout` depends on the policy. */
 export function checkRolloutFlags(flags: RolloutFlags): void {
-  strictPlanOf({ rollout: '1', reboot: flags.bootTimeout === undefined, ...flags });
-}
-
-/** Returns the plan of a change to which no policy applies, or undefined without `--rollout`. */
-export function strictPlanOf({
-  drain,
-  queue,
-  maxFailed,
-  rollout,
-  healthyFor,
-  silentAfter,
-  waveTimeout,
-  reboot,
-  rebootNodes,
-  maxDown,
-  bootTimeout,
-}: RolloutFlags): RolloutPlan | undefined {
-  if (reboot !== true && (maxDown ?? bootTimeout) !== undefined)
-    throw new CliError('usage', '--max-down and --boot-timeout are for reboots: add --reboot');
-  if (rollout === undefined) {
-    if ((drain ?? queue ?? maxFailed) !== undefined)
-      throw new CliError('usage', '--drain, --queue and --max-failed need waves: add --rollout 1,10%,100%');
-    if (reboot === true) throw new CliError('usage', '--reboot needs waves: add --rollout 1,10%,100%');
-    if ((healthyFor ?? silentAfter ?? waveTimeout) === undefined) return undefined;
-    throw new CliError(
-      'usage',
-      '--healthy-for, --silent-after and --wave-timeout need waves: add --rollout 1,10%,100%',
-    );
-  }
-  const times = {
-    healthy_seconds: healthyFor ?? 30,
-    silent_seconds: silentAfter ?? 90,
-    timeout_seconds: waveTimeout ?? (reboot === true ? 7 * 86_400 : 3_600),
-    ...(reboot === true && {
-      reboot: { boot_seconds: bootTimeout ?? 900, max_down: maxDown ?? 1, nodes: rebootNodes },
-    }),
-  };
+  const { bootTimeout, maxDown, maxFailed, reboot, rollout = '1' } = flags;
+  if (reboot !== true && bootTimeout !== undefined)
+    throw new CliError('usage', '--boot-timeout is for reboots: add --reboot');
   try {
+    if (maxDown !== undefined) parseNodeLimit(maxDown, '--max-down', 1);
     if (maxFailed !== undefined) parseNodeLimit(maxFailed, '--max-failed', 0);
-    return parseRolloutPlan({ ...times, waves: rollout }, '');
+    strictPlanOf({ ...optionsOf(flags), waves: rollout }, 1);
   } catch (cause) {
     const text = describeFailure(cause).message.replace(
       /^[\w.]+/u,

@@ -4,6 +4,7 @@ import { formatScope, nodesIn, type Declaration } from '@pact-journal/journal-st
 import {
   partsOf,
   RULES_FOR_INTENTS,
+  RULES_FOR_OPEN_CHANGES,
   type Holding,
   type Intent,
 } from '@pact-journal/journal-state/internal/commands';
@@ -17,12 +18,14 @@ import { leftoverNotes } from './leftovers.ts';
 import { ownGroups } from './own-groups.ts';
 import { changedPolicies, type ChangedPolicy } from './policies.ts';
 import { all, hasSites, levelOf, readPresent } from './present.ts';
-import { nameOf, rolloutsWith, stagedEntries, withStaged } from './staged.ts';
+import { isStrict, nameOf, rolloutsWith, stagedEntries, withStaged } from './staged.ts';
 import { withTtls } from './temporary.ts';
 import { overrideWarnings } from './overrides.ts';
+import { earlierRevisions, joinedPlan, withdrawals } from './revision.ts';
 
 export interface PlanFlags {
   readonly dryRun?: boolean;
+  readonly now?: boolean;
   readonly overwrite?: boolean;
   readonly prune?: boolean;
   readonly restoreSecrets?: boolean;
@@ -54,7 +57,7 @@ export async function sitePlanOf(
   const [prune, isComplete] = [flags.prune === true, site.isComplete === true];
   const isProtected = site.refusesConflicts === true && flags.overwrite !== true;
   // A rollout that is committed between these two reads is in both, which is harmless.
-  const staged = await stagedEntries(journal, level);
+  const staged = await stagedEntries(journal, level, site.id);
   const [stored, held] = await Promise.all([
     readPresent(journal),
     hasIntents && site.id !== undefined && (isComplete || site.refusesConflicts === true)
@@ -66,7 +69,9 @@ export async function sitePlanOf(
     ? { ...present, declarations: claimed(present.declarations, site, held, isProtected) }
     : present;
   const expected = staged.reduce<Present>(withStaged, compared);
-  const policies = await changedPolicies(journal, site, staged, held);
+  // With --now, the site also commits what its strict rollouts contain.
+  const continuing = staged.filter((each) => flags.now !== true || !isStrict(each));
+  const policies = await changedPolicies(journal, site, continuing, held);
   const ownNodes = [
     ...(held ?? []).flatMap((each) => ('key' in each ? [] : nodesIn(each.scope))),
     ...staged
@@ -91,7 +96,17 @@ export async function sitePlanOf(
     hasIntents && !isFirst
       ? replacedBy(journal, { ...plan, policies: policies.map(({ changed }) => changed) })
       : [];
-  let wanted = planSite(site, expected, options);
+  const earlier = await earlierRevisions(staged, site, checkout);
+  const planOfSite = (): Plan => {
+    const plan = planSite(site, expected, options);
+    if (staged.length === 0 || level < RULES_FOR_OPEN_CHANGES) return plan;
+    const overtaken =
+      continuing.length < staged.length
+        ? [planSite(site, continuing.reduce<Present>(withStaged, compared), options)]
+        : [];
+    return joinedPlan([withdrawals(site, compared, expected, earlier), ...overtaken, plan], present);
+  };
+  let wanted = planOfSite();
   let replaced = await ask(wanted);
   const warnings =
     isProtected && !hasIntents
@@ -108,7 +123,7 @@ export async function sitePlanOf(
     );
   }
   if (options.keptSecrets.size > files.absent.size) {
-    wanted = planSite(site, expected, options);
+    wanted = planOfSite();
     replaced = await ask(wanted);
   }
   // Without an ID, the site's own entries look like those of other commands.

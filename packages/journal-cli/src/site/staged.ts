@@ -1,16 +1,42 @@
 /** Lets `apply` treat the changes of uncommitted rollouts as present, so that applying a site again is no conflict. */
 import type { JournalClient } from '@pact-journal/journal-client';
 import { entrySeq, formatScope, type ConfigEntry, type Declaration } from '@pact-journal/journal-state';
-import { partsOf, RULES_FOR_BUSY_CLUSTERS } from '@pact-journal/journal-state/internal/commands';
+import {
+  partsOf,
+  RULES_FOR_BUSY_CLUSTERS,
+  RULES_FOR_OPEN_CHANGES,
+} from '@pact-journal/journal-state/internal/commands';
 import { itemsIn, nameOfKey, type Plan, type Present } from '@pact-journal/site-config/internal/plan';
 
-/** Returns the first entries of the uncommitted rolling plans, the oldest first. Those with a TTL declare nothing that lasts. */
-export async function stagedEntries(journal: JournalClient, level: number): Promise<readonly ConfigEntry[]> {
+/**
+ * Returns the first entries of the uncommitted rollouts, the oldest first, each with what is left of its change. Those with a TTL declare
+ * nothing that lasts. A strict one counts only if the site can replace it as its own.
+ */
+export async function stagedEntries(
+  journal: JournalClient,
+  level: number,
+  site: string | undefined,
+): Promise<readonly ConfigEntry[]> {
   const listed = level < RULES_FOR_BUSY_CLUSTERS ? [] : await journal.changes.rollouts.list({});
-  const open = listed.filter(({ ended_by, plan }) => ended_by === undefined && plan.rolling !== undefined);
-  const entries = await Promise.all(open.reverse().map(({ sequence }) => journal.entry(entrySeq(sequence))));
-  return entries.filter(({ ttl_seconds }) => ttl_seconds === null);
+  const entries = await Promise.all(
+    listed
+      .filter(({ ended_by }) => ended_by === undefined)
+      .reverse()
+      .map(async ({ revised_by, sequence }) => {
+        const start = await journal.entry(entrySeq(sequence));
+        const { change } = revised_by === undefined ? start : await journal.entry(entrySeq(revised_by));
+        return { ...start, ...(change && { change }) };
+      }),
+  );
+  return entries.filter(
+    (entry) =>
+      entry.ttl_seconds === null &&
+      (!isStrict(entry) || (level >= RULES_FOR_OPEN_CHANGES && entry.policy_ref === site)),
+  );
 }
+
+export const isStrict = ({ rollout }: ConfigEntry): boolean =>
+  rollout?.step === 'start' && rollout.plan.rolling === undefined;
 
 export const nameOf = ({ group, scope, kind, item }: Declaration): string =>
   `${formatScope(group === undefined ? scope : { Group: group })} ${nameOfKey(kind, item.key)}`;

@@ -15,11 +15,10 @@ import { RULES_FOR_SELECTED_REBOOTS } from '@pact-journal/journal-state/internal
 import { deltaOfDocument, NewFiles } from '@pact-journal/site-config/internal/files';
 import type { CliContext } from '../context.ts';
 import { CliError } from '../errors.ts';
-import { DRY_RUN, effectOfPlan, NEEDS_APPROVAL, previewOfPlan, printPreview } from '../output/preview.ts';
+import { DRY_RUN, NEEDS_APPROVAL, previewOfPlan, printPreview } from '../output/preview.ts';
 import { counted, shorten } from '../output/tables.ts';
-import { carryOut, reasonIn, type WayFlags } from '../site/carry-out.ts';
-import { checkSteps, stepsOf } from '../site/commit-plan.ts';
-import { withDelivery } from '../site/delivery.ts';
+import { carryOut, wordsOf, type WayFlags } from '../site/carry-out.ts';
+import { stepsOf } from '../site/commit-plan.ts';
 import { levelOf } from '../site/present.ts';
 import { adoptedIn, checkNoOtherAdoption } from './adopted.ts';
 import { namedChoices, offersOf, pendingChoices, withChoices, type Adoption } from './choice.ts';
@@ -59,6 +58,7 @@ export async function adopt(
   await checkNoOtherAdoption(
     journal,
     adoptions.map(({ vcluster }) => vcluster),
+    flags.now === true,
   );
   const impacts = [];
   for (const adoption of adoptions) {
@@ -213,17 +213,13 @@ async function commit(
     };
   });
   const [plan, contents] = [{ groups: [], moves: [], parts }, await files.checked(journal)];
-  const decided = await withDelivery(journal, flags, { plan, contents });
   // The journal refuses the change if the file has changed since it was read.
   const intent = { base: entryCount - 1 };
-  const steps = stepsOf(journal, plan, { ...reasonIn(decided), intent }, await levelOf(journal));
-  const isWaiting = await checkSteps(steps);
-  await carryOut(context, journal, decided, {
+  await carryOut(context, journal, flags, {
     contents,
-    steps: () => steps,
-    plan: async () => {
-      const effect = await effectOfPlan(journal, plan, contents, decided);
-      await printPreview(context, decided, previewOfPlan(context, plan, effect, notes));
+    steps: stepsOf(plan, { ...wordsOf(flags), intent }, await levelOf(journal)),
+    plan: async ({ effect, isWaiting }) => {
+      await printPreview(context, flags, previewOfPlan(context, plan, effect, notes));
       context.out.note(isWaiting ? `${DRY_RUN}; ${NEEDS_APPROVAL}` : DRY_RUN);
     },
   });

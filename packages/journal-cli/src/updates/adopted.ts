@@ -22,10 +22,11 @@ export async function adoptedIn(journal: JournalClient, VCluster: string): Promi
   }
 }
 
-/** Throws if a rollout or a request changes the file too. A later adoption would lack its ID, and so revert it. */
+/** Throws if a rollout or a request changes the file too. A later adoption would lack its ID, and so revert it. `--now` replaces a rollout. */
 export async function checkNoOtherAdoption(
   journal: JournalClient,
   vclusters: readonly string[],
+  isNow: boolean,
 ): Promise<void> {
   const changesFile = (entry: ConfigEntry): boolean =>
     (entry.change?.values ?? [entry]).some(
@@ -41,10 +42,12 @@ export async function checkNoOtherAdoption(
         'refused',
         `request ${approval_id} already changes the adopted updates: approve or deny it first`,
       );
-  for (const { ended_by, name, sequence } of await journal.changes.rollouts.list({}))
-    if (ended_by === undefined && changesFile(await journal.entry(entrySeq(sequence))))
+  for (const { ended_by, name, sequence, revised_by = sequence } of isNow
+    ? []
+    : await journal.changes.rollouts.list({}))
+    if (ended_by === undefined && changesFile(await journal.entry(entrySeq(revised_by))))
       throw new CliError(
         'refused',
-        `${name} already changes the adopted updates: wait for its end with "pact-journal rollout status ${name} --wait"`,
+        `${name} already changes the adopted updates: wait for its end with "pact-journal rollout status ${name} --wait", or replace it with --now`,
       );
 }

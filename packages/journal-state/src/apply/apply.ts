@@ -44,7 +44,10 @@ export function applyEnvelope(
     if (json['rules'] === undefined && rules === undefined && parsed !== undefined)
       tables.rules = rulesFor(parsed);
     hasNoOverlays = raiseLevel(tables);
-    const isPlain = text !== undefined && parsed?.type === 'AppendEntry' && parsed.rollout === undefined;
+    const isPlain =
+      text !== undefined &&
+      parsed?.type === 'AppendEntry' &&
+      (parsed.rollout ?? parsed.submitted) === undefined;
     const known = isPlain ? commandTextIn(text, json, parsed) : undefined;
     // The entry is the only object in such a command.
     if (isPlain && known !== undefined)
@@ -62,6 +65,7 @@ export function applyEnvelope(
       if (time > tables.clock && command.type !== 'RaiseFeatureLevel') tables.clock = time;
       const name = tables.rules < RULES_FOR_LONG_HISTORIES ? undefined : parseAuthorName(json['author_name']);
       tables.supersedes = isSuperseding(tables, command);
+      tables.deliveryOptions = 'submitted' in command ? command.submitted.options : undefined;
       const applied = rowOf(command).apply(tables, command);
       supersede(tables, command, applied);
       outcome = remembered(tables, request, applied);
@@ -74,6 +78,7 @@ export function applyEnvelope(
   } finally {
     tables.rules = RULES_NEWEST;
     tables.supersedes = false;
+    tables.deliveryOptions = undefined;
   }
   return hasNoOverlays ? { ...outcome, changes: { ...outcome.changes, staleOverlays: 'all' } } : outcome;
 }

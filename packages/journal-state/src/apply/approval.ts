@@ -69,9 +69,17 @@ export function askingVCluster(
 }
 
 /** Returns the proposal of a change that is requested now. */
-export function proposalOf(tables: Tables, entry_type: EntryType): Proposal {
+export function proposalOf(
+  tables: Tables,
+  entry_type: EntryType,
+  options: Proposal['options'] = tables.deliveryOptions,
+): Proposal {
   const nowMs = timestampToMs(tables.clock) ?? 0;
-  return { entry_type, expires_at: msToTimestamp(nowMs + APPROVAL_WINDOW_SECONDS * 1000) };
+  return {
+    entry_type,
+    expires_at: msToTimestamp(nowMs + APPROVAL_WINDOW_SECONDS * 1000),
+    ...(options && { options }),
+  };
 }
 
 /**
@@ -112,7 +120,7 @@ function approvedEntry(tables: Tables, pending: PendingApproval, decision: Decis
       decision,
       ...(policy === undefined ? {} : { policy }),
       ...(rollout === undefined ? {} : { rollout }),
-      ...(again ? { proposal: proposalOf(tables, pending.entry_type) } : {}),
+      ...(again ? { proposal: proposalOf(tables, pending.entry_type, asked.proposal?.options) } : {}),
     },
   };
 }

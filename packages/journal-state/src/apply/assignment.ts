@@ -73,6 +73,10 @@ export function needsApproval(tables: Tables, command: AssignNodes): boolean {
   return from !== command.vcluster_id && isProtected(tables, from, command.vcluster_id);
 }
 
+/** Like `needsApproval`, but also for the removal of a node without a virtual cluster. */
+export const moveWantsApproval = (tables: Tables, command: AssignNodes): boolean =>
+  needsApproval(tables, command) || (command.remove === true && isProtected(tables));
+
 /** Returns true if one of the virtual clusters requires a second person, or one whose templates list all nodes. */
 const isProtected = (tables: Tables, ...vclusters: readonly (VClusterId | null)[]): boolean =>
   vclusters.some((id) => id !== null && tables.policies.twoPersons.has(id)) ||

@@ -39,7 +39,7 @@ export function commitChange(tables: Tables, command: ChangeToCommit): Appended 
   );
 }
 
-function entryOf(tables: Tables, command: ChangeToCommit): Merged {
+export function entryOfChange(command: ChangeToCommit): Merged {
   const { author, parent = null, policy_ref = null, rollout, ttl_seconds = null } = command;
   const { intent, ...bare } = command.change;
   // Caches recognize a change by its identity.
@@ -60,7 +60,7 @@ function entryOf(tables: Tables, command: ChangeToCommit): Merged {
     ttl_seconds,
   };
   const extras = { change, ...(rollout && { rollout: { plan: rollout, step: 'start' as const } }) };
-  return merged(tables, entry, extras);
+  return { entry, extras };
 }
 
 /** Returns the entry, and whether a second person must approve it. @throws JournalStateError with the code of the broken rule */
@@ -78,7 +78,8 @@ export function checkCommitChange(
       checkSecretFiles(tables, { author, entry_type: 'Commit', state_delta: delta });
   const isWaiting = wantsApproval(tables, change);
   if (isWaiting) checkPending(tables, author);
-  return { ...entryOf(tables, command), isWaiting };
+  const { entry, extras } = entryOfChange(command);
+  return { ...merged(tables, entry, extras), isWaiting };
 }
 
 /** Checks a change against the present state. `asked`: the request, if the change is being approved. */

@@ -49,7 +49,8 @@ import {
   revokeNode,
 } from './enrollment.ts';
 import { applyAppend, checkAppend } from './entry-command.ts';
-import { checkDecision, checkPolicyCommand, decideApproval, setPolicy } from './entry.ts';
+import { checkDecision, decideApproval } from './decision.ts';
+import { checkPolicyCommand, setPolicy } from './entry.ts';
 import { checkGroup, setGroup } from './group.ts';
 import { NO_CHANGES, OK, type ApplyOutcome, type StateChanges } from './outcome.ts';
 import { checkName, checkPending } from './quota.ts';
@@ -68,6 +69,7 @@ import {
 import { checkUserRevocation, revokeUser } from './users.ts';
 import { parseFieldNames } from '../parse/intent.ts';
 import { mergedPolicy } from './merged.ts';
+import { parseSubmission } from '../parse/submission.ts';
 
 export type CommandOf<Type> = Extract<JournalCommand, { readonly type: Type }>;
 
@@ -106,6 +108,7 @@ const policyCommand = objectOf<CommandOf<'SetPolicy'>>({
   fields: parseFieldNames,
   message: wordsOrNothing,
   policy: (json, path) => parsePolicy(json, undefined, path),
+  submitted: parseSubmission,
   supersedes: trueOrNothing,
   type: () => 'SetPolicy',
   vcluster_id: id,
@@ -139,6 +142,7 @@ const COMMANDS: { readonly [Type in JournalCommand['type']]: CommandRow<CommandO
       entry: parseNewEntry,
       replace: trueOrNothing,
       rollout: optional(parseRolloutPlan),
+      submitted: parseSubmission,
       supersedes: trueOrNothing,
       type: () => 'AppendEntry',
     }),
@@ -199,6 +203,7 @@ const COMMANDS: { readonly [Type in JournalCommand['type']]: CommandRow<CommandO
       message: wordsOrNothing,
       node_id: id,
       remove: trueOrNothing,
+      submitted: parseSubmission,
       supersedes: trueOrNothing,
       type: () => 'AssignNode',
       vcluster_id: (json, path) => (json === null ? null : id(json, path)),
@@ -213,6 +218,7 @@ const COMMANDS: { readonly [Type in JournalCommand['type']]: CommandRow<CommandO
       message: wordsOrNothing,
       node_ids: parseNodes,
       remove: trueOrNothing,
+      submitted: parseSubmission,
       supersedes: trueOrNothing,
       type: () => 'AssignNodes',
       vcluster_id: orNull(id),
@@ -228,6 +234,7 @@ const COMMANDS: { readonly [Type in JournalCommand['type']]: CommandRow<CommandO
       message: wordsOrNothing,
       name: parseGroupName,
       node_ids: orNull(parseMembers),
+      submitted: parseSubmission,
       supersedes: trueOrNothing,
       type: () => 'SetGroup',
     }),
@@ -410,6 +417,7 @@ const COMMANDS: { readonly [Type in JournalCommand['type']]: CommandRow<CommandO
       pending: (json, path) =>
         entrySeqOrNull(json, path) ?? refuse(path, 'the sequence of a PendingApproval', json),
       reason: wordsOrNothing,
+      rollout: optional(parseRolloutPlan),
       supersedes: trueOrNothing,
       type: () => 'DecideApproval',
     }),
@@ -424,6 +432,7 @@ const COMMANDS: { readonly [Type in JournalCommand['type']]: CommandRow<CommandO
       message: wordsOrNothing,
       policy_ref: wordsOrNothing,
       rollout: optional(parseRolloutPlan),
+      submitted: parseSubmission,
       supersedes: trueOrNothing,
       type: () => 'CommitChange',
     }),

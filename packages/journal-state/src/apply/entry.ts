@@ -1,24 +1,18 @@
-/**
- * Checks an entry against the present state of the journal, and applies it. For AppendEntry, SetPolicy and
- * DecideApproval.
- */
+/** Checks an entry against the present state of the journal, and applies it. For AppendEntry and SetPolicy. */
 import { JournalStateError } from '../errors.ts';
 import { temporaryPartOf } from '../parse/change-parts.ts';
 import { refuse } from '../parse/fields.ts';
-import { formatScope, namesNode, nodesIn, sameScope, singleScope } from '../parse/scope.ts';
+import { formatScope, namesNode, sameScope, singleScope } from '../parse/scope.ts';
 import type { Tables } from '../tables/tables.ts';
 import { enforcedObjection } from '../policy/converging.ts';
-import { checkEntryAgainstRollouts, checkMovedAgainstRollouts } from '../rollouts/guards.ts';
+import { checkEntryAgainstRollouts } from '../rollouts/guards.ts';
 import { assignedTo } from '../tables/nodes.ts';
 import { timestampToMs } from '../timestamp.ts';
 import type { EntrySeq, Identity, NewConfigEntry, Scope, VClusterId, VClusterPolicy } from '../types.ts';
-import { append, appendPolicy, appendSpecial, ask, changesOf } from './append.ts';
+import { append, appendPolicy, ask, changesOf } from './append.ts';
 import type { Appended } from './append.ts';
-import { checkApprovedMove } from './assignment.ts';
-import { checkChange } from './change.ts';
 import { checkSecretFiles } from './content.ts';
-import { decisionEntry, proposedType, twoPersonVCluster } from './approval.ts';
-import type { DecideApproval } from './approval.ts';
+import { proposedType, twoPersonVCluster } from './approval.ts';
 import { withEmergencyTtl } from './emergency-ttl.ts';
 import { wholeEntry } from './modify.ts';
 import { checkNodeList } from './node-list.ts';
@@ -27,7 +21,7 @@ import { checkHistory, checkName, checkQuotas } from './quota.ts';
 import { checkErased } from './secrets.ts';
 import { isSystem, SYSTEM_IDENTITY } from '../policy/system.ts';
 import { RECORD_TYPES } from '../parse/entry.ts';
-import { merged, withContents, type Merged } from './merged.ts';
+import { merged } from './merged.ts';
 
 /**
  * Appends an entry in its normal form. @throws JournalStateError with the code of the broken rule. Then nothing has
@@ -48,48 +42,10 @@ export function appendEntry(tables: Tables, entry: NewConfigEntry): Appended {
 }
 
 /**
- * Approves, rejects or ends a pending approval by appending one entry. @throws JournalStateError with the code of the
- * broken rule. Then nothing has changed
- */
-export function decideApproval(tables: Tables, command: DecideApproval): Appended {
-  const decided = checkDecision(tables, command);
-  if (typeof decided === 'number') return { sequence: decided, changes: { staleOverlays: NO_VCLUSTERS } };
-  const { entry, extras } = decided;
-  const { policy, proposal } = extras;
-  if (entry.entry_type === 'PolicyUpdate' && policy !== undefined)
-    return appendPolicy(tables, entry, policy, extras);
-  const ending = proposal === undefined ? withEmergencyTtl(tables, entry) : entry;
-  const appended = withContents(tables, decided, () => appendSpecial(tables, ending, extras));
-  return proposal === undefined ? appended : { ...appended, pending: true };
-}
-
-/**
- * Returns the entry that follows from a decision, after checking it against the present state. @throws
- * JournalStateError with the code of the broken rule
- */
-export function checkDecision(tables: Tables, command: DecideApproval): Merged | EntrySeq {
-  const decided = decisionEntry(tables, command);
-  if (typeof decided === 'number') return decided;
-  const { entry, extras } = decided;
-  if (extras.change !== undefined) {
-    const plan = extras.rollout?.step === 'start' ? extras.rollout.plan : undefined;
-    checkChange(tables, entry.author, extras.change, plan, command.pending);
-    return merged(tables, entry, extras, command.pending);
-  }
-  const { assignment } = extras;
-  if (assignment !== undefined) checkMovedAgainstRollouts(tables, nodesIn(entry.scope), assignment.to);
-  checkEntry(tables, entry, assignment !== undefined);
-  if (assignment !== undefined)
-    for (const id of nodesIn(entry.scope)) checkApprovedMove(tables, id, assignment, command.pending);
-  const result = merged(tables, entry, extras, command.pending);
-  return { ...result, entry: wholeEntry(tables, result.entry) };
-}
-
-/**
  * Checks an entry in its normal form against the present state. @throws JournalStateError with the code of the broken
  * rule
  */
-export function checkEntry(tables: Tables, entry: NewConfigEntry, isMove = false): void {
+export function checkEntry(tables: Tables, entry: NewConfigEntry, ignoresRollouts = false): void {
   checkNodeList(tables, entry);
   checkReport(entry);
   checkParent(tables, entry);
@@ -97,7 +53,7 @@ export function checkEntry(tables: Tables, entry: NewConfigEntry, isMove = false
   if (entry.entry_type === 'EmergencyEnd') checkEmergencyEnd(tables, entry);
   if (entry.expires !== undefined) checkExpiry(tables, entry, entry.expires);
   if (entry.entry_type === 'AutoConverge' && tables.rules >= 1) checkConverging(tables, entry);
-  if (!isMove) checkEntryAgainstRollouts(tables, entry);
+  if (!ignoresRollouts) checkEntryAgainstRollouts(tables, entry);
   checkErased(tables, entry);
   checkQuotas(tables, entry);
 }

@@ -222,6 +222,11 @@ const FEATURES: readonly Feature[] = [
   feature(16, 'replace parts of open rollouts', (command) => 'supersedes' in command),
   feature(
     16,
+    'let the leader plan a change',
+    (command) => 'submitted' in command || (command.type === 'DecideApproval' && 'rollout' in command),
+  ),
+  feature(
+    16,
     'share a drain between rollouts',
     (command) =>
       command.type === 'StepRollout' &&

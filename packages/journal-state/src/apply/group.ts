@@ -6,7 +6,7 @@ import { foldNames } from '../parse/fold-names.ts';
 import { protectedReaders } from '../policy/reach.ts';
 import { checkOverlap, checkRequired } from '../rollouts/guards.ts';
 import type { Tables } from '../tables/tables.ts';
-import type { JournalCommand, NodeGroup } from '../types.ts';
+import type { Change, JournalCommand, NodeGroup } from '../types.ts';
 import { appendSpecial } from './append.ts';
 import type { Appended } from './append.ts';
 import { wantsApproval } from './change-reach.ts';
@@ -30,12 +30,7 @@ export function setGroup(tables: Tables, command: SetGroup): Appended | { readon
   const words = `group ${name}${nodes === null ? ' removed' : `: ${shortened(foldNames(nodes))}`}`;
   const text = message === undefined ? words : `${words}: ${message}`;
   const change = { groups: [group], moves: [], values: [] };
-  // The nodes get other values, or other output of a template, so this is a change of their configuration.
-  if (
-    tables.scopes.groups.get(name)?.allCells().length ||
-    (wantsApproval(tables, change) && deliversLiquid(tables)) ||
-    protectedReaders(tables, () => true).length > 0
-  )
+  if (changesNodes(tables, name, change))
     return commitChange(tables, { author, change, message: text, type: 'CommitChange' });
   return appendSpecial(
     tables,
@@ -51,6 +46,21 @@ export function setGroup(tables: Tables, command: SetGroup): Appended | { readon
       ttl_seconds: null,
     },
     { group },
+  );
+}
+
+/** Returns true if the nodes get other values, or other output of a template. */
+const changesNodes = (tables: Tables, name: string, change: Change): boolean =>
+  (tables.scopes.groups.get(name)?.allCells().length ?? 0) > 0 ||
+  (wantsApproval(tables, change) && deliversLiquid(tables)) ||
+  protectedReaders(tables, () => true).length > 0;
+
+export function groupWantsApproval(tables: Tables, { name, node_ids: nodes }: SetGroup): boolean {
+  const change = { groups: [{ name, nodes }], moves: [], values: [] };
+  return (
+    tables.groups.changedBy({ name, nodes }).length > 0 &&
+    changesNodes(tables, name, change) &&
+    wantsApproval(tables, change)
   );
 }
 

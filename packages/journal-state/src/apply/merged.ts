@@ -128,7 +128,10 @@ export function sameRequest(
   // Moves and groups have further conditions at the approval, so any later entry can have outdated them.
   if (extras.change && rearranges(extras.change) && newest.sequence < tables.entries.length - 1)
     return undefined;
-  if (textOf(tables.entries.get(newest.sequence)) !== textOf({ ...entry, ...extras })) return undefined;
+  const asked = tables.entries.get(newest.sequence);
+  if (canonicalJson(asked.proposal?.options ?? null) !== canonicalJson(tables.deliveryOptions ?? null))
+    return undefined;
+  if (textOf(asked) !== textOf({ ...entry, ...extras })) return undefined;
   try {
     merged(tables, entry, extras, newest.sequence);
     return newest.sequence;

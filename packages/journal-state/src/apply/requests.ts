@@ -25,7 +25,15 @@ export function requestOf(
   if (command === undefined) return { caller: '', command: undefined, request_id };
   const author = authorOf(command);
   const caller = parseCaller(envelope['caller']) ?? (author === undefined ? '' : payerOf(author));
-  return { caller, command: recordDigest(json ?? canonicalJson(command)), request_id };
+  return { caller, command: recordDigest(json ?? askedBy(command)), request_id };
+}
+
+/** Leaves out what the leader has decided, because the conditions can change before a retry. */
+function askedBy(command: JournalCommand): string {
+  if ('submitted' in command) return command.submitted.digest;
+  if (command.type !== 'DecideApproval') return canonicalJson(command);
+  const { rollout: _plan, supersedes: _supersedes, ...asked } = command;
+  return canonicalJson(asked);
 }
 
 /** Returns the first request with this ID, or undefined if the command is no repeat. */

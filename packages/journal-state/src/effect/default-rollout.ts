@@ -1,56 +1,75 @@
 /** Combines the policies of the virtual clusters that a change reaches with the options of its command. */
-import { parseMembers } from '../parse/change.ts';
-import { boolean } from '../parse/fields.ts';
 import { arrayOf, objectOf, type Parser } from '../parse/object.ts';
 import { parsePolicy } from '../parse/policy.ts';
-import { optional, parseRolloutPlan, parseSequence } from '../parse/rollout.ts';
-import { parseNodeLimit, parseWaves, waveSizes } from '../parse/waves.ts';
+import { optional, parseRolloutPlan } from '../parse/rollout.ts';
+import { DELIVERY_FIELDS } from '../parse/submission.ts';
+import { waveSizes } from '../parse/waves.ts';
 import type { RolloutPlan } from '../rollout-types.ts';
 import { countOf, ROLLING_DEFAULTS } from '../rollouts/settings.ts';
-import type { ComputeNodeId, VClusterPolicy } from '../types.ts';
+import type { DeliveryOptions } from '../submission-types.ts';
+import type { VClusterPolicy } from '../types.ts';
 
-/** What a command asks for. Each value overrides the policies. */
-export interface RolloutOptions {
-  readonly waves?: string | undefined;
-  readonly max_down?: string | undefined;
-  readonly max_failed?: string | undefined;
-  readonly healthy_seconds?: number | undefined;
-  readonly silent_seconds?: number | undefined;
-  readonly timeout_seconds?: number | undefined;
-  readonly boot_seconds?: number | undefined;
-  readonly reboot?: boolean | undefined;
-  /** Limits `reboot` to these nodes. */
-  readonly reboot_nodes?: readonly ComputeNodeId[] | undefined;
-  readonly drain?: boolean | undefined;
-  readonly together?: boolean | undefined;
-  readonly queue?: boolean | undefined;
-  /** The nodes that leave their virtual cluster are removed. That alone changes nothing on them. */
-  readonly is_removal?: boolean | undefined;
+/** The options of `DescribeEffect`, with which older clients choose a method. */
+export interface RolloutOptions extends DeliveryOptions {
   /** The policies after the change, for the first request, which does not contain the change. */
   readonly policies?: readonly VClusterPolicy[] | undefined;
 }
 
-/** `rollingPlanOf` checks the ranges of the times. */
 export const parseRolloutOptions: Parser<RolloutOptions> = objectOf<RolloutOptions>({
-  waves: optional(parseWaves),
-  max_down: optional((json, path) => parseNodeLimit(json, path, 1)),
-  max_failed: optional((json, path) => parseNodeLimit(json, path, 0)),
-  healthy_seconds: optional(parseSequence),
-  silent_seconds: optional(parseSequence),
-  timeout_seconds: optional(parseSequence),
-  boot_seconds: optional(parseSequence),
-  reboot: optional(boolean),
-  reboot_nodes: optional(parseMembers),
-  drain: optional(boolean),
-  together: optional(boolean),
-  queue: optional(boolean),
-  is_removal: optional(boolean),
+  ...DELIVERY_FIELDS,
   policies: optional(arrayOf((json, path) => parsePolicy(json, undefined, path), 'an array')),
 });
 
 /** Returns true if the options ask for a rolling plan even without the policy. */
-export const asksForRolling = ({ waves, drain, together, queue, max_failed }: RolloutOptions): boolean =>
-  together === true || (waves !== undefined && (drain ?? queue ?? max_failed) !== undefined);
+export function asksForRolling({
+  waves,
+  drain,
+  together,
+  queue,
+  max_down,
+  max_failed,
+  reboot,
+}: DeliveryOptions): boolean {
+  // A strict plan can limit only its reboots.
+  const limit = max_failed ?? (reboot === true ? undefined : max_down);
+  return together === true || (waves !== undefined && (drain ?? queue ?? limit) !== undefined);
+}
+
+export const asksForRollout = ({ is_removal: _, now: _now, ...options }: DeliveryOptions): boolean =>
+  Object.values(options).some((value) => value !== undefined);
+
+export const POLICY_ADVICE = 'add policy.rollout = "1,10%,100%" to the virtual cluster';
+
+/** Returns why the options cannot work without the policy `rollout`, or undefined. */
+export function missingWaves(options: DeliveryOptions): string | undefined {
+  if (options.waves !== undefined || !asksForRollout(options)) return undefined;
+  const subject =
+    options.reboot === true
+      ? '--reboot needs'
+      : asksForRolling({ ...options, waves: '1' })
+        ? '--drain, --queue, --max-down and --max-failed need'
+        : '--healthy-for, --silent-after and --wave-timeout need';
+  return `${subject} waves: ${POLICY_ADVICE}, or pass --rollout 1,10%,100% --max-failed ${ROLLING_DEFAULTS.max_failed}`;
+}
+
+/** Returns the plan for `waves` if neither a policy nor an option asks for a rolling one. */
+export const strictPlanOf = (options: DeliveryOptions, total: number): RolloutPlan =>
+  parseRolloutPlan(
+    {
+      healthy_seconds: options.healthy_seconds ?? 30,
+      ...(options.reboot === true && {
+        reboot: {
+          boot_seconds: options.boot_seconds ?? 900,
+          max_down: countOf(options.max_down ?? '1', total),
+          nodes: options.reboot_nodes,
+        },
+      }),
+      silent_seconds: options.silent_seconds ?? 90,
+      timeout_seconds: options.timeout_seconds ?? (options.reboot === true ? 7 * 86_400 : 3_600),
+      waves: options.waves,
+    },
+    '',
+  );
 
 /** Returns waves of which none is larger than in any candidate. */
 function smallestWaves(candidates: readonly string[], total: number): string {

@@ -2,6 +2,14 @@
 import type { RolloutNodeState, RolloutStatus } from '../rollout-types.ts';
 import { inSiteWords } from '../config/site-kinds.ts';
 
+/** A rollout as `ListRollouts` returns it. */
+export interface ListedRollout extends RolloutStatus {
+  /** The newest entry that has revised its change. That entry contains what is left. */
+  readonly revised_by?: number;
+  /** The access that the change has removed, and that its undo gives back. */
+  readonly restores_access?: readonly string[];
+}
+
 /** In the order in which the console lists them. */
 export const NODE_STATE_WORDS: Readonly<Record<RolloutNodeState, string>> = {
   failed: 'failed',
@@ -14,8 +22,8 @@ export const NODE_STATE_WORDS: Readonly<Record<RolloutNodeState, string>> = {
   pending: 'pending',
 };
 
-export const isQueued = ({ plan, reason, state }: RolloutStatus): boolean =>
-  state === 'running' && plan.rolling?.queue === true && reason.startsWith('the end of rollout-');
+export const isQueued = ({ blocked_by, state }: RolloutStatus): boolean =>
+  state === 'running' && blocked_by !== undefined;
 
 /** Returns why an uncommitted rollout is paused, and what to do. */
 export const pauseWords = ({ name, reason }: RolloutStatus): string =>

@@ -1,6 +1,7 @@
 /** The description of what a change does. The server computes it, and the command line and the console display it. */
 import type { Decision, DeltaItem, DeltaKind, EntrySeq, Timestamp, VClusterId } from '../types.ts';
 import type { RolloutPlan, RolloutStatus } from '../rollout-types.ts';
+import type { ReplacedRollout } from '../submission-types.ts';
 
 /** Compute nodes as a host list. A very long list is cut, and then ends with `…`. */
 export interface Hosts {
@@ -102,6 +103,8 @@ export interface Effect extends Hosts {
   readonly decision?: DecisionEffect;
   /** For the start of a rollout, and for the request for it. The rest describes its whole change. */
   readonly rollout?: RolloutEffect;
+  /** For a change that is not made yet: the open rollouts whose values it replaces. */
+  readonly replaces?: readonly ReplacedRollout[];
   /** @internal */
   readonly delivery?: ChangeDelivery;
 }

@@ -18,6 +18,7 @@ import type {
 } from './types.ts';
 import { isSaidInFull, itemWords, line, type EffectLine, type Wording } from './item-words.ts';
 import { inSiteWords, itemName, SITE_KINDS, siteKey } from '../config/site-kinds.ts';
+import type { ReplacedRollout } from '../submission-types.ts';
 
 export interface EffectSection {
   readonly title?: string;
@@ -140,6 +141,23 @@ function outcomeWords({ ended_by, name, node_count, nodes, state }: RolloutEffec
     : `${name} is ${state}; its waves have reached ${reached}`;
 }
 
+const ACCESS_SHOWN = 10;
+
+export const accessWords = (all: readonly string[]): string =>
+  all.slice(0, ACCESS_SHOWN).join(', ') +
+  (all.length > ACCESS_SHOWN ? ` and ${number(all.length - ACCESS_SHOWN)} more` : '');
+
+const AFTER_REPLACEMENT = {
+  part: 'the rest of it continues',
+  whole: 'that rollout ends',
+  committed: 'it is committed, but some nodes still wait for it',
+} as const;
+
+export function replacementWords({ author, extent, item_count, items, rollout }: ReplacedRollout): string {
+  const more = item_count > items.length ? ` and ${number(item_count - items.length)} more` : '';
+  return `replaces ${items.join(', ') || 'values'}${more} of ${rollout}${author === undefined ? '' : ` by ${author}`}; ${AFTER_REPLACEMENT[extent]}`;
+}
+
 const titleOf = (part: EffectPart): string => (part.scope === undefined ? named(part) : part.scope);
 
 /** Returns the whole description, except the decision. It is empty if nothing changes. */
@@ -169,6 +187,7 @@ export function effectWords(effect: Effect, wording: Wording = {}): readonly Eff
     ...(effect.notes ?? []).map(({ nodes, text }) =>
       line((nodes === '' ? '' : `${nodes}: `) + inSiteWords(text), 'changed'),
     ),
+    ...(effect.replaces ?? []).map((each) => line(replacementWords(each), 'changed')),
     ...omitted.map((each) => line(`not shown: ${inSiteWords(each.what)}${on(each)}`, 'changed')),
     ...(effect.restricted === true && !isComparison && policy.length === 0
       ? [line('this covers only the nodes and values that you can read', 'quiet')]

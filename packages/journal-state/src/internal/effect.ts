@@ -3,3 +3,4 @@ export * from '../effect/words.ts';
 export * from '../effect/item-words.ts';
 export * from '../config/site-kinds.ts';
 export * from '../effect/searched-lines.ts';
+export type { ChangeOutcome, DeliveryOptions, ReplacedRollout } from '../submission-types.ts';

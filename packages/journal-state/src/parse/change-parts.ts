@@ -79,7 +79,9 @@ export function entryIn(entry: ConfigEntry, scope: Scope): ConfigEntry {
 }
 
 /** Returns what ends with the TTL of an entry. A rollout with a TTL comes from an ordinary entry, so its change has one part. */
-export function temporaryPartOf(entry: ConfigEntry): Pick<ConfigEntry, 'scope' | 'state_delta'> {
+export function temporaryPartOf(
+  entry: Pick<ConfigEntry, 'change' | 'scope' | 'state_delta'>,
+): Pick<ConfigEntry, 'scope' | 'state_delta'> {
   const { scope, state_delta } = entry.change?.values[0] ?? entry;
   assert(scope === 'Global' || !('Group' in scope), 'the values of a group have no TTL');
   return { scope, state_delta };

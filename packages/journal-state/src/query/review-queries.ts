@@ -28,6 +28,10 @@ import { JournalStateError } from '../errors.ts';
 import { policyAfter } from '../intent/policies.ts';
 import { stagingOf } from '../moment/staged.ts';
 import { SiteOrigins } from './site-origins.ts';
+import { accessChangeBy, type AccessChange, type AccessQuestion } from './access.ts';
+import { proposedType } from '../apply/approval.ts';
+import { moveWantsApproval } from '../apply/assignment.ts';
+import { groupWantsApproval } from '../apply/group.ts';
 
 export class ReviewQueries {
   readonly #tables: Tables;
@@ -96,6 +100,29 @@ export class ReviewQueries {
       if (error instanceof JournalStateError) return { entry: request };
       throw error;
     }
+  }
+
+  /** @internal */
+  accessChangeBy(change: Change, question?: AccessQuestion): AccessChange {
+    return accessChangeBy(this.#tables, change, question);
+  }
+
+  /** Returns the entry that has the change of a rollout, as it is now or was right after the entry `at`. @internal */
+  revisionOf(id: number, at = Infinity): ConfigEntry {
+    const { entries, rollouts } = this.#tables;
+    return entries.get(rollouts.all.get(id)?.revisions?.findLast((each) => each <= at) ?? id);
+  }
+
+  /** Returns true if the command would wait for a second person. @internal */
+  holds(command: JournalCommand): boolean {
+    const tables = this.#tables;
+    if (command.type === 'AppendEntry') return proposedType(tables, command.entry) !== undefined;
+    if (command.type === 'CommitChange') return wantsApproval(tables, command.change);
+    if (command.type === 'SetGroup') return groupWantsApproval(tables, command);
+    if (command.type === 'SetPolicy') return tables.policies.twoPersons.has(command.vcluster_id);
+    return (
+      (command.type === 'AssignNode' || command.type === 'AssignNodes') && moveWantsApproval(tables, command)
+    );
   }
 
   wantsApproval(change: Change): boolean {

@@ -17,9 +17,21 @@ import type { Steps } from '../steps.ts';
 import type { Tables } from '../tables/tables.ts';
 import type { Change, DeltaItem, NewConfigEntry } from '../types.ts';
 import type { RolloutPlan } from '../rollout-types.ts';
+import { rollbackReference } from '../rollouts/rollback-reference.ts';
 
 const hadTtl = ({ expirations, fold }: Tables, { setBy }: KeyVersion): boolean =>
   (expirations.dueMs(setBy) ?? fold.endedBy(setBy)) !== undefined;
+
+export const nothingToRollOut = (parent: number | null): string =>
+  `nothing to roll out: the configuration is as after entry ${String(parent)}`;
+
+/** Returns an undo in the form for a rollout, which lists the earlier values. Returns other commands unchanged. */
+export function undoAsValues(command: CommitChange): CommitChange {
+  const { undoes, ...change } = command.change;
+  if (undoes === undefined) return command;
+  const { message = `undoes ${String(undoes)}` } = command;
+  return { ...command, change, message, policy_ref: rollbackReference(undoes - 1) };
+}
 
 /** `after`: the present moment with the rollback on top. Returns a reason if there can be no such rollout. */
 export function* stagedRollbackSteps(
@@ -46,7 +58,7 @@ export function* stagedRollbackSteps(
     if (cells.length > 0) parts.push({ scope, delta });
     yield;
   }
-  if (parts.length === 0) return `nothing to roll out: the configuration is as after entry ${String(parent)}`;
+  if (parts.length === 0) return nothingToRollOut(parent);
   const restoring = !isPlain && parent !== null && { restores: parent };
   return {
     author,

@@ -50,6 +50,7 @@ import type { PresentNode } from './nodes.ts';
 import { OverlayTable } from './overlays.ts';
 import { PolicyTable } from './policies.ts';
 import { RequestTable } from './requests.ts';
+import type { DeliveryOptions } from '../submission-types.ts';
 
 /** The time of a journal without commands. */
 export const FIRST_TIME: Timestamp = '0000-01-01T00:00:00.000Z';
@@ -86,6 +87,8 @@ export class Tables {
   rules: number = RULES_NEWEST;
   /** The present command replaces what it overlaps in rollouts. @internal */
   supersedes = false;
+  /** The options that the present command stores if it needs an approval. @internal */
+  deliveryOptions: DeliveryOptions | undefined;
   /** See `levelOfRules`. It never decreases. */
   featureLevel = 0;
   /** The latest time of a command. No later record has an earlier time. */

@@ -3,7 +3,9 @@ import type { ComputeNodeId, JournalState } from '@pact-journal/journal-state';
 import type { Steps } from '@pact-journal/journal-state/internal/config';
 import {
   asksForRolling,
+  POLICY_ADVICE,
   rollingPlanOf,
+  strictPlanOf,
   type ChangeDelivery,
   type RolloutOptions,
 } from '@pact-journal/journal-state/internal/rollouts';
@@ -13,8 +15,7 @@ import { managesPackages, type NodeContacts } from './notes.ts';
 import { refusalOf } from './rollout-notes.ts';
 import { changesOf, hasRunningRollouts, overlapOf } from './running-rollouts.ts';
 
-const UNPROTECTED =
-  'nothing will be reverted if this change breaks a node: add policy.rollout = "1,10%,100%" to the virtual cluster, or pass --rollout';
+const UNPROTECTED = `nothing will be reverted if this change breaks a node: ${POLICY_ADVICE}`;
 
 /**
  * Returns a test whether a node runs pact-node, or may do so. If a member did not answer, or if this one `hasJustStarted`, a node that
@@ -51,7 +52,7 @@ function* untriedPackages(
   isAvailable: (id: ComputeNodeId) => boolean,
 ): Steps<string | undefined> {
   const { after, changes, findings } = compared;
-  if (changes.every(({ change }) => change?.policies === undefined)) return undefined;
+  if (changes.every(({ change, policy }) => (change?.policies ?? policy) === undefined)) return undefined;
   const tried = new Set(Array.from(canaries, (id) => after.version.assignment(id)));
   const untried = yield* nodesAmong(
     findings.needs.get('package')?.whom ?? [],
@@ -62,8 +63,9 @@ function* untriedPackages(
   return `with manage_packages, ${nodes} would install and remove the declared packages at once, without a rollout: pass --now to accept that`;
 }
 
+/** A client of the released methods chooses a strict plan itself, so only a superseding change gets one here. */
 export function* deliveryOf(
-  { state, rights }: Reader,
+  { state, rights, supersedes = false }: Reader,
   compared: Compared,
   options: RolloutOptions,
   isRunning: (id: ComputeNodeId) => boolean,
@@ -71,11 +73,16 @@ export function* deliveryOf(
   const { after, before, findings } = compared;
   const changes =
     hasRunningRollouts(state) || !rights.readsEverything ? yield* changesOf(state, compared.changes) : [];
-  const { overlaps, alreadyIn } = yield* overlapOf(state, changes);
+  const { overlaps, alreadyIn } = yield* overlapOf(
+    state,
+    changes,
+    state.rollouts.active.filter(({ plan }) => supersedes || plan.rolling !== undefined),
+  );
   if (
     alreadyIn !== undefined &&
     compared.changes.every(
-      ({ entry_type, ttl_seconds = null }) => entry_type === 'Commit' && ttl_seconds === null,
+      ({ entry_type, proposal, ttl_seconds = null }) =>
+        entry_type === 'Commit' && proposal === undefined && ttl_seconds === null,
     )
   )
     return { has_policy: true, already_in: alreadyIn };
@@ -116,11 +123,12 @@ export function* deliveryOf(
     return {
       has_policy,
       ...(available.size > 0 && options.waves === undefined && { note: UNPROTECTED }),
+      ...(supersedes && options.waves !== undefined && { plan: strictPlanOf(options, nodes.size) }),
     };
   if (has_policy && options.waves === undefined) {
     if (nodes.size === 0) return { has_policy };
     const mustWait =
-      overlaps ||
+      (overlaps && !supersedes) ||
       [...vclusters].some((id) => id !== undefined && state.policy(id).required_rollout !== undefined);
     const reason =
       running.size > 0

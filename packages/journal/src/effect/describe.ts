@@ -40,6 +40,8 @@ export interface Reader {
   readonly rebootNodes?: readonly string[] | undefined;
   /** The proposed change would wait for the end of conflicting rollouts. */
   readonly isQueued?: boolean | undefined;
+  /** The proposed change would replace what it overlaps in open rollouts. */
+  readonly supersedes?: boolean;
   /** Gets the comparison for a change that is not committed. */
   readonly onCompared?: (compared: Compared) => void;
 }
@@ -57,7 +59,7 @@ export interface Point {
   readonly asOf: number | undefined;
 }
 
-type Described = Proposed & Pick<ConfigEntry, 'group' | 'rollout'>;
+export type Described = Proposed & Pick<ConfigEntry, 'group' | 'intent' | 'proposal' | 'rollout'>;
 
 export const NO_EFFECT: Effect = {
   nodes: '',
@@ -93,7 +95,7 @@ export function* proposedEffect(
     new Side(state, before, rights),
     new Side(state, after, rights, contents),
     changes,
-    asOf === undefined && !isQueued ? yield* sidesInRollouts(state, rights, changes, contents) : undefined,
+    asOf === undefined && !isQueued ? yield* sidesInRollouts(reader, changes, contents) : undefined,
   );
 }
 
@@ -122,6 +124,12 @@ export function* storedEffect(reader: Reader, entry: ConfigEntry): Steps<Effect>
     const whole = yield* proposedEffect(reader, [entry], undefined, sequence);
     return { ...whole, ...decided, ...(yield* outcomeOf(reader, sequence)) };
   }
+  // A revision contains what the rollout still changes.
+  if (rollout?.step === 'replace' || rollout?.step === 'rebase')
+    return {
+      ...(yield* proposedEffect(reader, [entry], undefined, sequence)),
+      ...(yield* outcomeOf(reader, rollout.id)),
+    };
   if (rollout !== undefined && rollout.step !== 'complete')
     return yield* stepEffect(reader, entry, rollout.id);
   if (!changesConfiguration(entry.entry_type) && (entry.policy ?? entry.group) === undefined)
@@ -150,8 +158,9 @@ function* stepEffect(
   entry: ConfigEntry,
   id: number,
 ): Steps<Effect> {
-  const [start, nodes] = [state.entry(id as EntrySeq), nodesIn(entry.scope)];
-  if (start === undefined || nodes.length === 0 || entry.entry_type === 'ServiceLifecycle') return NO_EFFECT;
+  const nodes = nodesIn(entry.scope);
+  if (nodes.length === 0 || entry.entry_type === 'ServiceLifecycle') return NO_EFFECT;
+  const start = { ...state.review.revisionOf(id, entry.sequence), sequence: id as EntrySeq };
   const [from, to] = yield* versionsAround(state, entry, start);
   const [before, after] = [new Side(state, from, rights), new Side(state, to, rights)];
   const comparison = new SideComparison(before, after, { ...touchedBy([start]), focus }, renderer);

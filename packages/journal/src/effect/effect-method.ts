@@ -1,64 +1,42 @@
 /** `ChangeService.DescribeEffect`: reads the request and the rights of the caller. The folder `effect` does the work. */
-import { setTimeout as sleep } from 'node:timers/promises';
-import { status } from '@grpc/grpc-js';
 import { changeIn } from '@pact-journal/journal-auth/internal/roles';
 import { fromJson, journal, scopeFromWire, toJson } from '@pact-journal/journal-proto';
 import { parsePolicy } from '@pact-journal/journal-state';
-import { mapKinds, type Proposed, type Steps } from '@pact-journal/journal-state/internal/config';
-import type { EntrySeq, JournalState, NewConfigEntry } from '@pact-journal/journal-state';
+import type { Proposed, Steps } from '@pact-journal/journal-state/internal/config';
+import type { EntrySeq, JournalState } from '@pact-journal/journal-state';
 import type { Effect } from '@pact-journal/journal-state/internal/effect';
-import { nativeSha256 } from '@pact-journal/journal-state/node';
-import { RpcError } from '@pact-journal/rpc-server';
-import {
-  effectBetween,
-  NO_EFFECT,
-  proposedEffect,
-  storedEffect,
-  type Compared,
-  type Reader,
-} from './describe.ts';
-import { nodesAmong } from './findings.ts';
-import { unsupportedNotes, type NodeContacts } from './notes.ts';
-import type { ContentToStore } from './side.ts';
-import { readerFor } from './reader.ts';
+import { effectBetween, NO_EFFECT, proposedEffect, storedEffect, type Reader } from './describe.ts';
+import { unsupportedNotes } from './notes.ts';
 import { readableEntryAt } from './readable-part.ts';
-import type { ServiceMethods } from '../rpc/rpc.ts';
+import type { CallContext, ServiceMethods } from '../rpc/rpc.ts';
 import { noEntry, invalid, notFound } from '../rpc/errors.ts';
 import type { JournalMember } from '../member/member.ts';
 import { runWithPauses } from '../rpc/pages.ts';
 import { entryInSteps } from './preview.ts';
 import { withLimits } from '../rpc/request-limits.ts';
-import {
-  asksForRolling,
-  parseRolloutOptions,
-  planWords,
-} from '@pact-journal/journal-state/internal/rollouts';
+import { asksForRolling, parseRolloutOptions } from '@pact-journal/journal-state/internal/rollouts';
 import { checkNotes } from './check-notes.ts';
-import { deliveryOf, runningIn } from './delivery.ts';
-import { generalNote, rolloutNotes } from './rollout-notes.ts';
+import { deliveryOf } from './delivery.ts';
+import { rolloutNotes, summaryOf } from './rollout-notes.ts';
+import type { Comparison, Comparisons } from './comparisons.ts';
+import { checkTarget, completed, contentOf, PLAIN_COMMIT } from './proposals.ts';
 
 const methods = withLimits(journal.ChangeServiceDefinition, { describeEffect: { size: 'largest' } });
-/** Each one can keep rendered templates in memory. */
-const RUNNING_MAX = 16;
-/** A template can take quadratic time. The response must also leave before the deadline of the call. */
-const COMPARING_MS_MAX = 20_000;
-/** Without the policy `rollout`, the delivery is only a note, so a commit waits at most this long for each part of it. */
-const NOTE_MS_MAX = 200;
-/** Running nodes have found a member again this long after its start. */
-const RECONNECT_MS = 120_000;
-const NO_ANSWER: NodeContacts = Object.assign(new Map(), { isPartial: true });
-const DEADLINE_SHARE = 0.7;
 
+/** `ofRequest`: describes what the approval of a submitted change would do now. Returns undefined for other entries. */
 export function effectMethod(
   context: JournalMember,
-  contacts: () => Promise<NodeContacts>,
+  comparisons: Comparisons,
+  ofRequest: (sequence: number, call: CallContext) => Promise<Effect | undefined>,
 ): ServiceMethods<typeof methods>['describeEffect'] {
-  const { rendererFor, rpc } = context;
-  let running = 0;
-  const createdMs = performance.now();
-  return rpc.unary(methods.describeEffect, async (request, { caller, call }) => {
+  return context.rpc.unary(methods.describeEffect, async (request, call) => {
     const state = context.journal();
-    if (request.sequence !== undefined) readableEntryAt(request.sequence, caller, context, 'read');
+    if (request.sequence !== undefined) {
+      readableEntryAt(request.sequence, call.caller, context, 'read');
+      const planned = await ofRequest(request.sequence, call);
+      if (planned !== undefined) return { effect: toJson(planned) };
+    }
+    // Only clients that cannot use SubmitChange ask for the delivery.
     const { onlyDelivery = false, rolloutOptions } = request;
     const options =
       rolloutOptions && parseRolloutOptions(fromJson(rolloutOptions, 'rollout_options'), 'rollout_options');
@@ -66,69 +44,38 @@ export function effectMethod(
       state.review.hasRolloutPolicy() ||
       options?.policies?.some(({ rollout }) => rollout !== undefined) === true;
     const isOnlyNote = onlyDelivery && !has_policy && !asksForRolling(options ?? {});
-    const askMembers = (): Promise<NodeContacts> =>
-      isOnlyNote ? Promise.race([contacts(), sleep(NOTE_MS_MAX, NO_ANSWER, { ref: false })]) : contacts();
-    const hasJustStarted = !isOnlyNote && performance.now() - createdMs < RECONNECT_MS;
     if (onlyDelivery && request.changes.length + request.entries.length === 0) {
-      const heard = isOnlyNote ? await askMembers() : NO_ANSWER;
-      const candidates = isOnlyNote && heard.isPartial === true ? state.inventory.nodes() : heard.keys();
-      const matters =
-        !isOnlyNote || (await runWithPauses(nodesAmong(candidates, runningIn(state, heard, false)))).size > 0;
+      const matters = !isOnlyNote || (await comparisons.hasRunningNodes(await comparisons.presence(true)));
       return { effect: toJson({ ...NO_EFFECT, ...(matters && { delivery: { has_policy } }) }) };
     }
-    if (running >= RUNNING_MAX)
-      throw new RpcError(
-        status.RESOURCE_EXHAUSTED,
-        'the member describes too many changes at once: try again',
-      );
-    let isCancelled = false;
-    call.onCancel(() => {
-      isCancelled = true;
-    });
-    const startMs = performance.now();
-    const endMs =
-      startMs +
-      Math.min(isOnlyNote ? NOTE_MS_MAX : COMPARING_MS_MAX, (call.deadlineMs - startMs) * DEADLINE_SHARE);
-    const comparisons: Compared[] = [];
-    const reader: Reader = {
-      onCompared: (compared) => void comparisons.push(compared),
-      ...readerFor(caller, context),
-      reboots: request.reboot,
-      rebootNodes: options?.reboot_nodes,
-      isQueued: options?.queue,
-      renderer: () => rendererFor(state, 'questions'),
-      isLate: () => isCancelled || performance.now() > endMs,
-    };
-    running += 1;
-    try {
-      const effect = await runWithPauses(stepsOf(reader, request));
-      const [compared] = comparisons;
+    const complete = async ({ compared, effect, reader }: Comparison): Promise<object> => {
       const mark = compared?.changes[0]?.rollout;
-      if (compared === undefined || (compared.findings.needs.size === 0 && !options && !mark))
-        return { effect: toJson(effect) };
-      const known = await askMembers();
-      const delivery =
-        options &&
-        (await runWithPauses(deliveryOf(reader, compared, options, runningIn(state, known, hasJustStarted))));
-      if (onlyDelivery) return { effect: toJson({ ...NO_EFFECT, delivery }) };
+      if (compared === undefined || (compared.findings.needs.size === 0 && !options && !mark)) return effect;
+      const { contacts, isRunning } = await comparisons.presence(isOnlyNote);
+      const delivery = options && (await runWithPauses(deliveryOf(reader, compared, options, isRunning)));
+      if (onlyDelivery) return { ...NO_EFFECT, delivery };
       const plan = mark?.step === 'start' ? mark.plan : delivery?.plan;
-      const summary = delivery?.plan
-        ? `this will be a rollout in ${planWords(delivery.plan)}`
-        : delivery?.note;
       const notes = [
         ...(effect.notes ?? []),
-        ...(await runWithPauses(unsupportedNotes(compared.findings.needs, known))),
-        ...(summary === undefined ? [] : [generalNote(summary)]),
+        ...(await runWithPauses(unsupportedNotes(compared.findings.needs, contacts))),
+        ...summaryOf(delivery ?? {}),
         ...(request.sequence === undefined && (plan ?? options?.waves) !== undefined
-          ? await runWithPauses(checkNotes(state, compared, known))
+          ? await runWithPauses(checkNotes(state, compared, contacts))
           : []),
-        ...(plan?.rolling ? await runWithPauses(rolloutNotes(compared, plan, known)) : []),
+        ...(plan?.rolling ? await runWithPauses(rolloutNotes(compared, plan, contacts)) : []),
       ];
       const hasNotes = notes.length + compared.findings.needs.size > 0;
-      return { effect: toJson({ ...effect, ...(hasNotes && { notes }), delivery }) };
-    } finally {
-      running -= 1;
-    }
+      return { ...effect, ...(hasNotes && { notes }), delivery };
+    };
+    const settings = {
+      isOnlyNote,
+      isQueued: options?.queue,
+      rebootNodes: options?.reboot_nodes,
+      reboots: request.reboot,
+    };
+    return {
+      effect: toJson(await comparisons.run(call, settings, (reader) => stepsOf(reader, request), complete)),
+    };
   });
 }
 
@@ -156,33 +103,13 @@ function* proposedIn(
   request: journal.DescribeEffectRequest,
 ): Steps<readonly Proposed[]> {
   const { changes, entries, policy, replace, vclusterId } = request;
-  const plain = { entry_type: 'Commit', parent: null, scope: 'Global', state_delta: null } as const;
-  const proposed: Proposed[] = changes.map((change) => ({ ...plain, change: changeIn({ change }) }));
+  const proposed: Proposed[] = changes.map((change) => ({ ...PLAIN_COMMIT, change: changeIn({ change }) }));
   for (const json of entries) {
     const entry = yield* entryInSteps(json, 'entries');
-    proposed.push(asComplete(state.wholeEntry(replace ? state.replacingEntry(entry) : entry)));
+    proposed.push(completed(state, entry, replace));
   }
   if (policy !== undefined)
-    proposed.push({ ...plain, policy: parsePolicy(fromJson(policy, 'policy'), vclusterId) });
-  for (const { change, entry_type, parent } of proposed) {
-    const restored = entry_type === 'Rollback' ? (parent ?? Infinity) : (change?.undoes ?? -1);
-    if (restored >= state.entryCount) throw invalid('the entry to go back to does not exist');
-  }
+    proposed.push({ ...PLAIN_COMMIT, policy: parsePolicy(fromJson(policy, 'policy'), vclusterId) });
+  for (const each of proposed) checkTarget(state, each);
   return proposed;
-}
-
-/** A whole `Modify` must not be completed again, because its empty attributes would get the present values. */
-function asComplete(entry: NewConfigEntry): NewConfigEntry {
-  const { state_delta: delta } = entry;
-  if (delta === null) return entry;
-  const state_delta = mapKinds((kind) =>
-    delta[kind].map((item) => (item.action === 'Modify' ? { ...item, action: 'Add' as const } : item)),
-  );
-  return { ...entry, state_delta };
-}
-
-function contentOf({ hash, content, secret }: journal.ProposedContent): readonly [string, ContentToStore] {
-  if (content !== undefined && `sha256:${String(nativeSha256(content))}` !== hash)
-    throw invalid('contents: a content does not match its hash');
-  return [hash, { content, secret }];
 }

@@ -57,15 +57,17 @@ export function* previewSteps(
   state: JournalState,
   entry: NewConfigEntry,
   staged: { readonly rollout?: RolloutPlan } = {},
+  supersedes = false,
 ): Steps<Preview> {
   const isRollback = entry.entry_type === 'Rollback';
-  const command = { ...appendChecked(entry), ...(!isRollback && staged) };
+  const replacing = supersedes && { supersedes };
+  const command = { ...appendChecked(entry), ...replacing, ...(!isRollback && staged) };
   let result = yield* state.review.checkSteps(command, (part) => state.check(part));
   const change =
     isRollback && staged.rollout && (result?.type !== 'ValidationError' || result.code === 'rolloutActive')
       ? yield* state.config.stagedRollbackSteps(entry, staged.rollout)
       : undefined;
-  if (typeof change === 'object') result = state.check(change);
+  if (typeof change === 'object') result = state.check({ ...change, ...replacing });
   const refusal =
     typeof change === 'string' ? change : result?.type === 'ValidationError' ? result.reason : '';
   const wantsApproval =

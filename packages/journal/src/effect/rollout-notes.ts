@@ -1,8 +1,13 @@
-/** Describes what a rolling plan does to the nodes, and finds the plans that cannot work. */
+/** Describes what a rollout does to the nodes, and finds the plans that cannot work. */
 import type { ComputeNodeId } from '@pact-journal/journal-state';
 import { RULES_FOR_BUSY_CLUSTERS } from '@pact-journal/journal-state/internal/commands';
 import type { Steps } from '@pact-journal/journal-state/internal/config';
-import type { RolloutPlan } from '@pact-journal/journal-state/internal/rollouts';
+import {
+  planWords,
+  POLICY_ADVICE,
+  type ChangeDelivery,
+  type RolloutPlan,
+} from '@pact-journal/journal-state/internal/rollouts';
 import type { Demand } from './demands.ts';
 import type { Compared } from './describe.ts';
 import { hostsOf, nodesAmong } from './findings.ts';
@@ -11,6 +16,13 @@ import { managesPackages, type NodeContacts, type Note } from './notes.ts';
 const REASONS_MAX = 20;
 
 export const generalNote = (text: string): Note => ({ topic: 'rollout', text, nodes: '', node_count: 0 });
+
+export function summaryOf({ note, plan }: Pick<ChangeDelivery, 'note' | 'plan'>): readonly Note[] {
+  const text = plan ? `this will be a rollout in ${planWords(plan)}` : note;
+  return text === undefined ? [] : [generalNote(text)];
+}
+
+const STRICT = `this rollout is strict: each wave drains as a whole and waits for all of its jobs, and one failure undoes the change. To keep jobs running, ${POLICY_ADVICE}`;
 
 /** New and retired nodes take no part in a rollout. */
 const takesPart = ({ before, after }: Compared, id: ComputeNodeId): boolean =>
@@ -42,7 +54,7 @@ function* whyTogether(compared: Compared, { rolling }: RolloutPlan): Steps<strin
 }
 
 const optionThatDrains = ({ reboot, rolling }: RolloutPlan): string | undefined =>
-  reboot && !reboot.nodes ? '--reboot' : rolling?.drain && '--drain';
+  reboot && !reboot.nodes ? '--reboot' : rolling ? rolling.drain && '--drain' : 'the strict rollout';
 
 /** Returns which nodes drain and why, and whether they switch together. */
 export function* rolloutNotes(compared: Compared, plan: RolloutPlan, contacts: NodeContacts): Steps<Note[]> {
@@ -61,8 +73,9 @@ export function* rolloutNotes(compared: Compared, plan: RolloutPlan, contacts: N
       text: option ?? 'an older pact-node, which drains for every change',
       ...(yield* hostsOf(others)),
     });
-  const together = yield* whyTogether(compared, plan);
+  const together = plan.rolling && (yield* whyTogether(compared, plan));
   return [
+    ...(plan.rolling ? [] : [generalNote(STRICT)]),
     ...(together === undefined ? [] : [generalNote(`all nodes switch together because of ${together}`)]),
     ...drains.map((note) => ({ ...note, text: `will drain because of ${note.text}` })),
     ...(drains.length === 0 ? [generalNote('no node will drain: jobs keep running')] : []),

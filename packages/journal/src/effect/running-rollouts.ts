@@ -3,6 +3,7 @@ import {
   canonicalKey,
   DELTA_KINDS,
   formatScope,
+  nodesIn,
   restoredKeys,
   scopesIn,
   type Change,
@@ -12,6 +13,7 @@ import { partsOf } from '@pact-journal/journal-state/internal/commands';
 import type { Proposed, Steps } from '@pact-journal/journal-state/internal/config';
 import type { SidesOfNode } from './compare.ts';
 import { Side, type ContentToStore, type Rights } from './side.ts';
+import { itemName } from '@pact-journal/journal-state/internal/effect';
 
 export const hasRunningRollouts = ({ rollouts }: JournalState): boolean =>
   rollouts.active.length + rollouts.catchingUp.length + rollouts.returning.length > 0;
@@ -19,7 +21,7 @@ export const hasRunningRollouts = ({ rollouts }: JournalState): boolean =>
 /** Returns the entries as changes. A rollback of whole scopes names no keys, so its change has those that it writes. */
 export function* changesOf(state: JournalState, entries: readonly Proposed[]): Steps<readonly Change[]> {
   const changes: Change[] = [];
-  for (const { change, entry_type, parent, scope, state_delta } of entries) {
+  for (const { assignment, change, entry_type, parent, scope, state_delta } of entries) {
     const values = state_delta === null ? [] : [{ scope, state_delta }];
     if (
       change === undefined &&
@@ -33,35 +35,33 @@ export function* changesOf(state: JournalState, entries: readonly Proposed[]): S
         yield;
       }
     }
-    changes.push(change ?? { groups: [], moves: [], values });
+    const moves = assignment === undefined ? [] : [{ ...assignment, nodes: nodesIn(scope) }];
+    changes.push(change ?? { groups: [], moves, values });
   }
   return changes;
 }
 
 /** Lists what a change sets, as pairs of a name and a comparable value. */
-function* settingsIn(change: Change): Generator<readonly [string, string]> {
-  for (const { name, nodes, order } of change.groups)
-    yield [`members ${name}`, JSON.stringify([nodes, order])];
+export function* settingsIn(change: Change): Generator<readonly [string, string]> {
+  for (const { name, nodes, order } of change.groups) yield [`group ${name}`, JSON.stringify([nodes, order])];
   for (const { fields, vcluster_id } of change.policies ?? [])
     for (const [name, value] of Object.entries(fields))
-      yield [`policy ${vcluster_id} ${name}`, JSON.stringify(value)];
-  for (const { nodes, to } of change.moves) for (const id of nodes) yield [`move ${id}`, to ?? ''];
+      yield [`policy ${name} (vcluster ${vcluster_id})`, JSON.stringify(value)];
+  for (const { nodes, to } of change.moves) for (const id of nodes) yield [`node ${id}`, to ?? ''];
   for (const { scope, delta } of partsOf(change))
     for (const kind of DELTA_KINDS)
       for (const { action, key, value, spec = {} } of delta[kind])
         yield [
-          `${formatScope(scope)} ${kind} ${canonicalKey(kind, key)}`,
+          `${itemName({ kind, key: canonicalKey(kind, key) })} (${formatScope(scope)})`,
           JSON.stringify([action, value, Object.entries(spec).sort()]),
         ];
 }
 
-/** Compares the changes with uncommitted rollouts, by default the rolling plans. `alreadyIn` is set if these contain all of it. */
+/** Compares the changes with uncommitted rollouts. `alreadyIn` is set if these contain all of it. */
 export function* overlapOf(
   state: JournalState,
   changes: readonly Change[],
-  rollouts: JournalState['rollouts']['active'] = state.rollouts.active.filter(
-    ({ plan }) => plan.rolling !== undefined,
-  ),
+  rollouts: JournalState['rollouts']['active'],
 ): Steps<{ readonly overlaps: boolean; readonly alreadyIn?: number }> {
   const staged = new Map<string, { readonly id: number; readonly value?: string }>();
   for (const { id, change } of rollouts)
@@ -84,19 +84,20 @@ export function* overlapOf(
  * Returns the sides for the nodes whose configuration is not the committed one. For example, a canary already has a template of its
  * rollout, so a new variable changes that file there.
  *
- * Returns undefined if the change sets a value of a running rollout. It can then only take effect after that rollout.
+ * Returns undefined if a released method sets a value of an open rollout. It can then only take effect after that rollout.
  */
 export function* sidesInRollouts(
-  state: JournalState,
-  rights: Rights,
+  {
+    state,
+    rights,
+    supersedes = false,
+  }: { readonly state: JournalState; readonly rights: Rights; readonly supersedes?: boolean },
   changes: readonly Proposed[],
   contents: ReadonlyMap<string, ContentToStore>,
 ): Steps<SidesOfNode | undefined> {
-  if (
-    !hasRunningRollouts(state) ||
-    (yield* overlapOf(state, yield* changesOf(state, changes), state.rollouts.active)).overlaps
-  )
-    return undefined;
+  if (!hasRunningRollouts(state)) return undefined;
+  const { overlaps } = yield* overlapOf(state, yield* changesOf(state, changes), state.rollouts.active);
+  if (overlaps && !supersedes) return undefined;
   const known = new Map<string, readonly [Side, Side]>();
   return function* (nodeId) {
     const deviations = state.rollouts.deviationsOf(nodeId);
@@ -109,7 +110,8 @@ export function* sidesInRollouts(
     const [first, second] = [state.config.versionAfter(), state.config.versionAfter()];
     const [before, after] = [yield* first, yield* second];
     for (const each of [...earlier, ...later]) yield* before.propose(each);
-    for (const each of [...earlier, ...changes, ...later]) yield* after.propose(each);
+    for (const each of overlaps ? [...earlier, ...later, ...changes] : [...earlier, ...changes, ...later])
+      yield* after.propose(each);
     const sides = [new Side(state, before, rights), new Side(state, after, rights, contents)] as const;
     known.set(name, sides);
     return sides;

@@ -1,33 +1,31 @@
 /** ChangeService: changes of several scopes, and the values of groups. */
-import { setTimeout } from 'node:timers/promises';
-import { identityFromWire, journal, toJson } from '@pact-journal/journal-proto';
-import type { Declaration, EntrySeq, Identity, JournalCommand } from '@pact-journal/journal-state';
+import { journal, toJson } from '@pact-journal/journal-proto';
+import type { Declaration, EntrySeq } from '@pact-journal/journal-state';
 import { changeIn } from '@pact-journal/journal-auth/internal/roles';
 import type { ServiceMethods } from '../rpc/rpc.ts';
 import type { JournalMember } from '../member/member.ts';
 import { effectMethod } from '../effect/effect-method.ts';
-import type { NodeContacts } from '../effect/notes.ts';
 import { groupsReadableBy } from '../effect/reader.ts';
 import { map, pages, pausing, runWithPauses, take } from '../rpc/pages.ts';
 import { readableBy } from '../services/readable.ts';
 import { withLimits } from '../rpc/request-limits.ts';
+import { effectOfApproval } from '../submit/approval.ts';
+import { changeCommand } from '../submit/commands.ts';
+import type { Planner } from '../submit/planner.ts';
+import { submitMethod } from '../submit/submit-method.ts';
 
 const methods = withLimits(journal.ChangeServiceDefinition, {
   commitChange: { size: 'largest' },
   previewChange: { size: 'largest' },
 });
 const ITEMS_PER_MESSAGE = 2_000;
-const LARGE_BYTES = 256 * 1024;
-const HEARTBEAT_PAUSE_MS = 20;
 
-export function changeService(
-  context: JournalMember,
-  contacts: () => Promise<NodeContacts>,
-): ServiceMethods<typeof methods> {
+export function changeService(context: JournalMember, planner: Planner): ServiceMethods<typeof methods> {
   const { rpc, writer, journal: state } = context;
   return {
+    submitChange: submitMethod(context, planner),
     commitChange: rpc.write(methods.commitChange, async (request, { requestId, author }) => {
-      const command = await commandOf(request, author);
+      const command = await changeCommand(request, author);
       const { sequence = 0, pendingApproval = false, index, term } = await writer.submit(command, requestId);
       return { receipt: { index, term }, sequence, pendingApproval };
     }),
@@ -36,13 +34,15 @@ export function changeService(
         const replaced = await runWithPauses(state().review.siteOrigins().replacedBy(changeIn(request)));
         return { refusal: '', wantsApproval: false, replaced: toJson(replaced) };
       }
-      const command = await commandOf(request, undefined);
+      const command = await changeCommand(request, undefined);
       await context.checkLevel(command);
       const result = state().check(command);
       if (result?.type === 'ValidationError') return { refusal: result.reason, wantsApproval: false };
       return { refusal: '', wantsApproval: state().review.wantsApproval(command.change) };
     }),
-    describeEffect: effectMethod(context, contacts),
+    describeEffect: effectMethod(context, planner.comparisons, (sequence, call) =>
+      effectOfApproval(context, planner, sequence, call),
+    ),
     getInverse: rpc.unary(methods.getInverse, async ({ sequence }) => ({
       change: toJson(await runWithPauses(state().config.inverseSteps(sequence as EntrySeq))),
     })),
@@ -71,22 +71,5 @@ export function changeService(
       const listed = withOrigins === true ? map(found, state().originFinder()) : found;
       return map(pages(map(listed, toJson), ITEMS_PER_MESSAGE), (declarations) => ({ declarations }));
     }),
-  };
-}
-
-async function commandOf(
-  { change, message, policyRef, ...request }: journal.CommitChangeRequest,
-  author: Identity | undefined,
-): Promise<Extract<JournalCommand, { readonly type: 'CommitChange' }>> {
-  const parsed = changeIn({ change });
-  // Parsing and checking a large change both take long, so the heartbeats must leave in between.
-  if (change.length > LARGE_BYTES) await setTimeout(HEARTBEAT_PAUSE_MS);
-  return {
-    // Fields in canonical order are encoded several times as fast.
-    author: author ?? identityFromWire(request.author),
-    change: parsed,
-    ...(message === undefined ? {} : { message }),
-    ...(policyRef === undefined ? {} : { policy_ref: policyRef }),
-    type: 'CommitChange',
   };
 }

@@ -36,5 +36,6 @@ export { methods as policyMethods } from '../services/policy-service.ts';
 export { readableBy, type Readable } from '../services/readable.ts';
 export { atMember, statusMethods } from '../services/status-methods.ts';
 export { hashOf, storeCommand } from '../writes/store-command.ts';
-export { checkWithdrawnTemplates } from '../writes/withdrawn-templates.ts';
+export type { Forecaster } from '../submit/forecast.ts';
+export { stagedStart } from '../submit/start.ts';
 export { JournalWriter, type WriteReceipt } from '../writes/writer.ts';

@@ -25,7 +25,7 @@ import {
   type Scope,
   type StateDelta,
 } from '@pact-journal/journal-state';
-import { parseRolloutPlan } from '@pact-journal/journal-state/internal/rollouts';
+import { parseRolloutPlan, RULES_FOR_OPEN_CHANGES } from '@pact-journal/journal-state/internal/rollouts';
 import type { Caller } from '@pact-journal/journal-auth/internal/access';
 import { requiredId, unknownNode, unknownVCluster } from '../rpc/errors.ts';
 import type { JournalMember } from '../member/member.ts';
@@ -146,7 +146,13 @@ export function queryService(context: JournalMember): ServiceMethods<typeof meth
       };
       await context.checkLevel({ type: 'AppendEntry', entry, ...staged });
       const now = state();
-      const steps = previewSteps(now, request.replace ? now.replacingEntry(entry) : entry, staged);
+      const supersedes = request.supersedes === true && context.featureLevel() >= RULES_FOR_OPEN_CHANGES;
+      const steps = previewSteps(
+        now,
+        request.replace ? now.replacingEntry(entry) : entry,
+        staged,
+        supersedes,
+      );
       const { delta, nodes, ...preview } = await runWithPauses(steps);
       const changes = nodes.map((change) => ({ ...change, delta: toJson(change.delta) }));
       const encode = request.isFirstRelease ? firstRelease.delta.encode : toJson;

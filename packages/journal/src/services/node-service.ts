@@ -1,13 +1,12 @@
 /** NodeService: the states and assignments of compute nodes. */
 import {
   configStateFromWire,
-  identityFromWire,
   journal,
   nodeDetailToWire,
   nodeToWire,
   reportFromWire,
 } from '@pact-journal/journal-proto';
-import { deltaSize, type Identity, type JournalState, type NodeSummary } from '@pact-journal/journal-state';
+import { deltaSize, type JournalState, type NodeSummary } from '@pact-journal/journal-state';
 import { vclustersOf } from '@pact-journal/journal-auth/internal/roles';
 import type { Caller } from '@pact-journal/journal-auth/internal/access';
 import { requiredId, unknownNode } from '../rpc/errors.ts';
@@ -17,6 +16,7 @@ import { readableBy } from './readable.ts';
 import type { WriteReceipt } from '../writes/writer.ts';
 import type { ServiceMethods } from '../rpc/rpc.ts';
 import { withLimits } from '../rpc/request-limits.ts';
+import { groupCommand, moveOf } from '../submit/commands.ts';
 
 const methods = withLimits(journal.NodeServiceDefinition, {
   assignNodes: { size: 'large', hasManyItems: true },
@@ -24,8 +24,6 @@ const methods = withLimits(journal.NodeServiceDefinition, {
   reportNodes: { size: 'large' },
 });
 const NODES_PER_MESSAGE = 1_000;
-/** The author for older clients that send none, without authentication. */
-const UNNAMED: Identity = { principal: 'unknown', principal_type: 'Human', role: 'unknown' };
 
 type Reports = ReturnType<typeof reportFromWire>;
 /** Returns the commands to store instead of a client's reports. */
@@ -70,13 +68,7 @@ export function nodeService(
       return assigned(await writer.submit(command, requestId));
     }),
     setGroup: rpc.write(methods.setGroup, async (request, { requestId, author }) => {
-      const nodes = [...new Set(request.nodeIds)].sort();
-      const command = {
-        type: 'SetGroup',
-        name: requiredId(request.name, 'name'),
-        node_ids: nodes.length === 0 ? null : nodes,
-        ...wordsOf(request, author),
-      } as const;
+      const command = groupCommand(request, author);
       return assigned(await writer.submit(command, requestId));
     }),
     listGroups: rpc.stream(methods.listGroups, () => {
@@ -122,29 +114,6 @@ function* nodesIn(
 ): Generator<NodeSummary> {
   if (vclusters === undefined) yield* state.nodes(undefined, hasName);
   else for (const id of new Set(vclusters)) yield* state.nodes(id, hasName);
-}
-
-/** Returns the part that the commands for one node and for several have in common. */
-function moveOf(
-  request: Pick<journal.AssignNodeRequest, 'vclusterId' | 'author' | 'message' | 'remove'>,
-  author: Identity | undefined,
-) {
-  return {
-    vcluster_id: request.vclusterId === undefined ? null : requiredId(request.vclusterId, 'vcluster_id'),
-    ...wordsOf(request, author),
-    ...(request.remove === true ? { remove: true as const } : {}),
-  };
-}
-
-/** Returns the author and the message of a command. */
-function wordsOf(
-  request: Pick<journal.AssignNodeRequest, 'author' | 'message'>,
-  author: Identity | undefined,
-): { readonly author: Identity; readonly message?: string } {
-  return {
-    author: author ?? (request.author === undefined ? UNNAMED : identityFromWire(request.author)),
-    ...(request.message === undefined ? {} : { message: request.message }),
-  };
 }
 
 const assigned = ({ sequence, pendingApproval, index, term }: WriteReceipt): journal.AssignNodeResponse => ({

@@ -7,11 +7,11 @@ import {
   nextApprovalError,
   pendingPolicyError,
   policy,
-  policyFromWire,
   policyToWire,
   scopeFromWire,
   stateDeltaFromWire,
   timestampToWire,
+  toJson,
 } from '@pact-journal/journal-proto';
 import {
   formatScope,
@@ -22,22 +22,19 @@ import {
   type EvaluationRequest,
   type Identity,
   type JournalState,
-  type VClusterPolicy,
 } from '@pact-journal/journal-state';
-import {
-  formatChange,
-  RULES_FOR_INTENTS,
-  RULES_FOR_LONG_HISTORIES,
-} from '@pact-journal/journal-state/internal/commands';
+import { formatChange, RULES_FOR_LONG_HISTORIES } from '@pact-journal/journal-state/internal/commands';
 import { certifiedName, couldBeAnyone } from '@pact-journal/journal-state/internal/names';
 import { RpcError } from '@pact-journal/rpc-server';
 import { approvalScopes, readingTargets } from '@pact-journal/journal-auth/internal/roles';
 import { NODE_ROLE } from '@pact-journal/journal-auth/internal/access';
-import { invalid, notFound, notPossible, requiredId } from '../rpc/errors.ts';
+import { notFound, notPossible, requiredId } from '../rpc/errors.ts';
 import type { JournalMember } from '../member/member.ts';
 import type { ServiceMethods } from '../rpc/rpc.ts';
 import { withLimits } from '../rpc/request-limits.ts';
-import { noApprovers } from '../writes/approvers.ts';
+import { decide } from '../submit/approval.ts';
+import { policyCommand } from '../submit/commands.ts';
+import type { Planner } from '../submit/planner.ts';
 
 export const methods: typeof policy.PolicyServiceDefinition = withLimits(policy.PolicyServiceDefinition, {
   evaluate: { size: 'large' },
@@ -45,25 +42,14 @@ export const methods: typeof policy.PolicyServiceDefinition = withLimits(policy.
 });
 const TWO_PERSON = 'two_person';
 
-export function policyService({
-  access,
-  featureLevel,
-  hasProvider,
-  rpc,
-  writer,
-  journal: state,
-  now,
-}: JournalMember): ServiceMethods<typeof methods> {
+export function policyService(member: JournalMember, planner: Planner): ServiceMethods<typeof methods> {
+  const { access, rpc, writer, journal: state, now } = member;
   return {
     getEffectivePolicy: rpc.unary(methods.getEffectivePolicy, (request) =>
       policyToWire(state().policy(requiredId(request.vclusterId, 'vcluster_id'))),
     ),
     updatePolicy: rpc.write(methods.updatePolicy, async (request, { requestId, author }) => {
-      const present = state().policy(request.vclusterId);
-      const fields = featureLevel() >= RULES_FOR_INTENTS ? request.fields?.texts : undefined;
-      const command = { ...setPolicyOf(request, author, present), ...(fields && { fields }) };
-      const turnsOn = command.policy.two_person_approval && !present.two_person_approval;
-      if (turnsOn && author !== undefined && !hasProvider) throw noApprovers();
+      const command = policyCommand(member, request, author);
       const { sequence, pendingApproval } = await writer.append(command, requestId);
       if (pendingApproval) {
         return { success: false, policyRef: '', error: pendingPolicyError(String(sequence)) };
@@ -100,7 +86,8 @@ export function policyService({
         .filter((each) => access.canRead(caller, readingTargets(each, view)));
       return { approvals: listed.map(approvalToWire) };
     }),
-    decideApproval: rpc.write(methods.decideApproval, async (request, { requestId, author }) => {
+    decideApproval: rpc.write(methods.decideApproval, async (request, call) => {
+      const { author } = call;
       const pending = approvalIdOf(request.approvalId);
       const approver = author ?? identityFromWire(request.approver, 'approver');
       const decision = decisionGivenFromWire(request.decision);
@@ -109,8 +96,12 @@ export function policyService({
       if (decision === 'approved') checkLevelOfRequest(state(), pending);
       const reason = request.reason === undefined ? {} : { reason: request.reason };
       const command = { type: 'DecideApproval', pending, approver, decision, ...reason } as const;
-      const { sequence, pendingApproval } = await writer.append(command, requestId);
-      return { success: true, error: pendingApproval ? nextApprovalError(String(sequence)) : undefined };
+      const { sequence, pendingApproval, outcome } = await decide(member, planner, command, call);
+      return {
+        success: true,
+        result: outcome && toJson(outcome),
+        error: pendingApproval ? nextApprovalError(String(sequence)) : undefined,
+      };
     }),
   };
 }
@@ -132,39 +123,6 @@ function checkLevelOfRequest(state: JournalState, pending: EntrySeq): void {
 }
 
 const isAgent = (claimed: config.Identity | undefined): boolean => claimed?.role === NODE_ROLE;
-
-function setPolicyOf(
-  request: policy.UpdatePolicyRequest,
-  author: Identity | undefined,
-  present: VClusterPolicy,
-) {
-  const vcluster_id = requiredId(request.vclusterId, 'vcluster_id');
-  const named = request.policy?.vclusterId ?? '';
-  if (named !== '' && named !== vcluster_id) {
-    throw invalid(
-      `policy.vcluster_id: is ${named}, but the request is for ${vcluster_id}: use the same name`,
-    );
-  }
-  // An older client does not know these fields, and must not turn them off by accident.
-  const given = request.policy && {
-    ...request.policy,
-    requiredRollout: request.policy.requiredRollout ?? present.required_rollout,
-    managePackages: request.policy.managePackages ?? present.manage_packages,
-    recordSessions: request.policy.recordSessions ?? { texts: [...(present.record_sessions ?? [])] },
-    rollout: request.policy.rollout ?? policyToWire(present).rollout,
-    observers: request.policy.observers ?? { texts: [...(present.observers ?? [])] },
-    requiredChecks: request.policy.requiredChecks ?? { texts: [...(present.required_checks ?? [])] },
-    ignoredSigns: request.policy.ignoredSigns ?? { texts: [...(present.ignored_signs ?? [])] },
-    vclusterId: vcluster_id,
-  };
-  return {
-    type: 'SetPolicy' as const,
-    vcluster_id,
-    policy: policyFromWire(given),
-    author: author ?? identityFromWire(request.author),
-    ...(request.message === '' ? {} : { message: request.message }),
-  };
-}
 
 function questionOf(request: policy.PolicyEvalRequest, author: Identity | undefined): EvaluationRequest {
   const { proposedChange, command } = request;

@@ -197,12 +197,10 @@ export class JournalWriter {
     while (this.#steps !== undefined) await this.#steps;
     let check: Promise<void> | undefined;
     for (const next of this.#checks.inOrder) check = check?.then(() => next(command)) ?? next(command);
-    const { index, term, result } = await (check === undefined && exceedsSmallLimits(command) === undefined
+    const outcome = await (check === undefined && exceedsSmallLimits(command) === undefined
       ? this.propose(command, requestId, caller)
       : this.#proposed(command, requestId, this.#putInSteps(check, command, requestId, caller)));
-    if (result.type === 'ValidationError') throw validationError(result);
-    const { sequence, pending } = result.type === 'EntryAppended' ? result : { sequence: undefined };
-    return { sequence, pendingApproval: pending === true, index, term };
+    return receiptOf(outcome);
   }
 
   /** Like `submit`, for a command that appends an entry. */
@@ -214,6 +212,13 @@ export class JournalWriter {
     if (receipt.sequence === undefined) throw new Error(`assertion failed: ${command.type} appends an entry`);
     return { ...receipt, sequence: receipt.sequence };
   }
+}
+
+/** Throws `RpcError` for a refusal. */
+export function receiptOf({ index, term, result }: Awaited<Outcome>): WriteReceipt {
+  if (result.type === 'ValidationError') throw validationError(result);
+  const { sequence, pending } = result.type === 'EntryAppended' ? result : { sequence: undefined };
+  return { sequence, pendingApproval: pending === true, index, term };
 }
 
 function codeOf(error: unknown): string {

@@ -8,23 +8,22 @@ import {
   parseNewEntry,
   type Identity,
   type JournalCommand,
+  type JournalState,
 } from '@pact-journal/journal-state';
 import { RULES_FOR_LONG_HISTORIES } from '@pact-journal/journal-state/internal/commands';
 import {
   CANNOT_TAKE_PART,
   parseRolloutPlan,
-  rollbackReference,
-  rollbackTargetIn,
   rolloutName,
   type ActiveRollout,
-  type RolloutStatus,
+  type ListedRollout,
 } from '@pact-journal/journal-state/internal/rollouts';
 import {
-  checkWithdrawnTemplates,
   invalid,
   notFound,
   readableBy,
   runWithPauses,
+  stagedStart,
   validationError,
   withLimits,
   type ServiceMethods,
@@ -75,26 +74,6 @@ export function rolloutService(
     const { sequence = 0, pendingApproval, index, term } = await writer.submit(command, id);
     return { receipt: { index, term }, sequence, pendingApproval };
   };
-  const staged = async (command: ReturnType<typeof startOf>): Promise<typeof command> => {
-    if (command.type === 'CommitChange') {
-      const target = rollbackTargetIn(command.policy_ref);
-      if (target === undefined) return command;
-      const change = await runWithPauses(state().config.stagedUndoSteps(command.change, target));
-      if (change.restores !== undefined)
-        checkWithdrawnTemplates({ ...command, change: { ...change, undoes: entrySeq(target + 1) } }, state);
-      return { ...command, change };
-    }
-    if (command.entry.entry_type !== 'Rollback' || !command.rollout) return command;
-    checkWithdrawnTemplates(command, state);
-    const result = state().check(appendChecked(command.entry));
-    const change =
-      // The rollout can be queued, so its own command is checked for overlaps.
-      result?.type === 'ValidationError' && result.code !== 'rolloutActive'
-        ? result.reason
-        : await runWithPauses(state().config.stagedRollbackSteps(command.entry, command.rollout));
-    if (typeof change === 'string') throw invalid(change);
-    return { ...change, policy_ref: rollbackReference(command.entry.parent ?? -1) };
-  };
   const olderNodes = new OlderNodes(fleet);
   const withoutSigns = async (id: number, active: ActiveRollout | undefined): Promise<readonly string[]> => {
     const older = await olderNodes.list(state().rollouts.ids.at(-1) ?? id);
@@ -104,11 +83,11 @@ export function rolloutService(
   };
   return {
     startRollout: rpc.write(methods.startRollout, async (request, { requestId, author }) =>
-      submit(await staged(startOf(request, author)), requestId),
+      submit(await stagedStart(state, startOf(request, author)), requestId),
     ),
     previewRollout: rpc.unary(methods.previewRollout, async ({ start }) => {
       if (start === undefined) throw invalid('start: is missing');
-      const command = await staged(startOf(start, undefined));
+      const command = await stagedStart(state, startOf(start, undefined));
       await context.checkLevel(command);
       const result = state().check(command);
       if (result?.type === 'ValidationError') return { refusal: result.reason, wantsApproval: false };
@@ -138,7 +117,7 @@ export function rolloutService(
       if (elsewhere !== undefined) throw elsewhere;
       const { rollouts } = state();
       const isReadable = readableBy(caller, context);
-      const found: RolloutStatus[] = [];
+      const found: ListedRollout[] = [];
       let endedLeft = sequence === undefined ? Math.min(ended, ENDED_MAX) : 1;
       for (const id of rollouts.ids.filter((each) => each === (sequence ?? each)).reverse()) {
         const active = [...rollouts.active, ...rollouts.catchingUp].find((rollout) => rollout.id === id);
@@ -168,7 +147,7 @@ export function rolloutService(
           ...(jobsEnd !== undefined && { jobs_end_by: jobsEnd }),
           ...(older.length > 0 && { without_signs: foldNames(older) }),
         };
-        if (status !== undefined) found.push({ ...status, ...notes });
+        if (status !== undefined) found.push({ ...status, ...notes, ...revisionFacts(state(), status) });
         if (status?.ended_by !== undefined && endedLeft > 0) endedLeft -= 1;
       }
       if (sequence !== undefined && found.length === 0)
@@ -178,6 +157,23 @@ export function rolloutService(
     listFollowers: rpc.unary(methods.listFollowers, (request) =>
       ownFollowers({ waits, contacts, observations }, request),
     ),
+  };
+}
+
+/** If a newer change has ended the rollout, that command has already reported the access that it gives back. */
+function revisionFacts(
+  state: JournalState,
+  { ended_by, sequence }: ListedRollout,
+): Pick<ListedRollout, 'restores_access' | 'revised_by'> {
+  const { change, sequence: revised_by } = state.review.revisionOf(sequence);
+  const end = ended_by === undefined ? undefined : state.entry(entrySeq(ended_by))?.rollout;
+  const restores_access =
+    change && end?.step === 'undo' && end.by === undefined
+      ? state.review.accessChangeBy(change, { at: ended_by }).removed
+      : [];
+  return {
+    ...(revised_by !== sequence && { revised_by }),
+    ...(restores_access.length > 0 && { restores_access }),
   };
 }
 

@@ -10,20 +10,19 @@ import { CliError } from '../../errors.ts';
 import { keepSecrets } from '../../input/kept-secrets.ts';
 import { checkPatterns } from '../../input/known-nodes.ts';
 import { addCreateOption, checkNewNames, type CreateFlags } from '../../input/new-names.ts';
-import { effectOfPlan, NEEDS_APPROVAL, previewOfPlan, printPreview } from '../../output/preview.ts';
+import { NEEDS_APPROVAL, previewOfPlan, printPreview } from '../../output/preview.ts';
 import { counted } from '../../output/tables.ts';
 import { printPending } from '../../policy/approvals.ts';
-import { checkSteps, commitSteps, stepsOf } from '../../site/commit-plan.ts';
+import { stepsOf } from '../../site/commit-plan.ts';
 import { checkRehearsal, rehearseOn, reportRehearsal } from '../../site/omissions.ts';
 import { checkoutOf } from '../../site/checkout.ts';
 import { aroundValues, policyRightWarnings } from '../../site/policies.ts';
 import { hasSites } from '../../site/present.ts';
 import { addSiteOptions, siteAt, type SiteFlags } from '../../site/read-site.ts';
 import { touchesEmergency } from '../../site/temporary.ts';
-import { addWayOptions, carryOut, reasonIn, type WayFlags } from '../../site/carry-out.ts';
-import { inSiteWords } from '@pact-journal/journal-state/internal/effect';
+import { addWayOptions, carryOut, wordsOf, type WayFlags } from '../../site/carry-out.ts';
+import { inSiteWords, replacementWords } from '@pact-journal/journal-state/internal/effect';
 import { printPlan, printShortPlan } from '../../output/plan.ts';
-import { checkPackagePolicy, withDelivery } from '../../site/delivery.ts';
 import { sitePlanOf, type PlanFlags } from '../../site/site-plan.ts';
 import { RULES_FOR_INTENTS } from '@pact-journal/journal-state/internal/commands';
 import { rolloutName } from '@pact-journal/journal-state/internal/rollouts';
@@ -32,6 +31,7 @@ import {
   SIGN_NAMES_MAX,
   withAcceptedLosses,
 } from '@pact-journal/journal-state/internal/signs';
+import { planRequests } from '../../site/requests.ts';
 
 interface ApplyFlags extends CreateFlags, PlanFlags, SiteFlags, WayFlags {
   readonly file?: string;
@@ -108,32 +108,18 @@ export async function apply(
   const isAtomic = level >= RULES_FOR_INTENTS;
   const plan = isAtomic ? { ...rehearsal.plan, policies: changed } : rehearsal.plan;
   const scopes = wanted.parts.length + wanted.groups.length + wanted.moves.length;
-  // A policy alone changes no value that a node could try.
-  const now = scopes === 0 && policies.length > 0 && flags.queue !== true;
-  if (now && flags.now !== true)
-    for (const each of policies) await checkPackagePolicy(journal, each.present, each.wanted);
-  const decided = await withDelivery(
-    journal,
-    { ...withLossesOf(site, flags), ...(now && { now }) },
-    {
-      plan,
-      contents,
-      policies: policies.map((each) => each.wanted),
-    },
-  );
+  const way = withLossesOf(site, flags);
   const steps = stepsOf(
-    journal,
     plan,
-    { ...reasonIn(decided), intent, policyRef: site.id },
+    { ...wordsOf(way), intent, policyRef: site.id },
     level,
     hasSites(level) && (await touchesEmergency(journal, wanted, present)),
   );
-  const isWaiting = await checkSteps(steps);
+  const planned = await planRequests(journal, way, { steps, contents });
 
   // The journal can have the hash of a file, but not its content. It does not tell everyone which secrets it has.
   const missing = contents.filter(({ secret, isPublic }) => (secret === true) === isPublic);
-  const effect =
-    decided.dryRun === true && scopes > 0 ? await effectOfPlan(journal, plan, contents, decided) : undefined;
+  const effect = scopes > 0 ? planned.effect : undefined;
   const items = effect?.parts.flatMap((part) => part.items) ?? [];
   const shown = new Set(
     [...items, ...rehearsal.shown.flatMap(({ delta }) => delta.files)].map(({ key }) => key),
@@ -145,8 +131,14 @@ export async function apply(
       : 'nothing to commit, but other values override the site on some nodes';
   const warnings = [
     ...remarks.warnings,
-    ...(decided.dryRun === true && policies.length > 0 ? await policyRightWarnings(journal) : []),
+    ...(flags.dryRun === true && policies.length > 0 ? await policyRightWarnings(journal) : []),
     ...overrides,
+    ...(flags.now === true ? running : [])
+      .map(rolloutName)
+      .map(
+        (name) =>
+          `--now does not speed up ${name}: run "pact-journal rollout abort ${name}" and apply again, or use "set" with --now for one item`,
+      ),
   ];
   const notes = [
     ...new Set(policies.flatMap((each) => each.notes)),
@@ -161,32 +153,34 @@ export async function apply(
     ...(steps.length > 0 && site.acceptedLosses?.length
       ? [`accepts the loss of ${site.acceptedLosses.join(', ')}`]
       : []),
+    ...(scopes === 0 ? (planned.effect?.replaces ?? []).map(replacementWords) : []),
     ...remarks.notes,
     ...(flags.markdown === true ? warnings : []),
-    ...((isWaiting || policies.some(({ present: now }) => now.two_person_approval)) && decided.dryRun === true
+    ...((planned.isWaiting || policies.some(({ present: now }) => now.two_person_approval)) &&
+    flags.dryRun === true
       ? [NEEDS_APPROVAL]
       : []),
   ];
   context.out.contents.add(contents);
   const print: typeof printShortPlan =
-    decided.full === true
+    flags.full === true
       ? (out, plan) => printPlan(out, plan, Infinity)
-      : decided.dryRun === true
+      : flags.dryRun === true
         ? printPlan
         : printShortPlan;
   await printPreview(
     context,
-    decided,
+    flags,
     previewOfPlan(context, { ...wanted, parts: rehearsal.shown }, effect, notes, print),
   );
   if (flags.markdown !== true) for (const warning of warnings) context.out.warn(warning);
-  reportRehearsal(context, rehearsal, decided);
+  reportRehearsal(context, rehearsal, flags);
   const setPolicies = async (list: readonly VClusterPolicy[]): Promise<void> => {
-    for (const policy of decided.dryRun === true || isAtomic ? [] : list) {
+    for (const policy of flags.dryRun === true || isAtomic ? [] : list) {
       const outcome = await journal.setPolicy(
         policy.vcluster_id,
         policy,
-        reasonIn(decided).author,
+        wordsOf(flags).author,
         flags.message ?? '',
       );
       if ('pending_approval' in outcome && !context.globals.json) printPending(context, outcome.approval_id);
@@ -195,13 +189,14 @@ export async function apply(
   const [before, after] =
     steps.length === 0 ? [policies.map((each) => each.wanted), []] : aroundValues(policies);
   await setPolicies(before);
-  await carryOut(context, journal, decided, {
+  await carryOut(context, journal, way, {
+    planned,
     contents,
     waitsForAll: running.length === 0,
     running,
     finish: () => setPolicies(after),
-    steps: () => steps,
-    commit: () => commitSteps(context, steps, false),
+    steps,
+    commit: (sender) => sender.sendAll(steps, false),
     plan: () => {
       if (scopes > 0) throw new CliError('changes', `${counted(scopes, 'scopes')} would change`);
       if (policies.length > 0) throw new CliError('changes', 'a policy would change');

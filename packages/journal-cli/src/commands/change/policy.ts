@@ -1,5 +1,5 @@
 /** `pact-journal policy`: shows and changes the policy of a virtual cluster, and approves changes. */
-import type { JournalClient } from '@pact-journal/journal-client';
+import type { ChangeRequest, JournalClient } from '@pact-journal/journal-client';
 import { parsePolicy, type VClusterPolicy } from '@pact-journal/journal-state';
 import { policyChanges, policyWords } from '@pact-journal/journal-state/internal/effect';
 import type { Command } from 'commander';
@@ -16,11 +16,11 @@ import { CliError } from '../../errors.ts';
 import { addCreateOption, checkNewNames, type CreateFlags } from '../../input/new-names.ts';
 import { remarkVCluster } from '../../input/unknown-vcluster.ts';
 import { withJournal } from '../../connection/journal.ts';
-import { addAuthorOptions, authorOf, collect, type AuthorFlags } from '../../options.ts';
+import { addAuthorOptions, collect, type AuthorFlags } from '../../options.ts';
 import { printPending, registerApprovals, registerApprove } from '../../policy/approvals.ts';
 import { registerDeny } from '../../policy/deny.ts';
 import { registerEvaluate } from '../../policy/evaluate.ts';
-import { notePackagePolicy, effectOf } from '../../output/effect.ts';
+import { notePackagePolicy } from '../../output/effect.ts';
 import {
   addMarkdownOption,
   DRY_RUN,
@@ -29,8 +29,9 @@ import {
   type PreviewFlags,
 } from '../../output/preview.ts';
 import { printFields } from '../../output/tables.ts';
-import { checkPackagePolicy } from '../../site/delivery.ts';
 import { recordingNotes, withoutGivenId } from '../../site/policies.ts';
+import { wordsOf } from '../../site/carry-out.ts';
+import { Sender } from '../../site/sender.ts';
 
 interface SetFlags extends AuthorFlags, CreateFlags, PreviewFlags {
   readonly file?: string;
@@ -91,20 +92,23 @@ export function register(program: Command, context: CliContext): void {
       const wanted = checked({ ...base, ...changes }, vcluster, '--set');
       if (!context.globals.json && 'record_sessions' in (given ?? changes))
         for (const note of recordingNotes(wanted)) context.out.note(note);
-      if (flags.dryRun === true) return previewPolicy(context, journal, wanted, flags);
-      if (wanted.manage_packages && flags.now !== true)
-        await checkPackagePolicy(journal, await journal.policy(vcluster), wanted);
+      const request = {
+        ...wordsOf(flags),
+        policy: wanted,
+        ...(given === undefined && { fields: Object.keys(changes) }),
+      };
+      if (flags.dryRun === true) return previewPolicy(context, journal, request, flags);
       if (wanted.manage_packages) await notePackagePolicy(context, journal, { policy: wanted });
-      const outcome = await journal.setPolicy(
-        vcluster,
-        wanted,
-        authorOf(flags),
-        flags.message ?? '',
-        given === undefined ? { fields: Object.keys(changes) } : {},
-      );
-      if (context.globals.json) context.out.json(outcome);
-      else if ('pending_approval' in outcome) printPending(context, outcome.approval_id);
-      else context.out.line(`policy of ${vcluster} set (${outcome.policy_ref})`);
+      const sender = new Sender(context, journal, flags);
+      const { pending_approval, policy_ref, replaces, sequence } =
+        (await sender.send({ request, where: vcluster })) ?? {};
+      if (context.globals.json)
+        context.out.json(
+          pending_approval ? { pending_approval, approval_id: String(sequence) } : { policy_ref, replaces },
+        );
+      else if (pending_approval) printPending(context, String(sequence));
+      else context.out.line(`policy of ${vcluster} set (${String(policy_ref)})`);
+      sender.report();
     });
   });
 
@@ -117,12 +121,14 @@ export function register(program: Command, context: CliContext): void {
 async function previewPolicy(
   context: CliContext,
   journal: JournalClient,
-  policy: VClusterPolicy,
+  request: ChangeRequest & { readonly policy: VClusterPolicy },
   flags: PreviewFlags,
 ): Promise<void> {
-  const [current, effect] = await Promise.all([
+  const { policy } = request;
+  const [current, { effect }] = await Promise.all([
     journal.policy(policy.vcluster_id),
-    effectOf(journal, { policy }),
+    // The plan lists the packages that the policy would install, so that the administrator can decide on --now.
+    journal.submit(request, { delivery: { now: true }, dryRun: true, withEffect: true, withRefusal: true }),
   ]);
   const changes = effect?.policy ?? policyChanges(current, policy);
   await printPreview(context, flags, {

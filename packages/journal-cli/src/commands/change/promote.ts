@@ -2,13 +2,14 @@
 import {
   deltaSize,
   emptyDelta,
+  entrySeq,
   formatScope,
   scopeOfNodes,
   type ComputeNodeId,
   type StateDelta,
 } from '@pact-journal/journal-state';
 import { inherits } from '@pact-journal/journal-state/internal/config';
-import type { EntryReceipt, JournalClient } from '@pact-journal/journal-client';
+import type { JournalClient } from '@pact-journal/journal-client';
 import { Option, type Command } from 'commander';
 import { documentOf, toPactTables, writeDocument } from '@pact-journal/site-config/internal/files';
 import {
@@ -18,7 +19,6 @@ import {
   mergedInterface,
   nameOfKey,
   storedInterface,
-  type Plan,
 } from '@pact-journal/site-config/internal/plan';
 import { withJournal } from '../../connection/journal.ts';
 import type { CliContext } from '../../context.ts';
@@ -26,8 +26,7 @@ import { CliError } from '../../errors.ts';
 import { countsOf } from '../../input/change.ts';
 import { declaredItems } from '../../input/declared.ts';
 import { commitEntry } from '../../input/new-entry.ts';
-import { effectOf } from '../../output/effect.ts';
-import { checkedPreview, effectOfPlan, NEEDS_APPROVAL, printPreview } from '../../output/preview.ts';
+import { checkedPreview, NEEDS_APPROVAL, printPreview } from '../../output/preview.ts';
 import { countDelta, describeScope, formatCounts, printDelta } from '../../output/render.ts';
 import { printPending } from '../../policy/approvals.ts';
 import {
@@ -38,10 +37,10 @@ import {
   type Conflict,
   type ConflictChoice,
 } from '../../promote/conflicts.ts';
-import { groupKeysOf, levelOf } from '../../site/present.ts';
+import { groupKeysOf } from '../../site/present.ts';
 import { addWayOptions, carryOut, wordsOf, type WayFlags } from '../../site/carry-out.ts';
-import { stepsOf } from '../../site/commit-plan.ts';
-import { withDelivery } from '../../site/delivery.ts';
+import { entryStep, wholeStep } from '../../site/commit-plan.ts';
+import type { Sender } from '../../site/sender.ts';
 
 interface PromoteFlags extends WayFlags {
   readonly commit?: boolean;
@@ -111,32 +110,21 @@ async function promote(
     conflicts,
     flags.conflicts ?? (flags.dryRun === true ? 'keep' : undefined),
   );
-  const whole = async (): Promise<Plan> => {
-    const byNode = new Map<ComputeNodeId, ReturnType<typeof itemsIn>>();
-    for (const [names, unsets] of await keysToUnset(context, journal, node, delta, lost))
-      for (const name of names) byNode.set(name, [...(byNode.get(name) ?? []), ...itemsIn(unsets)]);
-    const parts = [
-      { scope, delta },
-      ...Array.from(byNode, ([Node, items]) => ({ scope: { Node }, delta: deltaFrom(items) })),
-    ];
-    return { groups: [], moves: [], parts };
-  };
-  const decided = await withDelivery(
-    journal,
-    flags,
-    lost.length > 0 ? { plan: await whole() } : { entries: [entry] },
-  );
-  await carryOut(context, journal, decided, {
-    plan: async () => {
-      const preview = await checkedPreview(journal, entry, { rollout: decided.delivery.plan });
-      const effect = await (lost.length > 0
-        ? effectOfPlan(journal, await whole(), [], decided)
-        : effectOf(journal, {
-            entries: [entry],
-            reboot: decided.reboot,
-            rolloutOptions: decided.rolloutOptions,
-          }));
-      await printPreview(context, decided, {
+  const unsets = await keysToUnset(context, journal, node, delta, lost);
+  const byNode = new Map<ComputeNodeId, ReturnType<typeof itemsIn>>();
+  for (const [names, keys] of unsets)
+    for (const name of names) byNode.set(name, [...(byNode.get(name) ?? []), ...itemsIn(keys)]);
+  const parts = [
+    { scope, delta },
+    ...Array.from(byNode, ([Node, items]) => ({ scope: { Node }, delta: deltaFrom(items) })),
+  ];
+  const supersedes = flags.queue !== true;
+  await carryOut(context, journal, flags, {
+    steps: [entryStep(entry)],
+    whole: wholeStep({ groups: [], moves: [], parts }, reason),
+    plan: async ({ effect, rollout }) => {
+      const preview = await checkedPreview(journal, entry, { rollout, supersedes });
+      await printPreview(context, flags, {
         effect,
         json: () => context.out.json({ dry_run: true, vcluster_id: vcluster, delta, conflicts, effect }),
         declared: () => printDelta(context.out, delta),
@@ -147,19 +135,18 @@ async function promote(
         ],
       });
     },
-    steps: async (rollout) => stepsOf(journal, await whole(), { ...reason, rollout }, await levelOf(journal)),
-    commit: async () => {
+    commit: async (sender) => {
       // After an approval, the virtual cluster has the values already.
-      const isNew = deltaSize((await checkedPreview(journal, entry)).delta) > 0;
-      const receipts = isNew ? [await commit(context, journal, entry)] : [];
-      if (receipts[0]?.pending_approval === true)
-        context.out.note(`after the approval, run this again: ${node} keeps its own values until then`);
+      if (deltaSize((await checkedPreview(journal, entry, { supersedes })).delta) > 0)
+        await commit(context, journal, sender, entry);
+      const { pending_approval, rollout } = sender.receipts[0] ?? {};
+      if ((pending_approval ?? rollout) !== undefined)
+        context.out.note(
+          `after ${rollout ?? 'the approval'}, run this again: ${node} keeps its own values until then`,
+        );
       else
-        for (const [names, state_delta] of await keysToUnset(context, journal, node, delta, lost))
-          receipts.push(
-            await commit(context, journal, { ...entry, scope: scopeOfNodes(names), state_delta }),
-          );
-      return receipts;
+        for (const [names, state_delta] of unsets)
+          await commit(context, journal, sender, { ...entry, scope: scopeOfNodes(names), state_delta });
     },
   });
 }
@@ -177,16 +164,21 @@ function withInterfacesOf(vcluster: StateDelta, own: StateDelta): StateDelta {
 
 type Entry = ReturnType<typeof commitEntry>;
 
-async function commit(context: CliContext, journal: JournalClient, entry: Entry): Promise<EntryReceipt> {
-  const receipt = await journal.append(entry);
+async function commit(
+  context: CliContext,
+  journal: JournalClient,
+  sender: Sender,
+  entry: Entry,
+): Promise<void> {
+  const receipt = await sender.send(entryStep(entry));
+  if (receipt?.sequence === undefined) return;
   const { globals, out } = context;
   if (globals.json) out.json({ scope: entry.scope, ...receipt });
   else if (receipt.pending_approval === true) printPending(context, String(receipt.sequence));
   else
     out.line(
-      `committed ${String(receipt.sequence)} to ${describeScope(entry.scope)}: ${await countsOf(journal, receipt.sequence, entry.state_delta ?? emptyDelta())}`,
+      `committed ${String(receipt.sequence)} to ${describeScope(entry.scope)}: ${await countsOf(journal, entrySeq(receipt.sequence), entry.state_delta ?? emptyDelta())}`,
     );
-  return receipt;
 }
 
 /** The promoted node, and nodes whose values are overwritten, get the values of the virtual cluster. */

@@ -29,8 +29,6 @@ import { formatCount } from '../../output/tables.ts';
 import { addWayOptions, carryOut, changeOfEntries, type WayFlags } from '../../site/carry-out.ts';
 import { inSiteWords, SITE_KINDS } from '@pact-journal/journal-state/internal/effect';
 import { storedAs } from '../../input/accounts.ts';
-import { withRollbackDelivery } from '../../site/delivery.ts';
-import { rolloutStep } from '../../site/commit-plan.ts';
 
 const KEYS_SHOWN = 10;
 
@@ -93,28 +91,27 @@ export function register(program: Command, context: CliContext): void {
       const only = keys?.map(({ kind, key }) => `${kind} ${key}`);
       const after = `after entry ${String(to)}`;
       const [verb, whose] = isNodeList(scope) ? ['are', 'their'] : ['is', 'its'];
-      const decided = await withRollbackDelivery(journal, flags, { entries: [entry] }, (plan) =>
-        rolloutStep(journal, { entry }, plan),
-      );
-      const ordinary = changeOfEntries(context, journal, decided, {
+      const ordinary = changeOfEntries(context, journal, flags, {
         entries: [entry],
         describe: ({ sequences, scopes: whom }) =>
           only === undefined
             ? `${whom} ${verb} restored to ${whose} configuration ${after} (new entry ${sequences})`
             : `${inSiteWords(only.join(', '))} of ${whom} restored as ${after} (new entry ${sequences})`,
       });
-      await carryOut(context, journal, decided, {
+      await carryOut(context, journal, flags, {
         ...ordinary,
-        commit: async () => {
-          const receipts = await ordinary.commit();
+        commit: async (sender) => {
+          await ordinary.commit(sender);
           const isRestored =
-            !context.globals.json && receipts.every(({ pending_approval }) => pending_approval !== true);
+            !context.globals.json &&
+            sender.receipts.every(
+              ({ pending_approval, rollout }) => (pending_approval ?? rollout) === undefined,
+            );
           const kept = (isRestored ? await keptKeys(journal, scope) : []).filter(
             (key) => only?.includes(key) ?? true,
           );
           if (kept.length > 0)
             context.out.line(`kept until a wider scope changes them: ${inSiteWords(firstOf(kept))}`);
-          return receipts;
         },
       });
     });

@@ -6,7 +6,7 @@ import { withJournal } from '../../connection/journal.ts';
 import type { CliContext } from '../../context.ts';
 import { CliError } from '../../errors.ts';
 import { addAuthorOptions, authorOf, type AuthorFlags } from '../../options.ts';
-import { printRollout } from '../../output/rollout.ts';
+import { printRollout, restoredAccessWords } from '../../output/rollout.ts';
 import { followRollout } from '../../site/rollout.ts';
 
 /** How many ended rollouts `--all` lists. */
@@ -26,7 +26,7 @@ export function register(program: Command, context: CliContext): void {
   const rollout = program
     .command('rollout')
     .description(
-      'Show, pause, resume and abort staged rollouts. Each command that changes nodes starts one with --rollout, or if the policy has rollout.',
+      'Show, pause, resume and abort staged rollouts. Each command that changes nodes starts one if the policy has rollout.',
     );
 
   rollout
@@ -85,6 +85,7 @@ export function register(program: Command, context: CliContext): void {
             context.out.warn(
               'cannot check which queued rollouts this releases: run "pact-journal rollout status"',
             );
+          if (after?.restores_access) context.out.warn(restoredAccessWords(after.restores_access));
           const released = await releasedBy(journal, sequence, queued ?? []);
           const names = released.length > 0 && { released: released.map(({ name }) => name) };
           if (context.globals.json)
@@ -109,7 +110,7 @@ async function releasedBy(
   aborted: number,
   queued: readonly RolloutStatus[],
 ): Promise<readonly RolloutStatus[]> {
-  const isBehind = ({ reason }: RolloutStatus): boolean => reason.endsWith(rolloutName(aborted));
+  const isBehind = ({ blocked_by }: RolloutStatus): boolean => blocked_by === aborted;
   const behind = queued.filter(isBehind);
   const now = behind.length === 0 ? [] : await queuedRollouts(journal).catch(() => behind);
   return behind.filter(({ name }) => now.every((each) => each.name !== name || isBehind(each)));

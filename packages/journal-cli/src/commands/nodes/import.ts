@@ -9,11 +9,11 @@ import { planImport, type ImportPlan } from '../../import/plan.ts';
 import { printImport } from '../../import/print-plan.ts';
 import { confirm } from '../../input/confirm.ts';
 import { addAuthorOptions, authorOf } from '../../options.ts';
-import { effectOfPlan } from '../../output/preview.ts';
 import { counted, formatCount } from '../../output/tables.ts';
 import { addCheckOptions, carryOut, type WayFlags } from '../../site/carry-out.ts';
-import { addWaitOptions, type WaitedEntry } from '../../site/wait.ts';
+import { addWaitOptions } from '../../site/wait.ts';
 import { reportRehearsal } from '../../site/omissions.ts';
+import type { Sender } from '../../site/sender.ts';
 
 interface ImportFlags extends WayFlags {
   readonly plan?: boolean;
@@ -63,11 +63,9 @@ export function registerImport(node: Command, context: CliContext): void {
     const reason = { author: authorOf(flags), message: flags.message ?? `imported from ${basename(name)}` };
     await withJournal(context, async (journal) => {
       const plan = await planImport(journal, wanted, { name, reason, flags });
-      const { contents, decided } = plan;
+      const { contents, planned, steps } = plan;
       context.out.contents.add(contents);
-      const effect =
-        flags.plan === true ? await effectOfPlan(journal, plan.rehearsal.plan, contents, decided) : undefined;
-      await printImport(context, plan, omitted, effect);
+      await printImport(context, plan, omitted, planned.effect);
       if (flags.plan !== true) checkCreated(plan, flags);
       reportRehearsal(context, plan.rehearsal, flags);
       if (plan.steps.length === 0) {
@@ -76,10 +74,11 @@ export function registerImport(node: Command, context: CliContext): void {
       }
       if (flags.plan === true) throw new CliError('changes', 'the import would change the journal');
       if (flags.yes !== true) await confirm(context, 'Import this?');
-      await carryOut(context, journal, decided, {
+      await carryOut(context, journal, flags, {
         contents: await plan.files.checked(journal),
-        steps: () => plan.steps,
-        commit: () => commit(context, plan),
+        planned,
+        steps,
+        commit: (sender) => commit(context, plan, sender),
       });
     });
   });
@@ -108,19 +107,21 @@ function checkCreated({ created }: ImportPlan, { create }: ImportFlags): void {
 async function commit(
   { globals, out }: CliContext,
   { rehearsal, steps }: ImportPlan,
-): Promise<readonly WaitedEntry[]> {
+  sender: Sender,
+): Promise<void> {
   if (steps.length > 1)
     out.note(`this import needs ${formatCount(steps.length)} entries, which take effect one after the other`);
-  const receipts: WaitedEntry[] = [];
-  for (const step of steps) receipts.push(await step.commit());
+  for (const step of steps) await sender.send(step);
+  const { receipts } = sender;
+  if (receipts.every(({ rollout }) => rollout !== undefined)) return;
+  const replaces = receipts.flatMap((each) => each.replaces ?? []);
   const pending = receipts.filter(({ pending_approval }) => pending_approval === true).length;
   const assigned = rehearsal.plan.moves.reduce((count, { nodes }) => count + nodes.length, 0);
   const changed = rehearsal.plan.parts.length;
-  if (globals.json) out.json({ assigned, changed, pending });
+  if (globals.json) out.json({ assigned, changed, pending, ...(replaces.length > 0 && { replaces }) });
   else out.line(`assigned nodes: ${formatCount(assigned)}; scopes with new values: ${formatCount(changed)}`);
   if (pending > 0 && !globals.json)
     out.line(
       `${counted(pending, 'changes')} ${pending === 1 ? 'waits' : 'wait'} for a second person: see "pact-journal policy approvals"`,
     );
-  return receipts;
 }

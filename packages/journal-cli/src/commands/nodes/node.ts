@@ -46,7 +46,6 @@ import { registerRegistry } from './registry.ts';
 import { registerRemove } from './remove.ts';
 import { registerStatus } from './status.ts';
 import { addWayOptions, carryOut, changeOfEntries, type WayFlags } from '../../site/carry-out.ts';
-import { withDelivery } from '../../site/delivery.ts';
 
 interface ListFlags extends WatchFlags {
   readonly vcluster?: string;
@@ -147,12 +146,11 @@ export function register(program: Command, context: CliContext): void {
   addWayOptions(reset).action((names: readonly string[], flags: WayFlags) =>
     withJournal(context, async (journal) => {
       const entry = await resetEntry(context, journal, names, flags);
-      const decided = await withDelivery(journal, flags, { entries: [entry] });
       await carryOut(
         context,
         journal,
-        decided,
-        changeOfEntries(context, journal, decided, {
+        flags,
+        changeOfEntries(context, journal, flags, {
           entries: [entry],
           describe: ({ scopes }) => `reset ${scopes}`,
         }),

@@ -1,6 +1,6 @@
 /** `pact-journal node remove`: removes compute nodes that no longer exist. */
 import type { ComputeNodeId, VClusterId } from '@pact-journal/journal-state';
-import type { AssignReceipt, JournalClient } from '@pact-journal/journal-client';
+import type { JournalClient } from '@pact-journal/journal-client';
 import type { Command } from 'commander';
 import { withJournal } from '../../connection/journal.ts';
 import type { CliContext } from '../../context.ts';
@@ -11,8 +11,12 @@ import { addAuthorOptions, authorOf } from '../../options.ts';
 import { formatCount } from '../../output/tables.ts';
 import { printPending } from '../../policy/approvals.ts';
 import { afterEntries, groupByVCluster, moveNodes, planOfMoves } from '../../input/assign-nodes.ts';
-import { addCheckOptions, type WayFlags } from '../../site/carry-out.ts';
-import { withDelivery } from '../../site/delivery.ts';
+import { addCheckOptions, wordsOf, type WayFlags } from '../../site/carry-out.ts';
+import { wholeStep } from '../../site/commit-plan.ts';
+import { hasSites, levelOf } from '../../site/present.ts';
+import { submit } from '../../site/requests.ts';
+import { optionsOf } from '../../site/rollout.ts';
+import { Sender, type Receipt } from '../../site/sender.ts';
 
 export function registerRemove(node: Command, context: CliContext): void {
   const command = node
@@ -34,17 +38,14 @@ export function registerRemove(node: Command, context: CliContext): void {
       await retire(context, journal, known, flags);
       // One entry can only remove nodes of one virtual cluster.
       const groups = [...groupByVCluster(known.keys(), known)];
-      const receipts: AssignReceipt[] = [];
-      for (const nodes of groups.flatMap((group) => entrySizedLists(group, options))) {
-        const [only = ''] = nodes;
-        const receipt = await (
-          nodes.length === 1
-            ? journal.assignNode(only, null, options)
-            : journal.assignNodes(nodes, null, options)
-        ).catch(afterEntries(receipts));
-        receipts.push(receipt);
-        print(context, nodes, receipt);
+      const sender = new Sender(context, journal, {});
+      for (const move of groups.flatMap((group) => entrySizedLists(group, options))) {
+        const receipt = await sender
+          .send({ where: '', request: { ...options, move, to: null } })
+          .catch(afterEntries(sender.receipts));
+        if (receipt !== undefined) print(context, move, receipt);
       }
+      sender.report();
     }),
   );
 }
@@ -56,18 +57,20 @@ async function retire(
   known: ReadonlyMap<ComputeNodeId, VClusterId | null>,
   flags: WayFlags,
 ): Promise<void> {
-  const plan = planOfMoves(known.keys(), known, null);
-  if (plan.moves.length === 0) return;
-  const { delivery } = await withDelivery(journal, flags, { plan, is_removal: true });
-  if (delivery.note !== undefined) context.out.note(delivery.note);
-  if ((delivery.plan ?? delivery.already_in) === undefined) return;
+  const whole = wholeStep(planOfMoves(known.keys(), known, null), wordsOf(flags));
+  if (whole === undefined || flags.now === true) return;
+  if (flags.rollout === undefined && !hasSites(await levelOf(journal))) return;
+  const trial = { dryRun: true, withRefusal: true, delivery: { ...optionsOf(flags), is_removal: true } };
+  const { notes, outcome, plan } = await submit(journal, whole.request, flags, trial);
+  for (const note of notes) context.out.note(note);
+  if (plan === undefined && outcome !== 'contained') return;
   context.out.note(
     'a rollout first takes the nodes out of their virtual cluster: if this command ends before it, run the command again',
   );
   await moveNodes(context, journal, [...known.keys()], null, { ...flags, wait: true });
 }
 
-function print(context: CliContext, nodes: readonly ComputeNodeId[], receipt: AssignReceipt): void {
+function print(context: CliContext, nodes: readonly ComputeNodeId[], receipt: Receipt): void {
   const { globals, out } = context;
   if (globals.json) return out.json({ node_ids: nodes, ...receipt });
   if (receipt.pending_approval === true) return printPending(context, String(receipt.sequence));

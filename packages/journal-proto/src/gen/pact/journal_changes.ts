@@ -19,8 +19,54 @@ import {
   type UntypedServiceImplementation,
 } from "@grpc/grpc-js";
 import { Identity, TextList } from "./config.ts";
+import { AssignNodesRequest, SetGroupRequest } from "./journal_nodes.ts";
 import { DiffRequest } from "./journal_query.ts";
 import { CommandReceipt } from "./journal_receipt.ts";
+import { UpdatePolicyRequest } from "./policy.ts";
+
+/** A change, and how it should reach the nodes. */
+export interface SubmitChangeRequest {
+  /** Each kind needs the same role as in its own method. */
+  subject:
+    | //
+    /** A Commit, a Rollback or a BootConfig as JSON. */
+    { $case: "entry"; value: Uint8Array }
+    | //
+    /** A change of several scopes. */
+    { $case: "change"; value: CommitChangeRequest }
+    | //
+    /** Nodes that move, or are removed. */
+    { $case: "move"; value: AssignNodesRequest }
+    | //
+    /** The nodes of a group. */
+    { $case: "group"; value: SetGroupRequest }
+    | //
+    /** A policy, or some of its fields. */
+    { $case: "policy"; value: UpdatePolicyRequest }
+    | undefined;
+  /** The entry also unsets the other keys of its kinds. */
+  replace: boolean;
+  /** JSON such as `{"now":true}` or `{"waves":"1,100%","max_down":"5%"}`. If it is empty, the policies decide. */
+  options: Uint8Array;
+  /** Changes nothing, and needs only the permission to read. */
+  dryRun: boolean;
+  /** The result of a dry run also has the `effect`. */
+  withEffect: boolean;
+  /** For a dry run: the contents that the change would store. */
+  contents: ProposedContent[];
+}
+
+/** What has happened to the change, or would happen. */
+export interface SubmitChangeResponse {
+  /** The position in the Raft log. Missing after a dry run, and if an open rollout already contains the change. */
+  receipt:
+    | CommandReceipt
+    | undefined;
+  /** JSON with `outcome`, `sequence`, `replaces` and `notes`. */
+  result: Uint8Array;
+  /** For a dry run: why the journal would refuse the planned command. Empty if it would accept it. */
+  refusal: string;
+}
 
 /** A change and its reason. */
 export interface CommitChangeRequest {
@@ -165,6 +211,286 @@ export interface ListSiteGroupsResponse {
   /** The nodes, the fields of policies and the overridden values that the site has set, as JSON. */
   holdings?: TextList | undefined;
 }
+
+function createBaseSubmitChangeRequest(): SubmitChangeRequest {
+  return {
+    subject: undefined,
+    replace: false,
+    options: new Uint8Array(0),
+    dryRun: false,
+    withEffect: false,
+    contents: [],
+  };
+}
+
+export const SubmitChangeRequest: MessageFns<SubmitChangeRequest> = {
+  encode(message: SubmitChangeRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    switch (message.subject?.$case) {
+      case "entry":
+        writer.uint32(10).bytes(message.subject.value);
+        break;
+      case "change":
+        CommitChangeRequest.encode(message.subject.value, writer.uint32(18).fork()).join();
+        break;
+      case "move":
+        AssignNodesRequest.encode(message.subject.value, writer.uint32(26).fork()).join();
+        break;
+      case "group":
+        SetGroupRequest.encode(message.subject.value, writer.uint32(34).fork()).join();
+        break;
+      case "policy":
+        UpdatePolicyRequest.encode(message.subject.value, writer.uint32(42).fork()).join();
+        break;
+    }
+    if (message.replace !== false) {
+      writer.uint32(48).bool(message.replace);
+    }
+    if (message.options.length !== 0) {
+      writer.uint32(58).bytes(message.options);
+    }
+    if (message.dryRun !== false) {
+      writer.uint32(64).bool(message.dryRun);
+    }
+    if (message.withEffect !== false) {
+      writer.uint32(72).bool(message.withEffect);
+    }
+    for (const v of message.contents ?? []) {
+      ProposedContent.encode(v!, writer.uint32(82).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SubmitChangeRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSubmitChangeRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.subject = { $case: "entry", value: reader.bytes() };
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.subject = { $case: "change", value: CommitChangeRequest.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.subject = { $case: "move", value: AssignNodesRequest.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.subject = { $case: "group", value: SetGroupRequest.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.subject = { $case: "policy", value: UpdatePolicyRequest.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 6: {
+            if (tag !== 48) {
+              break;
+            }
+
+            message.replace = reader.bool();
+            continue;
+          }
+          case 7: {
+            if (tag !== 58) {
+              break;
+            }
+
+            message.options = reader.bytes();
+            continue;
+          }
+          case 8: {
+            if (tag !== 64) {
+              break;
+            }
+
+            message.dryRun = reader.bool();
+            continue;
+          }
+          case 9: {
+            if (tag !== 72) {
+              break;
+            }
+
+            message.withEffect = reader.bool();
+            continue;
+          }
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.contents.push(ProposedContent.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<SubmitChangeRequest>): SubmitChangeRequest {
+    return SubmitChangeRequest.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<SubmitChangeRequest>): SubmitChangeRequest {
+    const message = createBaseSubmitChangeRequest();
+    switch (object.subject?.$case) {
+      case "entry": {
+        if (object.subject?.value !== undefined && object.subject?.value !== null) {
+          message.subject = { $case: "entry", value: object.subject.value };
+        }
+        break;
+      }
+      case "change": {
+        if (object.subject?.value !== undefined && object.subject?.value !== null) {
+          message.subject = { $case: "change", value: CommitChangeRequest.fromPartial(object.subject.value) };
+        }
+        break;
+      }
+      case "move": {
+        if (object.subject?.value !== undefined && object.subject?.value !== null) {
+          message.subject = { $case: "move", value: AssignNodesRequest.fromPartial(object.subject.value) };
+        }
+        break;
+      }
+      case "group": {
+        if (object.subject?.value !== undefined && object.subject?.value !== null) {
+          message.subject = { $case: "group", value: SetGroupRequest.fromPartial(object.subject.value) };
+        }
+        break;
+      }
+      case "policy": {
+        if (object.subject?.value !== undefined && object.subject?.value !== null) {
+          message.subject = { $case: "policy", value: UpdatePolicyRequest.fromPartial(object.subject.value) };
+        }
+        break;
+      }
+    }
+    message.replace = object.replace ?? false;
+    message.options = object.options ?? new Uint8Array(0);
+    message.dryRun = object.dryRun ?? false;
+    message.withEffect = object.withEffect ?? false;
+    message.contents = object.contents?.map((e) => ProposedContent.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBaseSubmitChangeResponse(): SubmitChangeResponse {
+  return { receipt: undefined, result: new Uint8Array(0), refusal: "" };
+}
+
+export const SubmitChangeResponse: MessageFns<SubmitChangeResponse> = {
+  encode(message: SubmitChangeResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.receipt !== undefined) {
+      CommandReceipt.encode(message.receipt, writer.uint32(10).fork()).join();
+    }
+    if (message.result.length !== 0) {
+      writer.uint32(18).bytes(message.result);
+    }
+    if (message.refusal !== "") {
+      writer.uint32(26).string(message.refusal);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SubmitChangeResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSubmitChangeResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.receipt = CommandReceipt.decode(reader, reader.uint32());
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.result = reader.bytes();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.refusal = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<SubmitChangeResponse>): SubmitChangeResponse {
+    return SubmitChangeResponse.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<SubmitChangeResponse>): SubmitChangeResponse {
+    const message = createBaseSubmitChangeResponse();
+    message.receipt = (object.receipt !== undefined && object.receipt !== null)
+      ? CommandReceipt.fromPartial(object.receipt)
+      : undefined;
+    message.result = object.result ?? new Uint8Array(0);
+    message.refusal = object.refusal ?? "";
+    return message;
+  },
+};
 
 function createBaseCommitChangeRequest(): CommitChangeRequest {
   return { change: new Uint8Array(0), author: undefined, message: undefined, policyRef: undefined };
@@ -1182,6 +1508,20 @@ export const ListSiteGroupsResponse: MessageFns<ListSiteGroupsResponse> = {
 /** Changes that span several scopes, such as a whole site. They need feature level 5. */
 export type ChangeServiceDefinition = typeof ChangeServiceDefinition;
 export const ChangeServiceDefinition = {
+  /**
+   * Plans any change, and then holds it for approval, rolls it out or commits it. It replaces what it overlaps in open rollouts.
+   * Forwarded to the leader. UNIMPLEMENTED below feature level 16.
+   */
+  submitChange: {
+    path: "/pact.journal.ChangeService/SubmitChange" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: SubmitChangeRequest): Buffer => asBuffer(SubmitChangeRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): SubmitChangeRequest => SubmitChangeRequest.decode(value),
+    responseSerialize: (value: SubmitChangeResponse): Buffer =>
+      asBuffer(SubmitChangeResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): SubmitChangeResponse => SubmitChangeResponse.decode(value),
+  },
   /** Appends one entry with the whole change, or changes nothing. Forwarded to the leader. */
   commitChange: {
     path: "/pact.journal.ChangeService/CommitChange" as const,
@@ -1253,6 +1593,11 @@ export const ChangeServiceDefinition = {
 } as const;
 
 export interface ChangeServiceServer extends UntypedServiceImplementation {
+  /**
+   * Plans any change, and then holds it for approval, rolls it out or commits it. It replaces what it overlaps in open rollouts.
+   * Forwarded to the leader. UNIMPLEMENTED below feature level 16.
+   */
+  submitChange: handleUnaryCall<SubmitChangeRequest, SubmitChangeResponse>;
   /** Appends one entry with the whole change, or changes nothing. Forwarded to the leader. */
   commitChange: handleUnaryCall<CommitChangeRequest, CommitChangeResponse>;
   /** Returns whether the journal would accept a change now. Changes nothing. */
@@ -1268,6 +1613,25 @@ export interface ChangeServiceServer extends UntypedServiceImplementation {
 }
 
 export interface ChangeServiceClient extends Client {
+  /**
+   * Plans any change, and then holds it for approval, rolls it out or commits it. It replaces what it overlaps in open rollouts.
+   * Forwarded to the leader. UNIMPLEMENTED below feature level 16.
+   */
+  submitChange(
+    request: SubmitChangeRequest,
+    callback: (error: ServiceError | null, response: SubmitChangeResponse) => void,
+  ): ClientUnaryCall;
+  submitChange(
+    request: SubmitChangeRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: SubmitChangeResponse) => void,
+  ): ClientUnaryCall;
+  submitChange(
+    request: SubmitChangeRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: SubmitChangeResponse) => void,
+  ): ClientUnaryCall;
   /** Appends one entry with the whole change, or changes nothing. Forwarded to the leader. */
   commitChange(
     request: CommitChangeRequest,

@@ -173,7 +173,11 @@ export interface PreviewEntryRequest {
   /** The entry would replace all that the scope declares for the kinds in its delta. */
   replace: boolean;
   /** The plan as JSON, if the entry would be rolled out. */
-  rollout?: Uint8Array | undefined;
+  rollout?:
+    | Uint8Array
+    | undefined;
+  /** The entry would be sent with SubmitChange, so an open rollout is no reason to refuse it. */
+  supersedes?: boolean | undefined;
 }
 
 /** The effect of the entry. */
@@ -1236,7 +1240,7 @@ export const GetHistoryResponse: MessageFns<GetHistoryResponse> = {
 };
 
 function createBasePreviewEntryRequest(): PreviewEntryRequest {
-  return { entry: new Uint8Array(0), replace: false, rollout: undefined };
+  return { entry: new Uint8Array(0), replace: false, rollout: undefined, supersedes: undefined };
 }
 
 export const PreviewEntryRequest: MessageFns<PreviewEntryRequest> = {
@@ -1249,6 +1253,9 @@ export const PreviewEntryRequest: MessageFns<PreviewEntryRequest> = {
     }
     if (message.rollout !== undefined) {
       writer.uint32(26).bytes(message.rollout);
+    }
+    if (message.supersedes !== undefined) {
+      writer.uint32(32).bool(message.supersedes);
     }
     return writer;
   },
@@ -1290,6 +1297,14 @@ export const PreviewEntryRequest: MessageFns<PreviewEntryRequest> = {
             message.rollout = reader.bytes();
             continue;
           }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.supersedes = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1310,6 +1325,7 @@ export const PreviewEntryRequest: MessageFns<PreviewEntryRequest> = {
     message.entry = object.entry ?? new Uint8Array(0);
     message.replace = object.replace ?? false;
     message.rollout = object.rollout ?? undefined;
+    message.supersedes = object.supersedes ?? undefined;
     return message;
   },
 };

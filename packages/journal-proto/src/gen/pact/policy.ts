@@ -256,7 +256,11 @@ export interface DecideApprovalResponse {
   /** The decision is recorded. */
   success: boolean;
   /** Why the decision is not recorded. */
-  error?: string | undefined;
+  error?:
+    | string
+    | undefined;
+  /** For an approved request of SubmitChange: its `result` as JSON. */
+  result?: Uint8Array | undefined;
 }
 
 function createBasePolicyEvalRequest(): PolicyEvalRequest {
@@ -1676,7 +1680,7 @@ export const DecideApprovalRequest: MessageFns<DecideApprovalRequest> = {
 };
 
 function createBaseDecideApprovalResponse(): DecideApprovalResponse {
-  return { success: false, error: undefined };
+  return { success: false, error: undefined, result: undefined };
 }
 
 export const DecideApprovalResponse: MessageFns<DecideApprovalResponse> = {
@@ -1686,6 +1690,9 @@ export const DecideApprovalResponse: MessageFns<DecideApprovalResponse> = {
     }
     if (message.error !== undefined) {
       writer.uint32(18).string(message.error);
+    }
+    if (message.result !== undefined) {
+      writer.uint32(802).bytes(message.result);
     }
     return writer;
   },
@@ -1719,6 +1726,14 @@ export const DecideApprovalResponse: MessageFns<DecideApprovalResponse> = {
             message.error = reader.string();
             continue;
           }
+          case 100: {
+            if (tag !== 802) {
+              break;
+            }
+
+            message.result = reader.bytes();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1738,6 +1753,7 @@ export const DecideApprovalResponse: MessageFns<DecideApprovalResponse> = {
     const message = createBaseDecideApprovalResponse();
     message.success = object.success ?? false;
     message.error = object.error ?? undefined;
+    message.result = object.result ?? undefined;
     return message;
   },
 };

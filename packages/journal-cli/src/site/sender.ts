@@ -1,0 +1,83 @@
+/** Sends the steps of a command, and prints what has become of them. */
+import type { JournalClient, SubmitResult } from '@pact-journal/journal-client';
+import { replacementWords } from '@pact-journal/journal-state/internal/effect';
+import { rolloutName } from '@pact-journal/journal-state/internal/rollouts';
+import type { CliContext } from '../context.ts';
+import { counted } from '../output/tables.ts';
+import { printPending } from '../policy/approvals.ts';
+import { submit, type Step } from './requests.ts';
+import type { RolloutFlags } from './rollout.ts';
+import type { WaitedEntry } from './wait.ts';
+
+/** What `--json` prints. */
+export type Receipt = WaitedEntry & Partial<Pick<SubmitResult, 'index' | 'policy_ref' | 'replaces' | 'term'>>;
+
+export function printContained({ globals, out }: CliContext, sequence: number): Receipt {
+  const receipt = { rollout: rolloutName(sequence), sequence };
+  if (globals.json) out.json(receipt);
+  else out.line(`already in ${receipt.rollout}`);
+  return receipt;
+}
+
+export class Sender {
+  readonly receipts: Receipt[] = [];
+  readonly #context: CliContext;
+  readonly #journal: JournalClient;
+  readonly #flags: RolloutFlags;
+  readonly #notes = new Set<string>();
+
+  constructor(context: CliContext, journal: JournalClient, flags: RolloutFlags) {
+    this.#context = context;
+    this.#journal = journal;
+    this.#flags = flags;
+  }
+
+  /** Returns the receipt of a commit or of a request for approval, which the caller prints. Prints a rollout itself, and returns undefined. */
+  async send({ request, where }: Step): Promise<Receipt | undefined> {
+    const { globals, out } = this.#context;
+    const { notes, outcome, replaces, ...position } = await submit(this.#journal, request, this.#flags);
+    const { sequence = 0 } = position;
+    for (const note of notes) this.#notes.add(note);
+    const receipt: Receipt =
+      outcome === 'contained'
+        ? printContained(this.#context, sequence)
+        : {
+            ...position,
+            ...(outcome === 'approval' && { pending_approval: true }),
+            ...(outcome === 'rollout' && { rollout: rolloutName(sequence) }),
+            ...(replaces.length > 0 && { replaces }),
+          };
+    this.receipts.push(receipt);
+    if (outcome === 'rollout' && globals.json) out.json(receipt);
+    else if (outcome === 'rollout') out.line(`started ${rolloutName(sequence)} for ${where}`);
+    return receipt.rollout === undefined ? receipt : undefined;
+  }
+
+  /** Sends the steps in order, and prints a line for each. With `--json`, `printsReceipts` prints the receipts instead. */
+  async sendAll(steps: readonly Step[], printsReceipts = true): Promise<void> {
+    const { globals, out } = this.#context;
+    if (steps.length > 1)
+      out.note(
+        `this change needs ${counted(steps.length, 'entries')}, which take effect one after the other`,
+      );
+    for (const step of steps) {
+      const receipt = await this.send(step);
+      if (receipt === undefined) continue;
+      const { pending_approval, replaces, sequence } = receipt;
+      if (globals.json && (printsReceipts || replaces)) out.json(receipt);
+      else if (pending_approval === true) printPending(this.#context, String(sequence));
+      else if (!globals.json)
+        out.line(
+          `committed${sequence === undefined ? '' : ` ${String(sequence)}`} ${step.target ?? `to ${step.where}`}`,
+        );
+    }
+  }
+
+  /** Prints whose changes the steps have replaced, and the advice of the leader. */
+  report(): void {
+    const { globals, out } = this.#context;
+    for (const { replaces = [] } of globals.json ? [] : this.receipts)
+      for (const each of replaces) out.line(replacementWords(each));
+    for (const note of this.#notes) out.note(note);
+  }
+}

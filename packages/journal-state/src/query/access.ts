@@ -1,0 +1,104 @@
+/** Finds the access that a change takes from people, or gives back: logins, SSH keys, sudo and membership in groups. */
+import { decodeUtf8 } from '../canonical.ts';
+import { siteKey } from '../config/site-kinds.ts';
+import { cellAt, isAccount, type ItemFields } from '../intent/fields.ts';
+import { Moment, type Proposed } from '../moment/moment.ts';
+import { partsWithFiles } from '../parse/change-parts.ts';
+import { entrySeq, isRecord } from '../parse/fields.ts';
+import type { Tables } from '../tables/tables.ts';
+import type { Change } from '../types.ts';
+
+/** The result is only advice, so a change of many nodes is judged by its first ones. */
+const SCOPES_MAX = 100;
+const ACCESS_FILE = /\/authorized_keys2?(?:\.d)?(?:\/|$)|^\/etc\/sudoers(?:\.d\/|$)/u;
+
+/** Each list has texts such as `the login of dave`. */
+export interface AccessChange {
+  readonly removed: readonly string[];
+  readonly granted: readonly string[];
+  /** The part of `granted` that returns to an earlier value. */
+  readonly restored: readonly string[];
+}
+
+export interface AccessQuestion {
+  /** The entry on top of which the change is made. Default: the newest one. */
+  readonly at?: number | undefined;
+  /** The entry that makes the change, if it is no plain commit. */
+  readonly entry?: Proposed;
+  /** The contents that are not stored yet. */
+  readonly contents?: ReadonlyMap<string, { readonly content?: Uint8Array | undefined }> | undefined;
+}
+
+const grantsAccess = ({ key }: { readonly key: string }): boolean =>
+  isAccount('files', key) || ACCESS_FILE.test(key);
+const listOf = (value: unknown): readonly string[] => (value ? [value].flat().map(String) : []);
+const linesOf = (text: string | null): readonly string[] =>
+  text?.split('\n').filter((line) => /^\s*[^\s#]/u.test(line)) ?? [];
+const onlyIn = (one: readonly string[], other: ReadonlySet<string>): readonly string[] =>
+  one.filter((each) => !other.has(each));
+const isShut = ({ absent, locked }: ItemFields): boolean => absent === true || locked === true;
+
+function fieldsOf(text: string | null): ItemFields {
+  try {
+    const json: unknown = JSON.parse(text ?? '{}');
+    return isRecord(json) ? json : {};
+  } catch {
+    // Nodes do not get a malformed account.
+    return {};
+  }
+}
+
+/** Compares two versions of a file. Null stands for a missing one. */
+function lostAccess(path: string, before: string | null, after: string | null): readonly string[] {
+  const { kind, key } = siteKey({ kind: 'files', key: path });
+  if (kind === 'files')
+    return onlyIn(linesOf(before), new Set(linesOf(after))).length > 0 ? [`a line of ${path}`] : [];
+  const [old, now] = [fieldsOf(before), fieldsOf(after)];
+  const lost = (field: string): readonly string[] =>
+    onlyIn(listOf(old[field]), new Set(isShut(now) ? [] : listOf(now[field])));
+  if (isShut(old)) return [];
+  if (kind === 'unix_groups') return lost('members').map((user) => `${user} in group ${key}`);
+  if (isShut(now) || (before !== null && after === null)) return [`the login of ${key}`];
+  return [
+    ...(lost('ssh_keys').length > 0 ? [`an SSH key of ${key}`] : []),
+    ...lost('groups').map((group) => `${key} in group ${group}`),
+  ];
+}
+
+/** Considers only values with public contents, and neither moves nor the output of templates. */
+export function accessChangeBy(
+  tables: Tables,
+  change: Change,
+  { at, contents, entry }: AccessQuestion = {},
+): AccessChange {
+  const [removed, granted, restored] = [new Set<string>(), new Set<string>(), new Set<string>()];
+  const textOf = (hash: string | null): string | null | undefined => {
+    if (hash === null) return null;
+    const bytes =
+      tables.contents.access(hash) === 'public' ? tables.contents.get(hash) : contents?.get(hash)?.content;
+    // Other characters than ASCII cannot be decoded safely, and names of accounts have none.
+    return bytes && decodeUtf8(bytes.map((byte) => Math.min(byte, 0x7f)));
+  };
+  const commit = { change, entry_type: 'Commit', parent: null, scope: 'Global', state_delta: null } as const;
+  const before = new Moment(tables, at);
+  const after = new Moment(tables, at, { ...(entry ?? commit), sequence: entrySeq(tables.entries.length) });
+  let scopes = 0;
+  for (const { scope, delta } of partsWithFiles(change)) {
+    if (!delta.files.some(grantsAccess)) continue;
+    if ((scopes += 1) > SCOPES_MAX) break;
+    for (const { key, previous, value } of before.difference(after, scope).files.filter(grantsAccess)) {
+      const [old, now] = [textOf(previous), textOf(value)];
+      if (old === undefined || now === undefined) continue;
+      const cell = cellAt(tables, { scope, kind: 'files', key });
+      const isEarlier = (): boolean =>
+        delta.files.some((item) => item.key === key && item.value === null) ||
+        (cell !== undefined &&
+          [...cell.versions()].some((each) => before.reader.read(cell, each)?.value === value));
+      for (const text of lostAccess(key, old, now)) removed.add(text);
+      const gains = lostAccess(key, now, old);
+      for (const text of gains) granted.add(text);
+      if (gains.length > 0 && isEarlier()) for (const text of gains) restored.add(text);
+    }
+  }
+  return { removed: [...removed], granted: [...granted], restored: [...restored] };
+}

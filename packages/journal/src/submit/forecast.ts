@@ -1,0 +1,42 @@
+/** Describes the order in which a planned rollout would reach its nodes. */
+import type { Change, ComputeNodeId } from '@pact-journal/journal-state';
+import type { Steps } from '@pact-journal/journal-state/internal/config';
+import type { RolloutPlan } from '@pact-journal/journal-state/internal/rollouts';
+import { hostsOf, nodesAmong } from '../effect/findings.ts';
+import type { Note } from '../effect/notes.ts';
+import { generalNote } from '../effect/rollout-notes.ts';
+import type { Rights } from '../effect/side.ts';
+
+interface Forecast {
+  readonly canaries: readonly ComputeNodeId[];
+  readonly first: readonly ComputeNodeId[];
+  readonly last: readonly ComputeNodeId[];
+  /** How many nodes have the change after each wave. */
+  readonly waveSizes: readonly number[];
+}
+
+export type Forecaster = (change: Change, plan: RolloutPlan) => Promise<Forecast | undefined>;
+
+const SIZES_SHOWN = 8;
+
+export function* forecastNotes(
+  { canaries, first, last, waveSizes }: Forecast,
+  rights: Rights,
+): Steps<readonly Note[]> {
+  const notes: Note[] = [];
+  for (const [list, text] of [
+    [first, 'will go before the other nodes'],
+    [canaries, 'expected as canaries; an idle node can take the place of a busy one'],
+    [last, 'will go last, after an ordinary node has passed'],
+  ] as const) {
+    const nodes = yield* nodesAmong(list, (id) => rights.readsNode(id, undefined));
+    if (nodes.size > 0) notes.push({ topic: 'rollout', text, ...(yield* hostsOf(nodes)) });
+  }
+  const sizes =
+    waveSizes.length > SIZES_SHOWN
+      ? [...waveSizes.slice(0, SIZES_SHOWN - 1), '…', waveSizes.at(-1)]
+      : waveSizes;
+  return sizes.length === 0
+    ? notes
+    : [...notes, generalNote(`nodes with the change after each wave: ${sizes.join(', ')}`)];
+}

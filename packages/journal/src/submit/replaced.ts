@@ -1,0 +1,156 @@
+/** Reports whose open rollouts a change replaces, and what it does to the access of people. */
+import { journal } from '@pact-journal/journal-proto';
+import { entrySeq, type Change, type JournalState } from '@pact-journal/journal-state';
+import type { Steps } from '@pact-journal/journal-state/internal/config';
+import { accessWords, type ReplacedRollout } from '@pact-journal/journal-state/internal/effect';
+import { rollbackTargetIn, rolloutName } from '@pact-journal/journal-state/internal/rollouts';
+import { status } from '@grpc/grpc-js';
+import { RpcError } from '@pact-journal/rpc-server';
+import { PLAIN_COMMIT } from '../effect/proposals.ts';
+import { settingsIn } from '../effect/running-rollouts.ts';
+import type { JournalMember } from '../member/member.ts';
+import type { CallContext } from '../rpc/rpc.ts';
+import { readableBy } from '../services/readable.ts';
+import type { Subject } from './subject.ts';
+
+const ITEMS_MAX = 20;
+
+/** The change of a rollout before and after a newer one. Without `rest`, the rollout ends. */
+export interface Revision {
+  readonly id: number;
+  readonly before: Change | undefined;
+  readonly rest: Change | undefined;
+  readonly cause?: string | undefined;
+}
+
+export const expectedRevisions = (state: JournalState, { asked, entry }: Subject): readonly Revision[] =>
+  state.rollouts
+    .replacementsBy(entry, asked)
+    .filter(({ names, rest }) => names.length > 0 || rest === undefined)
+    .map(({ cause, rest, rollout }) => ({ id: rollout.id, before: rollout.change, rest, cause }));
+
+export function storedRevisions(state: JournalState, sequence: number): readonly Revision[] {
+  const replaced = state.rollouts.replacedBy(sequence);
+  const isRevision = (at: number): boolean => {
+    const mark = state.entry(entrySeq(at))?.rollout;
+    return mark?.step !== 'start' && mark?.by === sequence;
+  };
+  let last = sequence;
+  while (isRevision(last + 1)) last += 1;
+  return replaced.map(({ id, isWhole }) => ({
+    id,
+    before: state.review.revisionOf(id, sequence).change,
+    rest: isWhole ? undefined : state.review.revisionOf(id, last).change,
+  }));
+}
+
+/** Throws if the change ends more of a rollout than it names, and the caller could not abort that rollout. */
+export function checkMayEnd(
+  { access, journal: state }: JournalMember,
+  subject: Subject,
+  { call, caller }: CallContext,
+): void {
+  const { path } = journal.RolloutServiceDefinition.steerRollout;
+  for (const { cause, id } of expectedRevisions(state(), subject))
+    if (
+      cause !== undefined &&
+      !access.ifAllowed((quiet) => quiet.authorize(caller, path, { sequence: id }, call))
+    )
+      throw new RpcError(
+        status.PERMISSION_DENIED,
+        `this change would end all of ${rolloutName(id)}, because ${cause}, and your role cannot abort that rollout: ask an administrator, or add --queue`,
+      );
+}
+
+function* settingsOf(change: Change | undefined): Steps<ReadonlyMap<string, string>> {
+  const settings = new Map<string, string>();
+  for (const [name, value] of change ? settingsIn(change) : []) {
+    settings.set(name, value);
+    yield;
+  }
+  return settings;
+}
+
+function readsRollout(member: JournalMember, { caller }: CallContext, id: number): boolean {
+  const [isReadable, start] = [readableBy(caller, member), member.journal().entry(entrySeq(id))];
+  return start !== undefined && isReadable?.(start) !== false;
+}
+
+/** Of a rollout that the caller cannot read, the result has only the items that the newer change names too. */
+export function* replacedRollouts(
+  member: JournalMember,
+  call: CallContext,
+  revisions: readonly Revision[],
+  { change, sequence = Infinity }: { readonly change: Change | undefined; readonly sequence?: number },
+): Steps<readonly ReplacedRollout[]> {
+  const state = member.journal();
+  const awaited = state.rollouts.catchingUp.filter(
+    ({ end = 0, isResting }) => isResting !== true && end < sequence,
+  );
+  if (revisions.length + awaited.length === 0) return [];
+  const readsOwn = change && readableBy(call.caller, member)?.({ ...PLAIN_COMMIT, change }) !== false;
+  const own = yield* settingsOf(readsOwn ? change : undefined);
+  const replaced: ReplacedRollout[] = [];
+  const add = (id: number, extent: ReplacedRollout['extent'], names: readonly string[]): void => {
+    const principal = readsRollout(member, call, id)
+      ? state.entry(entrySeq(id))?.author.principal
+      : undefined;
+    const items = names.filter((name) => principal !== undefined || own.has(name));
+    const author = principal !== undefined && { author: state.audit.names.get(principal) ?? principal };
+    replaced.push({
+      rollout: rolloutName(id),
+      ...author,
+      extent,
+      items: items.slice(0, ITEMS_MAX),
+      item_count: items.length,
+    });
+  };
+  for (const { id, before, rest } of revisions) {
+    const [old, left] = [yield* settingsOf(before), yield* settingsOf(rest)];
+    add(
+      id,
+      rest ? 'part' : 'whole',
+      [...old.keys()].filter((name) => old.get(name) !== left.get(name)),
+    );
+  }
+  for (const rollout of awaited) {
+    const old = yield* settingsOf(rollout.change);
+    const names = [...old.keys()].filter((name) => own.has(name) && own.get(name) !== old.get(name));
+    if (names.length > 0) add(rollout.id, 'committed', names);
+  }
+  return replaced;
+}
+
+/** Call this before the change is made. */
+export function accessNotes(
+  member: JournalMember,
+  call: CallContext,
+  { change, contents, entry }: Subject,
+  { isRolledOut, revisions }: { readonly isRolledOut: boolean; readonly revisions: readonly Revision[] },
+): readonly string[] {
+  const { review } = member.journal();
+  if (readableBy(call.caller, member)?.(entry) === false) return [];
+  const { removed, granted, restored } = review.accessChangeBy(change, { contents, entry });
+  const removedBy = (each: Change | undefined): readonly string[] =>
+    each ? review.accessChangeBy(each).removed : [];
+  const dropped = revisions.flatMap(({ id, before, rest }) => {
+    const kept = new Set([...removed, ...removedBy(rest)]);
+    return readsRollout(member, call, id) ? removedBy(before).filter((text) => !kept.has(text)) : [];
+  });
+  const isRevert =
+    entry.entry_type === 'Rollback' ||
+    (change.undoes ?? rollbackTargetIn(entry.policy_ref ?? undefined)) !== undefined;
+  const isOfSite = entry.policy_ref?.startsWith('site:') === true;
+  const returned = [...new Set([...(isRevert ? granted : isOfSite ? restored : []), ...dropped])];
+  const advice = isOfSite
+    ? 'use "set" with --now, or abort the rollout and apply with --now'
+    : 'run the command with --now';
+  return [
+    ...(isRolledOut && removed.length > 0
+      ? [
+          `this change removes access (${accessWords(removed)}), but each node keeps it until its wave. If that is urgent, ${advice}`,
+        ]
+      : []),
+    ...(returned.length > 0 ? [`this change gives access back: ${accessWords(returned)}`] : []),
+  ];
+}
