@@ -5,8 +5,8 @@ import { createServer } from 'node:http';
 import { join, normalize } from 'node:path';
 import { quoted } from '../../scripts/lib/workspace.mjs';
 import { cachedImage } from '../support/debian-root.ts';
-import { assertInService, underJobs } from './busy.ts';
-import { assertOn, awaitBoot, COMPUTE_NODES, reboot, type Checks, type Cluster } from './cluster.ts';
+import { addFile, assertInService, underJobs } from './busy.ts';
+import { assertOn, awaitBoot, awaitOn, COMPUTE_NODES, reboot, type Checks, type Cluster } from './cluster.ts';
 import { baseImage } from './debian.ts';
 import { guideSystem } from './guide.ts';
 import { ADMIN_ADDRESS, NODE_NAMES, type NodeName } from './network.ts';
@@ -171,6 +171,70 @@ export const UPDATES: Checks = {
     );
     await admin.on('cpu001', `systemctl stop ${units}`);
     await admin.run(`mv mirror/main/offer.deb mirror/main/adopted.deb; ${INDEX}`);
+  },
+
+  async 'an update, a reboot, a lock and a git revert overlap, and each busy node drains once'(cluster) {
+    const { admin } = cluster;
+    const git = 'git -C site -c user.name=admin -c user.email=admin@example.org';
+    const passedOnCanary = (count: number): Promise<void> =>
+      eventually(async () =>
+        assert.equal(
+          (await admin.run('pact-journal rollout status')).match(/cpu003\S*: passed/gu)?.length,
+          count,
+        ),
+      );
+    const resumes = async (node: NodeName): Promise<number> =>
+      Number(
+        await admin.on('ctl1', `grep -c 'node ${node} state set to IDLE' /var/log/slurm/slurmctld.log || :`),
+      );
+    await admin.run(`sed -i '/^\\[global.users\\]/a dave = { uid = 4100, shell = "/bin/bash" }' site/site.toml
+${git} init -q; ${git} add -A; ${git} commit -qm first; pact-journal apply site --now --wait`);
+    await offer(cluster, 'libwrap0', ':', NODE_NAMES);
+    const version = await admin.run('dpkg-deb --field mirror/main/offer.deb Version');
+    const catchesUp = async (node: NodeName, work: () => Promise<void>): Promise<void> => {
+      const [boot, before] = [await admin.on(node, BOOT), await resumes(node)];
+      await underJobs(cluster, [node], work);
+      await eventually(async () => assert.notEqual(await resumes(node), before));
+      // The node has all of this at its first return to service.
+      await assertOn(
+        cluster,
+        [node],
+        `grep -sh . /etc/image-name /etc/driver.conf; ${versionOf('libwrap0')}`,
+        `new\n${version} installed`,
+      );
+      assert.notEqual(await admin.on(node, BOOT), boot);
+      await eventually(async () =>
+        assert.doesNotMatch(await admin.run('pact-journal rollout status'), /: checking/u),
+      );
+      assert.equal(await resumes(node), before + 1);
+    };
+    await catchesUp('cpu002', () =>
+      catchesUp('cpu001', async () => {
+        await admin.run(`${addFile('"/etc/driver.conf" = { content = "2", drain = true }').replace('global', 'vclusters.compute')}
+${git} commit -qam driver; pact-journal apply site`);
+        await passedOnCanary(1);
+        await admin.run(`pact-journal updates adopt libwrap0=${version}
+sed -i '/^\\[groups.cpu\\]/a files."/etc/image-name" = { content = "new" }' site/site.toml
+${git} commit -qam image; pact-journal apply site --reboot
+sed -i '/^dave =/s/bash/sh/' site/site.toml; ${git} commit -qam shell; pact-journal apply site --drain`);
+        assert.match(
+          await admin.run(`${git} revert --no-edit HEAD~2; pact-journal apply site --wait 2>&1`),
+          /replace/u,
+        );
+        await admin.run('pact-journal set users dave --locked --global --now');
+        await awaitOn(cluster, ['cpu001', 'cpu002', 'ctl1'], 'getent shadow dave | cut -d : -f 8', '1');
+
+        await passedOnCanary(3);
+      }),
+    );
+    await awaitOn(
+      cluster,
+      NODE_NAMES,
+      'getent shadow dave | cut -d : -f 8; getent passwd dave | cut -d : -f 7',
+      '1\n/bin/sh',
+    );
+    await assertInService(cluster);
+    await admin.run(`rm -rf site/.git; mv mirror/main/offer.deb mirror/main/overlap.deb; ${INDEX}`);
   },
 
   async 'updates: a library of dbus reboots only the node with a disk, and needs a new image on the others'(

@@ -207,11 +207,24 @@ export class Merge {
   }
 
   /** Clients build accounts and interfaces from the present value, so these never replace a value that their author has not seen. */
-  #canReplace({ kind, key }: ScopedKey, sequence: number): boolean {
-    const { base = -1, followsRequests = false } = this.#terms;
+  #canReplace(place: ScopedKey, sequence: number): boolean {
+    const [{ kind, key }, { base = -1, followsRequests = false }] = [place, this.#terms];
+    if (this.#tables.supersedes && this.#hasOnlyOlderIntents(place, sequence, base)) return true;
     if (!followsRequests || kind === 'network' || isAccount(kind, key)) return false;
     const { decision, expires } = this.#tables.entries.get(sequence);
     return (decision?.pending ?? expires ?? Infinity) < base;
+  }
+
+  /** Returns true if each commit of the item after `base` has completed a rollout that was already open then. */
+  #hasOnlyOlderIntents(place: ScopedKey, newest: number, base: number): boolean {
+    const cell = cellAt(this.#tables, place);
+    if (cell?.seq !== newest) return false;
+    for (const { seq } of cell.versions()) {
+      if (seq <= base) break;
+      const { rollout } = this.#tables.entries.get(seq);
+      if (rollout?.step !== 'complete' || rollout.id > base) return false;
+    }
+    return true;
   }
 
   /** Returns the present fields. `heir` is the scope that gets `cells`: for a group, it can be one of its nodes. */

@@ -181,6 +181,19 @@ describe('a newer value', () => {
     expect(site.status(older)?.state).toBe('undone');
   });
 
+  test.each([true, false])(
+    'that has waited outlasts only the commit of an older rollout (older: %s)',
+    (isOlder) => {
+      const site = new Overlaps();
+      const [early, id, late] = [site.seen, site.start(set(A, TWO)), site.seen];
+      site.step(id, 'complete');
+      const outcome = isOlder ? /^accepted/u : conflictWith(site.newest);
+      expect(site.outcome({ ...set(A, sysctl('newer'), isOlder ? late : early), supersedes: true })).toMatch(
+        outcome,
+      );
+    },
+  );
+
   test('waits with --queue, and behind a strict rollout of other keys', () => {
     for (const [first, second, items] of [
       [{}, { queue: true }, TWO],

@@ -17,6 +17,8 @@ export const DELIVERY_SECONDS = 10;
 export const noFigures = () => ({
   interfered: 0,
   urgent_seconds: 0,
+  /** Without the drained machines, which finish an installation before they apply anything else. */
+  urgent_seconds_in_service: 0,
   wrong_values: 0,
   needless_drains: 0,
   extra_reboots: 0,
