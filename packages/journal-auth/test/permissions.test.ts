@@ -29,7 +29,7 @@ import {
 const { appendEntry, getEntry, getNodeState, listEntries } = journal.ConfigServiceDefinition;
 const { getEffectiveConfig, getJournalEntry } = journal.JournalQueryServiceDefinition;
 const { listOperations, recordOperation } = journal.AuditServiceDefinition;
-const { commitChange, describeEffect } = journal.ChangeServiceDefinition;
+const { commitChange, describeEffect, submitChange } = journal.ChangeServiceDefinition;
 const { startRollout } = journal.RolloutServiceDefinition;
 const { decideApproval, updatePolicy } = policy.PolicyServiceDefinition;
 const { renewCert } = enrollment.EnrollmentServiceDefinition;
@@ -43,8 +43,12 @@ const record = (operationType: journal.OperationType, scope: config.Scope): Call
 
 type Actions = Readonly<Record<string, (vclusterId: string, site: Site) => Call>>;
 
+const submit = (request: Parameters<typeof journal.SubmitChangeRequest.create>[0]): Call =>
+  call(submitChange, journal.SubmitChangeRequest.create(request));
+
 const committedOrRolledOut = (what: string, change: (id: string) => object): Actions => ({
   [`commit ${what}`]: (id) => call(commitChange, { change: json(change(id)) }),
+  [`submit ${what}`]: (id) => submit({ subject: { $case: 'change', value: { change: json(change(id)) } } }),
   [`roll out ${what}`]: (id) => call(startRollout, { change: json(change(id)) }),
 });
 
@@ -60,6 +64,8 @@ const ENTRIES_AND_STATES: Actions = {
 const COLUMNS: Readonly<Record<string, Actions>> = {
   read: {
     ...ENTRIES_AND_STATES,
+    'plan a change': (id) =>
+      submit({ dryRun: true, subject: { $case: 'entry', value: json(aCommit(vcluster(id))) } }),
     'read the configuration': (id) => call(getEffectiveConfig, { scope: inVCluster(id) }),
     'read the configuration of a node': (id) => call(getEffectiveConfig, { scope: onNode(`${id}1`) }),
   },
@@ -68,6 +74,7 @@ const COLUMNS: Readonly<Record<string, Actions>> = {
     'commit to a node': (id) => append('Commit', onNode(`${id}1`)),
     'roll back': (id) => append('Rollback', inVCluster(id)),
     'change a service': (id) => append('ServiceLifecycle', inVCluster(id)),
+    'submit an entry': (id) => submit({ subject: { $case: 'entry', value: json(aCommit(vcluster(id))) } }),
     'roll out an entry': (id) => call(startRollout, { entry: json(aCommit(vcluster(id))) }),
     ...committedOrRolledOut('values', (id) => valuesIn(vcluster(id))),
     approve: (id, site) => {
@@ -81,11 +88,16 @@ const COLUMNS: Readonly<Record<string, Actions>> = {
   'emergencies, nodes of V': {
     'start an emergency': (id) => append('EmergencyStart', inVCluster(id)),
     'end an emergency': (id) => append('EmergencyEnd', inVCluster(id)),
+    'submit a removal': (id) =>
+      submit({ subject: { $case: 'move', value: { nodeIds: [`${id}1`], remove: true } } }),
     'unassign a node': (id) => call(journal.NodeServiceDefinition.assignNode, { nodeId: `${id}1` }),
     ...committedOrRolledOut('a move', (id) => ({ moves: [{ from: id, nodes: [`${id}1`], to: null }] })),
   },
   'policies, members': {
     'set a policy': (vclusterId) => call(updatePolicy, { vclusterId }),
+    'submit a whole policy': (vclusterId) => submit({ subject: { $case: 'policy', value: { vclusterId } } }),
+    'submit a group': (id) =>
+      submit({ subject: { $case: 'group', value: { name: 'g', nodeIds: [`${id}1`] } } }),
     'append a policy': (id) => append('PolicyUpdate', inVCluster(id)),
     ...committedOrRolledOut('a policy', (id) => ({
       policies: [{ vcluster_id: id, fields: { regulated: true } }],

@@ -143,6 +143,10 @@ export const CALLS: Readonly<
   'FileService/FindMissingContents': [() => ({ hashes: [] }), { ...ADMIN, ops: PLACES }],
   'FileService/GetContents': [() => journal.GetContentsRequest.create(), LIST_ALL],
   'ChangeService/CommitChange': [(place) => changeOf(place), WRITE_USERS],
+  'ChangeService/SubmitChange': [
+    (place) => journal.SubmitChangeRequest.create({ subject: { $case: 'change', value: changeOf(place) } }),
+    WRITE_USERS,
+  ],
   'ChangeService/PreviewChange': [(place) => changeOf(place), READ_USERS],
   'ChangeService/DescribeEffect': [
     (place) => journal.DescribeEffectRequest.create({ changes: [Buffer.from(changeOf(place).change)] }),

@@ -37,7 +37,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   apply: [
     'apply site.toml --plan',
     'apply site.toml -m "new GPU nodes"',
-    'apply site.toml --rollout 1,10%,100% --wait',
+    'apply site.toml --rollout 1,10%,100% --max-failed 4% --wait',
   ],
   init: ['init', 'init my-cluster'],
   check: ['check site', 'check site --strict'],

@@ -111,20 +111,21 @@ test('the request for a rollout shows its times, and the log of its scope shows 
   expect(await printed('log --vcluster lab --inherited --grep undone')).toMatch(/rollout-\d+ undone/u);
 });
 
-test('status names a running rollout, and a plan is refused like its change', async () => {
+test('status names a running rollout, and a plan says what it replaces', async () => {
   await printed('node assign m[1-2] other --create');
   await printed('set kernel vm.k 0 --node m2');
   const id = await sequenceOf('set kernel vm.k 1 --vcluster other --rollout 1');
   expect(await printed('status')).toContain(`rollout-${id}: running`);
-  for (const line of ['node assign m1 lab --plan', 'promote m2 --plan']) {
-    const { stderr } = await runHere(line.split(' '), { env: journal.env });
-    expect(stderr).toContain(`would refuse this: this change overlaps rollout-${id}`);
-  }
+  expect(await printed('promote m2 --plan')).toContain(
+    `replaces kernel vm.k (vcluster other) of rollout-${id}`,
+  );
   // A removal needs an entry for each virtual cluster, and only the second one is refused.
   await printed('node assign a1 first --create');
+  await printed('emergency start --node m1 -m repair');
   const { code, stderr } = await runHere(['node', 'remove', 'a1,m1'], { env: journal.env });
-  expect(stderr).toMatch(/overlaps rollout.*has already appended entry \d+/u);
+  expect(stderr).toMatch(/in an emergency.*has already appended entry \d+/u);
   expect(code).toBe(1);
+  await printed('emergency end --node m1');
   await printed('rollout abort');
   expect(await printed('node assign m1 lab --plan')).toContain('a second person would have to approve it');
 });
@@ -141,12 +142,15 @@ test('file get prints a file as it was, and a template with the nodes of that ti
 });
 
 test('groups and a reset have plans, and can follow a policy that requires rollouts', async () => {
+  expect(await printed('group set rack m1 --plan')).toContain('group rack gains m1');
   await printed('group set fast m2');
   await printed('set kernel vm.g 1 --group fast');
   await printed('policy set other --set required_rollout=1');
   const { stderr } = await runHere('group set fast m[1-2] --plan'.split(' '), { env: journal.env });
   expect(stderr).toContain('requires a rollout');
-  expect(await printed('group set rack m1 --plan')).toContain('group rack gains m1');
+  // A template can read the groups, so the plan and the command both need the rollout.
+  for (const line of ['group set rack m1 --plan', 'group set rack m1'])
+    expect((await runHere(line.split(' '), { env: journal.env })).stderr).toContain('requires a rollout');
   expect(await printed('group set fast m[1-2] --rollout 1 --plan')).toContain(
     'node m1:\nkernel (1)\n  + vm.g = 1',
   );

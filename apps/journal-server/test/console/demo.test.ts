@@ -98,7 +98,7 @@ it('the map has a legend, takes the selectors of the command line, and leads to 
   await page.getByText('All compute nodes are simulated').waitFor();
   await page
     .getByRole('region', { name: 'Rollouts' })
-    .getByText(/Wave \d of 5.* of 382 nodes have passed/u)
+    .getByText(/\d+ of 382 nodes have passed/u)
     .waitFor();
   await page.getByRole('link', { name: 'silent 17' }).click();
   await page.getByText('sim[199-214,305]').waitFor();

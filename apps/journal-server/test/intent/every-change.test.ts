@@ -106,7 +106,7 @@ test.each([
   ['', '--ttl 1h'],
 ])('the rollout with "%s" does not contain the change with "%s"', async (first, second) => {
   const name = `rollout-${String(await canary(`${SET} 2 --vcluster a ${first}`))}`;
-  expect(await pact(`${SET} 2 --vcluster a ${second}`, 4)).toContain(`overlaps ${name}`);
+  expect(await pact(`${SET} 2 --vcluster a ${second} --plan`)).toContain(`of ${name} by`);
   expect(await pact(`${SET} 2 --vcluster a ${second} --queue`)).toContain(
     `queued; waits for the end of ${name}`,
   );
@@ -152,7 +152,6 @@ test('a rollback keeps inherited values until a wider scope changes them', async
   const id = await canary(`rollback --node n1 --to ${to} --reboot`);
   await expectKept();
   await journal.step(id, 'pass', ['n1']);
-  expect(await pact(`${SET} 3 --vcluster a --now`, 4)).toContain('overlaps');
   await journal.step(id, 'complete');
   await expectKept();
   await journal.step(
@@ -237,7 +236,9 @@ test('a whole rollback that waits shows a key that a rollout has staged', async 
   await pact(`${SET} 4 --node n1`);
   await pact(`policy approve ${String(journal.state.entryCount - 1)} --author dee`);
   await journal.step(journal.state.entryCount - 1, 'wave', ['n1']);
-  expect(await pact(`show ${request}`)).toContain('vm.swappiness = 2 (was 3)');
+  expect(await pact(`show ${request}`)).toMatch(
+    /vm.swappiness = 2 \(was 4\).*replaces kernel vm.swappiness/su,
+  );
   expect(await pact(`rollback --to ${to} --queue --plan`)).toContain('vm.swappiness = 2 (was 3)');
 });
 
@@ -328,7 +329,13 @@ test.each(['--node n1 --now', '--node n2 --queue', '--group g'])(
     const id = await canary('set users bob --groups users --vcluster a');
     await journal.step(id, 'pass', ['n1']);
     const line = `set users bob --shell /bin/zsh ${way}`;
-    expect(await pact(line, 4)).toContain(`overlaps rollout-${String(id)}`);
-    await pact(`${line} --groups users`);
+    if (way.includes('--queue')) {
+      expect(await pact(line, 4)).toContain(`overlaps rollout-${String(id)}`);
+      await pact(`${line} --groups users`);
+    } else await pact(line);
+    for (const open of journal.state.rollouts.active) await journal.step(open.id, 'complete');
+    const account = await pact(`get users bob --node ${way.includes('n2') ? 'n2' : 'n1'}`);
+    expect(account).toContain('zsh');
+    expect(account).not.toContain('wheel');
   },
 );

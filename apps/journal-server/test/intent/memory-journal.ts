@@ -55,10 +55,13 @@ export interface MemoryJournal {
 const ignore = (): undefined => undefined;
 const noNodes = (): Promise<Map<never, never>> => Promise.resolve(new Map<never, never>());
 
-/** `running`: the nodes that count as running pact-node. */
-export async function memoryJournal(running: readonly string[] = []): Promise<MemoryJournal> {
+/** `running`: the nodes that count as running pact-node. A test can change the list. */
+export async function memoryJournal(
+  running: readonly string[] = [],
+  hasSubmit = true,
+): Promise<MemoryJournal> {
   const contact = { agoMs: 0, follows: true, hasLeft: false, lacksRendering: false, problems: [] };
-  const contacts = new Map(running.map((nodeId) => [nodeId, { contact: { ...contact, nodeId } }]));
+  const contacts = () => new Map(running.map((nodeId) => [nodeId, { contact: { ...contact, nodeId } }]));
   const [id, machine] = [toNodeId(1), new JournalMachine()];
   const node = await RaftNode.start({
     id,
@@ -98,15 +101,17 @@ export async function memoryJournal(running: readonly string[] = []): Promise<Me
     outputs: { readerOf: () => String },
     undos: { statusOf: ignore },
   };
+  const { methods } = journalFeature(
+    member,
+    () => Promise.resolve(contacts()),
+    undefined,
+    () => Promise.resolve(undefined),
+  );
+  const served = Object.entries(methods).filter(([path]) => hasSubmit || !path.endsWith('/SubmitChange'));
   const server = new RpcServer({
     statusOf: member.rpc.failure,
     methods: {
-      ...journalFeature(
-        member,
-        () => Promise.resolve(contacts),
-        undefined,
-        () => Promise.resolve(undefined),
-      ).methods,
+      ...Object.fromEntries(served),
       ...byPath(
         journal.ClusterServiceDefinition,
         statusMethods(member, {

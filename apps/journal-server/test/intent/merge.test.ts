@@ -157,7 +157,9 @@ test.each(['undo', 'complete'] as const)(
     await journal.step(5, 'wave', ['m1']);
     expect(managing()).toEqual(['m1']);
     expect(await done(`apply ${folder}`)).toContain('already in rollout-5');
-    expect(await done('policy set b --set manage_packages=false', 4)).toContain('overlaps rollout-5');
+    expect(await done('policy set b --set manage_packages=false --plan')).toContain(
+      'replaces policy manage_packages (vcluster b) of rollout-5',
+    );
     await done('policy set b --set regulated=true');
     await journal.step(5, step);
     expect(managing()).toEqual(step === 'undo' ? [] : ['m1', 'm2']);

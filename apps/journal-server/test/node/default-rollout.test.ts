@@ -99,7 +99,7 @@ it('plans drains, refuses what cannot work, and recognizes the change of a runni
   expect(await pact(site(file('motd', 'new')))).toBe(`already in ${name}\n`);
   expect(await pact('set files /etc/motd --content new --vcluster b')).toBe(`already in ${name}\n`);
   expect(await pact(site(file('motd', 'new'), file('issue', 'x')))).toMatch(/already in.*started rollout-/su);
-  expect(await pact(site(file('motd', 'old')), 4)).toContain(`overlaps ${name}: add --queue`);
+  expect(await pact(`${site(file('motd', 'old'))} --plan`, 6)).toContain(`of ${name} by`);
   expect(await pact(`${site(file('motd', 'old'))} --queue`)).toContain('started rollout-');
   expect(await pact('rollout status')).toContain(`queued; waits for the end of ${name}`);
 });
@@ -108,7 +108,7 @@ it('says that nothing will be reverted without the policy, and follows a policy 
   expect(await pact(apply('c1', file('motd', 'old')))).not.toContain('reverted');
   const node = await watching('c1');
   expect(await pact(apply('c1', file('motd', 'new')))).toMatch(/nothing will be reverted.*policy\.rollout/u);
-  expect(await pact(`${apply('c1', file('motd', 'x'))} --drain`, 2)).toContain('add --rollout');
+  expect(await pact(`${apply('c1', file('motd', 'x'))} --drain`, 2)).toContain('add policy.rollout');
   const lines = [
     'variables.port = { content = "7", together = true }',
     file('motd', '{{variables.port}}', ', template = true'),

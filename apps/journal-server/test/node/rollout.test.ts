@@ -135,7 +135,7 @@ it('each path gives a node the version of its wave, also for templates that read
   await vi.waitFor(() => expect(first.read('/etc/pact/hooks/idle.began')).toBe(''), PATIENCE_MS);
   const { name } = await status();
   await pact('rollout', 'pause');
-  expect((await attempt(...variable, '--vcluster', 'b')).stderr).toContain(`overlaps ${name}`);
+  expect(await pact(...variable, '--node', 'b2', '--now', '--plan')).toContain(`of ${name} by`);
   expect((await as('pact-ops-a', 'rollout', 'abort', name)).code).toBe(4);
   await vi.waitFor(
     async () => expect(await archives('b1', 'etc/racks')).toEqual([changed, changed, changed]),

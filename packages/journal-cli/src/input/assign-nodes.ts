@@ -110,10 +110,10 @@ export async function moveNodes(
     ...requests,
     ...(planned && { planned }),
     plan: async ({ effect: found, isWaiting }) => {
-      const effect = plan.moves.length === 0 ? undefined : found;
+      const effect = plan.moves.length === 0 && found?.replaces === undefined ? undefined : found;
       const moves = plan.moves.map(({ nodes: node_ids, from }) => ({ node_ids, from, to }));
       const notes = [
-        ...(moves.length === 0 ? ['nothing would change'] : []),
+        ...(moves.length === 0 && effect === undefined ? ['nothing would change'] : []),
         DRY_RUN,
         ...(isWaiting ? [NEEDS_APPROVAL] : []),
       ];

@@ -19,6 +19,8 @@ import { CliError } from '../errors.ts';
 import { describeScope } from '../output/render.ts';
 import { QUESTIONS_MAX } from './known-nodes.ts';
 import { similar } from './suggestions.ts';
+import { nameOfKey } from '@pact-journal/site-config/internal/plan';
+import { stagedKeys } from '../site/staged.ts';
 
 export type Items = Record<DeltaKind, DeltaItem[]>;
 
@@ -108,6 +110,8 @@ export async function checkUnset(
     if (keys.has(name) || keys.has(`${kind} ${canonicalKey(kind, item.key)}`)) return;
     declared.add(name);
   }
+  const staged = await stagedKeys(journal, scopesIn(scope));
+  if (items.some(({ kind, key }) => staged.has(nameOfKey(kind, key)))) return;
   const [first = ''] = keys;
   const hint = await similar(first, () => declared);
   const names = [...keys].join(', ');

@@ -47,11 +47,12 @@ async function doubtAbout(
     : { text: 'from another copy of this site: without Git, that copy could be newer', isCertain: false };
 }
 
-/** Returns warnings. Throws instead if the site has `on_conflict = "refuse"`. */
+/** Returns warnings. Throws instead if the site has `on_conflict = "refuse"`, or if the checkout lacks the Git commit of one of the `open` rollouts. */
 export async function checkConflicts(
   replaced: readonly Replaced[],
   site: Site,
   checkout: Checkout | undefined,
+  open: readonly number[],
 ): Promise<readonly string[]> {
   const conflicts = [];
   for (const entry of replaced.flatMap(({ entries }) => entries)) {
@@ -61,11 +62,13 @@ export async function checkConflicts(
       names.join(', ') + (count > names.length ? ` and ${formatCount(count - names.length)} more` : '');
     if (doubt)
       conflicts.push({
-        ...doubt,
+        isRefused:
+          doubt.isCertain &&
+          (site.refusesConflicts === true || (entry.git_commit !== undefined && open.includes(sequence))),
         text: `${what}, which entry ${String(sequence)} by ${author} has changed ${doubt.text}`,
       });
   }
-  const refused = conflicts.filter(({ isCertain }) => isCertain && site.refusesConflicts === true);
+  const refused = conflicts.filter(({ isRefused }) => isRefused);
   if (refused.length === 0) return conflicts.map(({ text }) => `this site overwrites ${text}`);
   const more =
     refused.length > ENTRIES_SHOWN ? `; and ${formatCount(refused.length - ENTRIES_SHOWN)} more entries` : '';

@@ -16,6 +16,7 @@ import { checkRehearsal, rehearseOn, reportRehearsal, type RehearsalFlags } from
 import { levelOf, readPresent } from './present.ts';
 import { carryOut, wordsOf, type WayFlags } from './carry-out.ts';
 import { overrideWarnings } from './overrides.ts';
+import { stagedKeys } from './staged.ts';
 
 interface GroupFlags extends CreateFlags, RehearsalFlags, WayFlags {
   readonly replace?: boolean;
@@ -43,9 +44,14 @@ export async function commitToGroup(
       `there is no group ${JSON.stringify(scope.Group)}${hint || ':'} ${hint === '' ? 'create' : 'Create'} it with "group set", or pass --create`,
     );
   }
+  const staged = itemsIn(delta).some(({ item }) => item.action === 'Unset')
+    ? await stagedKeys(journal, [scope])
+    : undefined;
   const items = itemsIn(delta).filter(
     ({ kind, item }) =>
-      item.action !== 'Unset' || declared.get(nameOfKey(kind, item.key))?.item.key === item.key,
+      item.action !== 'Unset' ||
+      declared.get(nameOfKey(kind, item.key))?.item.key === item.key ||
+      staged?.has(nameOfKey(kind, item.key)),
   );
   const named = new Set(items.map(({ kind, item }) => nameOfKey(kind, item.key)));
   const replaced = [...declared].filter(

@@ -28,6 +28,7 @@ export interface PlanFlags {
   readonly now?: boolean;
   readonly overwrite?: boolean;
   readonly prune?: boolean;
+  readonly queue?: boolean;
   readonly restoreSecrets?: boolean;
 }
 
@@ -126,9 +127,10 @@ export async function sitePlanOf(
     wanted = planOfSite();
     replaced = await ask(wanted);
   }
+  const open = flags.queue === true ? [] : staged.map(({ sequence }) => sequence);
   // Without an ID, the site's own entries look like those of other commands.
   if (flags.overwrite !== true && site.id !== undefined)
-    warnings.push(...(await checkConflicts(replaced, site, checkout)));
+    warnings.push(...(await checkConflicts(replaced, site, checkout, open)));
   warnings.push(...checkSecrets(wanted, files, options.keptSecrets, flags));
 
   const base = isProtected && replaced.length > 0 ? Math.min(...replaced.map((each) => each.base)) : -1;

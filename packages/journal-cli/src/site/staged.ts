@@ -7,18 +7,13 @@ import {
   RULES_FOR_OPEN_CHANGES,
 } from '@pact-journal/journal-state/internal/commands';
 import { itemsIn, nameOfKey, type Plan, type Present } from '@pact-journal/site-config/internal/plan';
+import { ifUnimplemented } from '../connection/endpoint-errors.ts';
+import { levelOf } from './present.ts';
 
-/**
- * Returns the first entries of the uncommitted rollouts, the oldest first, each with what is left of its change. Those with a TTL declare
- * nothing that lasts. A strict one counts only if the site can replace it as its own.
- */
-export async function stagedEntries(
-  journal: JournalClient,
-  level: number,
-  site: string | undefined,
-): Promise<readonly ConfigEntry[]> {
-  const listed = level < RULES_FOR_BUSY_CLUSTERS ? [] : await journal.changes.rollouts.list({});
-  const entries = await Promise.all(
+/** Returns the first entries of the uncommitted rollouts, the oldest first, each with what is left of its change. */
+async function openEntries(journal: JournalClient): Promise<readonly ConfigEntry[]> {
+  const listed = await journal.changes.rollouts.list({});
+  return Promise.all(
     listed
       .filter(({ ended_by }) => ended_by === undefined)
       .reverse()
@@ -28,6 +23,15 @@ export async function stagedEntries(
         return { ...start, ...(change && { change }) };
       }),
   );
+}
+
+/** A rollout with a TTL declares nothing that lasts. A strict one counts only if the site can replace it as its own. */
+export async function stagedEntries(
+  journal: JournalClient,
+  level: number,
+  site: string | undefined,
+): Promise<readonly ConfigEntry[]> {
+  const entries = level < RULES_FOR_BUSY_CLUSTERS ? [] : await openEntries(journal);
   return entries.filter(
     (entry) =>
       entry.ttl_seconds === null &&
@@ -88,4 +92,22 @@ export function rolloutsWith(staged: readonly ConfigEntry[], whole: Plan, rest: 
         change && namesIn({ ...change, parts: [...partsOf(change)] }).some((name) => covered.has(name)),
     )
     .map(({ sequence }) => sequence);
+}
+
+/** Returns the keys that uncommitted rollouts add to these scopes, by `nameOfKey`. `unset` can take them back. */
+export async function stagedKeys(
+  journal: JournalClient,
+  scopes: readonly Plan['parts'][number]['scope'][],
+): Promise<ReadonlySet<string>> {
+  const names = new Set(scopes.map(formatScope));
+  const entries =
+    (await levelOf(journal)) < RULES_FOR_OPEN_CHANGES
+      ? []
+      : await openEntries(journal).catch(ifUnimplemented([]));
+  const parts = entries
+    .flatMap(({ change }) => (change ? [...partsOf(change)] : []))
+    .filter(({ scope }) => names.has(formatScope(scope)));
+  return new Set(
+    parts.flatMap(({ delta }) => itemsIn(delta)).map(({ kind, item }) => nameOfKey(kind, item.key)),
+  );
 }

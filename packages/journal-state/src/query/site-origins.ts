@@ -114,8 +114,13 @@ export class SiteOrigins {
           )
             note(placeName({ scope, kind: of.kind, key: of.key }), [seq]);
     }
+    const moving = new Map(
+      [...tables.rollouts.active.values()].flatMap(({ change: { moves }, id }) =>
+        moves.flatMap(({ nodes }) => nodes.map((node) => [node, [id]] as const)),
+      ),
+    );
     for (const node of change.moves.flatMap(({ nodes }) => nodes)) {
-      note(`node ${node}`, this.#moveOf(node));
+      note(`node ${node}`, moving.get(node) ?? this.#moveOf(node));
       yield;
     }
     for (const { fields, vcluster_id } of change.policies ?? []) {

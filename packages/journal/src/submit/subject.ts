@@ -30,6 +30,12 @@ export interface Subject {
 
 const NOTHING: Change = { groups: [], moves: [], values: [] };
 
+/** Assigning a node to its own virtual cluster matters only if a rollout is about to move it. */
+function movingAmong({ rollouts }: JournalState, nodes: readonly string[]): readonly string[] {
+  const moving = new Set(rollouts.active.flatMap(({ change }) => change.moves).flatMap((move) => move.nodes));
+  return nodes.filter((id) => moving.has(id));
+}
+
 function entryOf(state: JournalState, command: ChangingCommand): Entry {
   switch (command.type) {
     case 'AppendEntry':
@@ -53,9 +59,13 @@ function entryOf(state: JournalState, command: ChangingCommand): Entry {
     case 'AssignNodes': {
       const nodes = command.type === 'AssignNode' ? [command.node_id] : command.node_ids;
       const [from, to] = [state.assignment(nodes[0] ?? '') ?? null, command.vcluster_id];
+      const moved = from === to ? movingAmong(state, nodes) : nodes;
       return command.remove
         ? { ...PLAIN_COMMIT, scope: scopeOfNodes(nodes), assignment: { from, removed: true, to } }
-        : { ...PLAIN_COMMIT, change: { ...NOTHING, moves: from === to ? [] : [{ from, nodes, to }] } };
+        : {
+            ...PLAIN_COMMIT,
+            change: { ...NOTHING, moves: moved.length === 0 ? [] : [{ from, nodes: moved, to }] },
+          };
     }
   }
 }

@@ -141,9 +141,9 @@ async function commandFor(
   if (asked.type === 'AppendEntry') return plan ? stagedStart(state, { ...asked, rollout: plan }) : asked;
   if (asked.type === 'CommitChange')
     return plan ? stagedStart(state, undoAsValues({ ...asked, rollout: plan })) : asked;
-  // SetGroup appends no entry for the committed nodes, and so could not take a group back from a rollout.
-  if (plan === undefined && (asked.type !== 'SetGroup' || expectedRevisions(state(), subject).length === 0))
-    return asked;
+  // These commands append no entry for what is already committed, and so could not take a group or a move back from a rollout.
+  const isReplacing = subject.entry.change !== undefined && expectedRevisions(state(), subject).length > 0;
+  if (plan === undefined && !isReplacing) return asked;
   const { author = UNNAMED, message } = asked;
   return {
     author,

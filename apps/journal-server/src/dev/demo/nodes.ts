@@ -10,6 +10,7 @@ import {
   type Reason,
   type SentHeaders,
 } from '@pact-journal/boot-files/internal/protocol';
+import { RULES_NEWEST } from '@pact-journal/journal-state';
 import { parseHostList } from '@pact-journal/site-config/internal/host-list';
 
 interface Trouble {
@@ -85,7 +86,7 @@ async function follow(node: string, connection: Connection, signal: AbortSignal)
       for (let status = 204; status === 204;) {
         const state = performance.now() < healthyMs ? 'checking' : 'passed';
         const check = rollout && ({ rollout: rollout.id, state, output: '' } as const);
-        const progress = encodeProgress({ stamp, applied: sequence, problems, check });
+        const progress = encodeProgress({ stamp, applied: sequence, problems, check, level: RULES_NEWEST });
         ({ status } = await connection.request({ ':path': `${path}/changes`, ...progress }, [204, 412]));
       }
     } catch {

@@ -54,7 +54,7 @@ export async function loadDemo(endpoints: readonly string[]): Promise<readonly s
 async function fill(pact: Command, site: string): Promise<void> {
   await pact('init', site);
   const file = join(site, 'site.toml');
-  // The simulated nodes only take part in strict rollouts, and run no hooks.
+  // The simulated nodes run no hooks, and are not started yet. So only the last change is a rollout.
   const example = (await readFile(file, 'utf8')).replaceAll(/^policy\.(?:rollout|observers).*\n/gmu, '');
   await writeFile(file, withRacks(example));
   await pact('apply', site, '-m', 'the example site, with simulated nodes', ...AUTHOR);
@@ -85,7 +85,7 @@ async function fill(pact: Command, site: string): Promise<void> {
     'the login node swaps too much',
     ...AUTHOR,
   );
-  const waves = ['--rollout', '5%,25%,50%,75%,100%', '--healthy-for', '40s'];
+  const waves = ['--rollout', '5%,25%,50%,75%,100%', '--max-failed', '4%', '--healthy-for', '40s'];
   await pact(
     'set',
     'kernel',
