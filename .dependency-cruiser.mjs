@@ -129,7 +129,7 @@ const serverFolders = inOrder('server', SERVER, SERVER_PARTS, [`${SERVER}secrets
 
 const JOURNAL_PARTS = [
   'index internal start-journal journal-feature create-member commit-checks',
-  'boots queries entries services member writes effect cluster levels machine rpc observers',
+  'boots queries entries services submit member writes effect cluster levels machine rpc observers',
 ].flatMap((row) => row.split(' '));
 const journalOrder = inOrder('journal', '^packages/journal/src/', JOURNAL_PARTS, [
   '^packages/journal/src/member/',

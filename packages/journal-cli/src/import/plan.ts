@@ -10,7 +10,7 @@ import { stepsOf, type CommitReason } from '../site/commit-plan.ts';
 import type { WayFlags } from '../site/carry-out.ts';
 import { checkRehearsal, rehearseOn, type RehearsalFlags } from '../site/omissions.ts';
 import { hasSites, levelOf, readPresent } from '../site/present.ts';
-import { planRequests, type Planned, type Step } from '../site/requests.ts';
+import { planRequests, type DryRun, type Step } from '../site/requests.ts';
 import { unlessDenied } from '../connection/endpoint-errors.ts';
 
 export interface ImportPlan {
@@ -21,7 +21,7 @@ export interface ImportPlan {
   /** The values of the variables. */
   readonly files: NewFiles;
   readonly contents: readonly MissingFile[];
-  readonly planned: Planned;
+  readonly planned: DryRun;
   /** What this journal cannot take. */
   readonly omitted: Omissions;
 }

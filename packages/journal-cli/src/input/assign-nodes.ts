@@ -9,7 +9,7 @@ import { DRY_RUN, NEEDS_APPROVAL, previewOfPlan, printPreview } from '../output/
 import { formatCount } from '../output/tables.ts';
 import { wholeStep } from '../site/commit-plan.ts';
 import { planRequests } from '../site/requests.ts';
-import type { Receipt } from '../site/sender.ts';
+import type { StepReceipt } from '../site/sender.ts';
 import { describeScope } from '../output/render.ts';
 import { entrySizedLists } from './entry-sized.ts';
 import { knownNodes } from './known-nodes.ts';
@@ -18,7 +18,7 @@ import { unlessDenied } from '../connection/endpoint-errors.ts';
 
 interface Move {
   readonly nodes: readonly ComputeNodeId[];
-  readonly receipt: Receipt;
+  readonly receipt: StepReceipt;
 }
 
 function printMoves(
@@ -45,7 +45,7 @@ function printMoves(
 
 /** The status of a refusal means that nothing has changed, so it is wrong after an earlier entry of the same command. */
 export const afterEntries =
-  (receipts: readonly Receipt[]) =>
+  (receipts: readonly StepReceipt[]) =>
   (cause: unknown): never => {
     const { message, exitCode } = describeFailure(cause);
     if (receipts.length === 0 || exitCode !== EXIT_CODES.refused) throw cause;

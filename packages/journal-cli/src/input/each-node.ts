@@ -16,7 +16,7 @@ import { formatCount } from '../output/tables.ts';
 import { checkedPreview } from '../output/preview.ts';
 import { dividedNote, fittingEntries } from './entry-sized.ts';
 import { withStoredSpellings } from './stored-spellings.ts';
-import type { Receipt } from '../site/sender.ts';
+import type { StepReceipt } from '../site/sender.ts';
 
 /** Maximum number of simultaneous calls. */
 const CALLS_MAX = 64;
@@ -77,7 +77,7 @@ export function entriesFor(entry: NewConfigEntry, scopes: readonly Scope[]): rea
 
 interface Appending {
   /** Returns undefined if the entry has become a rollout. */
-  readonly append: (entry: NewConfigEntry) => Promise<Receipt | undefined>;
+  readonly append: (entry: NewConfigEntry) => Promise<StepReceipt | undefined>;
   readonly checking: PreviewOptions;
 }
 
@@ -97,7 +97,7 @@ export async function appendEach(
     for (const part of parts) await checkedPreview(journal, part, appending?.checking);
     context.out.warn(dividedNote(parts.length));
   }
-  const { done: sent, failure } = await changeEach<NewConfigEntry, Receipt | undefined>(
+  const { done: sent, failure } = await changeEach<NewConfigEntry, StepReceipt | undefined>(
     parts,
     ({ scope }) => formatScope(scope),
     appending?.append ?? ((entry) => journal.append(entry)),
@@ -115,7 +115,7 @@ export async function appendEach(
 /** Adds the names of the nodes if there are several entries, because receipts arrive in any order. */
 function receiptOf(
   { scope }: NewConfigEntry,
-  receipt: Receipt,
+  receipt: StepReceipt,
   { length }: readonly NewConfigEntry[],
 ): object {
   if (length === 1 || scope === 'Global' || 'VCluster' in scope) return receipt;
@@ -124,7 +124,7 @@ function receiptOf(
 
 async function printAppended(
   context: CliContext,
-  done: Changes<NewConfigEntry, Receipt>['done'],
+  done: Changes<NewConfigEntry, StepReceipt>['done'],
   describe: (appended: AppendedEntries) => Promise<string> | string,
 ): Promise<void> {
   for (const { result } of done)

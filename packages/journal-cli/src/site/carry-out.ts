@@ -21,7 +21,7 @@ import { addMarkdownOption, previewEntries, type PreviewFlags } from '../output/
 import { fittingEntries } from '../input/entry-sized.ts';
 import { entryStep, type CommitReason } from './commit-plan.ts';
 import { downgradeWarnings } from './downgrades.ts';
-import { describedBy, planRequests, type Planned, type Requests, type Step } from './requests.ts';
+import { describedBy, planRequests, type DryRun, type Requests, type Step } from './requests.ts';
 import { printContained, Sender } from './sender.ts';
 import { addRolloutOptions, checkRolloutFlags, type RolloutFlags } from './rollout.ts';
 import { addWaitOptions, waitForNodes, type WaitFlags } from './wait.ts';
@@ -77,9 +77,9 @@ export const wordsOf = (flags: WayFlags): Pick<WayFlags, 'message'> & Pick<Commi
 
 export interface CheckedChange extends Requests {
   /** The dry run, if the command has already needed it. */
-  readonly planned?: Planned;
+  readonly planned?: DryRun;
   /** Prints what the change would do. */
-  readonly plan?: (planned: Planned) => Promise<void> | void;
+  readonly plan?: (planned: DryRun) => Promise<void> | void;
   /** Sends the steps, and prints the command's own words about them. */
   readonly commit?: ((sender: Sender) => Promise<void>) | undefined;
   /** Without the sequence of an entry, `--wait` waits for all nodes. */

@@ -31,7 +31,7 @@ export interface Requests {
 }
 
 /** The result of a dry run. */
-export interface Planned {
+export interface DryRun {
   readonly rollout?: RolloutPlan | undefined;
   readonly isWaiting: boolean;
   /** The open rollout that already has the whole change. */
@@ -66,7 +66,7 @@ export async function planRequests(
   journal: JournalClient,
   flags: RolloutFlags & { readonly dryRun?: boolean },
   { contents, steps, whole }: Requests,
-): Promise<Planned> {
+): Promise<DryRun> {
   const isShown = flags.dryRun === true;
   const tryOut = ({ request }: Step, withEffect: boolean): Promise<SubmitResult> =>
     submit(journal, request, flags, {

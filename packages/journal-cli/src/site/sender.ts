@@ -10,9 +10,10 @@ import type { RolloutFlags } from './rollout.ts';
 import type { WaitedEntry } from './wait.ts';
 
 /** What `--json` prints. */
-export type Receipt = WaitedEntry & Partial<Pick<SubmitResult, 'index' | 'policy_ref' | 'replaces' | 'term'>>;
+export type StepReceipt = WaitedEntry &
+  Partial<Pick<SubmitResult, 'index' | 'policy_ref' | 'replaces' | 'term'>>;
 
-export function printContained({ globals, out }: CliContext, sequence: number): Receipt {
+export function printContained({ globals, out }: CliContext, sequence: number): StepReceipt {
   const receipt = { rollout: rolloutName(sequence), sequence };
   if (globals.json) out.json(receipt);
   else out.line(`already in ${receipt.rollout}`);
@@ -20,7 +21,7 @@ export function printContained({ globals, out }: CliContext, sequence: number): 
 }
 
 export class Sender {
-  readonly receipts: Receipt[] = [];
+  readonly receipts: StepReceipt[] = [];
   readonly #context: CliContext;
   readonly #journal: JournalClient;
   readonly #flags: RolloutFlags;
@@ -33,12 +34,12 @@ export class Sender {
   }
 
   /** Returns the receipt of a commit or of a request for approval, which the caller prints. Prints a rollout itself, and returns undefined. */
-  async send({ request, where }: Step): Promise<Receipt | undefined> {
+  async send({ request, where }: Step): Promise<StepReceipt | undefined> {
     const { globals, out } = this.#context;
     const { notes, outcome, replaces, ...position } = await submit(this.#journal, request, this.#flags);
     const { sequence = 0 } = position;
     for (const note of notes) this.#notes.add(note);
-    const receipt: Receipt =
+    const receipt: StepReceipt =
       outcome === 'contained'
         ? printContained(this.#context, sequence)
         : {

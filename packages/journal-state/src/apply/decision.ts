@@ -5,7 +5,7 @@ import { parseChange } from '../parse/change.ts';
 import { entrySeq, refuse } from '../parse/fields.ts';
 import { temporaryPartOf } from '../parse/change-parts.ts';
 import { nodesIn } from '../parse/scope.ts';
-import { stagedRollbackSteps, stagedUndoSteps, undoAsValues } from '../query/staged-rollback.ts';
+import { stagedRollbackSteps, stagedUndoSteps, undoAsValues } from './staged-rollback.ts';
 import type { RolloutPlan } from '../rollout-types.ts';
 import { checkMovedAgainstRollouts } from '../rollouts/guards.ts';
 import { rollbackReference } from '../rollouts/rollback-reference.ts';

@@ -19,4 +19,4 @@ export { policyAfter, withFields } from '../intent/policies.ts';
 export { fieldsOfPolicy, gitVersionOf } from '../parse/intent.ts';
 export type { Holding, Replaced, ReplacedEntry } from '../query/site-origins.ts';
 export { parseDeliveryOptions } from '../parse/submission.ts';
-export { nothingToRollOut, undoAsValues } from '../query/staged-rollback.ts';
+export { nothingToRollOut, undoAsValues } from '../apply/staged-rollback.ts';

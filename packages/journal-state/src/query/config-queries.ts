@@ -23,7 +23,7 @@ import type {
 } from '../types.ts';
 import type { RolloutPlan } from '../rollout-types.ts';
 import type { NodeDelta } from '../view.ts';
-import { stagedRollbackSteps, stagedUndoSteps } from './staged-rollback.ts';
+import { stagedRollbackSteps, stagedUndoSteps } from '../apply/staged-rollback.ts';
 
 export class ConfigQueries {
   readonly #tables: Tables;

@@ -26,12 +26,12 @@ const RECONNECT_MS = 120_000;
 const NO_ANSWER: NodeContacts = Object.assign(new Map(), { isPartial: true });
 const DEADLINE_SHARE = 0.7;
 
-export interface Presence {
+export interface RunningNodes {
   readonly contacts: NodeContacts;
   readonly isRunning: (id: ComputeNodeId) => boolean;
 }
 
-export interface Comparison {
+export interface ComparisonResult {
   readonly reader: Reader;
   readonly effect: Effect;
   /** Only for a change that is not committed, and that the caller can read. */
@@ -44,7 +44,7 @@ interface Settings extends Partial<Reader> {
   readonly isForWrite?: boolean;
 }
 
-export class Comparisons {
+export class ComparisonRunner {
   readonly #member: JournalMember;
   readonly #contacts: () => Promise<NodeContacts>;
   readonly #createdMs = performance.now();
@@ -56,7 +56,7 @@ export class Comparisons {
     this.#contacts = contacts;
   }
 
-  async presence(isOnlyNote = false): Promise<Presence> {
+  async presence(isOnlyNote = false): Promise<RunningNodes> {
     const contacts = await (isOnlyNote
       ? Promise.race([this.#contacts(), sleep(NOTE_MS_MAX, NO_ANSWER, { ref: false })])
       : this.#contacts());
@@ -64,7 +64,7 @@ export class Comparisons {
     return { contacts, isRunning: runningIn(this.#member.journal(), contacts, hasJustStarted) };
   }
 
-  async hasRunningNodes({ contacts, isRunning }: Presence): Promise<boolean> {
+  async hasRunningNodes({ contacts, isRunning }: RunningNodes): Promise<boolean> {
     const candidates =
       contacts.isPartial === true ? this.#member.journal().inventory.nodes() : contacts.keys();
     return (await runWithPauses(nodesAmong(candidates, isRunning))).size > 0;
@@ -75,7 +75,7 @@ export class Comparisons {
     { call, caller }: CallContext,
     { isForWrite = false, isOnlyNote = false, ...settings }: Settings,
     steps: (reader: Reader) => Steps<Effect>,
-    use: (comparison: Comparison) => Promise<Result>,
+    use: (comparison: ComparisonResult) => Promise<Result>,
   ): Promise<Result> {
     const kind = isForWrite ? 'writes' : 'reads';
     const progress: { isCancelled?: true; compared?: Compared } = {};

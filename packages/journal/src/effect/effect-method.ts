@@ -18,7 +18,7 @@ import { asksForRolling, parseRolloutOptions } from '@pact-journal/journal-state
 import { checkNotes } from './check-notes.ts';
 import { deliveryOf } from './delivery.ts';
 import { rolloutNotes, summaryOf } from './rollout-notes.ts';
-import type { Comparison, Comparisons } from './comparisons.ts';
+import type { ComparisonResult, ComparisonRunner } from './comparisons.ts';
 import { checkTarget, completed, contentOf, PLAIN_COMMIT } from './proposals.ts';
 
 const methods = withLimits(journal.ChangeServiceDefinition, { describeEffect: { size: 'largest' } });
@@ -26,7 +26,7 @@ const methods = withLimits(journal.ChangeServiceDefinition, { describeEffect: { 
 /** `ofRequest`: describes what the approval of a submitted change would do now. Returns undefined for other entries. */
 export function effectMethod(
   context: JournalMember,
-  comparisons: Comparisons,
+  comparisons: ComparisonRunner,
   ofRequest: (sequence: number, call: CallContext) => Promise<Effect | undefined>,
 ): ServiceMethods<typeof methods>['describeEffect'] {
   return context.rpc.unary(methods.describeEffect, async (request, call) => {
@@ -48,7 +48,7 @@ export function effectMethod(
       const matters = !isOnlyNote || (await comparisons.hasRunningNodes(await comparisons.presence(true)));
       return { effect: toJson({ ...NO_EFFECT, ...(matters && { delivery: { has_policy } }) }) };
     }
-    const complete = async ({ compared, effect, reader }: Comparison): Promise<object> => {
+    const complete = async ({ compared, effect, reader }: ComparisonResult): Promise<object> => {
       const mark = compared?.changes[0]?.rollout;
       if (compared === undefined || (compared.findings.needs.size === 0 && !options && !mark)) return effect;
       const { contacts, isRunning } = await comparisons.presence(isOnlyNote);

@@ -13,7 +13,7 @@ import { notPossible } from '../rpc/errors.ts';
 import { runWithPauses } from '../rpc/pages.ts';
 import type { CallContext } from '../rpc/rpc.ts';
 import type { WriteReceipt } from '../writes/writer.ts';
-import type { CommandOf } from './commands.ts';
+import type { CommandOfType } from './commands.ts';
 import { firstReceipt, outcomeOf } from './outcome.ts';
 import type { Planner } from './planner.ts';
 import { checkMayEnd } from './replaced.ts';
@@ -57,7 +57,7 @@ export async function effectOfApproval(
 export async function decide(
   member: JournalMember,
   planner: Planner,
-  command: CommandOf<'DecideApproval'>,
+  command: CommandOfType<'DecideApproval'>,
   call: CallContext,
 ): Promise<WriteReceipt & { readonly outcome?: ChangeOutcome }> {
   const [state, { decision, pending }] = [member.journal(), command];

@@ -21,8 +21,8 @@ import type { JournalMember } from '../member/member.ts';
 import { authored, invalid, requiredId } from '../rpc/errors.ts';
 import { noApprovers } from '../writes/approvers.ts';
 
-export type CommandOf<Type> = Extract<JournalCommand, { readonly type: Type }>;
-export type ChangingCommand = CommandOf<
+export type CommandOfType<Type> = Extract<JournalCommand, { readonly type: Type }>;
+export type ChangingCommand = CommandOfType<
   'AppendEntry' | 'AssignNode' | 'AssignNodes' | 'CommitChange' | 'SetGroup' | 'SetPolicy'
 >;
 
@@ -68,7 +68,7 @@ export async function submittedCommand(
 export async function changeCommand(
   { change, message, policyRef, ...request }: journal.CommitChangeRequest,
   author: Identity | undefined,
-): Promise<CommandOf<'CommitChange'>> {
+): Promise<CommandOfType<'CommitChange'>> {
   const parsed = changeIn({ change });
   // Parsing and checking a large change both take long, so the heartbeats must leave in between.
   if (change.length > LARGE_BYTES) await setTimeout(HEARTBEAT_PAUSE_MS);
@@ -86,7 +86,7 @@ export async function changeCommand(
 export function moveOf(
   request: Pick<journal.AssignNodeRequest, 'vclusterId' | 'author' | 'message' | 'remove'>,
   author: Identity | undefined,
-): Omit<CommandOf<'AssignNodes'>, 'node_ids' | 'type'> {
+): Omit<CommandOfType<'AssignNodes'>, 'node_ids' | 'type'> {
   return {
     vcluster_id: request.vclusterId === undefined ? null : requiredId(request.vclusterId, 'vcluster_id'),
     ...wordsOf(request, author),
@@ -108,7 +108,7 @@ function wordsOf(
 export function groupCommand(
   request: journal.SetGroupRequest,
   author: Identity | undefined,
-): CommandOf<'SetGroup'> {
+): CommandOfType<'SetGroup'> {
   const nodes = [...new Set(request.nodeIds)].sort();
   return {
     type: 'SetGroup',
@@ -123,7 +123,7 @@ export function policyCommand(
   request: policy.UpdatePolicyRequest,
   author: Identity | undefined,
   isDryRun = false,
-): CommandOf<'SetPolicy'> {
+): CommandOfType<'SetPolicy'> {
   const present = state().policy(request.vclusterId);
   const fields = featureLevel() >= RULES_FOR_INTENTS ? request.fields?.texts : undefined;
   const command = { ...setPolicyOf(request, author, present), ...(fields && { fields }) };

@@ -5,9 +5,9 @@ import type { JournalMember } from '../member/member.ts';
 import { runWithPauses } from '../rpc/pages.ts';
 import type { CallContext } from '../rpc/rpc.ts';
 import { receiptOf, type WriteReceipt } from '../writes/writer.ts';
-import type { Planned } from './planner.ts';
+import type { PlannedDelivery } from './planner.ts';
 import { replacedRollouts, storedRevisions } from './replaced.ts';
-import type { Subject } from './subject.ts';
+import type { PlanSubject } from './subject.ts';
 
 /** Returns the first result if the journal has the request ID. It skips the checks, which could refuse the command by now. */
 export function firstReceipt(
@@ -21,7 +21,7 @@ export function firstReceipt(
 }
 
 /** The note about a commit is wrong for a request, because the approval decides again. */
-export const notesOf = ({ accessNotes, note }: Planned, isHeld: boolean): readonly string[] =>
+export const notesOf = ({ accessNotes, note }: PlannedDelivery, isHeld: boolean): readonly string[] =>
   note === undefined || isHeld ? accessNotes : [note, ...accessNotes];
 
 /** A retry has no `planning`, and so gets no notes. */
@@ -29,7 +29,7 @@ export async function outcomeOf(
   member: JournalMember,
   call: CallContext,
   { pendingApproval, sequence }: WriteReceipt,
-  planning?: { readonly subject: Subject; readonly planned: Planned },
+  planning?: { readonly subject: PlanSubject; readonly planned: PlannedDelivery },
 ): Promise<ChangeOutcome> {
   const state = member.journal();
   const notes = planning ? notesOf(planning.planned, pendingApproval) : [];

@@ -12,7 +12,7 @@ import {
 } from '@pact-journal/journal-state/internal/rollouts';
 import { RpcError } from '@pact-journal/rpc-server';
 import { checkNotes } from '../effect/check-notes.ts';
-import { Comparisons, type Comparison } from '../effect/comparisons.ts';
+import { ComparisonRunner, type ComparisonResult } from '../effect/comparisons.ts';
 import { deliveryOf } from '../effect/delivery.ts';
 import { proposedEffect } from '../effect/describe.ts';
 import { unsupportedNotes, type NodeContacts, type Note } from '../effect/notes.ts';
@@ -23,7 +23,7 @@ import { runWithPauses } from '../rpc/pages.ts';
 import type { CallContext } from '../rpc/rpc.ts';
 import { forecastNotes, type Forecaster } from './forecast.ts';
 import { accessNotes, expectedRevisions, replacedRollouts } from './replaced.ts';
-import type { Subject } from './subject.ts';
+import type { PlanSubject } from './subject.ts';
 
 /** `check` and `describe` are dry runs. Only `describe` has an effect. */
 type Purpose = 'write' | 'check' | 'describe';
@@ -34,13 +34,13 @@ interface Delivery extends Partial<ChangeDelivery> {
   readonly effect?: Effect;
 }
 
-export interface Planned extends Delivery {
+export interface PlannedDelivery extends Delivery {
   readonly accessNotes: readonly string[];
   /** Empty for a write, whose entries show what it has replaced. */
   readonly replaces: NonNullable<Effect['replaces']>;
 }
 
-export function checkPlanned({ needsWaves, refusal }: Planned): void {
+export function checkPlanned({ needsWaves, refusal }: PlannedDelivery): void {
   if (refusal === undefined) return;
   throw needsWaves
     ? new RpcError(status.FAILED_PRECONDITION, refusal, { [VALIDATION_CODE_KEY]: 'needsWaves' })
@@ -48,7 +48,7 @@ export function checkPlanned({ needsWaves, refusal }: Planned): void {
 }
 
 /** Returns false for a policy alone and for a removal, because no node could try them. A queued policy can still wait as a rollout. */
-function canRollOut({ change, entry }: Subject, { queue }: DeliveryOptions): boolean {
+function canRollOut({ change, entry }: PlanSubject, { queue }: DeliveryOptions): boolean {
   if (entry.assignment?.removed === true || entry.policy !== undefined) return false;
   const { groups, moves, policies, values } = change;
   return groups.length + moves.length + values.length > 0 || (policies !== undefined && queue === true);
@@ -60,7 +60,7 @@ const turnsOn = ({ policies = [] }: Change, field: string): boolean =>
 /** Returns the change of a rollout, or why a rollback cannot have one. */
 async function stagedChange(
   state: JournalState,
-  { change, entry }: Subject,
+  { change, entry }: PlanSubject,
   plan: RolloutPlan,
 ): Promise<Change | string> {
   if (entry.entry_type !== 'Rollback' || entry.change !== undefined) return change;
@@ -76,7 +76,7 @@ async function stagedChange(
 }
 
 export class Planner {
-  readonly comparisons: Comparisons;
+  readonly comparisons: ComparisonRunner;
   readonly #member: JournalMember;
   readonly #forecast: Forecaster | undefined;
 
@@ -85,17 +85,17 @@ export class Planner {
     contacts: () => Promise<NodeContacts>,
     forecast: Forecaster | undefined,
   ) {
-    this.comparisons = new Comparisons(member, contacts);
+    this.comparisons = new ComparisonRunner(member, contacts);
     this.#member = member;
     this.#forecast = forecast;
   }
 
   async plan(
-    subject: Subject,
+    subject: PlanSubject,
     options: DeliveryOptions,
     purpose: Purpose,
     call: CallContext,
-  ): Promise<Planned> {
+  ): Promise<PlannedDelivery> {
     const member = this.#member;
     const { effect, ...delivery } = await this.#deliver(subject, options, purpose, call);
     const isReplacing = (options.queue ?? delivery.already_in) === undefined;
@@ -114,7 +114,7 @@ export class Planner {
   }
 
   async #deliver(
-    subject: Subject,
+    subject: PlanSubject,
     options: DeliveryOptions,
     purpose: Purpose,
     call: CallContext,
@@ -170,7 +170,11 @@ export class Planner {
     );
   }
 
-  async #feasible(subject: Subject, options: DeliveryOptions, delivery: ChangeDelivery): Promise<Delivery> {
+  async #feasible(
+    subject: PlanSubject,
+    options: DeliveryOptions,
+    delivery: ChangeDelivery,
+  ): Promise<Delivery> {
     const { has_policy, plan, refusal } = delivery;
     if (refusal !== undefined) return delivery;
     if (!canRollOut(subject, options)) return {};
@@ -188,9 +192,9 @@ export class Planner {
   }
 
   async #notesOf(
-    subject: Subject,
+    subject: PlanSubject,
     delivery: Delivery,
-    { compared, effect, reader }: Comparison,
+    { compared, effect, reader }: ComparisonResult,
     contacts: NodeContacts,
   ): Promise<readonly Note[]> {
     if (compared === undefined) return [];

@@ -1,4 +1,5 @@
 /** Reports whose open rollouts a change replaces, and what it does to the access of people. */
+import { readingTargets, restoringTargets } from '@pact-journal/journal-auth/internal/roles';
 import { journal } from '@pact-journal/journal-proto';
 import { entrySeq, type Change, type JournalState } from '@pact-journal/journal-state';
 import type { Steps } from '@pact-journal/journal-state/internal/config';
@@ -6,12 +7,10 @@ import { accessWords, type ReplacedRollout } from '@pact-journal/journal-state/i
 import { rollbackTargetIn, rolloutName } from '@pact-journal/journal-state/internal/rollouts';
 import { status } from '@grpc/grpc-js';
 import { RpcError } from '@pact-journal/rpc-server';
-import { PLAIN_COMMIT } from '../effect/proposals.ts';
 import { settingsIn } from '../effect/running-rollouts.ts';
 import type { JournalMember } from '../member/member.ts';
 import type { CallContext } from '../rpc/rpc.ts';
-import { readableBy } from '../services/readable.ts';
-import type { Subject } from './subject.ts';
+import type { PlanSubject } from './subject.ts';
 
 const ITEMS_MAX = 20;
 
@@ -23,7 +22,7 @@ export interface Revision {
   readonly cause?: string | undefined;
 }
 
-export const expectedRevisions = (state: JournalState, { asked, entry }: Subject): readonly Revision[] =>
+export const expectedRevisions = (state: JournalState, { asked, entry }: PlanSubject): readonly Revision[] =>
   state.rollouts
     .replacementsBy(entry, asked)
     .filter(({ names, rest }) => names.length > 0 || rest === undefined)
@@ -47,7 +46,7 @@ export function storedRevisions(state: JournalState, sequence: number): readonly
 /** Throws if the change ends more of a rollout than it names, and the caller could not abort that rollout. */
 export function checkMayEnd(
   { access, journal: state }: JournalMember,
-  subject: Subject,
+  subject: PlanSubject,
   { call, caller }: CallContext,
 ): void {
   const { path } = journal.RolloutServiceDefinition.steerRollout;
@@ -71,10 +70,16 @@ function* settingsOf(change: Change | undefined): Steps<ReadonlyMap<string, stri
   return settings;
 }
 
-function readsRollout(member: JournalMember, { caller }: CallContext, id: number): boolean {
-  const [isReadable, start] = [readableBy(caller, member), member.journal().entry(entrySeq(id))];
-  return start !== undefined && isReadable?.(start) !== false;
-}
+const reads = (
+  { access, journal: state }: JournalMember,
+  { caller }: CallContext,
+  entry: Parameters<typeof readingTargets>[0],
+): boolean =>
+  access.canRead(caller, [{ kind: 'everything' }]) || access.canRead(caller, readingTargets(entry, state()));
+
+/** A revision can add narrower scopes to a rollout. */
+const readsRollout = (member: JournalMember, call: CallContext, id: number): boolean =>
+  [id, Infinity].every((at) => reads(member, call, member.journal().review.revisionOf(id, at)));
 
 /** Of a rollout that the caller cannot read, the result has only the items that the newer change names too. */
 export function* replacedRollouts(
@@ -88,7 +93,7 @@ export function* replacedRollouts(
     ({ end = 0, isResting }) => isResting !== true && end < sequence,
   );
   if (revisions.length + awaited.length === 0) return [];
-  const readsOwn = change && readableBy(call.caller, member)?.({ ...PLAIN_COMMIT, change }) !== false;
+  const readsOwn = change && reads(member, call, { scope: 'Global', change });
   const own = yield* settingsOf(readsOwn ? change : undefined);
   const replaced: ReplacedRollout[] = [];
   const add = (id: number, extent: ReplacedRollout['extent'], names: readonly string[]): void => {
@@ -125,11 +130,15 @@ export function* replacedRollouts(
 export function accessNotes(
   member: JournalMember,
   call: CallContext,
-  { change, contents, entry }: Subject,
+  { change, contents, entry }: PlanSubject,
   { isRolledOut, revisions }: { readonly isRolledOut: boolean; readonly revisions: readonly Revision[] },
 ): readonly string[] {
   const { review } = member.journal();
-  if (readableBy(call.caller, member)?.(entry) === false) return [];
+  if (
+    !reads(member, call, entry) ||
+    !member.access.canRead(call.caller, restoringTargets(entry, member.journal()))
+  )
+    return [];
   const { removed, granted, restored } = review.accessChangeBy(change, { contents, entry });
   const removedBy = (each: Change | undefined): readonly string[] =>
     each ? review.accessChangeBy(each).removed : [];

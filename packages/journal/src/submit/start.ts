@@ -4,9 +4,9 @@ import { rollbackReference, rollbackTargetIn } from '@pact-journal/journal-state
 import { invalid } from '../rpc/errors.ts';
 import { runWithPauses } from '../rpc/pages.ts';
 import { checkWithdrawnTemplates } from '../writes/withdrawn-templates.ts';
-import type { CommandOf } from './commands.ts';
+import type { CommandOfType } from './commands.ts';
 
-type Start = CommandOf<'AppendEntry' | 'CommitChange'>;
+type Start = CommandOfType<'AppendEntry' | 'CommitChange'>;
 
 /** A rollback in waves lists the values that it restores. Returns other commands unchanged. */
 export async function stagedStart(state: () => JournalState, command: Start): Promise<Start> {

@@ -18,7 +18,7 @@ import type { ChangingCommand } from './commands.ts';
 type Entry = Described & Partial<Pick<ConfigEntry, 'policy_ref'>>;
 type Contents = ReadonlyMap<string, ContentToStore>;
 
-export interface Subject {
+export interface PlanSubject {
   /** Its items are complete. */
   readonly entry: Entry;
   /** What the entry writes. */
@@ -82,7 +82,7 @@ export function* subjectOfCommand(
   state: JournalState,
   command: ChangingCommand,
   contents: Contents,
-): Steps<Subject> {
+): Steps<PlanSubject> {
   const entry = entryOf(state, command);
   checkTarget(state, entry);
   yield;
@@ -91,7 +91,7 @@ export function* subjectOfCommand(
 }
 
 /** Leaves out the plan from the time of the request. */
-export function* subjectOfRequest(state: JournalState, request: ConfigEntry): Steps<Subject> {
+export function* subjectOfRequest(state: JournalState, request: ConfigEntry): Steps<PlanSubject> {
   const {
     entry: { rollout, ...approved },
     contents = [],

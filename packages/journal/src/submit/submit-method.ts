@@ -21,10 +21,10 @@ import type { CallContext, ServiceMethods } from '../rpc/rpc.ts';
 import type { WriteReceipt } from '../writes/writer.ts';
 import { submittedCommand, UNNAMED, type ChangingCommand } from './commands.ts';
 import { firstReceipt, notesOf, outcomeOf } from './outcome.ts';
-import { checkPlanned, type Planned, type Planner } from './planner.ts';
+import { checkPlanned, type PlannedDelivery, type Planner } from './planner.ts';
 import { checkMayEnd, expectedRevisions } from './replaced.ts';
 import { stagedStart } from './start.ts';
-import { subjectOfCommand, type Subject } from './subject.ts';
+import { subjectOfCommand, type PlanSubject } from './subject.ts';
 
 const methods = withLimits(journal.ChangeServiceDefinition, {
   submitChange: { size: 'largest', hasManyItems: true },
@@ -120,7 +120,7 @@ async function validated(
   { journal: state }: JournalMember,
   command: ChangingCommand,
   { contents, dryRun }: journal.SubmitChangeRequest,
-): Promise<Subject> {
+): Promise<PlanSubject> {
   try {
     if (command.type !== 'AppendEntry') parseCommand(command);
     return await runWithPauses(
@@ -135,8 +135,8 @@ async function validated(
 async function commandFor(
   { journal: state }: JournalMember,
   asked: ChangingCommand,
-  subject: Subject,
-  { plan }: Planned,
+  subject: PlanSubject,
+  { plan }: PlannedDelivery,
 ): Promise<ChangingCommand> {
   if (asked.type === 'AppendEntry') return plan ? stagedStart(state, { ...asked, rollout: plan }) : asked;
   if (asked.type === 'CommitChange')
@@ -157,7 +157,7 @@ async function commandFor(
 async function preview(
   member: JournalMember,
   command: ChangingCommand,
-  planned: Planned,
+  planned: PlannedDelivery,
 ): Promise<journal.SubmitChangeResponse> {
   const state = member.journal();
   const result = await runWithPauses(state.review.checkSteps(command, (part) => state.check(part)));

@@ -16,7 +16,7 @@ import { wholeStep } from '../../site/commit-plan.ts';
 import { hasSites, levelOf } from '../../site/present.ts';
 import { submit } from '../../site/requests.ts';
 import { optionsOf } from '../../site/rollout.ts';
-import { Sender, type Receipt } from '../../site/sender.ts';
+import { Sender, type StepReceipt } from '../../site/sender.ts';
 
 export function registerRemove(node: Command, context: CliContext): void {
   const command = node
@@ -70,7 +70,7 @@ async function retire(
   await moveNodes(context, journal, [...known.keys()], null, { ...flags, wait: true });
 }
 
-function print(context: CliContext, nodes: readonly ComputeNodeId[], receipt: Receipt): void {
+function print(context: CliContext, nodes: readonly ComputeNodeId[], receipt: StepReceipt): void {
   const { globals, out } = context;
   if (globals.json) return out.json({ node_ids: nodes, ...receipt });
   if (receipt.pending_approval === true) return printPending(context, String(receipt.sequence));

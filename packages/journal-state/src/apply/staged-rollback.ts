@@ -2,8 +2,8 @@
  * A rollout commits values, so a rollback in waves becomes a change that lists what the rollback would write. If a plain commit of
  * these values would lose a TTL or pin a kept value, the change gets the field `restores`.
  */
-import type { CommitChange } from '../apply/change.ts';
-import { inverseSteps } from '../apply/inverse.ts';
+import type { CommitChange } from './change.ts';
+import { inverseSteps } from './inverse.ts';
 import { canonicalJson } from '../canonical.ts';
 import type { KeyVersion } from '../config/cell.ts';
 import { itemDeclaring } from '../config/resolve.ts';
