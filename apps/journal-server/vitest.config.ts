@@ -15,7 +15,7 @@ export const suites: SuiteRules = {
     'server/fleet/!(refused-boots)',
     'server/queries/query-service',
     'server/raft/removal',
-    'server/rollouts/{permitted-step,undo-reasons}',
+    'server/rollouts/{permitted-step,servers,undo-reasons}',
     'server/rpc/documented-limits',
     'server/services/{first-release,services}',
     'telemetry/{event-loop-delay,span-queue}',
