@@ -218,13 +218,16 @@ sed -i '/^\\[groups.cpu\\]/a files."/etc/image-name" = { content = "new" }' site
 ${git} commit -qam image; pact-journal apply site --reboot
 sed -i '/^dave =/s/bash/sh/' site/site.toml; ${git} commit -qam shell; pact-journal apply site --drain`);
         assert.match(
-          await admin.run(`${git} revert --no-edit HEAD~2; pact-journal apply site --wait 2>&1`),
+          await admin.run(`${git} revert --no-edit HEAD~2; pact-journal apply site 2>&1`),
           /replace/u,
         );
         await admin.run('pact-journal set users dave --locked --global --now');
         await awaitOn(cluster, ['cpu001', 'cpu002', 'ctl1'], 'getent shadow dave | cut -d : -f 8', '1');
 
+        // The canary takes the four changes one after the other, and the revert last.
+        await eventually(() => admin.on('cpu003', '! test -e /etc/driver.conf'), 600_000);
         await passedOnCanary(3);
+        assert.doesNotMatch(await admin.run('pact-journal status'), /undo/u);
       }),
     );
     await awaitOn(

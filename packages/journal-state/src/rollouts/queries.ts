@@ -110,6 +110,12 @@ export class RolloutQueries {
     return rollouts.all.get(id)?.reverts?.find((at) => entries.isOfScope(at, own));
   }
 
+  /** Returns true if a wave of a newer rollout has replaced the change of an undone one on this node. @internal */
+  wasTakenOver(id: number, nodeId: ComputeNodeId): boolean {
+    const sequence = this.lateUndoOf(id, nodeId);
+    return sequence !== undefined && this.#tables.entries.typeOf(sequence) === 'Commit';
+  }
+
   /** See `RolloutRecord.skipped`. */
   skippedBy(id: number): readonly ComputeNodeId[] | undefined {
     return this.#tables.rollouts.all.get(id)?.skipped;

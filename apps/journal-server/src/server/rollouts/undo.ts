@@ -73,7 +73,9 @@ export class Undo {
   /** Returns undefined if the node has confirmed the undo. */
   doubtAbout(facts: NodeFacts): Doubt | undefined {
     if (this.returning?.waiting?.has(facts.summary.node_id) === true) return doubt('draining', 'harmless');
-    return this.#doubtAboutReboot(facts) ?? this.#doubtAboutItems(facts);
+    // A node that has gone straight to a newer rollout is checked there.
+    const isTakenOver = this.#state.rollouts.wasTakenOver(this.id, facts.summary.node_id);
+    return this.#doubtAboutReboot(facts) ?? (isTakenOver ? undefined : this.#doubtAboutItems(facts));
   }
 
   /** Returns the entry that has taken the change from a node. */
