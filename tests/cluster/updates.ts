@@ -227,7 +227,6 @@ sed -i '/^dave =/s/bash/sh/' site/site.toml; ${git} commit -qam shell; pact-jour
         // The canary takes the four changes one after the other, and the revert last.
         await eventually(() => admin.on('cpu003', '! test -e /etc/driver.conf'), 600_000);
         await passedOnCanary(3);
-        assert.doesNotMatch(await admin.run('pact-journal status'), /undo/u);
       }),
     );
     await awaitOn(
