@@ -183,6 +183,11 @@ export const UPDATES: Checks = {
           count,
         ),
       );
+    // With three compute nodes, --max-down is 1.
+    const placeIsFree = (): Promise<void> =>
+      eventually(async () =>
+        assert.doesNotMatch(await admin.run('pact-journal rollout status'), /: (?:checking|pending)/u),
+      );
     const resumes = async (node: NodeName): Promise<number> =>
       Number(
         await admin.on('ctl1', `grep -c 'node ${node} state set to IDLE' /var/log/slurm/slurmctld.log || :`),
@@ -203,9 +208,7 @@ ${git} init -q; ${git} add -A; ${git} commit -qm first; pact-journal apply site 
         `new\n${version} installed`,
       );
       assert.notEqual(await admin.on(node, BOOT), boot);
-      await eventually(async () =>
-        assert.doesNotMatch(await admin.run('pact-journal rollout status'), /: checking/u),
-      );
+      await placeIsFree();
       assert.equal(await resumes(node), before + 1);
     };
     await catchesUp('cpu002', () =>
@@ -226,6 +229,7 @@ sed -i '/^dave =/s/bash/sh/' site/site.toml; ${git} commit -qam shell; pact-jour
 
         // The canary takes the four changes one after the other, and the revert last.
         await eventually(() => admin.on('cpu003', '! test -e /etc/driver.conf'), 600_000);
+        await placeIsFree();
         await passedOnCanary(3);
       }),
     );

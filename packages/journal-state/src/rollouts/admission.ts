@@ -14,6 +14,7 @@ import { candidatesOf, withinPlaces } from './candidates.ts';
 import { isReservedFor } from './drains.ts';
 import { limitPerKind } from './order.ts';
 import { rebootOf } from './settings.ts';
+import { isOccupied } from './phases.ts';
 
 type Nodes = readonly ComputeNodeId[];
 
@@ -169,9 +170,14 @@ function busyToInvite(census: Census, isNewKind: (nodeId: ComputeNodeId) => bool
   const others = by.busy.filter((nodeId) => !isInvited(nodeId));
   if (others.length === 0) return [];
   const served = new Set(
-    [...checking, ...by.ready, ...by.arriving, ...by.idle, ...by.soon, ...census.down].map((nodeId) =>
-      kindOf(census, nodeId),
-    ),
+    [
+      ...checking,
+      ...by.ready,
+      ...by.arriving,
+      ...by.idle,
+      ...by.soon,
+      ...by.elsewhere.filter((nodeId) => isOccupied(census.phases.get(nodeId))),
+    ].map((nodeId) => kindOf(census, nodeId)),
   );
   const endOf = (nodeId: ComputeNodeId): number =>
     isInvited(nodeId) ? 0 : (nodes.get(nodeId)?.endsAt ?? Number.MAX_SAFE_INTEGER);

@@ -1,5 +1,5 @@
 /** The one phase of a node across all rollouts, and the table of all phases. docs/internals/rollouts.md explains each of them. */
-import type { NodeTurn, Place } from '../tables/rollout-nodes.ts';
+import { checkedAs, type NodeTurn, type Place } from '../tables/rollout-nodes.ts';
 import type { ActiveRollout } from '../tables/rollouts.ts';
 import type { ComputeNodeId } from '../types.ts';
 import { CONNECTED_MS, type ClusterFacts, type Sighting } from './facts.ts';
@@ -82,8 +82,6 @@ export interface NodePhase {
   readonly sinceMs: number;
   /** Rollouts keep the node out of service, so it occupies a place of `maxDown`. */
   readonly isDown: boolean;
-  /** For `updating`: the rollout that the node takes. */
-  readonly rollout?: ActiveRollout;
 }
 
 /** Returns true if the node is taking or reverting a change, which is then the suspect for a failure. */
@@ -183,6 +181,22 @@ function phaseOutsideWaves(
   );
 }
 
+/** A node resumes as soon as its own check has passed, and frees its place even if an observer still tests it. */
+function updating(facts: ClusterFacts, id: number, place: Place, nodeId: ComputeNodeId): NodePhase {
+  const check = facts.sightings.get(nodeId)?.check;
+  const hasResumed =
+    check?.rollout === checkedAs(id, place) &&
+    check.state === 'passed' &&
+    [...facts.open, ...facts.returning].every(
+      ({ waiting }) => waiting?.get(nodeId)?.reservedMs === undefined,
+    );
+  return {
+    name: 'updating',
+    sinceMs: place.sinceMs ?? facts.watchedSinceMs,
+    isDown: !place.wasOff && !hasResumed,
+  };
+}
+
 /** `limits` come from the plan of the rollout that asks. */
 export function phaseOf(facts: ClusterFacts, limits: TimeLimits, nodeId: ComputeNodeId): NodePhase {
   const sighting = facts.sightings.get(nodeId);
@@ -194,13 +208,7 @@ export function phaseOf(facts: ClusterFacts, limits: TimeLimits, nodeId: Compute
     if (place === undefined) addTurn(orders, rollout, rollout.waiting?.get(nodeId));
     else if (!isOnTrial(rollout.id, place, sighting)) continue;
     else if (place.drains === false) checkedMs = place.sinceMs;
-    else
-      return {
-        name: 'updating',
-        sinceMs: place.sinceMs ?? facts.watchedSinceMs,
-        isDown: !place.wasOff,
-        rollout,
-      };
+    else return updating(facts, rollout.id, place, nodeId);
   }
   for (const rollout of facts.returning) {
     const turn = rollout.waiting?.get(nodeId);
