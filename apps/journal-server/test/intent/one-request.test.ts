@@ -116,6 +116,12 @@ describe('an approval', () => {
     expect(await pact('policy approve 6 --author bob', 4)).toMatch(/send it again.*--reboot/u);
   });
 
+  test('counts toward the quota of its author', async () => {
+    const entry = entryOf('2');
+    await Promise.all(Array.from({ length: 1_000 }, () => client.append(entry)));
+    await expect(client.submit({ entry })).rejects.toMatchObject({ validationCode: 'quotaExceeded' });
+  });
+
   test('of a released method still commits', async () => {
     await client.append(entryOf('2'));
     await pact('policy approve 6 --author bob');

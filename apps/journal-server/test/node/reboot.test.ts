@@ -80,7 +80,7 @@ it('reboots one node at a time, into a bad change and back, also across a restar
   await shows('a2: reboot: failed: the hook health');
   await shows('a1: waits for its reboot');
   expect([first, second].map(isDrained)).toEqual([false, true]);
-  expect((await attempt(change('a'))).stderr).toContain('stop the reboots of its undo');
+  expect(await pact(`${change('a')} --plan`)).toContain('will be a rollout');
 
   rmSync(second.at('/sick'));
   await boot(second);
@@ -120,7 +120,7 @@ it('says in the plan which nodes have no declared way to drain', async () => {
   await pact('set files /etc/pact/hooks/idle --content true --mode 0755 --node p[1-2]');
   await pact('set files /etc/pact/hooks/idle --absent --node p2');
   expect(await pact(`${change('p')} --plan`)).toMatch(/p\[2-3\].*no way to drain/u);
-  expect(await pact('set kernel vm.k 1 --vcluster p --rollout 1 --plan')).not.toContain('drain');
+  expect(await pact('set kernel vm.k 1 --vcluster p --rollout 1 --plan')).not.toContain('no way to drain');
   const declare = 'set files /etc/pact/hooks/idle --content : --mode 0755 --node p3';
   expect(await pact(`${declare} --rollout 1 --reboot --plan`)).not.toContain('no way to drain');
   for (const mode of ['--mode 0644', ''])

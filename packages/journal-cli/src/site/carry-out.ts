@@ -2,7 +2,7 @@
 import type { AppendOptions, JournalClient } from '@pact-journal/journal-client';
 import type { NewConfigEntry } from '@pact-journal/journal-state';
 import { RULES_FOR_VITAL_SIGNS } from '@pact-journal/journal-state/internal/commands';
-import { rolloutName } from '@pact-journal/journal-state/internal/rollouts';
+import { asksForRolling, rolloutName } from '@pact-journal/journal-state/internal/rollouts';
 import {
   acceptedLossesIn,
   isSignName,
@@ -23,7 +23,7 @@ import { entryStep, type CommitReason } from './commit-plan.ts';
 import { downgradeWarnings } from './downgrades.ts';
 import { describedBy, planRequests, type DryRun, type Requests, type Step } from './requests.ts';
 import { printContained, Sender } from './sender.ts';
-import { addRolloutOptions, checkRolloutFlags, type RolloutFlags } from './rollout.ts';
+import { addRolloutOptions, checkRolloutFlags, optionsOf, type RolloutFlags } from './rollout.ts';
 import { addWaitOptions, waitForNodes, type WaitFlags } from './wait.ts';
 
 export interface WayFlags extends AuthorFlags, PreviewFlags, RolloutFlags, WaitFlags {
@@ -136,7 +136,9 @@ export async function carryOut(
   }
   const { receipts } = sender;
   const started = receipts[0]?.index === undefined ? undefined : receipts[0].rollout;
-  if (started !== undefined && (flags.wait ?? flags.waitTimeout) === undefined)
+  // Scripts that start a strict rollout expect nothing on stderr.
+  const isRolling = flags.rollout === undefined || asksForRolling(optionsOf(flags));
+  if (started !== undefined && isRolling && (flags.wait ?? flags.waitTimeout) === undefined)
     context.out.note(`follow it with "pact-journal rollout status ${started} --wait"`);
   const sequence = receipts[0]?.sequence;
   if (change.hasPackages === true && sequence !== undefined)
