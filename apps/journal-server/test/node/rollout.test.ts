@@ -129,13 +129,13 @@ it('each path gives a node the version of its wave, also for templates that read
   const idle = '#!/bin/sh\ntouch "$0.began"\nuntil [ -e "$0.over" ]; do sleep 0.1; done\n';
   first.put('/etc/pact/hooks/idle', idle, 0o755);
   first.put('/etc/pact/hooks/resume', '#!/bin/sh\n[ -e "$0.works" ] && touch "$0.done"\n', 0o755);
-  const [old, changed] = ['b1=none;b2=none;', 'b1=none;b2=7;'];
+  const [old, changed] = ['b1=none;b2=none;', 'b1=7;b2=none;'];
   const variable = ['set', 'files', '/etc/pact/variables/rack', '--content', '7'];
-  await pact(...variable, '--node', 'b2', '--rollout', '1', ...QUICK);
+  await pact(...variable, '--node', 'b1', '--rollout', '1', ...QUICK);
   await vi.waitFor(() => expect(first.read('/etc/pact/hooks/idle.began')).toBe(''), PATIENCE_MS);
   const { name } = await status();
   await pact('rollout', 'pause');
-  expect(await pact(...variable, '--node', 'b2', '--now', '--plan')).toContain(`of ${name} by`);
+  expect(await pact(...variable, '--node', 'b1', '--now', '--plan')).toContain(`of ${name} by`);
   expect((await as('pact-ops-a', 'rollout', 'abort', name)).code).toBe(4);
   await vi.waitFor(
     async () => expect(await archives('b1', 'etc/racks')).toEqual([changed, changed, changed]),
