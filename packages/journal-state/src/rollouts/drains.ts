@@ -170,6 +170,8 @@ export class Drains {
       (nodeId) =>
         rollout.waiting?.has(nodeId) === true &&
         !isReservedFor(rollout, nodeId) &&
+        // Its next wave makes the reservations that it needs.
+        phaseOf(this.#facts, settingsOf(rollout.plan).limits, nodeId).name !== 'drained' &&
         this.canStay(nodeId) &&
         this.queueOf(nodeId).includes(rollout),
     );

@@ -192,3 +192,66 @@ test.each([false, true])(
     expect(ids.map((id) => fleet.status(id)?.state)).toEqual(['running', 'running']);
   },
 );
+
+test('the other changes reserve a node before it joins the first wave', () => {
+  const { fleet, first, second } = betweenChanges();
+  const steps = [...fleet.fixture.journal.entries({ scope: { Node: 'c2' } })].map(({ rollout }) => rollout);
+  expect(steps.slice(-2)).toMatchObject([
+    { id: second, step: 'reserve' },
+    { id: first, step: 'wave' },
+  ]);
+});
+
+test('nodes that are drained at the same moment share the free places', () => {
+  const fleet = busyFleet('c2 c3 c4 c5');
+  const id = fleet.change({ '/a': '1' }, { maxDown: 3 });
+  fleet.set('c1 c2 c3 c4 c5', { isSlow: true }).change({ '/b': '1' });
+  expect(fleet.endJobs('c2 c3 c4 c5').waves(id)).toBe('c1 | c2 c3');
+});
+
+test('nodes that are drained already still take a change within its own limit', () => {
+  const fleet = busyFleet('c2 c3 c4 c5 c6 c7 c8');
+  const careful = fleet.change({ '/b': '1' }, { maxDown: 1 });
+  fleet.steer(careful, 'pause').change({ '/a': '1' });
+  fleet.set('c2 c3', { isSlow: true }).endJobs('c2 c3').steer(careful, 'resume');
+  expect(fleet.set('c2 c3', { isSlow: false }).run().waves(careful)).toBe('c1 | c2 | c3');
+});
+
+test('a change gets a canary although another one has all places', () => {
+  const fleet = busyFleet('c2 c3 c4 c5');
+  fleet.change({ '/a': '1' }, { maxDown: 1 });
+  fleet.set('c2', { isSlow: true }).endJobs('c2 c3');
+  const second = fleet.change({ '/b': '1' }, { maxDown: 1 });
+  expect(fleet.set('c2', { isSlow: false }).run().waves(second)).toMatch(/^c2 /u);
+  expect(fleet.story('c3')).toMatch(/drain \/a=1 \/b=1 resume$/u);
+});
+
+test.each([
+  [false, '/b=2 resume'],
+  [true, 'resume'],
+])(
+  'a node that is reserved for a replaced value skips it (the newer one is paused: %s)',
+  (isPaused, story) => {
+    const fleet = busyFleet('c2');
+    for (const key of ['/a', '/b']) fleet.change({ [key]: '1' });
+    fleet.set('c2', { isSlow: true }).endJobs('c2').story('c2');
+    const newer = fleet.set('c1', { hasJob: true }).change({ '/b': '2' });
+    if (isPaused) fleet.steer(newer, 'pause');
+    expect(fleet.set('c2', { isSlow: false }).run().story('c2')).toMatch(new RegExp(`^${story}`, 'u'));
+  },
+);
+
+test('a node that returns after the others have passed takes its changes in one drain', () => {
+  const fleet = new Fleet('c1 c2').run().set('c2', { isOff: true }).run(90);
+  for (const key of ['vm.k', 'vm.l']) fleet.change({ [key]: '1' }, REBOOT);
+  expect(fleet.set('c2', { isOff: false }).run().story('c2')).toBe('drain vm.k=1 vm.l=1 reboot resume');
+});
+
+test('an undo waits for a job that has started while the observer tested the node', () => {
+  const fleet = busyFleet().set('c1', { isSlow: true });
+  fleet.policy = { observers: ['login1'] };
+  const id = fleet.change({ '/a': '1' });
+  Object.assign(fleet, { observerIsSlow: true }).set('c1', { isSlow: false }).run();
+  expect(fleet.set('c1', { hasJob: true }).steer(id, 'undo').story('c1')).toBe('drain /a=1 resume');
+  expect(fleet.endJobs('c1').story('c1')).toBe('drain /a=0 resume');
+});
