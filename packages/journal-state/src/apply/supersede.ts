@@ -1,8 +1,8 @@
 /** Records what a command takes from the uncommitted rollouts. These entries follow the command's own one. */
 import { encodeBase64 } from '../base64.ts';
 import { isAccount } from '../intent/fields.ts';
-import { itemIn, ItemMerge, startingValue } from '../intent/item-merge.ts';
-import { placesIn } from '../intent/remaining-values.ts';
+import { hiddenItems, ItemMerge, startingValue } from '../intent/item-merge.ts';
+import { hasKey, placesIn } from '../intent/remaining-values.ts';
 import { arrivalOf, replacementsBy, type Replacement } from '../intent/replacements.ts';
 import { Moment } from '../moment/moment.ts';
 import { parseChange } from '../parse/change.ts';
@@ -80,19 +80,23 @@ function record(
 
 /** A node can have any combination of the rollouts that change one account, and each combination is another content. */
 function joinAccounts(tables: Tables, merge: ItemMerge, change: Change): void {
-  const now = new Moment(tables);
-  for (const [place] of tables.rollouts.active.size > 1 ? placesIn(change) : []) {
-    if (!isAccount(place.kind, place.key)) continue;
-    const items = [...tables.rollouts.active.values()].flatMap(
-      (rollout) => itemIn(rollout.change, place) ?? [],
-    );
-    const combinations: (readonly DeltaItem[])[] = [];
-    for (const item of items.slice(-JOINED_MAX)) {
-      for (const older of combinations) merge.joined(place, startingValue(now, place), older, item);
-      combinations.push([item], ...combinations.map((older) => [...older, item]));
+  const [now, open] = [new Moment(tables), [...tables.rollouts.active.values()]];
+  const hasAccounts = change.values.some(({ state_delta }) =>
+    state_delta.files.some(({ key }) => isAccount('files', key)),
+  );
+  for (const rollout of hasAccounts && open.length > 1 ? open : [])
+    for (const [place, item] of placesIn(rollout.change)) {
+      if (!isAccount(place.kind, place.key) || !hasKey(change, place)) continue;
+      for (const others of subsetsOf(hiddenItems(now, place, rollout.id, open).slice(1 - JOINED_MAX)))
+        merge.joined(place, startingValue(now, place), others, item);
     }
-  }
 }
+
+const subsetsOf = (items: readonly DeltaItem[]): readonly (readonly DeltaItem[])[] =>
+  items.reduce<(readonly DeltaItem[])[]>(
+    (sets, item) => [...sets, [item], ...sets.map((set) => [...set, item])],
+    [],
+  );
 
 function storeContents(tables: Tables, { contents }: ItemMerge, { author }: ConfigEntry): void {
   for (const [hash, bytes] of contents)

@@ -1,7 +1,6 @@
 /** Combines two changes of one item field by field, such as a lock and a new shell of one account. */
 import { encodeUtf8, formatHash } from '../canonical.ts';
 import type { Declared } from '../config/cell.ts';
-import { isNode } from '../config/layers-of.ts';
 import { JournalStateError } from '../errors.ts';
 import type { Moment } from '../moment/moment.ts';
 import { canonicalKey } from '../parse/canonical-key.ts';
@@ -20,6 +19,7 @@ import {
   type ItemFields,
   type ScopedKey,
 } from './fields.ts';
+import type { MomentLayer } from '../moment/layer.ts';
 
 const indexes = new WeakMap<readonly DeltaItem[], ReadonlyMap<string, DeltaItem>>();
 
@@ -32,24 +32,54 @@ export function itemIn(change: Change, { scope, kind, key }: ScopedKey): DeltaIt
   return index.get(canonicalKey(kind, key));
 }
 
-/** Returns the value from which a change of single fields starts. A group without its own item starts from what its nodes inherit. */
-export function startingValue(moment: Moment, { scope, kind, key }: ScopedKey): Declared {
-  const own = moment.layer(scope).get(kind, key);
+/** Returns the layer from which a place gets its item, and the narrower ones up to its own. A group inherits what its nodes inherit. */
+function layersBehind(moment: Moment, { scope, kind, key }: ScopedKey): readonly MomentLayer[] {
+  const own = moment.layer(scope);
   // An interface inherits attribute by attribute, so it never copies a wider value.
-  if (own !== undefined || kind === 'network') return own === 'forbidden' ? null : own;
+  if (own.get(kind, key) !== undefined || kind === 'network') return [own];
   const Node =
     scope !== 'Global' && 'Group' in scope ? moment.tables.groups.get(scope.Group)?.[0] : undefined;
-  const inherited = moment
-    .layers(Node === undefined ? scope : { Node })
-    .map((layer) => (isNode(layer.scope) ? undefined : layer.get(kind, key)))
-    .findLast((each) => each !== undefined);
-  return inherited === 'forbidden' ? null : inherited;
+  const wider = moment.widerLayers(Node === undefined ? scope : { Node }).filter((layer) => layer !== own);
+  return [
+    ...wider.slice(
+      Math.max(
+        0,
+        wider.findLastIndex((layer) => layer.get(kind, key) !== undefined),
+      ),
+    ),
+    own,
+  ];
+}
+
+/** Returns the value from which a change of single fields starts. */
+export function startingValue(moment: Moment, place: ScopedKey): Declared {
+  const found = layersBehind(moment, place)[0]?.get(place.kind, place.key);
+  return found === 'forbidden' ? null : found;
+}
+
+/** Returns the items of other uncommitted rollouts that the item of the rollout `id` would hide: older ones, and wider ones of an account. */
+export function hiddenItems(
+  committed: Moment,
+  place: ScopedKey,
+  id: number,
+  rollouts: readonly { readonly id: number; readonly change: Change }[],
+): readonly DeltaItem[] {
+  const wider = isAccount(place.kind, place.key)
+    ? layersBehind(committed, place)
+        .slice(0, -1)
+        .map(({ scope }) => ({ ...place, scope }))
+    : [];
+  return rollouts.flatMap((other) => {
+    const places = other.id < id ? [...wider, place] : other.id > id ? wider : [];
+    return places.flatMap((each) => itemIn(other.change, each) ?? []).slice(-1);
+  });
 }
 
 /** Changes nothing in the tables. */
 export class ItemMerge {
   /** The merged accounts that the journal lacks, by their hashes. */
   readonly contents = new Map<string, Uint8Array>();
+  readonly #accounts = new Map<string | null, ItemFields>();
   readonly #tables: Tables;
 
   constructor(tables: Tables) {
@@ -59,7 +89,10 @@ export class ItemMerge {
   /** Returns undefined for a value that can only be replaced as a whole. An account or interface that is not declared has no fields yet. */
   fieldsOf({ kind, key }: ScopedKey, declared: Declared): ItemFields | undefined {
     if (declared === null) return undefined;
-    if (isAccount(kind, key)) return declared ? accountFields(this.#tables, declared.value) : {};
+    if (isAccount(kind, key))
+      return declared
+        ? (this.#accounts.get(declared.value) ?? accountFields(this.#tables, declared.value))
+        : {};
     if (kind !== 'network') return declared && itemFields(declared);
     const value = declared?.value ?? '';
     return declared === undefined || isAttributes(value) ? Object.fromEntries(byName(value)) : undefined;
@@ -106,6 +139,7 @@ export class ItemMerge {
     if (isAccount(kind, item.key)) {
       const bytes = encodeUtf8(accountText(fields));
       const value = formatHash(this.#tables.sha256(bytes));
+      this.#accounts.set(value, fields);
       if (this.#tables.contents.access(value) === undefined) this.contents.set(value, bytes);
       return { ...item, value };
     }

@@ -27,7 +27,7 @@ export interface Intention {
   readonly named: (place: ScopedKey) => readonly string[] | undefined;
 }
 
-export interface Arrival extends Intention {
+export interface ArrivingChange extends Intention {
   /** `start` and `commit` accept a new change. `complete` commits a rollout, which has replaced older values at its start. */
   readonly event: 'start' | 'commit' | 'complete';
   /** The last entry before this event. */
@@ -54,11 +54,11 @@ export class RemainingValues {
   readonly #parts = new Map<string, ChangePart>();
   readonly #merge: ItemMerge;
   readonly #open: Intention;
-  readonly #arrival: Arrival;
+  readonly #arrival: ArrivingChange;
   readonly #before: Moment;
   readonly #after: Moment;
 
-  constructor(tables: Tables, merge: ItemMerge, open: Intention, arrival: Arrival) {
+  constructor(tables: Tables, merge: ItemMerge, open: Intention, arrival: ArrivingChange) {
     this.#merge = merge;
     this.#open = open;
     this.#arrival = arrival;
@@ -70,6 +70,7 @@ export class RemainingValues {
       );
       if (deltaSize(rest) > 0) this.#parts.set(scopeKey(scope), { scope, delta: rest });
     }
+    if (this.replaced.length > 0) this.#trimCopies(tables.entries.get(open.id).change ?? open.change);
     if (arrival.event !== 'start' && !arrival.isWhole && !open.isWhole) this.#followCopies(tables);
   }
 
@@ -146,8 +147,34 @@ export class RemainingValues {
           base && fields
             ? this.#merge.withFields(heir, whole, fields, except(differing(base, fields), named))
             : itemDeclaring(key, wanted);
-        if (item !== undefined && item !== whole) this.#add(heir, item);
+        if (item !== undefined && item !== whole) this.#put(heir, item);
       }
+    }
+  }
+
+  /** An item that `#followCopies` has added changes only the fields that the author's own items still change. */
+  #trimCopies(original: Change): void {
+    const changedBy = (place: ScopedKey, item: DeltaItem): readonly string[] =>
+      differing(this.#fieldsAt(this.#after, place) ?? {}, this.#merge.fieldsOfItem(place, item) ?? {});
+    const keys = new Set(this.replaced.map(({ key }) => key));
+    const values = Array.from(this.#parts.values(), ({ scope, delta }) => ({ scope, state_delta: delta }));
+    const left = [...placesIn({ values })].filter(([{ key }]) => keys.has(key));
+    const own = left.filter(([place]) => itemIn(original, place) !== undefined);
+    for (const [place, item] of left.filter(([each]) => itemIn(original, each) === undefined)) {
+      const changed = changedBy(place, item);
+      const lost = except(
+        changed,
+        own.flatMap(([each, source]) => (each.key === place.key ? changedBy(each, source) : [])),
+      );
+      if (lost.length === 0) continue;
+      const committed = this.#fieldsAt(this.#after, place);
+      this.#put(
+        place,
+        committed && lost.length < changed.length
+          ? this.#merge.withFields(place, item, committed, lost)
+          : undefined,
+      );
+      this.replaced.push(place);
     }
   }
 
@@ -169,9 +196,14 @@ export class RemainingValues {
     return isAlike ? [place] : hidden;
   }
 
-  #add({ scope, kind }: ScopedKey, item: DeltaItem): void {
-    const delta = this.#parts.get(scopeKey(scope))?.delta ?? EMPTY_DELTA;
-    this.#parts.set(scopeKey(scope), { scope, delta: { ...delta, [kind]: [...delta[kind], item] } });
+  #put({ scope, kind, key }: ScopedKey, item: DeltaItem | undefined): void {
+    const before = this.#parts.get(scopeKey(scope))?.delta ?? EMPTY_DELTA;
+    const delta = {
+      ...before,
+      [kind]: [...before[kind].filter((each) => each.key !== key), ...(item ? [item] : [])],
+    };
+    if (deltaSize(delta) === 0) this.#parts.delete(scopeKey(scope));
+    else this.#parts.set(scopeKey(scope), { scope, delta });
     this.isChanged = true;
   }
 

@@ -17,7 +17,7 @@ import { cellAt, declaredAs, isAccount, isSame, placeName, type ScopedKey } from
 import { itemIn, startingValue, type ItemMerge } from './item-merge.ts';
 import { isPartial, namedBy } from './merge.ts';
 import { differingFields, policyAt } from './policies.ts';
-import { placesIn, RemainingValues, type Arrival, type Intention } from './remaining-values.ts';
+import { placesIn, RemainingValues, type ArrivingChange, type Intention } from './remaining-values.ts';
 
 /** An entry, or a proposal in the same form. Its `Modify` items must be complete. */
 export type ChangingEntry = Pick<ConfigEntry, 'entry_type' | 'parent' | 'scope' | 'state_delta'> &
@@ -87,7 +87,7 @@ export function arrivalOf(
   entry: ChangingEntry,
   sequence: number,
   asked?: StateDelta | null,
-): Arrival {
+): ArrivingChange {
   const [{ rollout }, before] = [entry, sequence - 1];
   const change = changeBy(tables, entry, before);
   if (rollout?.step === 'complete')
@@ -199,7 +199,7 @@ function replacementOf(
   merge: ItemMerge,
   rollout: ActiveRollout,
   entry: ChangingEntry,
-  arrival: Arrival,
+  arrival: ArrivingChange,
 ): Replacement | undefined {
   const { change, id } = rollout;
   const [before, isNew] = [new Moment(tables, arrival.before), arrival.event !== 'complete'];
@@ -239,7 +239,7 @@ export const replacementsBy = (
   tables: Tables,
   merge: ItemMerge,
   entry: ChangingEntry,
-  arrival: Arrival,
+  arrival: ArrivingChange,
 ): readonly Replacement[] =>
   [...tables.rollouts.active.values()].flatMap((rollout) =>
     rollout.id === arrival.id ? [] : (replacementOf(tables, merge, rollout, entry, arrival) ?? []),

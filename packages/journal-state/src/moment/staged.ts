@@ -7,9 +7,10 @@ import type { Tables } from '../tables/tables.ts';
 import type { Change, ComputeNodeId, EntrySeq, StateDelta } from '../types.ts';
 import type { MomentLayer } from './layer.ts';
 import { Moment, type Proposed } from './moment.ts';
-import { itemIn, ItemMerge, startingValue } from '../intent/item-merge.ts';
+import { hiddenItems, ItemMerge, startingValue } from '../intent/item-merge.ts';
 import { checkedAs } from '../tables/rollout-nodes.ts';
 import { changeAt } from '../tables/rollout-revisions.ts';
+import { isAccount } from '../intent/fields.ts';
 
 /** The change of a rollout. Without `end`, a node has it before its commit. With `end`, a node lacks it after that commit. */
 export interface Staged {
@@ -109,6 +110,16 @@ function lastingItems(
   );
 }
 
+/** No node keeps such an item after an undo, because it would hide a later lock in the wider scope. */
+function isCopiedAccount(tables: Tables, scope: LayerScope, key: string, at: number): boolean {
+  if (!isAccount('files', key)) return false;
+  const then = new Moment(tables, at);
+  return (
+    then.layer(scope).get('files', key) === undefined &&
+    startingValue(then, { scope, kind: 'files', key }) !== undefined
+  );
+}
+
 /** Returns the items of an ended rollout in which a waiting node still differs. The node never keeps a value past its TTL. */
 function heldItems(
   tables: Tables,
@@ -122,7 +133,11 @@ function heldItems(
   // The commit of the rest of a rollout is older than the change that has replaced this part of it.
   const rest = rollouts.all.get(rollouts.all.get(last)?.partOf ?? -1);
   const lasting = lastingItems(tables, part, last, rest ? [...staging, rest] : staging, at);
-  if (!isLacking(last)) return lasting;
+  if (!isLacking(last))
+    return {
+      ...lasting,
+      files: lasting.files.filter(({ key }) => !isCopiedAccount(tables, part.scope, key, last)),
+    };
   return mapKinds((kind) =>
     lasting[kind].filter(({ key }) => {
       const of = scopes.keys.find(kind, key);
@@ -192,18 +207,19 @@ function joined(staging: readonly Staged[]): Change {
   };
 }
 
-/** Adds the fields that older uncommitted rollouts change in the same items, so that a new shell does not hide a lock. */
-function withOlderFields(
+/** Adds the fields that other uncommitted rollouts change in the same items, so that a new shell does not hide a lock. */
+function withOtherFields(
   committed: Moment,
   scope: LayerScope,
   delta: StateDelta,
-  older: readonly Staged[],
+  id: number,
+  ahead: readonly Staged[],
 ): StateDelta {
   const merge = new ItemMerge(committed.tables);
   return mapKinds((kind) =>
     delta[kind].map((item) => {
       const place = { scope, kind, key: item.key };
-      const others = older.flatMap(({ change }) => itemIn(change, place) ?? []);
+      const others = hiddenItems(committed, place, id, ahead);
       const joint =
         others.length === 0 ? item : merge.joined(place, startingValue(committed, place), others, item);
       return merge.contents.has(joint.value ?? '') ? item : joint;
@@ -217,9 +233,10 @@ class StagedMoment extends Moment {
   constructor(tables: Tables, staging: readonly Staged[], at?: number) {
     super(tables, at, staging[0] && { ...entryWith(joined(staging)), sequence: staging[0].id });
     const frozen = staging.map(({ id, change, end }) => ({ id, change, ...(end !== undefined && { end }) }));
+    const ahead = staging.filter(({ end, undone }) => (end ?? undone) === undefined);
     this.#writers = staging.map(({ id, change, end, undone }) => {
       const last = end ?? undone;
-      const older = staging.filter((each) => each.id < id && (each.end ?? each.undone) === undefined);
+
       const write = this.writerOf(entryWith(end === undefined ? change : { ...change, undoes: end }));
       return (layer) => {
         const delta = deltaIn(change, layer.scope);
@@ -227,7 +244,9 @@ class StagedMoment extends Moment {
         if (last === undefined)
           write(
             layer,
-            older.length === 0 ? delta : withOlderFields(new Moment(tables, at), layer.scope, delta, older),
+            ahead.length === 1
+              ? delta
+              : withOtherFields(new Moment(tables, at), layer.scope, delta, id, ahead),
             id,
           );
         else write(layer, heldItems(tables, { scope: layer.scope, delta }, last, frozen, at), end ?? id);

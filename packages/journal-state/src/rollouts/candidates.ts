@@ -83,6 +83,8 @@ export function withinPlaces(census: Census, allowed: Nodes): Nodes {
     if (!mustDrain(census, nodeId)) return true;
     const isDown = phases.get(nodeId)?.isDown === true;
     if (taken >= own || (!isDown && added >= settings.maxDown - down.length)) return false;
+    // An idle node loses nothing by that wait.
+    if (phases.get(nodeId)?.name === 'idle' && drains.expectsRider(rollout, nodeId)) return false;
     if (drains.ridersOf(rollout, nodeId).some((rider) => taken >= drains.progressOf(rider).room))
       return false;
     if (!isDown && drains.followersOf(rollout, nodeId).some((other) => added >= drains.placesOf(other)))

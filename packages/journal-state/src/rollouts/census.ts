@@ -6,7 +6,7 @@ import { Drains } from './drains.ts';
 import {
   CONNECTED_MS,
   NODES_PER_STEP,
-  type ClusterFacts,
+  type SharedFacts,
   type NodeKind,
   type NodeVerdict,
   type RolloutFacts,
@@ -17,7 +17,7 @@ import { rebootOf, settingsOf, type RolloutSettings } from './settings.ts';
 
 export interface Census {
   readonly rollout: ActiveRollout;
-  readonly facts: RolloutFacts & ClusterFacts;
+  readonly facts: RolloutFacts & SharedFacts;
   readonly settings: RolloutSettings;
   readonly drains: Drains;
   readonly nodes: Map<ComputeNodeId, NodeVerdict>;

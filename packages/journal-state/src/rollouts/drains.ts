@@ -8,7 +8,7 @@ import { waveSizes } from '../parse/waves.ts';
 import { keysOf } from '../policy/reach.ts';
 import type { ActiveRollout } from '../tables/rollouts.ts';
 import type { ComputeNodeId } from '../types.ts';
-import type { ClusterFacts, RolloutDecision } from './facts.ts';
+import type { SharedFacts, RolloutDecision } from './facts.ts';
 import { requiredOfObserver } from './observers/required.ts';
 import { owesReboot, phaseOf } from './phases.ts';
 import { codeOf } from './reports.ts';
@@ -26,7 +26,7 @@ interface Progress {
   readonly trying: Nodes;
 }
 
-function progressOf(facts: ClusterFacts, rollout: ActiveRollout): Progress {
+function progressOf(facts: SharedFacts, rollout: ActiveRollout): Progress {
   const { end, isResting, plan, reached } = rollout;
   const known = facts.knownAbout(rollout);
   const [passed, trying]: [ComputeNodeId[], ComputeNodeId[]] = [[], []];
@@ -66,9 +66,9 @@ export const isReservedFor = ({ waiting }: ActiveRollout, nodeId: ComputeNodeId)
 
 /** Computes each answer on demand, and keeps it. So create one per decision. */
 export class Drains {
-  readonly #facts: ClusterFacts;
+  readonly #facts: SharedFacts;
 
-  constructor(facts: ClusterFacts) {
+  constructor(facts: SharedFacts) {
     this.#facts = facts;
   }
 
@@ -135,6 +135,23 @@ export class Drains {
     return rebootOf(rollout.plan, nodeId)
       ? this.followersOf(rollout, nodeId).filter(({ plan }) => rebootOf(plan, nodeId))
       : [];
+  }
+
+  /** Returns true if the node would soon need a second reboot, for a change whose canary is being checked now. */
+  expectsRider(rollout: ActiveRollout, nodeId: ComputeNodeId): boolean {
+    const reboots = (each: ActiveRollout): boolean =>
+      rebootOf(each.plan, nodeId) !== undefined && each.waiting?.has(nodeId) === true;
+    return (
+      reboots(rollout) &&
+      this.canReserve(nodeId) &&
+      this.#isDue(rollout, nodeId) &&
+      this.#facts.open.some(
+        (other) =>
+          reboots(other) &&
+          !this.progressOf(other).isProven(nodeId) &&
+          this.progressOf(other).trying.some((each) => other.reached.get(each)?.isCanary),
+      )
+    );
   }
 
   canReserve(nodeId: ComputeNodeId): boolean {

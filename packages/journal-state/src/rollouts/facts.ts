@@ -121,7 +121,7 @@ export interface RolloutFacts {
 }
 
 /** The facts that are the same for all rollouts. */
-export type ClusterFacts = Pick<
+export type SharedFacts = Pick<
   RolloutFacts,
   'isInEmergency' | 'nowMs' | 'policyOf' | 'sharesDrains' | 'sightings' | 'watchedSinceMs'
 > &

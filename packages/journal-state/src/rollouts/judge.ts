@@ -7,7 +7,7 @@ import {
   CANNOT_TAKE_PART,
   NOT_REBOOTED,
   unseenMs,
-  type ClusterFacts,
+  type SharedFacts,
   type NodeVerdict,
   type RolloutFacts,
 } from './facts.ts';
@@ -72,7 +72,7 @@ function lacksChange(
 /** Returns `failed` or `silent` only for a failure that the journal has not recorded yet. */
 export function judge(
   rollout: ActiveRollout,
-  facts: RolloutFacts & ClusterFacts,
+  facts: RolloutFacts & SharedFacts,
   { limits, tracksNodes }: RolloutSettings,
   nodeId: ComputeNodeId,
   place: Place,

@@ -2,7 +2,7 @@
 import { checkedAs, type NodeTurn, type Place } from '../tables/rollout-nodes.ts';
 import type { ActiveRollout } from '../tables/rollouts.ts';
 import type { ComputeNodeId } from '../types.ts';
-import { CONNECTED_MS, type ClusterFacts, type Sighting } from './facts.ts';
+import { CONNECTED_MS, type SharedFacts, type Sighting } from './facts.ts';
 import { codeOf } from './reports.ts';
 import { rebootOf, type TimeLimits } from './settings.ts';
 
@@ -90,7 +90,7 @@ export const isOccupied = (phase: NodePhase | undefined): boolean =>
 
 /** Returns true if a phase that began at this time has passed its limit. */
 export function isOverdue(
-  { nowMs }: ClusterFacts,
+  { nowMs }: SharedFacts,
   limits: TimeLimits,
   name: PhaseName,
   sinceMs: number,
@@ -100,7 +100,7 @@ export function isOverdue(
 }
 
 function phaseSince(
-  facts: ClusterFacts,
+  facts: SharedFacts,
   limits: TimeLimits,
   first: PhaseName,
   startMs: number,
@@ -159,7 +159,7 @@ function reportedPhase({ isAsked, invited, reservedMs }: Orders, { isOlder, turn
 }
 
 function phaseOutsideWaves(
-  facts: ClusterFacts,
+  facts: SharedFacts,
   limits: TimeLimits,
   orders: Orders,
   sighting: Sighting | undefined,
@@ -182,7 +182,7 @@ function phaseOutsideWaves(
 }
 
 /** A node resumes as soon as its own check has passed, and frees its place even if an observer still tests it. */
-function updating(facts: ClusterFacts, id: number, place: Place, nodeId: ComputeNodeId): NodePhase {
+function updating(facts: SharedFacts, id: number, place: Place, nodeId: ComputeNodeId): NodePhase {
   const check = facts.sightings.get(nodeId)?.check;
   const hasResumed =
     check?.rollout === checkedAs(id, place) &&
@@ -198,7 +198,7 @@ function updating(facts: ClusterFacts, id: number, place: Place, nodeId: Compute
 }
 
 /** `limits` come from the plan of the rollout that asks. */
-export function phaseOf(facts: ClusterFacts, limits: TimeLimits, nodeId: ComputeNodeId): NodePhase {
+export function phaseOf(facts: SharedFacts, limits: TimeLimits, nodeId: ComputeNodeId): NodePhase {
   const sighting = facts.sightings.get(nodeId);
   const seenMs = Math.max(sighting?.seenMs ?? -Infinity, facts.watchedSinceMs);
   const orders: Orders = { isAsked: false, invited: undefined, reservedMs: undefined };

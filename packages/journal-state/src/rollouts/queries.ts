@@ -18,7 +18,7 @@ import type { RolloutStatus } from '../rollout-types.ts';
 import type { EffectiveConfig, NodeDelta } from '../view.ts';
 import { blockerOf } from './conflicts.ts';
 import { dutyOf, type Duty } from './duty.ts';
-import type { ClusterFacts, RolloutVerdict } from './facts.ts';
+import type { SharedFacts, RolloutVerdict } from './facts.ts';
 import { statusSteps } from './status.ts';
 import { reachesTemplates } from '../policy/reach.ts';
 import type { ActiveRollout } from '../tables/rollouts.ts';
@@ -51,7 +51,7 @@ export class RolloutQueries {
   }
 
   /** What each decision must know about the other rollouts. @internal */
-  get facts(): Pick<ClusterFacts, 'open' | 'returning' | 'sharesDrains'> {
+  get facts(): Pick<SharedFacts, 'open' | 'returning' | 'sharesDrains'> {
     return {
       open: [...this.catchingUp, ...this.active],
       returning: this.returning,

@@ -7,7 +7,7 @@ import {
   commandOf,
   CONNECTED_MS,
   NODES_PER_STEP,
-  type ClusterFacts,
+  type SharedFacts,
   type RolloutDecision,
   type RolloutFacts,
 } from './facts.ts';
@@ -25,7 +25,7 @@ interface WayBackFacts extends Pick<RolloutFacts, 'nowMs' | 'sightings' | 'isInE
   readonly isReplaced?: boolean;
 }
 
-type Facts = WayBackFacts & ClusterFacts;
+type Facts = WayBackFacts & SharedFacts;
 
 /** The nodes that no longer have the change. */
 interface Reverted {
@@ -188,7 +188,7 @@ function* decide(rollout: ActiveRollout, facts: Facts): Steps<RolloutDecision | 
     : yield* nextReverts(rollout, facts, new Drains(facts), room(counts.down));
 }
 
-/** Returns undefined if it waits. `facts` can also have the fields of `ClusterFacts`. */
+/** Returns undefined if it waits. `facts` can also have the fields of `SharedFacts`. */
 export function* wayBackSteps(
   rollout: ActiveRollout,
   facts: WayBackFacts,

@@ -242,12 +242,30 @@ describe('a lock', () => {
       expect(site.dave()).toEqual({ shell, locked: true });
     });
 
+    test('arrives on a node that keeps the shell after an undo', () => {
+      const site = withDave();
+      site.step(site.tryOut(site.start(site.account(ofShell, { shell: 'zsh' }))), 'undo');
+      site.now(site.account(ofLock, { locked: true }));
+      expect(site.dave()).toEqual({ shell: 'bash', locked: true });
+    });
+
+    test.each([{}, { home: '/h' }])('does not keep that shell alive after its revert (with %j)', (others) => {
+      const site = withDave();
+      const older = site.start(site.account(ofShell, { shell: 'zsh', ...others }));
+      site.now(site.account(ofLock, { locked: true }));
+      for (const id of [older, site.start(site.account(ofShell, { shell: 'bash' }))])
+        if (site.status(id)?.state === 'running') site.step(id, 'complete');
+      expect(site.dave()).toEqual({ shell: 'bash', locked: true, ...others });
+    });
+
     test.each([false, true])('rolls out next to it (committed first: %s)', (isFirst) => {
       const site = withDave();
       const ids = [
         site.start(site.account(ofShell, { shell: 'zsh' })),
         site.start(site.account(ofLock, { locked: true })),
       ];
+      for (const id of ids) site.step(id, 'wave', ['n1']);
+      expect(site.dave()).toEqual({ shell: 'zsh', locked: true });
       for (const id of isFirst ? ids.reverse() : ids) site.step(id, 'complete');
       expect(site.dave()).toEqual({ shell: 'zsh', locked: true });
     });

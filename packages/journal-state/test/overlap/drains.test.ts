@@ -255,3 +255,10 @@ test('an undo waits for a job that has started while the observer tested the nod
   expect(fleet.set('c1', { hasJob: true }).steer(id, 'undo').story('c1')).toBe('drain /a=1 resume');
   expect(fleet.endJobs('c1').story('c1')).toBe('drain /a=0 resume');
 });
+
+test('an idle node waits for the canary of a second reboot', () => {
+  const fleet = new Fleet('c1 c2 c3').set('c1 c2', { isSlow: true });
+  for (const key of ['vm.k', 'vm.l']) fleet.change({ [key]: '1' }, REBOOT);
+  fleet.set('c1', { isSlow: false }).run().set('c2', { isSlow: false }).run();
+  expect(fleet.story('c3')).toBe('drain vm.k=1 vm.l=1 reboot resume');
+});

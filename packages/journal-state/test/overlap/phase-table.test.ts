@@ -77,7 +77,7 @@ test.each<[string, string, ActiveRollout[], object]>([
     checks(1, 'checking'),
   ],
   ['keeps replaced values', 'serving', [undone({}, {})], {}],
-  ['may not reboot yet', 'serving', [undone({})], checks(9, 'checking', 'waits for its reboot')],
+  ['must not reboot yet', 'serving', [undone({})], checks(9, 'checking', 'waits for its reboot')],
   [
     'may reboot now',
     'reverting, down',
