@@ -1,7 +1,7 @@
 /** "TTLs and rollbacks" in docs/guides/rollouts.md, and the fields `drain` and `together` in docs/guides/files.md. */
 import { describe, expect, it } from 'vitest';
 import { parseChange } from '../src/parse/change.ts';
-import { asksFor, disruptionBy } from '../src/rollouts/disruptions.ts';
+import { asksFor, disruptionBy } from '../src/policy/disruptions.ts';
 import { aCommit, anIdentity, JournalFixture, vcluster } from '../src/testing/index.ts';
 
 const CAREFUL = { drain: true, together: true };

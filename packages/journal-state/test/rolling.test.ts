@@ -5,7 +5,7 @@ import { nativeSha256 as sha256 } from '../src/node/index.ts';
 import { parseChange } from '../src/parse/change.ts';
 import type { RolloutStep } from '../src/rollout-types.ts';
 import { decideRollout } from '../src/rollouts/decide.ts';
-import { disruptionBy } from '../src/rollouts/disruptions.ts';
+import { disruptionBy } from '../src/policy/disruptions.ts';
 import type { RolloutFacts, Sighting } from '../src/rollouts/facts.ts';
 import { RolloutTrials } from '../src/rollouts/trials.ts';
 import { journalOfWave } from '../src/staged-journal.ts';

@@ -34,6 +34,10 @@ describe('a newer revision of a site', () => {
   describe.each([
     ['a value', FIRST.replace('= 1', '= 2')],
     ['a new file', `${FIRST}files."/etc/new" = { content = "x", drain = true }`],
+    [
+      'a new node, group and policy field',
+      `${FIRST.replace('n[1-2]', 'n[1-3]')}kernel.vm.b = 1\npolicy.max_down = "2"\n[groups.g]\nnodes = "n1"\nkernel.vm.g = 1`,
+    ],
     ['a move', `${FIRST.replace('n[1-2]', 'n2')}[vclusters.b]\nnodes = "n1"`],
   ])('takes back %s', (_, second) => {
     test.each([

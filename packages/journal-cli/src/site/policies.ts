@@ -35,13 +35,15 @@ export interface ChangedPolicy {
 
 /**
  * Returns the policies that the site changes, on top of the `staged` rollouts. An undeclared field keeps its value, unless a complete site
- * has set it. With `held`, the site also adopts the declared fields that another command has set.
+ * has set it. With `held`, the site also adopts the declared fields that another command has set. It takes back the fields
+ * that only its `earlier` revisions declare.
  */
 export async function changedPolicies(
   journal: JournalClient,
   { id, isComplete, policies }: Site,
   staged: readonly ConfigEntry[],
   held: readonly Holding[] | undefined,
+  earlier: readonly ConfigEntry[] = [],
 ): Promise<readonly ChangedPolicy[]> {
   const own = [
     ...(held ?? []).flatMap((each) => ('field' in each ? each : [])),
@@ -57,10 +59,11 @@ export async function changedPolicies(
   ];
   const changed = [];
   for (const vcluster of new Set([...(policies?.keys() ?? []), ...own.map(({ scope }) => scope.VCluster)])) {
-    const present = staged.reduce(
-      (policy, { change = {} }) => policyAfter(policy, change),
-      await journal.policy(vcluster),
-    );
+    const committed = await journal.policy(vcluster);
+    const withdrawn = earlier
+      .flatMap(({ change }) => change?.policies ?? [])
+      .flatMap((each) => (each.vcluster_id === vcluster ? Object.keys(each.fields) : []));
+    const present = staged.reduce((policy, { change = {} }) => policyAfter(policy, change), committed);
     const [fields, owned] = [
       policies?.get(vcluster) ?? {},
       own.filter(({ scope }) => scope.VCluster === vcluster),
@@ -69,7 +72,7 @@ export async function changedPolicies(
       defaultPolicy(vcluster),
       isComplete === true ? owned.map(({ field }) => field) : [],
     );
-    const wanted = withFields(present, { ...defaults, ...fields });
+    const wanted = withFields(present, { ...fieldsOfPolicy(committed, withdrawn), ...defaults, ...fields });
     const changes = policyChanges(present, wanted);
     const settled = new Set(
       [...changes, ...owned.filter(({ isOverridden }) => !isOverridden)].map(({ field }) => field),

@@ -17,38 +17,49 @@ export async function earlierRevisions(
   staged: readonly ConfigEntry[],
   site: Site,
   checkout: Checkout | undefined,
-): Promise<readonly number[]> {
+): Promise<readonly ConfigEntry[]> {
   const earlier = [];
-  for (const { intent, policy_ref, sequence } of staged)
+  for (const entry of staged) {
+    const { intent, policy_ref } = entry;
     if (policy_ref === site.id && intent?.git_commit !== undefined && (await checkout?.contains(intent)))
-      earlier.push(sequence);
+      earlier.push(entry);
+  }
   return earlier;
 }
 
-/** Takes back the keys that only the `earlier` rollouts add, and that the site no longer has. They were never committed, so this needs no `--prune`. */
+/** Takes back the keys, groups and nodes that only the `earlier` rollouts add, and that the site no longer has. They were never committed, so this needs no `--prune`. */
 export function withdrawals(
   site: Site,
   committed: Present,
   expected: Present,
-  earlier: readonly number[],
+  earlier: readonly ConfigEntry[],
 ): Plan {
   const known = new Set(earlier.length === 0 ? [] : committed.declarations.map(nameOf));
   const declarations = expected.declarations.filter(
-    (each) => earlier.includes(each.origin?.sequence ?? -1) && !known.has(nameOf(each)),
+    (each) => earlier.some(({ sequence }) => sequence === each.origin?.sequence) && !known.has(nameOf(each)),
   );
-  const { parts = [] } =
-    declarations.length === 0
-      ? {}
-      : planSite(
-          { ...site, isComplete: true },
-          { ...expected, declarations },
-          { prune: false, hasSites: true },
-        );
+  const ownGroups = new Set(earlier.flatMap(({ change }) => change?.groups ?? []).map(({ name }) => name));
+  for (const { name } of committed.groups) ownGroups.delete(name);
+  const ownNodes = new Set(
+    earlier
+      .flatMap(({ change }) => change?.moves ?? [])
+      .flatMap(({ from, nodes }) => (from === null ? nodes : [])),
+  );
+  if (declarations.length + ownGroups.size + ownNodes.size === 0) return { groups: [], moves: [], parts: [] };
+  const { groups, moves, parts } = planSite(
+    { ...site, isComplete: true },
+    { ...expected, declarations },
+    { prune: false, hasSites: true, ownGroups, ownNodes },
+  );
   const unsets = parts.map(({ scope, delta }) => ({
     scope,
     delta: deltaFrom(itemsIn(delta).filter(({ item }) => item.action === 'Unset')),
   }));
-  return { groups: [], moves: [], parts: unsets.filter(({ delta }) => deltaSize(delta) > 0) };
+  return {
+    groups: groups.filter(({ nodes }) => nodes === null),
+    moves: moves.filter(({ to }) => to === null),
+    parts: unsets.filter(({ delta }) => deltaSize(delta) > 0),
+  };
 }
 
 /** Joins plans of one site. Each move starts where the node is committed, also if it only takes back the move of a rollout. */

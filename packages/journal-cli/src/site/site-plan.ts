@@ -72,7 +72,8 @@ export async function sitePlanOf(
   const expected = staged.reduce<Present>(withStaged, compared);
   // With --now, the site also commits what its strict rollouts contain.
   const continuing = staged.filter((each) => flags.now !== true || !isStrict(each));
-  const policies = await changedPolicies(journal, site, continuing, held);
+  const earlier = level < RULES_FOR_OPEN_CHANGES ? [] : await earlierRevisions(staged, site, checkout);
+  const policies = await changedPolicies(journal, site, continuing, held, earlier);
   const ownNodes = [
     ...(held ?? []).flatMap((each) => ('key' in each ? [] : nodesIn(each.scope))),
     ...staged
@@ -97,7 +98,7 @@ export async function sitePlanOf(
     hasIntents && !isFirst
       ? replacedBy(journal, { ...plan, policies: policies.map(({ changed }) => changed) })
       : [];
-  const earlier = await earlierRevisions(staged, site, checkout);
+
   const planOfSite = (): Plan => {
     const plan = planSite(site, expected, options);
     if (staged.length === 0 || level < RULES_FOR_OPEN_CHANGES) return plan;

@@ -1,7 +1,7 @@
 /** Records what a command takes from the uncommitted rollouts. These entries follow the command's own one. */
 import { encodeBase64 } from '../base64.ts';
-import { isAccount } from '../intent/fields.ts';
-import { hiddenItems, ItemMerge, startingValue } from '../intent/item-merge.ts';
+import { isAccount } from '../moment/fields.ts';
+import { hiddenItems, ItemMerge, startingValue } from '../moment/item-merge.ts';
 import { hasKey, placesIn } from '../intent/remaining-values.ts';
 import { arrivalOf, replacementsBy, type Replacement } from '../intent/replacements.ts';
 import { Moment } from '../moment/moment.ts';

@@ -34,7 +34,7 @@ import {
   stagedAt,
   type ItemFields,
   type ScopedKey,
-} from './fields.ts';
+} from '../moment/fields.ts';
 import { checkPolicyBase } from './policies.ts';
 import { byName, isAttributes } from '../parse/interface.ts';
 

@@ -13,8 +13,8 @@ import { scopeKey, type LayerScope } from '../parse/scope.ts';
 import { keysOf } from '../policy/reach.ts';
 import type { Tables } from '../tables/tables.ts';
 import { DELTA_KINDS, type Change, type DeltaItem, type EntrySeq } from '../types.ts';
-import { declaredAs, differing, isSame, type ItemFields, type ScopedKey } from './fields.ts';
-import { itemIn, startingValue, type ItemMerge } from './item-merge.ts';
+import { cellAt, declaredAs, differing, isSame, type ItemFields, type ScopedKey } from '../moment/fields.ts';
+import { itemIn, startingValue, type ItemMerge } from '../moment/item-merge.ts';
 
 /** A change with whole items, and what its author meant. */
 export interface Intention {
@@ -105,8 +105,18 @@ export class RemainingValues {
   #rebased(place: ScopedKey, item: DeltaItem): DeltaItem | undefined {
     const [arrival, open] = [this.#arrival, this.#open];
     const isOlder = open.id < arrival.id;
+    if (isOlder && this.#endsKeptValue(place, item)) {
+      this.replaced.push(place);
+      return this.#after.layer(place.scope).get(place.kind, place.key) === undefined
+        ? undefined
+        : itemDeclaring(item.key, undefined);
+    }
     if ((open.named(place) ?? (isOlder ? arrival.named(place) : undefined)) === undefined) return item;
-    const [base, committed] = [this.#fieldsAt(this.#before, place), this.#fieldsAt(this.#after, place)];
+    const isRemoved = startingValue(this.#before, place) && !startingValue(this.#after, place);
+    const [base, committed] = [
+      this.#fieldsAt(this.#before, place),
+      isRemoved ? undefined : this.#fieldsAt(this.#after, place),
+    ];
     const own = this.#merge.fieldsOfItem(place, item);
     if (own === undefined || base === undefined) return item;
     const copied =
@@ -118,6 +128,18 @@ export class RemainingValues {
     if (rest !== undefined || !isOlder) return rest ?? item;
     this.replaced.push(place);
     return undefined;
+  }
+
+  /** A rollback keeps an inherited value only until a wider scope changes it. */
+  #endsKeptValue(place: ScopedKey, { action }: DeltaItem): boolean {
+    const [{ restores }, { change, event }] = [this.#open.change, this.#arrival];
+    if (restores === undefined || event === 'start' || action === 'Unset') return false;
+    const own = cellAt(this.#after.tables, place)?.versionAt(restores);
+    const isInherited = own === undefined || own.setBy < 0 || own.isKept === true;
+    return (
+      isInherited &&
+      this.#after.widerLayers(place.scope).some(({ scope }) => itemIn(change, { ...place, scope }))
+    );
   }
 
   /** A change of single fields copies an inherited item into a narrower scope. The rollout then changes that copy too, which would hide it. */

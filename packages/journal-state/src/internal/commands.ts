@@ -14,7 +14,7 @@ export { fileTargets, type FilePlan, type FileTarget } from '../query/file-targe
 export { filePlanOf } from '../query/secrecy.ts';
 export type { Decrypt, SecretCommand } from '../secret-types.ts';
 export type { Intent, PolicyFields } from '../intent-types.ts';
-export { accountText } from '../intent/fields.ts';
+export { accountText } from '../moment/fields.ts';
 export { policyAfter, withFields } from '../intent/policies.ts';
 export { fieldsOfPolicy, gitVersionOf } from '../parse/intent.ts';
 export type { Holding, Replaced, ReplacedEntry } from '../query/site-origins.ts';

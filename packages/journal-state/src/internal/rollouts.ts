@@ -3,7 +3,7 @@ export { isNodeStep, rolloutName, stepIn } from '../parse/step-in.ts';
 export type { RollingPlan, RolloutPlan, RolloutStatus, RolloutStep } from '../rollout-types.ts';
 export * from '../rollouts/decide.ts';
 export * from '../rollouts/facts.ts';
-export * from '../rollouts/disruptions.ts';
+export * from '../policy/disruptions.ts';
 export { fieldsOfDuty, hasRecorded, type Duty } from '../rollouts/duty.ts';
 export { nextSighting } from '../rollouts/sighting.ts';
 export { ROLLING_DEFAULTS, countOf } from '../rollouts/settings.ts';

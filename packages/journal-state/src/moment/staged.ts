@@ -7,10 +7,10 @@ import type { Tables } from '../tables/tables.ts';
 import type { Change, ComputeNodeId, EntrySeq, StateDelta } from '../types.ts';
 import type { MomentLayer } from './layer.ts';
 import { Moment, type Proposed } from './moment.ts';
-import { hiddenItems, ItemMerge, startingValue } from '../intent/item-merge.ts';
+import { hiddenItems, ItemMerge, startingValue } from './item-merge.ts';
 import { checkedAs } from '../tables/rollout-nodes.ts';
 import { changeAt } from '../tables/rollout-revisions.ts';
-import { isAccount } from '../intent/fields.ts';
+import { isAccount } from './fields.ts';
 
 /** The change of a rollout. Without `end`, a node has it before its commit. With `end`, a node lacks it after that commit. */
 export interface Staged {

@@ -1,7 +1,7 @@
 /** Finds the access that a change takes from people, or gives back: logins, SSH keys, sudo and membership in groups. */
 import { decodeUtf8 } from '../canonical.ts';
 import { siteKey } from '../config/site-kinds.ts';
-import { cellAt, isAccount, type ItemFields } from '../intent/fields.ts';
+import { cellAt, isAccount, type ItemFields } from '../moment/fields.ts';
 import { Moment, type Proposed } from '../moment/moment.ts';
 import { partsWithFiles } from '../parse/change-parts.ts';
 import { entrySeq, isRecord } from '../parse/fields.ts';

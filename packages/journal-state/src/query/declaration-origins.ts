@@ -1,7 +1,7 @@
 /** Finds the entry behind a declaration, so that a plan can say who has overridden a site. */
 import { UNSET, type KeyCell } from '../config/cell.ts';
 import { layersOf } from '../config/layers-of.ts';
-import { cellAt } from '../intent/fields.ts';
+import { cellAt } from '../moment/fields.ts';
 import type { Tables } from '../tables/tables.ts';
 import type { Declaration } from './declarations.ts';
 

@@ -1,7 +1,7 @@
 /** Finds the entries whose work a site would replace, and everything that a site has set. */
 import { layersOf } from '../config/layers-of.ts';
 import { VersionReader } from '../config/resolve.ts';
-import { cellAt, declaredAs, isSame, placeName, stagedAt, type ScopedKey } from '../intent/fields.ts';
+import { cellAt, declaredAs, isSame, placeName, stagedAt, type ScopedKey } from '../moment/fields.ts';
 import {
   differingFields,
   fieldHistory,
@@ -17,7 +17,7 @@ import type { Change, ComputeNodeId, VClusterId } from '../types.ts';
 import type { Intent } from '../intent-types.ts';
 import { allScopes } from './declarations.ts';
 import { defaultPolicy } from '../parse/policy.ts';
-import { itemIn } from '../intent/item-merge.ts';
+import { itemIn } from '../moment/item-merge.ts';
 import { changeAt, replacedPart } from '../tables/rollout-revisions.ts';
 import type { RolloutRecord } from '../tables/rollouts.ts';
 

@@ -96,7 +96,8 @@ export function blockerOf(tables: Tables, { id, change, plan, reached }: ActiveR
   const waitsForAll = plan.rolling === undefined || plan.rolling.queue === true;
   return [...active.values(), ...returning.values()].find(
     (other) =>
-      (other.partOf ?? other.id) < id &&
+      // Replaced values wait for their successor, which can wait for this rollout.
+      Math.max(other.partOf ?? other.id, other.successor ?? 0) < id &&
       (waitsForAll || other.plan.rolling === undefined) &&
       conflicts(tables, change, { plan }, other),
   )?.id;

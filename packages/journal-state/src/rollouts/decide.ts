@@ -41,7 +41,7 @@ import { PHASES } from './phases.ts';
 const CATCH_UP_DAYS = 30;
 
 const ONLY_SUBSCRIBERS =
-  'no node can try the change without pact-node: commit it without --rollout, and remove required_rollout if the policy has it';
+  'no node can try the change without pact-node: commit it with --now, and remove required_rollout if the policy has it';
 const TOGETHER_WITH_DRAIN =
   'a change cannot both arrive together and drain its nodes: apply its parts one after the other';
 

@@ -45,6 +45,10 @@ export function checkRequired(tables: Tables, change: Change, plan: RolloutPlan 
       vclusters.add(present).add(moved.get(nodeId));
   }
   const sizes = plan && waveSizes(plan.waves, nodes.length);
+  // Digests contain the refusals of the released methods.
+  const advice = tables.supersedes
+    ? 'give the policy "rollout" such waves, and leave out --now'
+    : 'add --rollout, or use "apply" if the command has no such option';
   for (const [vclusterId, waves] of requiredRollouts) {
     const isAsCareful = waveSizes(waves, nodes.length).every(
       (limit, at) => (sizes?.[at] ?? nodes.length) <= limit,
@@ -52,7 +56,7 @@ export function checkRequired(tables: Tables, change: Change, plan: RolloutPlan 
     if (!vclusters.has(vclusterId) || (plan !== undefined && isAsCareful)) continue;
     throw new JournalStateError(
       'rolloutRequired',
-      `the policy of vcluster ${vclusterId} requires a rollout with the waves ${waves}, or smaller ones: add --rollout, or use "apply" if the command has no such option`,
+      `the policy of vcluster ${vclusterId} requires a rollout with the waves ${waves}, or smaller ones: ${advice}`,
     );
   }
 }

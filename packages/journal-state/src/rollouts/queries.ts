@@ -22,11 +22,11 @@ import type { SharedFacts, RolloutVerdict } from './facts.ts';
 import { statusSteps } from './status.ts';
 import { reachesTemplates } from '../policy/reach.ts';
 import type { ActiveRollout } from '../tables/rollouts.ts';
-import { ItemMerge } from '../intent/item-merge.ts';
+import { ItemMerge } from '../moment/item-merge.ts';
 import { arrivalOf, replacementsBy, type ChangingEntry, type Replacement } from '../intent/replacements.ts';
 import { RULES_FOR_OPEN_CHANGES } from '../parse/rules.ts';
 import { wasDrained } from '../tables/rollout-nodes.ts';
-import { disruptionBy } from './disruptions.ts';
+import { disruptionBy } from '../policy/disruptions.ts';
 
 export class RolloutQueries {
   readonly #tables: Tables;

@@ -1,6 +1,6 @@
 /** What the entries of a rollout record about each of its nodes. */
 import { nodesIn } from '../parse/scope.ts';
-import type { RolloutStep } from '../rollout-types.ts';
+import type { RolloutPlan, RolloutStep } from '../rollout-types.ts';
 import { timestampToMs } from '../timestamp.ts';
 import type { ComputeNodeId, ConfigEntry, EntrySeq } from '../types.ts';
 
@@ -104,6 +104,23 @@ export function turnsAfterUndo(
       turns.set(nodeId, hasSuccessor ? { task: 'drain' } : turn);
   }
   return turns;
+}
+
+/** Lets the nodes of a strict rollout keep replaced values like any others. All have drained, and all before its last wave have passed. */
+export function asRolling({
+  plan,
+  reached,
+}: {
+  readonly plan: RolloutPlan;
+  readonly reached: ReadonlyMap<ComputeNodeId, Place>;
+}): { readonly plan: RolloutPlan; readonly reached: Map<ComputeNodeId, Place> } {
+  const last = [...reached.values()].at(-1)?.wave;
+  const tracked = (place: Place): Place =>
+    place.wave === last ? { ...place, drains: true } : { ...place, hasDrained: true, result: 'passed' };
+  return {
+    plan: { ...plan, rolling: { max_down: Math.max(1, reached.size), max_failed: 0 } },
+    reached: new Map(Array.from(reached, ([nodeId, place]) => [nodeId, tracked(place)])),
+  };
 }
 
 /** Applies a step of a rolling plan to its nodes. For a wave, call `addWave` first. */

@@ -11,6 +11,7 @@ import {
   followNodes,
   isLate,
   turnsAfterUndo,
+  asRolling,
   withoutReservation,
   type Place,
   type NodeTurn,
@@ -298,7 +299,11 @@ export class RolloutTable {
     }
   }
 
-  #beginReturn(rollout: Mutable, entry: ConfigEntry, undo: RolloutStep): void {
+  #beginReturn(given: Mutable, entry: ConfigEntry, undo: RolloutStep): void {
+    const rollout =
+      given.plan.rolling === undefined && this.#active.has(undo.by ?? -1)
+        ? { ...given, ...asRolling(given) }
+        : given;
     const [{ change, id, reached }, { by = -1, kept = 'reboot' }] = [rollout, undo];
     const { reboot: _needless, ...withoutReboot } = rollout.plan;
     const plan: RolloutPlan = kept === 'reboot' ? rollout.plan : withoutReboot;

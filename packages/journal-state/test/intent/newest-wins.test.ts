@@ -139,6 +139,29 @@ describe('a newer value', () => {
     expect([site.item()?.value, site.item('vm.a', 'kernel', 'n2')?.value]).toEqual(['narrow', 'older']);
   });
 
+  test.each([false, true])(
+    'in a wider scope ends what an open rollback would keep (over an own value: %s)',
+    (hasOwn) => {
+      const site = new Overlaps();
+      const restores = site.run(set(A, sysctl('first')));
+      for (const scope of hasOwn ? [A, N1] : [A]) site.run(set(scope, sysctl('second')));
+      const older = site.start(change({ ...valuesIn(N1, sysctl('first')), restores }));
+      site.now(set(A, sysctl('newer')));
+      if (hasOwn) site.step(older, 'complete');
+      expect([site.item()?.value, site.status(older)?.state]).toEqual([
+        'newer',
+        hasOwn ? 'complete' : 'undone',
+      ]);
+    },
+  );
+
+  test('that removes an account also ends its open copy', () => {
+    const site = withDave();
+    const older = site.start(site.account(A, { shell: 'zsh' }));
+    site.now(set('Global', { files: { [DAVE]: { action: 'Unset' } } }));
+    expect(site.status(older)?.state).toBe('undone');
+  });
+
   test('takes only its nodes out of a list', () => {
     const site = new Overlaps();
     const older = site.start(set({ Nodes: ['n1', 'n2'] }, sysctl('older')));

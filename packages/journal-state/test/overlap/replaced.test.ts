@@ -91,6 +91,25 @@ test('a strict rollout replaces values after their nodes have reverted', () => {
   expect(fleet.endJobs('c1 c2 c3 c4').status(strict)?.state).toBe('complete');
 });
 
+test.each([{ '/a': '1' }, { '/a': '1', '/b': '1' }])(
+  'the nodes of a strict rollout keep %j under their jobs too',
+  (values) => {
+    const fleet = new Fleet('c1 c2 c3').set('c3', { hasJob: true });
+    fleet.change(values, { strict: true });
+    fleet.set('c1 c2', { hasJob: true }).change({ '/a': '2' });
+    expect(['c1', 'c2'].map((name) => fleet.node(name).values['/a'])).toEqual(['1', '1']);
+    expect(fleet.endJobs('c3').endJobs('c1 c2').isSettled).toBe(true);
+    expect(fleet.story('c2')).toMatch(/=1 resume drain \/a=2 resume$/u);
+  },
+);
+
+test('a strict rollout between a change and its replacement blocks neither for good', () => {
+  const { fleet } = afterCanary({ '/a': '1' });
+  fleet.change({ 'vm.m': '1' }, { strict: true });
+  fleet.change({ '/a': '2' });
+  expect(fleet.endJobs('c1 c2 c3 c4').isSettled).toBe(true);
+});
+
 const SEEDS = Number(process.env['PACT_OVERLAP_SEEDS'] ?? 12);
 
 test.each(Array.from({ length: SEEDS }, (_, at) => at + 1))(
@@ -106,7 +125,13 @@ test.each(Array.from({ length: SEEDS }, (_, at) => at + 1))(
       const keys = [0, 1].map(() => ['/a', '/b', '/c', 'vm.k'][draw(4)] ?? '');
       const values = Object.fromEntries(keys.map((key) => [key, String(draw(3))]));
       Object.assign(expected, values);
-      ids.push(fleet.start(values, { reboot: draw(3) === 0, maxDown: 1 + draw(3) }));
+      ids.push(
+        fleet.start(values, {
+          reboot: draw(3) === 0,
+          strict: seed % 2 === 0 && draw(5) === 0,
+          maxDown: 1 + draw(3),
+        }),
+      );
       for (let ticks = draw(20); ticks > 0; ticks -= 1) {
         fleet.tick();
         const node = fleet.node(names[draw(5)] ?? '');

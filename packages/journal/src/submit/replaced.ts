@@ -57,7 +57,7 @@ export function checkMayEnd(
     )
       throw new RpcError(
         status.PERMISSION_DENIED,
-        `this change would end all of ${rolloutName(id)}, because ${cause}, and your role cannot abort that rollout: ask an administrator, or add --queue`,
+        `this change would end all of ${rolloutName(id)}, because ${cause}, and your role cannot abort that rollout: ask an administrator, or wait for its end`,
       );
 }
 

@@ -123,7 +123,7 @@ export class Oracle {
       const since = lock.lacking.get(node) ?? now;
       if (now - since > lock.worst.seconds)
         lock.worst = { seconds: now - since, reason: `${node.name} lacked it from ${String(since)} s on` };
-      if (!node.machine.isDrained || node.machine.job !== undefined)
+      if (node.machine.unusedSince > now)
         this.tally.measure('urgent_seconds_in_service', now - since, DELIVERY_SECONDS, node.name);
       if (follows && node.values[lock.field] !== 'true') lock.lacking.set(node, since);
       else lock.lacking.delete(node);

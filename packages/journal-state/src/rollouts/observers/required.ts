@@ -2,15 +2,9 @@
 import { coversSign, isSignName } from '../../parse/signs.ts';
 import type { ComputeNodeId } from '../../types.ts';
 import type { Census } from '../census.ts';
-import type { SharedFacts, RolloutDecision } from '../facts.ts';
+import type { RolloutDecision } from '../facts.ts';
 import { unknownChecksOf } from '../reports.ts';
-
-const isObserved = (name: string): boolean => coversSign(['observer'], name);
-
-export const requiredOfObserver = (
-  { facts }: { readonly facts: SharedFacts },
-  nodeId: ComputeNodeId,
-): string | undefined => facts.policyOf?.(nodeId)?.required_checks?.find(isObserved);
+import { isObserved } from './policy.ts';
 
 const pause = (reason: string): RolloutDecision => ({ reason, step: 'pause', unknown: true });
 

@@ -13,9 +13,10 @@ import { kindOf, mustDrain, type Census } from '../census.ts';
 import type { NodeKind, RolloutDecision } from '../facts.ts';
 import { baselineOf, openSample, type ObserverFinding } from './findings.ts';
 import { mayReconnect, observersOf, whyAbsent, whyNoReport } from './presence.ts';
-import { pauseFor, requiredOfObserver } from './required.ts';
+import { pauseFor } from './required.ts';
 import { AWAITS_OBSERVER } from './verdicts.ts';
 import { isReservedFor } from '../drains.ts';
+import { requiredOfObserver } from './policy.ts';
 
 type Nodes = readonly ComputeNodeId[];
 

@@ -2,7 +2,7 @@
 import { encodeUtf8, formatHash } from '../canonical.ts';
 import type { Declared } from '../config/cell.ts';
 import { JournalStateError } from '../errors.ts';
-import type { Moment } from '../moment/moment.ts';
+import type { Moment } from './moment.ts';
 import { canonicalKey } from '../parse/canonical-key.ts';
 import { deltaIn } from '../parse/change-parts.ts';
 import { EMPTY_DELTA, parseStateDelta } from '../parse/delta.ts';
@@ -19,7 +19,7 @@ import {
   type ItemFields,
   type ScopedKey,
 } from './fields.ts';
-import type { MomentLayer } from '../moment/layer.ts';
+import type { MomentLayer } from './layer.ts';
 
 const indexes = new WeakMap<readonly DeltaItem[], ReadonlyMap<string, DeltaItem>>();
 
