@@ -80,12 +80,16 @@ function awaitsSuccessor({ successor }: ActiveRollout, { open }: Facts, nodeId: 
   return newer !== undefined && (newer.end === undefined || newer.waiting?.has(nodeId) === true);
 }
 
-function hasJustPassed({ id, reached }: ActiveRollout, { sightings }: Facts, nodeId: ComputeNodeId): boolean {
+function hasJustPassed(
+  { id, partOf = id, reached }: ActiveRollout,
+  { sightings }: Facts,
+  nodeId: ComputeNodeId,
+): boolean {
   const [place, check] = [reached.get(nodeId), sightings.get(nodeId)?.check];
   return (
     place !== undefined &&
     place.result === undefined &&
-    check?.rollout === checkedAs(id, place) &&
+    check?.rollout === checkedAs(partOf, place) &&
     check.state === 'passed'
   );
 }
@@ -101,9 +105,10 @@ function mustRevertNow(
   const { check, isOlder } = facts.sightings.get(nodeId) ?? {};
   const hasReported = facts.sightings.has(nodeId) || name === 'off';
   if ((check?.rollout === partOf && check.state === 'failed') || facts.isGone(nodeId)) return true;
-  // It is still drained. The check of a replaced part continues with the rest of its rollout.
-  if (reached.get(nodeId)?.result === undefined && (partOf === id ? hasReported : name === 'off'))
-    return true;
+  // Without a result, it is still drained or lacks the change. The check of a replaced part continues with the rest of its rollout.
+  const isBeingChecked =
+    facts.open.some((rest) => rest.id === partOf) && name !== 'off' && codeOf(check) !== 'draining';
+  if (reached.get(nodeId)?.result === undefined && hasReported && !isBeingChecked) return true;
   if (awaitsSuccessor(rollout, facts, nodeId)) return false;
   const isHarmless =
     !wasDrained(reached.get(nodeId)) || (facts.isReplaced === true && !rebootOf(plan, nodeId));
@@ -163,9 +168,7 @@ function* nextReverts(
 
 function* decide(rollout: ActiveRollout, facts: Facts): Steps<RolloutDecision | undefined> {
   const { plan, successor, waiting } = rollout;
-  const resumed = [...(rollout.partOf === undefined ? (waiting?.keys() ?? []) : [])].filter((nodeId) =>
-    hasJustPassed(rollout, facts, nodeId),
-  );
+  const resumed = [...(waiting?.keys() ?? [])].filter((nodeId) => hasJustPassed(rollout, facts, nodeId));
   if (resumed.length > 0) return { nodes: resumed, step: 'pass' };
   const { back, counts, drained, working } = yield* revertedNodes(rollout, facts);
   // The check of a successor compares its nodes with the values that they had before.
