@@ -112,7 +112,7 @@ const messages: Readonly<Record<string, string>> = {
     'approval_id=1 string; action=2 string; scope=3 string; requester=4 string; status=5 string; created_at=6 google.protobuf.Timestamp; expires_at=7 google.protobuf.Timestamp',
   'pact.policy.DecideApprovalRequest':
     'approval_id=1 string; approver=2 pact.config.Identity; decision=3 string; reason=4 ?string',
-  'pact.policy.DecideApprovalResponse': 'success=1 bool; error=2 ?string',
+  'pact.policy.DecideApprovalResponse': 'success=1 bool; error=2 ?string; result=100 ?bytes',
 };
 
 const services: Readonly<Record<string, string>> = {
