@@ -41,8 +41,8 @@ export const ROLLOUTS: Checks = {
     await checkUndone(cluster, async () => {
       // This job keeps the wave open until the leader is dead.
       const job = await startJob(cluster, 'cpu001');
-      // The controller waits for no job, so it would be the canary if its file changed too.
-      await admin.run(applyTypo(`{% if node.name != "ctl1" %}${TYPO}{% endif %}`, '--drain'));
+      // The controller has no job, but must wait for an ordinary node.
+      await admin.run(applyTypo(TYPO, '--drain'));
       const status = JSON.parse(await admin.run('pact-journal status --json')) as {
         readonly leader_id: number;
       };

@@ -106,7 +106,7 @@ export const CONFIGURATION: Readonly<Record<string, Feature>> = {
   sites: {
     share: 0.5,
     weight: 6,
-    methods: ['ChangeService/CommitChange'],
+    methods: ['ChangeService/CommitChange', 'ChangeService/SubmitChange'],
     draw: (dice) => [
       `write site.json ${siteFile(dice)}`,
       ...dice.change(`apply $dir/site.json --create${dice.one('', ' --prune')}`),
