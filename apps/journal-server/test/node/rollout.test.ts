@@ -250,7 +250,7 @@ it('takes a report only from the observer, and compares it under a new leader', 
   await pact('set', 'files', '/etc/ready', '--content', 'yes', '--node', 'o1', '--wait-timeout', '1m');
   expect((await attempt(...change, '--plan')).stdout).toContain('o1 will test a sample of each wave');
   await pact(...change);
-  await vi.waitFor(() => expect(observer.read('/etc/runs')).toBe('before g1\nafter g1'), PATIENCE_MS);
+  await vi.waitFor(() => expect(observer.read('/etc/runs')).toBe('before g1 g2\nafter g1'), PATIENCE_MS);
 
   const header = (await run('tar', ['-xOf', observer.at('/etc/pact/state/bundle'), 'header'])).output;
   const report = `${String((await status()).sequence + 4)} ${String(/^stamp (.*)/mu.exec(header)?.[1])}\nworks motd g1\n`;
@@ -270,7 +270,7 @@ it('takes a report only from the observer, and compares it under a new leader', 
     /g1: failed: observer:motd: it worked from o1 .* it has a typo/u,
   );
   // Only the kill has repeated the hook.
-  expect(observer.read('/etc/runs')).toBe('before g1\nafter g1\nafter g1');
+  expect(observer.read('/etc/runs')).toBe('before g1 g2\nafter g1\nafter g1');
 });
 
 it('pauses for required checks that the node does not have', async () => {
