@@ -74,7 +74,7 @@ const LINES_PER_OVERLAP = 60;
 function concurrentRollouts(dice: Dice): readonly string[] {
   const start = (): readonly string[] => [
     `${dice.admin()} set kernel ${dice.one('vm.swappiness', 'vm.nr_hugepages')} ${dice.unique()} ${dice.plainScope()} ` +
-      `--rollout=1,100% --healthy-for=0s ${dice.one('--queue', '--max-down=1')} ${dice.one('--max-failed=0', '--max-failed=1', '--drain', '--together')}`,
+      `--rollout=1,100% --healthy-for=0s ${dice.one('--queue --max-failed=0', '--max-failed=1', '--drain', '--queue --together')}`,
     ...dice.approval(),
   ];
   return [...start(), ...start(), ...start(), ...work(dice, 3), dice.follow()];

@@ -49,6 +49,8 @@ export interface Entry {
   readonly rollout?: {
     readonly step: string;
     readonly id?: number;
+    /** Nodes can keep the values after this step. */
+    readonly kept?: string;
     readonly failures?: readonly { readonly nodes: readonly string[] }[];
   };
   readonly change?: {
@@ -158,18 +160,31 @@ export class Model {
 
   #followRollout(entry: Entry, step: string, id: number): void {
     const [nodes, invited = []] = [nodesOf(entry.scope), this.#invited.get(id)];
-    if (step === 'invite' && this.rollouts.has(id)) this.#invited.set(id, [...invited, ...nodes]);
+    if ((step === 'invite' || step === 'reserve') && this.rollouts.has(id))
+      this.#invited.set(id, [...invited, ...nodes]);
     if (step === 'wave' || step === 'revert')
       this.#invited.set(
         id,
         invited.filter((node) => !nodes.includes(node)),
       );
     if (step === 'settle') this.#invited.delete(id);
-    if (step === 'undo') this.#invited.set(id, this.#keepersAfter(entry, id));
+    if (entry.rollout?.kept !== undefined && step === 'replace')
+      this.#invited.set(entry.sequence, this.rollouts.get(id) ?? []);
+    if (step === 'undo')
+      this.#invited.set(id, entry.rollout?.kept === undefined ? this.#keepersAfter(entry, id) : nodes);
     if (step === 'start' || (step === 'wave' && this.rollouts.has(id)))
       this.rollouts.set(id, [...(this.rollouts.get(id) ?? []), ...nodesOf(entry.scope)]);
     if (step === 'undo' || step === 'complete') this.rollouts.delete(id);
-    if (step === 'complete') this.#commit(this.entries[id] ?? entry);
+    if (step === 'complete') this.#commit(this.#revisionOf(id) ?? entry);
+  }
+
+  /** Returns the entry with what newer changes have left of a rollout. */
+  #revisionOf(id: number): Entry | undefined {
+    return (
+      this.entries.findLast(
+        ({ rollout }) => rollout?.id === id && ['replace', 'rebase'].includes(rollout.step),
+      ) ?? this.entries[id]
+    );
   }
 
   #commit({ assignment, change, group, policy, scope, state_delta }: Entry): void {
