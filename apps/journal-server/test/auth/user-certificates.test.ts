@@ -169,7 +169,12 @@ test('a token cannot have the name of a certificate', async () => {
 
 test('only two people with tokens make an approved change', async () => {
   const turnOn = ['policy', 'set', 'duo', '--set', 'two_person_approval=true', '--create'];
+  const lead = (member: string) =>
+    vi.waitFor(async () => expect(await ada('member', 'transfer', member)).toMatchObject({ code: 0 }), WAIT);
+  // The leader checks the request, and only member 3 has no provider.
+  await lead('3');
   expect(failureLine(await withCertificate('ada', 3)(...turnOn))).toContain('needs an OpenID provider');
+  await lead('1');
   expect(await ada(...turnOn)).toMatchObject({ code: 0 });
   const [ann, ben] = [withToken('ann'), withToken('ben')];
   const request = async (run: Run, value: string): Promise<number> => {

@@ -175,6 +175,7 @@ it('the examples in the README work', async () => {
   expect(outputs).toEqual([
     '10',
     'the value has changed',
+    'commit 0',
     expect.stringMatching(/^\d+ \S+ /u),
     expect.stringMatching(/^100 entries are durable\n\d+ \S/u),
     expect.stringMatching(/a new journal has a leader[^]*pass 1/u),
