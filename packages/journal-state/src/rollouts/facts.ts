@@ -94,7 +94,7 @@ export interface RolloutFacts {
   readonly followers?: Pick<ReadonlySet<ComputeNodeId>, 'has'>;
   /** Returns true for a removed or decommissioned node. */
   readonly isGone?: (nodeId: ComputeNodeId) => boolean;
-  /** @deprecated The decision derives this from `open`. */
+  /** Only for callers that do not pass `open`. A result overrides the node's phase. */
   readonly occupationOf?: (nodeId: ComputeNodeId) => Occupation;
   /** All rollouts that are uncommitted or catching up. */
   readonly open?: readonly ActiveRollout[];
@@ -123,7 +123,7 @@ export interface RolloutFacts {
 /** The facts that are the same for all rollouts. */
 export type SharedFacts = Pick<
   RolloutFacts,
-  'isInEmergency' | 'nowMs' | 'policyOf' | 'sharesDrains' | 'sightings' | 'watchedSinceMs'
+  'isInEmergency' | 'nowMs' | 'occupationOf' | 'policyOf' | 'sharesDrains' | 'sightings' | 'watchedSinceMs'
 > &
   Required<Pick<RolloutFacts, 'knownAbout' | 'open' | 'returning'>>;
 

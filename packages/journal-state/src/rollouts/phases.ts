@@ -201,6 +201,13 @@ function updating(facts: SharedFacts, id: number, place: Place, nodeId: ComputeN
 export function phaseOf(facts: SharedFacts, limits: TimeLimits, nodeId: ComputeNodeId): NodePhase {
   const sighting = facts.sightings.get(nodeId);
   const seenMs = Math.max(sighting?.seenMs ?? -Infinity, facts.watchedSinceMs);
+  const given = facts.occupationOf?.(nodeId);
+  if (given !== undefined)
+    return {
+      name: given === 'down' ? 'updating' : given,
+      sinceMs: facts.watchedSinceMs,
+      isDown: given === 'down',
+    };
   const orders: Orders = { isAsked: false, invited: undefined, reservedMs: undefined };
   let checkedMs: number | undefined;
   for (const rollout of facts.open) {

@@ -24,7 +24,7 @@ const says = (state: string, entry = 5) => ({ turn: { entry, state } });
 const checks = (id: number, state: string, output = '') => ({ check: { rollout: id, state, output } });
 const SILENT = { seenMs: START };
 
-function phase(rollouts: ActiveRollout[], report: object | undefined, seconds: number) {
+function phase(rollouts: ActiveRollout[], report: object | undefined, seconds: number, others = {}) {
   const nowMs = START + seconds * 1000;
   const sightings = new Map<string, Sighting>(report ? [['n', { seenMs: nowMs, ...report }]] : []);
   const [open, returning] = [rollouts.filter(({ end }) => !end), rollouts.filter(({ end }) => end)];
@@ -37,7 +37,7 @@ function phase(rollouts: ActiveRollout[], report: object | undefined, seconds: n
     isInEmergency: () => false,
     knownAbout: () => undefined,
   };
-  const { name, isDown } = phaseOf(facts, LIMITS, 'n');
+  const { name, isDown } = phaseOf({ ...facts, ...others }, LIMITS, 'n');
   return isDown ? `${name}, down` : name;
 }
 
@@ -134,4 +134,12 @@ test('the design has the same phases and limits', () => {
       limit === undefined ? name : `${words[limit]}: ${next === undefined ? 'it fails' : `\`${next}\``}`,
     );
   }
+});
+
+test.each([
+  ['down', 'updating, down'],
+  ['checking', 'checking'],
+  [undefined, 'serving'],
+])('a caller can still report the occupation %s itself', (occupation, expected) => {
+  expect(phase([], {}, 0, { occupationOf: () => occupation })).toBe(expected);
 });
