@@ -187,6 +187,19 @@ describe('access', () => {
       expect(await pact(`rollback ${way}`)).toContain(`gives access back: ${access}`);
   });
 
+  test('is not removed with --now alone if the policy requires a rollout', async () => {
+    await pact('policy set a --set required_rollout=1,100%');
+    expect(await pact('set users dave --locked --global')).toContain('lift the policy required_rollout');
+  });
+
+  test('can stay on a node in a strict wave, and the command says so', async () => {
+    await pact('policy set a --set rollout=');
+    await pact('set kernel vm.a 2 --vcluster a --rollout 1');
+    await journal.step(Number(newest()), 'wave', ['n1']);
+    expect(await pact('set users dave --locked --node n2 --now')).not.toContain('strict');
+    expect(await pact('set users dave --locked --global --now')).toContain('in the strict rollout-');
+  });
+
   test('returns if a waiting lock is replaced, but not with another field', async () => {
     await pact('set users dave --locked --global');
     expect(await pact('set users dave --shell /bin/zsh --global --now')).not.toMatch(/access|replaces/u);

@@ -89,5 +89,7 @@ describe('a newer revision of a site', () => {
     expect(await apply(user, '--now')).not.toContain('access');
     await apply(`${user}users.dave.locked = true`, flags);
     expect(await apply(user)).toContain('gives access back: the login of dave');
+    await apply(`${user}users.dave.locked = true`, flags);
+    expect(await apply(`${user}users.dave.shell = "/bin/zsh"`)).toContain('gives access back');
   });
 });

@@ -15,7 +15,7 @@ beforeEach((context) => {
 beforeAll(async () => {
   cluster = await SecuredCluster.start({
     nodes: 3,
-    computeNodes: ['a1', 'b1', 'c1', 'e1', 'f1', 'g1', 'p1'],
+    computeNodes: ['a1', 'b1', 'c1', 'e1', 'f1', 'g1', 'p1', 'r1'],
     users: true,
   });
 });
@@ -208,4 +208,25 @@ it('a certificate is enough to commit what a node prints, through any member', a
   }
   expect(await pact('log', '--node', 'p1')).toMatch(/cert:ada .*keep it/u);
   expect((await boot('p1', 1)).read('/etc/kept')).toBe(content.trimEnd());
+});
+
+it('replaces the same file in an open rollout, and names that rollout', async () => {
+  await pact('node', 'assign', 'r1', 'r', '--create');
+  const image = await boot('r1', 2);
+  await pact(
+    'set',
+    'files',
+    '/etc/motd',
+    '--content',
+    'waiting',
+    '--node',
+    'r1',
+    '--rollout',
+    '1',
+    '--drain',
+  );
+  image.put('/etc/motd', 'by hand');
+  const { output } = await image.run('commit', ['/etc/motd', '-m', 'newer'], await tokenOf('pact-ops-r'));
+  expect(output).toMatch(/^replaces .*motd.* of rollout-\d+.*\ncommitted \d+ to node r1\n$/u);
+  expect((await boot('r1', 2)).read('/etc/motd')).toBe('by hand');
 });

@@ -11,7 +11,7 @@ import { ifUnimplemented } from '../connection/endpoint-errors.ts';
 import { levelOf } from './present.ts';
 
 /** Returns the first entries of the uncommitted rollouts, the oldest first, each with what is left of its change. */
-async function openEntries(journal: JournalClient): Promise<readonly ConfigEntry[]> {
+export async function openEntries(journal: JournalClient): Promise<readonly ConfigEntry[]> {
   const listed = await journal.changes.rollouts.list({});
   return Promise.all(
     listed

@@ -20,8 +20,15 @@ import { counted, shorten } from '../output/tables.ts';
 import { carryOut, wordsOf, type WayFlags } from '../site/carry-out.ts';
 import { stepsOf } from '../site/commit-plan.ts';
 import { levelOf } from '../site/present.ts';
-import { adoptedIn, checkNoOtherAdoption } from './adopted.ts';
-import { namedChoices, offersOf, pendingChoices, withChoices, type Adoption } from './choice.ts';
+import { adoptedIn, adoptedSoonIn, checkNoRequestedAdoption } from './adopted.ts';
+import {
+  namedChoices,
+  offersOf,
+  pendingChoices,
+  withChoices,
+  withOpenChoices,
+  type Adoption,
+} from './choice.ts';
 import { impactOf, nodesOf } from './impact.ts';
 import { readPackage, readUpdates, updateWords, type Reports, type Selection } from './reports.ts';
 
@@ -45,7 +52,7 @@ export async function adopt(
     print(exceptions);
     throw new CliError('failed', 'cannot adopt updates: they are unknown for all nodes');
   }
-  const adoptions = await adoptionsOf(journal, reports.groups, selection, named);
+  const adoptions = await adoptionsOf(journal, reports.groups, selection, named, flags);
   if (adoptions.length === 0) {
     const unfinished = reports.groups.filter(({ state }) => !['patched', 'held', 'unknown'].includes(state));
     const lines = [
@@ -55,10 +62,9 @@ export async function adopt(
     ];
     return printPreview(context, flags, { effect: undefined, json: () => print(lines), notes: lines });
   }
-  await checkNoOtherAdoption(
+  await checkNoRequestedAdoption(
     journal,
     adoptions.map(({ vcluster }) => vcluster),
-    flags.now === true,
   );
   const impacts = [];
   for (const adoption of adoptions) {
@@ -99,6 +105,7 @@ async function adoptionsOf(
   all: readonly UpdateGroup[],
   selection: Selection,
   named: ReadonlyMap<string, string>,
+  { now }: WayFlags,
 ): Promise<readonly Adoption[]> {
   const holders = [];
   for (const [name, wanted] of named) {
@@ -119,7 +126,10 @@ async function adoptionsOf(
   const adoptions: Adoption[] = [];
   for (const vcluster of new Set(all.flatMap(({ vcluster_id }) => vcluster_id ?? []).sort())) {
     const groups = all.filter(({ vcluster_id }) => vcluster_id === vcluster);
-    const present = await adoptedIn(journal, vcluster);
+    // This adoption replaces the file of an open one, and so takes over its updates. With --now, those would skip their checks.
+    const soon = now === true ? undefined : await adoptedSoonIn(journal, vcluster);
+    const committed = await adoptedIn(journal, vcluster);
+    const present = soon ?? committed;
     const choices =
       named.size === 0
         ? pendingChoices(groups, present)
@@ -128,13 +138,9 @@ async function adoptionsOf(
             groups,
             present,
           );
-    if (choices.length > 0)
-      adoptions.push({
-        vcluster,
-        groups: unfiltered.filter(({ vcluster_id }) => vcluster_id === vcluster),
-        present,
-        choices,
-      });
+    if (choices.length === 0) continue;
+    const own = unfiltered.filter(({ vcluster_id }) => vcluster_id === vcluster);
+    adoptions.push(withOpenChoices({ vcluster, groups: own, present, choices }, committed));
   }
   return adoptions;
 }

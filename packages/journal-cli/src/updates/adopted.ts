@@ -6,48 +6,58 @@ import {
   type AdoptedUpdates,
 } from '@pact-journal/boot-files/internal/protocol';
 import type { JournalClient } from '@pact-journal/journal-client';
-import { entrySeq, type ConfigEntry } from '@pact-journal/journal-state';
+import { entrySeq, type ConfigEntry, type DeltaItem } from '@pact-journal/journal-state';
 import { CliError, describeFailure } from '../errors.ts';
 import { effectiveItems } from '../input/declared.ts';
+import { openEntries } from '../site/staged.ts';
 
-export async function adoptedIn(journal: JournalClient, VCluster: string): Promise<AdoptedUpdates> {
-  const { files } = await effectiveItems(journal, { VCluster });
-  if (!files.some(({ key, value }) => key === UPDATES_PATH && value !== null)) return NO_UPDATES;
-  const { content } = await journal.file({ VCluster }, UPDATES_PATH);
+function parsed(content: Uint8Array | undefined, vcluster: string): AdoptedUpdates {
   try {
-    return parseUpdates(Buffer.from(content).toString());
+    return parseUpdates(Buffer.from(content ?? []).toString());
   } catch (cause) {
-    const problem = `${UPDATES_PATH} of vcluster ${VCluster}: ${describeFailure(cause).message}`;
+    const problem = `${UPDATES_PATH} of vcluster ${vcluster}: ${describeFailure(cause).message}`;
     throw new CliError('refused', `${problem}: roll back the change of this file`, { cause });
   }
 }
 
-/** Throws if a rollout or a request changes the file too. A later adoption would lack its ID, and so revert it. `--now` replaces a rollout. */
-export async function checkNoOtherAdoption(
+const fileIn = (entry: ConfigEntry, vcluster: string): DeltaItem | undefined =>
+  (entry.change?.values ?? [entry])
+    .filter(({ scope }) => scope !== 'Global' && 'VCluster' in scope && scope.VCluster === vcluster)
+    .flatMap(({ state_delta }) => state_delta?.files ?? [])
+    .find(({ key }) => key === UPDATES_PATH);
+
+export async function adoptedIn(journal: JournalClient, VCluster: string): Promise<AdoptedUpdates> {
+  const { files } = await effectiveItems(journal, { VCluster });
+  if (!files.some(({ key, value }) => key === UPDATES_PATH && value !== null)) return NO_UPDATES;
+  return parsed((await journal.file({ VCluster }, UPDATES_PATH)).content, VCluster);
+}
+
+/** Returns what will be adopted after the uncommitted rollouts, or undefined if they do not change that. */
+export async function adoptedSoonIn(
+  journal: JournalClient,
+  vcluster: string,
+): Promise<AdoptedUpdates | undefined> {
+  const file = (await openEntries(journal)).flatMap((entry) => fileIn(entry, vcluster) ?? []).at(-1);
+  if (file === undefined) return undefined;
+  if (file.value === null) return NO_UPDATES;
+  let content: Uint8Array | undefined;
+  for await (const found of journal.contents([file.value], { withPublic: true, withSecrets: false }))
+    content = found.content;
+  return parsed(content, vcluster);
+}
+
+/** Throws if a request for approval changes the file too. Each of the two adoptions would lack the other's ID, and so revert it. */
+export async function checkNoRequestedAdoption(
   journal: JournalClient,
   vclusters: readonly string[],
-  isNow: boolean,
 ): Promise<void> {
-  const changesFile = (entry: ConfigEntry): boolean =>
-    (entry.change?.values ?? [entry]).some(
-      ({ scope, state_delta }) =>
-        scope !== 'Global' &&
-        'VCluster' in scope &&
-        vclusters.includes(scope.VCluster) &&
-        state_delta?.files.some(({ key }) => key === UPDATES_PATH) === true,
-    );
-  for (const { approval_id, status } of await journal.approvals())
-    if (status === 'pending' && changesFile(await journal.entry(entrySeq(Number(approval_id)))))
+  for (const { approval_id, status } of await journal.approvals()) {
+    if (status !== 'pending') continue;
+    const entry = await journal.entry(entrySeq(Number(approval_id)));
+    if (vclusters.some((vcluster) => fileIn(entry, vcluster)))
       throw new CliError(
         'refused',
         `request ${approval_id} already changes the adopted updates: approve or deny it first`,
       );
-  for (const { ended_by, name, sequence, revised_by = sequence } of isNow
-    ? []
-    : await journal.changes.rollouts.list({}))
-    if (ended_by === undefined && changesFile(await journal.entry(entrySeq(revised_by))))
-      throw new CliError(
-        'refused',
-        `${name} already changes the adopted updates: wait for its end with "pact-journal rollout status ${name} --wait", or replace it with --now`,
-      );
+  }
 }

@@ -99,13 +99,28 @@ export function namedChoices(
   return [...choices.values()];
 }
 
+/** Adds the pending updates that `present` has from an open adoption, so that their reboots and losses are planned again. */
+export function withOpenChoices(adoption: Adoption, committed: AdoptedUpdates): Adoption {
+  const { choices, groups, present } = adoption;
+  const [offers, chosen] = [newestOffers(groups), new Set(choices.map(keyOf))];
+  const open = present.versions.flatMap((line) => {
+    const offer = offers.get(keyOf(line));
+    return offer === undefined || chosen.has(keyOf(line)) || committed.adoptions.includes(line.adoption)
+      ? []
+      : { ...offer, version: line.version };
+  });
+  return { ...adoption, choices: [...open, ...choices] };
+}
+
 /** Earlier lines stay, because a diskless node needs them at each boot. */
 export function withChoices(
   present: AdoptedUpdates,
   choices: readonly Choice[],
   adoption: string,
 ): AdoptedUpdates {
-  const lines = [...present.versions, ...choices.map((choice) => ({ ...choice, adoption }))];
+  const known = new Map(present.versions.map((line) => [keyOf(line), line.version]));
+  const added = choices.filter((choice) => known.get(keyOf(choice)) !== choice.version);
+  const lines = [...present.versions, ...added.map((choice) => ({ ...choice, adoption }))];
   return {
     adoptions: [...present.adoptions, adoption],
     versions: [...new Map(lines.map((line) => [keyOf(line), line])).values()],

@@ -91,6 +91,7 @@ export function accessChangeBy(
       if (old === undefined || now === undefined) continue;
       const cell = cellAt(tables, { scope, kind: 'files', key });
       const isEarlier = (): boolean =>
+        isShut(fieldsOf(old)) ||
         delta.files.some((item) => item.key === key && item.value === null) ||
         (cell !== undefined &&
           [...cell.versions()].some((each) => before.reader.read(cell, each)?.value === value));

@@ -32,6 +32,7 @@ import { accessChangeBy, type AccessChange, type AccessQuestion } from './access
 import { proposedType } from '../apply/approval.ts';
 import { moveWantsApproval } from '../apply/assignment.ts';
 import { groupWantsApproval } from '../apply/group.ts';
+import { checkRequired } from '../rollouts/guards.ts';
 
 export class ReviewQueries {
   readonly #tables: Tables;
@@ -61,6 +62,17 @@ export class ReviewQueries {
   /** Returns true if any virtual cluster has the policy `rollout`. @internal */
   hasRolloutPolicy(): boolean {
     return [...this.#tables.policies.stored()].some(({ rollout }) => rollout !== undefined);
+  }
+
+  /** Returns true if a policy refuses to commit the change at once. @internal */
+  requiresRollout(change: Change): boolean {
+    try {
+      checkRequired(this.#tables, change, undefined);
+      return false;
+    } catch (error) {
+      if (error instanceof JournalStateError) return true;
+      throw error;
+    }
   }
 
   /** See `revivesListing`. @internal */

@@ -22,6 +22,11 @@ export interface Revision {
   readonly cause?: string | undefined;
 }
 
+interface Handling {
+  readonly isRolledOut: boolean;
+  readonly revisions: readonly Revision[];
+}
+
 export const expectedRevisions = (state: JournalState, { asked, entry }: PlanSubject): readonly Revision[] =>
   state.rollouts
     .replacementsBy(entry, asked)
@@ -126,12 +131,37 @@ export function* replacedRollouts(
   return replaced;
 }
 
+/** Explains why a change does not reach all nodes at once, and how to speed it up. */
+function delayOf(
+  { review, rollouts }: JournalState,
+  change: Change,
+  { isOfSite, isRolledOut, revisions }: Handling & { readonly isOfSite: boolean },
+): string | undefined {
+  if (isRolledOut) {
+    const first = review.requiresRollout(change) ? 'lift the policy required_rollout, and then ' : '';
+    const advice = isOfSite
+      ? 'use "set" with --now, or abort the rollout and apply with --now'
+      : 'run the command with --now';
+    return `each node keeps it until its wave. If that is urgent, ${first}${advice}`;
+  }
+  const strict = rollouts.active.find(
+    ({ id, plan, reached }) =>
+      plan.rolling === undefined &&
+      !revisions.some((each) => each.id === id && each.rest === undefined) &&
+      review.nodesSeeing(change).some((nodeId) => reached.has(nodeId)),
+  );
+  return (
+    strict &&
+    `a node that waits for its jobs in the strict ${rolloutName(strict.id)} applies no commits. If that is urgent, abort that rollout`
+  );
+}
+
 /** Call this before the change is made. */
 export function accessNotes(
   member: JournalMember,
   call: CallContext,
   { change, contents, entry }: PlanSubject,
-  { isRolledOut, revisions }: { readonly isRolledOut: boolean; readonly revisions: readonly Revision[] },
+  { isRolledOut, revisions }: Handling,
 ): readonly string[] {
   const { review } = member.journal();
   if (
@@ -151,15 +181,12 @@ export function accessNotes(
     (change.undoes ?? rollbackTargetIn(entry.policy_ref ?? undefined)) !== undefined;
   const isOfSite = entry.policy_ref?.startsWith('site:') === true;
   const returned = [...new Set([...(isRevert ? granted : isOfSite ? restored : []), ...dropped])];
-  const advice = isOfSite
-    ? 'use "set" with --now, or abort the rollout and apply with --now'
-    : 'run the command with --now';
+  const delay =
+    removed.length === 0
+      ? undefined
+      : delayOf(member.journal(), change, { isOfSite, isRolledOut, revisions });
   return [
-    ...(isRolledOut && removed.length > 0
-      ? [
-          `this change removes access (${accessWords(removed)}), but each node keeps it until its wave. If that is urgent, ${advice}`,
-        ]
-      : []),
+    ...(delay === undefined ? [] : [`this change removes access (${accessWords(removed)}), but ${delay}`]),
     ...(returned.length > 0 ? [`this change gives access back: ${accessWords(returned)}`] : []),
   ];
 }

@@ -1,7 +1,16 @@
 /** `POST /boot/NODE/commit`: an administrator commits manual changes from the node itself. */
 import { status, type MethodDefinition } from '@grpc/grpc-js';
-import { identityToWire, journal, newEntryToWire, REQUEST_ID_KEY } from '@pact-journal/journal-proto';
+import {
+  fromJson,
+  identityToWire,
+  journal,
+  newEntryToWire,
+  REQUEST_ID_KEY,
+  toJson,
+} from '@pact-journal/journal-proto';
 import { entrySeq, type Identity } from '@pact-journal/journal-state';
+import { RULES_FOR_OPEN_CHANGES } from '@pact-journal/journal-state/internal/commands';
+import { replacementWords, type ChangeOutcome } from '@pact-journal/journal-state/internal/effect';
 import { IncomingCall, RpcError, type GetRequest, type RpcMethod } from '@pact-journal/rpc-server';
 import type { Caller } from '@pact-journal/journal-auth/internal/access';
 import { unknownNode } from '@pact-journal/journal/internal/member';
@@ -30,7 +39,7 @@ export function serveCommit(request: GetRequest<Caller>, member: ServerMember, m
 async function commit(
   request: GetRequest<Caller>,
   Node: string,
-  { access, catchUp, journal: state }: ServerMember,
+  { access, catchUp, featureLevel, journal: state }: ServerMember,
   methods: Methods,
 ): Promise<HttpResponse> {
   const caller = access.callerOf(request.identity);
@@ -69,9 +78,22 @@ async function commit(
       targetsChecked: true,
       author: identityToWire(UNNAMED),
     });
-  const { sequence } = await call(appendEntry, {
-    entry: newEntryToWire({ ...scoped, state_delta: delta, message }),
-  });
+  const entry = { ...scoped, state_delta: delta, message };
+  const submit = async (): Promise<Pick<ChangeOutcome, 'replaces' | 'sequence'>> => {
+    if (featureLevel() < RULES_FOR_OPEN_CHANGES)
+      return { ...(await call(appendEntry, { entry: newEntryToWire(entry) })), replaces: [] };
+    const { result } = await call(journal.ChangeServiceDefinition.submitChange, {
+      subject: { $case: 'entry', value: toJson(entry) },
+      // The node already has the change, so a rollout would try nothing.
+      options: toJson({ now: true }),
+      replace: false,
+      dryRun: false,
+      withEffect: false,
+      contents: [],
+    });
+    return fromJson<ChangeOutcome>(result, 'result');
+  };
+  const { replaces, sequence = 0 } = await submit();
   if (sequence >= state().entryCount) await catchUp();
   const number = String(sequence);
   const result =
@@ -81,7 +103,7 @@ async function commit(
   return [
     200,
     { 'content-type': 'text/plain; charset=utf-8' },
-    [Buffer.from(`${[...notes, result].join('\n')}\n`)],
+    [Buffer.from(`${[...notes, ...replaces.map(replacementWords), result].join('\n')}\n`)],
   ];
 }
 

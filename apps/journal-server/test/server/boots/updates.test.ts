@@ -180,17 +180,22 @@ it('plans reboots for the nodes that need one, and for similar nodes that have n
   }
 });
 
-it('starts a rollout with reboots once the loss is accepted, and no second one', async () => {
-  await report('d1', {
-    pending: [{ ...SSL_FIX, name: 'kernel.x86_64', needsReboot: true, isIrreversible: true }],
-  });
+it('starts a rollout with reboots once the loss is accepted, and a second adoption takes it over', async () => {
+  const kernel = { ...SSL_FIX, name: 'kernel.x86_64', needsReboot: true, isIrreversible: true };
+  await report('d1', { pending: [kernel] });
   const [line, accept] = ['updates adopt --vcluster d', '--accept-loss package:kernel'];
   expect(await pact(line, 4)).toContain(`${accept},`);
   expect(await pact(`${line} --plan`)).toContain(accept);
   expect(await pact(`${line} ${accept}`)).toMatch(
     /update of kernel.*the rollout reboots d1.*started rollout-/su,
   );
-  expect(await pact(`${line} ${accept} --queue`, 4)).toContain('already changes the adopted updates');
+  expect(await pact(line)).toContain('nothing new to adopt');
+  await report('d1', { pending: [kernel, SSL_FIX] });
+  expect(await pact(`${line} ssl=2`, 4)).toContain(`${accept},`);
+  expect(await pact(`${line} ssl=2 ${accept}`)).toMatch(
+    /2 updates.*the rollout reboots d1.*started rollout-.*replaces .*pact\/updates/su,
+  );
+  expect(await pact(line)).toContain('nothing new to adopt');
   await pact('rollout abort');
 });
 
