@@ -90,5 +90,8 @@ it('the examples of the README work as printed', async () => {
     [conditions, '--input-type=module', '--eval', start + kubernetes],
     { env: { HOSTNAME: 'counter-3', RAFT_SECRET: 's'.repeat(16) } },
   );
-  expect(JSON.parse(stopped)).toMatchObject({ id: 4, address: 'counter-3.counter:7001' });
+  expect(JSON.parse(stopped)).toMatchObject({
+    id: 4,
+    address: 'counter-3.counter.default.svc.cluster.local.:7001',
+  });
 }, 300_000);

@@ -1,6 +1,8 @@
 import { expect, it } from 'vitest';
+import { PeerNames } from '../../raft-grpc/src/names/peer-names.ts';
+import { startNameServer } from '../../raft-grpc/test/support/name-server.ts';
 import { checkOptions } from '../src/options.ts';
-import { FoundingGuard } from '../src/replicas/founding-guard.ts';
+import { FoundingGuard, hasDnsRecord } from '../src/replicas/founding-guard.ts';
 import { checkReplicas, ownIdOf } from '../src/replicas/replica-options.ts';
 import { Versions } from './own-group.ts';
 
@@ -52,3 +54,31 @@ it.each([
   await guard.check();
   expect(guard.obstacle).toEqual(obstacle && expect.stringContaining(obstacle));
 });
+
+it('no further replica is looked up while a founder is missing', async () => {
+  const asked: number[] = [];
+  const guard = new FoundingGuard({
+    id: 1,
+    replicas: checkReplicas({ address }),
+    knowsGroup: ({ id }) => (asked.push(id), Promise.reject(new Error('no response'))),
+    hasRecord: () => Promise.resolve(false),
+  });
+  await guard.check();
+  expect([asked, guard.obstacle]).toEqual([[2, 3], expect.stringContaining('the founder db2-1')]);
+});
+
+it.each([
+  [{ 'db-0.db.shop.svc.cluster.test': '127.0.0.1' }, false],
+  [{ 'db-0.db.shop.svc.cluster.test': '127.0.0.1', 'db-3.db.shop.svc.cluster.test': '127.0.0.1' }, true],
+  [{ 'db-0.db.shop.svc.cluster.test': '127.0.0.1', 'db-3.db.shop.svc.cluster.test': 'fails' }, 'unknown'],
+  [{ 'db-0.db.cluster.test': '127.0.0.1' }, 'unknown'],
+  [{ 'db-0.db.shop.svc.cluster.test': '127.0.0.1', 'db-3.db': 'silent' }, false],
+  [{}, 'unknown'],
+])(
+  "without upstream DNS, only the domain of the founder's service can deny a replica: %j",
+  async (records, exists) => {
+    const { direct } = await startNameServer({ 'db-3.db': 'fails', ...records });
+    const names = new PeerNames(direct, async (host) => (await direct.find(host)).addresses);
+    expect(await hasDnsRecord('db-3.db', 'db-0.db', names).catch(() => 'unknown')).toBe(exists);
+  },
+);

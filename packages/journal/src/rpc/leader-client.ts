@@ -3,6 +3,7 @@ import { Client, Metadata, status, type MethodDefinition, type ServiceError } fr
 import { OUTCOME_KEY, REQUEST_ID_KEY } from '@pact-journal/journal-proto';
 import { reads } from '@pact-journal/journal-proto/internal/formats';
 import type { Member, NotLeaderError } from '@pact-journal/raft-core';
+import { peerTarget } from '@pact-journal/raft-grpc/internal/peers';
 import { RpcError, type IncomingCall } from '@pact-journal/rpc-server';
 import { encodeCaller, ON_BEHALF_KEY } from '@pact-journal/journal-auth/internal/wire';
 import type { Caller } from '@pact-journal/journal-auth/internal/access';
@@ -187,7 +188,7 @@ export class LeaderClient {
     const known = this.#leaders.get(key);
     if (known !== undefined) return known;
     const { credentials, options, trusted } = this.#options.channel(id);
-    const client = new Client(address, credentials, {
+    const client = new Client(peerTarget(address), credentials, {
       'grpc.max_receive_message_length': this.#options.maxMessageSize,
       'grpc.max_send_message_length': -1,
       'grpc.initial_reconnect_backoff_ms': 50,

@@ -2,6 +2,7 @@ import { Client, credentials } from '@grpc/grpc-js';
 import type { Member, NodeId } from '@pact-journal/raft-core';
 import type { Hello } from '../gen/raft/v1/raft.ts';
 import { PROTOCOL_VERSIONS } from '../inbound/version-rule.ts';
+import { peerTarget } from '../names/peer-target.ts';
 import type { ResolvedTransportOptions } from '../options.ts';
 
 /** The options that a client needs. */
@@ -26,7 +27,7 @@ export function openClient(
 ): Client {
   const { limits, timings, channelOptions } = options;
   const channelCredentials = options.channelCredentials?.(peer) ?? credentials.createInsecure();
-  return new Client(direct ?? peer.address, channelCredentials, {
+  return new Client(direct ?? peerTarget(peer.address), channelCredentials, {
     ...(direct === undefined ? {} : { 'grpc.ssl_target_name_override': peer.address.replace(/:\d+$/u, '') }),
     'grpc.max_receive_message_length': limits.maxFrameBytes,
     'grpc.max_send_message_length': limits.maxFrameBytes,

@@ -1,6 +1,6 @@
-import { lookup } from 'node:dns/promises';
 import { BlockList, isIP } from 'node:net';
 import { networkInterfaces } from 'node:os';
+import { peerNames } from '@pact-journal/raft-grpc/internal/peers';
 import { orAfter } from '@pact-journal/utilities/internal/timing';
 
 const LOOKUP_MAX_MS = 2_000;
@@ -35,10 +35,8 @@ export async function defaultListener(address: string): Promise<string> {
   for (const each of own) local.addAddress(each.address, familyOf(each.address));
   if (isIP(host) !== 0 && local.check(host, familyOf(host))) return address;
   // A name may not exist yet, as in Kubernetes. The addresses of the machine then show which protocol it uses.
-  const named = await orAfter(lookup(host, { all: true }), LOOKUP_MAX_MS, () => undefined).catch(
-    () => undefined,
-  );
-  const addresses = named ?? own.filter(({ internal }) => !internal);
-  const isOnlyV6 = addresses.length > 0 && addresses.every((each) => isIP(each.address) === 6);
+  const named = await orAfter(peerNames.lookUp(host), LOOKUP_MAX_MS, () => undefined).catch(() => undefined);
+  const addresses = named ?? own.filter(({ internal }) => !internal).map((each) => each.address);
+  const isOnlyV6 = addresses.length > 0 && addresses.every((each) => isIP(each) === 6);
   return `${isOnlyV6 ? '[::]' : '0.0.0.0'}${address.slice(address.lastIndexOf(':'))}`;
 }

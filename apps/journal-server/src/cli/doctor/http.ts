@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { get, type IncomingMessage } from 'node:http';
 import { json } from 'node:stream/consumers';
 import { isRecord } from '@pact-journal/journal-cli/internal/commands';
+import { peerNames } from '@pact-journal/raft-grpc/internal/peers';
 import type { Address } from '../../config/index.ts';
 
 const TIMEOUT_MS = 2_000;
@@ -15,7 +16,8 @@ export interface MetricsPortAnswer {
 
 /** Returns undefined if no journal answers in time. */
 export async function ask({ host, port }: Address, path: string): Promise<MetricsPortAnswer | undefined> {
-  const request = get({ host, port, path, agent: false, signal: AbortSignal.timeout(TIMEOUT_MS) });
+  const signal = AbortSignal.timeout(TIMEOUT_MS);
+  const request = get({ host, port, path, agent: false, lookup: peerNames.forSockets, signal });
   try {
     const [response] = (await once(request, 'response')) as [IncomingMessage];
     // The header has no fraction of a second, so its second is half over on average.

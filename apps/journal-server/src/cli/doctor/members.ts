@@ -1,6 +1,7 @@
 /** Checks the other members of the cluster, and compares their clocks with the one of this machine. */
 import { once } from 'node:events';
 import { connect } from 'node:net';
+import { peerNames } from '@pact-journal/raft-grpc/internal/peers';
 import { formatAddress, parseAddress, type Address, type ServerConfig } from '../../config/index.ts';
 import type { Finding } from './finding.ts';
 import { ask, type MetricsPortAnswer } from './http.ts';
@@ -80,7 +81,7 @@ async function checkMember({ id, raft, metrics }: OtherMember, clusterId: string
 }
 
 async function accepts({ host, port }: Address): Promise<boolean> {
-  const socket = connect({ host, port });
+  const socket = connect({ host, port, lookup: peerNames.forSockets });
   try {
     await once(socket, 'connect', { signal: AbortSignal.timeout(CONNECT_MS_MAX) });
     return true;

@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Metadata, status, type ServiceError } from '@grpc/grpc-js';
 import { journal } from '@pact-journal/journal-proto';
 import type { Member } from '@pact-journal/raft-core';
+import { peerTarget } from '@pact-journal/raft-grpc/internal/peers';
 import { AUTH_REASON_KEY } from '@pact-journal/journal-auth/internal/wire';
 import type { AuthReason } from '@pact-journal/journal-auth/internal/access';
 import type { MemberChannel } from '@pact-journal/journal-auth/internal/tls';
@@ -82,7 +83,7 @@ async function untilAnswered<Answer>(
       signal.throwIfAborted();
       const endpoint = formatAddress(address);
       const { credentials, options } = joiner.channel();
-      const client = new journal.ClusterServiceClient(endpoint, credentials, options);
+      const client = new journal.ClusterServiceClient(peerTarget(endpoint), credentials, options);
       const close = (): void => {
         client.close();
       };
