@@ -119,6 +119,12 @@ it('--long selects the long suites that a change affects', () => {
   ]);
 });
 
+it('a change of the recipe selects the suite kubernetes, which takes no turn', () => {
+  expect(selectedBy('apps/examples/README.md')).not.toContain('kubernetes');
+  expect(ci(['--list', '--long', 'HEAD']).lines).toContain('kubernetes');
+  expect(SUITES['kubernetes']?.turn).toBeUndefined();
+});
+
 it('--long continues after an interruption with the suites that have not passed', async () => {
   const gate = join(scratch, 'gate');
   appendFileSync(

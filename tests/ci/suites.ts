@@ -200,6 +200,7 @@ export const SUITES: Readonly<Record<string, Suite>> = {
   conformance: conformance(''),
   'conformance-exact': conformance('--exact'),
 
+  kubernetes: { lane: 'containers', kind: 'long', command: npm('test:kubernetes'), packages: ['golang-go'] },
   slurm: { lane: 'containers', kind: 'long', command: npm('test:slurm') },
   takeover: { lane: 'containers', kind: 'long', turn: 10, command: npm('test:takeover') },
   'slow-images': {

@@ -8,7 +8,7 @@ import { once } from 'node:events';
 import { closeSync, openSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { buildSync } from 'esbuild';
+import { bundle } from './bundle.ts';
 
 interface Pod {
   readonly ip: string;
@@ -31,16 +31,10 @@ export class Pods {
 
   constructor(directory: string) {
     this.#directory = directory;
-    // A bundle starts with a fraction of the processor time.
-    buildSync({
-      entryPoints: [join(import.meta.dirname, '../../apps/examples/src/registers/main.ts')],
-      outfile: join(directory, 'main.mjs'),
-      ...({ bundle: true, platform: 'node', format: 'esm', logLevel: 'error' } as const),
-      conditions: ['@pact-journal/source', 'module'],
-      banner: {
-        js: "import { createRequire as make } from 'node:module'; const require = make(import.meta.url);",
-      },
-    });
+    bundle(
+      join(import.meta.dirname, '../../apps/examples/src/registers/main.ts'),
+      join(directory, 'main.mjs'),
+    );
     const [resolver, hosts] = [join(directory, 'resolv.conf'), join(directory, 'hosts')];
     writeFileSync(resolver, `nameserver ${GATEWAY}\nsearch ${DOMAIN}\noptions ndots:5\n`);
     writeFileSync(hosts, '');
@@ -52,7 +46,8 @@ export class Pods {
       '--conf-file=/dev/null',
       '--no-resolv',
       '--no-hosts',
-      '--address=/#/',
+      // Each lookup of a name outside this domain fails.
+      `--local=/${DOMAIN}/`,
       `--addn-hosts=${hosts}`,
     ];
     this.#dns = spawn('dnsmasq', options, { stdio: ['ignore', 'ignore', 'pipe'] });

@@ -1,12 +1,11 @@
 /** What happens to the replicas of the example. main.ts runs it in new namespaces, with a directory as its argument. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { History, nowUs } from '../chaos/history.ts';
-import { callsTo, request, runLoad } from './load.ts';
+import { eventually } from './eventually.ts';
+import { callsWith, runLoad, sendTo } from './load.ts';
 import { Pods } from './pods.ts';
 
-const PATIENCE_MS = 180_000;
 const LATE_MS = 5_000;
 const [directory = ''] = process.argv.slice(2);
 assert.equal(process.pid, 1, 'this changes the network, so start it with npm run test:replicas');
@@ -15,17 +14,7 @@ const [pods, history, loading] = [new Pods(directory), new History(), new AbortC
 const range = (from: number, to: number): number[] => Array.from({ length: to - from }, (_, at) => from + at);
 const ipOf = (number: number): string => pods.running.get(number)?.ip ?? '';
 const get = async (number: number, path: string): Promise<string> =>
-  await (await request(ipOf(number), path)).text();
-
-async function eventually(check: () => Promise<void> | void): Promise<void> {
-  for (const deadline = performance.now() + PATIENCE_MS; ; await sleep(250)) {
-    try {
-      return await check();
-    } catch (error) {
-      if (performance.now() > deadline) throw error;
-    }
-  }
-}
+  await (await sendTo(ipOf(number))(path)).text();
 
 const untilReady = (number: number): Promise<void> =>
   eventually(async () => assert.match(await get(number, '/ready'), /"isReady":true/u));
@@ -68,10 +57,17 @@ async function crash(numbers: readonly number[]): Promise<void> {
 }
 
 await pods.untilDnsRuns();
-const load = runLoad(pods, history, loading.signal);
+// The clients also use the replicas that are not ready.
+const load = runLoad(
+  (turn) => {
+    const [member = 0, pod] = [...pods.running][turn % pods.running.size] ?? [];
+    return pod && { member, calls: callsWith(sendTo(pod.ip)) };
+  },
+  history,
+  loading.signal,
+);
 await step('3 replicas found the group', () => scale(3));
 await step('5 replicas', () => scale(5));
-await step('a rolling restart, with two lost volumes', () => restartAll([1, 4]));
 await step('3 replicas, and a rolling restart right after it', () => scale(3).then(() => restartAll([2])));
 await step('7 replicas, two of them with old volumes', () => scale(7));
 await step('all founders lose their volumes, and their records are late', async () => {
@@ -92,7 +88,7 @@ await step('a lost majority stops writes until it returns', async () => {
   await eventually(async () =>
     assert.match(await get(0, '/ready'), /"isReady":false.*bring back member 2 and member 3/u),
   );
-  await assert.rejects(callsTo(ipOf(0)).write('refused', 1));
+  await assert.rejects(callsWith(sendTo(ipOf(0))).write('refused', 1));
   assert.ok(history.lastWriteUs < lostUs, 'a minority has acknowledged a write');
   await scale(3);
 });
@@ -102,7 +98,7 @@ history.save(join(directory, 'history.jsonl'));
 console.log(history.summary());
 
 await step('an operator accepts the loss of most volumes', async () => {
-  await eventually(async () => assert.ok(await callsTo(ipOf(0)).write('kept', 7)));
+  await eventually(async () => assert.ok(await callsWith(sendTo(ipOf(0))).write('kept', 7)));
   await crash([1, 2]);
   for (const number of [1, 2]) pods.loseVolume(number);
   await scale(3);

@@ -1,5 +1,6 @@
 /** The routes of the service: its values, its probes and its metrics. */
-import type { IncomingMessage, RequestListener } from 'node:http';
+import type { IncomingMessage, RequestListener, Server } from 'node:http';
+import { Server as TcpServer } from 'node:net';
 import { text } from 'node:stream/consumers';
 import type { Coordination, SharedMap } from '@pact-journal/raft';
 import { createMetrics } from './metrics.ts';
@@ -12,6 +13,7 @@ interface Response {
 
 const VALUE_MAX_BYTES = 65_536;
 const TIMEOUT_MS = 5_000;
+const DRAIN_MAX_MS = 10_000;
 
 export function createHandler(shared: Coordination): RequestListener {
   const { member } = shared;
@@ -39,6 +41,18 @@ export function createHandler(shared: Coordination): RequestListener {
       .then(({ status, body, headers }) =>
         response.writeHead(status, { 'content-type': 'text/plain', ...headers }).end(body),
       );
+}
+
+/**
+ * Closes the port, and waits until each connection has ended with its next response or its keep-alive timeout.
+ * `server.close()` would cut idle connections, on which a request can already be on its way.
+ */
+export async function drain(server: Server): Promise<void> {
+  server.prependListener('request', (_, response) => response.setHeader('connection', 'close'));
+  // A slow client must not use up the time for leaving the group.
+  const limit = setTimeout(() => server.closeAllConnections(), DRAIN_MAX_MS);
+  await new Promise((resolve) => TcpServer.prototype.close.call(server, resolve));
+  clearTimeout(limit);
 }
 
 /** The version of a value is its ETag. A write that ends with the status 503 may still be applied. */

@@ -36,7 +36,7 @@ spec:
       labels: { app: registers }
       annotations: { prometheus.io/scrape: 'true', prometheus.io/port: '8080' }
     spec:
-      terminationGracePeriodSeconds: 45
+      terminationGracePeriodSeconds: 45 # 5 for preStop, 10 for requests, 10 for locks and 15 to leave the group
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
@@ -46,7 +46,13 @@ spec:
         - name: registers
           image: registry.example/registers
           command: [node, main.ts] # without a shell or npm, which may not pass on SIGTERM
+          # Kubernetes takes a moment to stop sending new connections to a pod that it deletes.
+          lifecycle: { preStop: { sleep: { seconds: 5 } } }
           env:
+            - name: NAMESPACE
+              valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
+            - name: RAFT_ADDRESS # with the final dot, no lookup leaves the cluster
+              value: registers-{n}.registers.$(NAMESPACE).svc.cluster.local.:7001
             - name: RAFT_SECRET
               valueFrom: { secretKeyRef: { name: registers, key: secret } }
             - name: RAFT_FOUNDING

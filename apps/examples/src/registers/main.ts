@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { startCoordination } from '@pact-journal/raft';
 import type { ReplicaOptions } from '@pact-journal/raft';
-import { createHandler } from './http.ts';
+import { createHandler, drain } from './http.ts';
 
 const {
   RAFT_ADDRESS = 'registers-{n}.registers:7001',
@@ -32,12 +32,11 @@ async function serve(): Promise<void> {
   // An operator sends this signal if most volumes are lost for good.
   process.on('SIGUSR2', () => shared.member.node.acceptDataLoss());
 
-  // The server closes first, so that the requests in progress still have their member.
-  await using server = createServer(createHandler(shared));
+  const server = createServer(createHandler(shared));
   await once(server.listen(Number(PORT)), 'listening');
   await terminated;
-  // A client that keeps its connection busy must not use up the time for leaving the group.
-  setTimeout(() => server.closeAllConnections(), 2_000);
+  // The server closes first, so that the requests in progress still have their member.
+  await drain(server);
 }
 
 await serve();
