@@ -7,7 +7,7 @@ export const suites: SuiteRules = {
     'backup/config-check',
     'cli/{bundles,documented-commands,launcher}',
     'config/*',
-    'intent/{older-members,one-request}',
+    'intent/{older-members,one-request,one-validator}',
     'server/leader-loss',
     'server/alarms/{alarm-log,conditions,disk-usage,space-guard}',
     'server/boots/{boot-memory,early-rendering}',

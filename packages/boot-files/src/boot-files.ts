@@ -1,4 +1,5 @@
 import type { ComputeNodeId } from '@pact-journal/journal-state';
+import { COMMAND_LINE_PATH } from '@pact-journal/journal-state/internal/items';
 import { planArchive } from './archive/node-archive.ts';
 import { buildArchive, filesOfPlan, type ArchivePlan, type BootArchive } from './archive/own-parts.ts';
 import type { ArchiveFormat } from './archive/part.ts';
@@ -6,7 +7,7 @@ import { changedNames, nodeItems, type NodeItems } from './bundle/changed-items.
 import { bundleOf, type BootBundle } from './bundle/node-bundle.ts';
 import { cloudInit } from './cloud-init.ts';
 import type { CloudInit, CloudInitInput } from './cloud-init.ts';
-import { COMMAND_LINE_PATH, commandLineOf } from './command-line.ts';
+import { commandLineOf } from './command-line.ts';
 import { cachedSha256 } from './delivered.ts';
 import { declaredFiles } from './kinds/files.ts';
 import { parseInterface } from './network/interface.ts';

@@ -1,6 +1,6 @@
+import { ANY_VERSION } from '@pact-journal/journal-state/internal/items';
 import { base64Lines } from './archive/base64.ts';
 import { AFTER_PACKAGES, APPLY, APPLY_NETWORK, DELETE_ABSENT, UNPACK, USER_LINK } from './gen/cloud-init.ts';
-import { ANY_VERSION } from './kinds/packages.ts';
 import { networkOf } from './network/links.ts';
 import { networkConfig } from './network/netplan.ts';
 import type { ItemsByKey } from './system-file.ts';

@@ -1,4 +1,6 @@
-import type { DeltaKind, EffectiveItem, FileSpec } from '@pact-journal/journal-state';
+import type { DeltaKind, EffectiveItem } from '@pact-journal/journal-state';
+
+export { fileSpecOf } from '@pact-journal/journal-state/internal/items';
 
 /** A file, a directory or a symbolic link in the root file system of a compute node. */
 export interface SystemFile {
@@ -23,9 +25,6 @@ export function declaredItem(kind: DeltaKind, key: string, { value, spec }: Item
 
 /** The present value of a key. */
 export type Item = Pick<EffectiveItem, 'value' | 'spec'>;
-
-export const fileSpecOf = ({ spec }: Item): FileSpec =>
-  spec !== undefined && !('fs_type' in spec) ? spec : {};
 
 /** The present items of one kind, by key. */
 export type ItemsByKey = ReadonlyMap<string, Item>;
@@ -56,9 +55,4 @@ export function textFile(path: string, lines: readonly string[], mode?: number):
 
 export function linkTo(link: string, path: string): SystemFile {
   return { path, content: { link }, mode: 0o777 };
-}
-
-/** Returns true if a text fits on one line of a configuration file. */
-export function isOneLine(text: string): boolean {
-  return !/[\p{Cc}\u2028\u2029]/u.test(text.replaceAll('\t', ' ')) && !text.endsWith('\\');
 }

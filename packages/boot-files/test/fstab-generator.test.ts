@@ -13,10 +13,10 @@ import {
 import { tmpdir } from 'node:os';
 import { dirname, join, relative } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
+import { CHECK_OPTION } from '@pact-journal/journal-state/internal/items';
 import { needs } from '../../../tests/support/programs.ts';
 import { mountFiles } from '../src/kinds/mounts.ts';
 import { UNIT_FOLDER } from '../src/kinds/services.ts';
-import { CHECK_OPTION } from '../src/mounts/mount.ts';
 import type { Item } from '../src/system-file.ts';
 
 const SOURCES = [

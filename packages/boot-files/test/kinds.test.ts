@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
+import { mistakeInItem } from '@pact-journal/journal-state/internal/items';
 import { declaredFiles } from '../src/kinds/files.ts';
 import { kernelFiles } from '../src/kinds/kernel.ts';
 import { mountFiles } from '../src/kinds/mounts.ts';
 import { serviceFiles } from '../src/kinds/services.ts';
-import { problemOfItem } from '../src/malformed.ts';
 import type { Item } from '../src/system-file.ts';
 import { contentOf, items, reasons } from './translation.ts';
 
@@ -56,7 +56,7 @@ describe('mounts', () => {
 
   it('need a mount point, unless they are swap', () => {
     const problem = (key: string, item: Item): string | undefined =>
-      problemOfItem('mounts', {
+      mistakeInItem('mounts', {
         action: 'Add',
         key,
         previous: null,

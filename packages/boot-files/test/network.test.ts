@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
+import { problemOfInterface } from '@pact-journal/journal-state/internal/items';
 import { networkFiles } from '../src/kinds/network.ts';
-import { problemOfInterface } from '../src/network/attributes.ts';
 import { contentOf, items, reasons } from './translation.ts';
 
 /** Returns the lines of each file, joined by spaces, by its name without the prefix. */

@@ -45,7 +45,7 @@ import {
   receiptFromWire,
   nodeFilterToWire,
 } from './mapping.ts';
-import { configurationOf, newCommit } from './commit.ts';
+import { configurationOf, newCommit, warnOfItems } from './commit.ts';
 import type { Configuration } from './commit.ts';
 import { PolicyCalls } from './policies.ts';
 import { resolveOptions } from './options.ts';
@@ -134,6 +134,7 @@ export class JournalClient extends PolicyCalls {
    *
    * If a change names the `previous` value and another one is in effect, nothing changes, and the call fails with `refused` and the
    * `validationCode` `previousChanged`. `previous: null` requires that there is no value.
+   * A malformed item only causes a process warning, while `submit` refuses it.
    */
   async commit(target: CommitTarget, changes: NewValues, options: CommitOptions = {}): Promise<EntryReceipt> {
     let entry: NewConfigEntry;
@@ -142,6 +143,7 @@ export class JournalClient extends PolicyCalls {
     } catch (error) {
       throw asClientError(error, 'committing');
     }
+    warnOfItems(entry);
     return await this.append(entry, options);
   }
 

@@ -6,6 +6,7 @@ import type { NewValues, DeltaKind, Identity, NewConfigEntry } from '@pact-journ
 import type { CommitOptions } from './options.ts';
 import { entryScopeOf } from './target.ts';
 import type { CommitTarget } from './target.ts';
+import { verdictOn } from './verdict.ts';
 
 /** The values in effect, by kind and key. A mount and a file also have attributes. */
 export type Configuration = {
@@ -28,6 +29,13 @@ export function newCommit(target: CommitTarget, changes: NewValues, options: Com
     state_delta: deltaOf(changes),
     ttl_seconds: ttlSeconds,
   };
+}
+
+/** `commit` has always accepted these items, so it only warns. */
+export function warnOfItems(entry: NewConfigEntry): void {
+  const { mistake, warnings } = verdictOn({ entry });
+  for (const text of mistake === undefined ? warnings : [mistake])
+    process.emitWarning(text, 'JournalClientWarning');
 }
 
 /** Servers that check tokens take the author from the token. */

@@ -9,7 +9,9 @@ export type JournalStateErrorCode =
 
 /** The only error class of this package. Use {@link isJournalStateError} to recognise it, not `instanceof`. */
 export class JournalStateError extends Error {
+  /** The same in every copy of this package. */
   override readonly name = 'JournalStateError';
+  /** The cause, for programs. */
   readonly code: JournalStateErrorCode;
   /** The field in the input, for example `mounts[3].action`. Undefined if the whole input is meant. */
   readonly path: string | undefined;

@@ -69,11 +69,13 @@ import type {
   OverlayInput,
   StoredOverlay,
 } from './view.ts';
+import type { WithNumbers } from './with-numbers.ts';
 import type { Assignment } from './view.ts';
 import { pauseAfterRestore } from './apply/rollout.ts';
 import { UnfinishedChanges } from './query/unfinished.ts';
 import { originFinder } from './query/declaration-origins.ts';
 
+/** The options of a new `JournalState`. */
 export interface JournalStateOptions {
   /**
    * The default is written in JavaScript. On Node, use `nativeSha256` of `@pact-journal/journal-state/node`, which is
@@ -288,13 +290,13 @@ export class JournalState implements JournalView {
     return originFinder(this.#tables);
   }
 
-  entry(sequence: EntrySeq): ConfigEntry | undefined {
+  entry(sequence: number): ConfigEntry | undefined {
     const exists = Number.isSafeInteger(sequence) && sequence >= 0 && sequence < this.entryCount;
     return exists ? this.#tables.entries.get(sequence) : undefined;
   }
 
-  entries(filter: EntryFilterWithMoves = {}): Iterable<ConfigEntry> {
-    return findEntries(this.#tables, filter);
+  entries(filter: WithNumbers<EntryFilterWithMoves> = {}): Iterable<ConfigEntry> {
+    return findEntries(this.#tables, filter as EntryFilterWithMoves);
   }
 
   get operationCount(): number {
@@ -331,7 +333,7 @@ export class JournalState implements JournalView {
    * Returns the configuration of a scope right after the entry `sequence`. Uses the virtual cluster to which a node
    * belonged then. @throws JournalStateError `unknownSequence`
    */
-  effectiveConfigAt(scope: Scope, sequence: EntrySeq): EffectiveConfig {
+  effectiveConfigAt(scope: Scope, sequence: number): EffectiveConfig {
     return toEnd(this.effectiveConfigSteps(scope, sequence));
   }
 
@@ -339,16 +341,16 @@ export class JournalState implements JournalView {
    * Like `effectiveConfigAt`, in steps of about a millisecond. You can apply commands between the steps. @throws
    * JournalStateError `unknownSequence`
    */
-  effectiveConfigSteps(scope: Scope, sequence: EntrySeq): Generator<void, EffectiveConfig, undefined> {
+  effectiveConfigSteps(scope: Scope, sequence: number): Generator<void, EffectiveConfig, undefined> {
     checkSequence(this.#tables, sequence);
-    return this.#configs.stepsAt(scope, sequence);
+    return this.#configs.stepsAt(scope, sequence as EntrySeq);
   }
 
   /**
    * Returns what changed in the configuration of a scope between the entries `from` and `to`. Default for `to`: the
    * newest entry. @throws JournalStateError `unknownSequence`
    */
-  diff(scope: Scope, from: EntrySeq, to?: EntrySeq): StateDelta {
+  diff(scope: Scope, from: number, to?: number): StateDelta {
     const after = to === undefined ? this.effectiveConfig(scope) : this.effectiveConfigAt(scope, to);
     return diffConfigs(this.effectiveConfigAt(scope, from), after);
   }
@@ -372,8 +374,8 @@ export class JournalState implements JournalView {
    * Returns what an entry changed in the configuration of its scope. If it has several nodes, returns the change of
    * `nodeId`, or else of the first one. @throws JournalStateError `unknownSequence`
    */
-  effectOf(sequence: EntrySeq, nodeId?: ComputeNodeId): StateDelta {
-    return entryEffect(this.#tables, sequence, nodeId);
+  effectOf(sequence: number, nodeId?: ComputeNodeId): StateDelta {
+    return entryEffect(this.#tables, sequence as EntrySeq, nodeId);
   }
 
   /** Returns what a scope declares itself, without inherited values. Without a `scope`, returns this for all scopes. */
@@ -429,7 +431,7 @@ export class JournalState implements JournalView {
   }
 
   /** Returns when the TTL of an entry expires, or undefined if it has none or it has ended. */
-  expiresAt(sequence: EntrySeq): Timestamp | undefined {
+  expiresAt(sequence: number): Timestamp | undefined {
     return this.#tables.expiryOf(sequence);
   }
 

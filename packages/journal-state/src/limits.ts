@@ -13,6 +13,7 @@ export const APPROVAL_WINDOW_SECONDS = 1_800;
 
 /** UTF-8 bytes. A Linux path (PATH_MAX) fits. */
 export const KEY_SIZE_BYTES_MAX = 4 * KiB;
+/** UTF-8 bytes of an item's value. */
 export const VALUE_SIZE_BYTES_MAX = MiB;
 /** UTF-8 bytes of the ID of a node or virtual cluster. A DNS name (253 bytes) fits. */
 export const ID_SIZE_BYTES_MAX = 256;
@@ -28,9 +29,11 @@ export const OPERATION_ID_SIZE_BYTES_MAX = 256;
 /** UTF-8 bytes of the host list of an operation on several nodes. @internal */
 export const HOST_LIST_SIZE_BYTES_MAX = 256 * KiB;
 
-/** The number of exporters' cursors, and the UTF-8 bytes of a cursor's name and detail. */
+/** The number of exporters' cursors. */
 export const CURSORS_MAX = 16;
+/** UTF-8 bytes of a cursor's name. */
 export const CURSOR_NAME_SIZE_BYTES_MAX = 64;
+/** UTF-8 bytes of a cursor's detail. */
 export const CURSOR_DETAIL_SIZE_BYTES_MAX = KiB;
 
 /** Nodes that one entry can change at every feature level. It can change 100,000 at level 6, and 250,000 from level 7 on. */
@@ -108,8 +111,9 @@ export const GROUP_SCOPES_MAX = 10_000;
 export const NODE_AUTHORITIES_MAX = 64;
 /** UTF-8 bytes of an authority's certificate in PEM. */
 export const NODE_AUTHORITY_SIZE_BYTES_MAX = 4 * KiB;
-/** UTF-8 bytes of each text in the hardware identity of a node, and the number of extra facts. */
+/** UTF-8 bytes of each text in the hardware identity of a node. */
 export const HARDWARE_TEXT_SIZE_BYTES_MAX = 256;
+/** Extra facts in the hardware identity of a node. */
 export const HARDWARE_FACTS_MAX = 16;
 /** Changes of one person that wait for approval. */
 export const PENDING_APPROVALS_MAX = 1_000;
@@ -123,12 +127,14 @@ export const REQUEST_IDS_MAX = 65_536;
 /** Request IDs that are stored in total. If there are more, the caller with the most IDs loses its oldest one. */
 export const REQUEST_IDS_TOTAL_MAX = 2 * REQUEST_IDS_MAX;
 
-/** A segment of the history is full when it has this many records, or before it would exceed this size. */
+/** A segment of the history is full when it has this many records. */
 export const SEGMENT_RECORDS_MAX = 4096;
+/** A segment of the history is full before it would exceed this size. */
 export const SEGMENT_SIZE_BYTES_MAX = MiB;
 
 /** Permission bits of a file: rwx for three classes, set-user-ID, set-group-ID and sticky. */
 export const FILE_MODE_MAX = 0o7777;
+/** The largest number that a `uint32` field of a message can hold. */
 export const UINT32_MAX = 0xffff_ffff;
 
 assert(VALUE_SIZE_BYTES_MAX < ENTRY_SIZE_BYTES_MAX, 'one value fits in an entry');

@@ -1,8 +1,10 @@
 /** The policy of a virtual cluster. */
 import type { Timestamp, VClusterId } from './basic-types.ts';
 
+/** How strictly a virtual cluster treats drift. */
 export type EnforcementMode = 'observe' | 'warn' | 'enforce';
 
+/** Gives a role and its actions to some principals of a virtual cluster. */
 export interface RoleBinding {
   readonly role: string;
   readonly principals: readonly string[];

@@ -8,6 +8,7 @@ import type { ComputeNodeId, Timestamp } from './basic-types.ts';
  * - `Revoked`: the node was decommissioned. All of its certificates are invalid.
  */
 export const ENROLLMENT_STATES = ['Registered', 'Active', 'Inactive', 'Revoked'] as const;
+/** The state of a node in the registry. */
 export type EnrollmentState = (typeof ENROLLMENT_STATES)[number];
 
 /** Identifies the hardware of a node. */

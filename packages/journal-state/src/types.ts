@@ -42,6 +42,7 @@ declare const brand: unique symbol;
 /** The position of an entry in the journal: a safe integer from 0, without gaps. */
 export type EntrySeq = number & { readonly [brand]: 'EntrySeq' };
 
+/** What an entry records. `changesConfiguration` tells which types change values. */
 export type EntryType =
   | 'Commit'
   | 'Rollback'
@@ -80,10 +81,12 @@ export interface Author extends Identity {
   readonly reported_by?: ComputeNodeId;
 }
 
+/** `Add` declares a whole item, and `Modify` some of its fields. `Remove` declares it as absent. `Unset` ends the declaration. */
 export type DeltaAction = 'Add' | 'Remove' | 'Modify' | 'Unset';
 
 /** The seven kinds of configuration, in canonical order. */
 export const DELTA_KINDS = ['mounts', 'files', 'network', 'services', 'kernel', 'packages', 'gpu'] as const;
+/** A kind of item, such as `files`, `services` or `kernel`. */
 export type DeltaKind = (typeof DELTA_KINDS)[number];
 
 /** The attributes of a mount (see mount(8)). */
@@ -97,6 +100,7 @@ export interface MountSpec {
 
 /** The fields of a MountSpec. */
 export const MOUNT_ATTRIBUTES = ['fs_type', 'options', 'read_only'] as const;
+/** An attribute of a mount that a `Modify` can clear. */
 export type MountAttribute = (typeof MOUNT_ATTRIBUTES)[number];
 
 export type { FileSpec };
@@ -157,6 +161,7 @@ export interface NewConfigEntry {
   readonly intent?: Intent;
 }
 
+/** A stored entry, with the sequence, time and hash that the journal has given it. */
 export interface ConfigEntry extends NewConfigEntry {
   readonly sequence: EntrySeq;
   readonly timestamp: Timestamp;
@@ -233,6 +238,7 @@ export interface Proposal {
   readonly options?: DeliveryOptions;
 }
 
+/** How a request for approval has ended. */
 export type ApprovalOutcome = 'approved' | 'rejected' | 'expired';
 
 /** The result of a proposal. */
@@ -245,6 +251,7 @@ export interface Decision {
   readonly reason: string | null;
 }
 
+/** How a compute node relates to its declared configuration. */
 export type ConfigState = 'ObserveOnly' | 'Committed' | 'Drifted' | 'Converging' | 'Emergency';
 
 /** A boot overlay for `SetOverlay`. */
@@ -279,6 +286,7 @@ export interface NewAdminOperation {
   readonly occurred_at: Timestamp;
 }
 
+/** A stored record of the audit log. */
 export interface AdminOperation extends NewAdminOperation {
   /** The position in the audit log, from 0. */
   readonly audit_sequence: number;
@@ -518,6 +526,7 @@ export interface CommandEnvelope {
   readonly command: JournalCommand;
 }
 
+/** The response to a command. A refusal is a `ValidationError` with a code and a reason. */
 export type CommandResult =
   | { readonly type: 'Ok' }
   | {

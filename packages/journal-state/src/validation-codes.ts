@@ -42,4 +42,5 @@ export const VALIDATION_CODES = [
   'contentMissing',
   'rulesUnsupported',
 ] as const;
+/** Why the journal has refused a command. */
 export type ValidationCode = (typeof VALIDATION_CODES)[number];

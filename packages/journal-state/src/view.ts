@@ -20,8 +20,11 @@ import type {
 
 /** The present value of a key, and the entry that set it. */
 export interface EffectiveItem {
+  /** For a file, the hash of its content. For a mount, its source. */
   readonly value: string | null;
+  /** The attributes of a file or a mount. */
   readonly spec?: DeltaItem['spec'];
+  /** The sequence of the entry that set the value. */
   readonly set_by: EntrySeq;
 }
 
@@ -54,6 +57,7 @@ export interface StoredOverlay {
   readonly raw_size_bytes: number;
 }
 
+/** Selects entries. All given conditions must match. */
 export interface EntryFilter {
   readonly scope?: Scope;
   /** Returns only entries of these scopes, and the moves of nodes into their virtual clusters and out of them. */
@@ -69,6 +73,7 @@ export interface EntryFilter {
   readonly limit?: number;
 }
 
+/** An `EntryFilter` that can also select the moves of nodes. */
 export interface EntryFilterWithMoves extends EntryFilter {
   /** With `scopes`: adds all entries that can have several scopes, so that the caller can select its part. @internal */
   readonly with_shared?: boolean;
@@ -78,6 +83,7 @@ export interface EntryFilterWithMoves extends EntryFilter {
   readonly with_steps?: boolean;
 }
 
+/** Selects records of the audit log. */
 export interface OperationFilter {
   /** Returns only operations in these scopes. */
   readonly scopes?: readonly Scope[];
@@ -87,6 +93,7 @@ export interface OperationFilter {
   readonly limit?: number;
 }
 
+/** A compute node's virtual cluster and state, as `nodes` lists them. */
 export interface NodeSummary {
   readonly node_id: ComputeNodeId;
   readonly vcluster_id: VClusterId | null;
@@ -148,9 +155,13 @@ export interface JournalView {
   readonly entryCount: number;
   /** The hash of the newest entry (`sha256:<hex>`), or the hash of nothing. */
   readonly headHash: string;
+  /** Returns undefined if no entry has this sequence. The first entry has 0. */
   entry(sequence: EntrySeq): ConfigEntry | undefined;
+  /** Returns the matching entries, the oldest first. */
   entries(filter: EntryFilterWithMoves): Iterable<ConfigEntry>;
+  /** Returns the matching records of the audit log, the oldest first. */
   operations(filter: OperationFilter): Iterable<AdminOperation>;
+  /** The number of records in the audit log. */
   readonly operationCount: number;
 
   /** Returns the present configuration of a scope: the global one, then the virtual cluster, then the node. */
@@ -165,16 +176,20 @@ export interface JournalView {
    * Returns the delta of a node. Removed keys are included even if the present virtual cluster does not declare them.
    */
   nodeDelta(nodeId: ComputeNodeId): NodeDelta;
+  /** Returns undefined for a node that is unknown or was removed. */
   nodeState(nodeId: ComputeNodeId): ConfigState | undefined;
+  /** Returns the virtual cluster of a node, or undefined if it has none. */
   assignment(nodeId: ComputeNodeId): VClusterId | undefined;
   /** Returns the present and all earlier assignments of a node, the oldest first. */
   assignments(nodeId: ComputeNodeId): readonly Assignment[];
+  /** Returns a summary of each compute node. */
   nodes(): Iterable<NodeSummary>;
   /** The nodes that can get certificates from the journal. */
   readonly registry: { get(nodeId: ComputeNodeId): Enrollment | undefined };
 
   /** Returns true if an entry, a policy, an overlay or an assignment has ever used this virtual cluster. */
   knowsVCluster(vclusterId: VClusterId): boolean;
+  /** Returns the names of the virtual clusters. */
   vclusters(): Iterable<VClusterId>;
   /**
    * Returns the latest sequence that affects the configuration or policy of the virtual cluster, or undefined if there
@@ -183,6 +198,7 @@ export interface JournalView {
   vclusterVersion(vclusterId: VClusterId): EntrySeq | undefined;
   /** Returns the stored policy, or the defaults. */
   policy(vclusterId: VClusterId): VClusterPolicy;
+  /** Returns the stored overlay, which can be outdated, or undefined. */
   overlay(vclusterId: VClusterId): StoredOverlay | undefined;
   /** Returns undefined if `vclusterVersion` does, because an overlay needs a version. */
   overlayInput(vclusterId: VClusterId): OverlayInput | undefined;

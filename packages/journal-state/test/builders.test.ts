@@ -3,7 +3,7 @@ import { aCommit, vcluster } from '../src/testing/index.ts';
 
 it.each([
   [{ sysctl: { 'vm.swappiness': '10' } }, 'there is no kind "sysctl": use mounts, files'],
-  [{ kernel: { 'vm.swappiness': 10 } }, 'kernel[0].value: must be a string or null, not 10'],
+  [{ packages: { slurmd: 23.1 } }, 'packages[0].value: must be a string or null, not 23.1'],
 ])('a builder refuses %j instead of leaving it out', (declared, reason) => {
   expect(() => aCommit(vcluster('ml'), declared as object)).toThrow(reason);
 });

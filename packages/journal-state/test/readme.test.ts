@@ -19,3 +19,8 @@ it('the example in the README works', async () => {
     'now 10\nas of entry 2 60\nnode n17 kernel.panic 5\nnode n17 vm.swappiness 1\n0 1 2 3\n',
   );
 });
+
+it('the test in the README is config.test.ts', () => {
+  const test = readFileSync(join(import.meta.dirname, 'config.test.ts'), 'utf8');
+  expect(readFileSync(join(packageRoot, 'README.md'), 'utf8')).toContain(`\`\`\`ts\n${test}\`\`\``);
+});

@@ -1,11 +1,15 @@
 /** The items of a manifest that are paths. */
 import type { FileSpec } from '@pact-journal/journal-state';
-import { COMMAND_LINE_PATH, commandLineOf, KERNEL_SETTING_BYTES_MAX } from '../command-line.ts';
+import {
+  accountAt,
+  COMMAND_LINE_PATH,
+  KERNEL_SETTING_BYTES_MAX,
+  unitOf,
+} from '@pact-journal/journal-state/internal/items';
+import { commandLineOf } from '../command-line.ts';
 import { cachedSha256 } from '../delivered.ts';
-import { accountAt } from '../kinds/accounts.ts';
 import { isReadableByAll, type declaredFiles } from '../kinds/files.ts';
 import { HOSTNAME_PATH } from '../kinds/hostname.ts';
-import { unitOf } from '../kinds/services.ts';
 import { fileSpecOf, VERSION_PATH, type ItemsByKey, type SystemFile } from '../system-file.ts';
 import type { ManifestItem } from './item.ts';
 

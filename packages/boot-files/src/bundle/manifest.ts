@@ -1,13 +1,13 @@
 /** Translates configuration to the manifest of `pact-node`. docs/internals/node-protocol.md describes the format. */
 import { createHash } from 'node:crypto';
 import { LRUCache } from 'lru-cache';
+import { SYSUSERS_PATH } from '@pact-journal/journal-state/internal/items';
 import { cachedSha256, deliveredLines } from '../delivered.ts';
 import { isShared, runsOf, type JoinedFile } from '../joined.ts';
 import { declaredFiles, type FileRules } from '../kinds/files.ts';
 import { kernelFiles } from '../kinds/kernel.ts';
 import { mountFiles } from '../kinds/mounts.ts';
 import { PRESET_PATH, serviceFiles } from '../kinds/services.ts';
-import { SYSUSERS_PATH } from '../kinds/sysusers.ts';
 import { networkOf } from '../network/links.ts';
 import { encodeItem } from '../protocol/items.ts';
 import { digestOf } from '../protocol/lines.ts';

@@ -1,15 +1,21 @@
 /** The items of a manifest that are state of the running system: sysctls, interfaces, mounts and units. */
 import { hash } from 'node:crypto';
 import { basename } from 'node:path/posix';
+import {
+  ANY_VERSION,
+  FstabLine,
+  isIpv6,
+  NOT_INSTALLED,
+  pathOfSysctl,
+  stateOf,
+  unitOf,
+} from '@pact-journal/journal-state/internal/items';
 import { cachedSha256 } from '../delivered.ts';
 import { REMOVED } from '../kinds/files.ts';
 import { kernelFiles } from '../kinds/kernel.ts';
 import { mountFiles } from '../kinds/mounts.ts';
 import { linkFiles } from '../kinds/network.ts';
-import { ANY_VERSION, NOT_INSTALLED } from '../kinds/packages.ts';
-import { serviceFiles, stateOf, unitOf } from '../kinds/services.ts';
-import { FstabLine } from '../mounts/mount.ts';
-import { isIpv6 } from '../network/attributes.ts';
+import { serviceFiles } from '../kinds/services.ts';
 import type { Network } from '../network/links.ts';
 import type { ItemsByKey, SystemFile } from '../system-file.ts';
 import { generatedItem } from './file-items.ts';
@@ -18,10 +24,7 @@ import type { ManifestItem } from './item.ts';
 export function sysctlItems(items: ItemsByKey): readonly ManifestItem[] {
   const omitted = new Set(kernelFiles(items).leftOut.map(({ key }) => key));
   return [...items].flatMap(([key, item]) => {
-    // In a name such as net/ipv4/conf/eth0.1/forwarding, a dot is no separator.
-    const path = /^[^./]*\//u.test(key)
-      ? key
-      : key.replaceAll(/[./]/gu, (each) => (each === '.' ? '/' : '.'));
+    const path = pathOfSysctl(key);
     if (omitted.has(key) || path.split('/').includes('..')) return [];
     const value = printedForm(path, (item.value ?? '').trim().split(/\s+/u).join(' '));
     return [{ type: 'sysctl', key: path, name: `kernel ${key}`, pattern: path, value }];

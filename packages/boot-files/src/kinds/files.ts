@@ -1,11 +1,13 @@
 import type { FileResult } from '@pact-journal/journal-state';
-import { COMMAND_LINE_PATH, problemOfCommandLine } from '../command-line.ts';
-import { isSystemFolder, problemOfDeclaredPath } from '../paths.ts';
+import {
+  COMMAND_LINE_PATH,
+  omissionOfPath,
+  problemOfAccountFile,
+  problemOfCommandLine,
+} from '@pact-journal/journal-state/internal/items';
 import { declaredItem, fileSpecOf, linkTo } from '../system-file.ts';
 import type { Item, ItemsByKey, OmittedItem, SystemFile, Translation } from '../system-file.ts';
-import { problemOfAccountFile } from './accounts.ts';
 import type { FileAction } from './actions.ts';
-import { HOSTNAME_PATH } from './hostname.ts';
 
 /** How to get the contents of declared files. */
 export interface FileRules {
@@ -116,12 +118,11 @@ function fileOf(
 ): { readonly file?: SystemFile; readonly owner?: string } | string {
   const { value } = item;
   const spec = fileSpecOf(item);
-  const problem = problemOfDeclaredPath(path);
-  if (spec.edit === 'attributes' && (problem === undefined || isSystemFolder(path)))
-    return { file: { path, content: new Uint8Array() } };
+  const problem = omissionOfPath(path, spec);
   if (problem !== undefined) return problem;
+  if (spec.edit === 'attributes') return { file: { path, content: new Uint8Array() } };
   if (spec.type !== 'directory' && isFolder(path)) return 'other declared files are below this path';
-  if (spec.type === 'absent') return path === HOSTNAME_PATH ? 'every node needs this file' : {};
+  if (spec.type === 'absent') return {};
   const recorded = { declared: declaredItem('files', path, item) };
   if (spec.type === 'link') return { file: { ...linkTo(spec.target ?? '', path), ...recorded } };
   const { owner = 'root:root' } = spec;

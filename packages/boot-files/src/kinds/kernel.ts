@@ -1,5 +1,6 @@
+import { omissionOfSysctl } from '@pact-journal/journal-state/internal/items';
 import { share, type JoinedFile } from '../joined.ts';
-import { GENERATED_MARK, isOneLine, linkTo, textFile } from '../system-file.ts';
+import { GENERATED_MARK, linkTo, textFile } from '../system-file.ts';
 import type { Item, ItemsByKey, OmittedItem, Translation } from '../system-file.ts';
 import { hasPattern, patternFiles } from './sysctl-patterns.ts';
 
@@ -23,11 +24,10 @@ function linesOf(items: Iterable<readonly [string, Item]>): {
   const lines: string[] = [];
   const leftOut: OmittedItem[] = [];
   for (const [key, { value }] of items) {
-    if (!isOneLine(key) || key.includes('='))
-      leftOut.push({ kind: 'kernel', key, reason: 'sysctl.d cannot hold this name' });
+    const reason = omissionOfSysctl(key, value);
     // With `-`, a parameter that this kernel does not have, or that is read-only, does not fail the whole service.
-    else if (value !== null && isOneLine(value)) lines.push(`-${key} = ${value}`);
-    else leftOut.push({ kind: 'kernel', key, reason: 'the value has several lines' });
+    if (reason === undefined) lines.push(`-${key} = ${value ?? ''}`);
+    else leftOut.push({ kind: 'kernel', key, reason });
   }
   return { lines, leftOut };
 }
@@ -86,8 +86,3 @@ export function fillSysctls(template: SysctlTemplate, own: ItemsByKey | undefine
 
 const bytesOf = (lines: readonly string[]): Uint8Array =>
   Buffer.from(lines.map((line) => `${line}\n`).join(''));
-
-/** Returns why a key is not the name of a sysctl, or undefined. */
-export function problemOfSysctl(key: string): string | undefined {
-  return isOneLine(key) ? undefined : 'expected a name on one line, such as vm.swappiness';
-}

@@ -1,9 +1,15 @@
 /** Writes the units and links that systemd-fstab-generator writes for the same line: see systemd.mount(5). */
+import {
+  CHECK_OPTION,
+  escapePath,
+  isDevice,
+  unitNamed,
+  type FstabLine,
+} from '@pact-journal/journal-state/internal/items';
 import { UNIT_FOLDER } from '../kinds/services.ts';
 import { section, type SectionValues } from '../sections.ts';
 import { linkTo, textFile, type SystemFile } from '../system-file.ts';
-import { CHECK_OPTION, type FstabLine } from './mount.ts';
-import { commandLine, escapePath, isDevice, literal, unitNamed } from './names.ts';
+import { commandLine, literal } from './quoting.ts';
 
 /** The first file is the unit of the mount itself. */
 export type Units = readonly [SystemFile, ...(readonly SystemFile[])];

@@ -1,5 +1,4 @@
 /** Reads the attributes of one interface. */
-import type { Item } from '../system-file.ts';
 import {
   attributesIn,
   BOND_MODES,
@@ -14,7 +13,8 @@ import {
   TYPES,
   type AttributeName,
   type Parameter,
-} from './attributes.ts';
+} from '@pact-journal/journal-state/internal/items';
+import type { Item } from '../system-file.ts';
 
 export type InterfaceType = (typeof TYPES)[number];
 

@@ -1,6 +1,6 @@
 /** Connects the interfaces of a node: ports to their bonds and bridges, VLANs and partitions to their parents. */
+import { isIpv6 } from '@pact-journal/journal-state/internal/items';
 import type { ItemsByKey, OmittedItem } from '../system-file.ts';
-import { isIpv6 } from './attributes.ts';
 import { needsConnectedMode, parseInterface, type Interface } from './interface.ts';
 
 /** An interface that gets files. It need not be declared itself. */

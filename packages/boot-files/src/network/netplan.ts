@@ -1,5 +1,5 @@
 /** Writes version 2 of cloud-init's network configuration, which is a part of netplan's format. */
-import { isIpv6 } from './attributes.ts';
+import { isIpv6 } from '@pact-journal/journal-state/internal/items';
 import { defaultRoute } from './interface.ts';
 import { isCreated, type Link } from './links.ts';
 

@@ -1,7 +1,7 @@
 /** Writes the profiles of NetworkManager: see nm-settings-keyfile(5). */
+import { isIpv6 } from '@pact-journal/journal-state/internal/items';
 import { section, type SectionValues } from '../sections.ts';
 import { textFile, type SystemFile } from '../system-file.ts';
-import { isIpv6 } from './attributes.ts';
 import { defaultRoute } from './interface.ts';
 import { hasAddresses, hasIpv4, isOnlyParent, type Link } from './links.ts';
 

@@ -43,13 +43,14 @@ export interface DryRun {
 /** PERMISSION_DENIED, RESOURCE_EXHAUSTED and UNIMPLEMENTED. */
 const ONLY_IN_STEPS: readonly unknown[] = [7, 8, 12];
 
+/** Commands validate new items while they read them, to name the line. Other items come from the journal, and must stay movable. */
 export const submit = (
   journal: JournalClient,
   request: ChangeRequest,
   flags: RolloutFlags,
   options: SubmitOptions = {},
 ): Promise<SubmitResult> =>
-  journal.submit(request, { delivery: optionsOf(flags), ...options }).catch((cause: unknown) => {
+  journal.submit(request, { delivery: optionsOf(flags), force: true, ...options }).catch((cause: unknown) => {
     // Whether an option needs waves depends on the policies.
     if (!isJournalClientError(cause) || cause.validationCode !== 'needsWaves') throw cause;
     throw new CliError('usage', cause.message.slice(cause.message.indexOf('--')), { cause });

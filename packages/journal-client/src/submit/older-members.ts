@@ -25,6 +25,7 @@ import type { AppendOptions, AssignOptions, PreviewOptions, WriteOptions } from 
 import type { PolicyCalls } from '../policies.ts';
 import type { RolledOut } from '../rollouts.ts';
 import type { AssignReceipt, EntryPreview } from '../types.ts';
+import { verdictOn } from '../verdict.ts';
 import type { ChangeRequest, SubmitOptions, SubmitResult } from './types.ts';
 
 export interface ReleasedCalls extends PolicyCalls {
@@ -52,9 +53,12 @@ const ignoring =
 export async function submitToOlderMembers(
   client: ReleasedCalls,
   request: ChangeRequest,
-  { contents = [], delivery: options = {}, dryRun, withEffect, ...call }: SubmitOptions,
+  { contents = [], delivery: options = {}, dryRun, force, withEffect, ...call }: SubmitOptions,
 ): Promise<SubmitResult> {
   const values = await valuesOf(client, request);
+  const { mistake, warnings = [] } = values && force !== true ? verdictOn(values) : {};
+  if (mistake !== undefined)
+    throw new JournalClientError('refused', mistake, { validationCode: 'malformed' });
   const subject = { ...(values && subjectOf(values)), contents };
   const { already_in, note, plan, rolloutOptions } =
     values && options.now !== true ? await deliveryOf(client, values, subject, options) : {};
@@ -63,7 +67,7 @@ export async function submitToOlderMembers(
   const outcomeOf = (isHeld = false): SubmitResult => ({
     outcome: isHeld ? 'approval' : plan ? 'rollout' : 'commit',
     replaces: [],
-    notes: note === undefined ? [] : [note],
+    notes: note === undefined ? warnings : [note, ...warnings],
   });
   if (dryRun !== true) {
     const { pending_approval, ...receipt } = await (values && plan

@@ -51,10 +51,18 @@ async function send(
   request: ChangeRequest,
   options: SubmitOptions,
 ): Promise<SubmitResult> {
-  const { contents = [], delivery = {}, dryRun = false, withEffect = false } = options;
+  const { contents = [], delivery = {}, dryRun = false, force = false, withEffect = false } = options;
   const subject = subjectOf(request);
   const replace = 'entry' in request && request.replace === true;
-  const wire = { subject, replace, options: toJson(delivery), dryRun, withEffect, contents: [...contents] };
+  const wire = {
+    subject,
+    replace,
+    options: toJson(delivery),
+    dryRun,
+    force,
+    withEffect,
+    contents: [...contents],
+  };
   if (dryRun) return await calls.read(doing, submitChange, wire, { ...LONG_CALL, ...options }, resultOf);
   const json = subject.$case === 'change' ? subject.value.change : subject.$case === 'entry' && subject.value;
   return await calls.write(

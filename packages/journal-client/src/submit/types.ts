@@ -27,6 +27,8 @@ export interface SubmitOptions extends WriteOptions {
   readonly delivery?: DeliveryOptions;
   /** Returns what would happen, and changes nothing. */
   readonly dryRun?: boolean;
+  /** Accepts items that no node can use, and omits the warnings about items. */
+  readonly force?: boolean;
   /** A dry run also returns the effect. @internal */
   readonly withEffect?: boolean;
   /** A dry run returns a refusal of the state machine, instead of failing. @internal */

@@ -47,7 +47,7 @@ export function checkSecretFiles(
   }
 }
 
-const isAdministrator = ({ role }: Identity): boolean => role === PLATFORM_ADMIN;
+export const isAdministrator = ({ role }: Identity): boolean => role === PLATFORM_ADMIN;
 
 /** Returns the record to add, or none if the journal already has it. @throws JournalStateError */
 export function checkContent(

@@ -37,6 +37,7 @@ export interface StateChanges {
   readonly assignment?: ComputeNodeId;
 }
 
+/** The result of a command, and what it has changed. */
 export interface ApplyOutcome {
   readonly result: CommandResult;
   readonly changes: StateChanges;

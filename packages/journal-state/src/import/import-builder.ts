@@ -70,6 +70,7 @@ export class ImportBuilder {
     this.#tables.nodes.assign(nodeId, vclusterId, this.entryCount);
   }
 
+  /** Sets the state of a compute node. */
   nodeState(nodeId: ComputeNodeId, state: ConfigState): void {
     const { nodes } = this.#tables;
     nodes.setState(nodes.ensure(nodeId), state);

@@ -34,6 +34,7 @@ const ORDER = ['summary', 'nodes', 'requests', 'overlays', ...PRESENT_SECTIONS, 
 const PAST_SECTIONS = ['entries', 'operations', 'contents', 'index'];
 type Table = (typeof OLD_ORDER | typeof ORDER)[number];
 
+/** The options of a `RestoreBuilder`. */
 export interface RestoreOptions extends JournalStateOptions {
   /**
    * Verifies the hashes of entries elsewhere. It is called with about 1 MiB of entries at a time, the last ones during

@@ -39,6 +39,7 @@ export const EMPTY_DELTA: StateDelta = Object.freeze({
 /** Returns a delta without changes: seven empty arrays. */
 export const emptyDelta = (): StateDelta => EMPTY_DELTA;
 
+/** Identifies an item, such as `{ kind: 'kernel', key: 'vm.swappiness' }`. */
 export interface NamedKey {
   readonly kind: DeltaKind;
   readonly key: string;

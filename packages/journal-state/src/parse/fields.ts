@@ -106,6 +106,7 @@ export function integer(value: unknown, path: string, min: number, max: number):
   return refuse(path, `an integer from ${String(min)} to ${String(max)}`, value);
 }
 
+/** Returns true for a safe integer that is not negative. The entry need not exist. */
 export function isEntrySeq(value: number): value is EntrySeq {
   return Number.isSafeInteger(value) && value >= 0;
 }

@@ -60,6 +60,7 @@ export function scopeOfNodes(names: Iterable<ComputeNodeId>): EntryScope {
   return Nodes.length === 1 ? { Node: first } : { Nodes };
 }
 
+/** Returns true for the scope of an entry that changes several nodes. */
 export function isNodeList(scope: EntryScope): scope is NodeList {
   return scope !== 'Global' && 'Nodes' in scope;
 }

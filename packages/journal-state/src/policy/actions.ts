@@ -20,6 +20,7 @@ const WRITES = [
 
 /** All actions. Others are refused. */
 export const POLICY_ACTIONS = ['read', ...WRITES] as const;
+/** An action that a policy can allow for a role. */
 export type PolicyAction = (typeof POLICY_ACTIONS)[number];
 
 /** What an agent may do to its own node. */

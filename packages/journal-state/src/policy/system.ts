@@ -12,6 +12,7 @@ export function identityOfNode(nodeId: ComputeNodeId): Identity {
   return { principal: `node:${nodeId}`, principal_type: 'Agent', role: 'pact-agent' };
 }
 
+/** Returns true if the author is the journal itself, as at the end of a TTL. */
 export function isSystem({ principal, principal_type }: Identity): boolean {
   return principal === SYSTEM_IDENTITY.principal && principal_type === 'Service';
 }

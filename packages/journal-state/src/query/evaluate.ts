@@ -21,6 +21,7 @@ import type { PolicyAction } from '../policy/actions.ts';
 import { convergingObjection, enforcedObjection } from '../policy/converging.ts';
 import { isWhitelisted } from '../policy/whitelist.ts';
 
+/** An author's action in a scope, for `evaluate`. */
 export interface EvaluationRequest {
   readonly author: Identity;
   readonly scope: Scope;
@@ -32,6 +33,7 @@ export interface EvaluationRequest {
   readonly command?: string;
 }
 
+/** The result of `evaluate`: whether the policy allows the request. */
 export interface Evaluation {
   readonly authorized: boolean;
   /** The ID of the policy that decided. Empty if the defaults apply. */

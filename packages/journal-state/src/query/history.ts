@@ -46,6 +46,7 @@ export interface KeyChange {
   readonly restored_from?: EntrySeq;
 }
 
+/** Selects the changes that `keyChanges` returns. */
 export interface HistoryFilter {
   readonly scope?: Scope | undefined;
   /** Returns only the newest n changes. */

@@ -17,6 +17,7 @@ import { fileUses } from '../apply/content-use.ts';
 import type { Tables } from '../tables/tables.ts';
 import type { Timestamp } from '../types.ts';
 
+/** How much of a quota is used. */
 export interface QuotaUse {
   /** The owner of the quota: a scope, an author, or the journal. */
   readonly of: string;

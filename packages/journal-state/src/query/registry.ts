@@ -10,6 +10,7 @@ export interface RegisteredNode extends Enrollment {
   readonly node_id: ComputeNodeId;
 }
 
+/** Read access to the nodes that can get certificates from the journal. */
 export class NodeRegistry {
   readonly #tables: Tables;
 

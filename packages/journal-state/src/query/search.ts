@@ -31,6 +31,7 @@ interface Conditions {
   readonly text?: string | undefined;
 }
 
+/** The conditions of a search for entries. All of them must match. */
 export interface EntrySearch extends Omit<EntryFilter, 'scopes'>, Conditions {
   /** `files` includes the variables and the accounts. */
   readonly kinds?: readonly SiteKind[] | undefined;
@@ -38,6 +39,7 @@ export interface EntrySearch extends Omit<EntryFilter, 'scopes'>, Conditions {
   readonly inherited?: 'also' | 'only' | undefined;
 }
 
+/** The conditions of a search in the audit log. All of them must match. */
 export interface OperationSearch extends Conditions {
   /** Operations in a wider scope have reached these too. A virtual cluster includes its nodes of that time. */
   readonly scopes?: readonly Scope[] | undefined;

@@ -1,3 +1,6 @@
+import { isAdministrator } from '../apply/content.ts';
+import type { Identity } from '../basic-types.ts';
+import type { KnownContents } from '../items/validate.ts';
 import type { Decrypt } from '../secret-types.ts';
 import { ERASED, PLAIN_SECRET } from '../tables/content-index.ts';
 import type { ContentTable } from '../tables/contents.ts';
@@ -26,6 +29,16 @@ export class SecretQueries {
   /** Lets `fileContent` return encrypted contents. A restored journal needs this again. */
   decryptWith(decrypt: Decrypt): void {
     this.#tables.contents.decrypt = decrypt;
+  }
+
+  /** Returns the contents that an author can declare. Other people's secrets count as missing, so no message can quote them. */
+  contentsFor(author: Identity): KnownContents {
+    const { contents } = this.#tables;
+    const has = (hash: string): boolean =>
+      contents.access(hash) === 'secret'
+        ? isAdministrator(author) || contents.isKnownTo(hash, author.principal)
+        : contents.access(hash) === 'public';
+    return { has, read: (hash) => (has(hash) ? contents.get(hash) : undefined) };
   }
 
   /** The key for new secrets, or undefined if they are not encrypted. */

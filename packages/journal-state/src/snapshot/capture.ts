@@ -25,6 +25,7 @@ export type { JournalSnapshotSection };
 export const SNAPSHOT_FORMAT = 5;
 export const FORMAT_WITH_PRESENT = 5;
 
+/** The state at one moment, as sections of records. Call `release()` when you have read it. */
 export interface JournalSnapshot {
   readonly sections: readonly JournalSnapshotSection[];
   /** Releases the memory of the snapshot. Do not read its sections afterwards. */

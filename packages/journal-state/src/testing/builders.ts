@@ -18,6 +18,7 @@ import type {
   EntrySeq,
   Identity,
   JournalCommand,
+  MountSpec,
   NewAdminOperation,
   NewConfigEntry,
   Scope,
@@ -25,6 +26,7 @@ import type {
   Timestamp,
   VClusterPolicy,
 } from '../types.ts';
+import type { WithNumbers } from '../with-numbers.ts';
 
 /** The time at which tests begin. */
 export const TEST_EPOCH: Timestamp = '2026-11-24T08:00:00.000Z';
@@ -37,7 +39,9 @@ export function at(seconds: number): Timestamp {
 /** Returns a sequence for an assertion. */
 export const seq = (value: number): EntrySeq => entrySeq(value);
 
+/** Returns the scope of a virtual cluster. */
 export const vcluster = (id: string): Scope => ({ VCluster: id });
+/** Returns the scope of one compute node. */
 export const node = (id: string): Scope => ({ Node: id });
 /** Returns the scope of an entry that changes these nodes. */
 export const nodes = (...ids: readonly string[]): EntryScope => scopeOfNodes(ids);
@@ -47,8 +51,17 @@ export function anIdentity(over: Partial<Identity> = {}): Identity {
   return { principal: 'ada@example.org', principal_type: 'Human', role: 'pact-platform-admin', ...over };
 }
 
-/** Maps keys to values. `null` removes the key. An object is a complete item. */
-export type DeclaredKeys = Readonly<Record<string, string | null | Partial<DeltaItem>>>;
+/** Maps keys to strings or whole numbers. `null` removes the key. An object is a complete item. */
+export type DeclaredKeys = Readonly<
+  Record<
+    string,
+    | string
+    | number
+    | null
+    | Partial<DeltaItem>
+    | { readonly value: string; readonly spec: Partial<MountSpec> }
+  >
+>;
 
 /**
  * Returns a delta in its normal form. `aDelta({ kernel: { 'vm.swappiness': '10', 'kernel.sysrq': null } })` sets one
@@ -62,6 +75,8 @@ export function aDelta(declared: { readonly [Kind in DeltaKind]?: DeclaredKeys }
   for (const kind of DELTA_KINDS) {
     json[kind] = Object.entries(declared[kind] ?? {}).map(([key, value]) => {
       if (value === null) return { action: 'Remove', key };
+      if (typeof value === 'number' && Number.isSafeInteger(value))
+        return { action: 'Add', key, value: String(value) };
       // A value of another type gets the error of the parser.
       return typeof value === 'object' ? { action: 'Add', key, ...value } : { action: 'Add', key, value };
     });
@@ -70,7 +85,7 @@ export function aDelta(declared: { readonly [Kind in DeltaKind]?: DeclaredKeys }
 }
 
 /** Returns a global Commit without changes. An invalid entry stays as it is, to test how a journal refuses it. */
-export function anEntry(over: Partial<NewConfigEntry> = {}): NewConfigEntry {
+export function anEntry(over: Partial<WithNumbers<NewConfigEntry>> = {}): NewConfigEntry {
   const entry: NewConfigEntry = {
     entry_type: 'Commit',
     scope: 'Global',
@@ -80,7 +95,7 @@ export function anEntry(over: Partial<NewConfigEntry> = {}): NewConfigEntry {
     policy_ref: null,
     ttl_seconds: null,
     emergency_reason: null,
-    ...over,
+    ...(over as Partial<NewConfigEntry>),
   };
   try {
     return parseNewEntry(entry);
@@ -94,7 +109,7 @@ export function anEntry(over: Partial<NewConfigEntry> = {}): NewConfigEntry {
 export function aCommit(
   scope: EntryScope,
   declared: { readonly [Kind in DeltaKind]?: DeclaredKeys } = {},
-  over: Partial<NewConfigEntry> = {},
+  over: Partial<WithNumbers<NewConfigEntry>> = {},
 ): NewConfigEntry {
   return anEntry({ scope, state_delta: aDelta(declared), ...over });
 }
@@ -103,16 +118,24 @@ export function aCommit(
 export function aRollback(
   scope: EntryScope,
   parent: number,
-  over: Partial<NewConfigEntry> = {},
+  over: Partial<WithNumbers<NewConfigEntry>> = {},
 ): NewConfigEntry {
   return anEntry({ entry_type: 'Rollback', scope, parent: entrySeq(parent), ...over });
 }
 
-export function anEmergencyStart(scope: Scope, over: Partial<NewConfigEntry> = {}): NewConfigEntry {
+/** Returns the entry that starts an emergency in a scope. */
+export function anEmergencyStart(
+  scope: Scope,
+  over: Partial<WithNumbers<NewConfigEntry>> = {},
+): NewConfigEntry {
   return anEntry({ entry_type: 'EmergencyStart', scope, emergency_reason: 'the cooling failed', ...over });
 }
 
-export function anEmergencyEnd(scope: Scope, over: Partial<NewConfigEntry> = {}): NewConfigEntry {
+/** Returns the entry that ends the emergency of a scope. */
+export function anEmergencyEnd(
+  scope: Scope,
+  over: Partial<WithNumbers<NewConfigEntry>> = {},
+): NewConfigEntry {
   return anEntry({ entry_type: 'EmergencyEnd', scope, ...over });
 }
 
@@ -130,6 +153,7 @@ export function anApproval(
   return { type: 'DecideApproval', pending: entrySeq(pending), approver, decision: 'approved', ...over };
 }
 
+/** Returns a record for the audit log: a successful `uptime` on the node `n1`. */
 export function anOperation(operationId: string, over: Partial<NewAdminOperation> = {}): NewAdminOperation {
   return {
     operation_id: operationId,

@@ -1,7 +1,18 @@
+import { parseCommand } from '../apply/commands.ts';
 import type { ApplyOutcome } from '../apply/outcome.ts';
+import { appendChecked } from '../apply/previous.ts';
+import { encodeBase64 } from '../base64.ts';
+import { decodeUtf8, encodeUtf8, formatHash, pureSha256 } from '../canonical.ts';
+import { isJournalStateError, JournalStateError } from '../errors.ts';
+import { fileOfNode } from '../file-of-node.ts';
+import { fileSpecOf } from '../items/files.ts';
+import { omissionOfPath } from '../items/paths.ts';
+import { validationSteps, type Verdict } from '../items/validate.ts';
 import { JournalState } from '../journal-state.ts';
 import type { JournalStateOptions } from '../journal-state.ts';
+import { mistakeInNodeNames } from '../parse/node-names.ts';
 import { RULES_NEWEST } from '../parse/rules.ts';
+import { toEnd } from '../steps.ts';
 import { timestampToMs, msToTimestamp } from '../timestamp.ts';
 import type {
   BootOverlay,
@@ -24,20 +35,39 @@ import { TEST_EPOCH, anEnvelope, anIdentity } from './builders.ts';
  * the applied commands, to apply them to another journal.
  */
 export class JournalFixture {
+  /** The default of `onWarning`. This folder has no I/O, so the entry point sets it. @internal */
+  static printWarning: ((message: string) => void) | undefined;
+
+  /** The state, for queries. To compare two journals, compare their `digest()`. */
   readonly journal: JournalState;
+  /** The applied commands, including those that the journal has refused. */
   readonly log: CommandEnvelope[] = [];
   readonly #rules: number | undefined;
+  readonly #isStrict: boolean;
+  readonly #warn: ((message: string) => void) | undefined;
   #time: Timestamp;
 
-  /** With `rules: 'newest'`, commands have the same results as on a server. Without it, each one gets the oldest rules that know it. */
+  /** Creates an empty journal. For a new test, pass `{ rules: 'newest', strict: true }`. */
   constructor(
-    options: JournalStateOptions & { readonly time?: Timestamp; readonly rules?: number | 'newest' } = {},
+    options: JournalStateOptions & {
+      /** The time of the first command. Default: `TEST_EPOCH`. */
+      readonly time?: Timestamp;
+      /** The feature level. A current server has `newest`. By default, each command gets the oldest rules that know it. */
+      readonly rules?: number | 'newest';
+      /** `submit` and `append` throw instead of warning, so a test fails for an item that nodes do not get. */
+      readonly strict?: boolean;
+      /** Receives the warnings about items. By default, the console shows the first ten. */
+      readonly onWarning?: (message: string) => void;
+    } = {},
   ) {
+    this.#isStrict = options.strict === true;
+    this.#warn = options.onWarning ?? JournalFixture.printWarning;
     this.#rules = options.rules === 'newest' ? RULES_NEWEST : options.rules;
     this.journal = new JournalState(options);
     this.#time = options.time ?? TEST_EPOCH;
   }
 
+  /** The time of the next command. */
   get time(): Timestamp {
     return this.#time;
   }
@@ -55,10 +85,40 @@ export class JournalFixture {
     };
     this.log.push(envelope);
     this.advance(1);
-    return this.journal.apply(envelope);
+    const warnings = this.#warn ? this.#problemsOf(command) : [];
+    const outcome = this.journal.apply(envelope);
+    if (outcome.result.type !== 'ValidationError') for (const warning of warnings) this.#warn?.(warning);
+    return outcome;
+  }
+
+  #verdictOn(given: JournalCommand): Verdict {
+    const { journal } = this;
+    try {
+      // Tests also pass values that are no commands.
+      const command = parseCommand(given);
+      const mistake = mistakeInNodeNames(command, (name) => journal.nodeState(name) !== undefined);
+      if (mistake !== undefined) return { mistake, warnings: [] };
+      if (command.type === 'CommitChange')
+        return toEnd(validationSteps(command, journal.secrets.contentsFor(command.author)));
+      if (command.type === 'AppendEntry') {
+        const entry = journal.wholeEntry(command.entry);
+        return toEnd(validationSteps({ entry }, journal.secrets.contentsFor(entry.author)));
+      }
+    } catch (error) {
+      // `apply` refuses such a command.
+      if (!isJournalStateError(error)) throw error;
+    }
+    return { warnings: [] };
+  }
+
+  #problemsOf(command: JournalCommand): readonly string[] {
+    const { mistake, warnings } = this.#verdictOn(command);
+    return mistake === undefined ? warnings : [mistake];
   }
 
   #do(command: JournalCommand): CommandResult {
+    const problems = this.#isStrict ? this.#problemsOf(command) : [];
+    if (problems.length > 0) throw new JournalStateError('malformed', problems.join('\n'));
     const { result } = this.try(command);
     if (result.type === 'ValidationError')
       throw new Error(`${command.type} was refused: ${result.code}: ${result.reason}`);
@@ -71,11 +131,45 @@ export class JournalFixture {
     return result.sequence;
   }
 
-  /** Appends an entry and returns its sequence. */
+  /**
+   * Validates an entry as the server and the command line do, appends it, and returns its sequence. It starts no rollout.
+   *
+   * @throws JournalStateError `malformed`, with the item and how to write it
+   */
+  submit(entry: NewConfigEntry): EntrySeq {
+    const command = appendChecked(entry);
+    const { mistake } = this.#verdictOn(command);
+    if (mistake !== undefined) throw new JournalStateError('malformed', mistake);
+    return this.#sequenceOf(command);
+  }
+
+  /** Stores the content of a file, and returns its hash. The hash is the value of the file's item. */
+  storeContent(content: string | Uint8Array): string {
+    const bytes = typeof content === 'string' ? encodeUtf8(content) : content;
+    this.#do({ type: 'StoreContent', author: anIdentity(), data: encodeBase64(bytes) });
+    return formatHash(pureSha256(bytes));
+  }
+
+  /**
+   * Returns the text of a node's file, or undefined if the file is undeclared or absent.
+   *
+   * @throws JournalStateError `contentMissing` if the node gets no content, and for a Liquid template
+   */
+  fileText(nodeId: string, path: string): string | undefined {
+    const item = this.journal.effectiveItem({ Node: nodeId }, 'files', path);
+    if (item === undefined || fileSpecOf(item).type === 'absent') return undefined;
+    const problem = omissionOfPath(path, fileSpecOf(item));
+    const file = problem === undefined ? fileOfNode(this.journal, nodeId, item) : { problem };
+    if ('content' in file) return decodeUtf8(file.content);
+    throw new JournalStateError('contentMissing', `files ${path} of ${nodeId}: ${file.problem}`);
+  }
+
+  /** Appends an entry and returns its sequence. Unlike `submit`, it only warns of a malformed item, and ignores `previous`. */
   append(entry: NewConfigEntry): EntrySeq {
     return this.#sequenceOf({ type: 'AppendEntry', entry });
   }
 
+  /** Sets the policy of its virtual cluster, and returns the sequence of the entry. */
   setPolicy(policy: VClusterPolicy, message?: string): EntrySeq {
     const words = message === undefined ? {} : { message };
     return this.#sequenceOf({
@@ -97,14 +191,17 @@ export class JournalFixture {
     return this.#sequenceOf({ type: 'AssignNode', node_id: nodeId, vcluster_id: vclusterId, author });
   }
 
+  /** Sets the state of a compute node. */
   setState(nodeId: string, state: ConfigState): void {
     this.#do({ type: 'UpdateNodeState', node_id: nodeId, state });
   }
 
+  /** Stores an overlay, such as one from `anOverlay`. */
   setOverlay(overlay: BootOverlay): void {
     this.#do({ type: 'SetOverlay', overlay });
   }
 
+  /** Adds a record to the audit log. */
   record(operation: NewAdminOperation): void {
     this.#do({ type: 'RecordOperation', operation });
   }

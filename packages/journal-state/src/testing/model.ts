@@ -30,6 +30,7 @@ type ScopedEntry = ConfigEntry & { readonly scope: Scope };
 
 const EMPTY: ModelLayer = new Map();
 
+/** A slow, simple implementation of the configuration, to compare a journal with. */
 export class ReferenceModel {
   readonly #after: ModelLayers[] = [];
   readonly #endedBy = new Map<number, number>();

@@ -20,6 +20,7 @@ import { withLimits } from '../rpc/request-limits.ts';
 import type { CallContext, ServiceMethods } from '../rpc/rpc.ts';
 import type { WriteReceipt } from '../writes/writer.ts';
 import { submittedCommand, UNNAMED, type ChangingCommand } from './commands.ts';
+import { checkItems } from './items.ts';
 import { firstReceipt, notesOf, outcomeOf } from './outcome.ts';
 import { checkPlanned, type PlannedDelivery, type Planner } from './planner.ts';
 import { checkMayEnd, expectedRevisions } from './replaced.ts';
@@ -75,12 +76,14 @@ async function submit(
   if (earlier !== undefined) return earlier;
 
   const subject = await validated(member, asked, request);
-  const planned = await planner.plan(
+  const warnings = request.force ? [] : await checkItems(member.journal(), asked, subject);
+  const delivery = await planner.plan(
     subject,
     options,
     dryRun ? (withEffect ? 'describe' : 'check') : 'write',
     call,
   );
+  const planned = { ...delivery, accessNotes: [...delivery.accessNotes, ...warnings] };
   // The first attempt can have been applied during the planning.
   const meanwhile = repeated();
   if (meanwhile !== undefined) return meanwhile;

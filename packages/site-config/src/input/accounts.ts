@@ -7,6 +7,7 @@ import {
 } from '@pact-journal/boot-files/internal/translation';
 import { VARIABLES_FOLDER } from '@pact-journal/journal-state/internal/config';
 import { tooDeepAt } from '@pact-journal/journal-state/internal/nesting';
+import { PASSWORDS } from '@pact-journal/journal-state/internal/items';
 import { SiteConfigError } from '../errors.ts';
 import {
   boolean,
@@ -30,9 +31,6 @@ const primaryGroup: ValueParser<string | number> = (value, where) => {
   const name = required('users')(value, where);
   return /^\d+$/u.test(name) ? id(name, where) : name;
 };
-
-/** Begins the path of the secret variable that the field `password` declares. */
-export const PASSWORDS = `${VARIABLES_FOLDER}password-of-user-`;
 
 /** The name of a variable has no dot. */
 export const passwordPath = (user: string): string =>

@@ -2,22 +2,14 @@
 import { createHash } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { parseUpdates, UPDATES_PATH } from '@pact-journal/boot-files/internal/protocol';
-import {
-  ignoredWordSteps,
-  isPasswordHash,
-  problemOfAccountFile,
-  problemOfContent,
-  problemOfSysusers,
-  syntaxOf,
-  SYSUSERS_PATH,
-} from '@pact-journal/boot-files/internal/translation';
+import { ignoredWordSteps, problemOfContent, syntaxOf } from '@pact-journal/boot-files/internal/translation';
 import { canonicalKey } from '@pact-journal/journal-state';
 import { fileFieldsWith, SIZE_LIMITS } from '@pact-journal/journal-state/internal/commands';
 import { toEnd } from '@pact-journal/journal-state/internal/config';
 import { secretRefusal, signOfSecret } from '@pact-journal/host-capture/internal/secrets';
+import { contentRuleOf, PASSWORDS } from '@pact-journal/journal-state/internal/items';
 import { SiteConfigError } from '../errors.ts';
-import { ACCOUNT_TABLES, filesOfAccounts, PASSWORDS } from './accounts.ts';
+import { ACCOUNT_TABLES, filesOfAccounts } from './accounts.ts';
 import { keyOfPart } from './fields/edits.ts';
 import { FILE_FIELDS } from './fields/file.ts';
 import { isTable, parseFields, refuse, type Table } from './fields/values.ts';
@@ -257,9 +249,7 @@ export class NewFiles {
     if (content.length > SIZE_LIMITS.contentBytes) throw tooLarge(where, content.length);
     const problem =
       problemIn(content, options) ??
-      (this.#isForced
-        ? undefined
-        : (problemOfAccounts(content, options) ?? problemOfUpdates(content, options)));
+      (this.#isForced || options.template === true ? undefined : contentRuleOf(options.path)?.(content));
     if (problem !== undefined) throw new SiteConfigError('invalidInput', `${where}: ${problem}`);
     const hash = `sha256:${createHash('sha256').update(content).digest('hex')}`;
     const notSecret = options.secret === false || this.#files.get(hash)?.notSecret === true;
@@ -308,24 +298,6 @@ function expanded(
 
 /** With only these fields, a path that ends in `/` is a directory. */
 const OF_DIRECTORY: readonly string[] = fileFieldsWith('directory');
-
-function problemOfAccounts(content: Uint8Array, { path, template }: FileOptions): string | undefined {
-  if (template === true) return undefined;
-  if (path.startsWith(PASSWORDS) && !isPasswordHash(Buffer.from(content).toString().trim()))
-    return 'expected the hash of a password, as "openssl passwd -6" prints it';
-  return SYSUSERS_PATH.test(path) && path.endsWith('.conf')
-    ? problemOfSysusers(Buffer.from(content).toString())
-    : problemOfAccountFile(path, content);
-}
-
-function problemOfUpdates(content: Uint8Array, { path, template }: FileOptions): string | undefined {
-  try {
-    if (path === UPDATES_PATH && template !== true) parseUpdates(Buffer.from(content).toString());
-    return undefined;
-  } catch (error) {
-    return `${error instanceof Error ? error.message : String(error)}: use "pact-journal updates adopt"`;
-  }
-}
 
 function problemIn(content: Uint8Array, { template, syntax }: FileOptions): string | undefined {
   if (template !== true) return syntax === 'json' ? problemOfContent(content, { syntax }) : undefined;

@@ -89,6 +89,8 @@ async function commit(
       replace: false,
       dryRun: false,
       withEffect: false,
+      // `pact-node commit` records what a node already has.
+      force: true,
       contents: [],
     });
     return fromJson<ChangeOutcome>(result, 'result');

@@ -54,6 +54,8 @@ export interface SubmitChangeRequest {
   withEffect: boolean;
   /** For a dry run: the contents that the change would store. */
   contents: ProposedContent[];
+  /** Accepts items that no node can use, and omits the warnings about items. */
+  force: boolean;
 }
 
 /** What has happened to the change, or would happen. */
@@ -220,6 +222,7 @@ function createBaseSubmitChangeRequest(): SubmitChangeRequest {
     dryRun: false,
     withEffect: false,
     contents: [],
+    force: false,
   };
 }
 
@@ -256,6 +259,9 @@ export const SubmitChangeRequest: MessageFns<SubmitChangeRequest> = {
     }
     for (const v of message.contents ?? []) {
       ProposedContent.encode(v!, writer.uint32(82).fork()).join();
+    }
+    if (message.force !== false) {
+      writer.uint32(88).bool(message.force);
     }
     return writer;
   },
@@ -353,6 +359,14 @@ export const SubmitChangeRequest: MessageFns<SubmitChangeRequest> = {
             message.contents.push(ProposedContent.decode(reader, reader.uint32()));
             continue;
           }
+          case 11: {
+            if (tag !== 88) {
+              break;
+            }
+
+            message.force = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -407,6 +421,7 @@ export const SubmitChangeRequest: MessageFns<SubmitChangeRequest> = {
     message.dryRun = object.dryRun ?? false;
     message.withEffect = object.withEffect ?? false;
     message.contents = object.contents?.map((e) => ProposedContent.fromPartial(e)) || [];
+    message.force = object.force ?? false;
     return message;
   },
 };

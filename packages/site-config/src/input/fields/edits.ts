@@ -1,4 +1,5 @@
 /** The fields of a file for commands, and for paths that the image owns. */
+import { problemOfPattern } from '@pact-journal/journal-state/internal/items';
 import { SiteConfigError } from '../../errors.ts';
 import { flag, isList, listOf, matching, refuse, text, wholeNumber, type ValueParser } from './values.ts';
 
@@ -18,18 +19,6 @@ const pattern: ValueParser<string> = (value, where) => {
   if (problem !== undefined) throw new SiteConfigError('invalidInput', `${where}: ${problem}`);
   return source;
 };
-
-function problemOfPattern(source: string): string | undefined {
-  // JavaScript accepts these forms of grep and Python, and reads them as plain letters.
-  const foreign = /\[:[a-z]+:\]|\\[AZzh]/u.exec(source.replaceAll('\\\\', ''))?.[0];
-  if (foreign !== undefined)
-    return `a regular expression of JavaScript has no ${foreign}: use ^, $, \\s, \\d or \\w`;
-  try {
-    return void new RegExp(source);
-  } catch (error) {
-    return error instanceof Error ? error.message : String(error);
-  }
-}
 
 /** The fields that the journal stores as they are. */
 export const EDIT_FIELDS = {

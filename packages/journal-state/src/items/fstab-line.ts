@@ -1,6 +1,6 @@
 /** Reads a mount as systemd reads a line of fstab(5). */
-import type { Item } from '../system-file.ts';
-import { deviceOf } from './names.ts';
+import type { EffectiveItem } from '../view.ts';
+import { deviceOf } from './unit-names.ts';
 
 /** Stands for the last field of an fstab line: the boot checks the file system before it mounts it. */
 export const CHECK_OPTION = 'x-pact.fsck';
@@ -17,7 +17,7 @@ export class FstabLine {
   readonly type: string;
   readonly options: readonly string[];
 
-  constructor(where: string, { value, spec }: Item) {
+  constructor(where: string, { value, spec }: Pick<EffectiveItem, 'value' | 'spec'>) {
     const {
       fs_type = '',
       options = '',

@@ -1,7 +1,8 @@
 /** Names of units and devices, as systemd and udev derive them. */
+import { encodeUtf8 } from '../canonical.ts';
 
 const escaped = (character: string): string =>
-  Array.from(Buffer.from(character), (byte) => `\\x${byte.toString(16).padStart(2, '0')}`).join('');
+  Array.from(encodeUtf8(character), (byte) => `\\x${byte.toString(16).padStart(2, '0')}`).join('');
 
 /** Returns the name of the unit for a path without its type, as `systemd-escape --path` does. */
 export function escapePath(path: string): string {
@@ -25,15 +26,4 @@ export function unitNamed(name: string): string {
     name,
   );
   return `${name.replaceAll(/[^\w:.@\\-]/gu, escaped)}${hasType ? '' : '.mount'}`;
-}
-
-/** In a unit, `%` begins a specifier. */
-export const literal = (text: string): string => text.replaceAll('%', '%%');
-
-/** Returns the value of `ExecStart`. */
-export function commandLine(...words: readonly string[]): string {
-  const quoted = words.map((word) =>
-    /^[^\s"'\\;]+$/u.test(word) ? word : `"${word.replaceAll(/["\\]/gu, '\\$&')}"`,
-  );
-  return literal(quoted.join(' ')).replaceAll('$', () => '$$');
 }

@@ -1,6 +1,6 @@
 /** The attributes of an interface and their types. Site files, the command line and the boot files all use this table. */
-import { isIP } from 'node:net';
-import { isAttributes } from '@pact-journal/journal-state/internal/config';
+import { isAttributes } from '../parse/interface.ts';
+import { isAddress } from './addresses.ts';
 
 export interface AttributeType {
   readonly isValid: (text: string) => boolean;
@@ -32,8 +32,6 @@ const TYPES_OF_THE_IMAGE = /^(?:team|loopback|dummy|vxlan|macvlan|ipvlan|veth|tu
 
 export const isIpv6 = (text: string): boolean => text.includes(':');
 export const listIn = (text = ''): readonly string[] => text.split(',').filter((part) => part !== '');
-
-const isAddress = (text: string): boolean => isIP(text) !== 0;
 
 function isAddressWithLength(text: string): boolean {
   const [, address = '', length] = /^(.*)\/(\d{1,3})$/u.exec(text) ?? [];
@@ -239,4 +237,15 @@ export function problemOfInterface(value: string): string | undefined {
     if (problem !== undefined) return problem;
   }
   return undefined;
+}
+
+export const mistakeInInterface = (key: string, value: string): string | undefined =>
+  /[\s/]/u.test(key) ? 'expected the name of an interface, such as eth0' : problemOfInterface(value);
+
+/** Returns why no node gets an interface, whatever its other interfaces are. */
+export function omissionOfInterface(key: string, value: string): string | undefined {
+  if (!LABEL.test(key)) return 'not the name of an interface';
+  return value.includes('=')
+    ? undefined
+    : 'it has no attributes: write for example "ip=10.0.0.1/24 mtu=9000"';
 }

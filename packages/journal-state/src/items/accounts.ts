@@ -1,7 +1,11 @@
 /** Users and Unix groups. The journal stores each one as a file with a JSON object. */
+import { VARIABLES_FOLDER } from '../config/template.ts';
+import { textIn } from './text.ts';
 
 export const USERS_FOLDER = '/etc/pact/users/';
 export const GROUPS_FOLDER = '/etc/pact/groups/';
+/** Begins the path of each variable with the hash of a password. */
+export const PASSWORDS = `${VARIABLES_FOLDER}password-of-user-`;
 
 export interface UnixUser {
   readonly uid?: number | undefined;
@@ -67,10 +71,14 @@ export const hasTakeoverField = (text: string): boolean =>
 function isPublicKey(line: unknown): boolean {
   if (typeof line !== 'string' || /^\s*#|\p{Cc}/u.test(line)) return false;
   const [, type, base64 = ''] = /(?:^| )((?:ssh|ecdsa|sk)-[\w@.-]+) +(AAAA[\w+/=]+)(?: |$)/u.exec(line) ?? [];
-  const key = Buffer.from(base64, 'base64');
+  const [digits = ''] = base64.replaceAll('_', '/').split('=', 1);
+  // A single digit at the end has no whole byte.
+  const key = atob(digits.length % 4 === 1 ? digits.slice(0, -1) : digits);
+  const lengthAt = (start: number): number =>
+    [0, 1, 2, 3].reduce((sum, byte) => sum * 256 + key.charCodeAt(start + byte), 0);
   let [at, fields] = [0, 0];
-  for (; at + 4 <= key.length; fields += 1) at += 4 + key.readUInt32BE(at);
-  return fields > 1 && at === key.length && key.toString('latin1', 4, 4 + key.readUInt32BE(0)) === type;
+  for (; at + 4 <= key.length; fields += 1) at += 4 + lengthAt(at);
+  return fields > 1 && at === key.length && key.slice(4, 4 + lengthAt(0)) === type;
 }
 
 const ID: Rule = [isAccountId, 'a number such as 2000'];
@@ -124,9 +132,7 @@ export function problemOfAccount(type: AccountType, name: string, json: unknown)
 export function problemOfAccountFile(path: string, content: Uint8Array): string | undefined {
   const account = accountAt(path);
   try {
-    return (
-      account && problemOfAccount(account.type, account.name, JSON.parse(Buffer.from(content).toString()))
-    );
+    return account && problemOfAccount(account.type, account.name, JSON.parse(textIn(content)));
   } catch {
     return 'expected the fields of an account as JSON';
   }

@@ -1,0 +1,61 @@
+/** The fixture, `submit` and the command line give the same answer for an item. */
+import { once } from 'node:events';
+import {
+  aCommit,
+  anIdentity,
+  aDelta,
+  aRollback,
+  JournalFixture,
+  vcluster,
+} from '@pact-journal/journal-state/testing';
+import { expect, test } from 'vitest';
+import { client, pact, startJournal } from './requests.ts';
+
+const scope = vcluster('a');
+const NOW = { delivery: { now: true } };
+
+test.each([
+  ['files', '/etc/issue', 'hello'],
+  ['services', 'sshd.service', 'runing'],
+  ['kernel', 'vm.swappiness=1', '1'],
+  ['mounts', 'scratch', 'x'],
+  ['network', 'eth0', 'gw=10.0.0.1'],
+  ['packages', 'vim', 'latest'],
+])('%s %s %s is refused in the same words, and commit warns', async (kind, key, value) => {
+  await startJournal();
+  const values = { [kind]: { [key]: kind === 'mounts' ? { value, spec: { fs_type: 'nfs' } } : value } };
+  const entry = aCommit(scope, values);
+  const warned = once(process, 'warning');
+  const { sequence } = await client.commit({ vcluster: 'a' }, values);
+  const [{ message }] = (await warned) as [Error];
+  expect(message).toContain(`${kind} ${key}: `);
+
+  expect(() => new JournalFixture().submit(entry)).toThrow(message);
+  const set = `set ${kind} ${key} ${value} --vcluster a --now${kind === 'mounts' ? ' --type nfs' : ''}`;
+  expect(await pact(set, 2)).toContain(message);
+  const change = { groups: [], moves: [], values: [{ scope, state_delta: aDelta(values) }] };
+  for (const request of [{ entry }, { change, author: anIdentity() }])
+    for (const dryRun of [true, false])
+      await expect(client.submit(request, { dryRun })).rejects.toThrow(message);
+
+  await client.submit({ entry: aCommit(scope, { [kind]: { [key]: null } }) }, NOW);
+  await client.submit({ entry: aRollback(scope, sequence) }, NOW);
+  await client.submit({ entry }, { ...NOW, force: true });
+  await pact(`${set} --force`);
+});
+
+test('an item that nodes do not get has the same warning', async () => {
+  await startJournal();
+  const entry = aCommit(scope, { services: { 'a.service': 'running' }, files: { '/a': 'sha256:1' } });
+  const warnings: string[] = [];
+  new JournalFixture({ onWarning: (text) => warnings.push(text) }).submit(entry);
+  expect(warnings).toHaveLength(2);
+  expect((await client.submit({ entry }, NOW)).notes).toEqual(warnings);
+});
+
+test('the client validates for older members', async () => {
+  await startJournal(false);
+  const entry = aCommit(scope, { kernel: { 'vm swappiness': 1 } });
+  await expect(client.submit({ entry }, NOW)).rejects.toThrow('such as vm.swappiness');
+  expect(await client.submit({ entry }, { ...NOW, force: true })).toMatchObject({ outcome: 'commit' });
+});

@@ -1,0 +1,71 @@
+/** The rules for a declared file, and for the contents of the paths that nodes parse. */
+import type { DeltaItem, FileSpec } from '../types.ts';
+import type { EffectiveItem } from '../view.ts';
+import { accountAt, isPasswordHash, PASSWORDS, problemOfAccountFile } from './accounts.ts';
+import { isSystemFolder } from './paths.ts';
+import { problemOfSysusers, SYSUSERS_PATH } from './sysusers.ts';
+import { textIn } from './text.ts';
+import { parseUpdates, UPDATES_PATH } from './updates.ts';
+
+export const fileSpecOf = ({ spec }: Pick<EffectiveItem, 'value' | 'spec'>): FileSpec =>
+  spec !== undefined && !('fs_type' in spec) ? spec : {};
+
+/** Other agents record other hashes than the journal's own. A capture has none for a file that it cannot read. */
+const ANY_HASH = /^(?:(?:sha|md|blake|xxh|crc)[\w-]*:\S*|[\da-f]*)$/iu;
+
+/** The message does not quote the value, which can be the text of a secret. */
+export function mistakeInFile(item: DeltaItem): string | undefined {
+  const { key, value } = item;
+  const { after = '', before = '', purge, replaces = [] } = fileSpecOf(item);
+  if (!key.startsWith('/')) return 'expected an absolute path, such as /etc/motd';
+  if (!ANY_HASH.test(value ?? ''))
+    return 'expected the hash of a content, not its text: use the hash from storeContent() in a program, --content TEXT in a command, or { content = "TEXT" } in a file';
+  if (purge === true && (key === '/' || isSystemFolder(key)))
+    return 'purge: the system needs the files in this folder';
+  return [after, before, ...replaces].filter(Boolean).map(problemOfPattern).find(Boolean);
+}
+
+export function problemOfPattern(source: string): string | undefined {
+  // JavaScript accepts these forms of grep and Python, and reads them as plain letters.
+  const foreign = /\[:[a-z]+:\]|\\[AZzh]/u.exec(source.replaceAll('\\\\', ''))?.[0];
+  if (foreign !== undefined)
+    return `a regular expression of JavaScript has no ${foreign}: use ^, $, \\s, \\d or \\w`;
+  try {
+    return void new RegExp(source);
+  } catch (error) {
+    return error instanceof Error ? error.message : String(error);
+  }
+}
+
+/** Returns what is wrong with a content, or undefined. */
+export type ContentRule = (content: Uint8Array) => string | undefined;
+
+/** Returns the rule for a content that is no template, or undefined if the path can have any content. */
+export function contentRuleOf(path: string): ContentRule | undefined {
+  if (path === UPDATES_PATH) return problemOfUpdates;
+  if (path.startsWith(PASSWORDS)) return problemOfPassword;
+  if (SYSUSERS_PATH.test(path) && path.endsWith('.conf'))
+    return (content) => problemOfSysusers(textIn(content));
+  return accountAt(path) && ((content) => problemOfAccountFile(path, content));
+}
+
+const problemOfPassword: ContentRule = (content) =>
+  isPasswordHash(textIn(content).trim())
+    ? undefined
+    : 'expected the hash of a password, as "openssl passwd -6" prints it';
+
+function problemOfUpdates(content: Uint8Array): string | undefined {
+  try {
+    return void parseUpdates(textIn(content));
+  } catch (error) {
+    return `${error instanceof Error ? error.message : String(error)}: use "pact-journal updates adopt"`;
+  }
+}
+
+export function problemOfJson(content: Uint8Array): string | undefined {
+  try {
+    return void JSON.parse(textIn(content).trim());
+  } catch {
+    return 'expected JSON, such as ["a", "b"]';
+  }
+}

@@ -1,0 +1,59 @@
+/** The mounts that a node can get. */
+import type { DeltaItem } from '../types.ts';
+import { FstabLine } from './fstab-line.ts';
+import { NAME_BYTES_MAX } from './paths.ts';
+import { isOneLine } from './text.ts';
+import { escapePath } from './unit-names.ts';
+
+/** systemd refuses units for these. The root file system stays as the image mounts it. */
+const NOT_MOUNTABLE =
+  /^\/(?:|dev\/console|proc\/kmsg|proc\/sys(?:\/kernel\/random\/boot_id)?|sys\/fs\/selinux|(?:sys\/fs\/cgroup|run\/host)(?:\/.*)?)$/u;
+
+/** A capture lists what the running system has mounted here, such as /run/user/1000. A boot must not depend on these. */
+const isCapturedFromSystem = ({ where, options }: FstabLine): boolean =>
+  /^\/(?:proc|sys|dev|run)(?:\/|$)/u.test(where) && /^r[ow],(?:.*,)?relatime(?:,|$)/u.test(options.join());
+
+/** The kernel knows only lowercase types. FUSE has any subtype after a dot. */
+const FILE_SYSTEM = /^(?:[a-z\d][a-z\d_-]*(?:\.\S+)?)?$/u;
+
+const excessOf = (unit: string): string | undefined =>
+  unit.length > NAME_BYTES_MAX ? 'the path is too long for the name of a unit' : undefined;
+
+export function omissionOfMount(mount: FstabLine): string | undefined {
+  const { what, where, type, options } = mount;
+  if (what === '') return 'no source';
+  if (![what, where, type, ...options].every(isOneLine)) return 'a value has several lines';
+  if (type === 'swap')
+    return what.startsWith('/')
+      ? excessOf(`${escapePath(what)}.swap`)
+      : 'swap needs a device or a file as its source';
+  if (!where.startsWith('/')) return 'not the path of a directory';
+  if (NOT_MOUNTABLE.test(where)) return 'the system mounts it by itself';
+  if (isCapturedFromSystem(mount))
+    return 'it looks captured from the system, which mounts it by itself: remove relatime to deliver it';
+  if (type === 'autofs') return 'the automounter mounts it: use the option x-systemd.automount instead';
+  return excessOf(`${escapePath(where)}.mount`);
+}
+
+/** Returns why a mount is malformed, or undefined. A change without a type can belong to swap, whose key is no path. */
+export function mistakeInMount({ action, key, value, spec }: DeltaItem): string | undefined {
+  const { what, type } = new FstabLine(key, spec === undefined ? { value } : { value, spec });
+  if (!type.split(',').every((each) => FILE_SYSTEM.test(each)))
+    return `type: expected a type of file system such as "nfs", but found ${JSON.stringify(type)}`;
+  if (value === null) return undefined;
+  if (type === 'swap')
+    return what === '' || what.startsWith('/')
+      ? undefined
+      : `source: expected a device or a file such as "LABEL=swap", but found ${JSON.stringify(what)}`;
+  return key.startsWith('/') || (action === 'Modify' && type === '')
+    ? undefined
+    : 'expected a mount point such as /home, or the type swap';
+}
+
+/** An entry must have both fields. A change of several scopes, such as a site, can leave the type to `mount`. */
+export function missingInMount({ action, spec, value }: DeltaItem): string | undefined {
+  const isWhole = Boolean(value) && spec !== undefined && 'fs_type' in spec && spec.fs_type !== '';
+  return action === 'Add' && !isWhole
+    ? 'needs a type and a source: write "value": "nas:/home" and "spec": {"fs_type": "nfs4"}'
+    : undefined;
+}
