@@ -4,7 +4,7 @@ import { packageConfig, type SuiteRules } from '../../vitest.base.ts';
 export const suites: SuiteRules = {
   upgrade: ['upgrade/*'],
   'system-libraries': [
-    '{any-proposal,backups,coordination,damaged-files,data-loss,deployments,equal-members}',
+    '{any-proposal,backups,coordination,core-readme,damaged-files,data-loss,deployments,equal-members}',
     '{fenced-writes,lasting,readme,replicas,scaling,second-group,shared-entries,start-raft}',
   ],
 };

@@ -1,5 +1,5 @@
 /** A replicated counter: three nodes in one process, with stores and a network in memory. Run: `node counter.ts` */
-import { createStateMachine, RaftNode, systemClock, toNodeId } from '@pact-journal/raft-core';
+import { createStateMachine, RaftNode, systemClock } from '@pact-journal/raft-core';
 import { MemoryLogStore, MemoryNetwork, MemorySnapshotStore } from '@pact-journal/raft-core/testing';
 
 /** The replicated state: commands are numbers to add, the result of each is the sum so far. */
@@ -7,7 +7,7 @@ const newCounter = () =>
   createStateMachine({ state: { sum: 0 }, apply: (state, command) => (state.sum += Number(command)) });
 
 const network = new MemoryNetwork({ clock: systemClock });
-const members = [1, 2, 3].map((id) => ({ id: toNodeId(id), address: `memory-${id}`, attributes: {} }));
+const members = [1, 2, 3].map((id) => ({ id, address: `memory-${id}` }));
 const counters = members.map(newCounter);
 const nodes = await Promise.all(
   members.map(({ id }, at) =>
@@ -23,12 +23,12 @@ const nodes = await Promise.all(
 );
 
 const leader = await new Promise<RaftNode<number>>((resolve) => {
-  for (const node of nodes) node.on('roleChange', ({ role }) => role === 'leader' && resolve(node));
+  for (const node of nodes) node.whileLeading(() => resolve(node));
 });
 console.log(`node ${leader.id} leads`);
 
 for (const amount of [1, 2, 39]) {
-  const { index, result } = await leader.propose(new TextEncoder().encode(String(amount)));
+  const { index, result } = await leader.propose(String(amount));
   console.log(`added ${amount} at index ${index}: ${result}`);
 }
 

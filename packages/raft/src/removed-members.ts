@@ -28,7 +28,9 @@ export class RemovedMembers {
       await change([{ type: 'remove', id }]);
     };
     node.changeMembership = async (changes) => {
-      const removed = [changes].flat().flatMap((each) => (each?.type === 'remove' ? each.id : []));
+      const removed = [changes]
+        .flat()
+        .flatMap((each) => (each?.type === 'remove' ? (each.id as NodeId) : []));
       if (removed.length > 0) await node.checkMembership(changes);
       for (const id of removed) await this.note(id, true);
       await change(changes);

@@ -6,16 +6,16 @@ import { answerQuietly, PROPOSE_QUIETLY, quietForwarder } from './calls/quiet-fo
 import { SharedReads } from './calls/shared-reads.ts';
 import { describeFailure, TIMEOUT_MS } from './calls/waiting.ts';
 import { GroupMembership } from './group-membership.ts';
-import { OutageReport, reportDifferences, reportMembers, reportTransfers } from './group-reports.ts';
-import { HealthWatch, reportBlockingApply, TICK_MS } from './health/member-health.ts';
+import { reportMembers, reportSkips } from './group-reports.ts';
+import { healthOf, reportBlockingApply } from './health/member-health.ts';
 import { askForReport, encodeReport, REPORT } from './health/member-report.ts';
+import { outdatedList, twoVoters } from './health/setup-problems.ts';
 import { leaveAtStop, leaveGroup } from './leave-group.ts';
 import type { LeavingHost } from './leave-group.ts';
 import { answerCall, askToJoin, askToLeave, forwardProposals, relayToLeader } from './member-calls.ts';
-import { describeLoopback, explainMissingLeader, Refusals } from './missing-leader.ts';
+import { describeLoopback, Refusals } from './missing-leader.ts';
 import { checkOptions } from './options.ts';
 import type { MemberOptions } from './options.ts';
-import { reportOutdatedList, reportParticipation } from './participation-reports.ts';
 import { encodeVersion, ProposalFilter } from './proposal-filter.ts';
 import { RaftMember } from './raft-member.ts';
 import { raiseVersion } from './raise-version.ts';
@@ -51,6 +51,7 @@ export interface ClientHooks {
 
 /** A member that stops waits for its proposals, unless none of them ends for this time. It must outlast an election. */
 export const STOP_PATIENCE_MS = 3_000;
+const TICK_MS = 1_000;
 
 /** Wires a member together. It announces `level` as the highest one that its state machine can apply. */
 export async function startMember<Result>(
@@ -91,35 +92,48 @@ export async function startMember<Result>(
           ? `the group uses machineVersion ${filter.version}, but member ${peer} has ${theirs}: upgrade it`
           : undefined,
     },
-    onEvent: (event) => refusals.observe(event),
+    onEvent: (event) => {
+      refusals.observe(event);
+      if (event.type === 'disconnected' && event.refused) started.node?.problems.report();
+    },
   });
   let refusedJoin: string | undefined;
-  const describeTransfer = reportTransfers(node, warn);
-  const explain = (): string => {
-    const status = node.status();
-    if (status.leaderId !== 0)
-      return health.stall() ?? describeTransfer() ?? `the leader is member ${status.leaderId}`;
-    const reason = refusedJoin ?? explainMissingLeader(status, refusals, options.restoreFrom !== undefined);
-    const obstacle = status.participation.waiting === 'bootstrapping' ? founding?.obstacle : undefined;
-    return [describeLoopback(own, members), reason, obstacle].filter(Boolean).join('; ');
-  };
+  const { problems } = node;
+  const explain = (): string =>
+    problems.explain() ?? (leaderId === 0 ? 'there is no leader' : `the leader is member ${leaderId}`);
   let isStopping = false;
-  const health: HealthWatch = new HealthWatch({
-    node,
+  problems.configure({
+    optionNames: { members: replicas ? 'replicas' : 'members', founding: 'members or restoreFrom' },
+    restoreOption: options.restoreFrom === undefined ? undefined : 'restoreFrom',
+    hasExactSnapshots: clients !== undefined,
+    isRefusedBy: (peer) => refusals.has(peer),
+    whyNoLeader: (status) => [
+      describeLoopback(own, members),
+      ...refusals.list(status),
+      refusals.tried(),
+      status.participation.waiting === 'bootstrapping' && founding?.obstacle,
+    ],
+    whyExcluded: () => refusedJoin,
     askLeader: async (leader, timeoutMs) => (await askForReport(transport, leader, timeoutMs)).redundancy,
-    explain,
     isStopping: () => isStopping,
     // A leader that applies nothing cannot add or remove a replica. On a follower, the transfer just fails.
     onStall: () => void (replicas && node.transferLeadership().catch(() => undefined)),
-    warn,
   });
+  problems.add((status) =>
+    refusals
+      .list(status)
+      .concat(refusedJoin ?? [])
+      .map((message) => ({ message })),
+  );
+  problems.add(twoVoters(checked));
+  problems.add(outdatedList(checked));
   const { concernsOnlySender = () => false } = clients ?? {};
   const admit = (entry: Uint8Array): Uint8Array => clients?.admit?.(entry) ?? entry;
   const proposeHere = (batch: readonly Uint8Array[], from = id): Promise<unknown> =>
     node.proposeInOrder(batch.map(admit), batch.every(concernsOnlySender) ? from : undefined);
   const answerMember = (from: NodeId, request: Uint8Array): Promise<Uint8Array> | Uint8Array => {
     if (request[0] === PROPOSE_QUIETLY) return answerQuietly(node, request, admit);
-    if (request[0] === REPORT) return encodeReport(node.status(), isFounder, health.redundancyAsLeader());
+    if (request[0] === REPORT) return encodeReport(node.status(), isFounder, problems.redundancyAsLeader());
     const relayed = replicas && relayToLeader(node, transport, from, request);
     return relayed ?? answerCall(node, from, request, proposeHere, removed);
   };
@@ -138,7 +152,12 @@ export async function startMember<Result>(
     }
   };
   const queue = new ProposalQueue<Result>(
-    { deliver, explain, stall: () => health.stall(), hasApplied: (proposal) => filter.hasApplied(proposal) },
+    {
+      deliver,
+      explain,
+      stall: () => problems.stall(),
+      hasApplied: (proposal) => filter.hasApplied(proposal),
+    },
     sender,
     checked.maxQueuedBytes,
   );
@@ -146,21 +165,16 @@ export async function startMember<Result>(
   Object.assign(started, { node, queue });
   let hasBeenMember = leaderId !== 0;
   const reads = new SharedReads(() => node.linearizableRead(), explain);
-  const outage = new OutageReport(explain, (message) => endOf(node) ?? warn(message));
-  outage.note(leaderId !== 0);
   node.on('leaderChange', (change) => {
     leaderId = change.leaderId;
     forwardQuietly = quietForwarder(node, transport, leaderId);
     if (leaderId !== 0) [hasBeenMember, refusedJoin] = [true, undefined];
-    outage.note(leaderId !== 0);
     queue.repeat();
   });
   reportMembers(node, checked, warn);
-  if (replicas === undefined) reportOutdatedList(node, members, warn);
-  reportParticipation(node, warn);
-  node.on('stateWarning', ({ message }) => warn(message));
-  for (const message of filter.smallMachineHooks?.takeWarnings() ?? []) warn(message);
-  reportDifferences(node, filter.stateDigest !== undefined || clients !== undefined, warn);
+  reportSkips(node, warn);
+  node.on('warning', ({ message }) => warn(message));
+  problems.report();
   const membership = new GroupMembership({
     node: { id, status: () => node.status(), remove: removed.dismiss },
     members,
@@ -170,7 +184,7 @@ export async function startMember<Result>(
       askToJoin(transport, member, own.address, hasBeenMember).catch((error: unknown) => {
         if (!isRaftError(error, 'membershipInvalid') || refusedJoin !== undefined) return;
         refusedJoin = `member ${id} cannot join the group: ${error.message}`;
-        warn(refusedJoin);
+        problems.report();
       }),
     now: () => performance.now(),
   });
@@ -179,7 +193,6 @@ export async function startMember<Result>(
     if (lifecycle !== 'running') return close();
     if (participation.waiting === 'bootstrapping') void founding?.check();
     void membership.tick();
-    void health.tick();
   }, TICK_MS).unref();
   const close = (): void => {
     isStopping = true;
@@ -199,7 +212,7 @@ export async function startMember<Result>(
     explain,
     version: () => filter.version,
     close,
-    health: () => health.health(),
+    health: () => healthOf(node),
     catchUp: (wait) => reads.catchUp(wait),
     backup: async (file, wait) => {
       // A duplicate has no leader, and a backup is the way to rescue its data.
@@ -230,8 +243,7 @@ export async function startMember<Result>(
     current: () => filter.version,
     newest: filter.machineVersion,
     propose: (version) => node.propose(encodeVersion(version, filter.smallMachineHooks?.hasMigrate)),
-    onWait: (names) =>
-      warn(`machineVersion ${filter.machineVersion} is not in effect yet: upgrade, start or remove ${names}`),
+    describeLack: () => `machineVersion ${filter.machineVersion} is not in effect yet`,
   });
   return { member, queue, reads, log, filter, deliver, levelOf, explain, warn };
 }

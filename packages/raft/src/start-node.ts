@@ -108,8 +108,11 @@ export async function startNode<Result>(
       ...security,
     });
     try {
+      const problems: string[] = [];
       if (restoreFrom !== undefined && !(await restoreInto(stores(), restoreFrom, members)))
-        warn(`member ${id} ignores the option restoreFrom, because ${directory} has data; remove the option`);
+        problems.push(
+          `member ${id} ignores the option restoreFrom, because ${directory} has data; remove the option`,
+        );
       const node = await RaftNode.start<Result | undefined>({
         // Followers answer their callers when they learn that an entry is committed.
         commitIndexDelayMs: options.nodeOptions?.commitNoticeDelayMs ?? 0,
@@ -125,10 +128,11 @@ export async function startNode<Result>(
         ownAddress: own,
       });
       if (security.serverTls === undefined && options.insecure !== true && !isLoopback(listen))
-        warn(
+        problems.push(
           `member ${id} listens on ${listen} without protection: every machine that reaches it can read and change ` +
             'all data; set the option secret or tls, or insecure: true in a trusted network',
         );
+      node.problems.add(() => problems.map((message) => ({ message })));
       return { node, transport, log, snapshots, founding };
     } catch (error) {
       const cause = error instanceof Error && !isWalStorageError(error) ? error.cause : error;

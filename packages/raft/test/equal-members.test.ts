@@ -15,6 +15,9 @@ it('a group begins with the data of one member, and reports a later difference',
   seeded.seen.push(9);
   await start(3, new Versions());
   await expect.poll(warnings, PATIENT).toContain('the state of member 2 differs from member 3');
+  await expect
+    .poll(async () => (await first.health()).problems.join(), PATIENT)
+    .toContain('the state of member 2 differs from member 1');
 });
 
 it('a version takes effect when all members have it, and then keeps older ones out', async () => {

@@ -42,7 +42,7 @@ export class MemoryStorage implements Storage {
     return shiftIndex(this.#compactedIndex, this.#entries.length);
   }
 
-  term(index: LogIndex): Term {
+  term(index: number): Term {
     if (index === this.#compactedIndex) return this.#compactedTerm;
     if (index < this.#compactedIndex) throw compacted(index);
     const entry = this.#entries[index - this.#compactedIndex - 1];
@@ -50,7 +50,7 @@ export class MemoryStorage implements Storage {
     return entry.term;
   }
 
-  entries(low: LogIndex, high: LogIndex, maxSizeBytes: number): readonly Entry[] {
+  entries(low: number, high: number, maxSizeBytes: number): readonly Entry[] {
     if (low <= this.#compactedIndex) throw compacted(low);
     if (high > this.lastIndex() + 1) throw unavailable(high);
     const from = low - this.#compactedIndex - 1;
@@ -82,19 +82,19 @@ export class MemoryStorage implements Storage {
   }
 
   /** Removes entries up to and including `index`. Throws `compacted` if they are already removed. */
-  compact(index: LogIndex): void {
+  compact(index: number): void {
     if (index <= this.#compactedIndex) throw compacted(index);
     if (index > this.lastIndex()) fail(`cannot compact up to ${index}: the log ends at ${this.lastIndex()}`);
     this.#compactedTerm = this.term(index);
     this.#entries = this.#entries.slice(index - this.#compactedIndex);
-    this.#compactedIndex = index;
+    this.#compactedIndex = index as LogIndex;
   }
 
   /** Saves a snapshot of the state after `index`. Throws `compacted` if a newer one exists. */
-  createSnapshot(index: LogIndex, confState: ConfState, data: Uint8Array): Snapshot {
+  createSnapshot(index: number, confState: ConfState, data: Uint8Array): Snapshot {
     if (index <= this.#snapshot.metadata.index) throw compacted(index);
     if (index > this.lastIndex()) fail(`cannot snapshot at ${index}: the log ends at ${this.lastIndex()}`);
-    this.#snapshot = { metadata: { index, term: this.term(index), confState }, data };
+    this.#snapshot = { metadata: { index: index as LogIndex, term: this.term(index), confState }, data };
     return this.#snapshot;
   }
 
@@ -109,10 +109,10 @@ export class MemoryStorage implements Storage {
   }
 }
 
-function compacted(index: LogIndex): StorageError {
+function compacted(index: number): StorageError {
   return new StorageError('compacted', `index ${index} is compacted: a snapshot covers it`);
 }
 
-function unavailable(index: LogIndex): StorageError {
+function unavailable(index: number): StorageError {
   return new StorageError('unavailable', `index ${index} is beyond the end of the log`);
 }

@@ -44,6 +44,7 @@ import { NO_INDEX, NO_TERM, shiftIndex } from './ids.ts';
 import { entriesSize } from './log/entry-size.ts';
 import { isLocalMessage, isLocalTarget, isResponseMessage, newMessage } from './message.ts';
 import type { MutableMessage } from './message.ts';
+import type { PlainConfig, PlainPeer } from './plain-inputs.ts';
 import { bootstrap } from './raft/bootstrap.ts';
 import type { BootstrapPeer } from './raft/bootstrap.ts';
 import { applyConfChange } from './raft/membership.ts';
@@ -113,8 +114,8 @@ export class RawNode {
   #stepsOnAdvance: Message[] = [];
 
   /** Restores the state from `config.storage`. Throws `invalidConfig`. */
-  constructor(config: RawNodeConfig) {
-    const resolved = resolveConfig(config);
+  constructor(config: PlainConfig) {
+    const resolved = resolveConfig(config as RawNodeConfig);
     const raft = new Raft(resolved);
     const { hardState, confState } = resolved.storage.initialState();
     installConfState(raft, confState);
@@ -229,8 +230,8 @@ export class RawNode {
   }
 
   /** Transfers the leadership to a voter (thesis 3.10). Drops proposals for at most an election timeout. */
-  transferLeader(to: NodeId): void {
-    this.#stepFrom('MsgTransferLeader', to);
+  transferLeader(to: number): void {
+    this.#stepFrom('MsgTransferLeader', to as NodeId);
   }
 
   /**
@@ -256,10 +257,10 @@ export class RawNode {
    * Until its log contains `last`, it cannot become leader, and it votes only for logs with that entry. A leader steps
    * down. If `forSure` is true, the requirement survives a restart.
    */
-  reportDataLoss(term: Term, last: EntryId, forSure: boolean): void {
+  reportDataLoss(term: number, last: EntryId, forSure: boolean): void {
     const raft = this.#raft;
     if (term > raft.term || raft.role !== 'follower') {
-      becomeFollower(raft, term > raft.term ? term : raft.term, NO_NODE);
+      becomeFollower(raft, term > raft.term ? (term as Term) : raft.term, NO_NODE);
     }
     if (raft.vote === NO_NODE) raft.vote = raft.id;
     if (last.index === NO_INDEX || !raft.log.isUpToDate(last)) return;
@@ -300,30 +301,31 @@ export class RawNode {
   }
 
   /** Returns the last entry that a member has acknowledged to this leader. The index is 0 if none is known. */
-  acknowledgedBy(id: NodeId): EntryId {
-    const index = this.#raft.role === 'leader' ? (this.#raft.tracker.get(id)?.match ?? NO_INDEX) : NO_INDEX;
+  acknowledgedBy(id: number): EntryId {
+    const index =
+      this.#raft.role === 'leader' ? (this.#raft.tracker.get(id as NodeId)?.match ?? NO_INDEX) : NO_INDEX;
     return { index, term: this.#raft.log.termOrZero(index) };
   }
 
   /** Tells the leader that a member lost acknowledged entries, and that its log now ends at `lastIndex`. */
-  reportMemberDataLoss(id: NodeId, lastIndex: LogIndex): void {
-    const progress = this.#raft.role === 'leader' ? this.#raft.tracker.get(id) : undefined;
+  reportMemberDataLoss(id: number, lastIndex: number): void {
+    const progress = this.#raft.role === 'leader' ? this.#raft.tracker.get(id as NodeId) : undefined;
     if (progress === undefined || id === this.#raft.id) return;
     progress.match = NO_INDEX;
     progress.becomeProbe();
-    const next = shiftIndex(lastIndex, 1);
+    const next = shiftIndex(lastIndex as LogIndex, 1);
     if (next <= this.#raft.log.lastIndex()) progress.next = next;
   }
 
   /** Reports that messages to this peer were lost. The leader then probes it. */
-  reportUnreachable(peer: NodeId): void {
-    this.#stepFrom('MsgUnreachable', peer);
+  reportUnreachable(peer: number): void {
+    this.#stepFrom('MsgUnreachable', peer as NodeId);
   }
 
   /** Reports the end of a snapshot transfer. Without this call, replication to the peer may never continue. */
-  reportSnapshot(peer: NodeId, outcome: 'finished' | 'failed'): void {
+  reportSnapshot(peer: number, outcome: 'finished' | 'failed'): void {
     const message = newMessage('MsgSnapStatus');
-    message.from = peer;
+    message.from = peer as NodeId;
     message.reject = outcome === 'failed';
     step(this.#raft, message);
   }
@@ -430,8 +432,8 @@ export class RawNode {
    * every initial member, with empty storage. A storage with an initial snapshot is the better way. Throws
    * `bootstrapRefused`.
    */
-  bootstrap(peers: readonly BootstrapPeer[]): void {
-    bootstrap(this.#raft, peers);
+  bootstrap(peers: readonly PlainPeer[]): void {
+    bootstrap(this.#raft, peers as readonly BootstrapPeer[]);
     // Nothing is persisted yet, so the first Ready must contain everything.
     this.#previousHardState = { term: NO_TERM, vote: NO_NODE, commit: NO_INDEX };
   }

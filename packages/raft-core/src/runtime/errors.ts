@@ -78,11 +78,11 @@ export class NotLeaderError extends RaftError {
   /** The leader with its address, or undefined if it is not known. */
   readonly leader: Member | undefined;
 
-  constructor(leaderId: NodeId, leader: Member | undefined, doing: string) {
+  constructor(leaderId: NodeId, leader: Member | undefined, doing: string, whyNoLeader?: string) {
     super(
       'notLeader',
       leaderId === 0
-        ? `${doing}: this node is not the leader and no leader is known; try again after an election`
+        ? `${doing}: this node is not the leader and ${whyNoLeader ?? 'no leader is known; try again after an election'}`
         : `${doing}: this node is not the leader; node ${leaderId}${leader === undefined ? '' : ` at ${leader.address}`} is`,
     );
     this.leaderId = leaderId;
@@ -134,6 +134,15 @@ export function isNotLeaderError(error: unknown): error is NotLeaderError {
 /** Returns true for an {@link OverloadedError}, also from another copy of this package. */
 export function isOverloadedError(error: unknown): error is OverloadedError {
   return isRaftError(error, 'overloaded') && 'limit' in error;
+}
+
+/** Returns the problems that make calls wait or fail, or undefined if there are none. */
+export type Explain = () => string | undefined;
+
+/** Returns why a proposal or a membership change has timed out. */
+export function describeTimeout(timeoutMs: number, explain: Explain): string {
+  const cause = explain();
+  return `there was no outcome within ${timeoutMs} ms${cause === undefined ? '' : `: ${cause}`}`;
 }
 
 export function describeError(error: unknown): string {

@@ -7,7 +7,7 @@ import type { Participation } from './handshake/participation.ts';
 export interface RaftEvents {
   /** The leader changed. `leaderId` is 0 if no leader is known. */
   leaderChange: { readonly leaderId: NodeId; readonly leader: Member | undefined; readonly term: Term };
-  /** The role of this node changed. A leader that stops or fails becomes a follower. */
+  /** The role of this node changed. A leader that stops or fails becomes a follower. For a leader's work, use {@link RaftNode.whileLeading}. */
   roleChange: { readonly role: Role; readonly previous: Role; readonly term: Term };
   /** A membership change was applied on this node. */
   membershipChange: { readonly index: LogIndex; readonly members: readonly MemberRole[] };
@@ -20,13 +20,19 @@ export interface RaftEvents {
   /** A snapshot from another member has replaced the local state. */
   snapshotInstalled: { readonly snapshot: StoredSnapshot };
   /**
+   * A problem has begun. It is reported once, and {@link RaftNode.health} lists it for as long as it lasts. The first listener also
+   * gets the problems that already exist.
+   */
+  warning: { readonly message: string };
+  /**
    * Another member has a different state than this node after the same entries. Emitted once until they are equal again.
-   * Only nodes with a listener compare their states: after a start or an election, and every 60 election timeouts.
+   * Nodes compare their states after a start or an election, and every 60 election timeouts. They only do so with a listener for
+   * this event or for `warning`, or after a call of `health`.
    */
   stateDiffers: { readonly member: NodeId; readonly index: LogIndex };
   /**
    * The state needs attention: a snapshot of it fails, or it lacks a field of a small machine's initial state. The node keeps
-   * running. Without a listener, the message becomes a warning of the process.
+   * running. Without a listener for this event or for `warning`, the message becomes a warning of the process.
    */
   stateWarning: { readonly message: string };
   /**
@@ -111,6 +117,13 @@ export class RaftEventEmitter {
   emitFatal(error: RaftError): void {
     if (this.has('fatal')) this.emit('fatal', { error });
     else this.#throwLater(error);
+  }
+
+  /** Emits `warning`. Without a listener the message becomes a warning of the process. */
+  emitWarning(message: string): void {
+    if (this.has('warning')) return this.emit('warning', { message });
+    const runtime = globalThis as { process?: { emitWarning?(message: string, type: string): void } };
+    runtime.process?.emitWarning?.(message, 'RaftWarning');
   }
 
   emit<Name extends RaftEventName>(name: Name, event: RaftEvents[Name]): void {

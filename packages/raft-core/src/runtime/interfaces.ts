@@ -105,6 +105,8 @@ export interface LogStore {
   interrupt?(): void;
   /** Lets writes continue after damage, because the caller will call `rewrite`. @internal */
   tolerateDamage?(): void;
+  /** The resource that a write waits for. @internal */
+  readonly shortage?: 'diskFull' | 'tooManyFiles' | undefined;
   /** True from when the store has found a damaged or missing file until `rewrite` has replaced it. @internal */
   readonly isDamaged?: boolean;
   /** Reads all files to find damage. It can run during any other call. @internal */
@@ -274,6 +276,8 @@ export interface StateMachine<Result> {
     checkState(): void;
     /** Returns the warnings since the last call. */
     takeWarnings(): readonly string[];
+    /** Returns the warnings that still apply. A machine from an earlier release lacks it. */
+    currentWarnings?(): readonly string[];
   };
 }
 

@@ -33,6 +33,8 @@ import type { MemberHandshake } from './handshake/member-handshake.ts';
 import { readCommitted } from './storage/committed-entries.ts';
 import type { CommittedEntries, StoredSnapshot, TransportHandler } from './interfaces.ts';
 import { CatchUp } from './leadership/catch-up.ts';
+import { HealthMonitor } from './health/health-monitor.ts';
+import { LeaderJobs } from './leadership/leader-jobs.ts';
 import { LeaderTasks } from './leadership/leader-tasks.ts';
 import { LeadershipView } from './leadership/leadership-view.ts';
 import { LeadershipTransfer } from './leadership/leadership-transfer.ts';
@@ -77,12 +79,14 @@ export class NodeLoop<Result> implements TransportHandler, NodeParts<Result> {
   readonly handshake: MemberHandshake;
   readonly duplicates: DuplicateGuard;
   readonly warnings: StateWarnings = new StateWarnings(this);
+  readonly comparison: StateComparison<Result>;
+  readonly monitor: HealthMonitor<Result>;
+  readonly jobs: LeaderJobs = new LeaderJobs(this);
   readonly outbox: Outbox;
   /** Empty if this node belongs to no group. */
   groupId: string;
   readonly #onFatal: (error: RaftError) => void;
   readonly #slowEntries: SlowEntries;
-  readonly #comparison: StateComparison<Result>;
   #ticker: Ticker | undefined;
   #durable: Message[] = [];
   /** An offer from before this node participated. The leader would repeat it only after `snapshotTimeoutMs`. */
@@ -140,7 +144,7 @@ export class NodeLoop<Result> implements TransportHandler, NodeParts<Result> {
       onEmpty: (entry) => {
         this.proposals.appliedOther(entry);
         this.membership.othersApplied([entry]);
-        this.#comparison.reached(entry.index);
+        this.comparison.reached(entry.index);
       },
       onConfChange: (entry) => applyConfChange(this, entry),
       onApplied: (fromIndex, toIndex, bytes) => {
@@ -192,7 +196,8 @@ export class NodeLoop<Result> implements TransportHandler, NodeParts<Result> {
     stateMachine.smallMachineHooks?.copyResultsIf(() => this.proposals.pendingCount > 0);
     this.duplicates = new DuplicateGuard(this, recovered.duplicateOf);
     this.handshake = createHandshake(this, recovered);
-    this.#comparison = new StateComparison(this);
+    this.comparison = new StateComparison(this);
+    this.monitor = new HealthMonitor(this);
   }
 
   get running(): boolean {
@@ -214,6 +219,7 @@ export class NodeLoop<Result> implements TransportHandler, NodeParts<Result> {
     this.#ticker?.stop();
     this.outbox.stop();
     this.applyWorker.halt(error);
+    this.jobs.close();
     this.leadership.resign(this.core.basicStatus().term);
     this.proposals.failAll(error);
     this.reads.failAll(error);
@@ -307,7 +313,8 @@ export class NodeLoop<Result> implements TransportHandler, NodeParts<Result> {
 
   notLeader(doing: string): NotLeaderError {
     const leader = this.leadership.leaderId === this.options.id ? NO_NODE : this.leadership.leaderId;
-    return new NotLeaderError(leader, this.directory.get(leader), doing);
+    const why = this.leadership.leaderId === NO_NODE ? this.#explain() : undefined;
+    return new NotLeaderError(leader, this.directory.get(leader), doing, why);
   }
 
   // TransportHandler
@@ -384,6 +391,7 @@ export class NodeLoop<Result> implements TransportHandler, NodeParts<Result> {
     () => this.#propose(),
     () => this.reads.begin(this.#ask),
     () => this.#processReady(),
+    () => this.jobs.startDue(),
     // A snapshot in transfer will replace the state, so saving the current one is useless.
     () => {
       if (!this.receiver.active) this.snapshotter.maybeStart();
@@ -399,15 +407,16 @@ export class NodeLoop<Result> implements TransportHandler, NodeParts<Result> {
     const ticks = this.handshake.participates || this.leadership.role === 'leader' ? due.ticks : 0;
     for (let tick = 0; tick < ticks; tick++) this.core.tick(this.#slowEntries.canBlock);
     const now = this.options.clock.now();
-    this.proposals.expire();
-    this.membership.expire(now, this.options.proposalTimeoutMs);
-    this.reads.tick(this.#ask);
+    this.proposals.expire(this.#explain);
+    this.membership.expire(now, this.options.proposalTimeoutMs, this.#explain);
+    this.reads.tick(this.#ask, this.#explain);
     if (this.transfer.expire(now) || this.transfer.target !== undefined) this.#directTransfer();
     this.appendWorker.flushHint();
     if (this.leadership.role === 'leader') this.leaderTasks.tick();
-    this.#comparison.tick();
+    this.comparison.tick();
     this.warnings.tick();
     this.repair.tick();
+    this.monitor.tick();
   }
 
   /**
@@ -425,7 +434,7 @@ export class NodeLoop<Result> implements TransportHandler, NodeParts<Result> {
     this.#durable = [];
     for (const message of durable) this.#step(message);
     for (const message of this.inbox.take()) {
-      if (this.#comparison.receive(message)) continue;
+      if (this.comparison.receive(message)) continue;
       const isSnapshot = message.type === 'MsgSnap';
       if (!this.handshake.admit(message)) {
         if (isSnapshot && !this.handshake.participates) this.#earlySnapshot = message;
@@ -470,6 +479,8 @@ export class NodeLoop<Result> implements TransportHandler, NodeParts<Result> {
     }
   }
 
+  readonly #explain = (): string | undefined => this.monitor.explain();
+
   readonly #ask = (context: Uint8Array): void => {
     this.core.readIndex(context);
   };
@@ -490,6 +501,8 @@ export class NodeLoop<Result> implements TransportHandler, NodeParts<Result> {
       this.#hardState = ready.hardState;
       this.receiver.noteCommit(ready.hardState.commit);
     }
+    const { role } = ready.softState ?? this.leadership;
+    this.jobs.follow(role === 'leader' ? this.#hardState.term : undefined);
     if (ready.softState !== undefined) {
       const successor = this.leadership.follow(ready.softState, this.core.basicStatus().term);
       if (successor !== undefined) this.transfer.succeeded(successor);

@@ -6,6 +6,7 @@ import type { DuplicateGuard } from './handshake/duplicate-guard.ts';
 import type { RaftError } from './errors.ts';
 import type { RaftEventEmitter } from './events.ts';
 import type { MemberHandshake } from './handshake/member-handshake.ts';
+import type { ProblemList } from './health/problem.ts';
 import type { LeaderTasks } from './leadership/leader-tasks.ts';
 import type { LeadershipView } from './leadership/leadership-view.ts';
 import type { MemberDirectory } from './membership/member-directory.ts';
@@ -35,6 +36,7 @@ export interface NodeParts<Result> {
   readonly handshake: MemberHandshake;
   readonly duplicates: DuplicateGuard;
   readonly warnings: StateWarnings;
+  readonly monitor: ProblemList & { readonly isWatched: boolean };
   readonly outbox: Outbox;
   /** Empty if this node belongs to no group. */
   readonly groupId: string;

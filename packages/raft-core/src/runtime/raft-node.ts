@@ -1,12 +1,14 @@
-import type { CampaignPriority, EntryId, LogIndex, NodeId } from '../core/types.ts';
+import type { CampaignPriority, EntryId, LogIndex, NodeId, Term } from '../core/types.ts';
 import { refuseLargeEntry } from './requests/entry-limit.ts';
 import { describeError, isRaftError, RaftError } from './errors.ts';
 import type { RaftEventListener, RaftEventName } from './events.ts';
-import type { AsyncStateMachine, Member, StoredSnapshot } from './interfaces.ts';
-import type { MembershipChange } from './membership/membership-rules.ts';
+import type { NodeHealth, ProblemList } from './health/problem.ts';
+import type { StoredSnapshot } from './interfaces.ts';
 import { checkSharing, claimMachine, userOf } from './machine-users.ts';
 import { NodeLoop } from './node-loop.ts';
-import { resolveOptions, type RaftNodeOptions, type ResolvedNodeOptions } from './options.ts';
+import { resolveOptions, type ResolvedNodeOptions } from './options.ts';
+import { toChanges, toOptions } from './plain-inputs.ts';
+import type { PlainChange, PlainMember, PlainOptions } from './plain-inputs.ts';
 import type { Committed } from './requests/proposal-tracker.ts';
 import { recover } from './storage/recovery.ts';
 import { describeStatus } from './describe-status.ts';
@@ -15,6 +17,7 @@ import type { RaftStatus } from './status.ts';
 
 /** A stop that replaces damaged files can take this many times `stopTimeoutMs`. */
 const REPAIR_PERIODS = 12;
+const encoder = new TextEncoder();
 
 /**
  * A member of a Raft group. It replicates proposals to the other members and applies them to a state machine in the
@@ -28,6 +31,7 @@ export class RaftNode<Result> {
   readonly #options: ResolvedNodeOptions<Result>;
   readonly #loop: NodeLoop<Result>;
   readonly #releaseMachine: () => void;
+  readonly #health: () => Promise<NodeHealth>;
   #lifecycle: RaftStatus['lifecycle'] = 'running';
   #fatal: RaftError | undefined;
   #stopping: Promise<void> | undefined;
@@ -40,16 +44,18 @@ export class RaftNode<Result> {
     this.#releaseMachine = releaseMachine;
     this.#options = options;
     this.#loop = loop((error) => this.#onFatal(error));
+    this.#health = this.#loop.monitor.probe(
+      () => this.status(),
+      () => this.linearizableRead(),
+    );
   }
 
   /**
    * Opens the stores, restores the newest snapshot and starts the transport. Resolves before a leader is known. Fails
    * with `invalidArgument`, `damaged`, `storageFailed` or `transportFailed`, and closes the stores in that case.
    */
-  static async start<Result>(
-    options: RaftNodeOptions<Result, AsyncStateMachine<Result>>,
-  ): Promise<RaftNode<Result>> {
-    const resolved = resolveOptions(options);
+  static async start<Result>(options: PlainOptions<Result>): Promise<RaftNode<Result>> {
+    const resolved = resolveOptions(toOptions(options));
     const { logStore, snapshotStore, transport } = resolved;
     const user = userOf(resolved.stateMachine) ?? resolved.id;
     if (user !== resolved.id) await checkSharing(resolved.stateMachine, user);
@@ -83,9 +89,9 @@ export class RaftNode<Result> {
   }
 
   /**
-   * Replicates `data` and resolves when it is durable on a majority and applied on this node. Only the leader accepts
+   * Replicates a command and resolves when it is durable on a majority and applied on this node. Only the leader accepts
    * proposals. The size is at least one byte and at most `proposalMaxBytes`; stores and members may have lower limits.
-   * The data is copied, so you can reuse its buffer at once.
+   * A string is encoded as UTF-8. Bytes are copied, so you can reuse their buffer at once.
    *
    * `error.outcome` shows whether a failed proposal can still be committed. The codes are `notLeader`, `overloaded`,
    * `transferInProgress`, `notCommitted`, `outcomeUnknown`, `invalidArgument`, `stopped`, and the codes of fatal errors.
@@ -94,7 +100,11 @@ export class RaftNode<Result> {
    *
    * If 96 KiB are queued, this call may apply entries and call listeners before it returns.
    */
-  propose(data: Uint8Array, options?: { readonly signal?: AbortSignal }): Promise<Committed<Result>> {
+  propose(
+    command: Uint8Array | string,
+    options?: { readonly signal?: AbortSignal },
+  ): Promise<Committed<Result>> {
+    const data = typeof command === 'string' ? encoder.encode(command) : command;
     const refusal = this.#refuseProposal(data);
     if (refusal !== undefined) return Promise.reject(refusal);
     const outcome = this.#loop.proposals.submit(new Uint8Array(data), options?.signal);
@@ -158,10 +168,30 @@ export class RaftNode<Result> {
   }
 
   /**
+   * Calls `job` in each term in which this node leads, including the present one. The job starts when the state machine contains
+   * everything that earlier leaders have acknowledged. Returns a function that aborts the job and ends these calls.
+   *
+   * If the job throws or rejects, its signal aborts, `health` names the error, and it runs again after a second. The node never waits
+   * for an aborted job, neither in `stop` nor before the next run.
+   */
+  whileLeading(
+    job: (leadership: {
+      /** Aborts when the leadership ends or `stop` is called, even if the job has already returned. */
+      readonly signal: AbortSignal;
+      /** The term of this leadership. Use it as a fencing token, because an isolated leader aborts its job late. */
+      readonly term: Term;
+    }) => unknown,
+  ): () => void {
+    if (typeof job !== 'function')
+      throw new RaftError('invalidArgument', 'whileLeading: the job must be a function');
+    return this.#loop.jobs.add(job);
+  }
+
+  /**
    * Adds a member that receives the log but does not vote (thesis 4.2.1). With `promoteWhenCaughtUp`, the leader makes
    * it a voter when it lags by at most `promotionMaxLagEntries`. See `changeMembership`.
    */
-  addLearner(member: Member, options?: { readonly promoteWhenCaughtUp?: boolean }): Promise<void> {
+  addLearner(member: PlainMember, options?: { readonly promoteWhenCaughtUp?: boolean }): Promise<void> {
     return this.changeMembership([
       { type: 'addLearner', member, promoteWhenCaughtUp: options?.promoteWhenCaughtUp ?? false },
     ]);
@@ -169,16 +199,16 @@ export class RaftNode<Result> {
 
   /** Makes a learner a voter. Fails with `learnerNotCaughtUp` if it lags too far behind. See `changeMembership`. */
   promote(id: number): Promise<void> {
-    return this.changeMembership([{ type: 'promote', id: id as NodeId }]);
+    return this.changeMembership([{ type: 'promote', id }]);
   }
 
   /** Removes a member. A leader that removes itself steps down. See `changeMembership`. */
   remove(id: number): Promise<void> {
-    return this.changeMembership([{ type: 'remove', id: id as NodeId }]);
+    return this.changeMembership([{ type: 'remove', id }]);
   }
 
   /** Replaces a member's address and attributes. See `changeMembership`. */
-  updateMember(member: Member): Promise<void> {
+  updateMember(member: PlainMember): Promise<void> {
     return this.changeMembership([{ type: 'update', member }]);
   }
 
@@ -189,14 +219,16 @@ export class RaftNode<Result> {
    * Fails with `membershipPending`, `membershipInvalid`, `quorumWouldBeLost`, `notLeader`, `notCommitted` or
    * `outcomeUnknown`. After `outcomeUnknown`, check `status().members`.
    */
-  async changeMembership(changes: readonly MembershipChange[]): Promise<void> {
-    await this.#asLeader('changing the membership', () => this.#loop.leaderTasks.changeMembership(changes));
+  async changeMembership(changes: readonly PlainChange[]): Promise<void> {
+    await this.#asLeader('changing the membership', () =>
+      this.#loop.leaderTasks.changeMembership(toChanges(changes)),
+    );
   }
 
   /** Validates a membership change without making it. Fails with the same errors as `changeMembership`. */
-  async checkMembership(changes: readonly MembershipChange[]): Promise<void> {
+  async checkMembership(changes: readonly PlainChange[]): Promise<void> {
     await this.#asLeader('checking a change of the membership', () => {
-      this.#loop.leaderTasks.checkMembership(changes);
+      this.#loop.leaderTasks.checkMembership(toChanges(changes));
       return Promise.resolve();
     });
   }
@@ -276,6 +308,19 @@ export class RaftNode<Result> {
   }
 
   /**
+   * Reports whether this node can serve, and lists its current problems. It confirms a read with the majority, resolves within
+   * 0.8 seconds, and never rejects. So a readiness probe can call it.
+   */
+  health(): Promise<NodeHealth> {
+    return this.#health();
+  }
+
+  /** The list behind `health`, the warnings and the errors of calls. @internal */
+  get problems(): ProblemList {
+    return this.#loop.monitor;
+  }
+
+  /**
    * Adds a listener. Listeners run synchronously, in the order of registration. An error that a listener throws becomes
    * an uncaught exception and does not affect the node.
    */
@@ -297,7 +342,13 @@ export class RaftNode<Result> {
    */
   stop(): Promise<void> {
     this.#stopping ??= this.#stop();
+    this.#loop.jobs.close();
     return this.#stopping;
+  }
+
+  /** Calls `stop`, for `await using`. */
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.stop();
   }
 
   async #stop(): Promise<void> {
@@ -385,7 +436,10 @@ export class RaftNode<Result> {
     // Followers would get other bytes than the leader applies. The second check accepts arrays from another realm, but
     // takes longer.
     if (!(data instanceof Uint8Array) && Object.prototype.toString.call(data) !== '[object Uint8Array]')
-      return new RaftError('invalidArgument', 'proposing: the data must be a Uint8Array; encode it first');
+      return new RaftError(
+        'invalidArgument',
+        'proposing: the data must be a string or a Uint8Array; encode it, for example with JSON.stringify',
+      );
     if (data.length === 0)
       return new RaftError('invalidArgument', 'proposing: the data is empty; give at least one byte');
     const tooLarge = refuseLargeEntry(data.length, this.#options);

@@ -77,8 +77,8 @@ export class MemoryNetwork implements MemoryFabric {
   readonly clock: Clock;
   readonly #random: SeededRandom;
   readonly #queueMaxBytes: number;
-  readonly #handlers = new Map<NodeId, TransportHandler>();
-  readonly #links = new Map<NodeId, Map<NodeId, Link>>();
+  readonly #handlers = new Map<number, TransportHandler>();
+  readonly #links = new Map<number, Map<number, Link>>();
   #faults: NetworkFaults;
   #filter: ((message: Message) => boolean) | undefined;
 
@@ -90,8 +90,8 @@ export class MemoryNetwork implements MemoryFabric {
   }
 
   /** Returns a transport for node `id`. Only one per node may be started at a time. */
-  transport(id: NodeId): Transport {
-    return new MemoryTransport(this, id);
+  transport(id: number): Transport {
+    return new MemoryTransport(this, id as NodeId);
   }
 
   /** Changes the given faults and keeps the others. */
@@ -105,17 +105,17 @@ export class MemoryNetwork implements MemoryFabric {
   }
 
   /** Blocks one direction. The sender gets no error. */
-  block(from: NodeId, to: NodeId): void {
+  block(from: number, to: number): void {
     this.#link(from, to).blocked = true;
   }
 
   /** Unblocks one direction. */
-  unblock(from: NodeId, to: NodeId): void {
+  unblock(from: number, to: number): void {
     this.#link(from, to).blocked = false;
   }
 
   /** Blocks all connections of a node in both directions. */
-  isolate(id: NodeId): void {
+  isolate(id: number): void {
     for (const other of this.#handlers.keys()) {
       if (other === id) continue;
       this.block(id, other);
@@ -124,7 +124,7 @@ export class MemoryNetwork implements MemoryFabric {
   }
 
   /** Lets only nodes of the same group communicate. */
-  partition(...groups: readonly (readonly NodeId[])[]): void {
+  partition(...groups: readonly (readonly number[])[]): void {
     const groupOf = new Map(groups.flatMap((group, index) => group.map((id) => [id, index] as const)));
     for (const from of this.#handlers.keys()) {
       for (const to of this.#handlers.keys()) {
@@ -136,7 +136,7 @@ export class MemoryNetwork implements MemoryFabric {
   }
 
   /** Keeps messages of this direction in the sender's queue, up to its limit. */
-  stall(from: NodeId, to: NodeId): void {
+  stall(from: number, to: number): void {
     this.#link(from, to).stalled = true;
   }
 
@@ -154,7 +154,7 @@ export class MemoryNetwork implements MemoryFabric {
   }
 
   /** Returns the counters of one direction. */
-  linkStats(from: NodeId, to: NodeId): Readonly<LinkStats> {
+  linkStats(from: number, to: number): Readonly<LinkStats> {
     return this.#link(from, to).stats;
   }
 
@@ -171,7 +171,7 @@ export class MemoryNetwork implements MemoryFabric {
   }
 
   /** Returns true if both directions are open. */
-  reachable(from: NodeId, to: NodeId): boolean {
+  reachable(from: number, to: number): boolean {
     return this.#handlers.has(to) && !this.#link(from, to).blocked && !this.#link(to, from).blocked;
   }
 
@@ -264,13 +264,14 @@ export class MemoryNetwork implements MemoryFabric {
     handler.receive(link.from, messages);
   }
 
-  #link(from: NodeId, to: NodeId): Link {
+  #link(from: number, to: number): Link {
     let links = this.#links.get(from);
-    if (links === undefined) this.#links.set(from, (links = new Map<NodeId, Link>()));
+    if (links === undefined) this.#links.set(from, (links = new Map<number, Link>()));
     let link = links.get(to);
     if (link === undefined) {
       const stats = { sentMessages: 0, sentBytes: 0, droppedMessages: 0, queuedBytes: 0 };
-      link = { from, to, stats, blocked: false, stalled: false, queue: [], flushing: false, lastArrival: 0 };
+      const ends = { from: from as NodeId, to: to as NodeId };
+      link = { ...ends, stats, blocked: false, stalled: false, queue: [], flushing: false, lastArrival: 0 };
       links.set(to, link);
     }
     return link;

@@ -53,10 +53,10 @@ describe('proposing', () => {
     await cluster.stopAll();
   });
 
-  it('refuses data that is not a Uint8Array, because followers would get different bytes', async () => {
+  it('refuses data that is neither a string nor a Uint8Array, because followers would get different bytes', async () => {
     const cluster = await Cluster.start({ voters: 1 });
     const leader = await cluster.leader();
-    for (const data of ['é1', [300, 2], new Uint16Array([300]), undefined, null])
+    for (const data of [12, [300, 2], new Uint16Array([300]), undefined, null])
       expect(await cluster.failure(leader.propose(data as never))).toMatchObject({ code: 'invalidArgument' });
     expect(leader.status().lifecycle).toBe('running');
     await cluster.stopAll();

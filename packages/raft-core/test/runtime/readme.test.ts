@@ -7,7 +7,7 @@ import { expect, it } from 'vitest';
 const packageRoot = join(import.meta.dirname, '..', '..');
 
 const readme = readFileSync(join(packageRoot, 'README.md'), 'utf8');
-const [first = '', small = '', stateMachine = '', simulation = '', coreLoop = ''] = [
+const [small = '', stateMachine = '', simulation = '', coreLoop = ''] = [
   ...readme.matchAll(/```ts\n(import[\s\S]*?)\n```/g),
 ].map(([, example]) => example);
 
@@ -19,11 +19,6 @@ async function outputOf(program: string): Promise<string> {
   );
   return stdout;
 }
-
-it('the first example of the README prints the expected output', async () => {
-  expect(first.trimEnd().split('\n').length).toBeLessThanOrEqual(20);
-  expect(await outputOf(first)).toBe('entry 3 is committed, and the state machine answered 1\n');
-});
 
 it("the README's small machine counts", async () => {
   const use = `console.log(visits.apply(['a', 'b', 'a'].map((page) => ({ data: Buffer.from(page) }))).join());`;

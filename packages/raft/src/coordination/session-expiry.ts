@@ -13,9 +13,12 @@ export class SessionExpiry {
   /** Sessions for which a proposal has no answer yet. */
   readonly #ending = new Set<string>();
   readonly #intervalMs: number;
+  readonly #leads: () => boolean;
   #stopped = false;
 
-  constructor(group: Group, ttlMs: number) {
+  /** `leads` returns true while this member leads with a current state. */
+  constructor(group: Group, ttlMs: number, leads: () => boolean) {
+    this.#leads = leads;
     this.#group = group;
     this.#intervalMs = Math.min(ttlMs / CHECKS_PER_TTL, CHECK_INTERVAL_MAX_MS);
     group.onChange((change) => {
@@ -37,7 +40,7 @@ export class SessionExpiry {
     for (const [session, { ttlMs, renewals }] of state.sessions) {
       const renewedAt = this.#renewedAt.get(session);
       if (renewedAt === undefined) this.#renewedAt.set(session, now);
-      else if (now - renewedAt > PATIENCE * ttlMs && this.#group.isLeader()) this.#end(session, renewals);
+      else if (now - renewedAt > PATIENCE * ttlMs && this.#leads()) this.#end(session, renewals);
     }
     clock.setTimer(this.#intervalMs, () => this.#check());
   }

@@ -38,11 +38,8 @@ export async function startCoordination(
     newest,
   );
   const { member } = started;
-  let isLeader = member.node.status().role === 'leader';
-  member.node.on('roleChange', ({ role }) => {
-    isLeader = role === 'leader';
-  });
-  const { group, sessions } = builder.build(started, nameOf(options.directory), () => isLeader);
+  const isLeader = (): boolean => member.node.status().role === 'leader';
+  const { group, sessions } = builder.build(started, nameOf(options.directory), isLeader);
   // The older group can grant the same locks, so they must not last until their lease expires.
   member.node.on('participationChange', ({ waiting }) => {
     if (waiting === 'duplicate') queueMicrotask(() => sessions.abandon());
@@ -55,11 +52,13 @@ export async function startCoordination(
   feed.admit = (entry) => guardClaim(checkProposal(entry, group.state.level, commonLevel));
   // Programs can reach the node, and its proposals do not pass the feed.
   const propose = member.node.propose.bind(member.node);
-  member.node.propose = async (data, wait) =>
-    await propose(
+  member.node.propose = async (command, wait) => {
+    const data = typeof command === 'string' ? Buffer.from(command) : command;
+    return await propose(
       types.isUint8Array(data) ? checkProposal(data, group.state.level, commonLevel) : data,
       wait,
     );
+  };
   feed.start(started);
   raiseVersion({
     node: member.node,
@@ -67,8 +66,7 @@ export async function startCoordination(
     current: () => group.state.level,
     newest,
     propose: (level) => group.propose({ type: 'raise', level }),
-    onWait: (names) =>
-      group.warn(`maps cannot ${LACKS[group.state.level] ?? ''} yet: upgrade, start or remove ${names}`),
+    describeLack: () => `maps cannot ${LACKS[group.state.level] ?? ''} yet`,
   });
   group.onChange((change) => {
     if (change.type === 'written') feed.polls.written();
@@ -76,7 +74,10 @@ export async function startCoordination(
     else if (change.type === 'granted')
       feed.applied(group.state.sessions.get(change.request.session)?.directory ?? '');
   });
-  return new Coordination({ member, group, sessions, expiry: new SessionExpiry(group, builder.ttlMs) });
+  let leadership: AbortSignal | undefined;
+  member.node.whileLeading(({ signal }) => (leadership = signal));
+  const expiry = new SessionExpiry(group, builder.ttlMs, () => leadership?.aborted === false);
+  return new Coordination({ member, group, sessions, expiry });
 }
 
 /** Returns the random name of a directory. Only one process at a time can use the directory. */

@@ -78,7 +78,7 @@ export class SimProcess {
     };
     const newName = (): string => `${directory}-${(this.#names += 1)}-${Math.floor(random() * 1e9)}`;
     this.sessions = new SessionKeeper(this.group, { directory, ttlMs: SESSION_MS, newName });
-    this.#expiry = new SessionExpiry(this.group, SESSION_MS);
+    this.#expiry = new SessionExpiry(this.group, SESSION_MS, () => this.group.isLeader());
     log.onAppend(() => this.follow());
     this.follow();
   }

@@ -8,6 +8,7 @@ import { isRaftCoreError } from '../../core/errors.ts';
 import { createMessage } from '../../core/message.ts';
 import type { LogIndex, Message, NodeId } from '../../core/types.ts';
 import { isRaftError } from '../errors.ts';
+import type { Problem } from '../health/problem.ts';
 import type { NodeParts } from '../node-parts.ts';
 import { differ, summarize } from './digest.ts';
 import type { MachineSummary } from './digest.ts';
@@ -27,7 +28,10 @@ export class StateComparison<Result> {
   readonly #loop: NodeParts<Result>;
   /** The newest summary of each member. */
   readonly #notes = new Map<NodeId, Note>();
-  readonly #differing = new Set<NodeId>();
+  /** The members whose state differs from this one, each with the entry at which that was found. */
+  readonly #differing = new Map<NodeId, LogIndex>();
+  /** Members that had one common state, but not the state of this member. */
+  #opposing: readonly NodeId[] = [];
   readonly #electionMs: number;
   /** Entries up to this one are from before the start. */
   readonly #startIndex: LogIndex;
@@ -45,10 +49,42 @@ export class StateComparison<Result> {
     this.#startIndex = logStore.lastIndex();
     this.#waitingSince = clock.now();
     loop.events.on('snapshotInstalled', () => void (this.#waitMs = this.#electionMs));
+    loop.events.on('membershipChange', () => {
+      for (const id of this.#notes.keys()) {
+        if (loop.directory.get(id) !== undefined) continue;
+        this.#notes.delete(id);
+        this.#differing.delete(id);
+      }
+    });
   }
 
   get #isEnabled(): boolean {
-    return this.#loop.events.has('stateDiffers') && this.#loop.directory.list().length > 1;
+    const { events, monitor, directory } = this.#loop;
+    return (events.has('stateDiffers') || monitor.isWatched) && directory.list().length > 1;
+  }
+
+  /** A member stops being ready only if the difference is certain, and a majority agrees on another state. */
+  problems(hasExactSnapshots: boolean): readonly Problem[] {
+    const { id, stateMachine } = this.#loop.options;
+    const isCertain =
+      hasExactSnapshots ||
+      stateMachine.smallMachineHooks !== undefined ||
+      this.#notes.get(id)?.summary?.isCertain === true;
+    const doubt = isCertain
+      ? ''
+      : '; if equal states can have different snapshots, add the method stateDigest instead';
+    const repair = 'move its data away, and start it again';
+    const differences = [...this.#differing].map(([member, index]) => ({
+      message: `the state of member ${member} differs from member ${id} at entry ${index}: stop the member that is wrong, ${repair}${doubt}`,
+    }));
+    if (!isCertain || !this.#isOutvotedBy(this.#opposing)) return differences;
+    const message = `member ${id} is not ready, because a majority agrees on another state: stop it, ${repair}`;
+    return [...differences, { message, effect: 'unready' }];
+  }
+
+  #isOutvotedBy(members: readonly NodeId[]): boolean {
+    const { voters } = this.#loop.directory.confState;
+    return 2 * voters.filter((id) => members.includes(id) && this.#differing.has(id)).length > voters.length;
   }
 
   tick(): void {
@@ -116,19 +152,27 @@ export class StateComparison<Result> {
 
   #take(from: NodeId, note: Note): void {
     if (!note.summary) return this.#appendEmpty();
-    const { options, events } = this.#loop;
+    const { options, events, directory, monitor } = this.#loop;
+    if (directory.get(from) === undefined) return;
+    const byDigest = new Map<string, readonly NodeId[]>();
     const own = this.#notes.set(from, note).get(options.id);
     for (const [member, { index, summary }] of this.#notes) {
       if (member === options.id || index !== note.index || index !== own?.index || !summary || !own.summary)
         continue;
       this.#waitingSince = options.clock.now();
       this.#waitMs = this.#intervalMs;
+      // Another version proves neither a difference nor its end.
+      if (summary.kind !== own.summary.kind) continue;
+      byDigest.set(summary.digest, [...(byDigest.get(summary.digest) ?? []), member]);
       if (!differ(own.summary, summary)) this.#differing.delete(member);
       else if (!this.#differing.has(member)) {
-        this.#differing.add(member);
+        this.#differing.set(member, index);
         events.emit('stateDiffers', { member, index });
       }
     }
+    const opposing = [...byDigest.values(), this.#opposing];
+    this.#opposing = opposing.find((members) => this.#isOutvotedBy(members)) ?? [];
+    monitor.report();
   }
 
   #appendEmpty(): void {

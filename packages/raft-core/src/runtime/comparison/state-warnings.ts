@@ -6,11 +6,13 @@
  */
 import { describeError } from '../errors.ts';
 import type { RaftEventEmitter } from '../events.ts';
+import type { Problem, ProblemList } from '../health/problem.ts';
 import type { ResolvedNodeOptions } from '../options.ts';
 
 interface Node {
   readonly options: ResolvedNodeOptions<unknown>;
   readonly events: RaftEventEmitter;
+  readonly monitor: Pick<ProblemList, 'report'>;
   readonly applyWorker: { readonly appliedIndex: number };
 }
 
@@ -20,7 +22,7 @@ export class StateWarnings {
   readonly #loop: Node;
   #checkedIndex = 0;
   #checkAt = -Infinity;
-  #isFailing = false;
+  #failure: string | undefined;
 
   constructor(loop: Node) {
     this.#loop = loop;
@@ -44,22 +46,25 @@ export class StateWarnings {
   }
 
   snapshotSucceeded(): void {
-    this.#isFailing = false;
+    this.#failure = undefined;
   }
 
   /** Reports the first failure of a series. */
   snapshotFailed(error: unknown): void {
-    if (this.#isFailing) return;
-    this.#isFailing = true;
-    this.#warn(
-      `the state cannot be saved or compared at entry ${this.#loop.applyWorker.appliedIndex}: ${describeError(error)}`,
-    );
+    if (this.#failure !== undefined) return;
+    this.#failure = `the state cannot be saved or compared at entry ${this.#loop.applyWorker.appliedIndex}: ${describeError(error)}`;
+    this.#warn(this.#failure);
+  }
+
+  problems(): readonly Problem[] {
+    const messages = this.#loop.options.stateMachine.smallMachineHooks?.currentWarnings?.() ?? [];
+    return messages.concat(this.#failure ?? []).map((message) => ({ message }));
   }
 
   #warn(message: string): void {
-    const { events } = this.#loop;
-    if (events.has('stateWarning')) return events.emit('stateWarning', { message });
-    const runtime = globalThis as { process?: { emitWarning?(message: string, type: string): void } };
-    runtime.process?.emitWarning?.(message, 'RaftWarning');
+    const { events, monitor } = this.#loop;
+    if (!events.has('stateWarning') && !events.has('warning')) return events.emitWarning(message);
+    events.emit('stateWarning', { message });
+    monitor.report();
   }
 }

@@ -1,5 +1,6 @@
 /** Checks whether a member can receive traffic. */
 import type { Participation } from '../handshake/participation.ts';
+import type { Clock } from '../interfaces.ts';
 import { systemClock } from '../system-clock.ts';
 
 /** A learner never votes, so it is ready while it joins. */
@@ -24,7 +25,10 @@ export interface ReadinessSources {
  * Returns a function that resolves with the reasons against traffic, or with an empty list. Simultaneous calls share
  * one request to the majority.
  */
-export function readiness(sources: ReadinessSources): () => Promise<readonly string[]> {
+export function readiness(
+  sources: ReadinessSources,
+  clock: Clock = systemClock,
+): () => Promise<readonly string[]> {
   const { facts, stopping, fatal, refusal, waiting, caughtUp, timeoutMs } = sources;
   let underWay: Promise<string | undefined> | undefined;
   const lagging = async (): Promise<string | undefined> => {
@@ -36,7 +40,7 @@ export function readiness(sources: ReadinessSources): () => Promise<readonly str
     const limit = `${String(timeoutMs)} ms`;
     return await new Promise((resolve) => {
       const late = `this member did not apply all committed entries within ${limit}`;
-      const cancel = systemClock.setTimer(timeoutMs, () => resolve(late));
+      const cancel = clock.setTimer(timeoutMs, () => resolve(late));
       void done.then(resolve).finally(cancel);
     });
   };

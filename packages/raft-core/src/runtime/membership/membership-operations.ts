@@ -1,6 +1,6 @@
 import type { ConfState, Entry, LogIndex, Term } from '../../core/types.ts';
 import type { ProposalPosition } from '../../core/rawnode.ts';
-import { RaftError } from '../errors.ts';
+import { describeTimeout, RaftError, type Explain } from '../errors.ts';
 import { pending } from './membership-rules.ts';
 import { undecided } from '../refusal.ts';
 
@@ -72,10 +72,10 @@ export class MembershipOperations {
     }
   }
 
-  expire(now: number, timeoutMs: number): void {
+  expire(now: number, timeoutMs: number, explain: Explain): void {
     if (timeoutMs === 0 || this.#operation === undefined || now - this.#operation.startedAt < timeoutMs)
       return;
-    this.#finish(unknown(`there was no outcome within ${timeoutMs} ms`));
+    this.#finish(unknown(describeTimeout(timeoutMs, explain)));
   }
 
   fail(error: RaftError): void {

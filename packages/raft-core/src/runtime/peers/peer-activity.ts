@@ -8,6 +8,7 @@ export class PeerActivity {
   readonly #self: NodeId;
   readonly #silentAfterMs: number;
   readonly #heardAt = new Map<NodeId, number>();
+  readonly #lost = new Set<NodeId>();
 
   constructor(clock: Clock, self: NodeId, silentAfterMs: number) {
     this.#clock = clock;
@@ -17,17 +18,24 @@ export class PeerActivity {
 
   heard(peer: NodeId): void {
     this.#heardAt.set(peer, this.#clock.now());
+    this.#lost.delete(peer);
   }
 
   lost(peer: NodeId): void {
     this.#heardAt.delete(peer);
+    this.#lost.add(peer);
   }
 
-  /** Returns true for this node, and for peers that were heard from within an election timeout. */
-  responds(peer: NodeId): boolean {
+  /** Returns true if the transport has reported a failure since the peer's last message. */
+  isLost(peer: NodeId): boolean {
+    return this.#lost.has(peer);
+  }
+
+  /** Returns true for this node, and for peers that were heard from within `withinMs`, by default an election timeout. */
+  responds(peer: NodeId, withinMs: number = this.#silentAfterMs): boolean {
     if (peer === this.#self) return true;
     const at = this.#heardAt.get(peer);
-    return at !== undefined && this.#clock.now() - at <= this.#silentAfterMs;
+    return at !== undefined && this.#clock.now() - at <= withinMs;
   }
 
   /** Returns the responding voter, other than this node, with the longest log. */

@@ -1,5 +1,5 @@
 import type { Entry, LogIndex, Term } from '../../core/types.ts';
-import { OverloadedError, RaftError } from '../errors.ts';
+import { describeTimeout, OverloadedError, RaftError, type Explain } from '../errors.ts';
 import type { Clock } from '../interfaces.ts';
 import { undecided } from '../refusal.ts';
 
@@ -178,9 +178,14 @@ export class ProposalTracker<Result> {
   }
 
   /** Fails the proposals that have exceeded the timeout. */
-  expire(): void {
-    if (this.#timeoutMs > 0)
-      this.abandon(this.#timeoutMs, `there was no outcome within ${this.#timeoutMs} ms`);
+  expire(explain: Explain): void {
+    const [oldest] = this.#inLog.values();
+    if (
+      this.#timeoutMs > 0 &&
+      oldest !== undefined &&
+      oldest.proposedAt <= this.#clock.now() - this.#timeoutMs
+    )
+      this.abandon(this.#timeoutMs, describeTimeout(this.#timeoutMs, explain));
   }
 
   /** Fails what was proposed at least `ageMs` ago and is in the log. */

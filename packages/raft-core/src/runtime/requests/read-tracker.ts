@@ -1,5 +1,5 @@
 import type { LogIndex } from '../../core/types.ts';
-import { OverloadedError, RaftError } from '../errors.ts';
+import { OverloadedError, RaftError, type Explain } from '../errors.ts';
 import type { Clock } from '../interfaces.ts';
 
 interface PendingRead {
@@ -92,14 +92,15 @@ export class ReadTracker {
   }
 
   /** Repeats unanswered requests and fails the reads that have exceeded the timeout. */
-  tick(ask: (context: Uint8Array) => void): void {
+  tick(ask: (context: Uint8Array) => void, explain: Explain): void {
     const now = this.#clock.now();
     for (const round of this.#rounds) {
       const expired = round.reads.filter((read) => now - read.askedAt >= this.#timeoutMs);
       if (expired.length > 0) {
         round.reads = round.reads.filter((read) => now - read.askedAt < this.#timeoutMs);
         this.#pending -= expired.length;
-        for (const read of expired) read.reject(this.#timedOut(round));
+        const cause = explain();
+        for (const read of expired) read.reject(this.#timedOut(round, cause));
       }
       if (round.reads.length === 0) {
         this.#forgetContexts(round);
@@ -132,12 +133,12 @@ export class ReadTracker {
     round.contexts.length = 0;
   }
 
-  #timedOut(round: Round): RaftError {
+  #timedOut(round: Round, cause: string | undefined): RaftError {
     return new RaftError(
       'readTimeout',
       round.index === undefined
-        ? `reading: no leader confirmed the read within ${this.#timeoutMs} ms; is there a quorum?`
-        : `reading: index ${round.index} is confirmed but was not applied here within ${this.#timeoutMs} ms`,
+        ? `reading: no leader confirmed the read within ${this.#timeoutMs} ms; ${cause ?? 'is there a quorum?'}`
+        : `reading: index ${round.index} is confirmed but was not applied here within ${this.#timeoutMs} ms${cause === undefined ? '' : `; ${cause}`}`,
     );
   }
 

@@ -86,6 +86,7 @@ export function createStateMachine<State extends object, Result>(options: {
       copyResultsIf: (test) => void (isAwaited = test),
       checkState: () => new ObjectGraph(state.value).addDetails(),
       takeWarnings: () => state.takeWarnings(),
+      currentWarnings: () => state.currentWarnings(),
     },
   };
 }

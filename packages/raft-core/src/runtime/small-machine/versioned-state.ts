@@ -28,7 +28,7 @@ export class VersionedState<State extends object> {
   #version: number;
   /** Differences from the initial state that came from the snapshot of an earlier release. */
   #outdated: ReadonlySet<string> = new Set();
-  #isReported = true;
+  #reported: readonly string[] = [];
   readonly #warnings: string[] = [];
 
   /** Throws `invalidArgument` if the initial state has a function or an instance of a class. */
@@ -71,12 +71,18 @@ export class VersionedState<State extends object> {
     this.#version = version;
   }
 
-  /** Returns each warning once. An outdated shape is no problem while its migration is still to come. */
+  /** Returns each warning once. */
   takeWarnings(): readonly string[] {
-    const warnings = this.#warnings.splice(0);
-    if (this.#isReported || (this.#migrate !== undefined && this.#version < this.#newest)) return warnings;
-    this.#isReported = true;
-    if (this.#outdated.size === 0) return warnings;
+    const reported = this.#reported;
+    this.#reported = this.currentWarnings();
+    return this.#reported.filter((warning) => !reported.includes(warning));
+  }
+
+  /** An outdated shape is no problem while its migration is still to come. */
+  currentWarnings(): readonly string[] {
+    const warnings = this.#warnings;
+    if (this.#outdated.size === 0 || (this.#migrate !== undefined && this.#version < this.#newest))
+      return warnings;
     const differences = [...this.#outdated].slice(0, SHOWN_DIFFERENCES).join(', ');
     const advice = 'raise machineVersion, and convert the state in the function migrate';
     return [
@@ -95,8 +101,8 @@ export class VersionedState<State extends object> {
 
   #noteOutdated(intended: readonly string[] | undefined): void {
     const known = new Set(intended);
+    this.#reported = this.#reported.filter((warning) => this.#warnings.includes(warning));
     this.#outdated = new Set(this.#differences().filter((each) => !known.has(each)));
-    this.#isReported = false;
   }
 
   #differences(): readonly string[] {

@@ -1,5 +1,5 @@
 import type { SnapshotMetadata } from '../../core/types.ts';
-import { RaftError } from '../errors.ts';
+import { describeError, RaftError } from '../errors.ts';
 import type { Clock, Member, SnapshotMeta, SnapshotStore, StoredSnapshot } from '../interfaces.ts';
 import { isTemporary } from '../refusal.ts';
 import type { ApplyWorker } from './apply-worker.ts';
@@ -43,6 +43,7 @@ export class Snapshotter {
   /** The current save or installation. They exclude each other. */
   #busy: Promise<void> | undefined;
   #stopped = false;
+  #obstacle: string | undefined;
 
   constructor(
     store: SnapshotStore,
@@ -61,6 +62,11 @@ export class Snapshotter {
   /** Returns the last applied entry and the membership at it. */
   point(): SnapshotPoint {
     return this.#hooks.point();
+  }
+
+  /** Why the last attempt has failed, while a snapshot waits for its retry. */
+  get obstacle(): string | undefined {
+    return this.#obstacle;
   }
 
   noteApplied(entries: number, bytes: number): void {
@@ -117,6 +123,7 @@ export class Snapshotter {
     const running = work();
     this.#occupy(running);
     await running;
+    this.#obstacle = undefined;
     this.#reset();
   }
 
@@ -155,10 +162,12 @@ export class Snapshotter {
     const startedAt = this.#clock.now();
     try {
       const stored = await this.#write(metaAt, isOptional ? () => (canContinue = false) : undefined);
+      this.#obstacle = undefined;
       this.#hooks.onSaved(stored, this.#clock.now() - startedAt);
       return stored;
     } catch (error) {
       if (isTemporary(error)) {
+        this.#obstacle = describeError(error);
         this.#wanted = true;
         this.#notBefore = this.#clock.now() + RETRY_MS;
       } else if (canContinue) {
