@@ -125,6 +125,7 @@ test('a leader that cannot start the export reports the reason and retries', asy
   let busy = 2;
   const reading = {
     on: node.on.bind(node),
+    whileLeading: node.whileLeading.bind(node),
     status: node.status.bind(node),
     snapshot: node.snapshot.bind(node),
     linearizableRead: () => {

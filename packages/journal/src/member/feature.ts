@@ -25,25 +25,20 @@ export const methodsOf = (features: readonly JournalFeature[]): RpcMethods<Calle
 
 /** Runs the jobs whenever this member leads. Returns a function that ends them for good. */
 export function runLeaderJobs(member: JournalMember, features: readonly JournalFeature[]): () => void {
-  const { catchUp, clock, group, journal, log, refusal } = member;
+  const { clock, group, journal, log, refusal } = member;
   const jobs = features.flatMap((feature) => feature.jobs ?? []);
-  /** Counts the changes of the role, so that no job starts after its leadership. */
-  let changes = 0;
-  const begin = async (change: number): Promise<void> => {
-    await catchUp();
+  const stop = (): void => jobs.forEach((job) => job.stop?.());
+  const end = group.node.whileLeading(async ({ signal }) => {
+    signal.addEventListener('abort', stop);
     clock.continueFrom(timestampToMs(journal().clock) ?? 0);
-    if (change === changes && refusal() === undefined) await Promise.all(jobs.map((job) => job.start()));
-  };
-  const follow = ({ role }: { readonly role: string }): void => {
-    changes += 1;
-    if (role !== 'leader') for (const job of jobs) job.stop?.();
-    else
-      begin(changes).catch((err: unknown) => log.debug({ err }, 'leadership ended before its tasks started'));
-  };
-  group.node.on('roleChange', follow);
-  follow(group.node.status());
+    if (refusal() !== undefined) return;
+    // A rejection would stop the other jobs too.
+    await Promise.all(jobs.map(async (job) => await job.start())).catch((err: unknown) =>
+      log.debug({ err }, 'leadership ended before its tasks started'),
+    );
+  });
   return () => {
-    group.node.off('roleChange', follow);
-    follow({ role: 'stopping' });
+    end();
+    stop();
   };
 }

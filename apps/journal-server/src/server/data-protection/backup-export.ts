@@ -60,7 +60,7 @@ interface Opened {
 }
 
 export interface ExportedGroup {
-  readonly node: Pick<RaftNode<unknown>, 'on' | 'status' | 'snapshot' | 'linearizableRead'>;
+  readonly node: Pick<RaftNode<unknown>, 'on' | 'status' | 'snapshot' | 'linearizableRead' | 'whileLeading'>;
   readonly snapshots: Pick<SnapshotStore, 'read' | 'load'>;
   readonly logStore: Pick<LogStore, 'firstIndex' | 'entries'>;
 }
@@ -121,11 +121,12 @@ export class BackupExport {
     if (options.config.backup.url === '') return;
     const { node } = options.group;
     node.on('applied', ({ toIndex }) => this.#lag.applied(toIndex, performance.now()));
-    node.on('roleChange', ({ role }) => {
-      if (role === 'leader') void this.#begin();
-      else if (this.#leading) void this.#end(options.config.limits.drainTimeout);
+    node.whileLeading(({ signal, term }) => {
+      signal.addEventListener('abort', () => {
+        if (this.#leading) void this.#end(options.config.limits.drainTimeout);
+      });
+      return this.#begin(term);
     });
-    if (node.status().role === 'leader') void this.#begin();
     this.#lagTimer = setInterval(() => this.#watchLag(), LAG_CHECK_MS).unref();
   }
 
@@ -161,8 +162,8 @@ export class BackupExport {
    * nothing. Resolves with a restore point of the present state. Rejects with `BackupError`.
    */
   async startNew(signal: AbortSignal): Promise<SnapshotUpload> {
-    const term = this.#term;
     await this.#prepare();
+    const term = this.#term;
     const { repository, claim } = await this.#open();
     const identity = await repository.claim(this.#options.config.cluster.id, new Date().toISOString());
     if (term === undefined || !this.#leads(term))
@@ -217,10 +218,9 @@ export class BackupExport {
   }
 
   /** Starts the export. Repeats this during the leadership until it succeeds. */
-  async #begin(): Promise<void> {
+  async #begin(number: number): Promise<void> {
     if (this.#stopping.signal.aborted) return;
     const { node } = this.#options.group;
-    const { term: number } = node.status();
     const term: ExportTerm = new ExportTerm({
       term: number,
       log: this.#committed,
@@ -257,7 +257,7 @@ export class BackupExport {
   /** Rejects if this member cannot export now. */
   async #prepare(): Promise<void> {
     this.#requireSoundState();
-    // First apply everything that earlier leaders committed.
+    // A retry or a request can come long after the election, and another member may lead by then.
     await this.#options.group.node.linearizableRead();
     await this.#open();
   }

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import type { CommandResult } from '@pact-journal/journal-state';
 import { COMMAND_SIZE_BYTES_MAX } from '@pact-journal/journal-state/internal/commands';
 import {
+  RaftError,
   RaftNode,
   toLogIndex,
   isRaftError,
@@ -94,6 +95,8 @@ export class RaftGroup extends JournalGroup {
     this.#transport = transport;
     this.#config = config;
     this.#self = selfMember(config, version);
+    // The library's advice names its own options and methods. Operators get theirs from the alarms.
+    node.problems.configure({ explainsCalls: false });
     node.on('roleChange', ({ role }) => {
       // The new leader may commit what was proposed here. This member learns of it only when it can write its log again.
       const shortage = this.shortage();
@@ -310,21 +313,25 @@ export class RaftGroup extends JournalGroup {
    * Resolves when this member is the leader and has applied everything that was committed before. Also resolves if its cluster
    * turns out to duplicate an older one, because it will never lead then.
    */
-  async leads(): Promise<void> {
-    await new Promise<void>((resolve) => {
-      const check = (): void => {
-        if (this.node.status().role !== 'leader' && !this.isDuplicate()) return;
-        this.node.off('roleChange', check);
-        this.node.off('participationChange', check);
-        resolve();
+  leads(): Promise<void> {
+    const { node } = this;
+    return new Promise((resolve, reject) => {
+      const finish = (error?: Error): void => {
+        endJob();
+        node.off('roleChange', check);
+        node.off('participationChange', check);
+        if (error === undefined) resolve();
+        else reject(error);
       };
-      this.node.on('roleChange', check);
-      this.node.on('participationChange', check);
+      const check = (): void => {
+        const { lifecycle, fatal } = node.status();
+        if (this.isDuplicate()) finish();
+        else if (lifecycle !== 'running') finish(fatal ?? new RaftError('stopped', 'the node was stopped'));
+      };
+      const endJob = node.whileLeading(() => finish());
+      node.on('roleChange', check);
+      node.on('participationChange', check);
       check();
-    });
-    if (this.isDuplicate()) return;
-    await this.node.linearizableRead().catch((error: unknown) => {
-      if (!this.isDuplicate()) throw error;
     });
   }
 

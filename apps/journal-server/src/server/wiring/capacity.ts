@@ -41,6 +41,7 @@ export function capacityChecks(
     alarms,
     log,
   });
+  // `whileLeading` would be too late: with full disks, a new leader cannot commit its first entry.
   node.on('roleChange', ({ role }) => (role === 'leader' ? space.begin() : space.end()));
   // The client exists only after these checks.
   queueMicrotask(() => group.whoLeads() ?? space.begin());
