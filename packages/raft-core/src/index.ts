@@ -64,6 +64,7 @@ export type {
 export type { MembershipChange } from './runtime/membership/membership-rules.ts';
 export { entriesSizeBytes, entrySizeBytes, messageSizeBytes } from './runtime/peers/message-size.ts';
 export type { Participation } from './runtime/handshake/participation.ts';
+export type { NodeHealth } from './runtime/health/problem.ts';
 export type { Bootstrap, RaftNodeOptions } from './runtime/options.ts';
 export type { Committed } from './runtime/requests/proposal-tracker.ts';
 export { RaftNode } from './runtime/raft-node.ts';

@@ -3,7 +3,7 @@ import type { RawNodeConfig } from './config.ts';
 import type { BootstrapPeer } from './raft/bootstrap.ts';
 
 /** A {@link RawNodeConfig} as an argument. */
-export interface PlainConfig extends Omit<RawNodeConfig, 'id' | 'applied'> {
+export interface PlainRawConfig extends Omit<RawNodeConfig, 'id' | 'applied'> {
   /** The node's id, from 1. */
   readonly id: number;
   /** The last index that the state machine has applied: from the storage's compacted index to its commit index. Default 0. */

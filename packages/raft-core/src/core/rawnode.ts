@@ -44,7 +44,7 @@ import { NO_INDEX, NO_TERM, shiftIndex } from './ids.ts';
 import { entriesSize } from './log/entry-size.ts';
 import { isLocalMessage, isLocalTarget, isResponseMessage, newMessage } from './message.ts';
 import type { MutableMessage } from './message.ts';
-import type { PlainConfig, PlainPeer } from './plain-inputs.ts';
+import type { PlainPeer, PlainRawConfig } from './plain-inputs.ts';
 import { bootstrap } from './raft/bootstrap.ts';
 import type { BootstrapPeer } from './raft/bootstrap.ts';
 import { applyConfChange } from './raft/membership.ts';
@@ -114,7 +114,7 @@ export class RawNode {
   #stepsOnAdvance: Message[] = [];
 
   /** Restores the state from `config.storage`. Throws `invalidConfig`. */
-  constructor(config: PlainConfig) {
+  constructor(config: PlainRawConfig) {
     const resolved = resolveConfig(config as RawNodeConfig);
     const raft = new Raft(resolved);
     const { hardState, confState } = resolved.storage.initialState();

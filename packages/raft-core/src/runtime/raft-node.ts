@@ -15,6 +15,13 @@ import { describeStatus } from './describe-status.ts';
 import { isTemporary } from './refusal.ts';
 import type { RaftStatus } from './status.ts';
 
+// Programs must also compile without the types of Node.js and without the library esnext.disposable.
+declare global {
+  interface SymbolConstructor {
+    readonly asyncDispose: unique symbol;
+  }
+}
+
 /** A stop that replaces damaged files can take this many times `stopTimeoutMs`. */
 const REPAIR_PERIODS = 12;
 const encoder = new TextEncoder();

@@ -1,7 +1,7 @@
 /**
  * Runs the jobs of `RaftNode.whileLeading`.
  *
- * A new leader can lack commands that its predecessor has acknowledged. It has them all when it has applied an entry of its own
+ * A new leader can lack commands that its predecessor has acknowledged. It has them all when it has applied an entry of its
  * term. That can take long enough for another election, so a linearizable read then confirms the leadership. A read that fails is
  * repeated, so no job is skipped.
  */
