@@ -76,6 +76,8 @@ export interface RolloutStep {
   readonly off?: readonly ComputeNodeId[];
   /** For `undo`, for a `settle` that a person has caused, and for a `pause` that failures have caused. */
   readonly reason?: string;
+  /** For `acknowledge`: the site was applied again, without changes. Its Git version, or empty. @internal */
+  readonly revision?: string;
   /** For `wave`: the rollouts that share its reboot. Each gets a `wave` with `lead` in the same command. @internal */
   readonly shared?: readonly number[];
   /** After an undo, `revert` takes the change from drained nodes, `reboot` lets some nodes reboot again, and `settle` ends both. */
@@ -91,6 +93,7 @@ export interface RolloutStep {
     | 'rest'
     | 'replace'
     | 'rebase'
+    | 'acknowledge'
     | NodeStep;
   /** For `observe`: replaces the rollout's survey. */
   readonly survey?: Survey;
@@ -130,6 +133,8 @@ export interface RolloutStatus {
   readonly ended_by?: number;
   /** The rollout whose end this one waits for. */
   readonly blocked_by?: number;
+  /** The nodes or rollouts behind `reason`, and since when the rollout has waited for them. */
+  readonly wait?: { readonly names: string; readonly since: string };
   /** The entries that have replaced the change, or a part of it. */
   readonly replaced_by?: readonly number[];
   /** What the nodes that have not passed do now, across all changes. `since` is the earliest start of that phase. */

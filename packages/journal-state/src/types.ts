@@ -146,7 +146,10 @@ export interface NewConfigEntry {
   /** Only a Commit, a Rollback, a BootConfig and their PendingApproval can have a list of nodes. */
   readonly scope: EntryScope;
   readonly author: Author;
-  /** An earlier entry that this one follows. For a Rollback, the entry whose configuration is restored. */
+  /**
+   * An earlier entry that this one follows. From feature level 16 on, a configuration entry without one gets the previous configuration
+   * entry. For a Rollback, the entry whose configuration is restored.
+   */
   readonly parent: EntrySeq | null;
   readonly state_delta: StateDelta | null;
   readonly policy_ref: string | null;

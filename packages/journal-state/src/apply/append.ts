@@ -20,7 +20,7 @@ import { proposalOf } from './approval.ts';
 import { NO_VCLUSTERS } from './outcome.ts';
 import type { StateChanges } from './outcome.ts';
 import { checkPending } from './quota.ts';
-import { RULES_FOR_KEPT_ORIGINS, RULES_FOR_LASTING_DRIFT } from '../parse/rules.ts';
+import { RULES_FOR_KEPT_ORIGINS, RULES_FOR_OPEN_CHANGES, RULES_FOR_LASTING_DRIFT } from '../parse/rules.ts';
 import { withFields } from '../intent/policies.ts';
 import { entrySeq } from '../parse/fields.ts';
 import { sameRequest } from './merged.ts';
@@ -124,9 +124,18 @@ function appendPolicies(tables: Tables, entry: NewConfigEntry, { policies = [] }
   }
 }
 
+/** Links a configuration entry to the previous one. A rollback keeps its target, and an author's own parent stays. */
+function linked({ entries, featureLevel, rules }: Tables, entry: NewConfigEntry): NewConfigEntry {
+  const { entry_type, parent } = entry;
+  const isLinked = Math.min(featureLevel, rules) >= RULES_FOR_OPEN_CHANGES && parent === null;
+  return isLinked && entry_type !== 'Rollback' && changesConfiguration(entry_type)
+    ? entries.linked(entry)
+    : entry;
+}
+
 function appendChange(tables: Tables, given: NewConfigEntry, extras: EntryExtras, change: Change): Appended {
   if (changesConfiguration(given.entry_type)) appendPolicies(tables, given, change);
-  const entry = tables.entries.append(given, tables.clock, SEVERAL_NODES, extras);
+  const entry = tables.entries.append(linked(tables, given), tables.clock, SEVERAL_NODES, extras);
   const { sequence } = entry;
   const layers = tables.layersFor(entry);
   if (!changesConfiguration(entry.entry_type)) {
@@ -164,7 +173,7 @@ export function append(
         ...(tables.rules >= RULES_FOR_KEPT_ORIGINS && { keeps_origins: true }),
         keeps_until_changed: true,
       })
-    : tables.entries.append(entry, tables.clock, position, extras);
+    : tables.entries.append(linked(tables, entry), tables.clock, position, extras);
   const layers = known === undefined ? tables.scopes.layersFor(entry.scope) : [known];
   tables.follow(appended, layers);
   return { appended, layers };

@@ -172,7 +172,7 @@ function checkAtMost(count: number, limit: number, what: string): void {
 }
 
 /** Returns the first keys of a change. Returns undefined if its scopes have different ones, because all their readers see the message. */
-function keyWords({ groups, moves, policies = [], values }: Change): string | undefined {
+export function keyWords({ groups, moves, policies = [], values }: Change): string | undefined {
   const [only] = values;
   if (only === undefined || groups.length + moves.length + policies.length + values.length > 1)
     return undefined;

@@ -55,6 +55,7 @@ import { checkGroup, setGroup } from './group.ts';
 import { NO_CHANGES, OK, type ApplyOutcome, type StateChanges } from './outcome.ts';
 import { checkName, checkPending } from './quota.ts';
 import { reportNodes } from './report.ts';
+import { acknowledge, checkAcknowledgement } from './acknowledge.ts';
 import { checkStep, stepRollout } from './rollout.ts';
 import { changeSecrets, checkSecretCommand } from './secrets.ts';
 import {
@@ -455,8 +456,10 @@ const COMMANDS: { readonly [Type in JournalCommand['type']]: CommandRow<CommandO
       rollout: parseRolloutStep,
       type: () => 'StepRollout',
     }),
-    check: checkStep,
-    apply: (tables, command) => entryAppended(stepRollout(tables, command)),
+    check: (tables, command) =>
+      (command.rollout.step === 'acknowledge' ? checkAcknowledgement : checkStep)(tables, command),
+    apply: (tables, command) =>
+      entryAppended((command.rollout.step === 'acknowledge' ? acknowledge : stepRollout)(tables, command)),
     author: ({ author }) => author,
     sizeBytesMax: SIZE_LIMITS.changeBytes,
   },

@@ -219,6 +219,13 @@ const FEATURES: readonly Feature[] = [
   ),
 
   feature(15, 'use observers or required checks', usesObservers),
+  feature(
+    16,
+    'acknowledge a change',
+    (command) =>
+      command.type === 'StepRollout' &&
+      (command.rollout.step === 'acknowledge' || command.rollout.revision !== undefined),
+  ),
   feature(16, 'replace parts of open rollouts', (command) => 'supersedes' in command),
   feature(
     16,

@@ -96,6 +96,7 @@ export function stepRollout(tables: Tables, command: StepRollout): Appended {
       for (const shared of sharedWavesOf(command)) stepRollout(tables, shared);
       return appended;
     }
+    case 'acknowledge':
     case 'replace':
     case 'rebase':
       return refuse('rollout.step', 'a step that a command can take', rollout.step);

@@ -25,6 +25,17 @@ export const NODE_STATE_WORDS: Readonly<Record<RolloutNodeState, string>> = {
 export const isQueued = ({ blocked_by, state }: RolloutStatus): boolean =>
   state === 'running' && blocked_by !== undefined;
 
+const NAMES_LENGTH_MAX = 60;
+
+const inUtc = (timestamp: string): string => timestamp.slice(0, 19).replace('T', ' ');
+
+/** Returns what a rollout waits for, and since when. Members up to 0.19.0 report only the first. */
+export function waitWords({ reason, wait }: RolloutStatus, time = inUtc): string {
+  const { names = '', since } = wait ?? {};
+  const list = names.length > NAMES_LENGTH_MAX ? `${names.slice(0, NAMES_LENGTH_MAX)}…` : names;
+  return `waits for ${inSiteWords(reason)}${reason.endsWith(names) ? '' : ` (${list})`}${since === undefined ? '' : ` since ${time(since)}`}`;
+}
+
 /** Returns why an uncommitted rollout is paused, and what to do. */
 export const pauseWords = ({ name, reason }: RolloutStatus): string =>
   /^the (?:required )?check /u.test(reason)
@@ -32,10 +43,11 @@ export const pauseWords = ({ name, reason }: RolloutStatus): string =>
     : `waits for ${inSiteWords(reason)}`;
 
 /** Returns what happens to the late nodes of a committed rollout, or undefined if there are none. */
-export function catchUpWords({ catch_up, ended_by, name, reason }: RolloutStatus): string | undefined {
+export function catchUpWords(status: RolloutStatus): string | undefined {
+  const { catch_up, ended_by, name, reason } = status;
   if (catch_up === undefined) return undefined;
   if (catch_up === 'resting') return 'the other nodes catch up when they are back';
   if (catch_up === 'running')
-    return `late nodes are catching up${reason === '' ? '' : `; waits for ${inSiteWords(reason)}`}`;
+    return `late nodes are catching up${reason === '' ? '' : `; ${waitWords(status)}`}`;
   return `the catch-up is paused${reason === '' ? '' : ` (${inSiteWords(reason)})`}: continue with "pact-journal rollout resume ${name}", or revert with "pact-journal rollback --change ${String(ended_by)}"`;
 }

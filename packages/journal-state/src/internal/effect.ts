@@ -4,3 +4,4 @@ export * from '../effect/item-words.ts';
 export * from '../config/site-kinds.ts';
 export * from '../effect/searched-lines.ts';
 export type { ChangeOutcome, DeliveryOptions, ReplacedRollout } from '../submission-types.ts';
+export * from '../effect/change-words.ts';

@@ -2,7 +2,7 @@ import { decodeUtf8, encodeUtf8 } from '../canonical.ts';
 import type { Sha256 } from '../canonical.ts';
 import { JournalStateError, assert } from '../errors.ts';
 import { ENTRY_SIZE_BYTES_MAX } from '../limits.ts';
-import { ENTRY_TYPES, fieldAfterHash, unhashedEntry } from '../parse/entry.ts';
+import { changesConfiguration, ENTRY_TYPES, fieldAfterHash, unhashedEntry } from '../parse/entry.ts';
 import type { UnhashedEntry } from '../parse/entry.ts';
 import { entrySeq } from '../parse/fields.ts';
 import type { Steps } from '../steps.ts';
@@ -80,6 +80,8 @@ export class EntryLog {
 
   readonly #changeBytesMax: () => number;
   #foldsLists = false;
+  /** Snapshots do not store it. */
+  #newestConfig: number | undefined;
   #expected: { readonly entry: NewConfigEntry; readonly json: string } | undefined;
 
   /** `changeBytesMax`: returns the present limit for an entry with a `change`. */
@@ -119,6 +121,23 @@ export class EntryLog {
   /** Lets the next `append` reuse this JSON, if it gets the same entry in its normal form. @internal */
   expect(entry: NewConfigEntry, json: string): void {
     this.#expected = { entry, json };
+  }
+
+  /** Returns an entry without a parent with the newest configuration entry as its parent. @internal */
+  linked(entry: NewConfigEntry): NewConfigEntry {
+    this.#newestConfig ??= Math.max(
+      ...ENTRY_TYPES.filter(changesConfiguration)
+        .map((type) => this.ofType(type))
+        .map((list) => (list.length === 0 ? -1 : (list.at(list.length - 1) ?? -1))),
+    );
+    if (this.#newestConfig < 0) return entry;
+    const linked = { ...entry, parent: entrySeq(this.#newestConfig) };
+    if (this.#expected?.entry === entry)
+      this.expect(
+        linked,
+        this.#expected.json.replace(',"parent":null', `,"parent":${String(linked.parent)}`),
+      );
+    return linked;
   }
 
   /** Appends an entry in its normal form. @throws JournalStateError `tooLarge`. Then nothing is appended */
@@ -183,6 +202,7 @@ export class EntryLog {
     this.#rows.push(scope.number === SEVERAL_NODES.number ? this.#nodeLinks.nextPlace : scope.newest + 1);
     this.#rows.push(this.authors.add(principal, entry.sequence));
     this.#byType[type]?.push(entry.sequence);
+    if (changesConfiguration(entry.entry_type)) this.#newestConfig = entry.sequence;
   }
 
   /** Returns an entry, which must exist. */

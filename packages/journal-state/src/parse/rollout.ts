@@ -72,6 +72,11 @@ export const parseRolloutStep: Parser<RolloutStep> = objectOf<Omit<RolloutStep, 
   id: parseSequence,
   off: optional(parseMembers),
   reason: optional(textOf(4_096)),
+  revision: optional((json, path) =>
+    typeof json === 'string' && /^(?:[\da-f]{8,64}(?:-dirty)?)?$/u.test(json)
+      ? json
+      : refuse(path, 'a Git commit, or empty', json),
+  ),
   shared: optional(arrayOf(parseSequence, 'an array')),
   step: (json, path) =>
     oneOf(json, path, [
@@ -84,6 +89,7 @@ export const parseRolloutStep: Parser<RolloutStep> = objectOf<Omit<RolloutStep, 
       'reboot',
       'settle',
       'rest',
+      'acknowledge',
       ...NODE_STEPS,
     ]),
   survey: optional(

@@ -33,6 +33,10 @@ import { proposedType } from '../apply/approval.ts';
 import { moveWantsApproval } from '../apply/assignment.ts';
 import { groupWantsApproval } from '../apply/group.ts';
 import { checkRequired } from '../rollouts/guards.ts';
+import { ChangeQueries } from './changes/change-queries.ts';
+
+/** These remember what they have read. */
+const changeQueries = new WeakMap<Tables, ChangeQueries>();
 
 export class ReviewQueries {
   readonly #tables: Tables;
@@ -47,6 +51,13 @@ export class ReviewQueries {
     check: (command: JournalCommand) => CommandResult | undefined,
   ): Steps<CommandResult | undefined> {
     return checkSteps(this.#tables, command, check);
+  }
+
+  /** @internal */
+  get changes(): ChangeQueries {
+    const known = changeQueries.get(this.#tables) ?? new ChangeQueries(this.#tables);
+    changeQueries.set(this.#tables, known);
+    return known;
   }
 
   /** See `reachOf`. */

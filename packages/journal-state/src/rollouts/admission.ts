@@ -15,6 +15,7 @@ import { isReservedFor } from './drains.ts';
 import { limitPerKind } from './order.ts';
 import { rebootOf } from './settings.ts';
 import { isOccupied } from './phases.ts';
+import type { WaitCause } from './facts.ts';
 
 type Nodes = readonly ComputeNodeId[];
 
@@ -27,7 +28,7 @@ export type NextNodes =
       readonly shared?: readonly number[];
     }
   | { readonly step: 'enlist' | 'prepare' | 'invite' | 'reserve'; readonly nodes: Nodes }
-  | { readonly step: 'wait'; readonly waitsFor: string }
+  | { readonly step: 'wait'; readonly waitsFor: string; readonly awaited: WaitCause }
   | { readonly step: 'complete' };
 
 /** The first wave waits this long for a node that is between two requests, so that it always begins with the same node. */
@@ -37,18 +38,24 @@ const UNSURE_SHARE = 0.01;
 /** How many busy nodes drain for each place of `maxDown`, and for a canary. A time limit does not tell which job really ends first. */
 const INVITED_PER = { place: 32, canary: 8 };
 
-const wait = (waitsFor: string): NextNodes => ({ step: 'wait', waitsFor });
+const wait = (waitsFor: string, nodes: Nodes, isForOthers = false): NextNodes => ({
+  step: 'wait',
+  waitsFor,
+  awaited: { nodes, isForOthers },
+});
+const waitForOthers = (nodes: Nodes): NextNodes => wait('another rollout', nodes, true);
 
 const waitForUnsure = (unsure: Nodes): NextNodes =>
-  wait(`nodes that are not connected, until they count as off: ${foldNames(unsure).slice(0, 200)}`);
+  wait(`nodes that are not connected, until they count as off: ${foldNames(unsure).slice(0, 200)}`, unsure);
 
 const waitForAny = ({ by, facts }: Census): NextNodes =>
   wait(
     `a connected node ${by.off.some(facts.isInEmergency) ? 'without an emergency' : 'that can try the change'}`,
+    by.off,
   );
 
-const waitForWave = ({ rollout }: Census): NextNodes =>
-  wait(`the nodes of wave ${String(rollout.waves.length)}`);
+const waitForWave = ({ checking, rollout }: Census): NextNodes =>
+  wait(`the nodes of wave ${String(rollout.waves.length)}`, checking);
 
 export function* admit(census: Census): Steps<NextNodes> {
   const { by, checking, facts, remaining, rollout, settings } = census;
@@ -63,14 +70,14 @@ export function* admit(census: Census): Steps<NextNodes> {
     remaining.indexOf(first) < remaining.indexOf(by.ready[0] ?? '') &&
     !mustDrain(census, first)
   )
-    return wait(`the next request of ${first}`);
+    return wait(`the next request of ${first}`, [first]);
   if (settings.tracksNodes) return (yield* oneByOne(census)) ?? afterTheOthers(census);
   return remaining.length === 0 ? { step: 'complete' } : yield* wholeWave(census);
 }
 
 function allAtOnce(census: Census): NextNodes {
   const { elsewhere, off, ready, soon, unsure } = census.by;
-  if (soon.length > 0) return wait('the nodes to prepare');
+  if (soon.length > 0) return wait('the nodes to prepare', soon);
   if (unsure.length > UNSURE_SHARE * census.remaining.length) return waitForUnsure(unsure);
   return ready.length === 0
     ? waitForAny(census)
@@ -88,7 +95,8 @@ function* wholeWave(census: Census): Steps<NextNodes> {
     (plan.reboot !== undefined && unsure.length > 0 && ready.length > 0);
   if (!isFull && unsure.length > (isLast && !plan.reboot ? UNSURE_SHARE * remaining.length : 0))
     return waitForUnsure(unsure);
-  if (ready.length < wanted && by.soon.length + by.elsewhere.length > 0) return wait('another rollout');
+  if (ready.length < wanted && by.soon.length + by.elsewhere.length > 0)
+    return waitForOthers([...by.soon, ...by.elsewhere]);
   if (ready.length + reached.size === 0) return waitForAny(census);
   const taken = (yield* withinTrials(census, ready.slice(0, wanted), reached.keys())).slice(
     0,
@@ -198,10 +206,11 @@ function afterTheOthers(census: Census): NextNodes {
   const { by, checking, facts, nodes, passed, rollout } = census;
   const { change, end, plan, reached, waiting } = rollout;
   if (checking.length > 0) return waitForWave(census);
-  if (by.soon.length + by.arriving.length > 0) return wait('the next reports of its nodes');
+  if (by.soon.length + by.arriving.length > 0)
+    return wait('the next reports of its nodes', [...by.soon, ...by.arriving]);
   const inWave = [...reached.keys()].filter((nodeId) => nodes.get(nodeId)?.state === 'waiting');
   const late = [...by.busy, ...by.elsewhere, ...by.idle, ...by.ready, ...inWave];
-  const hasJobs = late.some((nodeId) => nodes.get(nodeId)?.state === 'waiting');
+  const withJobs = late.filter((nodeId) => nodes.get(nodeId)?.state === 'waiting');
   const draining = late.filter((nodeId) => mustDrain(census, nodeId));
   // A node can keep earlier values after the commit, but not an earlier virtual cluster or group.
   const mustWait =
@@ -211,9 +220,9 @@ function afterTheOthers(census: Census): NextNodes {
     by.ready.some((nodeId) => !mustDrain(census, nodeId)) ||
     (rearranges(change) && draining.length > 0);
   if (late.length > 0 && mustWait) {
-    if (hasJobs) return wait('running jobs');
+    if (withJobs.length > 0) return wait('running jobs', withJobs);
     if (by.busy.length + by.elsewhere.length === 0 && by.unsure.length > 0) return waitForUnsure(by.unsure);
-    return wait(by.busy.length === 0 ? 'another rollout' : 'a node that can drain');
+    return by.busy.length === 0 ? waitForOthers(late) : wait('a node that can drain', by.busy);
   }
   if (end !== undefined) return { step: 'complete' };
   if (by.unsure.length > UNSURE_SHARE * nodes.size) return waitForUnsure(by.unsure);

@@ -27,6 +27,7 @@ import {
   type RolloutDecision,
   type RolloutFacts,
   type RolloutVerdict,
+  type WaitCause,
 } from './facts.ts';
 import { SKIPPED, SUBSCRIBER, TOO_SLOW, UNCHECKED } from './judge.ts';
 import { pauseForUnknown } from './observers/required.ts';
@@ -54,29 +55,33 @@ export function* decisionSteps(rollout: ActiveRollout, facts: RolloutFacts): Ste
   const { id, last } = rollout;
   const census = yield* takeCensus(rollout, facts);
   addObservations(census);
-  const decision = yield* decide(census);
+  const [decision, awaited] = yield* decide(census);
   const { nodes, phases } = census;
   return typeof decision === 'string'
-    ? { nodes, phases, waitsFor: decision }
+    ? { nodes, phases, waitsFor: decision, awaited }
     : { nodes, phases, waitsFor: '', command: commandOf(id, last, decision) };
 }
 
-function* decide(census: Census): Steps<RolloutDecision> {
+function* decide(census: Census): Steps<readonly [RolloutDecision, (WaitCause | undefined)?]> {
   const { facts, rollout } = census;
-  if (facts.blocker !== undefined) return `the end of ${rolloutName(facts.blocker)}`;
+  if (facts.blocker !== undefined) return [`the end of ${rolloutName(facts.blocker)}`];
+  const observer =
+    rollout.survey && rollout.survey.phase !== 'wave' ? { nodes: [rollout.survey.observer] } : undefined;
   const urgent =
     afterFailures(census) ??
     continueSurvey(census) ??
     pauseForUnknown(census) ??
     recordPasses(census) ??
     endOfCatchUp(census);
-  if (urgent !== undefined || rollout.isPaused) return urgent ?? '';
+  if (urgent !== undefined || rollout.isPaused) return urgent === undefined ? [''] : [urgent, observer];
   const refusal = rollout.waves.length === 0 ? refusalOf(census) : undefined;
-  if (refusal !== undefined) return refusal;
+  if (refusal !== undefined) return [refusal];
   const upkeep = releaseNeedless(census) ?? census.drains.upkeep(rollout, census.down);
-  if (upkeep !== undefined) return upkeep;
+  if (upkeep !== undefined) return [upkeep];
   const next = yield* admit(census);
-  return timeoutOf(census, next) ?? withEarlierSample(census, withSurvey(census, next, stepFor));
+  const decision = timeoutOf(census, next) ?? withEarlierSample(census, withSurvey(census, next, stepFor));
+  if (decision === '') return [decision];
+  return [decision, next.step === 'wait' && decision === next.waitsFor ? next.awaited : observer];
 }
 
 /** Other changes can have replaced or hidden the items for which a node had to drain. */

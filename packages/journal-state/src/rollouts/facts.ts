@@ -168,6 +168,14 @@ export interface RolloutVerdict {
   /** Missing if the rollout waits. */
   readonly command?: JournalCommand;
   readonly waitsFor: string;
+  /** Who causes that wait. @internal */
+  readonly awaited?: WaitCause | undefined;
+}
+
+export interface WaitCause {
+  readonly nodes: readonly ComputeNodeId[];
+  /** Other rollouts occupy these nodes, or their places. */
+  readonly isForOthers?: boolean;
 }
 
 /** A node that follows the journal has an open request nearly all the time. */

@@ -9,7 +9,7 @@ import type { RolloutPlan, RolloutStatus, RolloutStep } from '../rollout-types.t
 import type { Steps } from '../steps.ts';
 import type { ActiveRollout, RolloutRecord } from '../tables/rollouts.ts';
 import type { Tables } from '../tables/tables.ts';
-import { msToTimestamp } from '../timestamp.ts';
+import { msToTimestamp, timestampToMs } from '../timestamp.ts';
 import type { ComputeNodeId } from '../types.ts';
 import { NODES_PER_STEP, NOT_REBOOTED, type NodeVerdict, type RolloutVerdict } from './facts.ts';
 import { OFF, UNCHECKED, WAITS_FOR_JOBS } from './judge.ts';
@@ -113,12 +113,43 @@ export function* statusSteps(
     ...(end === undefined ? {} : { ended_by: end }),
     ...(blocker !== undefined && { blocked_by: blocker }),
     ...(seen && (yield* phasesIn(seen, filter))),
+    ...(open &&
+      !undo &&
+      (Boolean(waitsFor) || open.isPaused) && { wait: waitOf(tables, open, seen, filter) }),
     ...(replacers.length > 0 && { replaced_by: replacers }),
     ...(late && {
       catch_up: late.isPaused ? 'paused' : late.isResting === true && !seen?.waitsFor ? 'resting' : 'running',
     }),
     ...(yield* grouped(nodes, filter)),
   };
+}
+
+/** A wait begins with the oldest phase of its nodes, or else with the rollout's last step. */
+function waitOf(
+  { rollouts }: Tables,
+  rollout: ActiveRollout,
+  verdict: RolloutVerdict | undefined,
+  { isShown }: StatusFilter,
+): NonNullable<RolloutStatus['wait']> {
+  const { isForOthers, nodes = [] } = verdict?.awaited ?? {};
+  const shown = nodes.filter(isShown);
+  let sinceMs = timestampToMs(rollout.since) ?? 0;
+  for (const nodeId of shown) {
+    const phase = verdict?.phases?.get(nodeId);
+    if (phase !== undefined && phase.name !== 'serving') sinceMs = Math.min(sinceMs, phase.sinceMs);
+  }
+  const others = [
+    ...rollouts.catchingUp.values(),
+    ...rollouts.active.values(),
+    ...rollouts.returning.values(),
+  ].filter((other) => isForOthers === true && other.id !== rollout.id && other.isResting !== true);
+  const sharing = others.filter(({ reached, waiting }) =>
+    nodes.some((nodeId) => reached.has(nodeId) || waiting?.has(nodeId)),
+  );
+  const names = (sharing.length > 0 ? sharing : others)
+    .map(({ id, partOf = id }) => rolloutName(partOf))
+    .join(', ');
+  return { names: names || foldNames(shown.sort()), since: msToTimestamp(Math.floor(sinceMs)) };
 }
 
 function* phasesIn(

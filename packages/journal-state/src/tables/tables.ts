@@ -157,6 +157,7 @@ export class Tables {
     if (entry.group !== undefined) this.groups.set(entry.group, entry.sequence);
     if (entry.assignment?.removed === true && entry.proposal === undefined)
       this.groups.forget(nodesIn(entry.scope), entry.sequence);
+    if (entry.rollout?.step === 'acknowledge') return;
     // A rejection contains only the sequence of the request.
     const move = entry.assignment ?? this.approvals.get(entry.decision?.pending ?? -1)?.assignment;
     if (move !== undefined) this.moves.add(move, entry.sequence);

@@ -229,6 +229,16 @@ export class Fleet {
     return toEnd(this.rollouts.statusSteps(id, this.#verdicts.get(id), (each) => each === name))?.phases?.[0];
   }
 
+  get troubles() {
+    const steps = this.fixture.journal.review.changes.overview({
+      nodes: new Map(),
+      nowMs: this.#nowMs,
+      partOf: (entry) => entry,
+      verdictOf: ({ id }) => this.#verdicts.get(id),
+    });
+    return toEnd(steps).changes.map(({ trouble }) => trouble);
+  }
+
   get isSettled() {
     const { open, returning } = this.rollouts.facts;
     return open.length + returning.length === 0;

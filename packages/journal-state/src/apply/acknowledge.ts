@@ -1,0 +1,46 @@
+/** The step `acknowledge`: a person accepts that a change has ended without its commit. It changes no configuration. */
+import { JournalStateError } from '../errors.ts';
+import type { Tables } from '../tables/tables.ts';
+import { appendSpecial, type Appended } from './append.ts';
+import { checkHistory } from './quota.ts';
+import { NOTE, type StepRollout } from './rollout.ts';
+
+/** Returns true if an entry is a request or the start of a rollout, and that has ended without a commit. */
+function hasFailed(tables: Tables, sequence: number): boolean {
+  const { approvals, entries, rollouts } = tables;
+  const [decided, record] = [approvals.decidedBy(sequence), rollouts.all.get(sequence)];
+  if (decided !== undefined)
+    return entries.get(decided).decision?.outcome !== 'approved' || hasFailed(tables, decided);
+  return record?.end !== undefined && entries.get(record.end).rollout?.step === 'undo';
+}
+
+/** The named entry must contain the whole change, because the author's rights are checked against it. @throws JournalStateError */
+export function checkAcknowledgement(
+  tables: Tables,
+  { author, rollout: { id, revision } }: StepRollout,
+): void {
+  checkHistory(tables, author);
+  const isValid =
+    id < tables.entries.length &&
+    (revision === undefined
+      ? hasFailed(tables, id)
+      : tables.entries.get(id).policy_ref?.startsWith('site:') === true);
+  if (isValid) return;
+  const expected =
+    revision === undefined ? 'a change that has ended without its commit' : 'a revision of a site';
+  throw new JournalStateError(
+    'rolloutChanged',
+    `${String(id)} is not ${expected}: see "pact-journal log --changes"`,
+  );
+}
+
+export function acknowledge(tables: Tables, command: StepRollout): Appended {
+  checkAcknowledgement(tables, command);
+  const { author, rollout } = command;
+  const { id, reason, revision } = rollout;
+  const message =
+    revision === undefined
+      ? `acknowledges change ${String(id)}${reason ? `: ${reason}` : ''}`
+      : `applies the site of change ${String(id)} again, without changes`;
+  return appendSpecial(tables, { ...NOTE, author, message }, { rollout });
+}

@@ -1,0 +1,225 @@
+/** Answers "is my site in effect?". `status`, the console and the metrics all use this. */
+import {
+  GAP_REASONS,
+  type ChangeOverview,
+  type SiteGap,
+  type SiteStatus,
+  type TroubledChange,
+} from '../../effect/change-words.ts';
+import { foldNames } from '../../parse/fold-names.ts';
+import { rolloutName } from '../../parse/step-in.ts';
+import { nodesSeeing } from '../../policy/reach.ts';
+import type { RolloutVerdict } from '../../rollouts/facts.ts';
+import { settingsOf } from '../../rollouts/settings.ts';
+import type { Steps } from '../../steps.ts';
+import type { ActiveRollout } from '../../tables/rollouts.ts';
+import type { Tables } from '../../tables/tables.ts';
+import { msToTimestamp, timestampToMs } from '../../timestamp.ts';
+import type { Change, ConfigEntry } from '../../types.ts';
+import { accessChangeBy } from '../access.ts';
+import type { SiteClaims } from './overrides.ts';
+import type { RecentChanges } from './recent.ts';
+import { askedIn, summaryOfChange } from './summary.ts';
+import { unsettledChanges, type UnsettledChange } from './unmet.ts';
+import { codeOf } from '../../rollouts/reports.ts';
+
+/** What the leader knows besides the journal, and what the reader may see. */
+export interface OverviewFacts {
+  readonly nowMs: number;
+  readonly verdictOf: (rollout: ActiveRollout) => RolloutVerdict | undefined;
+  /** The readable nodes, each with the reason why it lacks what the journal offers it. */
+  readonly nodes: ReadonlyMap<string, SiteGap | undefined>;
+  /** Returns the entry itself if the reader can see all of it. */
+  readonly partOf: (entry: ConfigEntry) => ConfigEntry | undefined;
+}
+
+interface Sources extends OverviewFacts {
+  readonly tables: Tables;
+  readonly recent: RecentChanges;
+  readonly claims: SiteClaims;
+}
+
+/** Further nodes are grouped only by their reason. */
+const DETAILS_MAX = 20;
+
+const WAITS: Readonly<Record<string, string>> = {
+  busy: 'its jobs',
+  blocked: 'a repair of its drain hook',
+  checking: 'a check',
+  updating: 'a check',
+  reverting: 'a reboot',
+  emergency: 'the end of its emergency',
+};
+
+function openRollout(
+  { rollouts }: Tables,
+  { course: { rollout = -1 } }: UnsettledChange,
+): ActiveRollout | undefined {
+  return rollouts.active.get(rollout) ?? rollouts.catchingUp.get(rollout);
+}
+
+/** Returns when a rollout has stopped making progress. It uses only times from the journal, so a new leader agrees. */
+function stuckSince(rollout: ActiveRollout, { nowMs, verdictOf }: OverviewFacts): number | undefined {
+  const { nodes, phases = new Map<string, never>(), awaited } = verdictOf(rollout) ?? {};
+  const lastMs = timestampToMs(rollout.since) ?? 0;
+  const hasJobs = awaited?.nodes.some(
+    (id) => nodes?.get(id)?.state === 'waiting' || codeOf(nodes?.get(id)) === 'draining',
+  );
+  let sinceMs =
+    awaited === undefined || awaited.isForOthers === true || hasJobs === true || rollout.isResting === true
+      ? Infinity
+      : lastMs;
+  for (const [id, { name }] of phases)
+    if (name === 'blocked' && rollout.waiting?.has(id) === true)
+      sinceMs = Math.min(sinceMs, rollout.waiting.get(id)?.invited?.atMs ?? lastMs);
+  return nowMs - sinceMs > settingsOf(rollout.plan).limits.checkMs ? sinceMs : undefined;
+}
+
+function* troubleOf(sources: Sources, change: UnsettledChange): Steps<TroubledChange | undefined> {
+  const { partOf, recent, tables } = sources;
+  const { asked, course, first, hasFailed } = change;
+  const [part, open] = [partOf(first), openRollout(tables, change)];
+  const isReverted = hasFailed && !recent.acknowledged.has(first.sequence);
+  const isPaused = (open ?? tables.rollouts.returning.get(course.rollout ?? -1))?.isPaused === true;
+  const stuckMs = open && stuckSince(open, sources);
+  if (part === undefined || !(isReverted || isPaused || stuckMs !== undefined)) return undefined;
+  const summary = yield* summaryOfChange(tables, part);
+  if (isPaused) return { ...summary, trouble: 'paused' };
+  if (stuckMs !== undefined) return { ...summary, trouble: 'stuck', since: msToTimestamp(stuckMs) };
+  const access = part === first ? accessChangeBy(tables, asked).removed : [];
+  return { ...summary, trouble: 'reverted', restores_access: access.length > 0 ? access : undefined };
+}
+
+/** Lists the nodes that lack one revision of a site. */
+function* gapsBy(
+  { tables, verdictOf }: Sources,
+  change: UnsettledChange,
+): Generator<readonly [string, SiteGap]> {
+  const { asked, course, first, hasFailed, replaced } = change;
+  const { request, rollout = -1, since, state } = course;
+  const name = `change ${String(first.sequence)}`;
+  const all = (part: Change, gap: SiteGap): readonly (readonly [string, SiteGap])[] =>
+    nodesSeeing(tables, part).map((id) => [id, gap]);
+  if (hasFailed) yield* all(asked, { reason: 'reverted', detail: `${name} is ${state}`, since });
+  for (const { by, entry, part } of replaced)
+    yield* all(part, {
+      reason: 'overridden',
+      detail: `entry ${String(by)} has replaced values of ${name}`,
+      since: entry.timestamp,
+    });
+  if (request !== undefined)
+    yield* all(asked, { reason: 'waiting', detail: `for approval ${String(request)}`, since });
+  for (const id of tables.rollouts.returning.get(rollout)?.waiting?.keys() ?? [])
+    yield [id, { reason: 'waiting', detail: `to revert ${rolloutName(rollout)}`, since }];
+  const open = openRollout(tables, change);
+  if (open === undefined) return;
+  const [verdict, where] = [
+    verdictOf(open),
+    `${rolloutName(rollout)}${state === 'paused' || state === 'queued' ? `, which is ${state}` : ''}`,
+  ];
+  // A new leader has not looked at the nodes yet.
+  const unknown =
+    open.end === undefined
+      ? nodesSeeing(tables, asked)
+      : [...open.reached.keys(), ...(open.waiting?.keys() ?? [])];
+  for (const id of verdict?.nodes.keys() ?? unknown) {
+    const [result = open.reached.get(id)?.result, phase] = [
+      verdict?.nodes.get(id)?.state,
+      verdict?.phases?.get(id),
+    ];
+    // A node that is not checked gets a committed change like any other.
+    if (result === 'passed' || (result === 'off' && open.end !== undefined && open.waiting?.has(id) !== true))
+      continue;
+    const what = WAITS[phase?.name ?? ''];
+    yield [
+      id,
+      result === 'failed' || result === 'silent' || result === 'aside'
+        ? { reason: 'failed', detail: `in ${where}` }
+        : {
+            reason: 'waiting',
+            detail: `for ${what ?? 'its turn'} in ${where}`,
+            since: what && phase ? msToTimestamp(Math.floor(phase.sinceMs)) : since,
+          },
+    ];
+  }
+}
+
+const rankOf = (gap: SiteGap | undefined): number =>
+  gap ? GAP_REASONS.indexOf(gap.reason) : GAP_REASONS.length;
+const worse = (a: SiteGap | undefined, b: SiteGap | undefined): SiteGap | undefined =>
+  rankOf(b) < rankOf(a) ? b : a;
+
+function* siteStatus(
+  sources: Sources,
+  name: string,
+  changes: readonly UnsettledChange[],
+): Steps<SiteStatus | undefined> {
+  const { claims, nodes, partOf, recent, tables } = sources;
+  const { confirmed = -1, newest = 0 } = recent.sites.get(name) ?? {};
+  const first = tables.entries.get(newest);
+  const gaps = new Map<string, SiteGap | undefined>(
+    askedIn(first).moves.flatMap((move) => move.nodes.map((id) => [id, undefined] as const)),
+  );
+  for (const change of changes)
+    for (const [id, gap] of gapsBy(sources, change)) {
+      gaps.set(id, worse(gaps.get(id), gap));
+      yield;
+    }
+  const groups = new Map<string, { gap: SiteGap; readonly alike: string[] }>();
+  let [node_count, in_effect] = [0, 0];
+  for (const [id, own] of nodes) {
+    yield;
+    if (!gaps.has(id) && !claims.reaches(name, id)) continue;
+    const gap = [gaps.get(id), claims.gapOf(name, id), own].reduce(worse);
+    node_count += 1;
+    in_effect += Number(gap === undefined);
+    if (gap === undefined) continue;
+    const detail =
+      groups.size < DETAILS_MAX || groups.has(gap.reason + gap.detail) ? gap.detail : 'other causes';
+    const group = groups.get(gap.reason + detail) ?? { gap: { ...gap, detail }, alike: [] };
+    if ((gap.since ?? '') < (group.gap.since ?? '')) group.gap = { ...gap, detail };
+    group.alike.push(id);
+    groups.set(gap.reason + detail, group);
+  }
+  const part = partOf(first);
+  // A site whose items another one has taken over is gone.
+  if (node_count === 0 && (part === undefined || changes.length === 0)) return undefined;
+  const { rollout: step, timestamp: at } = tables.entries.get(Math.max(confirmed, newest));
+  return {
+    name,
+    revision: part && (yield* summaryOfChange(tables, part)),
+    confirmed:
+      step?.step === 'acknowledge'
+        ? { at, git_version: step.revision === '' ? undefined : step.revision }
+        : undefined,
+    is_unmet:
+      claims.overwritten.has(name) ||
+      changes.some(({ hasFailed, replaced }) => hasFailed || replaced.length > 0),
+    node_count,
+    in_effect,
+    others: Array.from(groups.values(), ({ alike, gap }) => ({
+      ...gap,
+      count: alike.length,
+      names: foldNames(alike.sort()),
+    })).sort((a, b) => rankOf(a) - rankOf(b)),
+  };
+}
+
+export function* overviewOf(sources: Sources): Steps<Omit<ChangeOverview, 'silent_members'>> {
+  const { nowMs, recent, tables } = sources;
+  const unsettled = yield* unsettledChanges(tables, recent, nowMs);
+  const [sites, changes]: [(SiteStatus | undefined)[], (TroubledChange | undefined)[]] = [[], []];
+  for (const change of unsettled) changes.push(yield* troubleOf(sources, change));
+  for (const name of [...recent.sites.keys()].sort())
+    sites.push(
+      yield* siteStatus(
+        sources,
+        name,
+        unsettled.filter(({ site }) => site === name),
+      ),
+    );
+  return {
+    sites: sites.filter((each) => each !== undefined),
+    changes: changes.filter((each) => each !== undefined),
+  };
+}

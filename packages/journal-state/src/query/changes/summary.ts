@@ -1,0 +1,125 @@
+/** Follows a change from its first entry to its present state. */
+import { bisect } from '../../bisect.ts';
+import type { ChangeSummary } from '../../effect/change-words.ts';
+import { entryWords } from '../../effect/words.ts';
+import { placesIn } from '../../intent/remaining-values.ts';
+import { cellAt } from '../../moment/fields.ts';
+import { formatChange } from '../../parse/change-parts.ts';
+import { EMPTY_DELTA } from '../../parse/delta.ts';
+import { gitVersionOf } from '../../parse/intent.ts';
+import { nodesIn } from '../../parse/scope.ts';
+import { stepIn } from '../../parse/step-in.ts';
+import { blockerOf } from '../../rollouts/conflicts.ts';
+import { rollbackTargetIn } from '../../rollouts/rollback-reference.ts';
+import type { Steps } from '../../steps.ts';
+import type { ActiveRollout } from '../../tables/rollouts.ts';
+import type { Tables } from '../../tables/tables.ts';
+import type { Change, ConfigEntry } from '../../types.ts';
+import { outcomeIn, siteIn } from './identity.ts';
+import { assert } from '../../errors.ts';
+import { keyWords } from '../../apply/change.ts';
+
+export type ChangeCourse = Omit<
+  ChangeSummary,
+  'author' | 'git_version' | 'id' | 'message' | 'requested_at' | 'scopes' | 'site'
+>;
+
+/** Returns what any kind of entry asks for. */
+export function askedIn({ assignment, change, group, policy, scope, state_delta }: ConfigEntry): Change {
+  const nothing = { groups: [], moves: [], values: [] };
+  if (change !== undefined) return change;
+  if (group !== undefined) return { ...nothing, groups: [group] };
+  if (policy !== undefined)
+    return { ...nothing, policies: [{ fields: {}, vcluster_id: policy.vcluster_id }] };
+  if (assignment !== undefined) return { ...nothing, moves: [{ ...assignment, nodes: nodesIn(scope) }] };
+  return { ...nothing, values: [{ scope, state_delta: state_delta ?? EMPTY_DELTA }] };
+}
+
+/** Returns true for a rollback, also in waves. */
+export const isRollback = ({ entry_type, expires, policy_ref }: ConfigEntry): boolean =>
+  entry_type === 'Rollback' ? expires === undefined : rollbackTargetIn(policy_ref) !== undefined;
+
+/** Returns the rollback that has taken all values of a commit back. */
+function* rollbackOf(tables: Tables, commit: ConfigEntry): Steps<ConfigEntry | undefined> {
+  const { sequence } = commit;
+  let next: ConfigEntry | undefined;
+  for (const [place] of placesIn(askedIn(commit))) {
+    const cell = cellAt(tables, place);
+    if (cell?.versionAt(sequence)?.seq !== sequence) continue;
+    if (cell.seq === sequence) return undefined;
+    next ??= tables.entries.get(
+      sequence + bisect(cell.seq - sequence, (at) => cell.versionAt(sequence + at)?.seq === sequence),
+    );
+    if (!isRollback(next) || cell.versionAt(next.sequence)?.seq !== next.sequence) return undefined;
+    yield;
+  }
+  return next;
+}
+
+function openCourse(tables: Tables, rollout: ActiveRollout, since: string): ChangeCourse {
+  const { end, isPaused, stopped, unknown } = rollout;
+  if (isPaused) return { state: 'paused', since: rollout.since, reason: stopped ?? unknown?.reason };
+  if (end !== undefined) return { state: 'catching-up', since };
+  return { state: blockerOf(tables, rollout) === undefined ? 'running' : 'queued', since };
+}
+
+/** The result names no node, so each reader of a part of the change can get it. */
+export function* courseOf(tables: Tables, entry: ConfigEntry): Steps<ChangeCourse> {
+  const { approvals, entries, fold, rollouts } = tables;
+  const { decision, proposal, rollout, sequence, timestamp: since } = entry;
+  if (proposal !== undefined) {
+    const next = approvals.decidedBy(sequence);
+    if (next !== undefined) return yield* courseOf(tables, entries.get(next));
+    return { state: 'requested', since, request: sequence, expires_at: proposal.expires_at };
+  }
+  const expires_at = tables.expiryOf(sequence);
+  if (rollout?.step === 'start') {
+    const [active, end] = [rollouts.active.get(sequence), rollouts.all.get(sequence)?.end];
+    if (active !== undefined) return { ...openCourse(tables, active, since), expires_at, rollout: sequence };
+    assert(end !== undefined, 'a rollout is active or has ended');
+    yield* entries.prepare(end);
+    return { ...(yield* courseOf(tables, entries.get(end))), rollout: sequence };
+  }
+  const state = outcomeIn(tables, entry) ?? 'committed';
+  if (state !== 'committed') {
+    const undo = stepIn(entry, 'Global').rollout;
+    return {
+      state,
+      since,
+      ended_by: sequence,
+      reason: undo?.step === 'undo' ? undo.reason : (decision?.reason ?? undefined),
+    };
+  }
+  const expiry = entry.ttl_seconds === null ? undefined : fold.endedBy(sequence);
+  const last = (yield* rollbackOf(tables, entry)) ?? (expiry === undefined ? undefined : entries.get(expiry));
+  if (last !== undefined)
+    return {
+      state: last.sequence === expiry ? 'ended' : 'rolled-back',
+      since: last.timestamp,
+      commit: sequence,
+      ended_by: last.sequence,
+    };
+  const late = rollouts.catchingUp.get(rollout?.id ?? -1);
+  const isLate = late !== undefined && (late.isPaused || late.isResting !== true);
+  return { ...(isLate ? openCourse(tables, late, since) : { state, since }), commit: sequence, expires_at };
+}
+
+/** `first`: the part of the change's first entry that the reader can see. */
+export function* summaryOfChange(tables: Tables, first: ConfigEntry): Steps<ChangeSummary> {
+  const { author, message, sequence: id, timestamp } = first;
+  const { proposal, ...asked } = first;
+  const change = askedIn(first);
+  return {
+    id,
+    author: tables.names.shown(author.principal),
+    message:
+      message ??
+      (entryWords({ ...asked, entry_type: proposal?.entry_type ?? first.entry_type }) ||
+        (keyWords(change) ?? (change.policies ? 'sets the policy' : ''))),
+    scopes: formatChange(change),
+    requested_at: timestamp,
+    site: siteIn(first),
+    git_version: gitVersionOf(first),
+    ...(yield* courseOf(tables, tables.entries.get(id))),
+  };
+}
