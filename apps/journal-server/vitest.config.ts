@@ -8,6 +8,7 @@ export const suites: SuiteRules = {
     'cli/{bundles,documented-commands,launcher}',
     'config/*',
     'intent/{older-members,one-request,one-validator}',
+    'outcomes/*',
     'server/leader-loss',
     'server/alarms/{alarm-log,conditions,disk-usage,space-guard}',
     'server/boots/{boot-memory,early-rendering}',

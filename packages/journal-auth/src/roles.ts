@@ -266,6 +266,8 @@ export const ROLES: readonly Row[] = [
   row(rollouts.previewRollout, 'read', { on: ({ start }, view) => (start ? rolledOut(start, view) : []) }),
   row(rollouts.steerRollout, 'write', { on: steered }),
   row(rollouts.listRollouts, 'follow'),
+  row(rollouts.getOverview, 'follow'),
+  row(journal.ChangeServiceDefinition.listWrites, 'administer'),
   row(rollouts.listFollowers, 'administer', { member: true }),
 
   row(files.getContents, 'read'),

@@ -265,11 +265,14 @@ export const rolledOut = (
  * The service must refuse an entry that does not exist yet.
  */
 export function steered(
-  { sequence }: { readonly sequence: number },
+  { action, sequence }: { readonly action?: string; readonly sequence: number },
   view: JournalView,
 ): readonly CallTarget[] {
-  const change = view.entry(sequence as EntrySeq)?.change;
-  return change === undefined ? [] : ofChange(change, view);
+  const entry = view.entry(sequence as EntrySeq);
+  // Any request can be acknowledged, and not only a rollout.
+  return entry !== undefined && (entry.change !== undefined || action === 'acknowledge')
+    ? readingTargets(entry, view)
+    : [];
 }
 
 /** Returns the targets of the earlier values that a rollback or an undoing change restores. */

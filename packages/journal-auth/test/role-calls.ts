@@ -168,6 +168,8 @@ export const CALLS: Readonly<
     { ...ADMIN, ops: PLACES },
   ],
   'RolloutService/ListRollouts': [() => ({ ended: 0 }), { ...LIST_ALL, agent: PLACES }],
+  'RolloutService/GetOverview': [() => ({}), { ...LIST_ALL, agent: PLACES }],
+  'ChangeService/ListWrites': [() => ({ fromSequence: 0 }), ADMIN],
   'RolloutService/ListFollowers': [() => ({}), ADMIN],
   'FileService/GetFile': [(place) => ({ scope: scope(place), path: '/f' }), READ],
   'ClusterService/GetStatus': [() => ({}), OBSERVE],

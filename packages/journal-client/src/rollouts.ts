@@ -5,6 +5,7 @@ import type { Calls } from './calls.ts';
 import { receiptFromWire } from './mapping.ts';
 import type { CallOptions, WriteOptions } from './options.ts';
 import type { EntryReceipt } from './types.ts';
+import type { ChangeOverview } from '@pact-journal/journal-state/internal/effect';
 
 const rollouts = journal.RolloutServiceDefinition;
 
@@ -80,12 +81,21 @@ export class RolloutCalls {
 
   async steer(
     sequence: number,
-    action: 'pause' | 'resume' | 'abort',
+    action: 'pause' | 'resume' | 'abort' | 'acknowledge',
     author: Identity,
     message?: string,
+    revision?: string,
   ): Promise<EntryReceipt> {
-    const request = { sequence, action, author: identityToWire(author), message };
+    const request = { sequence, action, author: identityToWire(author), message, revision };
     return await this.#calls.write('steering a rollout', rollouts.steerRollout, request, {}, entryReceiptOf);
+  }
+
+  /** Returns whether each site is in effect, and the changes that need a person. */
+  async overview(options: CallOptions = {}): Promise<ChangeOverview> {
+    const call = { ...options, doing: 'reading the state of sites', repeat: 'read' } as const;
+    return await this.#calls.unary(rollouts.getOverview, {}, call, ({ overview }) =>
+      fromJson<ChangeOverview>(overview, 'overview'),
+    );
   }
 
   /** Returns one rollout, or all that have not ended and the `ended` newest others. The newest comes first. */

@@ -12,6 +12,7 @@ import { JournalClientError } from './errors.ts';
 import { operationsIn, type ArchiveListener } from './operation-pages.ts';
 import { resumed } from './resumed.ts';
 import type { Calls } from './calls.ts';
+import type { ChangeSummary } from '@pact-journal/journal-state/internal/effect';
 
 const query = journal.JournalQueryServiceDefinition;
 
@@ -20,6 +21,7 @@ export type ValueEntry = ConfigEntry & { readonly in_effect: ValueInEffect | nul
 
 /** Servers up to version 0.13.0 send no `counts`. */
 type CountedEntry = ConfigEntry & {
+  readonly summary?: ChangeSummary;
   readonly counts?: Readonly<Record<'added' | 'modified' | 'removed', number>>;
 };
 
@@ -31,7 +33,11 @@ export class SearchCalls {
     this.#calls = calls;
   }
 
-  entries(search: EntrySearch, withCounts?: true): AsyncGenerator<CountedEntry, void> {
+  entries(
+    search: EntrySearch,
+    withCounts?: true,
+    view: Pick<journal.SearchEntriesRequest, 'ofChange' | 'onlyChanges' | 'withoutSteps'> = {},
+  ): AsyncGenerator<CountedEntry, void> {
     const { author, entry_types = [], inherited, kinds = [], limit, scope, since, text, until } = search;
     const entryTypes = entry_types.map(entryTypeToWire);
     const filter = {
@@ -42,6 +48,7 @@ export class SearchCalls {
       toSequence: search.to_sequence,
     };
     const request = {
+      ...view,
       kinds: [...kinds],
       withCounts,
       text,

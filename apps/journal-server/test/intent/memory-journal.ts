@@ -40,7 +40,7 @@ function expectSoundHashes(state: JournalState): void {
 export interface MemoryJournal {
   readonly state: JournalState;
   readonly endpoint: string;
-  readonly run: (line: string) => Promise<CliResult>;
+  readonly run: (line: string, terminal?: boolean) => Promise<CliResult>;
   /** Advances the clock, and ends the TTLs and requests that are due. */
   readonly pass: (minutes: number) => Promise<void>;
   readonly step: (
@@ -95,9 +95,15 @@ export async function memoryJournal(
     keys: { get: ignore, encrypt: () => Promise.reject(new Error('this journal has no keys')) },
   });
   const details = { alarms: [], certificates: [], disk: undefined, insecure: true };
+  const allNodes = () =>
+    Array.from(machine.state.nodes(), (summary) => ({
+      summary,
+      version: -1,
+      ...contacts().get(summary.node_id),
+    }));
   const withoutNodes = {
-    driver: { jobsEndOf: ignore, verdictOf: () => ({ nodes: new Map(), waitsFor: 'the test' }) },
-    fleet: { byName: noNodes },
+    driver: { jobsEndOf: ignore, verdictOf: ignore },
+    fleet: { byName: noNodes, all: () => Promise.resolve({ nodes: allNodes(), silentMembers: [] }) },
     outputs: { readerOf: () => String },
     undos: { statusOf: ignore },
   };
@@ -134,7 +140,8 @@ export async function memoryJournal(
   return {
     state: machine.state,
     endpoint,
-    run: (line) => runHere(line.trim().split(/ +/u), { env: { PACT_ENDPOINT: endpoint } }),
+    run: (line, terminal = false) =>
+      runHere(line.trim().split(/ +/u), { env: { PACT_ENDPOINT: endpoint }, terminal }),
     async pass(minutes) {
       nowMs += minutes * 60_000;
       for (const command of machine.state.dueExpirations(clock.timestamp()))

@@ -13,9 +13,13 @@ import type { CliContext } from '../context.ts';
 import { withMember } from '../connection/journal.ts';
 import { describeFailure } from '../errors.ts';
 import { reportNodes, type NodesReport } from './node-reports.ts';
+import type { ChangeOverview } from '@pact-journal/journal-state/internal/effect';
+import { ifUnimplemented } from '../connection/endpoint-errors.ts';
 
 /** Time limit for one member, in milliseconds. */
 const MEMBER_TIMEOUT_MS = 2_000;
+/** The leader asks all members about their nodes, and waits for a silent one. */
+const OVERVIEW_TIMEOUT_MS = 5_000;
 
 /** A member and its own report. The fields are null if it does not respond. */
 export interface MemberReport extends MemberSummary {
@@ -41,6 +45,8 @@ export interface ClusterReport extends ClusterStatus {
   readonly approvals: Awaited<ReturnType<JournalClient['approvals']>>;
   /** Those that have not ended. Only the leader lists them. */
   readonly rollouts: readonly RolloutStatus[];
+  /** Missing if it could not be read, or if the members are too old for it. */
+  readonly overview?: ChangeOverview;
   /** The lists that could not be read, and so are empty, each with the reason. Missing if all were read. */
   readonly unchecked?: Readonly<Record<string, string>>;
 }
@@ -73,12 +79,19 @@ export async function reportCluster(context: CliContext, journal: JournalClient)
       failures.set(list, describeFailure(error).message);
       return [];
     };
-  if (first.leader_id === 0) failures.set('rollouts', 'there is no leader');
-  const [nodes, emergencies, listed, rollouts] = await Promise.all([
+  if (first.leader_id === 0)
+    for (const list of ['rollouts', 'sites']) failures.set(list, 'there is no leader');
+  const [nodes, emergencies, listed, rollouts, [overview]] = await Promise.all([
     isIsolated || isRemoved ? undefined : reportNodes(journal),
     journal.emergencies(undefined, call).catch(unread('emergencies')),
     journal.approvals(undefined, call).catch(unread('approvals')),
     first.leader_id === 0 ? [] : journal.changes.rollouts.list({}, call).catch(unread('rollouts')),
+    first.leader_id === 0
+      ? []
+      : journal.changes.rollouts
+          .overview({ deadlineMs: OVERVIEW_TIMEOUT_MS })
+          .then((found) => [found], ifUnimplemented([]))
+          .catch(unread('sites')),
   ]);
   const approvals = listed.filter(({ status }) => status === 'pending');
   if (approvals.length > 0) await context.out.names.load(journal);
@@ -97,6 +110,7 @@ export async function reportCluster(context: CliContext, journal: JournalClient)
     emergencies,
     approvals,
     rollouts,
+    ...(overview && { overview }),
     ...(failures.size > 0 && { unchecked: Object.fromEntries([...failures].sort()) }),
     ...(nodes === undefined ? {} : { nodes }),
   };

@@ -97,7 +97,10 @@ export function printEntryLine(out: Output, entry: ConfigEntry & { readonly coun
   const columns = [
     colors.yellow(String(entry.sequence).padStart(6)),
     formatTime(entry.timestamp),
-    entry.entry_type.padEnd(14),
+    (out.isTerminal && entry.rollout && ['PolicyUpdate', 'ServiceLifecycle'].includes(entry.entry_type)
+      ? 'Rollout'
+      : entry.entry_type
+    ).padEnd(14),
     (entry.change === undefined ? describeScope(entry.scope) : formatChange(entry.change)).padEnd(22),
   ];
   const room = out.isTerminal ? out.columns - ENTRY_WIDTH : 60;

@@ -4,12 +4,13 @@ import {
   isQueued,
   NODE_STATE_WORDS,
   pauseWords,
+  waitWords,
   type ListedRollout,
   type RolloutStatus,
 } from '@pact-journal/journal-state/internal/rollouts';
 import type { CliContext } from '../context.ts';
 import { formatCount } from './tables.ts';
-import { accessWords, inSiteWords } from '@pact-journal/journal-state/internal/effect';
+import { accessWords, inSiteWords, passedWords } from '@pact-journal/journal-state/internal/effect';
 import { formatTime } from './render.ts';
 
 /** Returns the state and the progress in one line. */
@@ -18,23 +19,14 @@ export function rolloutHeadline(status: RolloutStatus): string {
   if (state === 'undone') return `${name}: undone by entry ${String(ended_by)}: ${inSiteWords(reason)}`;
   if (state === 'complete') {
     const catchUp = catchUpWords(status);
-    return `${name}: complete, committed as entry ${String(ended_by)}${catchUp === undefined ? '' : `; ${countsOf(status)}; ${catchUp}`}`;
+    return `${name}: complete, committed as entry ${String(ended_by)}${catchUp === undefined ? '' : `; ${passedWords(status)}; ${catchUp}`}`;
   }
-  if (isQueued(status)) return `${name}: queued; waits for ${reason}`;
+  if (isQueued(status)) return `${name}: queued; ${waitWords(status)}`;
   // In a rolling plan, every node that drains can be a wave of its own.
   const waves = plan.rolling ? '' : `, wave ${String(wave)} of ${String(wave_count)}`;
-  const progress = nodes.length === 0 ? '' : `${waves}, ${countsOf(status)}`;
+  const progress = nodes.length === 0 ? '' : `${waves}, ${passedWords(status)}`;
   if (state === 'paused' && reason !== '') return `${name}: paused${progress}; ${pauseWords(status)}`;
-  return `${name}: ${state}${progress}${reason === '' ? '' : `; waits for ${inSiteWords(reason)}`}`;
-}
-
-function countsOf({ nodes, plan }: RolloutStatus): string {
-  const count = (state?: string): number =>
-    nodes.reduce((sum, each) => sum + (each.state === (state ?? each.state) ? each.count : 0), 0);
-  const others = (['waiting', 'aside', 'off'] as const)
-    .filter((state) => plan.rolling !== undefined && count(state) > 0)
-    .map((state) => `, ${formatCount(count(state))} ${NODE_STATE_WORDS[state]}`);
-  return `${formatCount(count('passed'))} of ${formatCount(count())} nodes have passed${others.join('')}`;
+  return `${name}: ${state}${progress}${reason === '' ? '' : `; ${waitWords(status)}`}`;
 }
 
 export const withoutSigns = (names: string): string =>
@@ -48,6 +40,8 @@ export function printRollout({ globals, out }: CliContext, status: ListedRollout
   const { author, message, nodes, scopes, undo } = status;
   out.line(rolloutHeadline(status));
   out.line(`  ${scopes}, by ${out.names.of(author)}${message === '' ? '' : `: ${inSiteWords(message)}`}`);
+  if ((status.catch_up ?? status.state) === 'paused' && status.wait)
+    out.line(`  waits for a person since ${formatTime(status.wait.since)}`);
   if (status.replaced_by && status.state !== 'undone')
     out.line(`  partly replaced by entry ${status.replaced_by.join(', ')}`);
   if (status.restores_access) out.line(`  ${restoredAccessWords(status.restores_access)}`);

@@ -1,5 +1,5 @@
 /** Undoes one entry in all of its scopes. */
-import type { EntrySeq } from '@pact-journal/journal-state';
+import { entrySeq, type EntrySeq } from '@pact-journal/journal-state';
 import { partsOf } from '@pact-journal/journal-state/internal/commands';
 import type { JournalClient } from '@pact-journal/journal-client';
 import type { CliContext } from '../context.ts';
@@ -9,13 +9,22 @@ import { warnAboutPlan } from './addresses.ts';
 import { changeStep } from './commit-plan.ts';
 import { carryOut, wordsOf, type WayFlags } from './carry-out.ts';
 
+/** The ID of a change stands for its commit. */
+async function commitOf(journal: JournalClient, sequence: EntrySeq): Promise<EntrySeq> {
+  const { proposal, rollout } = await journal.entry(sequence);
+  if (proposal === undefined && rollout?.step !== 'start') return sequence;
+  for await (const { summary } of journal.search.entries({}, undefined, { ofChange: sequence }))
+    return entrySeq(summary?.commit ?? sequence);
+  return sequence;
+}
+
 export async function undo(
   context: CliContext,
   journal: JournalClient,
   sequence: EntrySeq,
   flags: WayFlags,
 ): Promise<void> {
-  const change = await journal.changes.inverse(sequence);
+  const change = await journal.changes.inverse(await commitOf(journal, sequence));
   const plan = { ...change, parts: [...partsOf(change)] };
   if (plan.parts.length + plan.moves.length + plan.groups.length === 0 && change.policies === undefined)
     throw new CliError('refused', `nothing to undo: entry ${String(sequence)} has no effect that is left`);

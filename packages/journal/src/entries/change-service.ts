@@ -1,12 +1,12 @@
 /** ChangeService: changes of several scopes, and the values of groups. */
-import { journal, toJson } from '@pact-journal/journal-proto';
+import { journal, scopeToWire, stateDeltaToWire, toJson } from '@pact-journal/journal-proto';
 import type { Declaration, EntrySeq } from '@pact-journal/journal-state';
 import { changeIn } from '@pact-journal/journal-auth/internal/roles';
 import type { ServiceMethods } from '../rpc/rpc.ts';
 import type { JournalMember } from '../member/member.ts';
 import { effectMethod } from '../effect/effect-method.ts';
 import { groupsReadableBy } from '../effect/reader.ts';
-import { map, pages, pausing, runWithPauses, take } from '../rpc/pages.ts';
+import { map, pages, pausing, runWithPauses, take, withPauses } from '../rpc/pages.ts';
 import { readableBy } from '../services/readable.ts';
 import { withLimits } from '../rpc/request-limits.ts';
 import { effectOfApproval } from '../submit/approval.ts';
@@ -39,6 +39,25 @@ export function changeService(context: JournalMember, planner: Planner): Service
       const result = state().check(command);
       if (result?.type === 'ValidationError') return { refusal: result.reason, wantsApproval: false };
       return { refusal: '', wantsApproval: state().review.wantsApproval(command.change) };
+    }),
+    listWrites: rpc.stream(methods.listWrites, ({ fromSequence, toSequence = Infinity }) => {
+      const { entryCount, review } = state();
+      function* writes(): Generator<journal.ListWritesResponse | undefined, void, undefined> {
+        for (let sequence = fromSequence; sequence < Math.min(entryCount, toSequence + 1); sequence += 1) {
+          yield undefined;
+          for (const part of review.changes.writesOf(sequence))
+            yield (
+              part && {
+                sequence,
+                ...(part.scope !== 'Global' && 'Group' in part.scope
+                  ? { scope: undefined, group: part.scope.Group }
+                  : { scope: scopeToWire(part.scope) }),
+                stateDelta: stateDeltaToWire(part.delta),
+              }
+            );
+        }
+      }
+      return withPauses(writes());
     }),
     describeEffect: effectMethod(context, planner.comparisons, (sequence, call) =>
       effectOfApproval(context, planner, sequence, call),

@@ -21,9 +21,10 @@ import {
 import type { JournalMember } from '../member/member.ts';
 import { encodeEntry, isFromPact, recordRefusal, withAdviceForFiles } from './for-pact.ts';
 import { map } from '../rpc/pages.ts';
-import { readableEntries } from '../services/readable.ts';
+import { readableBy, readableEntries } from '../services/readable.ts';
 import type { ServiceMethods } from '../rpc/rpc.ts';
 import { withLimits } from '../rpc/request-limits.ts';
+import { plainEntry } from './plain-entry.ts';
 
 export const methods: typeof journal.ConfigServiceDefinition = withLimits(journal.ConfigServiceDefinition, {
   appendEntry: { size: 'largest', hasManyItems: true },
@@ -49,10 +50,10 @@ export function configService(context: JournalMember): ServiceMethods<typeof met
       },
       { onRefusal: ({ entry }, call) => recordRefusal(entry, call, context) },
     ),
-    getEntry: rpc.unary({ ...methods.getEntry, responseSerialize: encodeEntry }, (request) => {
+    getEntry: rpc.unary({ ...methods.getEntry, responseSerialize: encodeEntry }, (request, { caller }) => {
       const entry = state().entry(request.sequence as EntrySeq);
       if (entry === undefined) throw notFound(noEntry(request.sequence, state().entryCount));
-      return entryToWire(entry);
+      return entryToWire(plainEntry(entry, state(), readableBy(caller, context)));
     }),
     getNodeState: rpc.unary(methods.getNodeState, (request, { caller }) => {
       const nodeId = requiredId(request.nodeId, 'node_id');
@@ -63,10 +64,16 @@ export function configService(context: JournalMember): ServiceMethods<typeof met
     }),
     listEntries: rpc.stream({ ...methods.listEntries, responseSerialize: encodeEntry }, (request, caller) => {
       const filter = filterOf(request);
-      const { scope } = filter;
+      const [{ scope }, isReadable] = [filter, readableBy(caller, context)];
       // Older clients do not know entries for several nodes. The reader of one node gets them with this node.
       return map(readableEntries(filter, caller, context), (entry) =>
-        entryToWire(scope !== undefined && isNodeList(entry.scope) ? { ...entry, scope } : entry),
+        entryToWire(
+          scope === undefined
+            ? plainEntry(entry, state(), isReadable)
+            : isNodeList(entry.scope)
+              ? { ...entry, scope }
+              : entry,
+        ),
       );
     }),
     getOverlay: rpc.unary(methods.getOverlay, async (request, { call }) => {

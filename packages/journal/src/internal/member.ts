@@ -39,3 +39,4 @@ export { hashOf, storeCommand } from '../writes/store-command.ts';
 export type { Forecaster } from '../submit/forecast.ts';
 export { stagedStart } from '../submit/start.ts';
 export { JournalWriter, type WriteReceipt } from '../writes/writer.ts';
+export { readablePart } from '../effect/readable-part.ts';

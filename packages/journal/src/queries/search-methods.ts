@@ -21,6 +21,7 @@ import {
   type JournalState,
   type Scope,
 } from '@pact-journal/journal-state';
+import type { Shortlist } from '@pact-journal/journal-state/internal/history';
 import type { ValueSearch } from '@pact-journal/journal-state/internal/history';
 import { stepIn } from '@pact-journal/journal-state/internal/rollouts';
 import type { Caller } from '@pact-journal/journal-auth/internal/access';
@@ -41,6 +42,7 @@ import { readablePart } from '../effect/readable-part.ts';
 import { effectHasText } from './effect-search.ts';
 import { changesWithOutput, type OutputChange } from './output-history.ts';
 import { countChanges, LineSearch } from './entry-changes.ts';
+import { changeView } from './change-view.ts';
 
 const methods = withLimits(journal.JournalQueryServiceDefinition, {
   searchOperations: { size: 'largest', hasManyItems: true },
@@ -69,21 +71,28 @@ export function searchMethods(context: JournalMember): Pick<ServiceMethods<typeo
       };
       const shownOf = (entry: ConfigEntry): ConfigEntry | undefined =>
         scope === undefined ? readablePart(entry, caller, context) : stepIn(entry, scope);
-      const found = state().search.entries(
-        search,
-        (entry, isInherited) => {
-          if (scope === undefined) {
-            const part = shownOf(entry);
-            return part !== undefined && (text !== undefined || hasKind(part, search.kinds));
-          }
-          return !isInherited || (mayReadAt(entry.sequence - 1) && mayReadAt(entry.sequence));
-        },
-        index?.entries({ ...search, kinds: text === undefined ? search.kinds?.map(storedKind) : undefined }),
-        // A search must not find the text that the response leaves out.
-        text === undefined ? undefined : textCheck(text, search, shownOf, caller, context),
-      );
+      const view = changeView(state(), request);
+      const find = (shortlist: Shortlist | undefined): Generator<ConfigEntry | undefined, void, undefined> =>
+        state().search.entries(
+          search,
+          (entry, isInherited) => {
+            if (!view.has(entry)) return false;
+            if (scope === undefined) {
+              const part = shownOf(entry);
+              return part !== undefined && (text !== undefined || hasKind(part, search.kinds));
+            }
+            return !isInherited || (mayReadAt(entry.sequence - 1) && mayReadAt(entry.sequence));
+          },
+          shortlist ??
+            index?.entries({
+              ...search,
+              kinds: text === undefined ? search.kinds?.map(storedKind) : undefined,
+            }),
+          // A search must not find the text that the response leaves out.
+          text === undefined ? undefined : textCheck(text, search, shownOf, caller, context),
+        );
       function* encoded(): Generator<Uint8Array | Pause> {
-        for (const entry of withPauses(found)) {
+        for (const entry of withPauses(find(yield* pausing(view.shortlist())))) {
           if (entry === PAUSE) {
             yield PAUSE;
             continue;
@@ -93,7 +102,13 @@ export function searchMethods(context: JournalMember): Pick<ServiceMethods<typeo
           const isCounted = request.withCounts === true && hasEffect(step) && step.entry_type !== 'Rollback';
           const counts = isCounted ? yield* pausing(countChanges(state(), step)) : undefined;
           const isFolded = scope !== undefined && request.withoutNodeLists === true && isNodeList(step.scope);
-          yield toJson({ ...step, ...(counts && { counts }), ...(isFolded && { scope }) });
+          const summary = yield* pausing(view.summaryOf(step));
+          yield toJson({
+            ...step,
+            ...(summary && { summary }),
+            ...(counts && { counts }),
+            ...(isFolded && { scope }),
+          });
         }
       }
       return map(pages(encoded(), ITEMS_PER_MESSAGE, SILENCE_MS_MAX), (entries) => ({ entries }));

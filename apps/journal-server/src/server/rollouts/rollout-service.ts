@@ -40,23 +40,25 @@ import type { UndoWatch } from './undo-watch.ts';
 import { outputFilter } from '../secrets/node-output.ts';
 import type { ServerMember } from '../member.ts';
 import type { FailureOutputs } from '../secrets/failure-outputs.ts';
+import { overview } from './overview.ts';
 
 const methods = withLimits(journal.RolloutServiceDefinition, {
   previewRollout: { size: 'largest' },
   startRollout: { size: 'largest' },
 });
 const ENDED_MAX = 100;
-const STEPS: ReadonlyMap<string, 'pause' | 'resume' | 'undo'> = new Map([
+const STEPS: ReadonlyMap<string, 'pause' | 'resume' | 'undo' | 'acknowledge'> = new Map([
   ['pause', 'pause'],
   ['resume', 'resume'],
   ['abort', 'undo'],
+  ['acknowledge', 'acknowledge'],
 ] as const);
 
 export interface RolloutServiceOptions {
   readonly driver: Pick<RolloutDriver, 'jobsEndOf' | 'verdictOf'>;
   readonly waits: Pick<ChangeWaits, 'contacts'>;
   readonly contacts: Pick<Contacts, 'subscribers'>;
-  readonly fleet: Pick<Fleet, 'byName'>;
+  readonly fleet: Pick<Fleet, 'all' | 'byName'>;
   readonly observations: Pick<Observations, 'list'>;
   readonly outputs: FailureOutputs;
   readonly undos: Pick<UndoWatch, 'statusOf'>;
@@ -98,9 +100,9 @@ export function rolloutService(
       return { refusal: '', wantsApproval };
     }),
     steerRollout: rpc.write(methods.steerRollout, (request, { requestId, author: proven, caller }) => {
-      const { action, message, sequence: id } = request;
+      const { action, message, revision, sequence: id } = request;
       const step = STEPS.get(action);
-      if (step === undefined) throw invalid('action: must be pause, resume or abort');
+      if (step === undefined) throw invalid('action: must be pause, resume, abort or acknowledge');
       const author = proven ?? identityFromWire(request.author);
       // The caller's roles were checked against this entry. If it is not applied yet, it could be in any scope.
       if (id >= state().entryCount) {
@@ -109,7 +111,11 @@ export function rolloutService(
       }
       const hasNames = caller.kind === 'user' && context.featureLevel() >= RULES_FOR_LONG_HISTORIES;
       const reason = `aborted by ${(hasNames ? caller.name : undefined) ?? author.principal}${message ? `: ${message}` : ''}`;
-      const rollout = step === 'undo' ? { id, reason, step } : { id, step };
+      const words = step === 'acknowledge' && {
+        ...(message && { reason: message }),
+        ...(revision !== undefined && { revision }),
+      };
+      const rollout = step === 'undo' ? { id, reason, step } : { id, ...words, step };
       return submit({ author, rollout, type: 'StepRollout' }, requestId);
     }),
     listRollouts: rpc.leader(methods.listRollouts, async ({ sequence, ended }, { caller }) => {
@@ -153,6 +159,11 @@ export function rolloutService(
       if (sequence !== undefined && found.length === 0)
         throw notFound(`there is no ${rolloutName(sequence)}`);
       return { rollouts: found.map(toJson) };
+    }),
+    getOverview: rpc.leader(methods.getOverview, async (_request, { caller }) => {
+      const elsewhere = context.whoLeads();
+      if (elsewhere !== undefined) throw elsewhere;
+      return { overview: toJson(await overview(context, { driver, fleet }, caller)) };
     }),
     listFollowers: rpc.unary(methods.listFollowers, (request) =>
       ownFollowers({ waits, contacts, observations }, request),

@@ -24,7 +24,11 @@ import { addWayOptions, carryOut, wordsOf, type WayFlags } from '../../site/carr
 import { inSiteWords, replacementWords } from '@pact-journal/journal-state/internal/effect';
 import { printPlan, printShortPlan } from '../../output/plan.ts';
 import { sitePlanOf, type PlanFlags } from '../../site/site-plan.ts';
-import { RULES_FOR_INTENTS } from '@pact-journal/journal-state/internal/commands';
+import {
+  gitVersionOf,
+  RULES_FOR_OPEN_CHANGES,
+  RULES_FOR_INTENTS,
+} from '@pact-journal/journal-state/internal/commands';
 import { rolloutName } from '@pact-journal/journal-state/internal/rollouts';
 import {
   acceptedLossesIn,
@@ -32,6 +36,7 @@ import {
   withAcceptedLosses,
 } from '@pact-journal/journal-state/internal/signs';
 import { planRequests } from '../../site/requests.ts';
+import { confirmSite } from '../../site/confirm-site.ts';
 
 interface ApplyFlags extends CreateFlags, PlanFlags, SiteFlags, WayFlags {
   readonly file?: string;
@@ -189,6 +194,8 @@ export async function apply(
   const [before, after] =
     steps.length === 0 ? [policies.map((each) => each.wanted), []] : aroundValues(policies);
   await setPolicies(before);
+  if (steps.length === 0 && flags.dryRun !== true && level >= RULES_FOR_OPEN_CHANGES)
+    await confirmSite(context, journal, site.id, wordsOf(flags).author, intent && gitVersionOf({ intent }));
   await carryOut(context, journal, way, {
     planned,
     contents,

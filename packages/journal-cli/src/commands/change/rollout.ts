@@ -60,6 +60,20 @@ export function register(program: Command, context: CliContext): void {
       }),
     );
 
+  addAuthorOptions(
+    rollout
+      .command('acknowledge')
+      .description('Accept that a change was reverted or has expired. This ends its alert.')
+      .argument('<change>', 'its number in "status" or "log --changes"', parseName)
+      .option('-m, --message <text>', 'why'),
+  ).action((id: number, flags: AuthorFlags & { readonly message?: string }) =>
+    withJournal(context, async (journal) => {
+      const receipt = await journal.changes.rollouts.steer(id, 'acknowledge', authorOf(flags), flags.message);
+      if (context.globals.json) context.out.json(receipt);
+      else context.out.line(`change ${String(id)} acknowledged with entry ${String(receipt.sequence)}`);
+    }),
+  );
+
   for (const [action, done, description] of ACTIONS) {
     const command = rollout
       .command(action)

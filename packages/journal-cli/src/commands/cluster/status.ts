@@ -24,6 +24,7 @@ import {
   printTable,
   shorten,
 } from '../../output/tables.ts';
+import { printOverview } from '../../output/changes.ts';
 
 const COLUMNS = ['ID', 'ROLE', 'STATE', 'LAG', 'VERSION', 'UP', 'DISK', 'FREE', 'GRPC'] as const;
 
@@ -31,7 +32,7 @@ export function register(program: Command, context: CliContext): void {
   const status = program
     .command('status')
     .description(
-      'Show the leader, all members, drifted nodes, emergencies, waiting approvals, rollouts and all alarms. It asks every member, and shows why one does not respond. ' +
+      'Show the leader, all members, whether each site is in effect, drifted nodes, emergencies, waiting approvals, rollouts and all alarms. It asks every member, and shows why one does not respond. ' +
         'It exits with 3 if there is no leader.',
     );
   addWatchOption(status).action((flags: WatchFlags) =>
@@ -71,13 +72,14 @@ function print(out: Output, report: ClusterReport): void {
   for (const { id, no_answer_reason: reason } of report.members)
     if (reason !== null) out.line(`no answer from member ${String(id)}: ${reason}`);
   if (report.nodes !== undefined) printNodes(out, report.nodes);
+  if (report.overview !== undefined) printOverview(out, report.overview);
   const emergencies = report.emergencies.map(
     ({ scope, started_at, reason }) =>
       `emergency of ${describeScope(scope)} since ${formatTime(started_at)}: ${shorten(reason ?? '', 60)}`,
   );
   const approvals = report.approvals.map(
-    ({ approval_id, action, scope, requester }) =>
-      `approval ${approval_id} waits: ${action} of ${shorten(scope, 60)} by ${out.names.of(requester)}`,
+    ({ approval_id, action, created_at, scope, requester }) =>
+      `approval ${approval_id} waits: ${action} of ${shorten(scope, 60)} by ${out.names.of(requester)}, since ${formatTime(created_at)}`,
   );
   for (const [command, lines] of Object.entries({
     'emergency list': emergencies,

@@ -56,6 +56,13 @@ export function register(program: Command, context: CliContext): void {
       if (effect === undefined) await printDelta(out, delta);
       const isPrinted = effect !== undefined && (await printEffect(out, effect));
       if (counts !== '' || !isPrinted) out.line(counts || 'no difference');
+      if (counts !== '' || to === undefined || left === 'Global' || !('Node' in left)) return;
+      // This is only a hint, and the caller can lack the right to read the entry.
+      const step = (await journal.entry(to).catch(() => undefined))?.rollout;
+      if (step?.step === 'complete' && (from ?? 0) > step.id)
+        out.note(
+          `entry ${String(to)} commits a rollout, which reaches each node with its wave: compare from ${String(step.id)}`,
+        );
     });
   });
 }

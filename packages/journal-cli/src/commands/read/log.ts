@@ -9,7 +9,7 @@ import {
   type EntrySeq,
   type EntryType,
 } from '@pact-journal/journal-state';
-import type { Command } from 'commander';
+import { Option, type Command } from 'commander';
 import type { CliContext } from '../../context.ts';
 import { untilInterrupted } from '../../interruption.ts';
 import { isJournalClientError, type JournalClient } from '@pact-journal/journal-client';
@@ -29,6 +29,8 @@ import {
   type SiteKind,
 } from '@pact-journal/journal-state/internal/effect';
 import { effectOf, itemsOfEffect, printEffect, WHOLE, wordingFor } from '../../output/effect.ts';
+import { CliError } from '../../errors.ts';
+import { printChangeLine, progressReader } from '../../output/changes.ts';
 
 interface LogFlags extends ScopeFlags {
   readonly type?: readonly EntryType[];
@@ -43,6 +45,8 @@ interface LogFlags extends ScopeFlags {
   readonly limit?: number;
   readonly patch?: boolean;
   readonly follow?: boolean;
+  readonly changes?: boolean;
+  readonly steps?: boolean;
 }
 
 /** Prints matching entries. Returns the sequence of the last one, or -1 if there is none. */
@@ -79,6 +83,16 @@ export function register(program: Command, context: CliContext): void {
     .option('--from <sequence>', 'lowest sequence', parseSequence('--from'))
     .option('--to <sequence>', 'highest sequence', parseSequence('--to'))
     .option('-n, --limit <n>', 'only the newest n matches', parseCount('--limit', 1, 0xffff_ffff))
+    .addOption(
+      new Option('--changes', 'one line per change, with its state and progress').conflicts([
+        'follow',
+        'inherited',
+        'patch',
+        'steps',
+        'type',
+      ]),
+    )
+    .option('--steps', 'also list the steps of rollouts on a terminal')
     .option('--follow', 'print new entries until you press Ctrl-C');
   addScopeOptions(command, 'only entries written to');
   command.action(async (flags: LogFlags) => {
@@ -95,11 +109,19 @@ export function register(program: Command, context: CliContext): void {
       ...(flags.since === undefined ? {} : { since: flags.since.toISOString() }),
     };
     await withJournal(context, async (journal) => {
+      if (flags.changes === true) return printChanges(context, journal, filter);
+      // A node gets a change with its wave, so --inherited needs the steps.
+      const isFolded =
+        context.out.isTerminal && !context.globals.json && (flags.steps ?? flags.inherited) === undefined;
       // Reads the end of the journal before the listing. `--follow` then starts after it.
       const known = flags.follow === true ? (await journal.status()).entries : 0;
-      const list: Listing = (search) => print(context, journal, search, flags.patch === true);
+      const list: Listing = (search) => print(context, journal, search, flags.patch === true, isFolded);
       const last = await list(filter);
       if (last < 0 && !context.globals.json) await remarkUnknown(context, journal, scope);
+      if (isFolded)
+        context.out.note(
+          'the steps of rollouts are folded: --steps lists them, and --changes shows each outcome',
+        );
       if (!context.globals.json) await remarkInherited(context, journal, filter);
       const type = flags.type?.filter((each) => each === 'AutoConverge' || RECORD_TYPES.includes(each));
       const wantsRecords = type === undefined ? flags.grep !== undefined : type.length > 0;
@@ -123,10 +145,11 @@ async function print(
   journal: JournalClient,
   filter: EntrySearch,
   withChanges: boolean,
+  isFolded: boolean,
 ): Promise<number> {
   let last = -1;
   const checkHistory = journal.pinHistory();
-  for await (const entry of entriesOf(journal, filter, !globals.json)) {
+  for await (const entry of entriesOf(journal, filter, !globals.json, isFolded)) {
     checkHistory();
     last = entry.sequence;
     const effect = withChanges && hasEffect(entry) ? await effectOf(journal, { sequence: last }) : undefined;
@@ -141,15 +164,32 @@ async function print(
   return last;
 }
 
+async function printChanges(
+  { globals, out }: CliContext,
+  journal: JournalClient,
+  filter: EntrySearch,
+): Promise<void> {
+  const progressOf = progressReader(out, journal);
+  for await (const { summary } of journal.search.entries(filter, undefined, { onlyChanges: true })) {
+    if (summary === undefined)
+      throw new CliError('refused', 'the server is too old for --changes: upgrade it');
+    const progress = await progressOf(summary);
+    if (globals.json) out.json({ ...summary, progress });
+    else printChangeLine(out, summary, progress);
+  }
+}
+
 /** An old server has no search, and some callers can only list entries. */
 async function* entriesOf(
   journal: JournalClient,
   filter: EntrySearch,
   withCounts: boolean,
+  withoutSteps: boolean,
 ): AsyncGenerator<ConfigEntry> {
   const isSearch = (filter.inherited ?? filter.kinds ?? filter.text ?? filter.until) !== undefined;
   try {
-    if (isSearch || withCounts) return yield* journal.search.entries(filter, withCounts || undefined);
+    if (isSearch || withCounts)
+      return yield* journal.search.entries(filter, withCounts || undefined, { withoutSteps });
   } catch (error) {
     if (isSearch || !isJournalClientError(error, 'refused')) throw error;
   }

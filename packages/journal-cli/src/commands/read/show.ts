@@ -9,6 +9,8 @@ import { parseSequence } from '../../options.ts';
 import { effectOf, printEffect, printLines, SHORT, WHOLE } from '../../output/effect.ts';
 import { printPlan } from '../../output/plan.ts';
 import { changeOf, printDelta, printEntry, printOwnValues } from '../../output/render.ts';
+import { isJournalClientError } from '@pact-journal/journal-client';
+import { printStory } from '../../output/changes.ts';
 
 interface ShowFlags {
   readonly full?: boolean;
@@ -18,9 +20,15 @@ interface ShowFlags {
 export function register(program: Command, context: CliContext): void {
   program
     .command('show')
-    .description('Show one entry, and what it has changed or would change after its approval.')
-    .addArgument(new Argument('<sequence>', 'the entry').argParser(parseSequence('sequence')))
-    .option('--full', 'all keys and lines, not only the first ones')
+    .description(
+      'Show one entry, what it changes, and the story of its change from the request to the outcome.',
+    )
+    .addArgument(
+      new Argument('<sequence>', 'the entry, change or rollout').argParser((text) =>
+        parseSequence('sequence')(text.replace(/^rollout-/u, '')),
+      ),
+    )
+    .option('--full', 'all keys, lines and steps, not only the first ones')
     .option('--effect', 'with --json: add the field "effect"')
     .action(async (sequence: EntrySeq, flags: ShowFlags) => {
       await withJournal(context, async (journal) => {
@@ -46,6 +54,10 @@ export function register(program: Command, context: CliContext): void {
             await printPlan(out, { ...entry.change, parts: [...partsOf(entry.change)] }, maxItems);
         }
         await printOwnValues(out, entry, maxItems);
+        await printStory(out, journal, sequence, flags.full === true).catch((error: unknown) => {
+          // An old server has no search, and some callers can only read entries.
+          if (!isJournalClientError(error, 'refused')) throw error;
+        });
       });
     });
 }

@@ -75,7 +75,10 @@ export interface ConfigEntry {
   author:
     | Identity
     | undefined;
-  /** An earlier entry that this one follows. For a rollback, the entry whose configuration is restored. */
+  /**
+   * An earlier entry that this one follows. If a configuration entry has none, the server sets the previous configuration entry.
+   * For a rollback, the entry whose configuration is restored.
+   */
   parent?:
     | number
     | undefined;

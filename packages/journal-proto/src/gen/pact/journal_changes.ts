@@ -18,7 +18,7 @@ import {
   type ServiceError,
   type UntypedServiceImplementation,
 } from "@grpc/grpc-js";
-import { Identity, TextList } from "./config.ts";
+import { Identity, Scope, StateDelta, TextList } from "./config.ts";
 import { AssignNodesRequest, SetGroupRequest } from "./journal_nodes.ts";
 import { DiffRequest } from "./journal_query.ts";
 import { CommandReceipt } from "./journal_receipt.ts";
@@ -212,6 +212,30 @@ export interface ListSiteGroupsResponse {
   names: string[];
   /** The nodes, the fields of policies and the overridden values that the site has set, as JSON. */
   holdings?: TextList | undefined;
+}
+
+/** A stretch of the log. */
+export interface ListWritesRequest {
+  /** The first entry. */
+  fromSequence: number;
+  /** The last entry. Default: the newest one at the time of the call. */
+  toSequence?: number | undefined;
+}
+
+/** New declarations of one scope. An entry can have several such messages, or none. */
+export interface ListWritesResponse {
+  /** The entry that has written them. */
+  sequence: number;
+  /** The global scope, a virtual cluster or one node. Missing for a group. */
+  scope:
+    | Scope
+    | undefined;
+  /** The name of the group. */
+  group?:
+    | string
+    | undefined;
+  /** ADD replaces the scope's item, REMOVE declares that it does not exist, and UNSET deletes the scope's declaration. */
+  stateDelta: StateDelta | undefined;
 }
 
 function createBaseSubmitChangeRequest(): SubmitChangeRequest {
@@ -1520,6 +1544,166 @@ export const ListSiteGroupsResponse: MessageFns<ListSiteGroupsResponse> = {
   },
 };
 
+function createBaseListWritesRequest(): ListWritesRequest {
+  return { fromSequence: 0, toSequence: undefined };
+}
+
+export const ListWritesRequest: MessageFns<ListWritesRequest> = {
+  encode(message: ListWritesRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.fromSequence !== 0) {
+      writeUint64(writer.uint32(8), message.fromSequence);
+    }
+    if (message.toSequence !== undefined) {
+      writeUint64(writer.uint32(16), message.toSequence);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ListWritesRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseListWritesRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.fromSequence = readUint64(reader);
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.toSequence = readUint64(reader);
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ListWritesRequest>): ListWritesRequest {
+    return ListWritesRequest.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ListWritesRequest>): ListWritesRequest {
+    const message = createBaseListWritesRequest();
+    message.fromSequence = object.fromSequence ?? 0;
+    message.toSequence = object.toSequence ?? undefined;
+    return message;
+  },
+};
+
+function createBaseListWritesResponse(): ListWritesResponse {
+  return { sequence: 0, scope: undefined, group: undefined, stateDelta: undefined };
+}
+
+export const ListWritesResponse: MessageFns<ListWritesResponse> = {
+  encode(message: ListWritesResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.sequence !== 0) {
+      writeUint64(writer.uint32(8), message.sequence);
+    }
+    if (message.scope !== undefined) {
+      Scope.encode(message.scope, writer.uint32(18).fork()).join();
+    }
+    if (message.group !== undefined) {
+      writer.uint32(26).string(message.group);
+    }
+    if (message.stateDelta !== undefined) {
+      StateDelta.encode(message.stateDelta, writer.uint32(34).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ListWritesResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseListWritesResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.sequence = readUint64(reader);
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.scope = Scope.decode(reader, reader.uint32());
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.group = reader.string();
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.stateDelta = StateDelta.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ListWritesResponse>): ListWritesResponse {
+    return ListWritesResponse.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ListWritesResponse>): ListWritesResponse {
+    const message = createBaseListWritesResponse();
+    message.sequence = object.sequence ?? 0;
+    message.scope = (object.scope !== undefined && object.scope !== null) ? Scope.fromPartial(object.scope) : undefined;
+    message.group = object.group ?? undefined;
+    message.stateDelta = (object.stateDelta !== undefined && object.stateDelta !== null)
+      ? StateDelta.fromPartial(object.stateDelta)
+      : undefined;
+    return message;
+  },
+};
+
 /** Changes that span several scopes, such as a whole site. They need feature level 5. */
 export type ChangeServiceDefinition = typeof ChangeServiceDefinition;
 export const ChangeServiceDefinition = {
@@ -1571,6 +1755,19 @@ export const ChangeServiceDefinition = {
       asBuffer(DescribeEffectResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): DescribeEffectResponse => DescribeEffectResponse.decode(value),
   },
+  /**
+   * Streams what each entry has declared in each scope, in the order of the log. Only for administrators. Servers up to
+   * 0.19.0 lack it.
+   */
+  listWrites: {
+    path: "/pact.journal.ChangeService/ListWrites" as const,
+    requestStream: false as const,
+    responseStream: true as const,
+    requestSerialize: (value: ListWritesRequest): Buffer => asBuffer(ListWritesRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): ListWritesRequest => ListWritesRequest.decode(value),
+    responseSerialize: (value: ListWritesResponse): Buffer => asBuffer(ListWritesResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): ListWritesResponse => ListWritesResponse.decode(value),
+  },
   /** Returns the change that undoes an entry. */
   getInverse: {
     path: "/pact.journal.ChangeService/GetInverse" as const,
@@ -1619,6 +1816,11 @@ export interface ChangeServiceServer extends UntypedServiceImplementation {
   previewChange: handleUnaryCall<PreviewChangeRequest, PreviewChangeResponse>;
   /** Describes what a change does, as far as the caller can read it. Works at every feature level. Servers before 0.4.0 lack it. */
   describeEffect: handleUnaryCall<DescribeEffectRequest, DescribeEffectResponse>;
+  /**
+   * Streams what each entry has declared in each scope, in the order of the log. Only for administrators. Servers up to
+   * 0.19.0 lack it.
+   */
+  listWrites: handleServerStreamingCall<ListWritesRequest, ListWritesResponse>;
   /** Returns the change that undoes an entry. */
   getInverse: handleUnaryCall<GetInverseRequest, GetInverseResponse>;
   /** Lists what the groups declare, for the groups whose nodes the caller can read. */
@@ -1695,6 +1897,16 @@ export interface ChangeServiceClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: DescribeEffectResponse) => void,
   ): ClientUnaryCall;
+  /**
+   * Streams what each entry has declared in each scope, in the order of the log. Only for administrators. Servers up to
+   * 0.19.0 lack it.
+   */
+  listWrites(request: ListWritesRequest, options?: Partial<CallOptions>): ClientReadableStream<ListWritesResponse>;
+  listWrites(
+    request: ListWritesRequest,
+    metadata?: Metadata,
+    options?: Partial<CallOptions>,
+  ): ClientReadableStream<ListWritesResponse>;
   /** Returns the change that undoes an entry. */
   getInverse(
     request: GetInverseRequest,

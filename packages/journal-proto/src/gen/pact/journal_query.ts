@@ -241,7 +241,19 @@ export interface SearchEntriesRequest {
     | boolean
     | undefined;
   /** Adds the field `counts` to each entry with values: how many items it has `added`, `modified` and `removed`. Servers up to 0.13.0 ignore it. */
-  withCounts?: boolean | undefined;
+  withCounts?:
+    | boolean
+    | undefined;
+  /** Leaves out the steps of rollouts. Servers up to 0.19.0 ignore this field and the next two. */
+  withoutSteps?:
+    | boolean
+    | undefined;
+  /** Returns only the first entry of each change, with the field `summary`: its state and its outcome. */
+  onlyChanges?:
+    | boolean
+    | undefined;
+  /** Returns only the entries of the change to which this entry belongs. The first one has the field `summary`. */
+  ofChange?: number | undefined;
 }
 
 /** Some of the entries. */
@@ -1639,6 +1651,9 @@ function createBaseSearchEntriesRequest(): SearchEntriesRequest {
     onlyInherited: false,
     withoutNodeLists: undefined,
     withCounts: undefined,
+    withoutSteps: undefined,
+    onlyChanges: undefined,
+    ofChange: undefined,
   };
 }
 
@@ -1667,6 +1682,15 @@ export const SearchEntriesRequest: MessageFns<SearchEntriesRequest> = {
     }
     if (message.withCounts !== undefined) {
       writer.uint32(64).bool(message.withCounts);
+    }
+    if (message.withoutSteps !== undefined) {
+      writer.uint32(72).bool(message.withoutSteps);
+    }
+    if (message.onlyChanges !== undefined) {
+      writer.uint32(80).bool(message.onlyChanges);
+    }
+    if (message.ofChange !== undefined) {
+      writeUint64(writer.uint32(88), message.ofChange);
     }
     return writer;
   },
@@ -1748,6 +1772,30 @@ export const SearchEntriesRequest: MessageFns<SearchEntriesRequest> = {
             message.withCounts = reader.bool();
             continue;
           }
+          case 9: {
+            if (tag !== 72) {
+              break;
+            }
+
+            message.withoutSteps = reader.bool();
+            continue;
+          }
+          case 10: {
+            if (tag !== 80) {
+              break;
+            }
+
+            message.onlyChanges = reader.bool();
+            continue;
+          }
+          case 11: {
+            if (tag !== 88) {
+              break;
+            }
+
+            message.ofChange = readUint64(reader);
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1775,6 +1823,9 @@ export const SearchEntriesRequest: MessageFns<SearchEntriesRequest> = {
     message.onlyInherited = object.onlyInherited ?? false;
     message.withoutNodeLists = object.withoutNodeLists ?? undefined;
     message.withCounts = object.withCounts ?? undefined;
+    message.withoutSteps = object.withoutSteps ?? undefined;
+    message.onlyChanges = object.onlyChanges ?? undefined;
+    message.ofChange = object.ofChange ?? undefined;
     return message;
   },
 };

@@ -71,14 +71,18 @@ export interface PreviewRolloutResponse {
 export interface SteerRolloutRequest {
   /** The entry that has started the rollout. */
   sequence: number;
-  /** `pause`, `resume` or `abort`. */
+  /** `pause`, `resume` or `abort`. From feature level 16 on also `acknowledge`, which takes the ID of any change. */
   action: string;
   /** The author. With authentication, the token decides. */
   author:
     | Identity
     | undefined;
-  /** The reason for an abort. */
-  message?: string | undefined;
+  /** The reason for an abort or an acknowledgement. */
+  message?:
+    | string
+    | undefined;
+  /** For `acknowledge`: the change's site was applied again, and nothing differed. Its Git commit, or empty. */
+  revision?: string | undefined;
 }
 
 /** The appended entry. */
@@ -149,6 +153,16 @@ export interface Followers {
     | undefined;
   /** The feature level of their `pact-node`. */
   level?: number | undefined;
+}
+
+/** Asks for everything that the caller can read. */
+export interface GetOverviewRequest {
+}
+
+/** The state of sites and changes. */
+export interface GetOverviewResponse {
+  /** The JSON that `status --json` prints as `overview`. */
+  overview: Uint8Array;
 }
 
 function createBaseStartRolloutRequest(): StartRolloutRequest {
@@ -494,7 +508,7 @@ export const PreviewRolloutResponse: MessageFns<PreviewRolloutResponse> = {
 };
 
 function createBaseSteerRolloutRequest(): SteerRolloutRequest {
-  return { sequence: 0, action: "", author: undefined, message: undefined };
+  return { sequence: 0, action: "", author: undefined, message: undefined, revision: undefined };
 }
 
 export const SteerRolloutRequest: MessageFns<SteerRolloutRequest> = {
@@ -510,6 +524,9 @@ export const SteerRolloutRequest: MessageFns<SteerRolloutRequest> = {
     }
     if (message.message !== undefined) {
       writer.uint32(34).string(message.message);
+    }
+    if (message.revision !== undefined) {
+      writer.uint32(42).string(message.revision);
     }
     return writer;
   },
@@ -559,6 +576,14 @@ export const SteerRolloutRequest: MessageFns<SteerRolloutRequest> = {
             message.message = reader.string();
             continue;
           }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.revision = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -582,6 +607,7 @@ export const SteerRolloutRequest: MessageFns<SteerRolloutRequest> = {
       ? Identity.fromPartial(object.author)
       : undefined;
     message.message = object.message ?? undefined;
+    message.revision = object.revision ?? undefined;
     return message;
   },
 };
@@ -1062,6 +1088,104 @@ export const Followers: MessageFns<Followers> = {
   },
 };
 
+function createBaseGetOverviewRequest(): GetOverviewRequest {
+  return {};
+}
+
+export const GetOverviewRequest: MessageFns<GetOverviewRequest> = {
+  encode(_: GetOverviewRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): GetOverviewRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseGetOverviewRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<GetOverviewRequest>): GetOverviewRequest {
+    return GetOverviewRequest.fromPartial(base ?? {});
+  },
+  fromPartial(_: DeepPartial<GetOverviewRequest>): GetOverviewRequest {
+    const message = createBaseGetOverviewRequest();
+    return message;
+  },
+};
+
+function createBaseGetOverviewResponse(): GetOverviewResponse {
+  return { overview: new Uint8Array(0) };
+}
+
+export const GetOverviewResponse: MessageFns<GetOverviewResponse> = {
+  encode(message: GetOverviewResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.overview.length !== 0) {
+      writer.uint32(10).bytes(message.overview);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): GetOverviewResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseGetOverviewResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.overview = reader.bytes();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<GetOverviewResponse>): GetOverviewResponse {
+    return GetOverviewResponse.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<GetOverviewResponse>): GetOverviewResponse {
+    const message = createBaseGetOverviewResponse();
+    message.overview = object.overview ?? new Uint8Array(0);
+    return message;
+  },
+};
+
 /** Gives a change to one wave of compute nodes at a time. It needs feature level 6. */
 export type RolloutServiceDefinition = typeof RolloutServiceDefinition;
 export const RolloutServiceDefinition = {
@@ -1110,6 +1234,16 @@ export const RolloutServiceDefinition = {
       asBuffer(ListRolloutsResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): ListRolloutsResponse => ListRolloutsResponse.decode(value),
   },
+  /** Returns whether each site is in effect, and the changes that need a person. Forwarded to the leader. Servers up to 0.19.0 lack it. */
+  getOverview: {
+    path: "/pact.journal.RolloutService/GetOverview" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: GetOverviewRequest): Buffer => asBuffer(GetOverviewRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): GetOverviewRequest => GetOverviewRequest.decode(value),
+    responseSerialize: (value: GetOverviewResponse): Buffer => asBuffer(GetOverviewResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): GetOverviewResponse => GetOverviewResponse.decode(value),
+  },
   /** Returns the compute nodes that follow this member. The leader asks each member. */
   listFollowers: {
     path: "/pact.journal.RolloutService/ListFollowers" as const,
@@ -1132,6 +1266,8 @@ export interface RolloutServiceServer extends UntypedServiceImplementation {
   steerRollout: handleUnaryCall<SteerRolloutRequest, SteerRolloutResponse>;
   /** Returns the rollouts that the caller can read, with their progress. Forwarded to the leader. */
   listRollouts: handleUnaryCall<ListRolloutsRequest, ListRolloutsResponse>;
+  /** Returns whether each site is in effect, and the changes that need a person. Forwarded to the leader. Servers up to 0.19.0 lack it. */
+  getOverview: handleUnaryCall<GetOverviewRequest, GetOverviewResponse>;
   /** Returns the compute nodes that follow this member. The leader asks each member. */
   listFollowers: handleUnaryCall<ListFollowersRequest, ListFollowersResponse>;
 }
@@ -1200,6 +1336,22 @@ export interface RolloutServiceClient extends Client {
     metadata: Metadata,
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: ListRolloutsResponse) => void,
+  ): ClientUnaryCall;
+  /** Returns whether each site is in effect, and the changes that need a person. Forwarded to the leader. Servers up to 0.19.0 lack it. */
+  getOverview(
+    request: GetOverviewRequest,
+    callback: (error: ServiceError | null, response: GetOverviewResponse) => void,
+  ): ClientUnaryCall;
+  getOverview(
+    request: GetOverviewRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: GetOverviewResponse) => void,
+  ): ClientUnaryCall;
+  getOverview(
+    request: GetOverviewRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: GetOverviewResponse) => void,
   ): ClientUnaryCall;
   /** Returns the compute nodes that follow this member. The leader asks each member. */
   listFollowers(
