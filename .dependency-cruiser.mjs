@@ -163,7 +163,7 @@ const STATE_TOP = '(journal-state|staged-journal|file-of-node|deprecated|depreca
 /** The parts of journal-state, from bottom to top. The first one has the types and helpers that are in no folder. */
 const STATE_PARTS = [
   `(?!${STATE_TOP}|index[.]ts$)[^/]+$`,
-  ...'parse/ past/ log/ config/ tables/ moment/ policy/ intent/ rollouts/ apply/ effect/ query/ snapshot/'.split(
+  ...'parse/ past/ log/ config/ items/ tables/ moment/ policy/ intent/ rollouts/ apply/ effect/ query/ snapshot/'.split(
     ' ',
   ),
   STATE_TOP,

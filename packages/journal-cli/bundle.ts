@@ -34,6 +34,16 @@ const withoutGrpcServer: Plugin = {
     })),
 };
 
+/** The client validates items only in `commit` and in `submit` without `force`, and no command of the bundle calls those. */
+const withoutValidator: Plugin = {
+  name: 'without-validator',
+  setup: (bundler) =>
+    bundler.onLoad({ filter: /journal-client\/src\/verdict\.ts$/ }, () => ({
+      contents:
+        "export function verdictOn() { throw new Error('assertion failed: a quick command has no items'); }",
+    })),
+};
+
 /** Writes `quick.cjs` and the licenses of the packages in it to `folder`. Returns the paths of its modules. */
 export async function buildBundle(folder: string, packageFolder = '.'): Promise<readonly string[]> {
   const { metafile } = await build({
@@ -58,6 +68,7 @@ export async function buildBundle(folder: string, packageFolder = '.'): Promise<
     plugins: [
       lazyBuiltins,
       withoutGrpcServer,
+      withoutValidator,
       {
         name: 'only-quick-commands',
         setup: (bundler) =>

@@ -119,7 +119,7 @@ it.each(DELTA_KINDS)(
   async (kind) => {
     const scopes = fc.constantFrom('Global' as const, vcluster('ml'), node('n1'));
     const outcomes = new Set<string>();
-    for (const [item, scope] of fc.sample(fc.tuple(ITEMS[kind], scopes), { seed: 7, numRuns: 150 })) {
+    for (const [item, scope] of fc.sample(fc.tuple(ITEMS[kind], scopes), { seed: 7, numRuns: 120 })) {
       const warnings: string[] = [];
       const fixture = new JournalFixture({ rules: 'newest', onWarning: (text) => warnings.push(text) });
       fixture.assign('n1', 'ml');

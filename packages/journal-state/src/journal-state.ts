@@ -295,7 +295,7 @@ export class JournalState implements JournalView {
     return exists ? this.#tables.entries.get(sequence) : undefined;
   }
 
-  entries(filter: WithNumbers<EntryFilterWithMoves> = {}): Iterable<ConfigEntry> {
+  entries(filter: EntryFilterWithMoves | WithNumbers<EntryFilterWithMoves> = {}): Iterable<ConfigEntry> {
     return findEntries(this.#tables, filter as EntryFilterWithMoves);
   }
 
@@ -343,7 +343,7 @@ export class JournalState implements JournalView {
    */
   effectiveConfigSteps(scope: Scope, sequence: number): Generator<void, EffectiveConfig, undefined> {
     checkSequence(this.#tables, sequence);
-    return this.#configs.stepsAt(scope, sequence as EntrySeq);
+    return this.#configs.stepsAt(scope, sequence);
   }
 
   /**

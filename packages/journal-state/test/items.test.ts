@@ -108,6 +108,20 @@ it("no message quotes another person's secret", () => {
   expect(() => fixture.submit({ ...entry, author })).toThrow('is secret');
 });
 
+it('an encrypted template is accepted with a warning', () => {
+  const { fixture, warnings } = start();
+  const sealed = { hash: `sha256:${'1'.repeat(64)}`, key_id: '0123456789abcdef' };
+  fixture.try({
+    type: 'StoreContent',
+    author: anIdentity(),
+    data: btoa('x'.repeat(40)),
+    sealed,
+    secret: true,
+  });
+  fixture.append(aCommit(ml, { files: { '/a': { value: sealed.hash, spec: { template: true } } } }));
+  expect(warnings).toEqual([expect.stringContaining('not checked')]);
+});
+
 it('by default, a warning is printed once, and the file has no text', () => {
   const warn = vi.spyOn(console, 'warn').mockReturnValue();
   const fixture = new JournalFixture();

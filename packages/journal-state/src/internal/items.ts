@@ -1,16 +1,57 @@
 /** Only for the packages of pact-journal. These names can change in any release. */
-export * from '../items/accounts.ts';
-export * from '../items/command-line.ts';
-export * from '../items/files.ts';
-export * from '../items/fstab-line.ts';
-export * from '../items/kernel.ts';
-export * from '../items/mounts.ts';
-export * from '../items/network.ts';
-export * from '../items/packages.ts';
-export * from '../items/paths.ts';
-export * from '../items/services.ts';
-export * from '../items/sysusers.ts';
-export * from '../items/text.ts';
-export * from '../items/unit-names.ts';
-export * from '../items/updates.ts';
-export * from '../items/validate.ts';
+export {
+  accountAt,
+  GROUPS_FOLDER,
+  hasTakeoverField,
+  isPasswordHash,
+  PASSWORDS,
+  problemOfAccount,
+  problemOfAccountFile,
+  USERS_FOLDER,
+  type UnixGroup,
+  type UnixUser,
+} from '../items/accounts.ts';
+export {
+  COMMAND_LINE_PATH,
+  KERNEL_SETTING_BYTES_MAX,
+  problemOfCommandLine,
+  wordsIn,
+} from '../items/command-line.ts';
+export { contentRuleOf, fileSpecOf, problemOfPattern } from '../items/files.ts';
+export { CHECK_OPTION, FstabLine } from '../items/fstab-line.ts';
+export { omissionOfSysctl, pathOfSysctl } from '../items/kernel.ts';
+export { missingInMount, omissionOfMount } from '../items/mounts.ts';
+export {
+  ATTRIBUTES,
+  attributesIn,
+  BOND_MODES,
+  INFINIBAND_MODES,
+  isAttributeName,
+  isIpv6,
+  LABEL,
+  listIn,
+  NAME,
+  PARAMETERS,
+  problemOfAttribute,
+  problemOfInterface,
+  ROUTE_FIELDS,
+  TYPES,
+  type AttributeName,
+  type AttributeType,
+  type Parameter,
+} from '../items/network.ts';
+export { ANY_VERSION, NOT_INSTALLED, problemOfPackage } from '../items/packages.ts';
+export { isSystemFolder, omissionOfPath, problemOfDeclaredPath, problemOfPath } from '../items/paths.ts';
+export { DECIDED_BY_THE_UNIT, omissionOfService, stateOf, unitOf } from '../items/services.ts';
+export { columnsOf, problemOfSysusers, SYSUSERS_PATH, sysusersIn } from '../items/sysusers.ts';
+export { deviceOf, escapePath, isDevice, unitNamed } from '../items/unit-names.ts';
+export {
+  formatUpdates,
+  isExactVersion,
+  NO_UPDATES,
+  parseUpdates,
+  UPDATES_PATH,
+  type AdoptedUpdates,
+  type AdoptedVersion,
+} from '../items/updates.ts';
+export { mistakeInItem, validationSteps, type ItemVerdict } from '../items/validate.ts';

@@ -25,14 +25,14 @@ const WARNINGS_MAX = 20;
 /** The contents that the author of a change can use. */
 export interface KnownContents {
   has(hash: string): boolean;
-  /** Returns undefined if a dry run has sent only the hash. */
+  /** Returns undefined if a dry run has sent only the hash, or if the key of a secret is missing. */
   read(hash: string): Uint8Array | undefined;
 }
 
 const ANY_CONTENTS: KnownContents = { has: isContentHash, read: () => undefined };
 
 /** Each text names its item. */
-export interface Verdict {
+export interface ItemVerdict {
   /** The first mistake. */
   readonly mistake?: string;
   readonly warnings: readonly string[];
@@ -43,7 +43,7 @@ type NewChange =
   | { readonly entry: Pick<NewConfigEntry, 'entry_type' | 'scope' | 'state_delta'> };
 
 /** Judges the items of a change. Without `contents`, it judges only the form of each hash. */
-export function* validationSteps(subject: NewChange, contents = ANY_CONTENTS): Steps<Verdict> {
+export function* validationSteps(subject: NewChange, contents = ANY_CONTENTS): Steps<ItemVerdict> {
   const warnings = new Set<string>();
   for (const [kind, item] of itemsIn(newValuesOf(subject))) {
     const name = `${kind} ${item.key}`;
@@ -141,7 +141,7 @@ function judgeContent(
   const rule = ruleOf(item);
   if (rule === undefined || contents === ANY_CONTENTS) return {};
   const content = contents.read(item.value);
-  if (content === undefined) return { unchecked: 'its content was not sent' };
+  if (content === undefined) return { unchecked: 'its content cannot be read here' };
   if (rule === problemOfCommandLine) return { omission: rule(content) };
   // Parsing it in one step would delay the leader's heartbeats.
   if (content.length > FILE_CONTENT_SIZE_BYTES_MAX) return { unchecked: 'its content is larger than 1 MiB' };

@@ -38,7 +38,16 @@ export class SecretQueries {
       contents.access(hash) === 'secret'
         ? isAdministrator(author) || contents.isKnownTo(hash, author.principal)
         : contents.access(hash) === 'public';
-    return { has, read: (hash) => (has(hash) ? contents.get(hash) : undefined) };
+    const read = (hash: string): Uint8Array | undefined => {
+      try {
+        return has(hash) ? contents.get(hash) : undefined;
+      } catch (error) {
+        // A journal outside a member has no keys. The validator then warns that it has not checked the content.
+        if (contents.access(hash) === 'secret') return undefined;
+        throw error;
+      }
+    };
+    return { has, read };
   }
 
   /** The key for new secrets, or undefined if they are not encrypted. */

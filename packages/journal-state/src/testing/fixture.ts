@@ -7,7 +7,7 @@ import { isJournalStateError, JournalStateError } from '../errors.ts';
 import { fileOfNode } from '../file-of-node.ts';
 import { fileSpecOf } from '../items/files.ts';
 import { omissionOfPath } from '../items/paths.ts';
-import { validationSteps, type Verdict } from '../items/validate.ts';
+import { validationSteps, type ItemVerdict } from '../items/validate.ts';
 import { JournalState } from '../journal-state.ts';
 import type { JournalStateOptions } from '../journal-state.ts';
 import { mistakeInNodeNames } from '../parse/node-names.ts';
@@ -91,7 +91,7 @@ export class JournalFixture {
     return outcome;
   }
 
-  #verdictOn(given: JournalCommand): Verdict {
+  #verdictOn(given: JournalCommand): ItemVerdict {
     const { journal } = this;
     try {
       // Tests also pass values that are no commands.
