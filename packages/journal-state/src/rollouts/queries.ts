@@ -27,6 +27,7 @@ import { arrivalOf, replacementsBy, type ChangingEntry, type Replacement } from 
 import { RULES_FOR_OPEN_CHANGES } from '../parse/rules.ts';
 import { wasDrained } from '../tables/rollout-nodes.ts';
 import { disruptionBy } from '../policy/disruptions.ts';
+import { rebootOf } from './settings.ts';
 
 export class RolloutQueries {
   readonly #tables: Tables;
@@ -153,6 +154,7 @@ export class RolloutQueries {
   replacesOn(rollout: ActiveRollout, nodeId: ComputeNodeId): boolean {
     return (
       this.#predecessorsOn(rollout, nodeId).length > 0 ||
+      (rollout.reached.has(nodeId) && this.#isSuccessor(rollout)) ||
       deltaSize(this.changeOfKept(rollout, nodeId) ?? EMPTY_DELTA) > 0
     );
   }
@@ -164,6 +166,12 @@ export class RolloutQueries {
     effect: StateDelta,
     managesPackages: boolean,
   ): boolean {
+    const [{ plan }, place] = [rollout, rollout.reached.get(nodeId)];
+    // A node gives the replaced values up in its wave. It must keep its kind, or it would no longer count as a canary of the others.
+    if (plan.rolling && this.#isSuccessor(rollout)) {
+      if ((rebootOf(plan, nodeId) ?? plan.rolling.drain) !== undefined) return true;
+      if (place !== undefined) return wasDrained(place);
+    }
     const kept = this.changeOfKept(rollout, nodeId) ?? EMPTY_DELTA;
     // A return to a committed value is an undo, and so drains if the change did.
     const reverts = deltaSize(effect) === 0 || deltaSize(kept) > deltaSize(effect);
@@ -176,6 +184,10 @@ export class RolloutQueries {
         ),
       )
     );
+  }
+
+  #isSuccessor({ id }: ActiveRollout): boolean {
+    return this.returning.some(({ successor }) => successor === id);
   }
 
   #predecessorsOn({ id }: ActiveRollout, nodeId: ComputeNodeId): readonly ActiveRollout[] {

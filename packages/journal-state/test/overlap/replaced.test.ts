@@ -148,3 +148,19 @@ test.each(Array.from({ length: SEEDS }, (_, at) => at + 1))(
     for (const id of ids) expect(fleet.status(id)?.reason).toMatch(/^$|^replaced by/u);
   },
 );
+
+test.each([{}, { reboot: true }])(
+  'a revert remembers its canary, and so shares a later drain (%j)',
+  (options) => {
+    const fleet = new Fleet('c1 c2 c3 c4 c5 c6 c7 c8 c9').set('c5 c6 c7 c8 c9', { hasJob: true });
+    fleet.change({ '/a': '1' }, options);
+    fleet.set('c2 c3 c4', { hasJob: true }).change({ '/a': '0' }, options);
+    fleet.changeLeader().change({ '/b': '1' });
+    for (const name of ['c2', 'c3', 'c4']) fleet.story(name);
+    fleet.endJobs('c2 c3 c4');
+    for (const name of ['c2', 'c3', 'c4'])
+      expect(fleet.story(name)).toBe(
+        'reboot' in options ? 'drain /b=1 /a=0 reboot resume' : 'drain /a=0 /b=1 resume',
+      );
+  },
+);
