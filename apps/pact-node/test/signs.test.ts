@@ -4,7 +4,12 @@ import type { BundleHeader } from '@pact-journal/boot-files/internal/protocol';
 import { describe, expect, test } from 'vitest';
 import type { Bundle } from '../src/bundle/bundle.ts';
 import { avoids } from '../src/signs/access-files.ts';
-import { isAboutAccess } from '../src/signs/administrators.ts';
+import {
+  hasExpired,
+  isAboutAccess,
+  likelyAdministrators,
+  namedInSudoers,
+} from '../src/signs/administrators.ts';
 import { checkSigns } from '../src/signs/after.ts';
 import { recordSigns, type ChangeAhead } from '../src/signs/before.ts';
 import { endsShells } from '../src/signs/ssh/login.ts';
@@ -340,6 +345,23 @@ test('a shell that refuses logins locks an administrator, so not all of several 
   expect(await sudoSign.check(reading, 'ada', true, ['root', 'ada', 'bob'])).toEqual(
     lost('the change leaves none of the administrators'),
   );
+});
+
+test('an administrator who was locked earlier is neither probed nor counted', async () => {
+  const root = folderWith({});
+  write(root, {
+    '/etc/passwd': 'root:x:0:0::/:/bin/sh\ncarol:x:1:1::/:/bin/sh\n',
+    '/etc/shadow': 'root:*::::::1:\ncarol:*::::::1:\nguest:*::::::99999:\nada:*:::::::\n',
+    '/etc/sudoers': 'carol ALL=(ALL) ALL\n',
+  });
+  const host = hostAt(root);
+  const programs = { ...host.programs, has: () => true, run: () => expect.unreachable('a probe has run') };
+  const reading = {
+    host: { ...host, programs },
+    changed: new Set(['file /etc/motd']),
+  } as unknown as SignReading;
+  expect(['root', 'carol', 'guest', 'ada'].filter((user) => hasExpired(reading, user))).toEqual(['carol']);
+  expect([namedInSudoers(reading), await likelyAdministrators(reading)]).toEqual([['carol'], []]);
 });
 
 test('a probe runs no command for keys that a user could replace', () => {

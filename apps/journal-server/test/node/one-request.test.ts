@@ -84,7 +84,9 @@ it('locks an account at once, while a change of its shell waits for a job', asyn
   await pact('set users dave --uid 2000 --vcluster c');
   const node = await busy('c1');
   const shell = nameIn(await pact('set users dave --shell /bin/zsh --vcluster c --drain'));
-  expect(await pact('set users dave --locked --vcluster c --plan', 'bob')).toMatch(/removes access.*--now/u);
+  expect(await pact('set users dave --locked --vcluster c --plan', 'bob')).toMatch(
+    /expected to take about \d min.*removes access.*--now/su,
+  );
   await pact('set users dave --locked --vcluster c --now', 'bob');
   await vi.waitFor(() => expect(node.read('/etc/pact/users/dave')).toContain('"locked": true'), 60_000);
   await vi.waitFor(

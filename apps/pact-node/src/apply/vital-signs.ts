@@ -107,7 +107,10 @@ const lossOf = (name: string): string =>
 /** Ends the message about a loss with the option that accepts it, quoted for a shell. */
 function withRemedy(text: string, sign: string): string {
   const word = /^[\w:/.@+-]+$/u.test(sign) ? sign : `'${sign.replaceAll("'", String.raw`'\''`)}'`;
-  return `${text}; if you intend this, pass --accept-loss ${word}`;
+  const logs = sign.startsWith('unit:')
+    ? `; for the cause, see the unit's log on the node: journalctl -u ${word.replace('unit:', '')}`
+    : '';
+  return `${text}${logs}; if you intend this, pass --accept-loss ${word}`;
 }
 
 /** Decides which change has caused each difference. What a user can change never fails a rollout that has not touched it. */

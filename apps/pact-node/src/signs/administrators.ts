@@ -44,6 +44,12 @@ export const isLocked = (reading: SignReading, user: string, hadShell = true): b
   isRedeclared(reading, user) &&
   (Boolean(rowsOf(reading.host, 'shadow').get(user)?.[7]) || (hadShell && !hasShell(reading, user)));
 
+/** An expired account is locked on purpose, so it has no access to lose. An expired root still deserves its warning. */
+export function hasExpired({ host }: SignReading, user: string): boolean {
+  const day = Number(rowsOf(host, 'shadow').get(user)?.[7]);
+  return user !== 'root' && day > 0 && day * 86_400_000 <= Date.now();
+}
+
 export interface SudoResult {
   /** A rule lets the user run any command. */
   readonly isAllowed: boolean;
@@ -117,7 +123,9 @@ async function findAdministrators(
   if (!reading.host.programs.has('sudo')) return [];
   const isNamed = (user: string): number =>
     Number([...reading.changed].some((each) => each.endsWith(` ${user}`) || each.endsWith(`/${user}`)));
-  const candidates = namedInSudoers(reading).toSorted((a, b) => isNamed(b) - isNamed(a));
+  const candidates = namedInSudoers(reading)
+    .filter((user) => !hasExpired(reading, user))
+    .toSorted((a, b) => isNamed(b) - isNamed(a));
   const most = isAboutAccess(reading) ? ADMINISTRATORS_MAX : 1;
   const found: string[] = [];
   for (let next = 0; next < Math.min(candidates.length, CANDIDATES_MAX) && found.length < most;) {

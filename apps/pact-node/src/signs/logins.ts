@@ -5,7 +5,13 @@ import { KEYS_FOLDER } from '../kinds/accounts/logins.ts';
 import { hasSshd } from '../kinds/accounts/sshd.ts';
 import { messageOf } from '../messages.ts';
 import { accessStamp, withItsFiles } from './access-files.ts';
-import { hasShell, isAboutAccess, likelyAdministrators, namedInSudoers } from './administrators.ts';
+import {
+  hasExpired,
+  hasShell,
+  isAboutAccess,
+  likelyAdministrators,
+  namedInSudoers,
+} from './administrators.ts';
 import {
   answersFor,
   CannotProbe,
@@ -55,7 +61,11 @@ async function ordinaryLogin(
   );
   const declared = new Set(usersWithKeys(reading));
   const candidates = [...new Set([...recent, ...declared, ...local])].filter(
-    (user) => !tested.includes(user) && !namedInSudoers(reading).includes(user) && hasShell(reading, user),
+    (user) =>
+      !tested.includes(user) &&
+      !namedInSudoers(reading).includes(user) &&
+      hasShell(reading, user) &&
+      !hasExpired(reading, user),
   );
   // Most users keep their keys at home. A user with declared keys, such as an observer's account, says nothing about those.
   const ordered = [false, true].flatMap((hasDeclaredKeys) =>
@@ -83,7 +93,7 @@ async function recordUsers(reading: SignReading): Promise<Logins> {
   const recent = [...clients.keys()].toReversed();
   users.push(
     ...affectedUsers(reading, recent)
-      .filter((user) => !users.includes(user))
+      .filter((user) => !users.includes(user) && !hasExpired(reading, user))
       .slice(0, OTHER_USERS_MAX),
   );
   const loginOf = (user: string): ReturnType<typeof recordLogin> => recordLogin(reading, user);

@@ -107,7 +107,7 @@ export function stepRollout(tables: Tables, command: StepRollout): Appended {
     case 'settle':
       if (tables.rollouts.catchingUp.has(id))
         return append({
-          message: `${name} waits for no more nodes: ${rollout.reason ?? 'all have caught up'}`,
+          message: `${name} waits for no more nodes: ${rollout.reason ?? `all ${tables.rules < RULES_FOR_OPEN_CHANGES ? '' : 'that pact-node can check '}have caught up`}`,
         });
       return append({
         message: `${name} ${plan.reboot ? 'reboots' : 'drains'} no more nodes: ${rollout.reason ?? 'all are back'}`,

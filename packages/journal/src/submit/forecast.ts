@@ -19,8 +19,25 @@ export type Forecaster = (change: Change, plan: RolloutPlan) => Promise<Forecast
 
 const SIZES_SHOWN = 8;
 
+/** A round also needs the leader's decision, the change itself and the vital signs. */
+const ROUND_SECONDS = 10;
+
+/** Servers get separate rounds. The journal does not know how long jobs, boots and the tests of observers take. */
+function durationWords({ first, last, waveSizes }: Forecast, plan: RolloutPlan): string {
+  const { healthy_seconds, reboot, rolling } = plan;
+  const perRound = reboot?.max_down ?? (rolling?.drain ? rolling.max_down : Infinity);
+  const count = reboot?.nodes?.length ?? waveSizes.at(-1) ?? 0;
+  const rounds =
+    Math.max(waveSizes.length, Math.ceil(count / perRound)) +
+    Math.sign(first.length) +
+    Math.sign(last.length);
+  const minutes = Math.ceil((rounds * (healthy_seconds + ROUND_SECONDS)) / 60);
+  return `expected to take about ${String(minutes)} min, plus any wait for jobs, reboots and observers`;
+}
+
 export function* forecastNotes(
   { canaries, first, last, waveSizes }: Forecast,
+  plan: RolloutPlan,
   rights: Rights,
 ): Steps<readonly Note[]> {
   const notes: Note[] = [];
@@ -38,5 +55,9 @@ export function* forecastNotes(
       : waveSizes;
   return sizes.length === 0
     ? notes
-    : [...notes, generalNote(`nodes with the change after each wave: ${sizes.join(', ')}`)];
+    : [
+        ...notes,
+        generalNote(`nodes with the change after each wave: ${sizes.join(', ')}`),
+        generalNote(durationWords({ canaries, first, last, waveSizes }, plan)),
+      ];
 }

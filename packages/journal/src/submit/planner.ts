@@ -212,7 +212,7 @@ export class Planner {
       ...notes,
       ...(await runWithPauses(checkNotes(reader.state, compared, contacts))),
       ...(await runWithPauses(rolloutNotes(compared, plan, contacts))),
-      ...(forecast ? await runWithPauses(forecastNotes(forecast, reader.rights)) : []),
+      ...(forecast ? await runWithPauses(forecastNotes(forecast, plan, reader.rights)) : []),
     ];
   }
 }
