@@ -102,6 +102,15 @@ export function ScopeLink({ scope }: { readonly scope: EntryScope }): JSX.Elemen
   );
 }
 
+/** A longer host list would not fit into a request. */
+const LINKED_LENGTH_MAX = 1_000;
+
+/** `size`: the number of nodes in the host list. */
+export function NodesLink({ names, size }: { readonly names: string; readonly size: number }): JSX.Element {
+  if (names.length > LINKED_LENGTH_MAX) return <>{names.slice(0, 200)}…</>;
+  return <a href={linkTo('nodes', { search: size === 1 ? `=${names}` : names })}>{names}</a>;
+}
+
 /** A word for a state. `level` also colors it. */
 export function Badge({
   level = 'neutral',

@@ -1,10 +1,11 @@
 /** The progress of rollouts: those that run, and the last one that has ended. */
 import type { JSX } from 'preact';
 import type { RolloutsAnswer, RolloutStatus } from '../answers.ts';
+import { useIsOld } from '../age.ts';
 import { useApi } from '../api.ts';
-import { count } from '../format.ts';
+import { clock, count } from '../format.ts';
 import { Name } from '../names.tsx';
-import { Badge, Loaded, Time } from '../parts.tsx';
+import { Badge, Loaded, NodesLink, Time } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 import { inSiteWords } from '../../../../packages/journal-state/src/config/site-kinds.ts';
 import {
@@ -12,13 +13,32 @@ import {
   isQueued,
   NODE_STATE_WORDS,
   pauseWords,
+  waitWords,
 } from '../../../../packages/journal-state/src/effect/rollout-progress.ts';
 
 const EVERY_MS = 2_000;
 const LEVELS = { running: 'accent', paused: 'warning', complete: 'good', undone: 'bad' } as const;
 const ORDER = Object.keys(NODE_STATE_WORDS);
-/** A longer host list would not fit into a request. */
-const LINKED_LENGTH_MAX = 1_000;
+
+/** Returns undefined if the present progress could not be read, and no rollouts before the first response. */
+export function useRollouts(): readonly RolloutStatus[] | undefined {
+  const reading = useApi<RolloutsAnswer>('/api/rollouts', EVERY_MS);
+  return useIsOld(reading) || reading.error !== undefined ? undefined : (reading.data?.rollouts ?? []);
+}
+
+/** Returns a sentence with what an open rollout waits for, and since when. */
+function waitOf(rollout: RolloutStatus): string {
+  const { catch_up: late, reason, state, wait } = rollout;
+  if ((late ?? state) !== 'paused') return reason === '' ? '' : ` It ${waitWords(rollout, clock)}.`;
+  const why = reason === '' || late !== undefined ? '' : ` Paused: ${pauseWords(rollout)}.`;
+  return `${why} It waits for a person${wait === undefined ? '' : ` since ${clock(wait.since)}`}.`;
+}
+
+export function RolloutWait({ name }: { readonly name: string }): JSX.Element {
+  const rollouts = useRollouts();
+  const rollout = rollouts?.find((each) => each.name === name);
+  return <>{rollouts === undefined ? ' Its progress could not be checked.' : rollout && waitOf(rollout)}</>;
+}
 
 export function Rollouts(): JSX.Element {
   const reading = useApi<RolloutsAnswer>('/api/rollouts', EVERY_MS);
@@ -56,7 +76,7 @@ function Rollout({ rollout }: { readonly rollout: RolloutStatus }): JSX.Element 
   const nodes = ORDER.flatMap((each) => rollout.nodes.filter((group) => group.state === each));
   const sum = (groups: typeof nodes): number => groups.reduce((total, group) => total + group.count, 0);
   const passed = sum(nodes.filter((group) => group.state === 'passed'));
-  const ending = catchUpWords(rollout) ?? inSiteWords(reason);
+  const ending = catchUpWords(rollout, clock) ?? inSiteWords(reason);
   const labeled = nodes.map((group) => ({
     ...group,
     state: NODE_STATE_WORDS[group.state] + (group.unchecked ? ', with unknown checks' : ''),
@@ -69,7 +89,7 @@ function Rollout({ rollout }: { readonly rollout: RolloutStatus }): JSX.Element 
   return (
     <div class="fleet rollout">
       <p>
-        <a href={linkTo('log', { before: sequence + 1 })}>
+        <a href={linkTo('log', { entry: sequence })}>
           <strong>{name}</strong>
         </a>{' '}
         <Badge level={LEVELS[rollout.catch_up === 'paused' ? 'paused' : state]}>
@@ -100,7 +120,7 @@ function Rollout({ rollout }: { readonly rollout: RolloutStatus }): JSX.Element 
           )
         ) : (
           <>
-            Ended by <a href={linkTo('log', { before: end + 1 })}>entry {count(end)}</a>
+            Ended by <a href={linkTo('log', { entry: end })}>entry {count(end)}</a>
             {ending === '' ? '. ' : `: ${ending}.${state === 'undone' ? '' : ' '}`}
           </>
         )}
@@ -110,9 +130,7 @@ function Rollout({ rollout }: { readonly rollout: RolloutStatus }): JSX.Element 
         {undo !== undefined && (
           <strong>{` Undone on ${count(undo.confirmed)} of ${count(undo.total)}.`}</strong>
         )}
-        {end === undefined &&
-          reason !== '' &&
-          (state === 'paused' ? ` Paused: ${pauseWords(rollout)}.` : ` It waits for ${inSiteWords(reason)}.`)}
+        {(end === undefined || rollout.catch_up === 'paused') && waitOf(rollout)}
         {jobsEnd !== undefined &&
           (jobsEnd === 'unknown' ? (
             ' The end of some jobs is unknown.'
@@ -130,11 +148,7 @@ function Rollout({ rollout }: { readonly rollout: RolloutStatus }): JSX.Element 
               {count(size)} {of}
             </dt>
             <dd>
-              {names.length > LINKED_LENGTH_MAX ? (
-                `${names.slice(0, 200)}…`
-              ) : (
-                <a href={linkTo('nodes', { search: size === 1 ? `=${names}` : names })}>{names}</a>
-              )}
+              <NodesLink names={names} size={size} />
               {output !== '' && <span class="quiet"> {inSiteWords(output).replaceAll('\n', '; ')}</span>}
             </dd>
           </>

@@ -1,4 +1,4 @@
-/** The members, their alarms, and the map of the compute nodes. */
+/** The members, their alarms, the state of the sites, and the map of the compute nodes. */
 import type { JSX } from 'preact';
 import type { ApprovalAnswer, ClusterAnswer, EmergencyStatus, MemberAnswer } from '../answers.ts';
 import { useIsOld } from '../age.ts';
@@ -10,6 +10,7 @@ import { Name } from '../names.tsx';
 import { Author, Badge, Loaded, ScopeLink, Table, Time } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 import { RequestSummary } from './effect.tsx';
+import { Overview } from './overview.tsx';
 
 const EVERY_MS = 2_000;
 
@@ -26,6 +27,7 @@ export function Cluster(): JSX.Element {
           <>
             <Summary cluster={cluster} isOld={isOld} />
             <Alarms cluster={cluster} isOld={isOld} />
+            <Overview />
             <FleetSection />
             <Rollouts />
             <Emergencies emergencies={cluster.emergencies} />
@@ -155,12 +157,12 @@ function Approvals({ approvals }: { readonly approvals: readonly ApprovalAnswer[
         </h2>
         <Table
           label="Changes that wait for a second person"
-          columns={['ID', 'Change', 'Scope', 'Requested by', 'Until']}
+          columns={['ID', 'Change', 'Scope', 'Requested by', 'Since', 'Until']}
         >
-          {approvals.map(({ id, action, scope, requester, expires_at: end }) => (
+          {approvals.map(({ id, action, scope, requester, created_at: since, expires_at: end }) => (
             <tr key={id}>
               <th scope="row">
-                <a href={linkTo('log', { before: Number(id) + 1 })}>{id}</a>
+                <a href={linkTo('log', { entry: id })}>{id}</a>
               </th>
               <td>
                 {action}
@@ -169,6 +171,9 @@ function Approvals({ approvals }: { readonly approvals: readonly ApprovalAnswer[
               <td>{scope}</td>
               <td>
                 <Name of={requester} />
+              </td>
+              <td>
+                <Time at={since} full />
               </td>
               <td>
                 <Time at={end} full />

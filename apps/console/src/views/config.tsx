@@ -115,7 +115,7 @@ function ScopePage({ parameters }: { readonly parameters: URLSearchParams }): JS
                       <Time at={at} full />
                     </td>
                     <td class="number">
-                      <a href={linkTo('log', { before: by + 1 })}>{count(by)}</a>
+                      <a href={linkTo('log', { entry: by })}>{count(by)}</a>
                     </td>
                   </tr>
                 ),

@@ -5,6 +5,8 @@ import {
   decisionWords,
   effectSummary,
   effectWords,
+  entryKeys,
+  entryWords,
   hasEffect,
   itemsOfDelta,
   itemsWords,
@@ -18,16 +20,18 @@ import { Loaded } from '../parts.tsx';
 import { wordingOf } from './values.tsx';
 
 export { formatChange } from '../../../../packages/journal-state/src/parse/change-parts.ts';
-export {
-  entryKeys,
-  entryWords,
-  requestedBy,
-  rolloutWords,
-} from '../../../../packages/journal-state/src/effect/words.ts';
+export { requestedBy, rolloutWords } from '../../../../packages/journal-state/src/effect/words.ts';
 
 /** The effect of a request follows the present configuration, and somebody can decide on it. */
 const REQUEST_EVERY_MS = 30_000;
 const SHORT = { limits: { items: 20, lines: 100, hint: 'use "Show all"' } };
+
+/** Returns the text of an entry in a list. */
+export function entryTitle(entry: ConfigEntry, nameOf: (principal: string) => string): string {
+  const words = entryWords(entry, { nameOf });
+  if (entry.entry_type === 'DriftDetected') return [words, entryKeys(entry)].filter(Boolean).join(': ');
+  return words || entryKeys(entry) || (entry.entry_type === 'PolicyUpdate' ? 'sets the policy' : '');
+}
 
 export function EntryEffect({ entry }: { readonly entry: ConfigEntry }): JSX.Element {
   return hasEffect(entry) ? <Described entry={entry} /> : <Stored entry={entry} />;

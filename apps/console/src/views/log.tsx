@@ -7,8 +7,9 @@ import { count, counted } from '../format.ts';
 import { useNames } from '../names.tsx';
 import { Author, Badge, Filters, Loaded, ScopeLink, Time, type Field } from '../parts.tsx';
 import { PERIOD_FIELDS, periodIn, PeriodProblem } from '../period.tsx';
-import { linkTo } from '../route.ts';
-import { EntryEffect, entryKeys, entryWords, formatChange, requestedBy, rolloutWords } from './effect.tsx';
+import { linkTo, type LinkParameters } from '../route.ts';
+import { ChangeTable, Story } from './changes.tsx';
+import { EntryEffect, entryTitle, formatChange, requestedBy, rolloutWords } from './effect.tsx';
 import { PresentCondition } from './node.tsx';
 
 const EVERY_MS = 2_000;
@@ -35,42 +36,83 @@ const FIELDS: readonly Field[] = [
   { name: 'text', label: 'Text', placeholder: 'message, key or value' },
   ...PERIOD_FIELDS,
 ];
+const KEPT = ['show', 'change'];
 
 export function Log({ parameters }: { readonly parameters: URLSearchParams }): JSX.Element {
   const before = parameters.get('before') ?? undefined;
   const filters = Object.fromEntries(FIELDS.map(({ name }) => [name, parameters.get(name) ?? undefined]));
   const linked = parameters.get('entry') ?? undefined;
-  // Older entries never change.
+  const [show, change] = KEPT.map((name) => parameters.get(name) ?? undefined);
+  const isWhole = (linked ?? change) === undefined;
+  const isChanges = isWhole && show === 'changes';
+  const view = isChanges
+    ? { only_changes: 1 }
+    : isWhole && show !== 'steps'
+      ? { without_steps: 1 }
+      : { change };
+  const kept = { ...filters, show, change };
+  // Older entries never change, but the state of their change does.
   const reading = useApi<EntriesAnswer>(
-    pathWith('/api/entries', { ...filters, ...periodIn(parameters), before, entry: linked }),
-    before === undefined ? EVERY_MS : undefined,
+    pathWith('/api/entries', { ...filters, ...periodIn(parameters), ...view, before, entry: linked }),
+    before === undefined || isChanges ? EVERY_MS : undefined,
   );
   return (
     <>
       <h1>Log</h1>
-      <Filters view="log" fields={FIELDS} parameters={parameters} />
+      <Filters view="log" fields={FIELDS} parameters={parameters} keep={KEPT} />
       <PeriodProblem parameters={parameters} />
+      {isWhole && <Folding show={show} place={{ ...filters, before }} />}
+      {change !== undefined && (
+        <p class="folding">
+          These are the entries of one change. <a href={linkTo('log', filters)}>Show the whole log</a>
+        </p>
+      )}
       <Loaded reading={reading}>
         {({ entries, more }) => (
           <>
-            {entries.length === 0 && <p class="quiet">No entry matches.</p>}
-            <ol class="entries">
-              {entries.map((entry) => (
-                <Entry
-                  key={`${String(entry.sequence)} ${linked ?? ''}`}
-                  entry={entry}
-                  isLinked={linked !== undefined}
-                />
-              ))}
-            </ol>
+            {entries.length === 0 && <p class="quiet">No {isChanges ? 'change' : 'entry'} matches.</p>}
+            {isChanges ? (
+              <ChangeTable entries={entries} />
+            ) : (
+              <ol class="entries">
+                {entries.map((entry) => (
+                  <Entry
+                    key={`${String(entry.sequence)} ${linked ?? ''}`}
+                    entry={entry}
+                    isLinked={linked !== undefined}
+                  />
+                ))}
+              </ol>
+            )}
             <nav class="pages" aria-label="Pages of the log">
-              {(before ?? linked) !== undefined && <a href={linkTo('log', filters)}>Newest</a>}
-              {more && <a href={linkTo('log', { ...filters, before: entries.at(-1)?.sequence })}>Older</a>}
+              {(before ?? linked) !== undefined && <a href={linkTo('log', kept)}>Newest</a>}
+              {more && <a href={linkTo('log', { ...kept, before: entries.at(-1)?.sequence })}>Older</a>}
             </nav>
           </>
         )}
       </Loaded>
     </>
+  );
+}
+
+function Folding({
+  show,
+  place,
+}: {
+  readonly show: string | undefined;
+  readonly place: LinkParameters;
+}): JSX.Element {
+  const link = (to: string | undefined, text: string): JSX.Element => (
+    <a href={linkTo('log', { ...place, show: to })}>{text}</a>
+  );
+  if (show === 'changes')
+    return <p class="folding">Each line is one change. {link(undefined, 'Show the entries')}</p>;
+  return (
+    <p class="folding">
+      The steps of rollouts are {show === 'steps' ? 'shown' : 'folded'}.
+      {show === 'steps' ? link(undefined, 'Fold the steps') : link('steps', 'Show the steps')}
+      {link('changes', 'One line per change')}
+    </p>
   );
 }
 
@@ -92,7 +134,11 @@ function Entry({
   const [isOpen, setOpen] = useState(isLinked);
   const nameOf = useNames();
   const { sequence, timestamp, entry_type: type, scope, author } = entry;
-  const words = entryWords(entry, { nameOf });
+  const isStep =
+    entry.rollout !== undefined &&
+    entry.rollout.step !== 'complete' &&
+    type !== 'PendingApproval' &&
+    type !== 'Rollback';
   return (
     <li>
       <details
@@ -104,15 +150,8 @@ function Entry({
         <summary>
           <span class="sequence">{count(sequence)}</span>
           <Time at={timestamp} full />
-          <Badge level={LEVELS[type] ?? 'neutral'}>
-            {type === 'PolicyUpdate' && entry.rollout !== undefined ? 'Rollout' : type}
-          </Badge>
-          <span class="what">
-            {type === 'DriftDetected'
-              ? [words, entryKeys(entry)].filter(Boolean).join(': ')
-              : words || entryKeys(entry)}
-            {type === 'PolicyUpdate' && words === '' && 'sets the policy'}
-          </span>
+          {isStep ? <Badge>Rollout</Badge> : <Badge level={LEVELS[type] ?? 'neutral'}>{type}</Badge>}
+          <span class="what">{entryTitle(entry, nameOf)}</span>
         </summary>
         {isOpen && <EntryDetails entry={entry} />}
       </details>
@@ -127,6 +166,13 @@ function Entry({
   );
 }
 
+/** A parent is usually the previous configuration entry, whatever its scope is. Only a rollback returns to it. */
+function parentLabel({ entry_type: type, expires, proposal, rollout }: ConfigEntry): string {
+  return (proposal?.entry_type ?? type) === 'Rollback' && (expires ?? rollout) === undefined
+    ? 'Restores'
+    : 'Parent';
+}
+
 function EntryDetails({ entry }: { readonly entry: ConfigEntry }): JSX.Element {
   const { parent, proposal, scope, sequence, ttl_seconds: ttl, hash } = entry;
   const [node] =
@@ -135,6 +181,7 @@ function EntryDetails({ entry }: { readonly entry: ConfigEntry }): JSX.Element {
     <div class="details">
       <EntryEffect entry={entry} />
       {entry.entry_type === 'DriftDetected' && node !== undefined && <PresentCondition node={node} />}
+      <Story sequence={sequence} />
       <dl class="facts">
         {proposal !== undefined && (
           <>
@@ -150,8 +197,10 @@ function EntryDetails({ entry }: { readonly entry: ConfigEntry }): JSX.Element {
         )}
         {parent !== null && (
           <>
-            <dt>{(proposal ?? entry).entry_type === 'Rollback' ? 'Restores' : 'Follows'}</dt>
-            <dd>entry {count(parent)}</dd>
+            <dt>{parentLabel(entry)}</dt>
+            <dd>
+              <a href={linkTo('log', { entry: parent })}>entry {count(parent)}</a>
+            </dd>
           </>
         )}
         {ttl !== null && (

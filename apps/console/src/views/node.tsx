@@ -3,6 +3,7 @@ import type { JSX } from 'preact';
 import type { NodeAnswer, NodeRow } from '../answers.ts';
 import { pathWith, useApi } from '../api.ts';
 import { ConditionMark, LOOKS } from '../fleet/conditions.tsx';
+import { RolloutWait } from '../fleet/rollouts.tsx';
 import { SilentMembers } from '../fleet/section.tsx';
 import { count, counted, duration } from '../format.ts';
 import { Name } from '../names.tsx';
@@ -42,6 +43,7 @@ export const lastContact = ({ heard_ago_ms: ms }: NodeRow): string =>
 function Facts({ node }: { readonly node: NodeAnswer }): JSX.Element {
   const { node_id: id, vcluster_id: vcluster, condition, reason, groups, drift } = node;
   const { booted_version: booted, enrollment_state: enrollment } = node;
+  const [, awaited] = /^(rollout-\d+): waiting/u.exec(reason) ?? [];
   return (
     <div class="fleet">
       <p class="node-condition">
@@ -58,6 +60,13 @@ function Facts({ node }: { readonly node: NodeAnswer }): JSX.Element {
         <p class="age">
           This node gets the change of <a href={linkTo('cluster')}>{node.rollout}</a>, which is not committed
           yet.
+          <RolloutWait name={node.rollout} />
+        </p>
+      )}
+      {awaited !== undefined && (
+        <p class="age">
+          This node waits for its turn in <a href={linkTo('cluster')}>{awaited}</a>.
+          <RolloutWait name={awaited} />
         </p>
       )}
       <dl class="node-facts">
@@ -112,7 +121,7 @@ function Facts({ node }: { readonly node: NodeAnswer }): JSX.Element {
               {drift.first.map(inSiteWords).join(', ')}
               {drift.count > drift.first.length &&
                 ` and ${drift.full ? 'at least ' : ''}${count(drift.count - drift.first.length)} more`}{' '}
-              (<a href={linkTo('log', { before: drift.sequence + 1 })}>entry {count(drift.sequence)}</a>)
+              (<a href={linkTo('log', { entry: drift.sequence })}>entry {count(drift.sequence)}</a>)
             </dd>
           </div>
         )}

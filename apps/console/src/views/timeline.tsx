@@ -32,7 +32,7 @@ export function TimelineTable({ rows }: Pick<TimelineAnswer, 'rows'>): JSX.Eleme
           <td class="value">{type === 'ExecLog' ? <code>{visibleText(text)}</code> : visibleText(text)}</td>
           <td>
             {sequence !== undefined && (
-              <a href={linkTo('log', { before: sequence + 1 })}>entry {count(sequence)}</a>
+              <a href={linkTo('log', { entry: sequence })}>entry {count(sequence)}</a>
             )}
             {result === '' || result === 'exit 0' ? result : <Badge level="bad">{result}</Badge>}
           </td>

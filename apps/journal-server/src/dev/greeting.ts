@@ -11,10 +11,13 @@ interface Colors {
 
 const EXAMPLES = ['init site', 'apply site -m "first site"', 'dev-node cpu001'];
 const DEMO_EXAMPLES = [
+  'status',
+  'log --changes',
   'node status @rack7',
   'node show gpu001',
   'rollout status',
   'set kernel vm.swappiness 20 --group rack3 --wait',
+  'updates adopt --security',
 ];
 
 /** Returns the text that appears when the cluster is ready, with addresses and examples. */

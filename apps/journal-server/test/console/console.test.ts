@@ -1,5 +1,5 @@
 /** People look at a secured journal with a real browser, after a login at a real OpenID provider. */
-import { readFile } from 'node:fs/promises';
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { get } from 'node:https';
 import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
 import { findBarriers, launchBrowser, type Browser, type Page } from '../../../console/browser.mjs';
@@ -12,6 +12,7 @@ import { SecuredCluster } from '../support/secured-cluster.ts';
 const VIEWS = {
   cluster: 'Member 1',
   log: 'vm.swappiness',
+  'log?show=changes': 'waits for approval',
   vclusters: 'climate',
   nodes: 'node-1',
   'nodes?condition=silent': 'no contact since',
@@ -40,6 +41,10 @@ beforeAll(async () => {
   await people.done('admin', 'node', 'assign', 'node-1', 'ml');
   await people.done('admin', 'node', 'assign', 'node-2', 'climate', '--create');
   await people.done('admin', 'group', 'set', 'rack1', 'node-1,node-2', '--create');
+  const site = cluster.file('site');
+  await mkdir(site);
+  await writeFile(`${site}/site.toml`, 'name = "hpc"\n[global.kernel]\nvm.dirty_ratio = 15\n');
+  await people.done('admin', 'apply', site, '-m', 'first site');
   const strict = ['--set', 'two_person_approval=true', '--set', 'emergency_window_seconds=1'];
   await people.done('admin', 'policy', 'set', 'climate', ...strict);
   await people.done('admin', 'set', 'kernel', 'vm.secret', '2', '--vcluster', 'climate');
@@ -110,6 +115,14 @@ it('people see only what their roles allow them to read', async () => {
   const page = await loggedIn('pact-viewer-ml');
   await page.getByText('vm.swappiness').waitFor();
   expect(await page.getByText('vm.secret').count()).toBe(0);
+  await page.getByRole('link', { name: 'One line per change' }).click();
+  await page.getByRole('row', { name: 'vm.swappiness' }).waitFor();
+  expect(await page.locator('main').innerText()).not.toMatch(/vm.secret|climate/u);
+  await page.getByRole('link', { name: 'Cluster', exact: true }).click();
+  await page.getByText(/^site hpc: .* on 0 of 1 nodes/u).waitFor();
+  expect(await page.getByRole('region', { name: 'Is my site in effect?' }).innerText()).not.toContain(
+    'node-2',
+  );
   await page.goto(`http://${cluster.only.metrics}/#/config?vcluster=climate`);
   await page.getByText('is not allowed to read virtual cluster "climate"').first().waitFor();
 
@@ -120,6 +133,9 @@ it('people see only what their roles allow them to read', async () => {
     counts: { silent: 1 },
     blocks: [{ name: 'rack1', names: [['node-', '1', '', 1]], conditions: 's' }],
   });
+  expect(await read('entries?change=0&only_changes')).toContain('"state":"committed"');
+  for (const story of ['change=1', 'change=1&only_changes', 'change=999&only_changes'])
+    expect(JSON.parse(await read(`entries?${story}`)), story).toEqual({ entries: [], more: false });
   expect(await read('nodes')).not.toContain('node-2');
   expect(await read('node?node=node-2')).toContain('is not allowed');
   expect(await people.done('viewer', 'node', 'status')).toMatch(/^0 of 1 booted\n +1 silent +node-1 /u);

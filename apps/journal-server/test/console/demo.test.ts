@@ -39,7 +39,7 @@ beforeAll(async () => {
   expect(line, 'the ready line').not.toBe('');
   members = (JSON.parse(line) as { readonly nodes: readonly ReadyLine[] }).nodes;
   // On a slow host, the rollout would end before a test looks at it.
-  await pact('rollout', 'pause');
+  await vi.waitFor(() => pact('rollout', 'pause'), { ...SLOW, interval: 500 });
   browser = await launchBrowser();
   const settled = /^369 of 386 booted\n +(?:\d+ current .*\n +)+16 outdated .*\n +4 drifted /u;
   const expectSettled = async (): Promise<void> => {
@@ -93,6 +93,25 @@ it('the command line says which nodes are missing, how a rack is, and what is sp
   );
 });
 
+it('the first page says whether the site is in effect, in the words of status', async () => {
+  const page = await open('cluster');
+  const overview = page.getByRole('region', { name: 'Is my site in effect?' });
+  const site = 'site slurm-site: the newest revision (change 2, committed) is in effect on 345 of 386 nodes';
+  await overview.getByText(site).waitFor();
+  await expect.poll(() => pact('status'), SLOW).toContain(site);
+  expect(await overview.innerText()).toMatch(
+    /1 overridden\s+gpu001 [^]*17 off\s+sim\[199-214,305\][^]*write back earlier[^]*change \d+ is paused since \d{4}-/u,
+  );
+  await page.getByText(/It waits for a person since \d{4}-/u).waitFor();
+  await overview.getByRole('link', { name: 'write back earlier' }).click();
+  await page
+    .getByText(/in the waves 1,10%,100%/u)
+    .first()
+    .waitFor();
+  await page.getByText(/nodes have passed.*waits for a person since \d{4}-/u).waitFor();
+  await page.close();
+}, 300_000);
+
 it('the map has a legend, takes the selectors of the command line, and leads to the node', async () => {
   const page = await open('cluster');
   await page.getByText('All compute nodes are simulated').waitFor();
@@ -116,7 +135,7 @@ it('the page of a node loads in a hidden tab, and follows a commit when the tab 
     Object.defineProperty(document, name, { value, configurable: true })`;
   const page = await open('config?node=gpu002', hide);
   await page.getByRole('row', { name: /vm.nr_hugepages 4096 group gpu/u }).waitFor();
-  await pact('set', 'kernel', 'vm.nr_hugepages', '77', '--node', 'gpu002', '--ttl', '1h');
+  await pact('set', 'kernel', 'vm.nr_hugepages', '77', '--node', 'gpu002', '--ttl', '1h', '--now');
   await page.evaluate(`delete document.hidden; delete document.visibilityState;
     document.dispatchEvent(new Event('visibilitychange', { bubbles: true }))`);
   await page.getByRole('row', { name: /vm.nr_hugepages 77 this node \d{4}-/u }).waitFor();
@@ -131,17 +150,28 @@ it('shows values and events in plain words, and keeps secrets', async () => {
     .getByText(/ 0400/u)
     .click();
   await page.getByText('The content is secret.').waitFor();
-  await pact('set', 'files', '/etc/note', '--content', '<b>one</b>\ntwo\u202E', '--group', 'gpu');
+  await pact('set', 'files', '/etc/note', '--content', '<b>one</b>\ntwo\u202E', '--group', 'gpu', '--now');
   for (const variable of [
     ['owner', '<i>Site</i> team'],
     ['token', 'hunter2', '--secret'],
   ]) {
     // The templates of a protected virtual cluster can show variables.
     const [id = ''] =
-      /(?<=approve )\d+/u.exec(await pact('set', 'variables', ...variable, '--group', 'gpu')) ?? [];
+      /(?<=approve )\d+/u.exec(await pact('set', 'variables', ...variable, '--group', 'gpu', '--now')) ?? [];
     await pact('policy', 'approve', id, '--author', 'second');
   }
-  await pact('set', 'users', 'hpcuser', '--shell', '/bin/zsh', '--group', 'gpu', '-m', 'another shell');
+  await pact(
+    'set',
+    'users',
+    'hpcuser',
+    '--shell',
+    '/bin/zsh',
+    '--group',
+    'gpu',
+    '--now',
+    '-m',
+    'another shell',
+  );
   await visit('config?node=gpu002');
   for (const name of [
     'variables owner <i>Site</i> team',
@@ -189,7 +219,7 @@ it('no text is lost or reversed', async () => {
   await page.getByRole('link', { name: 'Log', exact: true }).click();
   await expect.poll(() => page.getByLabel('Author').inputValue(), SLOW).toBe('');
 
-  await pact('set', 'kernel', 'vm.swappiness', '7', '--node', 'sim001', '-m', 'see /etc/\u202Edtom');
+  await pact('set', 'kernel', 'vm.swappiness', '7', '--node', 'sim001', '--now', '-m', 'see /etc/\u202Edtom');
   await page.getByText(String.raw`see /etc/\u202edtom`).waitFor();
   await pact('op', 'record', '--type', 'exec', '--node', 'sim001', '--detail', 'cat /etc/\u202Edtom');
   await page.getByRole('link', { name: 'Audit' }).click();
@@ -197,6 +227,51 @@ it('no text is lost or reversed', async () => {
   await page.goto(page.url().replace(/audit$/u, 'timeline?node=sim001'));
   for (const text of ['booted (simulated)', String.raw`see /etc/\u202edtom`, String.raw`cat /etc/\u202edtom`])
     await page.getByRole('region', { name: 'Timeline' }).getByText(text).waitFor();
+  await page.close();
+}, 300_000);
+
+it('an update rolls out by the policy of the site, and the log tells it as one change', async () => {
+  const page = await open('updates');
+  await page.getByRole('row', { name: '303 pending' }).getByText('3 updates, 2 for security').waitFor();
+  await page.getByRole('row', { name: 'sim[199-214,305] 17 unknown' }).waitFor();
+  await pact('rollout', 'abort');
+  const started = await pact(
+    'updates',
+    'adopt',
+    '--security',
+    '--healthy-for',
+    '1h',
+    '-m',
+    '<b>patch</b>',
+    '--author',
+    'ada',
+  );
+  const [name = ''] = /rollout-\d+/u.exec(started) ?? [];
+
+  await page.getByRole('link', { name: 'Log', exact: true }).click();
+  await page.getByRole('link', { name: 'Show the steps' }).click();
+  const wave = page.getByText(`${name}: wave 1`);
+  await wave.waitFor();
+  await page.getByRole('link', { name: 'Fold the steps' }).click();
+  await page.getByText('The steps of rollouts are folded').waitFor();
+  await wave.waitFor({ state: 'detached' });
+  await page.getByText(`starts ${name}: <b>patch</b>`).waitFor();
+
+  await page.getByRole('link', { name: 'One line per change' }).click();
+  const line =
+    /running <b>patch<\/b> vcluster compute ada .*0 of 384 nodes have passed.*waits for .* since \d{4}-/u;
+  await page.getByRole('row', { name: line }).getByRole('link').click();
+  const story = page.getByRole('list', { name: 'Story of change' });
+  await story.getByText(`${name}: observe a sample`).first().waitFor();
+  await story.getByRole('listitem').filter({ has: wave }).getByRole('link').click();
+  await page.getByText('Parent', { exact: true }).waitFor();
+  await story.getByText('<b>patch</b>').waitFor();
+  expect(await findBarriers(page)).toEqual([]);
+
+  await page.getByRole('link', { name: 'Cluster', exact: true }).click();
+  await page.getByText(/It waits for the nodes of wave \d .* since \d{4}-/u).waitFor();
+  await page.getByRole('link', { name: 'Updates' }).click();
+  await page.getByText('1 update', { exact: true }).waitFor();
   await page.close();
 }, 300_000);
 
@@ -212,6 +287,7 @@ it('a cluster that hangs, loses its majority or is killed does not look healthy'
     expect(await alert.getByRole('link', { name: 'member 2' }).getAttribute('href')).toBe(
       `http://${members[1]?.metrics ?? ''}/#/cluster`,
     );
+    await page.getByText('Sites and changes could not be checked').waitFor();
     await page.getByText('Old data').first().waitFor();
     await expect.poll(() => page.locator('main').innerText(), SLOW).not.toMatch(/\bnone\b|\bleader\b/u);
     expect(await findBarriers(page)).toEqual([]);

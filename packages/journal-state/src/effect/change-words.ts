@@ -97,6 +97,7 @@ export function progressWords(change: ChangeSummary, time: TimeFormat, status?: 
     ended_by !== undefined && `${commit === undefined ? '' : 'undone '}by entry ${String(ended_by)}`,
     isOpen && status?.nodes.length && passedWords(status),
     reason ? inSiteWords(reason) : isOpen && status?.reason && waitWords(status, time),
+    state === 'paused' && `waits for a person since ${time(since)}`,
     ending,
   ]
     .filter(Boolean)

@@ -43,11 +43,11 @@ export const pauseWords = ({ name, reason }: RolloutStatus): string =>
     : `waits for ${inSiteWords(reason)}`;
 
 /** Returns what happens to the late nodes of a committed rollout, or undefined if there are none. */
-export function catchUpWords(status: RolloutStatus): string | undefined {
+export function catchUpWords(status: RolloutStatus, time = inUtc): string | undefined {
   const { catch_up, ended_by, name, reason } = status;
   if (catch_up === undefined) return undefined;
   if (catch_up === 'resting') return 'the other nodes catch up when they are back';
   if (catch_up === 'running')
-    return `late nodes are catching up${reason === '' ? '' : `; ${waitWords(status)}`}`;
+    return `late nodes are catching up${reason === '' ? '' : `; ${waitWords(status, time)}`}`;
   return `the catch-up is paused${reason === '' ? '' : ` (${inSiteWords(reason)})`}: continue with "pact-journal rollout resume ${name}", or revert with "pact-journal rollback --change ${String(ended_by)}"`;
 }

@@ -1,6 +1,6 @@
 /** Simulates compute nodes. They speak the protocol of `pact-node`, but apply nothing to this machine. */
 import { createHash } from 'node:crypto';
-import { connect, type ClientHttp2Session } from 'node:http2';
+import { connect, constants, type ClientHttp2Session } from 'node:http2';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { gunzipSync } from 'node:zlib';
 import {
@@ -12,6 +12,8 @@ import {
 } from '@pact-journal/boot-files/internal/protocol';
 import { RULES_NEWEST } from '@pact-journal/journal-state';
 import { parseHostList } from '@pact-journal/site-config/internal/host-list';
+import { SimulatedPackages } from './packages.ts';
+import { RolloutPart } from './rollout-part.ts';
 
 interface Trouble {
   readonly isOff?: boolean;
@@ -33,6 +35,8 @@ const TROUBLES: ReadonlyMap<string, Trouble> = new Map(
   }).flatMap(([list, trouble]) => parseHostList('nodes', list).map((node) => [node, trouble] as const)),
 );
 
+const WITH_NEW_IMAGE = new Set(parseHostList('nodes', 'ctl1,login1,sim[311-374]'));
+
 /** A member limits the requests per connection. */
 const NODES_PER_CONNECTION = 64;
 /** The nodes boot one after the other, so that a rollout takes them in order. */
@@ -42,26 +46,32 @@ const RETRY_MS = 2_000;
 
 const pause = (ms: number): Promise<void> => sleep(ms, undefined, { ref: false });
 
-/** Returns a function that switches the nodes off. */
-export function simulateNodes(nodes: readonly string[], endpoints: readonly string[]): () => void {
-  const stopping = new AbortController();
+/** The nodes run until the signal aborts. */
+export function simulateNodes(
+  nodes: readonly string[],
+  endpoints: readonly string[],
+  signal: AbortSignal,
+): void {
   const running = nodes.filter((node) => TROUBLES.get(node)?.isOff !== true);
   const connections = Array.from({ length: Math.ceil(running.length / NODES_PER_CONNECTION) }, (_, at) => {
     const connection = new Connection(endpoints, at);
     for (const node of running.slice(at * NODES_PER_CONNECTION, (at + 1) * NODES_PER_CONNECTION))
-      void pause(BOOT_GAP_MS * running.indexOf(node)).then(() => follow(node, connection, stopping.signal));
+      void pause(BOOT_GAP_MS * running.indexOf(node)).then(() => follow(node, connection, signal));
     return connection;
   });
-  return () => {
-    stopping.abort();
+  signal.addEventListener('abort', () => {
     for (const connection of connections) connection.close();
-  };
+  });
 }
 
 async function follow(node: string, connection: Connection, signal: AbortSignal): Promise<void> {
   const { differs, problem } = TROUBLES.get(node) ?? {};
   const path = `/boot/${encodeURIComponent(node)}`;
   let [parts, since]: [readonly string[], number | undefined] = [[], undefined];
+  let reported = '';
+  const [packages, rollouts] = [new SimulatedPackages(WITH_NEW_IMAGE.has(node)), new RolloutPart()];
+  const post = (name: string, expected: readonly number[], text: string): Promise<unknown> =>
+    connection.request({ ':method': 'POST', ':path': `${path}/${name}` }, expected, { text });
   while (!signal.aborted) {
     try {
       const wishes = encodeWishes({ parts, hasCache: false, takesPatches: false, pieces: undefined });
@@ -69,25 +79,29 @@ async function follow(node: string, connection: Connection, signal: AbortSignal)
       const bundle = gunzipSync(body).toString('latin1');
       // The header is a text in the tar, so the bundle need not be unpacked.
       const named = decodeHeader(/format 1\n[^\0]*/u.exec(bundle)?.[0] ?? '');
-      const { sequence, stamp, rollout } = named.header;
+      const { sequence, stamp } = named.header;
       parts = named.parts.map(({ hash }) => hash);
+      const inventory = JSON.stringify(packages.apply(bundle, parts));
+      if (since !== undefined) await pause(APPLY_MS);
       since ??= sequence;
-      await pause(APPLY_MS);
-      const report = [...versionLine(bundle, sequence), differs ?? ''].join('\n');
-      await connection.request({ ':method': 'POST', ':path': `${path}/report` }, [202, 204], report);
-      if (since === sequence)
-        await connection.request(
-          { ':method': 'POST', ':path': `${path}/records` },
-          [204, 400],
-          batchOf(node),
-        );
+      await post('report', [202, 204], [...versionLine(bundle, sequence), differs ?? ''].join('\n'));
+      if (since === sequence) await post('records', [204, 400], batchOf(node));
+      if (inventory !== reported) await post('updates', [204], inventory);
+      reported = inventory;
       const problems = problem === undefined ? [] : [{ since, name: differs ?? '', reason: problem }];
-      const healthyMs = performance.now() + 1_000 * (rollout?.healthySeconds ?? 0);
       for (let status = 204; status === 204;) {
-        const state = performance.now() < healthyMs ? 'checking' : 'passed';
-        const check = rollout && ({ rollout: rollout.id, state, output: '' } as const);
-        const progress = encodeProgress({ stamp, applied: sequence, problems, check, level: RULES_NEWEST });
-        ({ status } = await connection.request({ ':path': `${path}/changes`, ...progress }, [204, 412]));
+        const { observed, progress, waitMs } = rollouts.next(named.header, performance.now());
+        for (const report of observed) await post('observed', [200], report);
+        const headers = encodeProgress({
+          ...progress,
+          stamp,
+          applied: sequence,
+          problems,
+          level: RULES_NEWEST,
+        });
+        ({ status } = await connection.request({ ':path': `${path}/changes`, ...headers }, [204, 412], {
+          waitMs,
+        }));
       }
     } catch {
       // Like a real node, it tries again until a member answers.
@@ -144,16 +158,21 @@ class Connection {
     this.#turn = turn;
   }
 
-  /** Rejects if the response has another status than the expected ones. */
+  /** Rejects if the response has another status than the expected ones. After `waitMs` without one, the status is 204. */
   async request(
     headers: SentHeaders,
     expected: readonly number[],
-    text?: string,
+    { text, waitMs }: { readonly text?: string; readonly waitMs?: number | undefined } = {},
   ): Promise<{ readonly status: number; readonly body: Buffer }> {
     const session = this.#open();
     const stream = session.request(headers);
     let status = 0;
     stream.once('response', (response) => (status = response[':status'] ?? 0));
+    if (waitMs !== undefined)
+      stream.setTimeout(waitMs, () => {
+        status ||= 204;
+        stream.close(constants.NGHTTP2_CANCEL);
+      });
     if (text !== undefined) stream.end(text);
     const body = Buffer.concat((await stream.toArray()) as Buffer[]);
     if (expected.includes(status)) return { status, body };

@@ -3,16 +3,22 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { run } from '@pact-journal/journal-cli/internal/program';
 import { CliError } from '@pact-journal/journal-cli/internal/commands';
 import { parse, stringify } from 'smol-toml';
 import { SIMULATED_GROUP } from '../../server/console/demo.ts';
+import { simulateNodes } from './nodes.ts';
 
 const RACKS = 12;
 const NODES_PER_RACK = 32;
 /** The example has this many nodes in each of its two racks. */
 const EXAMPLE_NODES_PER_RACK = 5;
 const AUTHOR = ['--author', 'demo'];
+/** The observers and a canary. A change is a rollout only if one of its nodes runs. */
+const FIRST_NODES = ['ctl1', 'login1', 'cpu001'];
+const BOOT_TIMEOUT_MS = 60_000;
+const POLL_MS = 100;
 
 /** Runs a command, and returns its output. */
 type Command = (...args: readonly string[]) => Promise<string>;
@@ -31,32 +37,69 @@ function commandFor(endpoints: readonly string[], home: string): Command {
   };
 }
 
-/** Returns the simulated nodes. Keeps the data of an earlier demo, and refuses a journal with other data. */
-export async function loadDemo(endpoints: readonly string[]): Promise<readonly string[]> {
+/**
+ * Simulates the nodes until the signal aborts, and calls `onLoaded` before they boot. Keeps the data of an earlier demo, and refuses a
+ * journal with other data.
+ */
+export async function startDemo(
+  endpoints: readonly string[],
+  signal: AbortSignal,
+  onLoaded: () => void,
+): Promise<void> {
   const folder = await mkdtemp(join(tmpdir(), 'pact-demo-'));
   try {
     const pact = commandFor(endpoints, folder);
-    if ((await pact('log', '-n', '1', '--json')) === '') await fill(pact, join(folder, 'site'));
+    const isNew = (await pact('log', '-n', '1', '--json')) === '';
+    if (isNew) await fill(pact, join(folder, 'site'));
     const groups = (await pact('group', 'list', '--json-lines')).split('\n').filter((line) => line !== '');
     const simulated = groups
       .map((line) => JSON.parse(line) as { readonly name: string; readonly nodes: readonly string[] })
       .find(({ name }) => name === SIMULATED_GROUP);
-    if (simulated !== undefined) return simulated.nodes;
-    throw new CliError(
-      'usage',
-      '--demo: the journal contains data that is not from a demo: use another --data-dir',
+    if (simulated === undefined)
+      throw new CliError(
+        'usage',
+        '--demo: the journal contains data that is not from a demo: use another --data-dir',
+      );
+    onLoaded();
+    simulateNodes([...new Set([...FIRST_NODES, ...simulated.nodes])], endpoints, signal);
+    if (!isNew) return;
+    await untilFollowing(pact, signal);
+    await pact(
+      'set',
+      'kernel',
+      'vm.dirty_ratio',
+      '15',
+      '--group',
+      'cpu',
+      '-m',
+      'write back earlier',
+      ...AUTHOR,
     );
+  } catch (error) {
+    if (!signal.aborted) throw error;
   } finally {
     await rm(folder, { recursive: true, force: true });
   }
 }
 
+async function untilFollowing(pact: Command, signal: AbortSignal): Promise<void> {
+  const deadlineMs = performance.now() + BOOT_TIMEOUT_MS;
+  for (const node of FIRST_NODES)
+    while (!/last contact +connected/u.test(await pact('node', 'show', node))) {
+      if (performance.now() > deadlineMs)
+        throw new CliError(
+          'failed',
+          `--demo: the simulated node ${node} has not connected: see the members' logs`,
+        );
+      await sleep(POLL_MS, undefined, { signal });
+    }
+}
+
+/** No node runs yet, so these changes need no rollout, as on a site's first day. */
 async function fill(pact: Command, site: string): Promise<void> {
   await pact('init', site);
   const file = join(site, 'site.toml');
-  // The simulated nodes run no hooks, and are not started yet. So only the last change is a rollout.
-  const example = (await readFile(file, 'utf8')).replaceAll(/^policy\.(?:rollout|observers).*\n/gmu, '');
-  await writeFile(file, withRacks(example));
+  await writeFile(file, withRacks(await readFile(file, 'utf8')));
   await pact('apply', site, '-m', 'the example site, with simulated nodes', ...AUTHOR);
   await pact(
     'set',
@@ -83,19 +126,6 @@ async function fill(pact: Command, site: string): Promise<void> {
     'service',
     '-m',
     'the login node swaps too much',
-    ...AUTHOR,
-  );
-  const waves = ['--rollout', '5%,25%,50%,75%,100%', '--max-failed', '4%', '--healthy-for', '40s'];
-  await pact(
-    'set',
-    'kernel',
-    'vm.dirty_ratio',
-    '15',
-    '--group',
-    'cpu',
-    ...waves,
-    '-m',
-    'write back earlier',
     ...AUTHOR,
   );
 }

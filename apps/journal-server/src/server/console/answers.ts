@@ -11,7 +11,7 @@ import type {
   StateSummary,
   VClusterPolicy,
 } from '@pact-journal/journal-state';
-import type { Effect } from '@pact-journal/journal-state/internal/effect';
+import type { ChangeSummary, Effect } from '@pact-journal/journal-state/internal/effect';
 import type { TimelineRow } from '@pact-journal/journal-state/internal/history';
 import type { RolloutStatus } from '@pact-journal/journal-state/internal/rollouts';
 import type { Condition } from '../fleet/condition.ts';
@@ -63,6 +63,7 @@ export interface ApprovalAnswer {
   readonly action: string;
   readonly scope: string;
   readonly requester: string;
+  readonly created_at: string;
   readonly expires_at: string;
 }
 
@@ -101,8 +102,8 @@ export interface PulseAnswer {
 }
 
 export interface EntriesAnswer {
-  /** The newest first. */
-  readonly entries: readonly ConfigEntry[];
+  /** The newest first. With `only_changes`, each has a summary. */
+  readonly entries: readonly (ConfigEntry & { readonly summary?: ChangeSummary })[];
   /** True if older entries can match. */
   readonly more: boolean;
 }

@@ -29,7 +29,14 @@ import type * as answers from './answers.ts';
 import type { ApiSources } from './api-sources.ts';
 import type { ServiceCalls } from './calls.ts';
 import { SIMULATED_GROUP } from './demo.ts';
-import { fleetAnswer, nodeAnswer, nodesAnswer, rolloutsAnswer, updatesAnswer } from './fleet-api.ts';
+import {
+  fleetAnswer,
+  nodeAnswer,
+  nodesAnswer,
+  overviewAnswer,
+  rolloutsAnswer,
+  updatesAnswer,
+} from './fleet-api.ts';
 import { findEntries, timelineAnswer } from './timeline-api.ts';
 import { contentAnswer, contentsOf, groupAnswer, hasName } from './values-api.ts';
 import { SITE_KINDS, siteKey } from '@pact-journal/journal-state/internal/effect';
@@ -64,6 +71,7 @@ export const API_ROUTES: ReadonlyMap<string, Route> = new Map<string, Route>([
   ['/api/fleet', fleetAnswer],
   ['/api/nodes', nodesAnswer],
   ['/api/node', nodeAnswer],
+  ['/api/overview', overviewAnswer],
   ['/api/rollouts', rolloutsAnswer],
   ['/api/updates', updatesAnswer],
   ['/api/config', configAnswer],
@@ -135,8 +143,9 @@ async function waitingForPeople(
     emergencies: emergencies.map((json) => fromJson<EmergencyStatus>(json, 'emergencies')),
     approvals: approvals
       .filter(({ status }) => status === 'pending')
-      .map(({ approvalId, action, scope, requester, expiresAt }) => ({
+      .map(({ approvalId, action, scope, requester, createdAt, expiresAt }) => ({
         ...{ id: approvalId, action, scope, requester },
+        created_at: timestampFromWire(createdAt, 'created_at'),
         expires_at: timestampFromWire(expiresAt, 'expires_at'),
       })),
   };
@@ -206,11 +215,21 @@ async function readableSummaries(calls: ServiceCalls, context: ApiSources): Prom
 async function entriesAnswer(
   calls: ServiceCalls,
   parameters: URLSearchParams,
+  sources: ApiSources,
 ): Promise<answers.EntriesAnswer | Buffer> {
   const before = numberIn(parameters, 'before');
   if (before === 0) return { entries: [], more: false };
   const scope = scopeIn(parameters);
-  const entry = numberIn(parameters, 'entry');
+  const [ofChange, onlyChanges, state] = [
+    numberIn(parameters, 'change'),
+    parameters.has('only_changes'),
+    sources.journal(),
+  ];
+  const view = { ofChange, onlyChanges, withoutSteps: parameters.has('without_steps') };
+  const entry =
+    onlyChanges && ofChange !== undefined && ofChange < state.entryCount
+      ? state.review.changes.idOf(ofChange)
+      : numberIn(parameters, 'entry');
   const filter = {
     scope: scope && scopeToWire(scope),
     entryTypes: parameters.getAll('type').map((type) => entryTypeToWire(type as EntryType)),
@@ -221,7 +240,7 @@ async function entriesAnswer(
     limit: PAGE + 1,
   };
   const [text, until] = [parameters.get('text') ?? undefined, parameters.get('until') ?? undefined];
-  const found = await calls.list(query.searchEntries, { ...WITH_INHERITED, filter, text, until });
+  const found = await calls.list(query.searchEntries, { ...WITH_INHERITED, ...view, filter, text, until });
   const newestFirst = found.flatMap((page) => page.entries).reverse();
   const entries: Uint8Array[] = [];
   let sizeBytes = 0;

@@ -83,6 +83,11 @@ export async function nodeAnswer(
   };
 }
 
+/** Returns the JSON of a `ChangeOverview`. */
+export async function overviewAnswer(calls: ServiceCalls): Promise<Buffer> {
+  return Buffer.from((await calls.unary(journal.RolloutServiceDefinition.getOverview, {})).overview);
+}
+
 export async function rolloutsAnswer(
   calls: ServiceCalls,
   _parameters: URLSearchParams,

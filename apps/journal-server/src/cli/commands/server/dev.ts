@@ -134,16 +134,15 @@ async function show(
   stopRequest: Promise<StopRequest>,
   context: CliContext,
 ): Promise<void> {
-  if (demo) {
-    const [{ loadDemo }, { simulateNodes }] = await Promise.all([
-      import('../../../dev/demo/site.ts'),
-      import('../../../dev/demo/nodes.ts'),
-    ]);
-    const endpoints = nodes.map(({ grpc }) => grpc);
-    void stopRequest.then(simulateNodes(await loadDemo(endpoints), endpoints));
-  }
-  if (context.globals.json) context.out.json({ ready: true, nodes });
-  else for (const line of greeting(nodes, plan, context.out.colors, demo)) context.out.line(line);
+  const greet = (): void => {
+    if (context.globals.json) context.out.json({ ready: true, nodes });
+    else for (const line of greeting(nodes, plan, context.out.colors, demo)) context.out.line(line);
+  };
+  if (!demo) return greet();
+  const { startDemo } = await import('../../../dev/demo/site.ts');
+  const [endpoints, stopping] = [nodes.map(({ grpc }) => grpc), new AbortController()];
+  void stopRequest.then(() => stopping.abort());
+  await startDemo(endpoints, stopping.signal, greet);
 }
 
 function wholeNumber(min: number, max: number): (text: string) => number {
