@@ -31,6 +31,8 @@ import { rebootOf } from './settings.ts';
 
 export class RolloutQueries {
   readonly #tables: Tables;
+  readonly #order: number[] = [];
+  #unread: Iterator<number, undefined> | undefined;
 
   constructor(tables: Tables) {
     this.#tables = tables;
@@ -124,13 +126,38 @@ export class RolloutQueries {
 
   /** The first entries of all rollouts, the oldest first. */
   get ids(): readonly number[] {
+    return [...this.newestIds()].reverse();
+  }
+
+  /** Yields `ids`, the newest first. A caller that stops early does not pay for the older ones. @internal */
+  *newestIds(): Generator<number, void, undefined> {
+    const { all } = this.#tables.rollouts;
+    // The map only grows, and an iterator sees new keys as long as it has not reached its end.
+    this.#unread ??= all.keys();
+    while (this.#order.length < all.size) this.#order.push(this.#unread.next().value ?? -1);
+    for (let at = this.#order.length - 1; at >= 0; at -= 1) {
+      const id = this.#order[at] ?? -1;
+      if (this.isListed(id)) yield id;
+    }
+  }
+
+  /** Those of `ids` that still take steps, the newest first. @internal */
+  get openIds(): readonly number[] {
+    const { active, catchingUp, returning } = this.#tables.rollouts;
+    return [...new Set([...active.keys(), ...catchingUp.keys(), ...returning.keys()])]
+      .filter((id) => this.isListed(id))
+      .sort((a, b) => b - a);
+  }
+
+  /** Returns true if `ids` has this entry. @internal */
+  isListed(id: number): boolean {
     const { active, all, catchingUp, returning } = this.#tables.rollouts;
+    if (all.get(id)?.partOf === undefined) return all.has(id);
     // A replaced part appears only while no newer rollout takes care of its nodes.
-    const isOnItsOwn = (part: ActiveRollout | undefined): boolean =>
+    const part = returning.get(id);
+    return (
       part !== undefined &&
-      (part.isPaused || !(active.has(part.successor ?? -1) || catchingUp.has(part.successor ?? -1)));
-    return [...all.values()].flatMap(({ id, partOf }) =>
-      partOf === undefined || isOnItsOwn(returning.get(id)) ? id : [],
+      (part.isPaused || !(active.has(part.successor ?? -1) || catchingUp.has(part.successor ?? -1)))
     );
   }
 

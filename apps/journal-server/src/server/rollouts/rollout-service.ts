@@ -78,7 +78,8 @@ export function rolloutService(
   };
   const olderNodes = new OlderNodes(fleet);
   const withoutSigns = async (id: number, active: ActiveRollout | undefined): Promise<readonly string[]> => {
-    const older = await olderNodes.list(state().rollouts.ids.at(-1) ?? id);
+    const [newest = id] = state().rollouts.newestIds();
+    const older = await olderNodes.list(newest);
     if (older.size === 0) return [];
     const affected = (active && driver.verdictOf(active)?.nodes) ?? state().rollouts.places(id);
     return [...older].filter((nodeId) => affected.has(nodeId)).sort();
@@ -125,7 +126,7 @@ export function rolloutService(
       const isReadable = readableBy(caller, context);
       const found: ListedRollout[] = [];
       let endedLeft = sequence === undefined ? Math.min(ended, ENDED_MAX) : 1;
-      for (const id of rollouts.ids.filter((each) => each === (sequence ?? each)).reverse()) {
+      for (const id of candidates(state(), sequence, () => endedLeft > 0)) {
         const active = [...rollouts.active, ...rollouts.catchingUp].find((rollout) => rollout.id === id);
         const returning = rollouts.returning.find((rollout) => rollout.id === id);
         const isOver = active === undefined && returning === undefined;
@@ -169,6 +170,19 @@ export function rolloutService(
       ownFollowers({ waits, contacts, observations }, request),
     ),
   };
+}
+
+/** Yields the named rollout, or else all of them, the newest first. It skips the ended ones as soon as no more are wanted. */
+function* candidates(
+  { rollouts }: JournalState,
+  named: number | undefined,
+  wantsEnded: () => boolean,
+): Generator<number, void, undefined> {
+  if (named !== undefined) return yield* rollouts.isListed(named) ? [named] : [];
+  for (const id of rollouts.newestIds()) {
+    if (!wantsEnded()) return yield* rollouts.openIds.filter((each) => each <= id);
+    yield id;
+  }
 }
 
 /** If a newer change has ended the rollout, that command has already reported the access that it gives back. */

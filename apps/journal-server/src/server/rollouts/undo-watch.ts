@@ -28,10 +28,17 @@ const REST_FACTOR = 50;
 const REST_MS_MIN = 2_000;
 const REST_MS_MAX = 60_000;
 
+/** Of the rollouts before `entryCount`, only the `open` ones can still add to the `undos`. */
+interface Round {
+  readonly entryCount: number;
+  readonly open: readonly number[];
+  readonly undos: readonly Undo[];
+}
+
 export class UndoWatch {
   readonly #options: UndoWatchOptions;
-  /** The ended rollouts of the last round. A snapshot replaces the journal. */
-  readonly #ended = new WeakMap<JournalState, ReadonlyMap<number, Undo | undefined>>();
+  /** A snapshot replaces the journal. */
+  readonly #last = new WeakMap<JournalState, Round>();
   #alarms: readonly Alarm[] = [];
 
   constructor(options: UndoWatchOptions) {
@@ -89,21 +96,27 @@ export class UndoWatch {
   }
 
   #undoOf(state: JournalState, id: number): Undo | undefined {
-    const known = this.#ended.get(state);
-    return known?.has(id) === true ? known.get(id) : Undo.of(state, id);
+    return this.#last.get(state)?.undos.find((undo) => undo.id === id) ?? Undo.of(state, id);
   }
 
   *#watched(state: JournalState): Generator<void, readonly Undo[], undefined> {
-    const ended = new Map<number, Undo | undefined>();
+    const { entryCount, rollouts } = state;
+    const [last = { entryCount: 0, open: [], undos: [] }, open] = [this.#last.get(state), rollouts.openIds];
+    const older = [...new Set([...open, ...last.open, ...last.undos.map(({ id }) => id)])];
+    function* ids(): Generator<number> {
+      for (const id of rollouts.newestIds()) {
+        if (id < last.entryCount) break;
+        yield id;
+      }
+      yield* older.filter((id) => id < last.entryCount && rollouts.isListed(id)).sort((a, b) => b - a);
+    }
     const undos: Undo[] = [];
-    for (const id of [...state.rollouts.ids].reverse()) {
-      if (state.rollouts.endOf(id) === undefined) continue;
+    for (const id of ids()) {
       const undo = this.#undoOf(state, id);
-      ended.set(id, undo);
       if (undo !== undefined && undos.push(undo) === WATCHED_MAX) break;
       yield;
     }
-    this.#ended.set(state, ended);
+    this.#last.set(state, { entryCount, open, undos });
     return undos;
   }
 

@@ -97,7 +97,7 @@ export class ChangeQueries {
     );
     const version = [this.#tables.scopes.digest.toString(), ...revisions].join();
     if (this.#scanned?.version === version) return this.#scanned.claims;
-    const claims = new SiteClaims(this.#tables, this.#recent);
+    const claims = new SiteClaims(this.#tables, this.#recent, this.#scanned?.claims);
     yield* claims.scan();
     this.#scanned = { version, claims };
     return claims;

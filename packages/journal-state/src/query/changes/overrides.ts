@@ -53,8 +53,13 @@ export class SiteClaims {
   readonly #claimedKeys = new Set<ConfigKey>();
   /** The keys that differ in each stack of shared layers. */
   readonly #shared = new Map<string, readonly ConfigKey[]>();
+  /** The cells without a claim, each with the version that was its newest. */
+  readonly #unclaimed = new Map<KeyCell, number>();
+  #previous: SiteClaims | undefined;
 
-  constructor(tables: Tables, recent: RecentChanges) {
+  /** `previous`: an earlier scan. The entries that it has read are not read again. */
+  constructor(tables: Tables, recent: RecentChanges, previous?: SiteClaims) {
+    this.#previous = previous;
     this.#tables = tables;
     this.#recent = recent;
     this.#reader = new VersionReader(tables.entries);
@@ -85,6 +90,7 @@ export class SiteClaims {
       }
       if (found.keys.size > 0) this.#layers.set(layer, found);
     }
+    this.#previous = undefined;
   }
 
   /** Returns true if the site declares anything for a node. */
@@ -140,10 +146,11 @@ export class SiteClaims {
   }
 
   *#claimOf(cell: KeyCell): Steps<Claim | undefined> {
+    const [newest, searched] = [cell.seq, this.#previous && this.#previous.#unclaimed.get(cell)];
     let count = 0;
     for (const version of cell.versions()) {
       yield;
-      if ((count += 1) > VERSIONS_MAX) break;
+      if ((count += 1) > VERSIONS_MAX || version.seq === searched) break;
       const { role, site } = this.#originOf(version.seq);
       if (site === undefined) continue;
       const wanted = this.#reader.read(cell, version);
@@ -156,17 +163,22 @@ export class SiteClaims {
       if (wanted !== undefined || this.#originOf(cell.seq).isRollback) this.overwritten.add(site);
       return { site, version };
     }
+    this.#unclaimed.set(cell, newest);
     return undefined;
   }
 
   #originOf(sequence: number): Origin {
-    const known = this.#origins.get(sequence);
-    if (known !== undefined) return known;
+    const known = this.#origins.get(sequence) ?? (this.#previous && this.#previous.#origins.get(sequence));
+    const origin = known ?? this.#readOrigin(sequence);
+    this.#origins.set(sequence, origin);
+    return origin;
+  }
+
+  #readOrigin(sequence: number): Origin {
     const entry = this.#tables.entries.get(sequence);
     const { author, timestamp } = entry;
     const origin = { site: siteIn(entry), role: author.role, isRollback: isRollback(entry), timestamp };
     if (origin.site !== undefined) this.#recent.note(entry);
-    this.#origins.set(sequence, origin);
     return origin;
   }
 }
