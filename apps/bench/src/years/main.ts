@@ -5,6 +5,7 @@
  * - `--records 1000000,10000000`: the numbers of audit records at which it measures, rounded up to whole days
  * - `--nodes 10000`, `--rounds 5`
  * - `--keep DIR`: keeps the data of each size there, and writes only the sizes that it lacks. With `--rounds 0`, it only writes
+ * - `--entries 1000,1000000`: instead compares `status` and `log --changes` on logs of these lengths. It runs the sources, with 100 nodes
  * - `--program FILE`: another built server
  */
 import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -15,9 +16,11 @@ import { readOptions } from '../options.ts';
 import { median, print, round, sizeOf, thousands, type BenchReport } from '../report.ts';
 import { startMember, type RunningMember } from './member.ts';
 import { COMMANDS_PER_DAY, nodeName, BusySite, startOfDay } from './site.ts';
+import { compareViews } from './views.ts';
 
 const DEFAULTS = {
   records: '1000000,10000000',
+  entries: '',
   nodes: 10_000,
   rounds: 5,
   keep: '',
@@ -53,14 +56,16 @@ interface Size {
 type Start = (dataDir: string) => Promise<RunningMember>;
 
 export async function run(args: readonly string[]): Promise<BenchReport> {
-  const { keep, nodes, program, records, rounds } = readOptions(args, DEFAULTS);
-  const wanted = records.split(',').map(Number);
+  const { entries, keep, nodes, program, records, rounds } = readOptions(args, DEFAULTS);
+  const wanted = (entries || records).split(',').map(Number);
   if (![nodes, rounds + 1, ...wanted].every((each) => Number.isInteger(each) && each > 0))
-    throw new Error('--records, --nodes and --rounds need whole numbers');
-  if (!existsSync(program)) throw new Error(`${program} does not exist: run pnpm build`);
+    throw new Error('--records, --entries, --nodes and --rounds need whole numbers');
+  if (entries === '' && !existsSync(program)) throw new Error(`${program} does not exist: run pnpm build`);
   const folder = keep || mkdtempSync(join(tmpdir(), 'pact-bench-years-'));
-  const start: Start = (dataDir) => startMember(program, dataDir);
+  const start: Start = (dataDir) =>
+    startMember(['--max-semi-space-size=16', '--v8-pool-size=1', program], dataDir);
   try {
+    if (entries !== '') return await compareViews(folder, wanted, rounds);
     const empty = join(folder, 'empty');
     if (!existsSync(empty)) await using(await start(empty), ({ client }) => new BusySite(2).declare(client));
     const sizes: Size[] = [];
