@@ -22,7 +22,8 @@ export function readablePart(
 ): ConfigEntry | undefined {
   const { access, journal } = context;
   const canRead: CanRead = (item) => access.canRead(caller, readingTargets(item, journal()), action);
-  if (access.canRead(caller, [{ kind: 'everything' }]) || canRead(entry)) return entry;
+  if (access.canRead(caller, [{ kind: 'everything' }])) return entry;
+  if (canRead(entry)) return isForeignNote(entry, caller, context) ? undefined : entry;
   if (caller.kind !== 'user') return undefined;
   if (entry.change !== undefined) {
     const change = partOfChange(entry.change, canRead, context);
@@ -31,6 +32,18 @@ export function readablePart(
   const nodes = nodesIn(entry.scope).filter((Node) => canRead({ scope: { Node } }));
   // For the global scope, `stepIn` removes the names and outputs of all nodes.
   return nodes.length === 0 ? undefined : { ...stepIn(entry, 'Global'), scope: scopeOfNodes(nodes) };
+}
+
+/** Steps such as a pause, an abort or an acknowledgement are stored as global. A user gets them only with a part of their change. */
+export function isForeignNote(
+  { change, rollout, scope }: ConfigEntry,
+  caller: Caller,
+  context: Context,
+): boolean {
+  if (caller.kind !== 'user' || scope !== 'Global' || change !== undefined) return false;
+  const first =
+    rollout && rollout.step !== 'start' ? context.journal().entry(rollout.id as EntrySeq) : undefined;
+  return first !== undefined && readablePart(first, caller, context) === undefined;
 }
 
 /** Returns the caller's part of an entry. Throws NOT_FOUND or PERMISSION_DENIED. */

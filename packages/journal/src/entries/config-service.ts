@@ -9,18 +9,11 @@ import {
 } from '@pact-journal/journal-proto';
 import { isNodeList, type EntryFilter, type EntrySeq } from '@pact-journal/journal-state';
 import { entryAuthor, type Caller } from '@pact-journal/journal-auth/internal/access';
-import {
-  approvalRequired,
-  authored,
-  claimedBy,
-  notFound,
-  requiredId,
-  unknownNode,
-  noEntry,
-} from '../rpc/errors.ts';
+import { approvalRequired, authored, claimedBy, requiredId, unknownNode } from '../rpc/errors.ts';
 import type { JournalMember } from '../member/member.ts';
 import { encodeEntry, isFromPact, recordRefusal, withAdviceForFiles } from './for-pact.ts';
 import { map } from '../rpc/pages.ts';
+import { readableEntryAt } from '../effect/readable-part.ts';
 import { readableBy, readableEntries } from '../services/readable.ts';
 import type { ServiceMethods } from '../rpc/rpc.ts';
 import { withLimits } from '../rpc/request-limits.ts';
@@ -51,8 +44,7 @@ export function configService(context: JournalMember): ServiceMethods<typeof met
       { onRefusal: ({ entry }, call) => recordRefusal(entry, call, context) },
     ),
     getEntry: rpc.unary({ ...methods.getEntry, responseSerialize: encodeEntry }, (request, { caller }) => {
-      const entry = state().entry(request.sequence as EntrySeq);
-      if (entry === undefined) throw notFound(noEntry(request.sequence, state().entryCount));
+      const entry = readableEntryAt(request.sequence, caller, context, 'follow');
       return entryToWire(plainEntry(entry, state(), readableBy(caller, context)));
     }),
     getNodeState: rpc.unary(methods.getNodeState, (request, { caller }) => {

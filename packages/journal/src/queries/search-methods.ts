@@ -38,7 +38,7 @@ import { hasEffect, isFileTable, storedKind } from '@pact-journal/journal-state/
 import type { Steps } from '@pact-journal/journal-state/internal/config';
 import { hasKind, mentions } from '@pact-journal/journal-state/internal/history';
 import { readerFor } from '../effect/reader.ts';
-import { readablePart } from '../effect/readable-part.ts';
+import { isForeignNote, readablePart } from '../effect/readable-part.ts';
 import { effectHasText } from './effect-search.ts';
 import { changesWithOutput, type OutputChange } from './output-history.ts';
 import { countChanges, LineSearch } from './entry-changes.ts';
@@ -81,6 +81,7 @@ export function searchMethods(context: JournalMember): Pick<ServiceMethods<typeo
               const part = shownOf(entry);
               return part !== undefined && (text !== undefined || hasKind(part, search.kinds));
             }
+            if (isForeignNote(entry, caller, context)) return false;
             return !isInherited || (mayReadAt(entry.sequence - 1) && mayReadAt(entry.sequence));
           },
           shortlist ??

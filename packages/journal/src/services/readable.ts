@@ -17,7 +17,7 @@ import type { Caller } from '@pact-journal/journal-auth/internal/access';
 import { LRUCache } from 'lru-cache';
 import type { JournalMember } from '../member/member.ts';
 import { map, PAUSE, take, TURN_MS, withPauses, type Pause } from '../rpc/pages.ts';
-import { readablePart } from '../effect/readable-part.ts';
+import { isForeignNote, readablePart } from '../effect/readable-part.ts';
 
 /** The number of entries that are read in one step backward. */
 const ENTRIES_PER_STEP = 500;
@@ -81,7 +81,12 @@ export function* readableEntries(
   // The caller can read the scope of the filter, or the call would have been refused.
   const { scope } = filter;
   if (isReadable === undefined || scope !== undefined) {
-    const found = withPauses(state.search.entrySteps(filter));
+    const isShown = (entry: ConfigEntry): boolean =>
+      isReadable === undefined || !isForeignNote(entry, caller, context);
+    const found =
+      isReadable !== undefined && scope === 'Global' && filter.limit !== undefined
+        ? newestEntries(state, filter, filter.limit, isShown)
+        : take(withPauses(state.search.entrySteps(filter)), Infinity, isShown);
     yield* map(found, (entry) => (scope === undefined ? entry : entryIn(entry, scope)));
     return;
   }
