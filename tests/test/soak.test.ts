@@ -49,7 +49,7 @@ test('the scripts have each kind of step, and each feature that is only an optio
     'crash, stop, lag, heal, fill-disk, damage-member, replace, upgrade, member rebuild, member transfer',
     'backup, restore, damage-backup, repair-backup, snapshot, overlay rebuild, loki resend, op record',
     'apply, rollback, promote, group set, group remove, policy set, policy approve, policy deny',
-    'rollout pause, rollout resume, rollout abort, rollout status, emergency start, emergency end',
+    'rollout pause, rollout resume, rollout abort, rollout acknowledge, rollout status, emergency start, emergency end',
     'secret encrypt, secret erase, certs issue, certs revoke, boot, diff, export, file get, history files, show, timeline',
     'node adopt, node assign, node decommission, node register, node remove, node reset, node set-state, node show, node status',
     'AuditService/RecordOperation, ConfigService/AppendEntry, NodeService/AssignNode, NodeService/ReportNodes',

@@ -80,6 +80,9 @@ function concurrentRollouts(dice: Dice): readonly string[] {
   return [...start(), ...start(), ...start(), ...work(dice, 3), dice.follow()];
 }
 
+const acknowledgement = (dice: Dice): string =>
+  `${dice.one('ann', 'ann', 'olga')}@${dice.member()} rollout acknowledge ${dice.one('$failed', '$failed', '$failed', '$entry')}${dice.below(4)} -m accepted`;
+
 /** Returns about this many lines. The same arguments give the same script. */
 export function scriptOf(seed: number, lines: number): readonly string[] {
   const dice = new Dice(seed);
@@ -110,5 +113,7 @@ export function scriptOf(seed: number, lines: number): readonly string[] {
   );
   for (let left = lines; left >= LINES_PER_OVERLAP; left -= LINES_PER_OVERLAP)
     script.splice(first + dice.below(script.length - first + 1), 0, ...concurrentRollouts(dice));
-  return [...script, 'settle'];
+  for (let left = lines; left >= LINES_PER_OVERLAP; left -= LINES_PER_OVERLAP)
+    script.splice(first + dice.below(script.length - first + 1), 0, acknowledgement(dice));
+  return [...script, acknowledgement(dice), 'settle'];
 }

@@ -28,6 +28,7 @@ export interface Entry {
   readonly sequence: number;
   readonly hash: string;
   readonly entry_type: string;
+  readonly parent: number | null;
   readonly scope: Scope;
   readonly state_delta: Delta | null;
   readonly author: { readonly principal: string };
@@ -49,6 +50,8 @@ export interface Entry {
   readonly rollout?: {
     readonly step: string;
     readonly id?: number;
+    /** Only an `apply` without changes acknowledges with this. */
+    readonly revision?: string;
     /** Nodes can keep the values after this step. */
     readonly kept?: string;
     readonly failures?: readonly { readonly nodes: readonly string[] }[];
@@ -84,12 +87,17 @@ function flagsOf(scope: Scope): readonly string[] {
     : [`--group=${scope.Group}`];
 }
 
+export const isConfiguration = ({ entry_type }: Entry): boolean =>
+  ['Commit', 'Rollback', 'BootConfig', 'AutoConverge'].includes(entry_type);
+
 export class Model {
   readonly entries: Entry[] = [];
   /** The entries that wait for a second person. */
   readonly requests = new Set<number>();
   /** The rollouts that have not ended, with the nodes of their waves. */
   readonly rollouts = new Map<number, readonly string[]>();
+  /** The requests and the starts of rollouts that have ended without a commit. */
+  readonly failed: number[] = [];
   readonly emergencies = new Set<string>();
   readonly #policies = new Map<string, Policy>();
   readonly #vclusters = new Map<string, string | null>();
@@ -101,6 +109,7 @@ export class Model {
   follow(entry: Entry): void {
     const { decision, entry_type: type, rollout, scope, sequence } = entry;
     this.entries.push(entry);
+    this.#noteFailure(entry);
     if (decision !== undefined) this.requests.delete(decision.pending);
     if (type === 'PendingApproval') {
       if (entry.proposal !== undefined) this.requests.add(sequence);
@@ -141,6 +150,12 @@ export class Model {
       .map((flag) => this.#layers.get(flag))
       .map((layer) => layer?.get(layer.has(key) ? key : '*'))
       .find((value) => value !== undefined);
+  }
+
+  #noteFailure({ decision, rollout }: Entry): void {
+    const refused = decision?.outcome === 'approved' ? undefined : decision?.pending;
+    const last = rollout?.step === 'undo' ? rollout.id : refused;
+    for (let at = last; at !== undefined; at = this.entries[at]?.decision?.pending) this.failed.push(at);
   }
 
   /** Returns the nodes that have drained for a rollout and passed it, so that they must drain for its undo too. */

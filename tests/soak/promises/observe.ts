@@ -2,7 +2,7 @@
 import { FILES, markersIn, NODES } from '../names.ts';
 import type { Run } from '../steps/step.ts';
 import { demand, type Ledger } from './ledger.ts';
-import { UNKNOWN, type Entry } from './model.ts';
+import { isConfiguration, UNKNOWN, type Entry } from './model.ts';
 import { nodesOpenTo } from './protection.ts';
 import { checkPublic } from './secrecy.ts';
 import { changedKeys, viewOf, type View, type Views } from './views.ts';
@@ -59,6 +59,7 @@ export async function observe(run: Run, member?: number, exempt: readonly string
   const open = new Set(exempt);
   for (const entry of entries) {
     checkEntry(ledger, entry);
+    checkReferences(run, entry);
     for (const node of nodesOpenTo(ledger, entry)) open.add(node);
     ledger.model.follow(entry);
   }
@@ -109,6 +110,23 @@ function checkEntry(ledger: Ledger, entry: Entry): void {
     tagOf(other) === tag &&
     JSON.stringify([other.scope, other.state_delta]) === JSON.stringify([scope, entry.state_delta]);
   demand(!ledger.model.entries.some(isTwin), `a change is in the log twice: entry ${sequence}`);
+}
+
+function checkReferences({ ledger, site }: Run, entry: Entry): void {
+  const { entry_type, parent, rollout, sequence } = entry;
+  const { entries, failed } = ledger.model;
+  if (rollout?.step === 'acknowledge' && rollout.revision === undefined) {
+    demand(failed.includes(rollout.id ?? -1), `an acknowledged change has not failed: entry ${sequence}`);
+    ledger.count('acknowledgements');
+  }
+  // A rollback has its target as its parent, and an earlier feature level sets none.
+  if (!isConfiguration(entry) || entry_type === 'Rollback' || (parent === null && site.beganWithLastRelease))
+    return;
+  demand(
+    parent === (entries.findLast(isConfiguration)?.sequence ?? null),
+    `a parent is not the previous configuration entry: entry ${sequence} has ${String(parent)}`,
+  );
+  ledger.count('parents');
 }
 
 function checkValues(ledger: Ledger, node: string, view: View): void {

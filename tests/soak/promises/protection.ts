@@ -32,7 +32,7 @@ function satisfiesRollout(model: Model, entry: Entry, node: string): boolean {
 /** Returns the nodes that an entry may change. Call it before the model follows the entry. */
 export function nodesOpenTo(ledger: Ledger, entry: Entry): readonly string[] {
   const { model } = ledger;
-  if (entry.entry_type === 'PendingApproval') return [];
+  if (entry.entry_type === 'PendingApproval' || entry.rollout?.step === 'acknowledge') return [];
   if (entry.rollout?.step !== 'start')
     return NODES.filter(
       (node) => satisfiesApproval(ledger, entry, node) && satisfiesRollout(model, entry, node),

@@ -39,6 +39,7 @@ function expand({ ledger, site }: Run, word: string): string | undefined {
     entry: [...model.entries.keys()].reverse(),
     request: [...model.requests].reverse(),
     rollout: [...model.rollouts.keys()].map((id) => `rollout-${id}`),
+    failed: model.failed.toReversed(),
     emergency: model.emergencies,
     content: name === 'content' ? unusedContents(ledger) : [],
     member: site.running,

@@ -6,8 +6,8 @@ import { NODES } from '../names.ts';
 import { demand } from '../promises/ledger.ts';
 import { observe, observeRegistry } from '../promises/observe.ts';
 import { checkPublic } from '../promises/secrecy.ts';
-import type { Request } from '../site/https.ts';
-import type { Outcome, Run, Step } from './step.ts';
+import { grpc, type Message } from './grpc.ts';
+import type { Outcome, Step } from './step.ts';
 
 const FACTS =
   'sockets=1 cores_per_socket=32 threads_per_core=1 memory_mib=9000 gpus=0 cpu_model= gpu_models= interfaces= kernel= image=';
@@ -86,40 +86,6 @@ export const records: Step = async ({ ledger, line, site }, [node = '', position
   }
   return 'done';
 };
-
-/** A message of protobuf, by the numbers of its fields. */
-interface Message {
-  readonly [field: number]: string | number | Buffer | Message;
-}
-
-const varint = (number: number): number[] =>
-  number < 128 ? [number] : [(number % 128) + 128, ...varint(Math.floor(number / 128))];
-
-function encode(message: Message): Buffer {
-  return Buffer.concat(
-    (Object.entries(message) as [string, Message[number]][]).flatMap(([field, value]) => {
-      if (typeof value === 'number') return [Buffer.from([...varint(Number(field) * 8), ...varint(value)])];
-      const bytes = typeof value === 'string' || Buffer.isBuffer(value) ? Buffer.from(value) : encode(value);
-      return [Buffer.from([...varint(Number(field) * 8 + 2), ...varint(bytes.length)]), bytes];
-    }),
-  );
-}
-
-async function grpc({ site }: Run, method: string, message: Message, caller: Request): Promise<Outcome> {
-  const body = Buffer.concat([Buffer.alloc(5), encode(message)]);
-  body.writeUInt32BE(body.length - 5, 1);
-  const headers = { 'content-type': 'application/grpc', te: 'trailers', ...caller.headers };
-  const answer = (
-    await site.https.send(site.address(site.witness), `/pact.${method}`, { ...caller, headers, body })
-  ).headers;
-  const [status, reason] = [
-    Number(answer['grpc-status']),
-    decodeURIComponent(String(answer['grpc-message'])),
-  ];
-  site.note(`  status ${status}: ${reason}`);
-  demand(![2, 12, 13].includes(status), `a call meets a bug: ${method}: ${reason}`);
-  return status === 0 ? 'done' : [3, 5, 6, 7, 9, 16].includes(status) ? 'refused' : 'unknown';
-}
 
 /** `call PERSON METHOD JSON`: a method that the command line does not use. */
 export const call: Step = async (run, [person = '', method = '', json = '']) => {

@@ -8,14 +8,24 @@ import { bytesOf, checkFiles, checkPublic, filesIn } from '../promises/secrecy.t
 import { checkAllPoints, createPoint, putBack } from './backups.ts';
 import { command } from './command.ts';
 import { alarmsOf, checkVerify, heal, pass, stopAll } from './members.ts';
+import { checkOutcomes } from './outcomes.ts';
 import { checkReadings } from './readings.ts';
 import { follow, withNodes } from './rollouts.ts';
 import type { Run, Step } from './step.ts';
 
 /** `search`: looks for secrets in the answers for people, and in all files of the members. */
 export const search: Step = async (run) => {
-  const { ledger, site } = run;
+  await checkAnswers(run);
+  searchFiles(run);
+  return 'checked';
+};
+
+async function checkAnswers(run: Run): Promise<void> {
   await checkReadings(run);
+  await checkOutcomes(run);
+}
+
+function searchFiles({ ledger, site }: Run): void {
   const secrets = [...ledger.secrets];
   const encrypted = ledger.keys.size > 0 ? secrets : [];
   const logs = readdirSync(site.folder).flatMap((name) => (name.endsWith('.log') ? site.path(name) : []));
@@ -37,8 +47,7 @@ export const search: Step = async (run) => {
     .flatMap((path) => String(bytesOf(path)).split('\n'))
     .find((line) => /because of a bug|assertion failed/u.test(line));
   demand(bug === undefined, `a member meets a bug: ${bug ?? ''}`);
-  return 'checked';
-};
+}
 
 async function endRollouts(run: Run): Promise<void> {
   const { ledger, site } = run;
@@ -121,11 +130,12 @@ async function checkMember(run: Run, id: number): Promise<void> {
   await site.cluster.until(`the log of member ${id}`, async () => {
     hashes = (await entriesOf(run, id, 0)).map(({ hash }) => hash);
     metrics = await site.page(id, '/metrics');
-    return metrics.includes('pact_');
+    return metrics.includes('pact_') && !/^pact_overview_complete\S* 0$/mu.test(metrics);
   });
   const lost = ledger.model.entries.find(({ hash, sequence }) => hashes[sequence] !== hash);
   demand(lost === undefined, `a member has lost an entry: member ${id}, entry ${String(lost?.sequence)}`);
   checkPublic(ledger, 'the metrics', metrics);
+  demand(!/step-\d|"n[1-4]"/u.test(metrics), `the metrics name a change or a node: member ${id}`);
   for (const user of ledger.revoked.keys())
     demand((await site.run(['log', '-n', '1'], user, id)).code !== 0, `a revoked user has access: ${user}`);
 }
@@ -143,8 +153,9 @@ export const settle: Step = async (run) => {
   await checkRecords(run);
   await site.must(['verify']);
   if (site.store !== undefined) await createPoint(run);
+  await checkAnswers(run);
   await stopAll(site);
-  await search(run, []);
+  searchFiles(run);
   for (const id of site.cluster.ids) await checkVerify(run, site.cluster.dataOf(id), false);
   if (site.store !== undefined) await checkAllPoints(run, site.store);
   return 'checked';
