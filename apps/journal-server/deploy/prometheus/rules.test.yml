@@ -132,3 +132,125 @@ tests:
         exp_samples:
           - { labels: '{alertname="PactSnapshotOverdue"}', value: 1 }
       - { expr: 'count(ALERTS{alertstate="pending"})', eval_time: 90m, exp_samples: [] }
+  - name: a day of good changes raises nothing, and an update becomes overdue on the next day
+    interval: 2m
+    input_series:
+      - {
+          series: 'pact_changes_troubled{instance="a", job="pact-journal", trouble="reverted"}',
+          values: '0x800',
+        }
+      # A person pauses a rollout for 20 minutes.
+      - {
+          series: 'pact_changes_troubled{instance="a", job="pact-journal", trouble="paused"}',
+          values: '0x300 1x9 0x490',
+        }
+      - {
+          series: 'pact_changes_troubled{instance="a", job="pact-journal", trouble="stuck"}',
+          values: '0x100 stale 0x700',
+        }
+      - { series: 'pact_overview_complete{instance="a", job="pact-journal"}', values: '1x100 0 1x700' }
+      # Nodes wait for their jobs and reboot all day, and some have never run.
+      - {
+          series: 'pact_site_nodes{instance="a", job="pact-journal", site="hpc", state="waiting"}',
+          values: '800-1x800',
+        }
+      - { series: 'pact_nodes{instance="a", job="pact-journal", condition="outdated"}', values: '800-1x800' }
+      - { series: 'pact_nodes{instance="a", job="pact-journal", condition="rebooting"}', values: '10x800' }
+      - { series: 'pact_nodes{instance="a", job="pact-journal", condition="never-seen"}', values: '5x800' }
+      - { series: 'pact_nodes{instance="a", job="pact-journal", condition="failed"}', values: '0x800' }
+      # Two manual reboots of 20 minutes.
+      - {
+          series: 'pact_nodes{instance="a", job="pact-journal", condition="silent"}',
+          values: '0x200 1x9 0x200 1x9 0x380',
+        }
+      # It passes 35 days after half an hour, and the node is patched after 25 hours.
+      - {
+          series: 'pact_security_unpatched_seconds{instance="a", job="pact-journal"}',
+          values: '3022200+120x750 0x50',
+        }
+    promql_expr_test:
+      - expr: 'count_over_time(ALERTS{alertstate="firing"}[1d])'
+        eval_time: 1d
+        exp_samples: []
+      - expr: 'group by (alertname) (ALERTS{alertstate="firing"})'
+        eval_time: 25h
+        exp_samples:
+          - { labels: '{alertname="PactSecurityUpdatesOverdue"}', value: 1 }
+      - expr: 'group by (alertname) (ALERTS{alertstate="firing"})'
+        eval_time: 25h35m
+        exp_samples: []
+  - name: alerts about changes and nodes last through a change of the leader, and end after the repair
+    interval: 1m
+    input_series:
+      # No member leads for two minutes, and the first count of the next leader is too low.
+      - {
+          series: 'pact_changes_troubled{instance="a", job="pact-journal", trouble="reverted"}',
+          values: '1x40 stale',
+        }
+      - {
+          series: 'pact_changes_troubled{instance="b", job="pact-journal", trouble="reverted"}',
+          values: '_x43 0 1x16 0x20',
+        }
+      - {
+          series: 'pact_changes_troubled{instance="a", job="pact-journal", trouble="paused"}',
+          values: '1x40 stale',
+        }
+      - {
+          series: 'pact_changes_troubled{instance="b", job="pact-journal", trouble="paused"}',
+          values: '_x43 0 1x16 0x20',
+        }
+      - {
+          series: 'pact_changes_troubled{instance="a", job="pact-journal", trouble="stuck"}',
+          values: '1x40 stale',
+        }
+      - {
+          series: 'pact_changes_troubled{instance="b", job="pact-journal", trouble="stuck"}',
+          values: '_x43 0 1x16 0x20',
+        }
+      - { series: 'pact_nodes{instance="a", job="pact-journal", condition="failed"}', values: '1x40 stale' }
+      - {
+          series: 'pact_nodes{instance="b", job="pact-journal", condition="failed"}',
+          values: '_x43 0 1x16 0x20',
+        }
+      - { series: 'pact_nodes{instance="a", job="pact-journal", condition="silent"}', values: '1x40 stale' }
+      - {
+          series: 'pact_nodes{instance="b", job="pact-journal", condition="silent"}',
+          values: '_x43 0 1x16 0x20',
+        }
+    promql_expr_test:
+      - expr: 'group by (alertname) (ALERTS{alertstate="firing"})'
+        eval_time: 9m
+        exp_samples:
+          - { labels: '{alertname="PactChangeReverted"}', value: 1 }
+      - expr: 'group by (alertname) (ALERTS{alertstate="firing"})'
+        eval_time: 29m
+        exp_samples:
+          - { labels: '{alertname="PactChangeReverted"}', value: 1 }
+          - { labels: '{alertname="PactChangeStuck"}', value: 1 }
+          - { labels: '{alertname="PactNodesFailed"}', value: 1 }
+      - expr: 'sum by (alertname) (count_over_time(ALERTS{alertstate="firing"}[24m45s]))'
+        eval_time: 60m
+        exp_samples:
+          - { labels: '{alertname="PactChangeReverted"}', value: 50 }
+          - { labels: '{alertname="PactChangePaused"}', value: 50 }
+          - { labels: '{alertname="PactChangeStuck"}', value: 50 }
+          - { labels: '{alertname="PactNodesFailed"}', value: 50 }
+          - { labels: '{alertname="PactNodesSilent"}', value: 50 }
+      - expr: 'group by (alertname) (ALERTS{alertstate="firing"})'
+        eval_time: 66m
+        exp_samples: []
+  - name: a leader that cannot count raises an alert
+    interval: 1m
+    input_series:
+      - { series: 'pact_overview_complete{instance="a", job="pact-journal"}', values: '1x10 0x19 1x10' }
+    promql_expr_test:
+      - expr: 'group by (alertname) (ALERTS{alertstate="firing"})'
+        eval_time: 19m
+        exp_samples: []
+      - expr: 'group by (alertname) (ALERTS{alertstate="firing"})'
+        eval_time: 21m
+        exp_samples:
+          - { labels: '{alertname="PactOverviewUnknown"}', value: 1 }
+      - expr: 'group by (alertname) (ALERTS{alertstate="firing"})'
+        eval_time: 32m
+        exp_samples: []

@@ -451,3 +451,69 @@ groups:
           summary: 'journal entries are left out of Loki'
           description: 'The journal has them.'
           runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/operations/runbooks.md#pactlokirefuses'
+  # Only the leader has these metrics. max_over_time bridges a change of the leader, and delays the end of an alert by its range.
+  - name: pact-journal-changes
+    rules:
+      - alert: PactChangeReverted
+        expr: 'max by (job) (max_over_time(pact_changes_troubled{trouble="reverted"}[5m])) > 0'
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $value }} changes have ended without taking effect'
+          description: 'The nodes have the previous values, including any access that the change removes.'
+          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/operations/runbooks.md#pactchangereverted'
+      - alert: PactChangePaused
+        expr: 'max by (job) (max_over_time(pact_changes_troubled{trouble="paused"}[5m])) > 0'
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $value }} rollouts are paused'
+          description: 'They continue only when a person resumes them.'
+          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/operations/runbooks.md#pactchangepaused'
+      - alert: PactChangeStuck
+        expr: 'max by (job) (max_over_time(pact_changes_troubled{trouble="stuck"}[5m])) > 0'
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $value }} rollouts make no progress'
+          description: 'Running jobs do not explain the wait.'
+          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/operations/runbooks.md#pactchangestuck'
+      - alert: PactNodesFailed
+        expr: 'max by (job, condition) (max_over_time(pact_nodes{condition=~"failed|set-aside"}[5m])) > 0'
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $value }} compute nodes have the condition {{ $labels.condition }}'
+          description: 'They cannot apply an item, or have failed their check in a rollout.'
+          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/operations/runbooks.md#pactnodesfailed'
+      - alert: PactNodesSilent
+        expr: 'max by (job) (max_over_time(pact_nodes{condition="silent"}[5m])) > 0'
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $value }} compute nodes are silent'
+          description: 'They have run before, and get no changes now.'
+          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/operations/runbooks.md#pactnodessilent'
+      - alert: PactSecurityUpdatesOverdue
+        expr: 'max by (job) (max_over_time(pact_security_unpatched_seconds[30m])) > 35 * 86400'
+        for: 1d
+        labels:
+          severity: warning
+        annotations:
+          summary: 'a compute node has had no update for {{ $value | humanizeDuration }}'
+          description: 'It lacks a security update, or cannot check for one.'
+          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/operations/runbooks.md#pactsecurityupdatesoverdue'
+      - alert: PactOverviewUnknown
+        expr: 'max by (job) (max_over_time(pact_overview_complete[5m])) == 0'
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'the leader cannot check changes and compute nodes'
+          description: 'The alerts about them can be missing.'
+          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/operations/runbooks.md#pactoverviewunknown'

@@ -1,6 +1,7 @@
 /** Collects the entries of one request to Loki. */
 import { entrySeq, type JournalState, type JournalView } from '@pact-journal/journal-state';
 import { TimeSlicer } from '@pact-journal/utilities/internal/timing';
+import { changeFields } from './change-fields.ts';
 import { labelsOf, lineOf, timeOf, type LineOptions, type LokiEntry, type Position } from './line.ts';
 import { ENTRIES, type LokiSource } from './source.ts';
 
@@ -46,7 +47,7 @@ export async function collect(
     const timeNs = timeOf(entry, lastNs);
     if (timeNs < limits.oldestNs) tooOld += 1;
     else {
-      const line = lineOf(entry, limits);
+      const line = lineOf(entry, limits, 'sequence' in entry ? changeFields(journal(), entry) : {});
       sizeBytes += line.length;
       if (entries.length > 0 && sizeBytes > limits.batchSizeBytesMax) break;
       const labels = { ...labelsOf(entry, limits.clusterId), ...(limits.isLate && { late: hourOf(timeNs) }) };

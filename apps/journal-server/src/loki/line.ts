@@ -2,6 +2,7 @@
 import { isNodeList, timestampToMs } from '@pact-journal/journal-state';
 import { inSiteWords, itemName } from '@pact-journal/journal-state/internal/effect';
 import { activityOf, recordTypeOf } from '@pact-journal/journal-state/internal/history';
+import type { ChangeFields } from './change-fields.ts';
 import type { LokiRecord } from './source.ts';
 
 /** The labels of a stream. They do not contain the compute node, because that would create too many streams. */
@@ -83,16 +84,27 @@ function summaryOf(record: LokiRecord): string | undefined {
 }
 
 /** Returns the entry as JSON. If that is too long, returns only its identifying fields. */
-export function lineOf(entry: LokiRecord, { clusterId, lineSizeBytesMax, nameOf }: LineOptions): string {
+export function lineOf(
+  entry: LokiRecord,
+  { clusterId, lineSizeBytesMax, nameOf }: LineOptions,
+  change: ChangeFields = {},
+): string {
   const name = nameOf?.(entry.author.principal);
   const author_name = name === entry.author.principal ? undefined : name;
-  const whole = JSON.stringify({ cluster_id: clusterId, author_name, summary: summaryOf(entry), ...entry });
+  const whole = JSON.stringify({
+    cluster_id: clusterId,
+    author_name,
+    summary: summaryOf(entry),
+    ...change,
+    ...entry,
+  });
   if (Buffer.byteLength(whole) <= lineSizeBytesMax) return whole;
   const head = { cluster_id: clusterId, truncated: true, whole_size_bytes: Buffer.byteLength(whole) };
   if ('detail' in entry) return JSON.stringify({ ...head, author_name, ...entry, detail: undefined });
   const { sequence, timestamp, entry_type, scope, author, parent, hash } = entry;
   return JSON.stringify({
     ...head,
+    ...change,
     sequence,
     timestamp,
     entry_type,

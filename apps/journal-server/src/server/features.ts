@@ -54,8 +54,8 @@ export function createFeatures(member: ServerMember): Features {
   const enrolled = add(enrollment(member, (nodeId) => nodes.files.addressesWithPrefixes(nodeId)));
   const booting = add(boots(member, nodes, enrolled.sessions));
   const { hardware } = add(hardwareFeature(member, enrolled.unknown));
-  const { inventories } = add(updatesFeature(member));
-  add(rollouts(member, nodes, fleet, secrets.outputs, hardware.table));
+  const { inventories, updates } = add(updatesFeature(member));
+  const { driver } = add(rollouts(member, nodes, fleet, secrets.outputs, hardware.table));
   add(audit(member, enrolled.writer, protection.backup));
   // It answers each POST that the features above do not know.
   add(nodeRequests(member, nodes, fleet, hardware, methodsOf(all)));
@@ -63,7 +63,9 @@ export function createFeatures(member: ServerMember): Features {
   const { loki } = add(lokiExport(member, booting.source));
 
   const clientPort = createClientPort(member, all, enrolled, booting.bootServer);
-  const { endpoints } = add(monitoring(member, booting.bootServer, clientPort, loki));
+  const { endpoints } = add(
+    monitoring(member, booting.bootServer, clientPort, loki, { driver, fleet, updates }),
+  );
   const page = new Console({ ...member, ...clientPort, ...clientPort.served, fleet });
   return {
     all,

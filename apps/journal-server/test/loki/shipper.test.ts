@@ -154,6 +154,10 @@ describe('Loki receives', () => {
     const [first] = loki.lines();
     expect(JSON.parse(first?.line ?? '')).toEqual({
       cluster_id: 'test',
+      change_id: 0,
+      outcome: 'committed',
+      change_author: rig.fixture.journal.entry(seq(0))?.author.principal,
+      change_message: expect.any(String) as string,
       ...rig.fixture.journal.entry(seq(0)),
     });
   });

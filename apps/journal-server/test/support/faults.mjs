@@ -52,6 +52,15 @@ if (isMainThread) {
   };
 }
 
+/** `no-fleet`: a bug that throws when the conditions of the compute nodes are collected. */
+if (isMainThread) {
+  const { Fleet } = await import('../../src/server/fleet/fleet.ts');
+  const { all } = Fleet.prototype;
+  Fleet.prototype.all = function () {
+    return happens('no-fleet') ? Promise.reject(new TypeError('nodes is not iterable')) : all.call(this);
+  };
+}
+
 /** `long-silence`: members that do not respond have not done so for an hour. */
 if (isMainThread) {
   const { SilentMembers } = await import('../../src/server/raft/silent-members.ts');

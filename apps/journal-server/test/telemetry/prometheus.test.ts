@@ -9,8 +9,9 @@ import { PrometheusServer, promtool } from '../support/prometheus.ts';
 import { TestCluster, type TestNode } from '../support/test-cluster.ts';
 
 const DASHBOARD = new URL('../../deploy/grafana/pact-journal.json', import.meta.url);
-/** These metrics have a value only after an error, or if a backup is configured. */
+/** These metrics have a value only after an error, or if there is a backup or a site. */
 const NOT_ALWAYS_THERE = [
+  'pact_site_nodes',
   'pact_alarms_raised',
   'pact_raft_callers_refused_total',
   'pact_backup_failing',

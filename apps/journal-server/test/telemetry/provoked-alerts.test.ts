@@ -22,6 +22,7 @@ import { append, call, commitOf, endOf, stubs } from '../support/calls.ts';
 import { CollectorStandIn } from '../support/collector.ts';
 import { plantDivergence } from '../support/divergence.ts';
 import { operationChunks, recordSegments } from '../support/history.ts';
+import { anInventory, SSL_FIX } from '../support/inventories.ts';
 import { LokiReceiver } from '../support/loki-receiver.ts';
 import { OpenIdProvider, signingKey } from '../support/openid-provider.ts';
 import { faketimeLibrary, needs } from '../support/programs.ts';
@@ -500,9 +501,38 @@ test(
     const silent = new ScriptedNode('n1', node.place.grpc);
     await silent.fetch();
     silent.poll();
-    await alerts.provokes(['PactUndoUnconfirmed'], () =>
+    await alerts.provokes(['PactUndoUnconfirmed', 'PactChangeReverted', 'PactNodesSilent'], () =>
       cli('set kernel vm.swappiness 1 --node n1 --rollout 1 --silent-after 5s'),
     );
+  },
+  TIMEOUT_MS,
+);
+
+test(
+  'a node that lacks an update, cannot drain, and then fails',
+  async ({ onTestFinished }) => {
+    const { node, alerts, breaks } = await breakable(onTestFinished, 'changes', []);
+    const cli = async (line: string): Promise<void> =>
+      expect(await runHere(['--endpoint', node.place.grpc, ...line.split(' ')])).toMatchObject({ code: 0 });
+    await cli('node assign n1 ml --create');
+    const compute = new ScriptedNode('n1', node.place.grpc);
+    let problems = {};
+    await compute.follow(({ turn }) => ({
+      ...problems,
+      ...(turn && { 'pact-turn': `${parseInt(turn)} failed` }),
+    }));
+    await alerts.provokes(['PactSecurityUpdatesOverdue'], () =>
+      compute.request('updates', { ':method': 'POST' }, JSON.stringify(anInventory({ pending: [SSL_FIX] }))),
+    );
+    await alerts.provokes(['PactChangeStuck'], () =>
+      cli('set kernel vm.swappiness 1 --node n1 --rollout 1 --drain --healthy-for 0s --wave-timeout 5s'),
+    );
+    await alerts.provokes(['PactChangePaused'], () => cli('rollout pause'));
+    await alerts.provokes(['PactNodesFailed'], () => {
+      problems = { 'pact-problems': '1 services db: failed' };
+      return cli('set kernel vm.other 1 --node n1 --now');
+    });
+    await alerts.provokes(['PactOverviewUnknown'], () => Promise.resolve(breaks('no-fleet')));
   },
   TIMEOUT_MS,
 );

@@ -3,11 +3,9 @@ import { status } from '@grpc/grpc-js';
 import type { OverlayEvent } from '@pact-journal/overlay-builder';
 import { isNotLeaderError, isRaftError, type RaftEvents } from '@pact-journal/raft-core';
 import { Counter, Gauge, Histogram, Registry } from 'prom-client';
-import type { EntryType, StateChanges } from '@pact-journal/journal-state';
 import { ROLES } from '@pact-journal/journal-auth/internal/roles';
 import type { LokiObserver } from '../../loki/index.ts';
 import { lokiMetrics } from './loki-metrics.ts';
-import { counted } from './metric-kinds.ts';
 import type { MetricSources } from './metric-sources.ts';
 import { registerScrapedMetrics } from './scraped-metrics.ts';
 import { collectProcessMetrics } from './process-metrics.ts';
@@ -31,7 +29,6 @@ export class ServerMetrics {
   readonly #overlaySeconds: Histogram;
   readonly #overlayFailures: Counter<'stage'>;
   readonly #failedProposals: Counter<'reason'>;
-  readonly #applied = new Map<EntryType, number>();
   readonly loki: LokiObserver;
 
   constructor() {
@@ -113,15 +110,6 @@ export class ServerMetrics {
     for (const { path: method } of ROLES) this.#calls.inc({ method, code: 'INTERNAL' }, 0);
     for (const code of ['INTERNAL', 'FAILED_PRECONDITION']) this.#boots.inc({ code }, 0);
     for (const stage of ['build', 'store']) this.#overlayFailures.inc({ stage }, 0);
-    counted(
-      this.#registry,
-      'pact_journal_entries_applied_total',
-      'Entries that this member has applied since its start, by type.',
-      ['entry_type'],
-      (applied) => {
-        for (const [entry_type, count] of this.#applied) applied.inc({ entry_type }, count);
-      },
-    );
     this.loki = lokiMetrics(this.#registry);
     collectProcessMetrics(this.#registry);
   }
@@ -170,14 +158,6 @@ export class ServerMetrics {
     // The member forwards these to the leader, so they have not failed.
     if (isNotLeaderError(error)) return;
     this.#failedProposals.inc({ reason: isRaftError(error) ? error.code : 'other' });
-  }
-
-  /** Call it with the changes of every applied command. It must be fast, because every commit waits for it. */
-  changed(changes: readonly StateChanges[]): void {
-    for (const { entry } of changes) {
-      if (entry === undefined) continue;
-      this.#applied.set(entry.entry_type, (this.#applied.get(entry.entry_type) ?? 0) + 1);
-    }
   }
 
   leaderChanged(): void {

@@ -17,11 +17,12 @@ export function rollouts(
   fleet: Fleet,
   outputs: FailureOutputs,
   hardwareFacts: AffectedOptions['hardwareFacts'],
-): Feature {
+): Feature & { readonly driver: RolloutDriver } {
   const observations = new Observations(member, nodes.view);
   const driver = new RolloutDriver({ ...member, ...nodes, fleet, observations, outputs, hardwareFacts });
   const undos = new UndoWatch({ ...member, ...nodes, fleet });
   return {
+    driver,
     methods: byPath(
       journal.RolloutServiceDefinition,
       rolloutService(member, { ...nodes, driver, fleet, observations, outputs, undos }),

@@ -25,10 +25,12 @@ const WITNESSES_MAX = 10;
 const HINT = 'run "pact-node updates" there';
 const UNMARKED = 'no repository marks security updates';
 
+export const isFresh = ({ atMs }: InventoryRow, nowMs: number): boolean =>
+  nowMs - atMs <= FRESH_DAYS * 86_400_000;
+
 function whyUnknown(row: InventoryRow | undefined, nowMs: number): string | undefined {
   if (row === undefined) return `no report: ${HINT}`;
-  if (nowMs - row.atMs > FRESH_DAYS * 86_400_000)
-    return `the report is older than ${String(FRESH_DAYS)} days: ${HINT}`;
+  if (!isFresh(row, nowMs)) return `the report is older than ${String(FRESH_DAYS)} days: ${HINT}`;
   const { unknown } = statusOf(row);
   return unknown === undefined ? undefined : `${unknown}: ${HINT}`;
 }
@@ -66,11 +68,16 @@ function* described(alike: Alike): Steps<Omit<ReportingNodes, 'notes'>> {
   };
 }
 
-function stateOf(
-  status: InventoryStatus,
+/** `pending`: the updates of the node that count. */
+export function stateOfNode(
+  { lacksAdopted, row }: AskedNode,
   pending: readonly ListedUpdate[],
-  lacksAdopted: boolean,
+  onlySecurity: boolean,
+  nowMs: number,
 ): UpdateGroup['state'] {
+  if (row === undefined || whyUnknown(row, nowMs) !== undefined) return 'unknown';
+  const status = statusOf(row);
+  if (onlySecurity && !status.marksSecurity) return 'unknown';
   if (status.broken.length > 0) return 'broken';
   if (pending.some(({ held_by }) => held_by === undefined)) return 'pending';
   return awaited(status) ?? (lacksAdopted ? 'pending' : pending.length > 0 ? 'held' : 'patched');
@@ -112,14 +119,14 @@ export function* updateGroups(
     const [{ lacksAdopted, row }] = alike;
     const [status, unknown] = [row && statusOf(row), whyUnknown(row, nowMs)];
     const pending = row ? shown(row).parts.flatMap(linesIn).sort().map(updateIn) : [];
-    const isKnown = status !== undefined && unknown === undefined && (status.marksSecurity || !onlySecurity);
+    const state = stateOfNode(alike[0], pending, onlySecurity, nowMs);
     yield {
       ...(yield* described(alike)),
-      state: isKnown ? stateOf(status, pending, lacksAdopted) : 'unknown',
+      state,
       notes: [
         unknown ?? (status?.marksSecurity === false ? UNMARKED : []),
         unfinishedNotes(status),
-        isKnown && hasOthers(row) ? 'updates without a security mark are pending too' : [],
+        state !== 'unknown' && hasOthers(row) ? 'updates without a security mark are pending too' : [],
         lacksAdopted ? 'the adopted updates are not in effect' : [],
         status?.imageLacks
           ? `the image should be rebuilt: it lacks ${String(status.imageLacks)} of the updates`

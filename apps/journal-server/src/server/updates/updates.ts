@@ -21,6 +21,7 @@ import type { Feature, ServerMember } from '../member.ts';
 import { answerAs, type HttpResponse } from '../rpc/http-response.ts';
 import { InventoryTable } from './inventory-table.ts';
 import { INVENTORY_BYTES_MAX, isDigest, parseInventory, recentInventory } from './inventory.ts';
+import { securityBacklog, type SecurityBacklog } from './security-backlog.ts';
 import { packageGroups, updateGroups, type AskedNode } from './update-states.ts';
 
 const methods = withLimits(journal.UpdateServiceDefinition, {
@@ -30,7 +31,15 @@ const methods = withLimits(journal.UpdateServiceDefinition, {
 /** A report needs the same rights as this method. */
 const { path } = journal.NodeServiceDefinition.reportNodes;
 
-export function updatesFeature(member: ServerMember): Feature & { readonly inventories: SharedTable } {
+/** What the metrics read. */
+export interface UpdateFacts {
+  hasReported(nodeId: string): boolean;
+  backlog(): Steps<SecurityBacklog>;
+}
+
+export function updatesFeature(
+  member: ServerMember,
+): Feature & { readonly inventories: SharedTable; readonly updates: UpdateFacts } {
   const { access, clock, rpc } = member;
   const table = new InventoryTable();
   const inventories = new SharedTable(member, {
@@ -64,6 +73,13 @@ export function updatesFeature(member: ServerMember): Feature & { readonly inven
 
   return {
     inventories,
+    updates: {
+      hasReported: (nodeId) => table.get(nodeId) !== undefined,
+      *backlog() {
+        const nodes = yield* askedNodes(member, table, journal.ListUpdatesRequest.create());
+        return yield* securityBacklog(nodes, clock.now());
+      },
+    },
     methods: byPath(methods, {
       listUpdates: rpc.stream(methods.listUpdates, (request, caller) =>
         withPauses(responses(member, table, request, caller)),
@@ -92,9 +108,9 @@ function* askedNodes(
   member: ServerMember,
   table: InventoryTable,
   { nodeIds, vclusterIds }: journal.ListUpdatesRequest,
-  caller: Caller,
+  caller?: Caller,
 ): Steps<readonly AskedNode[]> {
-  const [state, isReadable] = [member.journal(), readableBy(caller, member)];
+  const [state, isReadable] = [member.journal(), caller && readableBy(caller, member)];
   const [named, vclusters] = [new Set(nodeIds), new Set<string | null>(vclusterIds)];
   const nodes: AskedNode[] = [];
   for (const { node_id: Node, vcluster_id: vcluster, drift } of state.nodes()) {

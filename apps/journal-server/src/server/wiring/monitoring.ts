@@ -18,7 +18,10 @@ import { QuotaWatch } from '../alarms/quota-watch.ts';
 import { endpointRoutes } from '../health/endpoints.ts';
 import type { HttpRoute } from '../health/http.ts';
 import type { Feature, ServerMember } from '../member.ts';
+import { registerEntryCounts } from '../metrics/entry-counts.ts';
 import { watched } from '../metrics/metric-kinds.ts';
+import { countOverview, type CountSources } from '../metrics/overview-counts.ts';
+import { OverviewMetrics } from '../metrics/overview-metrics.ts';
 import type { ClientPort } from './client-port.ts';
 
 /** `endpoints` are the routes of the metrics port. */
@@ -27,6 +30,7 @@ export function monitoring(
   bootServer: BootServer,
   clientPort: ClientPort,
   loki: LokiShipper | undefined,
+  counted: CountSources,
 ): Feature & { readonly endpoints: ReadonlyMap<string, HttpRoute> } {
   const { allAlarms, clock, config, group, journal, metrics } = member;
   metrics.scrape({
@@ -46,7 +50,10 @@ export function monitoring(
     alarms: allAlarms,
     pendingSizeBytesMax: config.raft.maxPendingSize,
   });
+  const overview = new OverviewMetrics(() => countOverview(member, counted), member.log);
   metrics.add((registry) => {
+    overview.register(registry);
+    registerEntryCounts(registry, member.machine);
     watched(
       registry,
       'pact_index_pending_records',
@@ -54,7 +61,6 @@ export function monitoring(
       () => member.index.pendingRecords,
     );
   });
-  member.machine.onChanges((changes) => metrics.changed(changes));
   watchClock({ ...member, newestMs: () => timestampToMs(journal().clock) ?? 0 });
   const unreadiness = readiness({
     ...member,
@@ -64,6 +70,7 @@ export function monitoring(
     timeoutMs: config.limits.readyTimeout,
   });
   return {
+    jobs: [overview],
     start: () => logAlarms({ ...member, alarms: allAlarms }),
     alarms: watchConditions(member),
     endpoints: endpointRoutes({

@@ -36,6 +36,21 @@ export class ScriptedNode {
     );
   }
 
+  /** Applies each bundle in the background, until it is switched off. `fieldsOf` returns what it reports about a bundle. */
+  async follow(fieldsOf: (header: Fields) => Fields): Promise<void> {
+    await this.fetch();
+    const session = this.#session;
+    const repeat = async (): Promise<void> => {
+      while (this.#session === session) {
+        const { stamp = '', sequence = '' } = this.header;
+        const own = { 'if-match': `"${stamp}"`, 'pact-applied': sequence, 'pact-level': '14' };
+        await this.request('changes', { ...own, ...fieldsOf(this.header) });
+        if (this.#session === session) await this.fetch();
+      }
+    };
+    repeat().catch(() => undefined);
+  }
+
   async report(version: number, ...differences: readonly string[]): Promise<void> {
     await this.request(
       'report',
