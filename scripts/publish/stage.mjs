@@ -47,6 +47,7 @@ export function stagePackages(directory, { raisesVersion }) {
     });
   copyManual(join(directory, 'apps/journal-server'));
   copyNodeFiles(join(directory, 'apps/journal-server'));
+  shareDeclarations(join(directory, 'packages/journal-state/dist'));
   symlinkSync(join(root, 'node_modules'), join(directory, 'node_modules'));
   const hasChanges = readdirSync(join(root, '.changeset')).some((file) => file.endsWith('.md'));
   if (raisesVersion && hasChanges)
@@ -58,6 +59,12 @@ export function stagePackages(directory, { raisesVersion }) {
     // pnpm adds the license of the workspace only to a package that has no other license file, at any depth.
     cpSync(join(root, 'LICENSE'), join(directory, path, 'LICENSE'));
   }
+}
+
+/** Both module formats have the same types, so the large chunks need only one copy. This suits only a package that imports no types. */
+function shareDeclarations(dist) {
+  for (const file of readdirSync(dist).filter((name) => /\.d-[\w-]+\.d\.ts$/.test(name)))
+    writeFileSync(join(dist, file), `export * from './${file.replace(/d\.ts$/, 'cjs')}';\n`);
 }
 
 /** pnpm reads the versions of the other packages of the workspace through their links in `node_modules`. */
