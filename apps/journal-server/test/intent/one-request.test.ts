@@ -1,4 +1,5 @@
 /** The rules of `SubmitChange`. The tests take the leader's steps of each rollout. */
+import { journalOfWave } from '@pact-journal/journal-state/internal/rollouts';
 import { anIdentity } from '@pact-journal/journal-state/testing';
 import { beforeEach, describe, expect, test } from 'vitest';
 import {
@@ -165,6 +166,38 @@ describe('--now', () => {
   });
 });
 
+async function commitWithoutN2(line: string) {
+  await pact(line);
+  const id = Number(newest());
+  for (const step of ['enlist', 'invite'] as const) await journal.step(id, step, ['n2']);
+  await journal.step(id, 'complete');
+}
+
+describe('one field of a file', () => {
+  const set = (flags: string) => `set files /etc/new ${flags} --vcluster a`;
+
+  test.each([
+    ['--content 2 --mode 0644', '--mode 0600'],
+    ['--content 1 --mode 0600', '--content 2'],
+  ])('that is new with %s keeps the others after %s', async (first, second) => {
+    for (const flags of [first, second]) await pact(set(flags));
+    await completeAll();
+    expect(await pact('file get /etc/new --node n1')).toMatch(/^2/u);
+    expect(journal.state.effectiveItem({ Node: 'n1' }, 'files', '/etc/new')?.spec).toEqual({ mode: 0o600 });
+  });
+
+  test('drains a node that still waits for the content', async () => {
+    await pact(set('--content 1 --now'));
+    await commitWithoutN2(set('--content 2 --drain'));
+    await pact(set('--mode 0600'));
+    const { rollouts } = journal.state;
+    const drained = rollouts.active.flatMap((each) =>
+      ['n1', 'n2'].filter((id) => rollouts.disturbs(each, id, rollouts.changeFor(each, id), false)),
+    );
+    expect(drained).toEqual(['n2']);
+  });
+});
+
 describe('access', () => {
   beforeEach(async () => {
     await pact('set users dave --uid 2000 --groups wheel --global --now');
@@ -198,6 +231,52 @@ describe('access', () => {
     await journal.step(Number(newest()), 'wave', ['n1']);
     expect(await pact('set users dave --locked --node n2 --now')).not.toContain('strict');
     expect(await pact('set users dave --locked --global --now')).toContain('in the strict rollout-');
+  });
+
+  const LOCK = 'set users dave --locked --global';
+  const daveOn = (Node: string) => {
+    const hash = journalOfWave(journal.state, Node).effectiveItem(
+      { Node },
+      'files',
+      '/etc/pact/users/dave',
+    )?.value;
+    return JSON.parse(Buffer.from(journal.state.fileContent(hash ?? '') ?? []).toString()) as object;
+  };
+
+  test('stays removed in a copy if the lock is repeated with --now', async () => {
+    for (const line of [LOCK, 'set users dave --shell /bin/sh --vcluster a --now', `${LOCK} --now`])
+      await pact(line);
+    await completeAll();
+    expect(daveOn('n1')).toMatchObject({ locked: true, shell: '/bin/sh' });
+  });
+
+  test('is removed on a node that waits to drain for the removal of its copy', async () => {
+    await pact('set users dave --shell /bin/sh --vcluster a --now');
+    await commitWithoutN2('unset users dave --vcluster a --drain');
+    await pact(`${LOCK} --now`);
+    expect(daveOn('n2')).toMatchObject({ locked: true });
+  });
+
+  test.each([
+    ['n[1-2]', [`${LOCK} --now`, 'set users dave --no-locked --vcluster a'], LOCK],
+    [
+      'n2',
+      ['group set g n1 --now', 'set users dave --shell /bin/sh --group g --now', 'group set g n[1-2]'],
+      LOCK,
+    ],
+    ['n1', ['node assign n1 b'], 'set users dave --locked --vcluster a'],
+  ])('that an open rollout keeps on %s is reported', async (nodes, lines, lock) => {
+    for (const line of lines) await pact(line);
+    expect(await pact(`${lock} --now`)).toContain(
+      `overrides this commit on ${nodes}, and allows the login of dave`,
+    );
+  });
+
+  test('that a temporary copy keeps is reported', async () => {
+    await pact(LOCK);
+    expect(await pact('set users dave --shell /bin/sh --node n1 --ttl 1h --now')).toContain(
+      'can keep access that rollout-7',
+    );
   });
 
   test('returns if a waiting lock is replaced, but not with another field', async () => {

@@ -152,6 +152,7 @@ test('a revision waits for its approval, and is reported when that expires', asy
   await pact('policy set a --set two_person_approval=true');
   await apply(SECOND);
   expect(await pact('status')).toMatch(/2 waiting \(n\[1-2\]\): for approval 7, since /u);
+  expect(await apply(FIRST)).toContain('policy deny 7');
   await journal.pass(8 * 24 * 60);
   expect(await answer()).toBe('0/2, n[1-2] reverted, alert: reverted');
 });

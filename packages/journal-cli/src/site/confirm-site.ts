@@ -17,6 +17,11 @@ export async function confirmSite(
     const site = (await rollouts.overview({ deadlineMs: 10_000 })).sites.find(
       ({ name }) => `site:${name}` === id,
     );
+    const request = site?.revision?.request;
+    if (request !== undefined)
+      out.warn(
+        `another revision of this site still waits for approval: withdraw it with "pact-journal policy deny ${String(request)}"`,
+      );
     if (site?.is_unmet !== true || site.revision === undefined) return;
     const { sequence } = await rollouts.steer(site.revision.id, 'acknowledge', author, undefined, gitVersion);
     out.note(`entry ${String(sequence)} records that the site matches the journal again`);

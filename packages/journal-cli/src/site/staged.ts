@@ -1,6 +1,12 @@
 /** Lets `apply` treat the changes of uncommitted rollouts as present, so that applying a site again is no conflict. */
 import type { JournalClient } from '@pact-journal/journal-client';
-import { entrySeq, formatScope, type ConfigEntry, type Declaration } from '@pact-journal/journal-state';
+import {
+  entrySeq,
+  formatScope,
+  type ConfigEntry,
+  type Declaration,
+  type DeltaItem,
+} from '@pact-journal/journal-state';
 import {
   partsOf,
   RULES_FOR_BUSY_CLUSTERS,
@@ -9,6 +15,7 @@ import {
 import { itemsIn, nameOfKey, type Plan, type Present } from '@pact-journal/site-config/internal/plan';
 import { ifUnimplemented } from '../connection/endpoint-errors.ts';
 import { levelOf } from './present.ts';
+import type { ChangedScope } from '../input/present-files.ts';
 
 /** Returns the first entries of the uncommitted rollouts, the oldest first, each with what is left of its change. */
 export async function openEntries(journal: JournalClient): Promise<readonly ConfigEntry[]> {
@@ -110,4 +117,18 @@ export async function stagedKeys(
   return new Set(
     parts.flatMap(({ delta }) => itemsIn(delta)).map(({ kind, item }) => nameOfKey(kind, item.key)),
   );
+}
+
+/** Returns the file that an uncommitted rollout declares for good in exactly this scope. */
+export async function stagedFile(
+  journal: JournalClient,
+  scope: ChangedScope,
+  path: string,
+): Promise<DeltaItem | undefined> {
+  const entries = (await levelOf(journal)) < RULES_FOR_OPEN_CHANGES ? [] : await openEntries(journal);
+  return entries
+    .flatMap(({ change, ttl_seconds }) => (ttl_seconds === null ? (change?.values ?? []) : []))
+    .filter((part) => part.node_values === undefined && formatScope(part.scope) === formatScope(scope))
+    .flatMap(({ state_delta }) => state_delta.files)
+    .findLast(({ action, key }) => key === path && action === 'Add');
 }

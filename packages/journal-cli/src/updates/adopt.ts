@@ -105,7 +105,7 @@ async function adoptionsOf(
   all: readonly UpdateGroup[],
   selection: Selection,
   named: ReadonlyMap<string, string>,
-  { now }: WayFlags,
+  { now, queue }: WayFlags,
 ): Promise<readonly Adoption[]> {
   const holders = [];
   for (const [name, wanted] of named) {
@@ -128,6 +128,11 @@ async function adoptionsOf(
     const groups = all.filter(({ vcluster_id }) => vcluster_id === vcluster);
     // This adoption replaces the file of an open one, and so takes over its updates. With --now, those would skip their checks.
     const soon = now === true ? undefined : await adoptedSoonIn(journal, vcluster);
+    if (soon !== undefined && queue === true)
+      throw new CliError(
+        'refused',
+        `a rollout already changes the adopted updates of vcluster ${vcluster}: wait for its commit, or take it over without --queue`,
+      );
     const committed = await adoptedIn(journal, vcluster);
     const present = soon ?? committed;
     const choices =

@@ -185,7 +185,7 @@ export class RemainingValues {
     for (const [place, item] of left.filter(([each]) => itemIn(original, each) === undefined)) {
       const changed = changedBy(place, item);
       const lost = except(
-        changed,
+        except(changed, this.#repeatedIn(place, item)),
         own.flatMap(([each, source]) => (each.key === place.key ? changedBy(each, source) : [])),
       );
       if (lost.length === 0) continue;
@@ -198,6 +198,18 @@ export class RemainingValues {
       );
       this.replaced.push(place);
     }
+  }
+
+  /** Returns the fields of an item that the newer change asks for too. If a lock is repeated, its copies must still get it. */
+  #repeatedIn(place: ScopedKey, item: DeltaItem): readonly string[] {
+    const fields = this.#merge.fieldsOfItem(place, item) ?? {};
+    const committed = this.#fieldsAt(this.#after, place) ?? {};
+    return this.replaced.flatMap((each) => {
+      const newer = each.key === place.key ? itemIn(this.#arrival.change, each) : undefined;
+      return newer
+        ? except(differing(committed, fields), differing(fields, this.#merge.fieldsOfItem(each, newer) ?? {}))
+        : [];
+    });
   }
 
   /** Returns the scopes in which a copy hides the rollout. A group can have nodes that the rollout does not reach. */

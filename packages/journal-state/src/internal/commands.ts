@@ -20,3 +20,4 @@ export { fieldsOfPolicy, gitVersionOf } from '../parse/intent.ts';
 export type { Holding, Replaced, ReplacedEntry } from '../query/site-origins.ts';
 export { parseDeliveryOptions } from '../parse/submission.ts';
 export { nothingToRollOut, undoAsValues } from '../apply/staged-rollback.ts';
+export { wholeItem } from '../apply/modify.ts';

@@ -110,7 +110,7 @@ function lastingItems(
   );
 }
 
-/** No node keeps such an item after an undo, because it would hide a later lock in the wider scope. */
+/** No node keeps such an item after an undo or its removal, because it would hide a later lock in the wider scope. */
 function isCopiedAccount(tables: Tables, scope: LayerScope, key: string, at: number): boolean {
   if (!isAccount('files', key)) return false;
   const then = new Moment(tables, at);
@@ -132,12 +132,12 @@ function heldItems(
   const isLacking = (sequence: number): boolean => staging.some(({ end }) => end === sequence);
   // The commit of the rest of a rollout is older than the change that has replaced this part of it.
   const rest = rollouts.all.get(rollouts.all.get(last)?.partOf ?? -1);
-  const lasting = lastingItems(tables, part, last, rest ? [...staging, rest] : staging, at);
-  if (!isLacking(last))
-    return {
-      ...lasting,
-      files: lasting.files.filter(({ key }) => !isCopiedAccount(tables, part.scope, key, last)),
-    };
+  const { files, ...others } = lastingItems(tables, part, last, rest ? [...staging, rest] : staging, at);
+  const lasting = {
+    ...others,
+    files: files.filter(({ key }) => !isCopiedAccount(tables, part.scope, key, last)),
+  };
+  if (!isLacking(last)) return lasting;
   return mapKinds((kind) =>
     lasting[kind].filter(({ key }) => {
       const of = scopes.keys.find(kind, key);

@@ -7,6 +7,9 @@ import { partsWithFiles } from '../parse/change-parts.ts';
 import { entrySeq, isRecord } from '../parse/fields.ts';
 import type { Tables } from '../tables/tables.ts';
 import type { Change } from '../types.ts';
+import { presentMoment, stagingOf } from '../moment/staged.ts';
+import { nodesSeeing } from '../policy/reach.ts';
+import type { Steps } from '../steps.ts';
 
 /** The result is only advice, so a change of many nodes is judged by its first ones. */
 const SCOPES_MAX = 100;
@@ -65,6 +68,18 @@ function lostAccess(path: string, before: string | null, after: string | null): 
   ];
 }
 
+/** Returns null for a missing file, and undefined for a content that is not public. */
+function textOf(
+  { contents }: Tables,
+  hash: string | null,
+  proposed?: AccessQuestion['contents'],
+): string | null | undefined {
+  if (hash === null) return null;
+  const bytes = contents.access(hash) === 'public' ? contents.get(hash) : proposed?.get(hash)?.content;
+  // Other characters than ASCII cannot be decoded safely, and names of accounts have none.
+  return bytes && decodeUtf8(bytes.map((byte) => Math.min(byte, 0x7f)));
+}
+
 /** Considers only values with public contents, and neither moves nor the output of templates. */
 export function accessChangeBy(
   tables: Tables,
@@ -72,13 +87,6 @@ export function accessChangeBy(
   { at, contents, entry }: AccessQuestion = {},
 ): AccessChange {
   const [removed, granted, restored] = [new Set<string>(), new Set<string>(), new Set<string>()];
-  const textOf = (hash: string | null): string | null | undefined => {
-    if (hash === null) return null;
-    const bytes =
-      tables.contents.access(hash) === 'public' ? tables.contents.get(hash) : contents?.get(hash)?.content;
-    // Other characters than ASCII cannot be decoded safely, and names of accounts have none.
-    return bytes && decodeUtf8(bytes.map((byte) => Math.min(byte, 0x7f)));
-  };
   const commit = { change, entry_type: 'Commit', parent: null, scope: 'Global', state_delta: null } as const;
   const before = new Moment(tables, at);
   const after = new Moment(tables, at, { ...(entry ?? commit), sequence: entrySeq(tables.entries.length) });
@@ -87,7 +95,7 @@ export function accessChangeBy(
     if (!delta.files.some(grantsAccess)) continue;
     if ((scopes += 1) > SCOPES_MAX) break;
     for (const { key, previous, value } of before.difference(after, scope).files.filter(grantsAccess)) {
-      const [old, now] = [textOf(previous), textOf(value)];
+      const [old, now] = [previous, value].map((hash) => textOf(tables, hash, contents));
       if (old === undefined || now === undefined) continue;
       const cell = cellAt(tables, { scope, kind: 'files', key });
       const isEarlier = (): boolean =>
@@ -102,4 +110,28 @@ export function accessChangeBy(
     }
   }
   return { removed: [...removed], granted: [...granted], restored: [...restored] };
+}
+
+/** After a commit: returns the access that open rollouts give beyond its files, now or at their end, each with its nodes. */
+export function* accessThroughRollouts(
+  tables: Tables,
+  change: Change,
+): Steps<ReadonlyMap<string, ReadonlySet<string>>> {
+  const found = new Map<string, Set<string>>();
+  const { active, catchingUp, returning } = tables.rollouts;
+  const keys = new Set(
+    change.values.flatMap(({ state_delta }) => state_delta.files.filter(grantsAccess)).map(({ key }) => key),
+  );
+  if (keys.size === 0 || active.size + catchingUp.size + returning.size === 0) return found;
+  const [committed, final] = [presentMoment(tables, []), presentMoment(tables, [...active.values()])];
+  for (const Node of nodesSeeing(tables, change)) {
+    for (const moment of new Set([final, presentMoment(tables, stagingOf(tables, Node))]))
+      for (const { key, previous, value } of moment.difference(committed, { Node }).files) {
+        const [open, wanted] = keys.has(key) ? [textOf(tables, previous), textOf(tables, value)] : [];
+        for (const text of open && wanted !== undefined ? lostAccess(key, open, wanted) : [])
+          found.set(text, (found.get(text) ?? new Set<string>()).add(Node));
+      }
+    yield;
+  }
+  return found;
 }

@@ -28,7 +28,7 @@ import { JournalStateError } from '../errors.ts';
 import { policyAfter } from '../intent/policies.ts';
 import { stagingOf } from '../moment/staged.ts';
 import { SiteOrigins } from './site-origins.ts';
-import { accessChangeBy, type AccessChange, type AccessQuestion } from './access.ts';
+import { accessChangeBy, accessThroughRollouts, type AccessChange, type AccessQuestion } from './access.ts';
 import { proposedType } from '../apply/approval.ts';
 import { moveWantsApproval } from '../apply/assignment.ts';
 import { groupWantsApproval } from '../apply/group.ts';
@@ -128,6 +128,11 @@ export class ReviewQueries {
   /** @internal */
   accessChangeBy(change: Change, question?: AccessQuestion): AccessChange {
     return accessChangeBy(this.#tables, change, question);
+  }
+
+  /** @internal */
+  accessThroughRollouts(change: Change): ReturnType<typeof accessThroughRollouts> {
+    return accessThroughRollouts(this.#tables, change);
   }
 
   /** Returns the entry that has the change of a rollout, as it is now or was right after the entry `at`. @internal */

@@ -76,7 +76,11 @@ function* decide(census: Census): Steps<readonly [RolloutDecision, (WaitCause | 
   if (urgent !== undefined || rollout.isPaused) return urgent === undefined ? [''] : [urgent, observer];
   const refusal = rollout.waves.length === 0 ? refusalOf(census) : undefined;
   if (refusal !== undefined) return [refusal];
-  const upkeep = releaseNeedless(census) ?? census.drains.upkeep(rollout, census.down);
+  const checked = census.by.soon.filter((nodeId) => census.phases.get(nodeId)?.name === 'checking');
+  const upkeep =
+    releaseNeedless(census) ??
+    census.drains.upkeep(rollout, census.down) ??
+    census.drains.reservationDuringCheck(rollout, checked);
   if (upkeep !== undefined) return [upkeep];
   const next = yield* admit(census);
   const decision = timeoutOf(census, next) ?? withEarlierSample(census, withSurvey(census, next, stepFor));

@@ -195,6 +195,19 @@ export class Drains {
     return nodes.length > 0 ? { nodes, step: 'reserve' } : undefined;
   }
 
+  /** A drained node cannot join a wave during the check of a live change, and its offer ends before that check. So this keeps it drained. */
+  reservationDuringCheck(rollout: ActiveRollout, checked: Nodes): RolloutDecision | undefined {
+    const nodeId = checked.find(
+      (each) =>
+        this.#facts.sightings.get(each)?.turn?.state === 'drained' &&
+        this.queueOf(each)[0] === rollout &&
+        this.canStay(each) &&
+        !this.isHidden(rollout, each) &&
+        this.queueOf(each).every((other) => !isReservedFor(other, each) && this.placesOf(other) > 0),
+    );
+    return nodeId === undefined ? undefined : { nodes: [nodeId], step: 'reserve' };
+  }
+
   /** Returns false if the node must resume after its present check: for a strict plan, or for a required test job. */
   canStay(nodeId: ComputeNodeId): boolean {
     const facts = this.#facts;

@@ -13,7 +13,14 @@ import {
 import { deltaSize, EMPTY_DELTA, mapKinds, compareKeys } from '../parse/delta.ts';
 import { toEnd, type Steps } from '../steps.ts';
 import type { Tables } from '../tables/tables.ts';
-import { DELTA_KINDS, type ComputeNodeId, type Scope, type StateDelta, type VClusterId } from '../types.ts';
+import {
+  type DeltaItem,
+  DELTA_KINDS,
+  type ComputeNodeId,
+  type Scope,
+  type StateDelta,
+  type VClusterId,
+} from '../types.ts';
 import type { RolloutStatus } from '../rollout-types.ts';
 import type { EffectiveConfig, NodeDelta } from '../view.ts';
 import { blockerOf } from './conflicts.ts';
@@ -200,6 +207,11 @@ export class RolloutQueries {
       if (place !== undefined) return wasDrained(place);
     }
     const kept = this.changeOfKept(rollout, nodeId) ?? EMPTY_DELTA;
+    // A new mode must not bring the content for which the node still waits to drain.
+    const isCarried = ({ key, previous, value }: DeltaItem): boolean =>
+      value !== previous && effect.files.some((own) => own.key === key && own.value === own.previous);
+    if (kept.files.some(isCarried) && this.catchingUp.some(({ waiting }) => waiting?.get(nodeId)?.isHeld))
+      return true;
     // A return to a committed value is an undo, and so drains if the change did.
     const reverts = deltaSize(effect) === 0 || deltaSize(kept) > deltaSize(effect);
     return (

@@ -262,3 +262,13 @@ test('an idle node waits for the canary of a second reboot', () => {
   fleet.set('c1', { isSlow: false }).run().set('c2', { isSlow: false }).run();
   expect(fleet.story('c3')).toBe('drain vm.k=1 vm.l=1 reboot resume');
 });
+
+test('a node whose job ends during a live check stays drained, if a place is free', () => {
+  const fleet = busyFleet();
+  const id = fleet.change({ '/a': '1' }, { maxDown: 1 });
+  fleet.set('c2 c3', { isSlow: true }).change({ 'vm.k': '1' });
+  fleet.endJobs('c2 c3');
+  const waiting = [...(fleet.rollouts.active.find((each) => each.id === id)?.waiting ?? [])];
+  expect(waiting.flatMap(([name, { reservedMs }]) => (reservedMs === undefined ? [] : name))).toEqual(['c2']);
+  expect(fleet.set('c2 c3', { isSlow: false }).run().story('c2')).toBe('vm.k=1 drain /a=1 resume');
+});

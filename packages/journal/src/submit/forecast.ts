@@ -32,7 +32,7 @@ function durationWords({ first, last, waveSizes }: Forecast, plan: RolloutPlan):
     Math.sign(first.length) +
     Math.sign(last.length);
   const minutes = Math.ceil((rounds * (healthy_seconds + ROUND_SECONDS)) / 60);
-  return `expected to take about ${String(minutes)} min, plus any wait for jobs, reboots and observers`;
+  return `expected to take about ${String(minutes)} min, plus any wait for jobs${reboot ? ', reboots' : ''} and observers`;
 }
 
 export function* forecastNotes(

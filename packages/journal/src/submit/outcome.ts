@@ -6,7 +6,7 @@ import { runWithPauses } from '../rpc/pages.ts';
 import type { CallContext } from '../rpc/rpc.ts';
 import { receiptOf, type WriteReceipt } from '../writes/writer.ts';
 import type { PlannedDelivery } from './planner.ts';
-import { replacedRollouts, storedRevisions } from './replaced.ts';
+import { keptAccessNotes, replacedRollouts, storedRevisions } from './replaced.ts';
 import type { PlanSubject } from './subject.ts';
 
 /** Returns the first result if the journal has the request ID. It skips the checks, which could refuse the command by now. */
@@ -46,6 +46,6 @@ export async function outcomeOf(
     sequence,
     ...(policy && { policy_ref: policy.policy_id }),
     replaces,
-    notes,
+    notes: rollout === undefined ? [...notes, ...(await keptAccessNotes(member, call, change))] : notes,
   };
 }

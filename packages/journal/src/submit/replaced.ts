@@ -11,6 +11,8 @@ import { settingsIn } from '../effect/running-rollouts.ts';
 import type { JournalMember } from '../member/member.ts';
 import type { CallContext } from '../rpc/rpc.ts';
 import type { PlanSubject } from './subject.ts';
+import { foldNames } from '@pact-journal/journal-state';
+import { runWithPauses } from '../rpc/pages.ts';
 
 const ITEMS_MAX = 20;
 
@@ -176,6 +178,20 @@ export function accessNotes(
     const kept = new Set([...removed, ...removedBy(rest)]);
     return readsRollout(member, call, id) ? removedBy(before).filter((text) => !kept.has(text)) : [];
   });
+  // The fields of a temporary account never mix with lasting ones, so no rollout follows such a copy.
+  const own = new Set(entry.ttl_seconds ? entry.state_delta?.files.map(({ key }) => key) : []);
+  const hidden = member.journal().rollouts.active.flatMap(({ change: other, id }) => {
+    if (own.size === 0 || revisions.some((each) => each.id === id) || !readsRollout(member, call, id))
+      return [];
+    const values = other.values.map(({ scope, state_delta }) => ({
+      scope,
+      state_delta: { ...state_delta, files: state_delta.files.filter(({ key }) => own.has(key)) },
+    }));
+    const access = removedBy({ ...other, values }).filter((text) => !removed.includes(text));
+    return access.length === 0
+      ? []
+      : `until its TTL ends, this change can keep access that ${rolloutName(id)} removes: ${accessWords(access)}`;
+  });
   const isRevert =
     entry.entry_type === 'Rollback' ||
     (change.undoes ?? rollbackTargetIn(entry.policy_ref ?? undefined)) !== undefined;
@@ -187,6 +203,22 @@ export function accessNotes(
       : delayOf(member.journal(), change, { isOfSite, isRolledOut, revisions });
   return [
     ...(delay === undefined ? [] : [`this change removes access (${accessWords(removed)}), but ${delay}`]),
+    ...hidden,
     ...(returned.length > 0 ? [`this change gives access back: ${accessWords(returned)}`] : []),
   ];
+}
+
+/** Call this after a commit. An open move, group or narrower value can keep it from a node. */
+export async function keptAccessNotes(
+  member: JournalMember,
+  call: CallContext,
+  change: Change,
+): Promise<readonly string[]> {
+  const found = await runWithPauses(member.journal().review.accessThroughRollouts(change));
+  return [...found].slice(0, ITEMS_MAX).flatMap(([access, all]) => {
+    const nodes = [...all].filter((Node) => reads(member, call, { scope: { Node } })).sort();
+    return nodes.length === 0
+      ? []
+      : `an open rollout overrides this commit on ${foldNames(nodes).slice(0, 200)}, and allows ${access}: repeat the change with --node, or abort that rollout`;
+  });
 }

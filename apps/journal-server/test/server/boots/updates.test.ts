@@ -191,6 +191,7 @@ it('starts a rollout with reboots once the loss is accepted, and a second adopti
   );
   expect(await pact(line)).toContain('nothing new to adopt');
   await report('d1', { pending: [kernel, SSL_FIX] });
+  expect(await pact(`${line} ${accept} --queue`, 4)).toContain('already changes the adopted updates');
   expect(await pact(`${line} ssl=2`, 4)).toContain(`${accept},`);
   expect(await pact(`${line} ssl=2 ${accept}`)).toMatch(
     /2 updates.*the rollout reboots d1.*started rollout-.*replaces .*pact\/updates/su,

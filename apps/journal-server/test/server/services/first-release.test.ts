@@ -22,6 +22,9 @@ const NEWEST = journal.ListJournalEntriesRequest.create({
 
 let cluster: TestCluster;
 
+/** The journal links a commit to the previous one. */
+const STORED = { ...NEW_ENTRY, parent: expect.any(Number) as unknown };
+
 beforeAll(async () => {
   cluster = await TestCluster.start();
   const client = open();
@@ -90,7 +93,7 @@ async function withRetries(client: Client, decode: typeof asJson): Promise<Confi
 
 test('appends an entry of the first release, whose previous value is no condition', async () => {
   expect(await append(connect())).toMatchObject({ $case: 'appended' });
-  expect(await newest(connect(), asJson)).toMatchObject([NEW_ENTRY]);
+  expect(await newest(connect(), asJson)).toMatchObject([STORED]);
 });
 
 test('returns one entry so that both releases can read it', async () => {
@@ -99,28 +102,28 @@ test('returns one entry so that both releases can read it', async () => {
     fromJson<ConfigEntry>(getJournalEntry.responseDeserialize(bytes).entry, 'entry'),
   ];
   const [first, ...others] = await read(connect(), getJournalEntry, { sequence: 0 }, bothWays);
-  expect(first).toMatchObject(NEW_ENTRY);
+  expect(first).toMatchObject(STORED);
   expect(others).toEqual([first]);
 });
 
 test('lists messages on a connection that has appended one', async () => {
   const client = connect();
   await append(client);
-  expect(await newest(client, asMessages)).toMatchObject([NEW_ENTRY]);
+  expect(await newest(client, asMessages)).toMatchObject([STORED]);
 });
 
 test('lists messages for a client that fails to decode JSON and backs off', async () => {
-  await expect.poll(() => withRetries(connect(), asMessages), { timeout: 60_000 }).toMatchObject([NEW_ENTRY]);
+  await expect.poll(() => withRetries(connect(), asMessages), { timeout: 60_000 }).toMatchObject([STORED]);
 });
 
 test('returns to JSON for a client that fails to decode messages', async () => {
   const client = connect();
   await append(client);
   await expect(newest(client, asJson)).rejects.toThrow('parsing error');
-  expect(await withRetries(client, asJson)).toMatchObject([NEW_ENTRY]);
+  expect(await withRetries(client, asJson)).toMatchObject([STORED]);
 });
 
 test('lists JSON for a client that repeats its request', async () => {
   const client = connect();
-  for (let round = 0; round < 10; round += 1) expect(await newest(client, asJson)).toMatchObject([NEW_ENTRY]);
+  for (let round = 0; round < 10; round += 1) expect(await newest(client, asJson)).toMatchObject([STORED]);
 });

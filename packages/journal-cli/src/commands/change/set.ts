@@ -1,5 +1,7 @@
 /** `pact-journal set`: declares one value. */
-import { canonicalKey } from '@pact-journal/journal-state';
+import type { JournalClient } from '@pact-journal/journal-client';
+import { entrySeq, type DeltaItem, canonicalKey } from '@pact-journal/journal-state';
+import { wholeItem } from '@pact-journal/journal-state/internal/commands';
 import type { DeltaKind, StateDelta } from '@pact-journal/journal-state';
 import type { Command } from 'commander';
 import {
@@ -21,11 +23,12 @@ import { CliError } from '../../errors.ts';
 import { accountDelta, namedFields } from '../../input/accounts.ts';
 import { addChangeOptions, commitChange, type ChangeFlags } from '../../input/change.ts';
 import { addSecretOption } from '../../input/contents.ts';
-import { presentFiles } from '../../input/present-files.ts';
+import { presentFiles, type ChangedScope } from '../../input/present-files.ts';
 import { accountFields, addManagedOptions, fieldsIn, optionOf } from '../../input/set-options.ts';
 import { addKindArgument, reserveOption } from '../../kinds.ts';
 import { isFileTable, type SiteKind } from '@pact-journal/journal-state/internal/effect';
 import { fileFieldsWith } from '@pact-journal/journal-state/internal/commands';
+import { stagedFile } from '../../site/staged.ts';
 
 interface SetFlags extends ChangeFlags, Table {
   readonly type?: string;
@@ -133,16 +136,32 @@ export function register(program: Command, context: CliContext): void {
       if (kind !== 'files') return valueDelta(kind, key, text, flags);
       const delta = fileDelta(key, text, flags, files);
       const [item] = delta.files;
-      if (item?.value !== null || 'type' in (item.spec ?? {}) || (flags.mode ?? flags.owner) === undefined)
-        return delta;
-      // If no scope declares the path, the mode and the owner are for the file of the image.
-      return async (journal, scope) => {
-        const present = await presentFiles(journal, scope, item.key).catch(() => [item]);
-        const edit = { ...item, spec: { ...item.spec, edit: 'attributes' } };
-        return present.some(Boolean) ? delta : checkedDelta({ files: [edit] }, `files ${key}`);
-      };
+      return item?.action === 'Modify'
+        ? (journal, scope) => completedFile(journal, scope, item, flags)
+        : delta;
     });
   });
+}
+
+/** The journal completes a Modify from the committed file. Without one, it applies to the file that waits in a rollout, or to the image's. */
+async function completedFile(
+  journal: JournalClient,
+  scope: ChangedScope,
+  item: DeltaItem,
+  flags: SetFlags,
+): Promise<StateDelta> {
+  const only = (file: object): StateDelta => checkedDelta({ files: [file] }, `files ${item.key}`);
+  // An author can have the permission to commit, but not to read.
+  const waiting = await stagedFile(journal, scope, item.key).catch(() => undefined);
+  const isEdit =
+    item.value === null && !('type' in (item.spec ?? {})) && (flags.mode ?? flags.owner) !== undefined;
+  if (waiting === undefined && !isEdit) return only(item);
+  if ((await presentFiles(journal, scope, item.key).catch(() => [item])).some(Boolean)) return only(item);
+  return only(
+    waiting
+      ? wholeItem('files', item, { ...waiting, set_by: entrySeq(0) })
+      : { ...item, spec: { ...item.spec, edit: 'attributes' } },
+  );
 }
 
 function valueDelta(kind: DeltaKind, given: string, text: string | undefined, flags: SetFlags): StateDelta {
