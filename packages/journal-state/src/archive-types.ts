@@ -13,5 +13,6 @@ export interface ArchivedRange {
   readonly hash: string;
   /** The time of the last record. */
   readonly timestamp: string;
+  /** Where the archive is stored. */
   readonly url: string;
 }

@@ -15,7 +15,10 @@ export type PrincipalType = 'Human' | 'Agent' | 'Service';
 
 /** An author: the subject of an OpenID token, or the system itself (`system:journal`). */
 export interface Identity {
+  /** The name or the subject of the person or program. */
   readonly principal: string;
+  /** Whether it is a person, an agent or a service. */
   readonly principal_type: PrincipalType;
+  /** The role in which it acts, such as `pact-ops-ml`. */
   readonly role: string;
 }

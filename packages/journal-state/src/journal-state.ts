@@ -170,17 +170,17 @@ export class JournalState implements JournalView {
     return replacingEntry(this.#tables, withStoredSpellings(this.#tables, entry));
   }
 
-  /** @internal */
+  /** Queries about the configuration at any moment. @internal */
   get config(): ConfigQueries {
     return new ConfigQueries(this.#tables);
   }
 
-  /** @internal */
+  /** Searches in the entries and the audit records. @internal */
   get search(): SearchQueries {
     return new SearchQueries(this.#tables);
   }
 
-  /** @internal */
+  /** Queries about the audit log. @internal */
   get audit(): AuditQueries {
     return new AuditQueries(this.#tables);
   }
@@ -190,17 +190,17 @@ export class JournalState implements JournalView {
     return new ReviewQueries(this.#tables);
   }
 
-  /** @internal */
+  /** Queries about groups of nodes. @internal */
   get nodeGroups(): GroupQueries {
     return new GroupQueries(this.#tables);
   }
 
-  /** @internal */
+  /** Queries about staged rollouts. @internal */
   get rollouts(): RolloutQueries {
     return new RolloutQueries(this.#tables);
   }
 
-  /** @internal */
+  /** The nodes and values that templates can read. @internal */
   get inventory(): InventoryQueries {
     return new InventoryQueries(this.#tables, this.#wave);
   }
@@ -274,7 +274,7 @@ export class JournalState implements JournalView {
     if (!formerClusters.includes(clusterId)) this.#tables.formerClusters = [...formerClusters, clusterId];
   }
 
-  /** @internal */
+  /** The changes that outlive their commands. @internal */
   get unfinished(): UnfinishedChanges {
     return new UnfinishedChanges(this.#tables);
   }
@@ -398,7 +398,7 @@ export class JournalState implements JournalView {
     return this.#tables.contents.revision;
   }
 
-  /** @internal */
+  /** Queries about secret contents. @internal */
   get secrets(): SecretQueries {
     return new SecretQueries(this.#tables);
   }

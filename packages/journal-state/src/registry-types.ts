@@ -13,6 +13,7 @@ export type EnrollmentState = (typeof ENROLLMENT_STATES)[number];
 
 /** Identifies the hardware of a node. */
 export interface HardwareIdentity {
+  /** The MAC address that identifies the machine. */
   readonly mac_address: string;
   /** The serial number of the board. If it is empty in the registry, it matches every value. */
   readonly bmc_serial: string;
@@ -24,6 +25,7 @@ export interface HardwareIdentity {
 export interface NodeCertificate {
   /** Unique, and at most 64 characters. */
   readonly serial: string;
+  /** When the certificate expires. */
   readonly expires_at: Timestamp;
   /** SHA-256 of the public key in hexadecimal. So a stolen authority cannot replace the certificate by another one. */
   readonly key_hash: string;
@@ -60,11 +62,13 @@ export interface IssuedCertificate {
 
 /** What the registry contains about a node. */
 export interface Enrollment {
+  /** How far the node's enrollment has come. */
   readonly state: EnrollmentState;
   /** Null for a node that was decommissioned without being registered before. */
   readonly hardware: HardwareIdentity | null;
   /** The valid certificates from the journal, the newest first: at most two. */
   readonly certificates: readonly NodeCertificate[];
+  /** When the node was registered. */
   readonly registered_at: Timestamp;
   /** The principal who registered the node. */
   readonly registered_by: string;
@@ -78,11 +82,14 @@ export interface Enrollment {
 export interface NodeAuthority {
   /** In PEM. */
   readonly certificate: string;
+  /** When the certificate expires. */
   readonly expires_at: Timestamp;
 }
 
 /** A node, and when it was last connected. */
 export interface SeenNode {
+  /** The name of the compute node. */
   readonly node_id: ComputeNodeId;
+  /** When a member last heard from the node. */
   readonly last_seen: Timestamp;
 }

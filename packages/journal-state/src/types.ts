@@ -66,6 +66,7 @@ export type Scope = 'Global' | { readonly VCluster: VClusterId } | { readonly No
  * code units and without repeats.
  */
 export interface NodeList {
+  /** The names of the compute nodes. */
   readonly Nodes: readonly ComputeNodeId[];
 }
 
@@ -91,10 +92,13 @@ export type DeltaKind = (typeof DELTA_KINDS)[number];
 
 /** The attributes of a mount (see mount(8)). */
 export interface MountSpec {
+  /** The type of the file system, such as `nfs`. */
   readonly fs_type: string;
+  /** The device or the export, such as `nas:/home`. */
   readonly source: string;
   /** Comma-separated, as in /proc/self/mountinfo. */
   readonly options: string;
+  /** True if the file system is mounted read-only. */
   readonly read_only: boolean;
 }
 
@@ -119,8 +123,11 @@ export type { FileSpec };
  * sysctl, the version of the package or the detail of the GPU.
  */
 export interface DeltaItem {
+  /** What happens to the item. */
   readonly action: DeltaAction;
+  /** The name of the item, such as a path or a sysctl. */
   readonly key: string;
+  /** The value as text, or for a file the hash of its content. */
   readonly value: string | null;
   /** The value before the change, if it is known. */
   readonly previous: string | null;
@@ -142,31 +149,38 @@ export type StateDelta = { readonly [Kind in DeltaKind]: readonly DeltaItem[] };
 
 /** An entry from a client. The journal adds the sequence, the time and the hash. */
 export interface NewConfigEntry {
+  /** What the entry records, such as a `Commit`. */
   readonly entry_type: EntryType;
   /** Only a Commit, a Rollback, a BootConfig and their PendingApproval can have a list of nodes. */
   readonly scope: EntryScope;
+  /** The person or program that is responsible. */
   readonly author: Author;
   /**
    * An earlier entry that this one follows. From feature level 16 on, a configuration entry without one gets the previous configuration
    * entry. For a Rollback, the entry whose configuration is restored.
    */
   readonly parent: EntrySeq | null;
+  /** The items that change, by kind. */
   readonly state_delta: StateDelta | null;
+  /** The policy that has allowed the change, or the site that it comes from. */
   readonly policy_ref: string | null;
   /** 900 (15 minutes) to 864,000 (10 days) seconds. */
   readonly ttl_seconds: number | null;
+  /** Why an emergency has begun. */
   readonly emergency_reason: string | null;
   /** A message from the author. */
   readonly message?: string;
   /** For the Rollback that ends a TTL: the expired entry. */
   readonly expires?: EntrySeq;
-  /** @internal */
+  /** What the author meant, and where the change comes from. @internal */
   readonly intent?: Intent;
 }
 
 /** A stored entry, with the sequence, time and hash that the journal has given it. */
 export interface ConfigEntry extends NewConfigEntry {
+  /** The position of the entry in the journal, from 0. */
   readonly sequence: EntrySeq;
+  /** When the leader accepted it, in UTC. */
   readonly timestamp: Timestamp;
   /** `sha256:<hex>` of the hash before it, as text, and the canonical JSON of this entry without `hash`. */
   readonly hash: string;
@@ -204,28 +218,35 @@ export interface ScopeChange {
     readonly kind: DeltaKind;
     readonly values: readonly string[];
   }[];
+  /** The nodes that this applies to. */
   readonly scope: EntryScope | GroupScope;
+  /** The items that change, by kind. */
   readonly state_delta: StateDelta;
 }
 
 /** Values, moves and groups that take effect together. A scope, a node or a group appears at most once in its list. */
 export interface Change {
+  /** The groups that get new members. */
   readonly groups: readonly NodeGroup[];
   /** Only in a command. The journal stores it in the entry. @internal */
   readonly intent?: Intent;
+  /** The nodes that move to another virtual cluster. */
   readonly moves: readonly NodesMove[];
-  /** @internal */
+  /** The fields of policies that change. @internal */
   readonly policies?: readonly PolicyFields[];
   /** Only in a rollout: the values are those after this entry, and they expire or are kept as after a rollback. @internal */
   readonly restores?: EntrySeq;
   /** The entry that this change undoes. */
   readonly undoes?: EntrySeq;
+  /** The new items of each scope. */
   readonly values: readonly ScopeChange[];
 }
 
 /** The old and the new virtual cluster of the nodes. `null` means none. */
 export interface NodeMove {
+  /** The previous virtual cluster, or null for none. */
   readonly from: VClusterId | null;
+  /** The new virtual cluster, or null for none. */
   readonly to: VClusterId | null;
   /** The nodes no longer exist. The entry also removes all that they declared. */
   readonly removed?: true;
@@ -248,9 +269,11 @@ export type ApprovalOutcome = 'approved' | 'rejected' | 'expired';
 export interface Decision {
   /** The person who decided. `system:journal` if the time was over. */
   readonly by: Identity;
+  /** Whether the request was approved or rejected, or has expired. */
   readonly outcome: ApprovalOutcome;
   /** The PendingApproval entry that requested the change. */
   readonly pending: EntrySeq;
+  /** The explanation that its author has given. */
   readonly reason: string | null;
 }
 
@@ -259,6 +282,7 @@ export type ConfigState = 'ObserveOnly' | 'Committed' | 'Drifted' | 'Converging'
 
 /** A boot overlay for `SetOverlay`. */
 export interface BootOverlay {
+  /** The name of the virtual cluster. */
   readonly vcluster_id: VClusterId;
   /** The latest sequence that affected the virtual cluster when the overlay was built. */
   readonly version: EntrySeq;
@@ -277,7 +301,9 @@ export type AdminOperationType = 'Exec' | 'ShellStart' | 'ShellEnd' | 'Enrollmen
 export interface NewAdminOperation {
   /** The ID from the client. Each operation has a different one. */
   readonly operation_id: string;
+  /** What was done, such as a remote command. */
   readonly operation_type: AdminOperationType;
+  /** The person or program that is responsible. */
   readonly author: Author;
   /** For several nodes, see `operationScope`. */
   readonly scope: Scope;
@@ -293,7 +319,9 @@ export interface NewAdminOperation {
 export interface AdminOperation extends NewAdminOperation {
   /** The position in the audit log, from 0. */
   readonly audit_sequence: number;
+  /** When the leader accepted it, in UTC. */
   readonly timestamp: Timestamp;
+  /** Links the record to the previous one, so that tampering shows. */
   readonly hash: string;
 }
 
@@ -309,6 +337,7 @@ export interface ExportCursor {
 
 /** A node that reports, with the version of its configuration at its last boot. */
 export interface BootedNode {
+  /** The name of the compute node. */
   readonly node_id: ComputeNodeId;
   /** The newest entry in the configuration with which the node booted. `null` if the node does not know it. */
   readonly booted_version: EntrySeq | null;
@@ -514,6 +543,7 @@ export type JournalCommand =
 
 /** A command in the replicated log. The leader adds the time, so no other member needs a clock. */
 export interface CommandEnvelope {
+  /** The leader's time, because `apply` never reads a clock. */
   readonly time: Timestamp;
   /** The request ID from the client, 1 to 128 characters. It belongs to its caller. */
   readonly request_id?: string;
@@ -526,6 +556,7 @@ export interface CommandEnvelope {
    * Commands of old logs have version 0, and still lead to the same state.
    */
   readonly rules?: number;
+  /** The command to apply. */
   readonly command: JournalCommand;
 }
 

@@ -33,6 +33,7 @@ export type EffectiveConfig = { readonly [Kind in DeltaKind]: ReadonlyMap<string
 
 /** The configuration that a node has in addition to the overlay of its virtual cluster. */
 export interface NodeDelta {
+  /** The name of the compute node. */
   readonly node_id: ComputeNodeId;
   /** The newest sequence of the node's own scope, or -1. */
   readonly version: number;
@@ -42,30 +43,43 @@ export interface NodeDelta {
 
 /** The input for an overlay. All of it belongs to the same state. */
 export interface OverlayInput {
+  /** The name of the virtual cluster. */
   readonly vcluster_id: VClusterId;
+  /** The newest entry that the overlay contains. */
   readonly version: EntrySeq;
+  /** The effective configuration of the virtual cluster. */
   readonly config: EffectiveConfig;
+  /** The policy of the virtual cluster. */
   readonly policy: VClusterPolicy;
 }
 
 /** A stored overlay. `data` is compressed with zstd, and not encoded in base64. */
 export interface StoredOverlay {
+  /** The name of the virtual cluster. */
   readonly vcluster_id: VClusterId;
+  /** The newest entry that the overlay contains. */
   readonly version: EntrySeq;
+  /** The compressed overlay. */
   readonly data: Uint8Array;
+  /** `sha256:<hex>` of the compressed bytes. */
   readonly checksum: string;
+  /** The size before the compression. */
   readonly raw_size_bytes: number;
 }
 
 /** Selects entries. All given conditions must match. */
 export interface EntryFilter {
+  /** Selects the entries of this scope. */
   readonly scope?: Scope;
   /** Returns only entries of these scopes, and the moves of nodes into their virtual clusters and out of them. */
   readonly scopes?: readonly Scope[];
+  /** Selects the entries of these types. */
   readonly entry_types?: readonly EntryType[];
+  /** Selects the entries of this principal. */
   readonly author?: string;
   /** The bounds are inclusive. */
   readonly from_sequence?: EntrySeq;
+  /** The highest sequence, inclusive. */
   readonly to_sequence?: EntrySeq;
   /** Returns only entries of this time or later. */
   readonly since?: Timestamp;
@@ -95,8 +109,11 @@ export interface OperationFilter {
 
 /** A compute node's virtual cluster and state, as `nodes` lists them. */
 export interface NodeSummary {
+  /** The name of the compute node. */
   readonly node_id: ComputeNodeId;
+  /** The name of the virtual cluster. */
   readonly vcluster_id: VClusterId | null;
+  /** The last reported state, such as `Committed` or `Drifted`. */
   readonly config_state: ConfigState;
   /** The number of keys in which the node differs from its virtual cluster. */
   readonly deviations: number;
@@ -112,6 +129,7 @@ export interface NodeSummary {
 
 /** How a running node differs from its configuration. */
 export interface NodeDrift {
+  /** Since when the node has differed. */
   readonly since: Timestamp;
   /** The newest `DriftDetected` entry of the node, which contains all differences. */
   readonly sequence: EntrySeq;
@@ -133,23 +151,23 @@ export interface JournalView {
     readersOf(pending: EntrySeq): readonly VClusterId[];
     reach(change: Change): readonly Scope[];
   };
-  /** @internal */
+  /** Queries about groups of nodes. @internal */
   readonly nodeGroups?: {
     nodesOf(group: string): readonly ComputeNodeId[];
     leftSince(sequence: number, nodeIds: readonly ComputeNodeId[]): readonly string[];
   };
-  /** @internal */
+  /** Queries about staged rollouts. @internal */
   readonly rollouts?: {
     withWave(own: NodeDelta, vclusterId: VClusterId): NodeDelta;
     wasStaged(sequence: number, nodeId: ComputeNodeId): boolean;
     effect(sequence: number, nodeId: ComputeNodeId, vclusterId: VClusterId): StateDelta | undefined;
   };
-  /** @internal */
+  /** Queries about the configuration at any moment. @internal */
   readonly config?: {
     effect(sequence: EntrySeq, scope: Scope, vclusterId?: VClusterId | null): StateDelta;
     inheritsAttributes(scope: Scope): boolean;
   };
-  /** @internal */
+  /** Searches in the entries and the audit records. @internal */
   readonly search?: { changesFrom(from: number): Iterable<ConfigEntry> };
   /** The number of entries, which is also the next sequence. */
   readonly entryCount: number;
@@ -206,6 +224,8 @@ export interface JournalView {
 
 /** The virtual cluster of a node, from the time when the journal had `at` entries. */
 export interface Assignment {
+  /** The entry from which this assignment applies. */
   readonly at: number;
+  /** The name of the virtual cluster. */
   readonly vcluster_id: VClusterId | null;
 }

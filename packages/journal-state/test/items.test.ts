@@ -122,7 +122,9 @@ it('an encrypted template is accepted with a warning', () => {
   expect(warnings).toEqual([expect.stringContaining('not checked')]);
 });
 
-it('by default, a warning is printed once, and the file has no text', () => {
+it('by default, a warning is printed once, and the file has no text', async () => {
+  // Other test files in this process have used up the warnings of the loaded module.
+  await vi.importActual('../src/node/testing.ts?fresh');
   const warn = vi.spyOn(console, 'warn').mockReturnValue();
   const fixture = new JournalFixture();
   for (const scope of [ml, 'Global'] as const) fixture.append(aCommit(scope, { files: { '/a': 'hello' } }));

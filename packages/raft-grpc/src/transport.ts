@@ -67,8 +67,8 @@ export class GrpcTransport implements Transport {
   #maxEntryBytes: number;
 
   /** Throws `invalidOption`. */
-  constructor(options: GrpcTransportOptions) {
-    this.#options = resolveOptions(options);
+  constructor(options: GrpcTransportOptions | (Omit<GrpcTransportOptions, 'id'> & { readonly id: number })) {
+    this.#options = resolveOptions(options as GrpcTransportOptions);
     this.#maxEntryBytes = this.#options.limits.maxEntryBytes;
   }
 

@@ -39,7 +39,9 @@ export interface StateChanges {
 
 /** The result of a command, and what it has changed. */
 export interface ApplyOutcome {
+  /** What the caller of the command gets. */
   readonly result: CommandResult;
+  /** What the command has changed, for caches and subscribers. */
   readonly changes: StateChanges;
   /** True if the request ID was known. `result` is then the first answer. */
   readonly repeated: boolean;

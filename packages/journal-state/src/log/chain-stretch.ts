@@ -11,7 +11,9 @@ export const HASH_FIELD_LENGTH = HASH_FIELD_OPEN.length + HASH_TEXT_LENGTH + 1;
 export interface ChainStretch {
   /** The position of the first record in the chain. */
   readonly first: number;
+  /** The hash of the record before this stretch. */
   readonly previousHash: string;
+  /** The records of this stretch. */
   readonly bytes: Uint8Array;
   /** The end of each record, in bytes. */
   readonly ends: Uint32Array;

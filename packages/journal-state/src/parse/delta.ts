@@ -41,7 +41,9 @@ export const emptyDelta = (): StateDelta => EMPTY_DELTA;
 
 /** Identifies an item, such as `{ kind: 'kernel', key: 'vm.swappiness' }`. */
 export interface NamedKey {
+  /** The kind of item, such as `files` or `kernel`. */
   readonly kind: DeltaKind;
+  /** The name of the item, such as a path or a sysctl. */
   readonly key: string;
 }
 

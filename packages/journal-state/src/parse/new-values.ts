@@ -11,7 +11,9 @@ export interface NewValueFields extends Partial<
 > {
   /** If another value is in effect, the journal refuses the change. `null`: if any value is in effect. */
   readonly previous?: string | null | undefined;
+  /** The attributes of a file or a mount. */
   readonly spec?: Partial<MountSpec> | FileSpec;
+  /** The attributes before the change. */
   readonly previous_spec?: Partial<MountSpec> | FileSpec;
 }
 

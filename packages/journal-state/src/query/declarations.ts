@@ -10,10 +10,13 @@ import type { DeltaItem, DeltaKind, Scope } from '../types.ts';
 
 /** One key of one scope. The action of the item is `Add` or `Remove`. */
 export interface Declaration {
+  /** The nodes that this applies to. */
   readonly scope: Scope;
   /** Set if a group declares the key. The scope is then `Global`. */
   readonly group?: string;
+  /** The kind of item, such as `files` or `kernel`. */
   readonly kind: DeltaKind;
+  /** The declared key, with its value and attributes. */
   readonly item: DeltaItem;
   /** Set if a rollback keeps this value only until a wider scope changes the key. */
   readonly kept?: true;

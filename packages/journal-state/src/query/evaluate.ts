@@ -23,7 +23,9 @@ import { isWhitelisted } from '../policy/whitelist.ts';
 
 /** An author's action in a scope, for `evaluate`. */
 export interface EvaluationRequest {
+  /** The person or program that is responsible. */
   readonly author: Identity;
+  /** The nodes that this applies to. */
   readonly scope: Scope;
   /** One of `POLICY_ACTIONS`, in snake, kebab or Pascal case. */
   readonly action: string;
@@ -35,6 +37,7 @@ export interface EvaluationRequest {
 
 /** The result of `evaluate`: whether the policy allows the request. */
 export interface Evaluation {
+  /** True if the policy allows the action. */
   readonly authorized: boolean;
   /** The ID of the policy that decided. Empty if the defaults apply. */
   readonly policy_ref: string;

@@ -28,8 +28,11 @@ import { newestChanges, scopeOfCohorts, type KeyStep } from './key-steps.ts';
 
 /** A change of a key in a scope. */
 export interface KeyChange {
+  /** The position of the entry in the journal, from 0. */
   readonly sequence: EntrySeq;
+  /** When the leader accepted it, in UTC. */
   readonly timestamp: Timestamp;
+  /** The person or program that is responsible. */
   readonly author: Identity;
   /** A list of nodes if one entry changed the key in the same way for several nodes. */
   readonly scope: EntryScope;
@@ -40,7 +43,9 @@ export interface KeyChange {
    * declares anything.
    */
   readonly action: DeltaItem['action'] | 'Unset';
+  /** The value as text, or for a file the hash of its content. */
   readonly value: string | null;
+  /** The attributes of a file or a mount. */
   readonly spec?: DeltaItem['spec'];
   /** Set if a rollback or the end of a TTL restored an older item: the entry that first set it. */
   readonly restored_from?: EntrySeq;
@@ -48,6 +53,7 @@ export interface KeyChange {
 
 /** Selects the changes that `keyChanges` returns. */
 export interface HistoryFilter {
+  /** Selects the changes of this scope. */
   readonly scope?: Scope | undefined;
   /** Returns only the newest n changes. */
   readonly limit?: number | undefined;
@@ -57,17 +63,25 @@ const CHANGES_PER_READER = 1_000;
 
 /** The origin of a key's present value. */
 export interface BlameLine {
+  /** The kind of item, such as `files` or `kernel`. */
   readonly kind: DeltaKind;
+  /** The name of the item, such as a path or a sysctl. */
   readonly key: string;
+  /** The value as text, or for a file the hash of its content. */
   readonly value: string | null;
+  /** The attributes of a file or a mount. */
   readonly spec?: DeltaItem['spec'];
   /** The scope that determines the key. */
   readonly scope: Scope;
   /** Set if a group determines the key. The scope is then `Global`. */
   readonly group?: string;
+  /** The entry that has set the value. */
   readonly set_by: EntrySeq;
+  /** The person or program that is responsible. */
   readonly author: Identity;
+  /** When the leader accepted it, in UTC. */
   readonly timestamp: Timestamp;
+  /** The reason that the author has given. */
   readonly message: string | null;
   /** The rollback that restored the value, if there is one. */
   readonly restored_by?: EntrySeq;

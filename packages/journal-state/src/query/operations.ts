@@ -31,8 +31,11 @@ export interface EmergencyStatus extends ActiveEmergency {
 
 /** A node whose configuration differs from its virtual cluster. */
 export interface DeviatingNode {
+  /** The name of the compute node. */
   readonly node_id: ComputeNodeId;
+  /** The name of the virtual cluster. */
   readonly vcluster_id: VClusterId | null;
+  /** The last reported state, such as `Committed` or `Drifted`. */
   readonly config_state: ConfigState;
   /** Everything that the node declares. */
   readonly delta: StateDelta;
@@ -44,8 +47,11 @@ export interface DeviatingNode {
 
 /** The number of nodes per state in a virtual cluster. */
 export interface StateSummary {
+  /** The name of the virtual cluster. */
   readonly vcluster_id: VClusterId | null;
+  /** The number of nodes. */
   readonly nodes: number;
+  /** The number of nodes in each state. */
   readonly states: Readonly<Record<ConfigState, number>>;
 }
 

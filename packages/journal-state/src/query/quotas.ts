@@ -23,7 +23,9 @@ export interface QuotaUse {
   readonly of: string;
   /** What the quota counts. */
   readonly what: string;
+  /** How much of the limit is in use. */
   readonly used: number;
+  /** The most that the quota allows. */
   readonly limit: number;
 }
 

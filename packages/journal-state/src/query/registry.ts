@@ -7,6 +7,7 @@ import type { IssuedCertificate } from '../registry-types.ts';
 
 /** A node of the registry. */
 export interface RegisteredNode extends Enrollment {
+  /** The name of the compute node. */
   readonly node_id: ComputeNodeId;
 }
 
@@ -50,7 +51,7 @@ export class NodeRegistry {
     return known && issued.reduce((before, next) => withIssued(before, next) ?? before, known);
   }
 
-  /** @throws JournalStateError `historyQuotaExceeded` if the node cannot add to the audit log. @internal */
+  /** Checks the node's quota. @throws JournalStateError `historyQuotaExceeded` if the node cannot add to the audit log. @internal */
   checkQuota(nodeId: ComputeNodeId): void {
     checkOwnHistory(this.#tables, nodeId);
   }

@@ -43,14 +43,19 @@ export interface EntrySearch extends Omit<EntryFilter, 'scopes'>, Conditions {
 export interface OperationSearch extends Conditions {
   /** Operations in a wider scope have reached these too. A virtual cluster includes its nodes of that time. */
   readonly scopes?: readonly Scope[] | undefined;
+  /** Selects the operations of this principal. */
   readonly author?: string | undefined;
   /** Matches like `author`. Nodes report a person by name, not by subject. @internal */
   readonly author_name?: string | undefined;
+  /** Selects the operations of these types. */
   readonly operation_types?: readonly AdminOperationType[] | undefined;
+  /** Selects the operations with this ID. */
   readonly operation_id?: string | undefined;
+  /** Selects the operations from this time on. */
   readonly since?: Timestamp | undefined;
   /** Positions in the audit log, inclusive. */
   readonly from?: number | undefined;
+  /** The last position in the audit log, inclusive. */
   readonly to?: number | undefined;
   /** The newest n matches. */
   readonly limit?: number | undefined;

@@ -27,6 +27,7 @@ export const FORMAT_WITH_PRESENT = 5;
 
 /** The state at one moment, as sections of records. Call `release()` when you have read it. */
 export interface JournalSnapshot {
+  /** The parts of the snapshot, in the order in which a restore needs them. */
   readonly sections: readonly JournalSnapshotSection[];
   /** Releases the memory of the snapshot. Do not read its sections afterwards. */
   release(): void;

@@ -22,7 +22,9 @@ export interface PendingApproval {
   readonly sequence: EntrySeq;
   /** The type of the entry that follows after the approval. */
   readonly entry_type: EntryType;
+  /** The nodes that this applies to. */
   readonly scope: EntryScope;
+  /** The author of the requested change. */
   readonly requester: Identity;
   /** The first person who approved the request of a program. Another person must approve too. */
   readonly approved_by?: Identity;
@@ -30,6 +32,7 @@ export interface PendingApproval {
   readonly assignment?: NodeMove;
   /** The requested change, if it has several scopes. */
   readonly change?: Change;
+  /** When the change was requested. */
   readonly created_at: Timestamp;
   /** After this time, the change can no longer be approved. */
   readonly expires_at: Timestamp;

@@ -3,11 +3,15 @@ import type { ConfigEntry, EntrySeq, Identity, Scope, Timestamp } from '../types
 
 /** An emergency that has not ended. */
 export interface ActiveEmergency {
+  /** The nodes that this applies to. */
   readonly scope: Scope;
   /** The EmergencyStart entry. */
   readonly sequence: EntrySeq;
+  /** When the emergency began. */
   readonly started_at: Timestamp;
+  /** The person or program that is responsible. */
   readonly author: Identity;
+  /** The explanation that its author has given. */
   readonly reason: string | null;
   /** The TTL of the start, or null. It replaces the time limit of the policy. */
   readonly ttl_seconds: number | null;

@@ -102,7 +102,7 @@ test('returns one entry so that both releases can read it', async () => {
     fromJson<ConfigEntry>(getJournalEntry.responseDeserialize(bytes).entry, 'entry'),
   ];
   const [first, ...others] = await read(connect(), getJournalEntry, { sequence: 0 }, bothWays);
-  expect(first).toMatchObject(STORED);
+  expect(first).toMatchObject(NEW_ENTRY);
   expect(others).toEqual([first]);
 });
 
