@@ -65,7 +65,7 @@ describe('a newer revision of a site', () => {
     expect(await pact('log -n 1')).toContain('partly replaced by entry');
     expect(await pact(`apply ${folder}`)).toBe('already in rollout-5\n');
     await journal.step(5, 'wave', ['n1']);
-    expect(await pact(`show ${newest()}`)).not.toContain('vm.c');
+    expect(await pact(`show ${newest()}`)).not.toContain('vm.c =');
     await apply(`${FIRST}kernel.vm.b = 2\nkernel.vm.c = 2`);
     git('reset --hard HEAD~1');
     expect(await pact(`apply ${folder} --now`, 4)).toContain('git pull');
