@@ -71,7 +71,7 @@ it('calls, health and a late listener name the member that a new group waits for
   const [node, warnings] = [cluster.node(1), [] as string[]];
   node.on('warning', ({ message }) => warnings.push(message));
   const cause =
-    'there is no leader; a new group starts when all members run; start member 3, or check the address';
+    'there is no leader; a new group starts when all members run; start member 3, or check the address, the cluster id and the credentials';
   for (const call of [() => node.propose('x'), () => node.remove(2), () => node.linearizableRead()])
     expect(await cluster.failure(call())).toMatchObject({ message: naming(cause) });
   await cluster.clock.advance(10_000);
@@ -148,4 +148,24 @@ it('names a full disk until a snapshot succeeds', async () => {
   Object.assign(logStore, { shortage: undefined });
   await clock.advance(11_000);
   expect((await health(leader.id)).problems).toEqual([]);
+});
+
+it('an outvoted member runs no job, and gives its leadership away', async () => {
+  const { cluster, clock, leader } = await start({ stateMachine: counters([1, 1, 2]) });
+  await clock.resolve(leader.propose('+'));
+  await clock.advance(130_000);
+  const runs: number[] = [];
+  cluster.node(3).whileLeading(({ term }) => runs.push(term));
+  await clock.resolve((await cluster.leader()).transferLeadership(3));
+  await clock.advance(5_000);
+  expect([runs, (await cluster.leader()).id === 3]).toEqual([[], false]);
+});
+
+it.each(['leader', 'follower'] as const)('a removed %s says so', async (role) => {
+  const group = await start();
+  const { id } = group[role];
+  await group.clock.resolve(group.leader.remove(id));
+  await group.clock.advance(10_000);
+  expect(group.warnings.get(id)).toEqual([naming('was removed')]);
+  expect(await group.health(id)).toMatchObject({ isReady: false, problems: [naming('was removed')] });
 });

@@ -9,6 +9,12 @@ const LEADERLESS_MS = 5_000;
 /** A restart is usually faster. */
 const LASTING_MS = 15_000;
 
+export const REMOVED: Problem = {
+  message: 'this member was removed from its group: stop it, and never use its id again',
+  effect: 'unready',
+  warnAfterMs: LEADERLESS_MS,
+};
+
 /** Explains why a member knows no leader, and what to do. `lost` are the voters that it cannot reach. */
 export function missingLeader(status: RaftStatus, lost: readonly NodeId[], host: ProblemHost): Problem {
   const { waiting, recovering, bootstrapMismatch, otherGroup } = status.participation;
@@ -29,7 +35,7 @@ export function missingLeader(status: RaftStatus, lost: readonly NodeId[], host:
       `the data of ${list(otherGroup)} belongs to another group; use another directory, or an empty one${without}`,
     emptied.length > 0 && `${emptied.join(' and ')} lost the data, and too few others have it`,
     unresponsive.length > 0 &&
-      `${waiting === 'bootstrapping' ? 'a new group starts when all members run; ' : ''}start ${list(unresponsive)}, or check the address`,
+      `${waiting === 'bootstrapping' ? 'a new group starts when all members run; ' : ''}start ${list(unresponsive)}, or check the address${host.isRefusedBy ? '' : ', the cluster id and the credentials'}`,
     emptied.length > 0 &&
       unresponsive.length === 0 &&
       `if the data is lost for ever, call node.acceptDataLoss() on ${isLost ? 'a member that has data' : 'this member'}`,

@@ -10,6 +10,7 @@ import type { NodeLoop } from '../node-loop.ts';
 import type { RaftStatus } from '../status.ts';
 import { Durations } from './durations.ts';
 import {
+  REMOVED,
   joiningProblems,
   missingLeader,
   participationProblems,
@@ -19,6 +20,7 @@ import type { NodeHealth, Problem, ProblemHost, ProblemList, ProblemSource } fro
 import { readiness } from './readiness.ts';
 import { redundancyOf, type Redundancy } from './redundancy.ts';
 import { STALLED_MS, storageProblems } from './storage-problems.ts';
+import { isRaftError } from '../errors.ts';
 
 const CHECK_MS = 1_000;
 /** Kubernetes waits one second for a probe by default. */
@@ -40,6 +42,7 @@ export class HealthMonitor<Result> implements ProblemList {
   /** The last response to `askLeader`. */
   #reported: Redundancy | undefined;
   #isProbed = false;
+  #wasMember = false;
   #tickedAt: number;
   #nowMs = 0;
   #checkedMs = 0;
@@ -51,13 +54,16 @@ export class HealthMonitor<Result> implements ProblemList {
     this.#loop = loop;
     this.#tickedAt = loop.options.clock.now();
     this.#sources = [
-      (status) =>
-        status.leaderId === 0 ? [missingLeader(status, this.#lostVoters(status), this.#host)] : [],
+      (status) => {
+        if (this.#wasRemoved(status)) return [REMOVED];
+        return status.leaderId === 0
+          ? [missingLeader(status, this.#lostVoters(status), this.#host)]
+          : joiningProblems(status);
+      },
       () => {
         const message = this.stall();
         return message === undefined ? [] : [{ message, effect: 'unready' }];
       },
-      joiningProblems,
       (status) => participationProblems(status, this.#host),
       () => loop.comparison.problems(this.#host.hasExactSnapshots === true),
       () => loop.warnings.problems(),
@@ -83,6 +89,13 @@ export class HealthMonitor<Result> implements ProblemList {
     return this.#isProbed || this.#loop.events.has('warning');
   }
 
+  /** True if a majority agrees on another state than this member's. */
+  get isOutvoted(): boolean {
+    return this.#loop.comparison
+      .problems(this.#host.hasExactSnapshots === true)
+      .some(({ effect }) => effect === 'unready');
+  }
+
   configure(host: Partial<ProblemHost>): void {
     this.#host = { ...this.#host, ...host };
   }
@@ -101,6 +114,8 @@ export class HealthMonitor<Result> implements ProblemList {
     this.#checkedMs = this.#nowMs;
     if (this.#commits.push(core.basicStatus().committed) > STALLED_MS / CHECK_MS) this.#commits.shift();
     this.#watchProgress();
+    this.#wasMember ||= this.#loop.directory.list().some(({ id }) => id === options.id);
+    if (leadership.role === 'leader' && this.isOutvoted) this.#handOver();
     void this.#askLeader();
     this.report();
   }
@@ -164,6 +179,22 @@ export class HealthMonitor<Result> implements ProblemList {
 
   redundancyAsLeader(): Redundancy | undefined {
     return this.#loop.leadership.role === 'leader' ? this.#redundancy(this.#status()) : undefined;
+  }
+
+  /** The results of an outvoted leader's proposals are wrong, and only the leader accepts proposals. */
+  #handOver(): void {
+    try {
+      this.#loop.leaderTasks.startTransfer(undefined);
+    } catch (error) {
+      // No other voter can lead now. The next check tries again.
+      if (!isRaftError(error)) throw error;
+    }
+  }
+
+  /** A host with `whyExcluded` has its own words. */
+  #wasRemoved({ id, members, participation }: RaftStatus): boolean {
+    const isKnown = this.#wasMember && (participation.waiting ?? this.#host.whyExcluded) === undefined;
+    return isKnown && members.every((member) => member.id !== id);
   }
 
   #status(): RaftStatus {

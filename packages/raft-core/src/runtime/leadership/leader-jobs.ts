@@ -12,7 +12,7 @@ import type { NodeLoop } from '../node-loop.ts';
 
 type Work = (leadership: { readonly signal: AbortSignal; readonly term: Term }) => unknown;
 type Node = Pick<NodeLoop<unknown>, 'options' | 'reads' | 'events' | 'wake'> & {
-  readonly monitor: Pick<ProblemList, 'report'>;
+  readonly monitor: Pick<ProblemList, 'report'> & { readonly isOutvoted: boolean };
   readonly applyWorker: { readonly appliedTerm: Term };
 };
 
@@ -69,10 +69,11 @@ export class LeaderJobs {
 
   /** Called at the end of each turn. */
   startDue(): void {
-    const { applyWorker, options } = this.#node;
+    const { applyWorker, monitor, options } = this.#node;
     if (this.#term !== applyWorker.appliedTerm) return;
     for (const job of this.#jobs)
-      if (job.run === undefined && options.clock.now() >= job.notBeforeMs) void this.#run(job, this.#term);
+      if (job.run === undefined && options.clock.now() >= job.notBeforeMs && !monitor.isOutvoted)
+        void this.#run(job, this.#term);
   }
 
   problems(): readonly Problem[] {
