@@ -138,7 +138,9 @@ it.each(DELTA_KINDS)(
       if (exception !== undefined) expect(manual).toContain(exception);
       // Every node has a host name, also without a declaration.
       else if (key !== '/etc/hostname' || !isDelivered)
-        expect(isDelivered, JSON.stringify([item, warnings])).toBe(warnings.length === 0);
+        expect(isDelivered, JSON.stringify([item, warnings])).toBe(
+          warnings.every((text) => text.includes(': no effect: ')),
+        );
       outcomes.add(isDelivered ? 'delivered' : 'omitted');
     }
     expect([...outcomes]).toEqual(

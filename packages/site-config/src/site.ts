@@ -103,7 +103,7 @@ export function siteIn(
     const { name, scopes, ...layout } = layoutOf(document, input.name, context);
     const tables = scopes.map(({ scope, document: table, where }) => {
       const delta = deltaOfDocument(files.takeFrom(table, path, where), where);
-      if (options.force !== true) checkWellFormed(delta, where);
+      if (options.force !== true) checkWellFormed(delta, where, (text) => context.out.warn(text));
       for (const doubt of doubtsAbout(delta, where)) context.out.warn(doubt);
       return { scope, where, delta };
     });

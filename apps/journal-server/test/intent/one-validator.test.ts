@@ -10,6 +10,7 @@ import {
 } from '@pact-journal/journal-state/testing';
 import { expect, test } from 'vitest';
 import { client, pact, startJournal } from './requests.ts';
+import { apply } from '../outcomes/site.ts';
 
 const scope = vcluster('a');
 const NOW = { delivery: { now: true } };
@@ -59,3 +60,21 @@ test('the client validates for older members', async () => {
   await expect(client.submit({ entry }, NOW)).rejects.toThrow('such as vm.swappiness');
   expect(await client.submit({ entry }, { ...NOW, force: true })).toMatchObject({ outcome: 'commit' });
 });
+
+test('a site can keep an invalid item that the journal has, but cannot add one', async () => {
+  await startJournal();
+  const site = '[vclusters.a]\nservices."nvidia*" = "disabled"\n';
+  await expect(apply(site)).rejects.toThrow('expected the name of a unit');
+  await apply(site, '--force --now');
+  expect(await apply(`${site}kernel.vm.b = 1`)).toMatch(/started rollout.*expected the name of a unit/su);
+});
+
+test.each(['gateway 10.0.0.254', 'dns=10.0.0.2 10.0.0.3', 'gw=10.0.0.2 up'])(
+  'the lost part of an interface with "%s" causes a warning',
+  (words) => {
+    const entry = aCommit(scope, { network: { eth0: `ip=10.0.0.1/24 ${words}` } });
+    expect(() => new JournalFixture({ strict: true }).submit(entry)).toThrow(
+      'write each attribute as NAME=VALUE',
+    );
+  },
+);

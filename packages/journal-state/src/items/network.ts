@@ -249,3 +249,18 @@ export function omissionOfInterface(key: string, value: string): string | undefi
     ? undefined
     : 'it has no attributes: write for example "ip=10.0.0.1/24 mtu=9000"';
 }
+
+/** Names the words of an interface that configure nothing. The node gets its other attributes. */
+export function ignoredInInterface(value: string): string | undefined {
+  const words = value
+    .split(/\s+/u)
+    .filter(
+      (word) =>
+        word !== '' &&
+        !word.endsWith('=') &&
+        !(word.includes('=') && isAttributeName(word.split('=', 1).join())),
+    );
+  return words.length === 0
+    ? undefined
+    : `no effect: ${words.slice(0, 5).join(', ')}: write each attribute as NAME=VALUE, and lists with commas`;
+}

@@ -15,7 +15,7 @@ import { contentRuleOf, fileSpecOf, mistakeInFile, problemOfJson, type ContentRu
 import { FstabLine } from './fstab-line.ts';
 import { mistakeInSysctl, omissionOfSysctl } from './kernel.ts';
 import { missingInMount, mistakeInMount, omissionOfMount } from './mounts.ts';
-import { mistakeInInterface, omissionOfInterface } from './network.ts';
+import { ignoredInInterface, mistakeInInterface, omissionOfInterface } from './network.ts';
 import { problemOfPackage } from './packages.ts';
 import { omissionOfPath } from './paths.ts';
 import { DECIDED_BY_THE_UNIT, mistakeInService, omissionOfService, stateOf } from './services.ts';
@@ -53,7 +53,9 @@ export function* validationSteps(subject: NewChange, contents = ANY_CONTENTS): S
     const mistake = mistakeInItem(kind, item) ?? missing ?? content.mistake;
     if (mistake !== undefined) return { mistake: `${name}: ${mistake}`, warnings: [] };
     const omission = isDeclared ? (omissionOfItem(kind, item) ?? content.omission) : undefined;
+    const ignored = kind === 'network' && isDeclared ? ignoredInInterface(item.value ?? '') : undefined;
     if (omission !== undefined) warnings.add(`${name}: pact-node does not get it: ${omission}`);
+    else if (ignored !== undefined) warnings.add(`${name}: ${ignored}`);
     else if (content.unchecked !== undefined) warnings.add(`${name}: not checked: ${content.unchecked}`);
     yield;
   }

@@ -2,7 +2,7 @@
 import { nodesIn, scopeOfNodes, type EntryScope, type VClusterPolicy } from '@pact-journal/journal-state';
 import type { JournalClient } from '@pact-journal/journal-client';
 import type { Command } from 'commander';
-import { NewFiles, type Site } from '@pact-journal/site-config/internal/files';
+import { checkWellFormed, NewFiles, type Site } from '@pact-journal/site-config/internal/files';
 import type { Plan } from '@pact-journal/site-config/internal/plan';
 import { withJournal } from '../../connection/journal.ts';
 import type { CliContext } from '../../context.ts';
@@ -95,6 +95,8 @@ export async function apply(
     checkout,
   );
   const changed = policies.map((each) => each.changed);
+  // Loading the site has only warned of some mistakes, because the journal can already have those items.
+  for (const { delta } of flags.force === true ? [] : wanted.parts) checkWellFormed(delta);
   await checkNames(journal, wanted, flags);
   // Scripts can set a policy before its virtual cluster has nodes, so only a site that opts in is refused.
   const withPolicy = changed.flatMap(({ vcluster_id: VCluster }) =>

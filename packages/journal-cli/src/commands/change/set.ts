@@ -5,6 +5,7 @@ import { wholeItem } from '@pact-journal/journal-state/internal/commands';
 import type { DeltaKind, StateDelta } from '@pact-journal/journal-state';
 import type { Command } from 'commander';
 import {
+  checkWellFormed,
   checkedDelta,
   checkFilePath,
   deltaOfDocument,
@@ -136,6 +137,7 @@ export function register(program: Command, context: CliContext): void {
       if (kind !== 'files') return valueDelta(kind, key, text, flags);
       const delta = fileDelta(key, text, flags, files);
       const [item] = delta.files;
+      if (flags.force !== true) checkWellFormed(delta);
       return item?.action === 'Modify'
         ? (journal, scope) => completedFile(journal, scope, item, flags)
         : delta;
