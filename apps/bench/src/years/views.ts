@@ -112,6 +112,10 @@ export async function compareViews(
       );
       report(
         `${name}_cpu_ms`,
+        samples.map((all) => median(all.map(({ cpuMs }) => cpuMs))),
+      );
+      report(
+        `${name}_mean_cpu_ms`,
         samples.map((all) => all.reduce((sum, { cpuMs }) => sum + cpuMs, 0) / all.length),
       );
     }

@@ -524,10 +524,18 @@ test(
     await alerts.provokes(['PactSecurityUpdatesOverdue'], () =>
       compute.request('updates', { ':method': 'POST' }, JSON.stringify(anInventory({ pending: [SSL_FIX] }))),
     );
-    await alerts.provokes(['PactChangeStuck'], () =>
-      cli('set kernel vm.swappiness 1 --node n1 --rollout 1 --drain --healthy-for 0s --wave-timeout 5s'),
-    );
+    const change = 'set kernel vm.swappiness 1 --vcluster ml --rollout 1,100% --drain --healthy-for 0s';
+    await cli(change);
     await alerts.provokes(['PactChangePaused'], () => cli('rollout pause'));
+    await cli('rollout abort');
+    // Without a canary that can drain, the timeout would revert the change.
+    await cli('node assign n2 ml --create');
+    await new ScriptedNode('n2', node.place.grpc).follow(({ live, rollout = live, turn }) => ({
+      ...(turn && { 'pact-turn': `${parseInt(turn)} ${turn.includes('drain') ? 'drained' : 'idle'}` }),
+      ...(rollout && { 'pact-rollout': `${parseInt(rollout)} passed` }),
+    }));
+    await alerts.provokes(['PactChangeStuck'], () => cli(`${change} --wave-timeout 20s`));
+    expect((await runHere(['--endpoint', node.place.grpc, 'status'])).stdout).toContain('is stuck since');
     await alerts.provokes(['PactNodesFailed'], () => {
       problems = { 'pact-problems': '1 services db: failed' };
       return cli('set kernel vm.other 1 --node n1 --now');

@@ -148,7 +148,7 @@ export class RolloutQueries {
     }
   }
 
-  /** Those of `ids` that still take steps, the newest first. @internal */
+  /** The rollouts in `ids` that still take steps, the newest first. @internal */
   get openIds(): readonly number[] {
     const { active, catchingUp, returning } = this.#tables.rollouts;
     return [...new Set([...active.keys(), ...catchingUp.keys(), ...returning.keys()])]

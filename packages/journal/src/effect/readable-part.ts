@@ -3,7 +3,7 @@ import { status } from '@grpc/grpc-js';
 import type { Caller } from '@pact-journal/journal-auth/internal/access';
 import { readingTargets } from '@pact-journal/journal-auth/internal/roles';
 import { nodesIn, scopeOfNodes } from '@pact-journal/journal-state';
-import type { Change, ConfigEntry, EntrySeq, NodeMove } from '@pact-journal/journal-state';
+import type { Change, ConfigEntry, NodeMove } from '@pact-journal/journal-state';
 import { packParts, partsOf } from '@pact-journal/journal-state/internal/commands';
 import { stepIn } from '@pact-journal/journal-state/internal/rollouts';
 import { RpcError } from '@pact-journal/rpc-server';
@@ -41,8 +41,7 @@ export function isForeignNote(
   context: Context,
 ): boolean {
   if (caller.kind !== 'user' || scope !== 'Global' || change !== undefined) return false;
-  const first =
-    rollout && rollout.step !== 'start' ? context.journal().entry(rollout.id as EntrySeq) : undefined;
+  const first = rollout && rollout.step !== 'start' ? context.journal().entry(rollout.id) : undefined;
   return first !== undefined && readablePart(first, caller, context) === undefined;
 }
 
@@ -53,7 +52,7 @@ export function readableEntryAt(
   context: Context,
   action: 'follow' | 'read',
 ): ConfigEntry {
-  const entry = context.journal().entry(sequence as EntrySeq);
+  const entry = context.journal().entry(sequence);
   if (entry === undefined) throw notFound(noEntry(sequence, context.journal().entryCount));
   const part = readablePart(entry, caller, context, action);
   if (part !== undefined) return part;

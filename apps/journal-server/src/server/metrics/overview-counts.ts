@@ -9,13 +9,13 @@ import { overview, type OverviewSources } from '../rollouts/overview.ts';
 import type { SecurityBacklog } from '../updates/security-backlog.ts';
 import type { UpdateFacts } from '../updates/updates.ts';
 
-export type Counts = Record<string, number>;
+export type LabelCounts = Record<string, number>;
 
 export interface OverviewCounts {
   /** `stuck` is missing until this leader has looked at all open rollouts. */
-  readonly changes: Counts;
-  readonly sites: ReadonlyMap<string, Counts>;
-  readonly nodes: Counts;
+  readonly changes: LabelCounts;
+  readonly sites: ReadonlyMap<string, LabelCounts>;
+  readonly nodes: LabelCounts;
   readonly security: SecurityBacklog;
   readonly silentMembers: number;
 }
@@ -29,14 +29,14 @@ const SITES_MAX = 20;
 const OTHER_SITES = '(other)';
 const NODE_LABELS = [...CONDITIONS, 'set-aside', 'rebooting', 'never-seen'] as const;
 
-const zeros = (names: readonly string[]): Counts => Object.fromEntries(names.map((name) => [name, 0]));
+const zeros = (names: readonly string[]): LabelCounts => Object.fromEntries(names.map((name) => [name, 0]));
 
-function add(counts: Counts, name: string, count = 1): void {
+function add(counts: LabelCounts, name: string, count = 1): void {
   counts[name] = (counts[name] ?? 0) + count;
 }
 
-function countSites(sites: readonly SiteStatus[]): ReadonlyMap<string, Counts> {
-  const found = new Map<string, Counts>();
+function countSites(sites: readonly SiteStatus[]): ReadonlyMap<string, LabelCounts> {
+  const found = new Map<string, LabelCounts>();
   for (const { in_effect, name, others } of sites.toSorted((a, b) => b.node_count - a.node_count)) {
     const label = found.size < SITES_MAX ? name : OTHER_SITES;
     const counts = found.get(label) ?? zeros(GAP_REASONS);
@@ -52,7 +52,7 @@ function* countNodes(
   { rollouts }: JournalState,
   nodes: readonly NodeFacts[],
   updates: UpdateFacts,
-): Steps<Counts> {
+): Steps<LabelCounts> {
   const { open, returning } = rollouts.facts;
   const labelOf = (facts: NodeFacts): (typeof NODE_LABELS)[number] => {
     const { condition } = conditionOf(facts);

@@ -2,7 +2,7 @@
 import { orAfter } from '@pact-journal/utilities/internal/timing';
 import { Gauge, type Registry } from 'prom-client';
 import type { Logger } from '../lifecycle/log.ts';
-import type { Counts, OverviewCounts } from './overview-counts.ts';
+import type { LabelCounts, OverviewCounts } from './overview-counts.ts';
 
 /** A scrape waits this long for new counts, and then gets the previous ones. */
 const PATIENCE_MS = 200;
@@ -21,7 +21,7 @@ interface Leadership {
 
 type Sample = readonly [labels: readonly string[], value: number];
 
-const samplesOf = (counts: Counts = {}, ...first: readonly string[]): readonly Sample[] =>
+const samplesOf = (counts: LabelCounts = {}, ...first: readonly string[]): readonly Sample[] =>
   Object.entries(counts).map(([label, count]) => [[...first, label], count]);
 
 /** A job of the leader. Only a scrape starts a count, so it costs nothing without Prometheus. */
