@@ -61,7 +61,7 @@ export async function startDemo(
         '--demo: the journal contains data that is not from a demo: use another --data-dir',
       );
     onLoaded();
-    simulateNodes([...new Set([...FIRST_NODES, ...simulated.nodes])], endpoints, signal);
+    simulateNodes(isNew ? FIRST_NODES : simulated.nodes, endpoints, signal);
     if (!isNew) return;
     await untilFollowing(pact, signal);
     await pact(
@@ -75,6 +75,9 @@ export async function startDemo(
       'write back earlier',
       ...AUTHOR,
     );
+    // Their boots would delay the commands above.
+    const others = simulated.nodes.filter((node) => !FIRST_NODES.includes(node));
+    simulateNodes(others, endpoints, signal);
   } catch (error) {
     if (!signal.aborted) throw error;
   } finally {
