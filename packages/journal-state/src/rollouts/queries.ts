@@ -38,8 +38,6 @@ import { rebootOf } from './settings.ts';
 
 export class RolloutQueries {
   readonly #tables: Tables;
-  readonly #order: number[] = [];
-  #unread: Iterator<number, undefined> | undefined;
 
   constructor(tables: Tables) {
     this.#tables = tables;
@@ -138,12 +136,9 @@ export class RolloutQueries {
 
   /** Yields `ids`, the newest first. A caller that stops early does not pay for the older ones. @internal */
   *newestIds(): Generator<number, void, undefined> {
-    const { all } = this.#tables.rollouts;
-    // The map only grows, and an iterator sees new keys as long as it has not reached its end.
-    this.#unread ??= all.keys();
-    while (this.#order.length < all.size) this.#order.push(this.#unread.next().value ?? -1);
-    for (let at = this.#order.length - 1; at >= 0; at -= 1) {
-      const id = this.#order[at] ?? -1;
+    const { order } = this.#tables.rollouts;
+    for (let at = order.length - 1; at >= 0; at -= 1) {
+      const id = order[at] ?? -1;
       if (this.isListed(id)) yield id;
     }
   }

@@ -118,6 +118,8 @@ const lateNodesOf = ({ reached, waiting }: ActiveRollout): readonly ComputeNodeI
 export class RolloutTable {
   /** The oldest first. */
   readonly #all = new Map<number, RolloutRecord>();
+  readonly #order: number[] = [];
+  readonly #unread = this.#all.keys();
   readonly #active = new Map<number, Mutable>();
   readonly #returning = new Map<number, Mutable>();
   readonly #catchingUp = new Map<number, Mutable>();
@@ -148,6 +150,13 @@ export class RolloutTable {
 
   get all(): ReadonlyMap<number, RolloutRecord> {
     return this.#all;
+  }
+
+  /** The keys of `all`. @internal */
+  get order(): readonly number[] {
+    // The map only grows, and an iterator sees new keys as long as it has not reached its end.
+    while (this.#order.length < this.#all.size) this.#order.push(this.#unread.next().value ?? -1);
+    return this.#order;
   }
 
   /** Returns the oldest uncommitted rollout whose change a node gets now. */
