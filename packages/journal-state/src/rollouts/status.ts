@@ -16,6 +16,7 @@ import { OFF, UNCHECKED, WAITS_FOR_JOBS } from './judge.ts';
 import { blockerOf } from './conflicts.ts';
 import { rebootOf, settingsOf } from './settings.ts';
 import { awaitsDecision } from './restored.ts';
+import { lowerBound } from '../past/sorted.ts';
 
 /** What a reader may see. */
 interface StatusFilter {
@@ -124,13 +125,25 @@ export function* statusSteps(
   };
 }
 
+/** Returns when a paused rollout was paused. Its nodes can still pass after that. */
+export function pausedSince(tables: Tables, { id, last, since }: ActiveRollout): string {
+  const notes = tables.entries.ofType('PolicyUpdate');
+  for (let at = lowerBound(notes, last + 1) - 1; at >= lowerBound(notes, id); at -= 1) {
+    const { rollout, timestamp } = tables.entries.get(notes.at(at) ?? 0);
+    if (rollout?.step === 'pause' && rollout.id === id) return timestamp;
+  }
+  return since;
+}
+
 /** A wait begins with the oldest phase of its nodes, or else with the rollout's last step. */
 function waitOf(
-  { rollouts }: Tables,
+  tables: Tables,
   rollout: ActiveRollout,
   verdict: RolloutVerdict | undefined,
   { isShown }: StatusFilter,
 ): NonNullable<RolloutStatus['wait']> {
+  if (rollout.isPaused) return { names: '', since: pausedSince(tables, rollout) };
+  const { rollouts } = tables;
   const { isForOthers, nodes = [] } = verdict?.awaited ?? {};
   const shown = nodes.filter(isShown);
   let sinceMs = timestampToMs(rollout.since) ?? 0;

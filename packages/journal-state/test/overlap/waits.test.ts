@@ -51,3 +51,10 @@ test('a change that waits only for a node that is off is not stuck', () => {
       .run(10 * TIMEOUT).troubles,
   ).toEqual([]);
 });
+
+test('a pause keeps its start if a node passes later', () => {
+  const fleet = new Fleet('c1 c2').set('c1', { isSlow: true });
+  const id = fleet.change({ 'vm.k': '1' });
+  const { since = 'missing' } = fleet.steer(id, 'pause').status(id)?.wait ?? {};
+  expect(fleet.set('c1', { isSlow: false }).run(60).status(id)?.wait?.since).toBe(since);
+});

@@ -23,7 +23,12 @@ function gapOf(facts: NodeFacts, state: JournalState): SiteGap | undefined {
     condition === 'outdated' && facts.version >= 0
       ? state.entry(entrySeq(facts.version))?.timestamp
       : undefined;
-  return { reason: REASONS[condition], detail, since };
+  // A node reports a postponed change as a difference too, and later commits do not move that time.
+  return {
+    reason: REASONS[condition],
+    detail,
+    since: condition === 'silent' ? undefined : (facts.summary.drift?.since ?? since),
+  };
 }
 
 /** Without a caller, it returns everything. */

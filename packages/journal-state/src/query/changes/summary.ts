@@ -18,6 +18,7 @@ import type { Change, ConfigEntry } from '../../types.ts';
 import { outcomeIn, siteIn } from './identity.ts';
 import { assert } from '../../errors.ts';
 import { keyWords } from '../../apply/change.ts';
+import { pausedSince } from '../../rollouts/status.ts';
 
 export type ChangeCourse = Omit<
   ChangeSummary,
@@ -58,7 +59,8 @@ function* rollbackOf(tables: Tables, commit: ConfigEntry): Steps<ConfigEntry | u
 
 function openCourse(tables: Tables, rollout: ActiveRollout, since: string): ChangeCourse {
   const { end, isPaused, stopped, unknown } = rollout;
-  if (isPaused) return { state: 'paused', since: rollout.since, reason: stopped ?? unknown?.reason };
+  if (isPaused)
+    return { state: 'paused', since: pausedSince(tables, rollout), reason: stopped ?? unknown?.reason };
   if (end !== undefined) return { state: 'catching-up', since };
   return { state: blockerOf(tables, rollout) === undefined ? 'running' : 'queued', since };
 }
