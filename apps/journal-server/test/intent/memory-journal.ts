@@ -7,6 +7,7 @@ import {
   encodeCommand,
   RULES_NEWEST,
   SYSTEM_IDENTITY,
+  type Change,
   type JournalCommand,
   type JournalState,
 } from '@pact-journal/journal-state';
@@ -102,7 +103,15 @@ export async function memoryJournal(
       ...contacts().get(summary.node_id),
     }));
   const withoutNodes = {
-    driver: { jobsEndOf: ignore, verdictOf: ignore },
+    driver: {
+      jobsEndOf: ignore,
+      verdictOf: ({ change }: { change: Change }) => ({
+        nodes: new Map(
+          machine.state.review.nodesSeeing(change).map((name) => [name, { state: 'pending', output: '' }]),
+        ),
+        waitsFor: 'the test',
+      }),
+    },
     fleet: { byName: noNodes, all: () => Promise.resolve({ nodes: allNodes(), silentMembers: [] }) },
     outputs: { readerOf: () => String },
     undos: { statusOf: ignore },
