@@ -186,6 +186,13 @@ describe('one field of a file', () => {
     expect(journal.state.effectiveItem({ Node: 'n1' }, 'files', '/etc/new')?.spec).toEqual({ mode: 0o600 });
   });
 
+  test("keeps a node's newer content through the commit of a new file", async () => {
+    await pact(set('--content 1'));
+    await pact('set files /etc/new --content 2 --node n1 --now');
+    await completeAll();
+    expect(await pact('file get /etc/new --node n1')).toMatch(/^2/u);
+  });
+
   test('drains a node that still waits for the content', async () => {
     await pact(set('--content 1 --now'));
     await commitWithoutN2(set('--content 2 --drain'));

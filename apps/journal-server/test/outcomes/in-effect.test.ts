@@ -152,7 +152,6 @@ test('a revision waits for its approval, and is reported when that expires', asy
   await pact('policy set a --set two_person_approval=true');
   await apply(SECOND);
   expect(await pact('status')).toMatch(/2 waiting \(n\[1-2\]\): for approval 7, since /u);
-  expect(await apply(FIRST)).toContain('policy deny 7');
   await journal.pass(8 * 24 * 60);
   expect(await answer()).toBe('0/2, n[1-2] reverted, alert: reverted');
 });
@@ -175,4 +174,46 @@ test('a command that a person aborts is no trouble, and a reverted one is forgot
   expect(await answer()).toBe('2/2, alert: reverted');
   await journal.pass(31 * 24 * 60);
   expect((await client.changes.rollouts.overview()).changes).toEqual([]);
+});
+
+test('a request that the site has withdrawn is no trouble', async () => {
+  await pact('policy set a --set two_person_approval=true');
+  await apply(SECOND);
+  expect(await apply(FIRST)).toContain('policy deny 7');
+  expect(await answer()).toBe('2/2');
+  await journal.pass(8 * 24 * 60);
+  expect(await answer()).toBe('2/2');
+});
+
+test('an apply without --prune does not settle a reverted removal of access', async () => {
+  const rest = NODES.replace('complete = true\n', '');
+  await apply(rest, '--prune');
+  await finish('undo');
+  for (const text of [rest, `${rest}kernel.vm.t = 1`]) await apply(text, '--now');
+  expect(await answer()).toBe('0/2, n[1-2] reverted, alert: reverted');
+  await apply(rest, '--prune --now');
+  expect(await answer()).toBe('2/2');
+});
+
+test('the rollback of a value that the site has adopted reverts the site', async () => {
+  await pact('set kernel vm.s 2 --vcluster a --now');
+  await apply(FIRST.replace('complete = true\n', '').replace('vm.s = 1', 'vm.s = 2'));
+  expect(await answer()).toBe('2/2');
+  await pact('rollback --change 6 --now');
+  expect(await answer()).toBe('0/2, n[1-2] reverted');
+});
+
+test.each([
+  ['vm.s', '1/2, n1 overridden'],
+  ['vm.other', '2/2'],
+])("with another command's rollout of %s on a canary, it is %s", async (key, expected) => {
+  await pact(`set kernel ${key} 2 --vcluster a`);
+  await journal.step(6, 'wave', ['n1']);
+  expect(await answer()).toBe(expected);
+});
+
+test("a command that commits the site's waiting value overrides nothing", async () => {
+  await apply(`${FIRST}kernel.vm.t = 1`);
+  await pact('set kernel vm.t 1 --global --now');
+  expect(await answer()).toBe('2/2');
 });

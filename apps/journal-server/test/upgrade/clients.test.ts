@@ -62,10 +62,14 @@ const COMMANDS = [
   'status',
 ];
 
-/** Times and hashes differ between two journals. */
+/** Times and hashes differ between two journals. A commit without a parent gets one from feature level 16 on. */
 const VARIES = /^(?:hash|timestamp|\w+_at)$/u;
 const comparable = (answer: unknown): unknown =>
-  JSON.parse(JSON.stringify(answer, (name, value: unknown) => (VARIES.test(name) ? undefined : value)));
+  JSON.parse(
+    JSON.stringify(answer, (name, value: unknown) =>
+      VARIES.test(name) || (name === 'parent' && value === null) ? undefined : value,
+    ),
+  );
 
 async function serve(server: Program): Promise<{ readonly endpoint: string; readonly dataDir: string }> {
   const cluster = await TestCluster.prepare();

@@ -165,10 +165,9 @@ export class RemainingValues {
           wanted && this.#merge.fieldsOf(heir, wanted),
         ];
         const whole = itemDeclaring(key, declaredAs(copy));
-        const item =
-          base && fields
-            ? this.#merge.withFields(heir, whole, fields, except(differing(base, fields), named))
-            : itemDeclaring(key, wanted);
+        const item = fields
+          ? this.#merge.withFields(heir, whole, fields, except(differing(base ?? {}, fields), named))
+          : itemDeclaring(key, wanted);
         if (item !== undefined && item !== whole) this.#put(heir, item);
       }
     }

@@ -196,7 +196,12 @@ export async function apply(
   const [before, after] =
     steps.length === 0 ? [policies.map((each) => each.wanted), []] : aroundValues(policies);
   await setPolicies(before);
-  if (steps.length === 0 && flags.dryRun !== true && level >= RULES_FOR_OPEN_CHANGES)
+  // The site does not match yet if it has left items behind, or if a rollout still carries a part of it.
+  if (
+    steps.length + remarks.notes.length + running.length === 0 &&
+    flags.dryRun !== true &&
+    level >= RULES_FOR_OPEN_CHANGES
+  )
     await confirmSite(context, journal, site.id, wordsOf(flags).author, intent && gitVersionOf({ intent }));
   await carryOut(context, journal, way, {
     planned,

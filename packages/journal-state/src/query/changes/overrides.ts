@@ -10,6 +10,9 @@ import type { Tables } from '../../tables/tables.ts';
 import { siteIn } from './identity.ts';
 import type { RecentChanges } from './recent.ts';
 import { isRollback } from './summary.ts';
+import { presentMoment, stagingOf } from '../../moment/staged.ts';
+import { rolloutName } from '../../parse/step-in.ts';
+import { DELTA_KINDS } from '../../types.ts';
 
 /** A key can have millions of versions. After this many changes by other commands, it no longer counts as a site's. */
 const VERSIONS_MAX = 100;
@@ -113,6 +116,34 @@ export class SiteClaims {
     return undefined;
   }
 
+  /** Returns the first item of the site in which another command's rollout makes the node differ. */
+  stagedGapOf(site: string, Node: string): SiteGap | undefined {
+    const tables = this.#tables;
+    for (const staged of stagingOf(tables, Node)) {
+      const id = tables.rollouts.all.get(staged.id)?.partOf ?? staged.id;
+      const origin = this.#originOf(id);
+      if (origin.site === site) continue;
+      const delta = presentMoment(tables, []).difference(presentMoment(tables, [staged]), { Node });
+      const layers = layersOf(tables, { Node });
+      const of = DELTA_KINDS.flatMap((kind) =>
+        delta[kind].flatMap(({ key }) => tables.scopes.keys.find(kind, key) ?? []),
+      ).find((each) => {
+        const cell = originOf(layers, each);
+        return cell !== undefined && this.#claims.get(cell)?.site === site;
+      });
+      if (of === undefined) continue;
+      const [item, since] = [`${of.kind} ${of.key}`, origin.timestamp];
+      if ((staged.end ?? staged.undone) !== undefined)
+        return { reason: 'waiting', detail: `for ${item} in ${rolloutName(id)}`, since };
+      return {
+        reason: origin.isRollback ? 'reverted' : 'overridden',
+        detail: `${item}, by ${rolloutName(id)}`,
+        since,
+      };
+    }
+    return undefined;
+  }
+
   #foreignKeys(site: string, layers: readonly Layer[]): readonly ConfigKey[] {
     return layers
       .flatMap((layer) => [...(this.#layers.get(layer)?.keys ?? [])])
@@ -153,15 +184,19 @@ export class SiteClaims {
       if ((count += 1) > VERSIONS_MAX || version.seq === searched) break;
       const { role, site } = this.#originOf(version.seq);
       if (site === undefined) continue;
-      const wanted = this.#reader.read(cell, version);
-      // `apply` can leave a temporary value alone.
-      if (sameDeclared(wanted, cell.declared) || this.#tables.expiryOf(cell.setBy) !== undefined)
-        return { site, version };
-      // A later revision that has left the value as it is has adopted it, or no longer has the item.
-      if (this.#recent.wasAppliedAfter(site, cell.seq, role))
-        return { site, version: { seq: cell.seq, setBy: cell.setBy, isKept: cell.isKept } };
-      if (wanted !== undefined || this.#originOf(cell.seq).isRollback) this.overwritten.add(site);
-      return { site, version };
+      // A later revision that has left a value as it was has adopted it. It can also leave a temporary value alone.
+      const {
+        seq,
+        setBy,
+        isKept = false,
+      } = cell.versionAt(Math.max(version.seq, this.#recent.lastApplied(site, role))) ?? version;
+      const claimed = setBy >= 0 && this.#reader.hasTtl(setBy) ? version : { seq, setBy, isKept };
+      const wanted = this.#reader.read(cell, claimed);
+      const differs =
+        !sameDeclared(wanted, cell.declared) && !(cell.setBy >= 0 && this.#reader.hasTtl(cell.setBy));
+      if (differs && (wanted !== undefined || this.#originOf(cell.seq).isRollback))
+        this.overwritten.add(site);
+      return { site, version: claimed };
     }
     this.#unclaimed.set(cell, newest);
     return undefined;

@@ -170,7 +170,7 @@ function* siteStatus(
   for (const [id, own] of nodes) {
     yield;
     if (!gaps.has(id) && !claims.reaches(name, id)) continue;
-    const gap = [gaps.get(id), claims.gapOf(name, id), own].reduce(worse);
+    const gap = [gaps.get(id), claims.gapOf(name, id), claims.stagedGapOf(name, id), own].reduce(worse);
     node_count += 1;
     in_effect += Number(gap === undefined);
     if (gap === undefined) continue;
@@ -194,7 +194,9 @@ function* siteStatus(
         : undefined,
     is_unmet:
       claims.overwritten.has(name) ||
-      changes.some(({ hasFailed, replaced }) => hasFailed || replaced.length > 0),
+      changes.some(
+        ({ course, hasFailed, replaced }) => hasFailed || replaced.length > 0 || course.request !== undefined,
+      ),
     node_count,
     in_effect,
     others: Array.from(groups.values(), ({ alike, gap }) => ({

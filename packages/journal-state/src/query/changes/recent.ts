@@ -71,10 +71,10 @@ export class RecentChanges {
   }
 
   /**
-   * Returns true if the site was applied after an entry. That `apply` has seen the entry's effect, and has asked for whatever was missing.
-   * Anyone can use the name of a site, so an operator's `apply` counts only for what the same `role` had asked for.
+   * Returns the entry of the site's last `apply`, which has asked for whatever was missing then. Anyone can use the name of a site, so an
+   * operator's `apply` counts only for what the same `role` had asked for.
    */
-  wasAppliedAfter(site: string, sequence: number, role: string): boolean {
-    return ['', role].some((each) => (this.sites.get(site)?.applied.get(each) ?? -1) >= sequence);
+  lastApplied(site: string, role: string): number {
+    return Math.max(...['', role].map((each) => this.sites.get(site)?.applied.get(each) ?? -1));
   }
 }

@@ -1,6 +1,6 @@
 /** Finds the changes whose authors did not get what they asked for, and what ends that. */
 import { placesIn } from '../../intent/remaining-values.ts';
-import { cellAt, stagedAt } from '../../moment/fields.ts';
+import { cellAt, declaredAs, isSame, stagedAt } from '../../moment/fields.ts';
 import type { Steps } from '../../steps.ts';
 import { changeAt, replacedPart } from '../../tables/rollout-revisions.ts';
 import type { Tables } from '../../tables/tables.ts';
@@ -40,6 +40,11 @@ function wasRepeated(tables: Tables, asked: Change, end: number): boolean {
   return checks.length > 0 && checks.every(Boolean) && accessChangeBy(tables, asked).removed.length === 0;
 }
 
+/** A command can speed up a site's value by committing it. */
+const isDeclared = (tables: Tables, part: Change): boolean =>
+  part.values.length > 0 &&
+  [...placesIn(part)].every(([place, item]) => isSame(cellAt(tables, place)?.declared, declaredAs(item)));
+
 function replacedParts({ entries, rollouts }: Tables, id = -1): UnsettledChange['replaced'] {
   const record = rollouts.all.get(id);
   return [...(record?.revisions ?? []), record?.end ?? []].flat().flatMap((at) => {
@@ -69,20 +74,30 @@ export function* unsettledChanges(
     const record = rollouts.all.get(rollout);
     const asked = record ? changeAt(record, entries) : askedIn(first);
     const isUnanswered = (at: number): boolean =>
-      site !== undefined && !recent.wasAppliedAfter(site, at, first.author.role);
+      site !== undefined && recent.lastApplied(site, first.author.role) < at;
+    // A later change has counted on an open rollout, but not on a request.
+    const end = record ? ended_by : id + 1;
+    if (state === 'requested' && site !== undefined && !isUnanswered(end)) continue;
+    // An `apply` without --prune does not repeat a removal. Only one without changes and leftovers shows that the site has dropped it.
+    const owesRemoval = (): boolean =>
+      (recent.sites.get(site ?? '')?.confirmed ?? -1) < end &&
+      [...placesIn(asked)].some(([, { action }]) => action === 'Unset') &&
+      accessChangeBy(tables, asked).removed.length > 0;
     // A person who aborts or denies a command knows the outcome. The files of a site still ask for the change.
     const isMissed =
       site === undefined
         ? ['reverted', 'expired'].includes(state) &&
           !recent.acknowledged.has(id) &&
           nowMs - (timestampToMs(since) ?? 0) < COMMAND_DAYS * 86_400_000
-        : ['reverted', 'expired', 'aborted', 'denied'].includes(state) && isUnanswered(ended_by);
-    const hasFailed = isMissed && (site !== undefined || !wasRepeated(tables, asked, ended_by));
+        : ['reverted', 'expired', 'aborted', 'denied'].includes(state) &&
+          (isUnanswered(end) || owesRemoval());
+    const hasFailed = isMissed && (site !== undefined || !wasRepeated(tables, asked, record ? ended_by : id));
     const replaced =
       site === undefined
         ? []
         : replacedParts(tables, rollout).filter(
-            ({ by }) => siteIn(entries.get(by)) !== site && isUnanswered(by),
+            ({ by, part }) =>
+              siteIn(entries.get(by)) !== site && isUnanswered(by) && !isDeclared(tables, part),
           );
     const isOpen =
       (commit ?? ended_by) === Infinity ||
