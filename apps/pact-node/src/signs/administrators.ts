@@ -47,7 +47,7 @@ export const isLocked = (reading: SignReading, user: string, hadShell = true): b
 /** An expired account is locked on purpose, so it has no access to lose. An expired root still deserves its warning. */
 export function hasExpired({ host }: SignReading, user: string): boolean {
   const day = Number(rowsOf(host, 'shadow').get(user)?.[7]);
-  return user !== 'root' && day > 0 && day * 86_400_000 <= Date.now();
+  return user !== 'root' && day > 0 && day * 86_400_000 <= host.clock.nowMs();
 }
 
 export interface SudoResult {

@@ -39,7 +39,7 @@ export class Overlaps extends Site {
 
   at(sequence: number, Node = 'n1') {
     return this.journal.rollouts.configWithWave(
-      this.journal.effectiveConfigAt({ Node }, sequence as never),
+      this.journal.effectiveConfigAt({ Node }, sequence),
       { Node },
       sequence,
     );

@@ -3,7 +3,7 @@ import { changeIn } from '@pact-journal/journal-auth/internal/roles';
 import { fromJson, journal, scopeFromWire, toJson } from '@pact-journal/journal-proto';
 import { parsePolicy } from '@pact-journal/journal-state';
 import type { Proposed, Steps } from '@pact-journal/journal-state/internal/config';
-import type { EntrySeq, JournalState } from '@pact-journal/journal-state';
+import type { JournalState } from '@pact-journal/journal-state';
 import type { Effect } from '@pact-journal/journal-state/internal/effect';
 import { effectBetween, NO_EFFECT, proposedEffect, storedEffect, type Reader } from './describe.ts';
 import { unsupportedNotes } from './notes.ts';
@@ -93,7 +93,7 @@ function* stepsOf(reader: Reader, request: journal.DescribeEffectRequest): Steps
     );
   if (sequence === undefined)
     return yield* proposedEffect(reader, changes, new Map(request.contents.map(contentOf)));
-  const entry = state.entry(sequence as EntrySeq);
+  const entry = state.entry(sequence);
   if (entry === undefined) throw notFound(noEntry(sequence, state.entryCount));
   return yield* storedEffect(reader, entry);
 }

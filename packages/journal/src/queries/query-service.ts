@@ -237,9 +237,7 @@ function* configSteps(
   const [past] = asOf === undefined ? [] : state.entries({ scope, limit: 1 });
   if (past === undefined) checkKnown(state, scope);
   const committed =
-    asOf === undefined
-      ? state.effectiveConfig(scope)
-      : yield* state.effectiveConfigSteps(scope, asOf as EntrySeq);
+    asOf === undefined ? state.effectiveConfig(scope) : yield* state.effectiveConfigSteps(scope, asOf);
   return state.rollouts.configWithWave(committed, scope, asOf);
 }
 
