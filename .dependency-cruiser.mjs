@@ -105,7 +105,7 @@ const layers = Object.entries(LAYERS)
 const SERVER = `${APP}server/`;
 /** The folders and files of the server, from top to bottom. */
 const SERVER_PARTS = [
-  'run server features wiring console loki-export members nodes updates hardware rollouts fleet audit boots enrollment threads',
+  'run server features wiring console loki-export outcomes members nodes updates hardware rollouts fleet audit boots enrollment threads',
   'secrets data-protection member metrics history index raft health traces rpc alarms lifecycle',
 ].flatMap((row) => row.split(' '));
 
@@ -273,7 +273,13 @@ export default {
       from: { path: '^(packages|apps)/([^/]+)/(src|test)/' },
       to: {
         path: '^packages/([^/]+)/src/.+/',
-        pathNot: ['^packages/$2/', '/src/[^/]+/index\\.ts$', '/src/internal/[^/]+$'],
+        pathNot: [
+          '^packages/$2/',
+          '/src/[^/]+/index\\.ts$',
+          '/src/internal/[^/]+$',
+          // The entry point `@pact-journal/journal-state/testing`.
+          `${onlyOnNode}testing[.]ts$`,
+        ],
       },
     },
   ],

@@ -1,6 +1,5 @@
 import { expect, it } from 'vitest';
-import { PeerNames } from '../../raft-grpc/src/names/peer-names.ts';
-import { startNameServer } from '../../raft-grpc/test/support/name-server.ts';
+import { namesFrom, startNameServer } from '../../raft-grpc/test/support/name-server.ts';
 import { checkOptions } from '../src/options.ts';
 import { FoundingGuard, hasDnsRecord } from '../src/replicas/founding-guard.ts';
 import { checkReplicas, ownIdOf } from '../src/replicas/replica-options.ts';
@@ -78,7 +77,7 @@ it.each([
   "without upstream DNS, only the domain of the founder's service can deny a replica: %j",
   async (records, exists) => {
     const { direct } = await startNameServer({ 'db-3.db': 'fails', ...records });
-    const names = new PeerNames(direct, async (host) => (await direct.find(host)).addresses);
+    const names = namesFrom(direct);
     expect(await hasDnsRecord('db-3.db', 'db-0.db', names).catch(() => 'unknown')).toBe(exists);
   },
 );

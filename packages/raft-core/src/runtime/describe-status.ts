@@ -3,11 +3,11 @@ import type { LogIndex, NodeId } from '../core/types.ts';
 import type { RaftError } from './errors.ts';
 import type { MemberRole } from './events.ts';
 import { PROMOTE_ATTRIBUTE } from './membership/member-directory.ts';
-import type { NodeLoop } from './node-loop.ts';
+import type { NodeParts } from './node-parts.ts';
 import type { MemberStatus, RaftStatus } from './status.ts';
 
 export function describeStatus<Result>(
-  loop: NodeLoop<Result>,
+  loop: NodeParts<Result>,
   lifecycle: RaftStatus['lifecycle'],
   fatal: RaftError | undefined,
 ): RaftStatus {
@@ -59,7 +59,7 @@ export function describeStatus<Result>(
 }
 
 function describeMember<Result>(
-  loop: NodeLoop<Result>,
+  loop: NodeParts<Result>,
   member: MemberRole,
   progress: ProgressStatus | undefined,
   lastIndex: LogIndex,

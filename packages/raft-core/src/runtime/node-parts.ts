@@ -12,9 +12,11 @@ import type { LeadershipView } from './leadership/leadership-view.ts';
 import type { MemberDirectory } from './membership/member-directory.ts';
 import type { MembershipOperations } from './membership/membership-operations.ts';
 import type { ResolvedNodeOptions } from './options.ts';
+import type { Inbox } from './peers/inbox.ts';
 import type { Outbox } from './peers/outbox.ts';
 import type { PeerActivity } from './peers/peer-activity.ts';
 import type { ProposalTracker } from './requests/proposal-tracker.ts';
+import type { ReadTracker } from './requests/read-tracker.ts';
 import type { Snapshotter } from './storage/snapshotter.ts';
 import type { SnapshotReceiver } from './storage/snapshot-receiver.ts';
 
@@ -26,6 +28,7 @@ export interface NodeParts<Result> {
   readonly directory: MemberDirectory;
   readonly peers: PeerActivity;
   readonly proposals: ProposalTracker<Result>;
+  readonly reads: ReadTracker;
   readonly membership: MembershipOperations;
   readonly snapshotter: Snapshotter;
   readonly receiver: SnapshotReceiver;
@@ -37,6 +40,7 @@ export interface NodeParts<Result> {
   readonly duplicates: DuplicateGuard;
   readonly warnings: StateWarnings;
   readonly monitor: ProblemList & { readonly isWatched: boolean };
+  readonly inbox: Inbox;
   readonly outbox: Outbox;
   /** Empty if this node belongs to no group. */
   readonly groupId: string;
@@ -45,6 +49,8 @@ export interface NodeParts<Result> {
   fail(error: RaftError): void;
   /** Sets the group of this node. */
   joined(groupId: string): void;
+  /** Schedules a turn. */
+  wake(): void;
   /** Runs `work` in the next turn. */
   call(work: () => void): void;
 }

@@ -6,6 +6,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import { DirectDns } from '../../src/names/direct-dns.ts';
+import { PeerNames } from '../../src/names/peer-names.ts';
+
+/** Resolves names through `direct` alone, which also stands in for the system's resolver. */
+export const namesFrom = (direct: DirectDns): PeerNames =>
+  new PeerNames(direct, async (host) => (await direct.find(host)).addresses);
 
 const POD = {
   'resolv.conf': 'search shop.svc.cluster.test cluster.test\noptions ndots:5\n',

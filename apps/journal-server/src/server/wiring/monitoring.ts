@@ -18,10 +18,10 @@ import { QuotaWatch } from '../alarms/quota-watch.ts';
 import { endpointRoutes } from '../health/endpoints.ts';
 import type { HttpRoute } from '../health/http.ts';
 import type { Feature, ServerMember } from '../member.ts';
-import { registerEntryCounts } from '../metrics/entry-counts.ts';
+import { registerEntryCounts } from '../outcomes/entry-counts.ts';
 import { watched } from '../metrics/metric-kinds.ts';
-import { countOverview, type CountSources } from '../metrics/overview-counts.ts';
-import { OverviewMetrics } from '../metrics/overview-metrics.ts';
+import { countOverview, type CountSources } from '../outcomes/overview-counts.ts';
+import { OverviewMetrics } from '../outcomes/overview-metrics.ts';
 import type { ClientPort } from './client-port.ts';
 
 /** `endpoints` are the routes of the metrics port. */

@@ -6,7 +6,9 @@
  */
 import type { NodeId } from '../../core/types.ts';
 import { describeStatus } from '../describe-status.ts';
-import type { NodeLoop } from '../node-loop.ts';
+import type { StateComparison } from '../comparison/state-comparison.ts';
+import type { LeaderJobs } from '../leadership/leader-jobs.ts';
+import type { NodeParts } from '../node-parts.ts';
 import type { RaftStatus } from '../status.ts';
 import { Durations } from './durations.ts';
 import {
@@ -22,6 +24,11 @@ import { redundancyOf, type Redundancy } from './redundancy.ts';
 import { STALLED_MS, storageProblems } from './storage-problems.ts';
 import { isRaftError } from '../errors.ts';
 
+interface MonitoredNode<Result> extends NodeParts<Result> {
+  readonly comparison: StateComparison<Result>;
+  readonly jobs: LeaderJobs;
+}
+
 const CHECK_MS = 1_000;
 /** Kubernetes waits one second for a probe by default. */
 const TIMEOUT_MS = 800;
@@ -32,7 +39,7 @@ const keyOf = ({ key, message }: Problem): string => key ?? message;
 const distinct = (texts: readonly string[]): readonly string[] => [...new Set(texts)];
 
 export class HealthMonitor<Result> implements ProblemList {
-  readonly #loop: NodeLoop<Result>;
+  readonly #loop: MonitoredNode<Result>;
   readonly #sources: ProblemSource[];
   #host: ProblemHost = { optionNames: { members: 'bootstrap', founding: 'bootstrap' }, explainsCalls: true };
   readonly #durations = new Durations<string>();
@@ -50,7 +57,7 @@ export class HealthMonitor<Result> implements ProblemList {
   /** When the state machine was last idle or made progress, and when `onStall` is due. */
   #progress = { index: 0, atMs: 0, dueMs: STALLED_MS };
 
-  constructor(loop: NodeLoop<Result>) {
+  constructor(loop: MonitoredNode<Result>) {
     this.#loop = loop;
     this.#tickedAt = loop.options.clock.now();
     this.#sources = [

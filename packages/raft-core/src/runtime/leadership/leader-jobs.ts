@@ -8,10 +8,10 @@
 import type { Term } from '../../core/types.ts';
 import { describeError, isRaftError } from '../errors.ts';
 import type { Problem, ProblemList } from '../health/problem.ts';
-import type { NodeLoop } from '../node-loop.ts';
+import type { NodeParts } from '../node-parts.ts';
 
 type Work = (leadership: { readonly signal: AbortSignal; readonly term: Term }) => unknown;
-type Node = Pick<NodeLoop<unknown>, 'options' | 'reads' | 'events' | 'wake'> & {
+type Node = Pick<NodeParts<unknown>, 'options' | 'reads' | 'events' | 'wake'> & {
   readonly monitor: Pick<ProblemList, 'report'> & { readonly isOutvoted: boolean };
   readonly applyWorker: { readonly appliedTerm: Term };
 };

@@ -3,7 +3,7 @@ import { entrySeq, type EntryType } from '@pact-journal/journal-state';
 import type { Registry } from 'prom-client';
 import { stepOf } from '../../loki/index.ts';
 import type { ServerMember } from '../member.ts';
-import { counted } from './metric-kinds.ts';
+import { counted } from '../metrics/metric-kinds.ts';
 
 export function registerEntryCounts(registry: Registry, machine: ServerMember['machine']): void {
   const byType = new Map<EntryType, { entries: number; steps: number }>();
