@@ -58,6 +58,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   'rollout pause': ['rollout pause rollout-131'],
   'rollout resume': ['rollout resume rollout-131'],
   'rollout abort': ['rollout abort rollout-131 -m "jobs are slower"'],
+  'rollout acknowledge': ['rollout acknowledge 140 -m "we keep the old driver"'],
   'policy get': ['policy get ml-training'],
   'policy set': ['policy set ml-training --set two_person_approval=true'],
   'policy evaluate': ['policy evaluate commit --vcluster ml-training'],
