@@ -164,5 +164,5 @@ test('status names emergencies and waiting approvals', async () => {
   await printed('set kernel vm.swappiness 1 --vcluster lab --author ann --role pact-ops-lab');
   const status = await printed('status');
   expect(status).toMatch(/^emergency of node login10 since .*: fans$/mu);
-  expect(status).toMatch(/^approval \d+ waits: .* lab by ann$/mu);
+  expect(status).toMatch(/^approval \d+ waits: .* lab by ann, since [\d-]{10} [\d:]{8}$/mu);
 });
