@@ -1,4 +1,5 @@
 /** The steps of a rollout (`StepRollout`). Each one appends an entry. */
+import { canonicalJson } from '../canonical.ts';
 import { JournalStateError } from '../errors.ts';
 import { mapKinds } from '../parse/delta.ts';
 import { sizeLimits } from '../parse/sizes.ts';
@@ -154,7 +155,9 @@ export function stepRollout(tables: Tables, command: StepRollout): Appended {
 /** Under the older rules, a drained node without a recorded result reverts at once. The entry shows which rule applies. */
 function withKept({ rules }: Tables, reached: ActiveRollout['reached'], step: RolloutStep): RolloutStep {
   if (step.step !== 'undo' || rules < RULES_FOR_OPEN_CHANGES) return step;
-  return [...reached.values()].some(({ drains }) => drains) ? { kept: 'reboot', ...step } : step;
+  if (![...reached.values()].some(({ drains }) => drains)) return step;
+  // The log hashes the fields in the order given, so they must be sorted.
+  return JSON.parse(canonicalJson({ kept: 'reboot', ...step })) as RolloutStep;
 }
 
 /** A node must get all changes of a shared reboot at once, or it could reboot without some of them. */

@@ -1,4 +1,5 @@
 /** Scripted nodes that follow several rollouts, and write down what their users would notice. Each tick is one second. */
+import { canonicalJson } from '../../src/canonical.ts';
 import {
   decideRollout,
   fieldsOfDuty,
@@ -135,6 +136,7 @@ export class Fleet {
   readonly #verdicts = new Map<number, RolloutVerdict>();
   #known = new WeakMap<ActiveRollout, ReturnType<Fleet['affectedBy']>>();
   #leaderSinceMs: number;
+  #checkedEntries = 0;
 
   constructor(names: string, rules: number | 'newest' = 'newest') {
     this.fixture = new JournalFixture({ sha256, rules });
@@ -217,7 +219,21 @@ export class Fleet {
     this.fixture.advance(seconds);
     for (let [quiet, left] = [0, 300]; quiet < 5; quiet = this.tick() ? 0 : quiet + 1)
       if ((left -= 1) === 0) throw new Error('the leader keeps writing entries');
+    this.#checkNewEntries();
     return this;
+  }
+
+  /** `verify` rejects the hash of an entry whose fields were not stored in sorted order. */
+  #checkNewEntries() {
+    for (
+      const { journal } = this.fixture;
+      this.#checkedEntries < journal.entryCount;
+      this.#checkedEntries += 1
+    ) {
+      const entry = journal.entry(this.#checkedEntries);
+      const json = JSON.stringify(entry);
+      if (json !== canonicalJson(entry)) throw new Error(`an entry is not canonical: ${json}`);
+    }
   }
 
   status(id: number) {
