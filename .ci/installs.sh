@@ -7,6 +7,7 @@ source=$(realpath "$2")
 project=$(mktemp -d)
 server=
 trap '[ -z "$server" ] || { kill "$server"; wait; }; rm -rf "$project"' EXIT
+trap 'echo "failed: installs.sh, line $LINENO: $BASH_COMMAND"' ERR
 cd "$project"
 export npm_config_audit=false npm_config_fund=false
 
@@ -18,7 +19,9 @@ case $1 in
       npm install --prefix "$project/only/$name" "$libraries/$name"/*.tgz
       (cd "only/$name" && node --eval "require('@pact-journal/$name')")
     done
-    [ "$(npm ls --prefix only/raft-core --all --parseable | grep -c node_modules)" = 1 ]
+    # The folder of raft-core also has a storage and a transport. The package itself needs neither.
+    npm install --prefix "$project/only/core" "$libraries"/raft-core/pact-journal-raft-core-*.tgz
+    [ "$(npm ls --prefix only/core --all --parseable | grep -c node_modules)" = 1 ]
     [ ! -e only/raft/node_modules/@pact-journal/journal-state ]
     [ -z "$(find only -name binding.gyp)" ]
     npm install --prefix "$project/only/cli" "$libraries"/journal-cli/*.tgz
