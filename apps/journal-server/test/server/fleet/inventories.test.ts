@@ -99,6 +99,26 @@ it('a member that gets a report before the earlier ones ends with the same row',
   expect(other.get('n1')).toEqual(table.get('n1'));
 });
 
+it('members agree on the time of a version, whichever reports one of them has missed', () => {
+  const choices = ['ssl 1', 'ssl 2', 'ssl 1\nzlib 1', 'zlib 1'];
+  const send = (from: InventoryTable, to: InventoryTable) =>
+    [...from.pages(['n1'])].forEach((page) => to.mergePage(page));
+  for (let history = 0; history < 4 ** 3; history += 1)
+    for (let heard = 0; heard < 2 ** 3; heard += 1) {
+      const [first, second] = [new InventoryTable(), new InventoryTable()];
+      const lists = [...[0, 2, 4].map((shift) => choices[(history >> shift) & 3] ?? ''), 'ssl 1'];
+      for (const [at, installed] of lists.entries()) {
+        report('n1', at + 1, { installed }, first);
+        if ((heard >> at) & 1) send(first, second);
+      }
+      send(second, first);
+      send(first, second);
+      const since = lists.findLastIndex((list) => !list.includes('ssl 1')) + 2;
+      for (table of [first, second])
+        expect(versions(), lists.join()).toEqual([`n1 current ${String(since)}`]);
+    }
+});
+
 it('limits the history of a node, and never claims too early a time', () => {
   const lines: string[] = [];
   for (let hour = 1; hour <= 60; hour += 1)
