@@ -30,6 +30,7 @@ import { addKindArgument, reserveOption } from '../../kinds.ts';
 import { isFileTable, type SiteKind } from '@pact-journal/journal-state/internal/effect';
 import { fileFieldsWith } from '@pact-journal/journal-state/internal/commands';
 import { stagedFile } from '../../site/staged.ts';
+import { unlessDenied } from '../../connection/endpoint-errors.ts';
 
 interface SetFlags extends ChangeFlags, Table {
   readonly type?: string;
@@ -154,11 +155,12 @@ async function completedFile(
 ): Promise<StateDelta> {
   const only = (file: object): StateDelta => checkedDelta({ files: [file] }, `files ${item.key}`);
   // An author can have the permission to commit, but not to read.
-  const waiting = await stagedFile(journal, scope, item.key).catch(() => undefined);
+  const waiting = await unlessDenied(stagedFile(journal, scope, item.key));
   const isEdit =
     item.value === null && !('type' in (item.spec ?? {})) && (flags.mode ?? flags.owner) !== undefined;
   if (waiting === undefined && !isEdit) return only(item);
-  if ((await presentFiles(journal, scope, item.key).catch(() => [item])).some(Boolean)) return only(item);
+  if (((await unlessDenied(presentFiles(journal, scope, item.key))) ?? [item]).some(Boolean))
+    return only(item);
   return only(
     waiting
       ? wholeItem('files', item, { ...waiting, set_by: entrySeq(0) })
