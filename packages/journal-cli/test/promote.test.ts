@@ -142,6 +142,6 @@ test('a mount with a password is refused, and one with a file of credentials is 
   ];
   const { code, stderr } = await run(mount('username=lab,password2=correct'));
   expect(code).toBe(4);
-  expect(stderr).toContain('the mount "/lab" contains a password');
+  expect(stderr).toContain('mounts /lab: contains a password');
   await done(mount('credentials=/etc/lab.credentials'));
 });

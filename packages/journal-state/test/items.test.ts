@@ -64,11 +64,23 @@ it.each([
   ['/etc/pact/updates', '', {}, 'updates adopt'],
   ['/etc/pact/variables/password-of-user-ada', 'plain', {}, 'openssl passwd'],
   ['/etc/pact/variables/list', '[', { syntax: 'json' }, 'expected JSON'],
+  ['/etc/pact/variables/deep', '['.repeat(300) + ']'.repeat(300), { syntax: 'json' }, '256 levels'],
   ['/etc/motd', '{{node.nme}}', { template: true }, 'did you mean {{node.name}}'],
 ] as const)('submit reads the content of %s', (path, text, spec, advice) => {
   const { fixture } = start();
   const files = { [path]: { value: fixture.storeContent(text), spec } };
   expect(() => fixture.submit(aCommit(ml, { files }))).toThrow(advice);
+});
+
+it.each([
+  'credentials=/etc/lab',
+  'secretfile=/etc/ceph/key',
+  'guest,password=',
+  'password_stdin',
+  'user=ada',
+])('the mount option %s is no password', (options) => {
+  const mounts = { '/lab': { value: '//nas/lab', spec: { fs_type: 'cifs', options } } };
+  expect(start(true).fixture.submit(aCommit(ml, { mounts }))).toBe(0);
 });
 
 it('a host list is not the name of a node', () => {

@@ -78,3 +78,33 @@ test.each(['gateway 10.0.0.254', 'dns=10.0.0.2 10.0.0.3', 'gw=10.0.0.2 up'])(
     );
   },
 );
+
+test.each([
+  ['//nas/lab', 'user=ada,password=hunter2'],
+  ['//nas/lab', 'username=ada%hunter2'],
+  ['mon:/', 'name=admin,secret=hunter2'],
+  ['https://ada:hunter2@nas/dav', 'ro'],
+])('the password in the mount of %s with %s is refused everywhere', async (value, options) => {
+  await startJournal();
+  const values = { mounts: { '/lab': { value, spec: { fs_type: 'cifs', options } } } };
+  const [entry, refusal] = [aCommit(scope, values), 'mounts /lab: contains a password'];
+  expect(() => new JournalFixture().submit(entry)).toThrow(refusal);
+  const change = { groups: [], moves: [], values: [{ scope, state_delta: aDelta(values) }] };
+  for (const request of [{ entry }, { change, author: anIdentity() }])
+    await expect(client.submit(request, { dryRun: true })).rejects.toThrow(refusal);
+  expect(await pact(`set mounts /lab ${value} --type cifs --options ${options} --vcluster a`, 4)).toContain(
+    refusal,
+  );
+  const site = `[vclusters.a.mounts."/lab"]\nsource = "${value}"\ntype = "cifs"\noptions = "${options}"\n`;
+  await expect(apply(site)).rejects.toThrow(refusal);
+});
+
+test('a broken Liquid template passes neither a dry run nor a strict test', async () => {
+  await startJournal();
+  const [fixture, text] = [new JournalFixture({ rules: 'newest', strict: true }), '{% if node.name %}'];
+  await client.storeContent(Buffer.from(text), anIdentity());
+  const spec = { template: true, syntax: 'liquid' } as const;
+  const entry = aCommit(scope, { files: { '/a': { value: fixture.storeContent(text), spec } } });
+  await expect(client.submit({ entry }, { dryRun: true })).rejects.toThrow('not closed');
+  expect(() => fixture.submit(entry)).toThrow('not checked');
+});

@@ -20,7 +20,7 @@ export {
 export { contentRuleOf, fileSpecOf, problemOfPattern } from '../items/files.ts';
 export { CHECK_OPTION, FstabLine } from '../items/fstab-line.ts';
 export { omissionOfSysctl, pathOfSysctl } from '../items/kernel.ts';
-export { missingInMount, omissionOfMount } from '../items/mounts.ts';
+export { missingInMount, omissionOfMount, PASSWORD_IN_MOUNT } from '../items/mounts.ts';
 export {
   ATTRIBUTES,
   attributesIn,

@@ -1,4 +1,5 @@
 /** The rules for a declared file, and for the contents of the paths that nodes parse. */
+import { TOO_DEEP, tooDeepAt } from '../internal/nesting.ts';
 import type { DeltaItem, FileSpec } from '../types.ts';
 import type { EffectiveItem } from '../view.ts';
 import { accountAt, isPasswordHash, PASSWORDS, problemOfAccountFile } from './accounts.ts';
@@ -63,6 +64,7 @@ function problemOfUpdates(content: Uint8Array): string | undefined {
 }
 
 export function problemOfJson(content: Uint8Array): string | undefined {
+  if (tooDeepAt(content) !== undefined) return `the JSON ${TOO_DEEP}`;
   try {
     return void JSON.parse(textIn(content).trim());
   } catch {

@@ -16,6 +16,15 @@ const isCapturedFromSystem = ({ where, options }: FstabLine): boolean =>
 /** The kernel knows only lowercase types. FUSE has any subtype after a dot. */
 const FILE_SYSTEM = /^(?:[a-z\d][a-z\d_-]*(?:\.\S+)?)?$/u;
 
+/** The options with which cifs, ceph and FUSE programs take a password or a key. Samba also reads `user=NAME%PASSWORD`. */
+const PASSWORD_OPTION =
+  /^(?:(?:[\w.-]*(?:passw(?:or)?d2?|passphrase|secret(?:_?key)?|token)|pass)=|user(?:name)?=[^%]+%)./iu;
+const PASSWORD_IN_URL = /:\/\/[^\s/:@]+:[^\s/@]+@/u;
+
+export const PASSWORD_IN_MOUNT =
+  'contains a password, and everybody who can read the configuration would see it: ' +
+  'name a file in its options, such as credentials=PATH, and store that file with --allow-secret';
+
 const excessOf = (unit: string): string | undefined =>
   unit.length > NAME_BYTES_MAX ? 'the path is too long for the name of a unit' : undefined;
 
@@ -37,7 +46,9 @@ export function omissionOfMount(mount: FstabLine): string | undefined {
 
 /** Returns why a mount is malformed, or undefined. A change without a type can belong to swap, whose key is no path. */
 export function mistakeInMount({ action, key, value, spec }: DeltaItem): string | undefined {
-  const { what, type } = new FstabLine(key, spec === undefined ? { value } : { value, spec });
+  const { options, what, type } = new FstabLine(key, spec === undefined ? { value } : { value, spec });
+  if (PASSWORD_IN_URL.test(what) || options.some((option) => PASSWORD_OPTION.test(option)))
+    return PASSWORD_IN_MOUNT;
   if (!type.split(',').every((each) => FILE_SYSTEM.test(each)))
     return `type: expected a type of file system such as "nfs", but found ${JSON.stringify(type)}`;
   if (value === null) return undefined;

@@ -27,6 +27,8 @@ export interface KnownContents {
   has(hash: string): boolean;
   /** Returns undefined if a dry run has sent only the hash, or if the key of a secret is missing. */
   read(hash: string): Uint8Array | undefined;
+  /** Returns what is wrong with a Liquid template. The parser belongs to boot-files, so a fixture lacks it. */
+  parseLiquid?(content: Uint8Array): Steps<string | undefined>;
 }
 
 const ANY_CONTENTS: KnownContents = { has: isContentHash, read: () => undefined };
@@ -48,7 +50,7 @@ export function* validationSteps(subject: NewChange, contents = ANY_CONTENTS): S
   for (const [kind, item] of itemsIn(newValuesOf(subject))) {
     const name = `${kind} ${item.key}`;
     const isDeclared = item.action === 'Add' || item.action === 'Modify';
-    const content = kind === 'files' && isDeclared ? judgeContent(item, contents) : {};
+    const content = kind === 'files' && isDeclared ? yield* judgeContent(item, contents) : {};
     const missing = kind === 'mounts' && 'entry' in subject ? missingInMount(item) : undefined;
     const mistake = mistakeInItem(kind, item) ?? missing ?? content.mistake;
     if (mistake !== undefined) return { mistake: `${name}: ${mistake}`, warnings: [] };
@@ -123,18 +125,17 @@ function omissionOfItem(kind: DeltaKind, item: DeltaItem): string | undefined {
   return DECIDED_BY_THE_UNIT.has(stateOf(value)) ? undefined : omissionOfService(key, value);
 }
 
-/** Liquid has no rule here, because only boot-files has its parser. */
-function ruleOf(item: DeltaItem): ContentRule | undefined {
+function ruleOf(item: DeltaItem): ContentRule | 'liquid' | undefined {
   const { syntax, template } = fileSpecOf(item);
-  if (template === true) return syntax === 'liquid' ? undefined : templateProblem;
+  if (template === true) return syntax === 'liquid' ? syntax : templateProblem;
   if (item.key === COMMAND_LINE_PATH) return problemOfCommandLine;
   return contentRuleOf(item.key) ?? (syntax === 'json' ? problemOfJson : undefined);
 }
 
-function judgeContent(
+function* judgeContent(
   item: DeltaItem,
   contents: KnownContents,
-): Partial<Record<'mistake' | 'omission' | 'unchecked', string | undefined>> {
+): Steps<Partial<Record<'mistake' | 'omission' | 'unchecked', string | undefined>>> {
   if (item.value === null) return {};
   if (!contents.has(item.value)) {
     const missing = 'the journal does not have the content of this file: store it first';
@@ -144,6 +145,10 @@ function judgeContent(
   if (rule === undefined || contents === ANY_CONTENTS) return {};
   const content = contents.read(item.value);
   if (content === undefined) return { unchecked: 'its content cannot be read here' };
+  if (rule === 'liquid')
+    return contents.parseLiquid
+      ? { mistake: yield* contents.parseLiquid(content) }
+      : { unchecked: 'test a Liquid template with loadSite() of @pact-journal/site-config/testing' };
   if (rule === problemOfCommandLine) return { omission: rule(content) };
   // Parsing it in one step would delay the leader's heartbeats.
   if (content.length > FILE_CONTENT_SIZE_BYTES_MAX) return { unchecked: 'its content is larger than 1 MiB' };

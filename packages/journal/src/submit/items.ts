@@ -1,4 +1,5 @@
 /** Applies the validator of journal-state to a submitted change. */
+import { ignoredWordSteps, problemSteps } from '@pact-journal/boot-files/internal/translation';
 import { authorOf, type JournalState } from '@pact-journal/journal-state';
 import { validationSteps } from '@pact-journal/journal-state/internal/items';
 import { validationError } from '../rpc/grpc-status.ts';
@@ -17,6 +18,12 @@ export async function checkItems(
     validationSteps(command.type === 'CommitChange' ? command : { entry }, {
       has: (hash) => contents.has(hash) || stored.has(hash),
       read: (hash) => contents.get(hash)?.content ?? stored.read(hash),
+      *parseLiquid(content) {
+        return (
+          (yield* problemSteps(content, { syntax: 'liquid', template: true })) ??
+          (yield* ignoredWordSteps(content))
+        );
+      },
     }),
   );
   if (mistake === undefined) return warnings;

@@ -1,7 +1,7 @@
 /** Checks the nodes and the mounts in the commands of clients. */
 import { status } from '@grpc/grpc-js';
 import { changesConfiguration, type JournalCommand } from '@pact-journal/journal-state';
-import { missingInMount } from '@pact-journal/journal-state/internal/items';
+import { missingInMount, PASSWORD_IN_MOUNT } from '@pact-journal/journal-state/internal/items';
 import { mistakeInNodeNames } from '@pact-journal/journal-state/internal/names';
 import { RpcError } from '@pact-journal/rpc-server';
 import { hasSecret } from '@pact-journal/host-capture/internal/secrets';
@@ -28,9 +28,6 @@ export function checkMounts(command: JournalCommand): void {
     const missing = missingInMount(item);
     if (missing !== undefined) throw refused(missing);
     if (hasSecret(`${value ?? ''} ${mount?.source ?? ''} ${mount?.options ?? ''}`))
-      throw refused(
-        'contains a password, and everybody who can read the configuration would see it: ' +
-          'name a file in its options, such as credentials=PATH, and store that file with --allow-secret',
-      );
+      throw refused(PASSWORD_IN_MOUNT);
   }
 }

@@ -1,6 +1,6 @@
 /** Applies the validator of journal-state to values that can still have ranges of addresses. */
 import { DELTA_KINDS, type DeltaItem, type DeltaKind, type StateDelta } from '@pact-journal/journal-state';
-import { mistakeInItem } from '@pact-journal/journal-state/internal/items';
+import { mistakeInItem, PASSWORD_IN_MOUNT } from '@pact-journal/journal-state/internal/items';
 import { SiteConfigError } from '../errors.ts';
 import { endsOfRanges } from '../plan/interfaces.ts';
 
@@ -24,8 +24,10 @@ export function checkWellFormed(delta: StateDelta, name?: string, warn?: (text: 
         const problem = mistakeInItem(kind, each);
         if (problem === undefined) continue;
         const text = `${file}${kind} ${item.key}: ${problem}`;
-        if (warn === undefined || mistakeInItem(kind, withValidName(kind, each)) !== undefined)
-          throw new SiteConfigError('invalidInput', text);
+        const wasAccepted =
+          problem === PASSWORD_IN_MOUNT || mistakeInItem(kind, withValidName(kind, each)) === undefined;
+        if (warn === undefined || !wasAccepted)
+          throw new SiteConfigError(problem === PASSWORD_IN_MOUNT ? 'looksSecret' : 'invalidInput', text);
         warn(text);
       }
     }
