@@ -108,7 +108,8 @@ function checkEntry(ledger: Ledger, entry: Entry): void {
   const isTwin = (other: Entry): boolean =>
     other.message === entry.message &&
     tagOf(other) === tag &&
-    JSON.stringify([other.scope, other.state_delta]) === JSON.stringify([scope, entry.state_delta]);
+    JSON.stringify([other.scope, other.state_delta, other.change]) ===
+      JSON.stringify([scope, entry.state_delta, entry.change]);
   demand(!ledger.model.entries.some(isTwin), `a change is in the log twice: entry ${sequence}`);
 }
 
