@@ -84,10 +84,26 @@ export class RolloutCalls {
     action: 'pause' | 'resume' | 'abort' | 'acknowledge',
     author: Identity,
     message?: string,
-    revision?: string,
   ): Promise<EntryReceipt> {
-    const request = { sequence, action, author: identityToWire(author), message, revision };
+    const request = { sequence, action, author: identityToWire(author), message };
     return await this.#calls.write('steering a rollout', rollouts.steerRollout, request, {}, entryReceiptOf);
+  }
+
+  /** Sends all that the site of a change declares. Returns the entry that records it, if one was needed. @internal */
+  async confirmSite(
+    sequence: number,
+    author: Identity,
+    wanted: string,
+    revision?: string,
+  ): Promise<number | undefined> {
+    const request = { sequence, action: 'acknowledge', author: identityToWire(author), revision, wanted };
+    return await this.#calls.write(
+      'recording a site',
+      rollouts.steerRollout,
+      request,
+      {},
+      (answer) => answer.receipt && answer.sequence,
+    );
   }
 
   /** Returns whether each site is in effect, and the changes that need a person. */

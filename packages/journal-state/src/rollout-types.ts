@@ -99,6 +99,8 @@ export interface RolloutStep {
   readonly survey?: Survey;
   /** For `pause`: a check has an unknown result that a person must accept. */
   readonly unknown?: true;
+  /** For `acknowledge`: all that the site declares, as the JSON of a change. It is empty if the site is too large. @internal */
+  readonly wanted?: string;
 }
 
 /** These steps record the progress of nodes in a rolling plan. docs/internals/rollouts.md explains them. @internal */

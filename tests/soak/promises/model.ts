@@ -52,6 +52,7 @@ export interface Entry {
     readonly id?: number;
     /** Only an `apply` without changes acknowledges with this. */
     readonly revision?: string;
+    readonly wanted?: string;
     /** Nodes can keep the values after this step. */
     readonly kept?: string;
     readonly failures?: readonly { readonly nodes: readonly string[] }[];

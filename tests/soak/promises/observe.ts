@@ -116,7 +116,7 @@ function checkEntry(ledger: Ledger, entry: Entry): void {
 function checkReferences({ ledger, site }: Run, entry: Entry): void {
   const { entry_type, parent, rollout, sequence } = entry;
   const { entries, failed } = ledger.model;
-  if (rollout?.step === 'acknowledge' && rollout.revision === undefined) {
+  if (rollout?.step === 'acknowledge' && (rollout.revision ?? rollout.wanted) === undefined) {
     demand(failed.includes(rollout.id ?? -1), `an acknowledged change has not failed: entry ${sequence}`);
     ledger.count('acknowledgements');
   }

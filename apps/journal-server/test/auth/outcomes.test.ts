@@ -1,6 +1,6 @@
 /** The views of changes show each reader only what the roles allow. */
 import { writeFileSync } from 'node:fs';
-import { status } from '@grpc/grpc-js';
+import { Metadata, status } from '@grpc/grpc-js';
 import { journal, scopeToWire } from '@pact-journal/journal-proto';
 import { beforeAll, expect, test } from 'vitest';
 import { People } from '../support/people.ts';
@@ -36,11 +36,13 @@ async function abortedSite(who: string, name: string, vclusters: readonly string
       path,
       [
         `name = "${name}"`,
+        // The nodes are already assigned, so the journal records the whole site.
+        ...vclusters.map((each) => `vclusters.${each}.nodes = "${each}1"`),
         ...vclusters.map((each) => `vclusters.${each}.kernel.vm.${name}_${each} = ${value}`),
       ].join('\n'),
     );
   write(1);
-  await run(who, `apply ${path} -m ${name}-first`, 0);
+  expect(await run(who, `apply ${path} -m ${name}-first`, 0)).not.toContain('cannot update');
   write(2);
   const id = (await newest()) + 1;
   await run(who, `apply ${path} --rollout 1,100% -m ${name}-second`, 0);
@@ -49,7 +51,7 @@ async function abortedSite(who: string, name: string, vclusters: readonly string
 }
 
 beforeAll(async () => {
-  cluster = await SecuredCluster.start();
+  cluster = await SecuredCluster.start({ computeNodes: ['lab1'] });
   people = await People.of(cluster, ROLES);
   for (const name of ['lab', 'hidden']) await run('admin', `node assign ${name}1 ${name} --create`, 0);
   failed.own = await abortedSite('owner', 'hiddensite', ['hidden']);
@@ -64,13 +66,22 @@ beforeAll(async () => {
 
 /** Returns the raw responses as text, or the name of the error. */
 async function call(
-  who: keyof typeof ROLES,
+  who: keyof typeof ROLES | 'node',
   { path }: { readonly path: string },
   request = Buffer.of(),
 ): Promise<string> {
-  const client = clientOf(cluster.only.grpc, cluster.channel());
+  const client = clientOf(
+    cluster.only.grpc,
+    cluster.channel(who === 'node' ? cluster.identity('node-lab1/client') : {}),
+  );
   return await client
-    .makeServerStreamRequest(path, (bytes: Buffer) => bytes, String, request, await cluster.as(...ROLES[who]))
+    .makeServerStreamRequest(
+      path,
+      (bytes: Buffer) => bytes,
+      String,
+      request,
+      who === 'node' ? new Metadata() : await cluster.as(...ROLES[who]),
+    )
     .toArray()
     .then(
       (all) => all.join(),
@@ -127,6 +138,23 @@ test('the global log has only the notes about readable changes', async () => {
     expect(await run('viewer', line, 0)).not.toContain('hidden');
 });
 
+test('the certificate of a node reads no notes about other virtual clusters', async () => {
+  const { getEntry, listEntries } = journal.ConfigServiceDefinition;
+  expect(await call('node', listEntries)).not.toMatch(/hidden|DENIED|UNAUTH/u);
+  const global = Buffer.from(listEntries.requestSerialize({ scope: scopeToWire('Global') }));
+  expect(await call('node', listEntries, global)).not.toContain('hidden');
+  for (let sequence = await newest(); sequence >= 0; sequence -= 1)
+    expect(await call('node', getEntry, Buffer.from(getEntry.requestSerialize({ sequence })))).not.toContain(
+      'hidden',
+    );
+});
+
+test('only an administrator reads the items in the record of a site', async () => {
+  expect(await run('admin', 'log --json', 0)).toContain('"wanted"');
+  for (const scope of ['', ' --global', ' --vcluster lab --inherited'])
+    expect(await run('viewer', `log --json${scope}`, 0)).not.toContain('"wanted"');
+});
+
 test('only an administrator lists the writes', async () => {
   const { listWrites } = journal.ChangeServiceDefinition;
   expect(await call('admin', listWrites)).toContain('hiddensite_hidden');
@@ -156,4 +184,19 @@ test('an acknowledgement needs the right to make the whole change', async () => 
   await run('owner', `rollout acknowledge ${failed.own}`, 0);
   await expect.poll(metrics).toContain('pact_changes_troubled{trouble="reverted"} 1');
   expect(await metrics()).not.toMatch(/hidden1|-second|vm\./u);
+});
+
+test('an operator records only readable scopes, and can retire its own site', async () => {
+  const { steerRollout } = journal.RolloutServiceDefinition;
+  const send = (site: object) => {
+    const request = journal.SteerRolloutRequest.create({
+      action: 'acknowledge',
+      sequence: failed.own,
+      wanted: JSON.stringify(site),
+    });
+    return call('owner', steerRollout, Buffer.from(steerRollout.requestSerialize(request)));
+  };
+  expect(await send({ moves: [{ from: null, nodes: ['lab1'], to: 'lab' }] })).toBe('PERMISSION_DENIED');
+  await send({});
+  expect(await run('owner', 'status', 0)).not.toContain('hiddensite');
 });

@@ -43,7 +43,7 @@ test('a commit follows the previous configuration entry, and a rollback keeps it
   await pact('emergency start --node n1 -m test');
   await pact('set kernel vm.b 1 --global --now');
   await pact('set kernel vm.b 2 --global --now --parent 2');
-  expect((await entries()).map(({ parent = '-' }) => parent).join(' ')).toBe('- 0 1 2 - 1 5 - 6 2');
+  expect((await entries()).map(({ parent = '-' }) => parent).join(' ')).toBe('- 0 1 2 - 1 5 - - 6 2');
 });
 
 test('the log of each scope has its part of a change to several', async () => {

@@ -1,9 +1,7 @@
 /** The answer of `status` to "is my site in effect?". */
-import { restoreFrom } from '@pact-journal/journal-state/testing';
-import { toEnd } from '@pact-journal/journal-state/internal/config';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { client, journal, newest, pact, running, startJournal } from '../intent/requests.ts';
-import { apply, finish } from './site.ts';
+import { answer, apply, finish } from './site.ts';
 
 const KEYS = '/etc/ssh/authorized_keys/root';
 const NODES = 'complete = true\n[vclusters.a]\nnodes = "n[1-2]"\nkernel.vm.s = 1\n';
@@ -15,27 +13,6 @@ beforeEach(async () => {
   await startJournal();
   await apply(FIRST, '--now');
 });
-
-/** Also checks that a member which has just started finds the same troubles. */
-async function answer(): Promise<string> {
-  const { changes, sites } = await client.changes.rollouts.overview();
-  const facts = {
-    nodes: new Map(),
-    nowMs: Date.now(),
-    partOf: <Entry>(entry: Entry) => entry,
-    verdictOf: () => undefined,
-  };
-  expect(toEnd(restoreFrom(journal.state.snapshot()).review.changes.overview(facts)).changes).toEqual(
-    changes,
-  );
-  return [
-    ...sites.flatMap(({ in_effect, node_count, others }) => [
-      `${in_effect}/${node_count}`,
-      ...others.map(({ names, reason }) => `${names} ${reason}`),
-    ]),
-    ...changes.map(({ trouble }) => `alert: ${trouble}`),
-  ].join(', ');
-}
 
 test('follows a good revision, and names the nodes that are off', async () => {
   expect(await pact('status')).toContain(
@@ -65,7 +42,7 @@ describe('a reverted revision', () => {
     await journal.pass(100 * 24 * 60);
     expect(await answer()).toBe(REVERTED);
     expect(await pact('status')).toMatch(
-      /change 6 is not in effect: reverted.*acknowledge 6.*not removed: a line of \/etc\/ssh/su,
+      /change 7 is not in effect: reverted.*acknowledge 7.*not removed: a line of \/etc\/ssh/su,
     );
   });
 
@@ -78,16 +55,16 @@ describe('a reverted revision', () => {
   test('is settled by a return to the previous revision, but not by its plan', async () => {
     await apply(FIRST, '--plan');
     expect(await answer()).toBe(REVERTED);
-    expect(await apply(FIRST)).toContain('matches the journal again');
+    expect(await apply(FIRST)).toContain('records this revision');
     expect(await answer()).toBe('2/2');
-    expect(await apply(FIRST)).not.toContain('matches the journal again');
+    expect(await apply(FIRST)).not.toContain('records this revision');
   });
 
   test('loses only its alert if it is acknowledged', async () => {
-    for (const other of ['5', '7', '99']) await pact(`rollout acknowledge ${other}`, 4);
-    await pact('rollout acknowledge 6 -m later');
+    for (const other of ['5', '8', '99']) await pact(`rollout acknowledge ${other}`, 4);
+    await pact('rollout acknowledge 7 -m later');
     expect(await answer()).toBe('0/2, n[1-2] reverted');
-    expect(await pact('show 6')).toContain('acknowledges change 6: later');
+    expect(await pact('show 7')).toContain('acknowledges change 7: later');
   });
 
   test("is not settled by another tenant's use of its name", async () => {
@@ -151,7 +128,7 @@ test('a command that replaces a waiting value overrides the site, until the site
 test('a revision waits for its approval, and is reported when that expires', async () => {
   await pact('policy set a --set two_person_approval=true');
   await apply(SECOND);
-  expect(await pact('status')).toMatch(/2 waiting \(n\[1-2\]\): for approval 7, since /u);
+  expect(await pact('status')).toMatch(/2 waiting \(n\[1-2\]\): for approval 8, since /u);
   await journal.pass(8 * 24 * 60);
   expect(await answer()).toBe('0/2, n[1-2] reverted, alert: reverted');
 });
@@ -179,7 +156,7 @@ test('a command that a person aborts is no trouble, and a reverted one is forgot
 test('a request that the site has withdrawn is no trouble', async () => {
   await pact('policy set a --set two_person_approval=true');
   await apply(SECOND);
-  expect(await apply(FIRST)).toContain('policy deny 7');
+  expect(await apply(FIRST)).toContain('policy deny 8');
   expect(await answer()).toBe('2/2');
   await journal.pass(8 * 24 * 60);
   expect(await answer()).toBe('2/2');
@@ -199,7 +176,7 @@ test('the rollback of a value that the site has adopted reverts the site', async
   await pact('set kernel vm.s 2 --vcluster a --now');
   await apply(FIRST.replace('complete = true\n', '').replace('vm.s = 1', 'vm.s = 2'));
   expect(await answer()).toBe('2/2');
-  await pact('rollback --change 6 --now');
+  await pact('rollback --change 7 --now');
   expect(await answer()).toBe('0/2, n[1-2] reverted');
 });
 
@@ -208,7 +185,7 @@ test.each([
   ['vm.other', '2/2'],
 ])("with another command's rollout of %s on a canary, it is %s", async (key, expected) => {
   await pact(`set kernel ${key} 2 --vcluster a`);
-  await journal.step(6, 'wave', ['n1']);
+  await journal.step(7, 'wave', ['n1']);
   expect(await answer()).toBe(expected);
 });
 

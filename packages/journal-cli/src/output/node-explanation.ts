@@ -15,10 +15,18 @@ export const explain = (journal: JournalClient, node: string): Promise<Explanati
   journal.fleet.explain(node).catch(ifUnimplemented(undefined));
 
 /** Returns the fields that `--json` adds to a node. It has no times that change with each call. */
-export function explanationJson({ condition, reason, groups, emergencies, keys }: Explanation): object {
+export function explanationJson({
+  condition,
+  reason,
+  groups,
+  emergencies,
+  keys,
+  since,
+}: Explanation): object {
   return {
     condition,
     condition_reason: reason,
+    waiting_since: since,
     groups,
     emergencies: emergencies.map(({ startedAt, ...rest }) => ({ ...rest, started_at: startedAt })),
     special_keys: keys.map(({ kind, key, origin, setBy, expiresAt }) => ({
@@ -29,13 +37,16 @@ export function explanationJson({ condition, reason, groups, emergencies, keys }
   };
 }
 
+export const sinceWords = (since: string | undefined): string =>
+  since === undefined ? '' : `, since ${formatTime(since)}`;
+
 export function explanationFields(
   out: Output,
   explanation: Explanation,
 ): readonly (readonly [string, string])[] {
-  const { condition, reason, heardAgoMs: agoMs, emergencies } = explanation;
+  const { condition, reason, heardAgoMs: agoMs, emergencies, since } = explanation;
   return [
-    ['condition', reason === '' ? condition : `${condition}: ${inSiteWords(reason)}`],
+    ['condition', reason === '' ? condition : `${condition}: ${inSiteWords(reason)}${sinceWords(since)}`],
     ...(agoMs === undefined
       ? []
       : [['last contact', agoMs === 0 ? 'connected' : `${formatSpan(agoMs)} ago`] as const]),

@@ -22,7 +22,7 @@ import { fittingEntries } from '../input/entry-sized.ts';
 import { entryStep, type CommitReason } from './commit-plan.ts';
 import { downgradeWarnings } from './downgrades.ts';
 import { describedBy, planRequests, type DryRun, type Requests, type Step } from './requests.ts';
-import { printContained, Sender } from './sender.ts';
+import { printContained, Sender, type StepReceipt } from './sender.ts';
 import { addRolloutOptions, checkRolloutFlags, optionsOf, type RolloutFlags } from './rollout.ts';
 import { addWaitOptions, waitForNodes, type WaitFlags } from './wait.ts';
 
@@ -88,7 +88,7 @@ export interface CheckedChange extends Requests {
   readonly running?: readonly number[];
   readonly hasPackages?: boolean;
   /** Runs between the commit and the wait. */
-  readonly finish?: () => Promise<void>;
+  readonly finish?: (receipts: readonly StepReceipt[]) => Promise<void>;
   /** Prints what follows the plan or the commit. */
   readonly remark?: () => void;
 }
@@ -129,7 +129,7 @@ export async function carryOut(
   try {
     if (whole && (planned?.rollout ?? planned?.containedIn) !== undefined) await sender.sendAll([whole]);
     else await (change.commit?.(sender) ?? sender.sendAll(steps));
-    await change.finish?.();
+    await change.finish?.(sender.receipts);
     change.remark?.();
   } finally {
     sender.report();

@@ -99,6 +99,14 @@ export async function changedPolicies(
   return changed;
 }
 
+/** Returns the fields that a site declares, and those that it returns to their defaults. */
+export function wantedFields({ policies }: Site, changes: readonly ChangedPolicy[]): readonly PolicyFields[] {
+  const wanted = new Map(policies);
+  for (const { changed } of changes)
+    wanted.set(changed.vcluster_id, { ...wanted.get(changed.vcluster_id), ...changed.fields });
+  return Array.from(wanted, ([vcluster_id, fields]) => ({ fields: { ...fields }, vcluster_id }));
+}
+
 /** Everyone who can read a policy can plan its change, so a plan only warns. A journal without authentication has no roles. */
 export async function policyRightWarnings(
   journal: Pick<JournalClient, 'whoAmI'>,

@@ -10,13 +10,19 @@ import {
 } from '@pact-journal/journal-state/internal/commands';
 import { inSiteWords } from '@pact-journal/journal-state/internal/effect';
 import type { NewFiles, Site } from '@pact-journal/site-config/internal/files';
-import { nameOfKey, planSite, type Plan, type Present } from '@pact-journal/site-config/internal/plan';
+import {
+  nameOfKey,
+  planSite,
+  wholeSite,
+  type Plan,
+  type Present,
+} from '@pact-journal/site-config/internal/plan';
 import { CliError } from '../errors.ts';
 import type { Checkout } from './checkout.ts';
 import { checkConflicts, replacedBy } from './conflicts.ts';
 import { leftoverNotes } from './leftovers.ts';
 import { ownGroups } from './own-groups.ts';
-import { changedPolicies, type ChangedPolicy } from './policies.ts';
+import { changedPolicies, wantedFields, type ChangedPolicy } from './policies.ts';
 import { all, hasSites, levelOf, readPresent } from './present.ts';
 import { isStrict, nameOf, rolloutsWith, stagedEntries, withStaged } from './staged.ts';
 import { withTtls } from './temporary.ts';
@@ -44,6 +50,8 @@ interface SitePlan {
   readonly warnings: readonly string[];
   /** Warns of the nodes that will not get an item of the site. Pass `wanted` with complete items. */
   readonly overrides: (plan: Plan) => readonly string[];
+  /** Returns all that the site declares. Pass `wanted` with complete items. */
+  readonly whole: (plan: Plan) => Plan;
 }
 
 export async function sitePlanOf(
@@ -147,6 +155,10 @@ export async function sitePlanOf(
         { ...plan, parts: [...underWay, ...plan.parts] },
         site,
       ),
+    whole: (plan) => ({
+      ...wholeSite(site, expected, options, plan),
+      policies: wantedFields(site, policies),
+    }),
     intent: base < 0 ? intent : { ...intent, base },
     notes: prune || isComplete ? [] : leftoverNotes(site, expected, wanted),
   };

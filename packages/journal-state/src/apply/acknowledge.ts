@@ -1,4 +1,4 @@
-/** The step `acknowledge`: a person accepts that a change has ended without its commit. It changes no configuration. */
+/** The step `acknowledge`: a person accepts that a change has ended without its commit, or `apply` records a site. It changes no configuration. */
 import { JournalStateError } from '../errors.ts';
 import type { Tables } from '../tables/tables.ts';
 import { appendSpecial, type Appended } from './append.ts';
@@ -17,7 +17,7 @@ function hasFailed(tables: Tables, sequence: number): boolean {
 /** The named entry must contain the whole change, because the author's rights are checked against it. @throws JournalStateError */
 export function checkAcknowledgement(
   tables: Tables,
-  { author, rollout: { id, revision } }: StepRollout,
+  { author, rollout: { id, wanted, revision = wanted } }: StepRollout,
 ): void {
   checkHistory(tables, author);
   const isValid =
@@ -37,10 +37,10 @@ export function checkAcknowledgement(
 export function acknowledge(tables: Tables, command: StepRollout): Appended {
   checkAcknowledgement(tables, command);
   const { author, rollout } = command;
-  const { id, reason, revision } = rollout;
+  const { id, reason, wanted, revision = wanted } = rollout;
   const message =
     revision === undefined
       ? `acknowledges change ${String(id)}${reason ? `: ${reason}` : ''}`
-      : `applies the site of change ${String(id)} again, without changes`;
+      : `records what the site of change ${String(id)} declares`;
   return appendSpecial(tables, { ...NOTE, author, message }, { rollout });
 }

@@ -224,7 +224,8 @@ const FEATURES: readonly Feature[] = [
     'acknowledge a change',
     (command) =>
       command.type === 'StepRollout' &&
-      (command.rollout.step === 'acknowledge' || command.rollout.revision !== undefined),
+      (command.rollout.step === 'acknowledge' ||
+        (command.rollout.revision ?? command.rollout.wanted) !== undefined),
   ),
   feature(16, 'replace parts of open rollouts', (command) => 'supersedes' in command),
   feature(

@@ -42,7 +42,15 @@ export interface TroubledChange extends ChangeSummary {
 }
 
 /** Why a node lacks the newest revision of a site. If several apply, the first one counts. */
-export const GAP_REASONS = ['reverted', 'overridden', 'failed', 'off', 'drifted', 'waiting'] as const;
+export const GAP_REASONS = [
+  'reverted',
+  'overridden',
+  'failed',
+  'off',
+  'drifted',
+  'waiting',
+  'unchecked',
+] as const;
 
 export interface SiteGap {
   readonly reason: (typeof GAP_REASONS)[number];
@@ -56,8 +64,6 @@ export interface SiteStatus {
   readonly revision?: ChangeSummary | undefined;
   /** A later `apply` has found nothing to change. */
   readonly confirmed?: { readonly at: string; readonly git_version?: string | undefined } | undefined;
-  /** The journal does not declare what the site last asked for. An `apply` without changes ends that too, and so must be recorded. */
-  readonly is_unmet: boolean;
   readonly node_count: number;
   readonly in_effect: number;
   readonly others: readonly (SiteGap & { readonly count: number; readonly names: string })[];

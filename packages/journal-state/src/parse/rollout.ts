@@ -5,6 +5,7 @@ import { arrayOf, objectOf, textOf, type Parser } from './object.ts';
 import type { JournalCommand, NewConfigEntry, VClusterPolicy } from '../types.ts';
 import type { RollingPlan, RolloutFailure, RolloutPlan, RolloutStep, Survey } from '../rollout-types.ts';
 import { isNodeStep, NODE_STEPS } from './step-in.ts';
+import { WANTED_SIZE_BYTES_MAX, wantedIn } from './wanted.ts';
 import { parseWaves } from './waves.ts';
 
 /** The output of a node has at most this many characters of ASCII. */
@@ -103,6 +104,11 @@ export const parseRolloutStep: Parser<RolloutStep> = objectOf<Omit<RolloutStep, 
     }),
   ),
   unknown: flag,
+  wanted: optional((json, path) => {
+    const text = textOf(WANTED_SIZE_BYTES_MAX)(json, path);
+    wantedIn(text, path);
+    return text;
+  }),
 });
 
 /** Returns what a command does with rollouts, which need version 6 of the rules, or undefined. */

@@ -30,10 +30,12 @@ export function undoMessage({ failures = [], id, reason = 'aborted' }: RolloutSt
   return `${rolloutName(id)} undone: ${reason}${outputs.join('')}`;
 }
 
-/** Returns a wave or its undoing without the names and outputs of other nodes. Returns other entries as they are. */
+/** Returns a wave or its undoing without the names and outputs of other nodes, and the record of a site without its items. */
 export function stepIn(entry: ConfigEntry, scope: Scope): ConfigEntry {
   const { rollout: whole } = entry;
   if (whole === undefined || whole.step === 'start') return entry;
+  const { wanted, ...bare } = whole;
+  if (wanted !== undefined) return { ...entry, rollout: bare };
   if (whole.step === 'reboot' || whole.step === 'revert' || isNodeStep(whole.step))
     return { ...entry, rollout: { id: whole.id, step: whole.step }, scope };
   if ((whole.step !== 'wave' && whole.step !== 'undo') || entry.scope === 'Global') return entry;

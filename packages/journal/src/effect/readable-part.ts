@@ -23,7 +23,9 @@ export function readablePart(
   const { access, journal } = context;
   const canRead: CanRead = (item) => access.canRead(caller, readingTargets(item, journal()), action);
   if (access.canRead(caller, [{ kind: 'everything' }])) return entry;
-  if (canRead(entry)) return isForeignNote(entry, caller, context) ? undefined : entry;
+  if (isForeignNote(entry, caller, context)) return undefined;
+  // The record of a site is global, but has items of all its scopes.
+  if (canRead(entry)) return entry.rollout?.step === 'acknowledge' ? stepIn(entry, 'Global') : entry;
   if (caller.kind !== 'user') return undefined;
   if (entry.change !== undefined) {
     const change = partOfChange(entry.change, canRead, context);
@@ -34,13 +36,13 @@ export function readablePart(
   return nodes.length === 0 ? undefined : { ...stepIn(entry, 'Global'), scope: scopeOfNodes(nodes) };
 }
 
-/** Steps such as a pause, an abort or an acknowledgement are stored as global. A user gets them only with a part of their change. */
+/** Steps such as a pause, an abort or an acknowledgement are stored as global. A caller gets them only with a part of their change. */
 export function isForeignNote(
   { change, rollout, scope }: ConfigEntry,
   caller: Caller,
   context: Context,
 ): boolean {
-  if (caller.kind !== 'user' || scope !== 'Global' || change !== undefined) return false;
+  if (scope !== 'Global' || change !== undefined) return false;
   const first = rollout && rollout.step !== 'start' ? context.journal().entry(rollout.id) : undefined;
   return first !== undefined && readablePart(first, caller, context) === undefined;
 }

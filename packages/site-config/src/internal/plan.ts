@@ -17,3 +17,4 @@ export { omissionsOf, rehearse, type Omission, type Rehearsal } from '../plan/re
 export { addressConflicts } from '../plan/addresses.ts';
 export { accountAt } from '@pact-journal/boot-files/internal/translation';
 export { overridesOf, type Override } from '../plan/overrides.ts';
+export { wholeSite } from '../plan/whole-site.ts';

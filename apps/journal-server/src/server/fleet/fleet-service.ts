@@ -14,6 +14,7 @@ import { outputFilter, type OutputFilter } from '../secrets/node-output.ts';
 import { conditionOf } from './condition.ts';
 import type { Contacts } from '../boots/contacts.ts';
 import { NODES_PER_STEP, nodesAfter, Fleet, type FleetFacts } from './fleet.ts';
+import { waitingSince } from './waiting-since.ts';
 import type { Feature, ServerMember } from '../member.ts';
 
 const methods = journal.FleetServiceDefinition;
@@ -33,7 +34,13 @@ function fleetService(
   return {
     listConditions: rpc.unary(methods.listConditions, async (request, { caller }) =>
       runWithPauses(
-        conditions(await fleet.all(), request, readableBy(caller, context), outputFilter(caller, context)),
+        conditions(
+          state(),
+          await fleet.all(),
+          request,
+          readableBy(caller, context),
+          outputFilter(caller, context),
+        ),
       ),
     ),
     explainNode: rpc.unary(methods.explainNode, async (request, { caller }) => {
@@ -45,8 +52,10 @@ function fleetService(
       const { facts, silentMembers } = await fleet.one({ ...summary, ...state().reports.of(nodeId) });
       const includesNode = (scope: Scope): boolean =>
         scope === 'Global' || ('Node' in scope ? scope.Node === nodeId : scope.VCluster === vcluster_id);
+      const verdict = conditionOf(facts, undefined, outputFilter(caller, context));
       return {
-        ...conditionOf(facts, undefined, outputFilter(caller, context)),
+        ...verdict,
+        since: waitingSince(state(), facts, verdict),
         heardAgoMs: facts.contact?.agoMs,
         silentMembers: [...silentMembers],
         groups: [...state().inventory.groupsOf(nodeId)],
@@ -67,6 +76,7 @@ function fleetService(
 }
 
 function* conditions(
+  state: JournalState,
   { nodes, silentMembers }: FleetFacts,
   { nodeIds, withinMs, after }: journal.ListConditionsRequest,
   isReadable: Readable | undefined,
@@ -82,8 +92,10 @@ function* conditions(
       continue;
     const verdict = conditionOf(facts, withinMs, filter);
     const key = `${verdict.condition} ${verdict.reason}`;
-    const same = found.get(key) ?? { ...verdict, nodeIds: [] };
+    const same: journal.NodesInCondition = found.get(key) ?? { ...verdict, nodeIds: [] };
     found.set(key, same);
+    const since = waitingSince(state, facts, verdict);
+    if (since !== undefined && since <= (same.since ?? since)) same.since = since;
     same.nodeIds.push(Node);
     if ((count += 1) < NODES_PER_MESSAGE) continue;
     next = Node;

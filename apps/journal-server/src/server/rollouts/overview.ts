@@ -1,10 +1,11 @@
 /** Adds what the members have seen of the nodes to the journal's view of sites and changes. Only the leader has all of it. */
 import type { Caller } from '@pact-journal/journal-auth/internal/access';
-import { entrySeq, type JournalState } from '@pact-journal/journal-state';
+import type { JournalState } from '@pact-journal/journal-state';
 import type { ChangeOverview, SiteGap } from '@pact-journal/journal-state/internal/effect';
 import { readableBy, readablePart, runWithPauses } from '@pact-journal/journal/internal/member';
 import { conditionOf, type NodeFacts } from '../fleet/condition.ts';
 import type { Fleet } from '../fleet/fleet.ts';
+import { waitingSince } from '../fleet/waiting-since.ts';
 import type { ServerMember } from '../member.ts';
 import type { RolloutDriver } from './rollout-driver.ts';
 
@@ -19,16 +20,8 @@ const REASONS = { outdated: 'waiting', silent: 'off', drifted: 'drifted', failed
 function gapOf(facts: NodeFacts, state: JournalState): SiteGap | undefined {
   const { condition, reason: detail } = conditionOf({ ...facts, heldBy: undefined });
   if (condition === 'current') return undefined;
-  const since =
-    condition === 'outdated' && facts.version >= 0
-      ? state.entry(entrySeq(facts.version))?.timestamp
-      : undefined;
-  // A node reports a postponed change as a difference too, and later commits do not move that time.
-  return {
-    reason: REASONS[condition],
-    detail,
-    since: condition === 'silent' ? undefined : (facts.summary.drift?.since ?? since),
-  };
+  const since = waitingSince(state, facts, { condition, reason: detail }) ?? facts.summary.drift?.since;
+  return { reason: REASONS[condition], detail, since: condition === 'silent' ? undefined : since };
 }
 
 /** Without a caller, it returns everything. */

@@ -1,4 +1,5 @@
 /** RolloutService: starts, steers and shows staged rollouts. */
+import { status as grpcStatus } from '@grpc/grpc-js';
 import { changeIn } from '@pact-journal/journal-auth/internal/roles';
 import { fromJson, identityFromWire, journal, toJson } from '@pact-journal/journal-proto';
 import {
@@ -6,6 +7,7 @@ import {
   entrySeq,
   foldNames,
   parseNewEntry,
+  type Change,
   type Identity,
   type JournalCommand,
   type JournalState,
@@ -28,6 +30,7 @@ import {
   withLimits,
   type ServiceMethods,
 } from '@pact-journal/journal/internal/member';
+import { RpcError } from '@pact-journal/rpc-server';
 import type { ChangeWaits } from '../boots/change-waits.ts';
 import type { NodeFacts } from '../fleet/condition.ts';
 import type { Contacts } from '../boots/contacts.ts';
@@ -45,6 +48,7 @@ import { overview } from './overview.ts';
 const methods = withLimits(journal.RolloutServiceDefinition, {
   previewRollout: { size: 'largest' },
   startRollout: { size: 'largest' },
+  steerRollout: { size: 'largest' },
 });
 const ENDED_MAX = 100;
 const STEPS: ReadonlyMap<string, 'pause' | 'resume' | 'undo' | 'acknowledge'> = new Map([
@@ -100,23 +104,43 @@ export function rolloutService(
           : state().review.wantsApproval(command.change);
       return { refusal: '', wantsApproval };
     }),
-    steerRollout: rpc.write(methods.steerRollout, (request, { requestId, author: proven, caller }) => {
+    steerRollout: rpc.write(methods.steerRollout, async (request, { requestId, author: proven, caller }) => {
       const { action, message, revision, sequence: id } = request;
       const step = STEPS.get(action);
       if (step === undefined) throw invalid('action: must be pause, resume, abort or acknowledge');
       const author = proven ?? identityFromWire(request.author);
+      const site = step === 'acknowledge' ? request.wanted : undefined;
+      // A follower can lack the newest revisions of the site.
+      const elsewhere = site === undefined ? undefined : context.whoLeads();
+      if (elsewhere !== undefined) throw elsewhere;
       // The caller's roles were checked against this entry. If it is not applied yet, it could be in any scope.
       if (id >= state().entryCount) {
         const reason = `${rolloutName(id)} does not exist`;
         throw validationError({ type: 'ValidationError', code: 'rolloutChanged', reason });
       }
+      // The response would otherwise confirm a guess about another scope.
+      const authorize = (change: Change): void => {
+        if (readableBy(caller, context)?.({ change, scope: 'Global' }) === false)
+          throw new RpcError(
+            grpcStatus.PERMISSION_DENIED,
+            'the site has scopes that you are not allowed to read',
+          );
+      };
+      const wanted =
+        site === undefined
+          ? undefined
+          : await runWithPauses(state().review.changes.recordOf(id, author.role, site, authorize));
+      if (site !== undefined && wanted === undefined) return { receipt: undefined, sequence: id };
       const hasNames = caller.kind === 'user' && context.featureLevel() >= RULES_FOR_LONG_HISTORIES;
       const reason = `aborted by ${(hasNames ? caller.name : undefined) ?? author.principal}${message ? `: ${message}` : ''}`;
       const words = step === 'acknowledge' && {
         ...(message && { reason: message }),
         ...(revision !== undefined && { revision }),
       };
-      const rollout = step === 'undo' ? { id, reason, step } : { id, ...words, step };
+      const rollout =
+        step === 'undo'
+          ? { id, reason, step }
+          : { id, ...words, step, ...(wanted !== undefined && { wanted }) };
       return submit({ author, rollout, type: 'StepRollout' }, requestId);
     }),
     listRollouts: rpc.leader(methods.listRollouts, async ({ sequence, ended }, { caller }) => {

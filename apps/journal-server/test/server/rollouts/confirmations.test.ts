@@ -167,7 +167,8 @@ it('a subscriber has a change only after a boot, and cannot take part in a rollo
   expect((await attempt('set kernel vm.swappiness 2 --vcluster d --wait')).stdout).toContain(
     'd1: needs reboot',
   );
-  await shows('node show d1', 'changed since its boot');
+  await shows('node show d1', 'changed since its boot, since 20');
+  await shows('node status d1', '(changed since its boot), since 20');
   const mount = 'set mounts /a tmpfs --type tmpfs --vcluster d --plan --options';
   await shows(`${mount} nosuid`, 'd1: the Rust agent cannot use options such as nosuid');
   expect(await pact(`${mount} nofail`)).not.toContain('Rust agent');

@@ -196,19 +196,22 @@ export async function apply(
   const [before, after] =
     steps.length === 0 ? [policies.map((each) => each.wanted), []] : aroundValues(policies);
   await setPolicies(before);
-  // The site does not match yet if it has left items behind, or if a rollout still carries a part of it.
-  if (
-    steps.length + remarks.notes.length + running.length === 0 &&
-    flags.dryRun !== true &&
-    level >= RULES_FOR_OPEN_CHANGES
-  )
-    await confirmSite(context, journal, site.id, wordsOf(flags).author, intent && gitVersionOf({ intent }));
   await carryOut(context, journal, way, {
     planned,
     contents,
     waitsForAll: running.length === 0,
     running,
-    finish: () => setPolicies(after),
+    finish: async (receipts) => {
+      await setPolicies(after);
+      if (site.id === undefined || level < RULES_FOR_OPEN_CHANGES) return;
+      await confirmSite(context, journal, {
+        id: site.id,
+        author: wordsOf(flags).author,
+        whole: () => remarks.whole(rehearsal.plan),
+        gitVersion: intent && gitVersionOf({ intent }),
+        change: receipts.findLast(({ index }) => index !== undefined)?.sequence,
+      });
+    },
     steps,
     commit: (sender) => sender.sendAll(steps, false),
     plan: () => {

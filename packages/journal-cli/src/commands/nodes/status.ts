@@ -1,5 +1,6 @@
 /** `pact-journal node status`: shows how many nodes have booted, and which ones need attention. */
 import type { JournalClient } from '@pact-journal/journal-client';
+import type { journal as wire } from '@pact-journal/journal-proto';
 import { foldNames } from '@pact-journal/journal-state';
 import type { Command } from 'commander';
 import { withJournal } from '../../connection/journal.ts';
@@ -7,7 +8,7 @@ import type { CliContext } from '../../context.ts';
 import { requireNodes } from '../../input/known-nodes.ts';
 import { expandNodes, NODES_HELP, parseNodes } from '../../input/nodes.ts';
 import { parseSince } from '../../input/parse.ts';
-import { warnAboutSilentMembers } from '../../output/node-explanation.ts';
+import { sinceWords, warnAboutSilentMembers } from '../../output/node-explanation.ts';
 import { formatCount } from '../../output/tables.ts';
 import { addWatchOption, printOrWatch, type WatchFlags } from '../../output/watching.ts';
 import { inSiteWords } from '@pact-journal/journal-state/internal/effect';
@@ -26,6 +27,8 @@ interface FleetStatus {
   readonly conditions: readonly {
     readonly condition: string;
     readonly reason: string;
+    /** When the longest wait among these nodes began. */
+    readonly since: string | undefined;
     readonly count: number;
     readonly nodes: string;
   }[];
@@ -67,7 +70,7 @@ async function readStatus(
   since: Date | undefined,
 ): Promise<FleetStatus> {
   const withinMs = since && Math.max(0, Date.now() - since.getTime());
-  const found = new Map<string, { readonly condition: string; readonly reason: string; nodeIds: string[] }>();
+  const found = new Map<string, wire.NodesInCondition>();
   const wanted = new Set(nodeIds);
   const silent = new Set<number>();
   for await (const { nodes, silentMembers } of journal.fleet.conditions({
@@ -77,7 +80,8 @@ async function readStatus(
     for (const id of silentMembers) silent.add(id);
     for (const each of nodes) {
       const key = `${each.condition} ${each.reason}`;
-      const same = found.get(key) ?? { condition: each.condition, reason: each.reason, nodeIds: [] };
+      const same: wire.NodesInCondition = found.get(key) ?? { ...each, nodeIds: [] };
+      same.since = [same.since, each.since].sort()[0];
       for (const id of each.nodeIds) if (wanted.size === 0 || wanted.has(id)) same.nodeIds.push(id);
       if (same.nodeIds.length > 0) found.set(key, same);
     }
@@ -89,9 +93,10 @@ async function readStatus(
     total,
     booted: total - missing.length,
     missing: foldNames(missing),
-    conditions: all.map(({ condition, reason, nodeIds: ids }) => ({
+    conditions: all.map(({ condition, reason, since: began, nodeIds: ids }) => ({
       condition,
       reason,
+      since: began,
       count: ids.length,
       nodes: foldNames(ids),
     })),
@@ -105,10 +110,10 @@ function printStatus(context: CliContext, status: FleetStatus): void {
   if (globals.json) return out.json(status);
   const { total, booted, conditions } = status;
   out.line(`${formatCount(booted)} of ${formatCount(total)} booted`);
-  for (const { condition, reason, count, nodes } of conditions) {
+  for (const { condition, reason, count, nodes, since } of conditions) {
     const number = formatCount(count).padStart(formatCount(total).length);
     out.line(
-      `  ${number} ${condition.padEnd(8)}  ${nodes}${reason === '' ? '' : `  (${inSiteWords(reason)})`}`,
+      `  ${number} ${condition.padEnd(8)}  ${nodes}${reason === '' ? '' : `  (${inSiteWords(reason)})`}${sinceWords(since)}`,
     );
   }
   if (conditions.filter(({ condition }) => condition === 'silent').length > 1)

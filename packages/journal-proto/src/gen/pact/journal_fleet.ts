@@ -49,6 +49,8 @@ export interface NodesInCondition {
   reason: string;
   /** The names of the nodes. */
   nodeIds: string[];
+  /** If they wait: when the longest wait began. */
+  since?: string | undefined;
 }
 
 /** The node to explain. */
@@ -75,6 +77,8 @@ export interface ExplainNodeResponse {
   emergencies: NodeEmergency[];
   /** The keys in effect that come from the node or its groups, or that have a TTL. */
   keys: SpecialKey[];
+  /** If the node waits: when that began. */
+  since?: string | undefined;
 }
 
 /** An emergency of a node, of its virtual cluster, or of all nodes. */
@@ -444,7 +448,7 @@ export const ListConditionsResponse: MessageFns<ListConditionsResponse> = {
 };
 
 function createBaseNodesInCondition(): NodesInCondition {
-  return { condition: "", reason: "", nodeIds: [] };
+  return { condition: "", reason: "", nodeIds: [], since: undefined };
 }
 
 export const NodesInCondition: MessageFns<NodesInCondition> = {
@@ -457,6 +461,9 @@ export const NodesInCondition: MessageFns<NodesInCondition> = {
     }
     for (const v of message.nodeIds ?? []) {
       writer.uint32(26).string(v!);
+    }
+    if (message.since !== undefined) {
+      writer.uint32(34).string(message.since);
     }
     return writer;
   },
@@ -498,6 +505,14 @@ export const NodesInCondition: MessageFns<NodesInCondition> = {
             message.nodeIds.push(reader.string());
             continue;
           }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.since = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -518,6 +533,7 @@ export const NodesInCondition: MessageFns<NodesInCondition> = {
     message.condition = object.condition ?? "";
     message.reason = object.reason ?? "";
     message.nodeIds = object.nodeIds?.map((e) => e) || [];
+    message.since = object.since ?? undefined;
     return message;
   },
 };
@@ -578,7 +594,16 @@ export const ExplainNodeRequest: MessageFns<ExplainNodeRequest> = {
 };
 
 function createBaseExplainNodeResponse(): ExplainNodeResponse {
-  return { condition: "", reason: "", heardAgoMs: undefined, silentMembers: [], groups: [], emergencies: [], keys: [] };
+  return {
+    condition: "",
+    reason: "",
+    heardAgoMs: undefined,
+    silentMembers: [],
+    groups: [],
+    emergencies: [],
+    keys: [],
+    since: undefined,
+  };
 }
 
 export const ExplainNodeResponse: MessageFns<ExplainNodeResponse> = {
@@ -607,6 +632,9 @@ export const ExplainNodeResponse: MessageFns<ExplainNodeResponse> = {
     }
     for (const v of message.keys ?? []) {
       SpecialKey.encode(v!, writer.uint32(58).fork()).join();
+    }
+    if (message.since !== undefined) {
+      writer.uint32(66).string(message.since);
     }
     return writer;
   },
@@ -690,6 +718,14 @@ export const ExplainNodeResponse: MessageFns<ExplainNodeResponse> = {
             message.keys.push(SpecialKey.decode(reader, reader.uint32()));
             continue;
           }
+          case 8: {
+            if (tag !== 66) {
+              break;
+            }
+
+            message.since = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -714,6 +750,7 @@ export const ExplainNodeResponse: MessageFns<ExplainNodeResponse> = {
     message.groups = object.groups?.map((e) => e) || [];
     message.emergencies = object.emergencies?.map((e) => NodeEmergency.fromPartial(e)) || [];
     message.keys = object.keys?.map((e) => SpecialKey.fromPartial(e)) || [];
+    message.since = object.since ?? undefined;
     return message;
   },
 };

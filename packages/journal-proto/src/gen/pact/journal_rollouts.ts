@@ -82,7 +82,14 @@ export interface SteerRolloutRequest {
     | string
     | undefined;
   /** For `acknowledge`: the change's site was applied again, and nothing differed. Its Git commit, or empty. */
-  revision?: string | undefined;
+  revision?:
+    | string
+    | undefined;
+  /**
+   * For `acknowledge`: all that the change's site declares, as the JSON of a change. It is `{}` for an empty site, and empty for one that
+   * is too large. If the site's changes already add up to this, nothing is appended, and the response has no receipt.
+   */
+  wanted?: string | undefined;
 }
 
 /** The appended entry. */
@@ -508,7 +515,7 @@ export const PreviewRolloutResponse: MessageFns<PreviewRolloutResponse> = {
 };
 
 function createBaseSteerRolloutRequest(): SteerRolloutRequest {
-  return { sequence: 0, action: "", author: undefined, message: undefined, revision: undefined };
+  return { sequence: 0, action: "", author: undefined, message: undefined, revision: undefined, wanted: undefined };
 }
 
 export const SteerRolloutRequest: MessageFns<SteerRolloutRequest> = {
@@ -527,6 +534,9 @@ export const SteerRolloutRequest: MessageFns<SteerRolloutRequest> = {
     }
     if (message.revision !== undefined) {
       writer.uint32(42).string(message.revision);
+    }
+    if (message.wanted !== undefined) {
+      writer.uint32(50).string(message.wanted);
     }
     return writer;
   },
@@ -584,6 +594,14 @@ export const SteerRolloutRequest: MessageFns<SteerRolloutRequest> = {
             message.revision = reader.string();
             continue;
           }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.wanted = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -608,6 +626,7 @@ export const SteerRolloutRequest: MessageFns<SteerRolloutRequest> = {
       : undefined;
     message.message = object.message ?? undefined;
     message.revision = object.revision ?? undefined;
+    message.wanted = object.wanted ?? undefined;
     return message;
   },
 };

@@ -1,12 +1,16 @@
 /** Queries about whole changes, from their request to their outcome. Begin here. docs/internals/changes.md has the design. */
+import { utf8Exceeds } from '../../canonical.ts';
 import type { ChangeOverview, ChangeSummary, FinalState } from '../../effect/change-words.ts';
 import type { ChangePart } from '../../parse/change-parts.ts';
 import type { Matches, Steps } from '../../steps.ts';
 import type { Tables } from '../../tables/tables.ts';
-import type { ConfigEntry } from '../../types.ts';
+import type { Change, ConfigEntry } from '../../types.ts';
 import type { Shortlist } from '../scan.ts';
-import { changeIdOf, firstEntries, isFoldedStep, outcomeIn } from './identity.ts';
-import { SiteClaims } from './overrides.ts';
+import { changeIdOf, firstEntries, isFoldedStep, outcomeIn, siteIn } from './identity.ts';
+import { WANTED_SIZE_BYTES_MAX, wantedIn } from '../../parse/wanted.ts';
+import { SiteComparison } from './comparison.ts';
+import { SiteWants } from './site-wants.ts';
+import type { ComparedSites } from './unmet.ts';
 import { overviewOf, type OverviewFacts } from './overview.ts';
 import { RecentChanges } from './recent.ts';
 import { courseOf, summaryOfChange } from './summary.ts';
@@ -15,11 +19,13 @@ import { writesOf } from './writes.ts';
 export class ChangeQueries {
   readonly #tables: Tables;
   readonly #recent: RecentChanges;
-  #scanned: { readonly version: string; readonly claims: SiteClaims } | undefined;
+  readonly #wants: SiteWants;
+  #scanned: (Pick<ComparedSites, 'comparisons'> & { readonly version: string }) | undefined;
 
   constructor(tables: Tables) {
     this.#tables = tables;
     this.#recent = new RecentChanges(tables);
+    this.#wants = new SiteWants(tables, this.#recent);
   }
 
   /** See `changeIdOf`. */
@@ -77,7 +83,7 @@ export class ChangeQueries {
 
   /** Returns false if `overview` needs no facts about nodes. */
   *hasSites(): Steps<boolean> {
-    yield* this.#claims();
+    yield* this.#recent.update();
     return this.#recent.sites.size > 0;
   }
 
@@ -86,20 +92,56 @@ export class ChangeQueries {
       ...facts,
       tables: this.#tables,
       recent: this.#recent,
-      claims: yield* this.#claims(),
+      wants: this.#wants,
+      ...(yield* this.#compare()),
     });
   }
 
-  *#claims(): Steps<SiteClaims> {
+  /**
+   * Returns what to record after an `apply` of the site of change `id`, or undefined if the journal already has the right picture.
+   * @throws JournalStateError if `wanted` is malformed
+   */
+  *recordOf(
+    id: number,
+    role: string,
+    wanted: string,
+    authorize: (whole: Change) => void,
+  ): Steps<string | undefined> {
+    const whole = wantedIn(wanted);
+    if (whole !== undefined) authorize(whole);
     yield* this.#recent.update();
-    const revisions = Array.from(this.#recent.sites.values(), ({ confirmed, newest }) =>
-      Math.max(confirmed, newest),
-    );
-    const version = [this.#tables.scopes.digest.toString(), ...revisions].join();
-    if (this.#scanned?.version === version) return this.#scanned.claims;
-    const claims = new SiteClaims(this.#tables, this.#recent, this.#scanned?.claims);
-    yield* claims.scan();
-    this.#scanned = { version, claims };
-    return claims;
+    yield* this.#wants.update();
+    const site = this.#recent.siteEntries.get(id) ?? siteIn(this.#tables.entries.get(id)) ?? '';
+    if (!(yield* this.#wants.needsRecord(site, role, whole))) return undefined;
+    if (wanted !== '' && !utf8Exceeds(wanted, WANTED_SIZE_BYTES_MAX)) return wanted;
+    return this.#wants.sites.get(site)?.recorded === undefined ? undefined : '';
+  }
+
+  *#compare(): Steps<ComparedSites> {
+    const { approvals, entries, groups, nodes, rollouts, scopes } = this.#tables;
+    const entryCount = entries.length;
+    yield* this.#recent.update();
+    // Reports of nodes are the most frequent entries, and change nothing here.
+    const version = [
+      entries.changes.length,
+      entries.ofType('PolicyUpdate').length,
+      entries.ofType('PendingApproval').length,
+      [...approvals.all()].length,
+      rollouts.active.size,
+      scopes.digest,
+      groups.revision,
+      nodes.rosterRevision,
+      this.#recent.siteEntries.size,
+    ].join();
+    yield* this.#wants.update();
+    if (this.#scanned?.version === version) return { ...this.#scanned, entryCount };
+    const comparisons = new Map<string, SiteComparison>();
+    for (const [name, { wants }] of [...this.#wants.sites]) {
+      const comparison = new SiteComparison(this.#tables, name);
+      yield* comparison.scan(wants);
+      comparisons.set(name, comparison);
+    }
+    this.#scanned = { comparisons, version };
+    return { comparisons, entryCount };
   }
 }

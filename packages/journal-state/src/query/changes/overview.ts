@@ -1,11 +1,5 @@
 /** Answers "is my site in effect?". `status`, the console and the metrics all use this. */
-import {
-  GAP_REASONS,
-  type ChangeOverview,
-  type SiteGap,
-  type SiteStatus,
-  type TroubledChange,
-} from '../../effect/change-words.ts';
+import type { ChangeOverview, SiteGap, SiteStatus, TroubledChange } from '../../effect/change-words.ts';
 import { foldNames } from '../../parse/fold-names.ts';
 import { rolloutName } from '../../parse/step-in.ts';
 import { nodesSeeing } from '../../policy/reach.ts';
@@ -17,10 +11,11 @@ import type { Tables } from '../../tables/tables.ts';
 import { msToTimestamp, timestampToMs } from '../../timestamp.ts';
 import type { Change, ConfigEntry } from '../../types.ts';
 import { accessChangeBy } from '../access.ts';
-import type { SiteClaims } from './overrides.ts';
+import { rankOf, worse } from './comparison.ts';
+import type { SiteWants } from './site-wants.ts';
 import type { RecentChanges } from './recent.ts';
-import { askedIn, summaryOfChange } from './summary.ts';
-import { unsettledChanges, type UnsettledChange } from './unmet.ts';
+import { summaryOfChange } from './summary.ts';
+import { unsettledChanges, type ComparedSites, type UnsettledChange } from './unmet.ts';
 import { codeOf } from '../../rollouts/reports.ts';
 
 /** What the leader knows besides the journal, and what the reader may see. */
@@ -33,10 +28,10 @@ export interface OverviewFacts {
   readonly partOf: (entry: ConfigEntry) => ConfigEntry | undefined;
 }
 
-interface Sources extends OverviewFacts {
+interface Sources extends ComparedSites, OverviewFacts {
   readonly tables: Tables;
   readonly recent: RecentChanges;
-  readonly claims: SiteClaims;
+  readonly wants: SiteWants;
 }
 
 /** Further nodes are grouped only by their reason. */
@@ -95,18 +90,12 @@ function* gapsBy(
   { tables, verdictOf }: Sources,
   change: UnsettledChange,
 ): Generator<readonly [string, SiteGap]> {
-  const { asked, course, first, hasFailed, replaced } = change;
+  const { asked, course, first, hasFailed } = change;
   const { request, rollout = -1, since, state } = course;
   const name = `change ${String(first.sequence)}`;
   const all = (part: Change, gap: SiteGap): readonly (readonly [string, SiteGap])[] =>
     nodesSeeing(tables, part).map((id) => [id, gap]);
   if (hasFailed) yield* all(asked, { reason: 'reverted', detail: `${name} is ${state}`, since });
-  for (const { by, entry, part } of replaced)
-    yield* all(part, {
-      reason: 'overridden',
-      detail: `entry ${String(by)} has replaced values of ${name}`,
-      since: entry.timestamp,
-    });
   if (request !== undefined)
     yield* all(asked, { reason: 'waiting', detail: `for approval ${String(request)}`, since });
   for (const id of tables.rollouts.returning.get(rollout)?.waiting?.keys() ?? [])
@@ -144,22 +133,26 @@ function* gapsBy(
   }
 }
 
-const rankOf = (gap: SiteGap | undefined): number =>
-  gap ? GAP_REASONS.indexOf(gap.reason) : GAP_REASONS.length;
-const worse = (a: SiteGap | undefined, b: SiteGap | undefined): SiteGap | undefined =>
-  rankOf(b) < rankOf(a) ? b : a;
+/** Returns a gap for all nodes of a site if the journal does not have all that the site wants. */
+function uncheckedGap({ recent, wants }: Sources, name: string): SiteGap | undefined {
+  const recorded = wants.sites.get(name)?.recorded;
+  if (recorded === undefined)
+    return { reason: 'unchecked', detail: 'the site is too large to record: compare it with "apply --plan"' };
+  return recorded < recent.skipped
+    ? { reason: 'unchecked', detail: 'its entries are too old to compare: apply the site again' }
+    : undefined;
+}
 
 function* siteStatus(
   sources: Sources,
   name: string,
   changes: readonly UnsettledChange[],
 ): Steps<SiteStatus | undefined> {
-  const { claims, nodes, partOf, recent, tables } = sources;
+  const { comparisons, nodes, partOf, recent, tables } = sources;
   const { confirmed = -1, newest = 0 } = recent.sites.get(name) ?? {};
   const first = tables.entries.get(newest);
-  const gaps = new Map<string, SiteGap | undefined>(
-    askedIn(first).moves.flatMap((move) => move.nodes.map((id) => [id, undefined] as const)),
-  );
+  const [comparison, unchecked] = [comparisons.get(name), uncheckedGap(sources, name)];
+  const gaps = new Map<string, SiteGap | undefined>();
   for (const change of changes)
     for (const [id, gap] of gapsBy(sources, change)) {
       gaps.set(id, worse(gaps.get(id), gap));
@@ -169,8 +162,8 @@ function* siteStatus(
   let [node_count, in_effect] = [0, 0];
   for (const [id, own] of nodes) {
     yield;
-    if (!gaps.has(id) && !claims.reaches(name, id)) continue;
-    const gap = [gaps.get(id), claims.gapOf(name, id), claims.stagedGapOf(name, id), own].reduce(worse);
+    if (!gaps.has(id) && comparison?.reaches(id) !== true) continue;
+    const gap = [gaps.get(id), comparison?.gapOf(id), own, unchecked].reduce(worse);
     node_count += 1;
     in_effect += Number(gap === undefined);
     if (gap === undefined) continue;
@@ -192,11 +185,6 @@ function* siteStatus(
       step?.step === 'acknowledge'
         ? { at, git_version: step.revision === '' ? undefined : step.revision }
         : undefined,
-    is_unmet:
-      claims.overwritten.has(name) ||
-      changes.some(
-        ({ course, hasFailed, replaced }) => hasFailed || replaced.length > 0 || course.request !== undefined,
-      ),
     node_count,
     in_effect,
     others: Array.from(groups.values(), ({ alike, gap }) => ({
@@ -209,10 +197,10 @@ function* siteStatus(
 
 export function* overviewOf(sources: Sources): Steps<Omit<ChangeOverview, 'silent_members'>> {
   const { nowMs, recent, tables } = sources;
-  const unsettled = yield* unsettledChanges(tables, recent, nowMs);
+  const unsettled = yield* unsettledChanges(tables, recent, sources, nowMs);
   const [sites, changes]: [(SiteStatus | undefined)[], (TroubledChange | undefined)[]] = [[], []];
   for (const change of unsettled) changes.push(yield* troubleOf(sources, change));
-  for (const name of [...recent.sites.keys()].sort())
+  for (const name of [...sources.comparisons.keys()].sort())
     sites.push(
       yield* siteStatus(
         sources,

@@ -12,19 +12,20 @@ import { SYSTEM_IDENTITY } from '../../policy/system.ts';
 /** Per type. At five changes a day, these cover more than a year. */
 const ENTRIES_MAX = 10_000;
 const TYPES = ['PendingApproval', 'PolicyUpdate', 'Commit'] as const;
-const OPERATOR = /^pact-(?:ops|regulated)-/u;
 
 interface SiteRecord {
   /** The ID of its newest change. */
   newest: number;
   /** The newest record of an `apply` without changes. */
   confirmed: number;
-  /** The newest `apply` by each operator's role, and under an empty name by all others. */
-  readonly applied: Map<string, number>;
 }
 
 export class RecentChanges {
   readonly sites = new Map<string, SiteRecord>();
+  /** The site of each change and of each record of `apply`, by sequence. */
+  readonly siteEntries = new Map<number, string>();
+  /** The newest entry that was too old to read. */
+  skipped = -1;
   /** The IDs of requests and rollouts. Readers delete those that are settled for good. */
   readonly unsettled = new Set<number>();
   /** The entry that has acknowledged each change. */
@@ -42,7 +43,10 @@ export class RecentChanges {
     const { length } = entries;
     for (const list of TYPES.map((type) => entries.ofType(type))) {
       const end = list.length;
-      for (let at = Math.max(end - ENTRIES_MAX, lowerBound(list, this.#entryCount)); at < end; at += 1) {
+      const unread = lowerBound(list, this.#entryCount);
+      if (end - ENTRIES_MAX > unread)
+        this.skipped = Math.max(this.skipped, list.at(end - ENTRIES_MAX - 1) ?? -1);
+      for (let at = Math.max(end - ENTRIES_MAX, unread); at < end; at += 1) {
         const sequence = list.at(at) ?? 0;
         yield;
         if (entries.authorNumberOf(sequence) === entries.findAuthor(SYSTEM_IDENTITY.principal)) continue;
@@ -50,31 +54,47 @@ export class RecentChanges {
         this.note(entries.get(sequence));
       }
     }
+    if (this.skipped >= this.#entryCount) yield* this.#findOldSites();
     this.#entryCount = Math.max(this.#entryCount, length);
   }
 
   note(entry: ConfigEntry): void {
-    const { author, proposal, rollout, sequence } = entry;
+    const { proposal, rollout, sequence } = entry;
     const id = changeIdOf(this.#tables, entry);
     if (id === undefined) return;
     if (proposal !== undefined || rollout?.step === 'start') this.unsettled.add(id);
-    const isConfirmation = rollout?.step === 'acknowledge' && rollout.revision !== undefined;
-    if (rollout?.step === 'acknowledge' && !isConfirmation) this.acknowledged.set(id, sequence);
-    const name = siteIn(isConfirmation ? this.#tables.entries.get(id) : entry);
+    const step = rollout?.step === 'acknowledge' ? rollout : undefined;
+    const isRecord = (step?.wanted ?? step?.revision) !== undefined;
+    if (step && !isRecord) this.acknowledged.set(id, sequence);
+    const name = siteIn(isRecord ? this.#tables.entries.get(id) : entry);
     if (name === undefined) return;
-    const site = this.sites.get(name) ?? { newest: id, confirmed: -1, applied: new Map<string, number>() };
-    const role = OPERATOR.test(author.role) ? author.role : '';
+    const site = this.sites.get(name) ?? { newest: id, confirmed: -1 };
     site.newest = Math.max(site.newest, id);
-    if (isConfirmation) site.confirmed = Math.max(site.confirmed, sequence);
-    site.applied.set(role, Math.max(site.applied.get(role) ?? -1, isConfirmation ? sequence : id));
+    if (step?.revision !== undefined) site.confirmed = Math.max(site.confirmed, sequence);
     this.sites.set(name, site);
+    this.siteEntries.set(isRecord ? sequence : id, name);
   }
 
-  /**
-   * Returns the entry of the site's last `apply`, which has asked for whatever was missing then. Anyone can use the name of a site, so an
-   * operator's `apply` counts only for what the same `role` had asked for.
-   */
-  lastApplied(site: string, role: string): number {
-    return Math.max(...['', role].map((each) => this.sites.get(site)?.applied.get(each) ?? -1));
+  /** Returns true if an entry has come half the way to being skipped after a start. */
+  isOld(sequence: number): boolean {
+    return TYPES.map((type) => this.#tables.entries.ofType(type)).some(
+      (list) => list.length - lowerBound(list, sequence) > ENTRIES_MAX / 2,
+    );
+  }
+
+  /** Finds the sites with skipped entries through the values that they still declare, except for those of single nodes. */
+  *#findOldSites(): Steps {
+    const { entries, scopes } = this.#tables;
+    const wide = [
+      scopes.global,
+      ...Array.from(scopes.vclusterIds(), (id) => scopes.findVCluster(id)),
+      ...scopes.groups.values(),
+    ];
+    for (const sequence of new Set(wide.flatMap((layer) => layer?.allCells() ?? []).map(({ seq }) => seq))) {
+      yield* entries.prepare(sequence);
+      const entry = entries.get(sequence);
+      if (siteIn(entry) !== undefined) this.note(entry);
+      yield;
+    }
   }
 }
