@@ -1,5 +1,5 @@
 /** The rules for a declared file, and for the contents of the paths that nodes parse. */
-import { TOO_DEEP, tooDeepAt } from '../internal/nesting.ts';
+import { TOO_DEEP, tooDeepAt } from '../nesting.ts';
 import type { DeltaItem, FileSpec } from '../types.ts';
 import type { EffectiveItem } from '../view.ts';
 import { accountAt, isPasswordHash, PASSWORDS, problemOfAccountFile } from './accounts.ts';
