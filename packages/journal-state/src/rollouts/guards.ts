@@ -4,8 +4,9 @@ import { JournalStateError } from '../errors.ts';
 import { EMPTY_DELTA, restoredKeys } from '../parse/delta.ts';
 import { changesConfiguration } from '../parse/entry.ts';
 import { refuse } from '../parse/fields.ts';
-import { nodesIn } from '../parse/scope.ts';
-import { keysOf, nodesSeeing } from '../policy/reach.ts';
+import { RULES_FOR_OPEN_CHANGES } from '../parse/rules.ts';
+import { nodesIn, scopeKey } from '../parse/scope.ts';
+import { footprintOf, keysOf, nodesSeeing, rearranges } from '../policy/reach.ts';
 import type { Tables } from '../tables/tables.ts';
 import type { Change, ComputeNodeId, NewConfigEntry, VClusterId } from '../types.ts';
 import type { RolloutPlan } from '../rollout-types.ts';
@@ -31,18 +32,40 @@ export function checkOverlap(tables: Tables, change: Change, proposal: ChangeMet
   }
 }
 
+/** Returns the nodes that an open rollout has already put into a scope of the change, each with the virtual cluster that it moves to. */
+function arrivalsIn(tables: Tables, { values }: Change): ReadonlyMap<ComputeNodeId, VClusterId | null> {
+  const arrivals = new Map<ComputeNodeId, VClusterId | null>();
+  if (tables.rules < RULES_FOR_OPEN_CHANGES) return arrivals;
+  const open = tables.rollouts.uncommitted.filter(({ change }) => rearranges(change));
+  if (open.length === 0) return arrivals;
+  const { scopes } = footprintOf(tables, { groups: [], moves: [], values });
+  for (const { change, reached } of open) {
+    const joining = [
+      ...change.groups.flatMap(({ name, nodes }) =>
+        scopes.has(scopeKey({ Group: name })) ? { nodes: nodes ?? [], to: null } : [],
+      ),
+      ...change.moves.filter(({ to }) => to !== null && scopes.has(scopeKey({ VCluster: to }))),
+    ];
+    for (const { nodes, to } of joining)
+      for (const nodeId of nodes.filter((each) => reached.has(each)))
+        arrivals.set(nodeId, to ?? arrivals.get(nodeId) ?? null);
+  }
+  return arrivals;
+}
+
 /** Nodes in an emergency need no rollout, and neither does an undoing. @throws JournalStateError `rolloutRequired` */
 export function checkRequired(tables: Tables, change: Change, plan: RolloutPlan | undefined): void {
   const { requiredRollouts } = tables.policies;
   if (requiredRollouts.size === 0 || change.undoes !== undefined) return;
   if (change.values.length + change.groups.length === 0) return;
-  const nodes = nodesSeeing(tables, change);
+  const arrivals = arrivalsIn(tables, change);
+  const nodes = [...new Set([...nodesSeeing(tables, change), ...arrivals.keys()])];
   const moved = new Map(change.moves.flatMap((move) => move.nodes.map((name) => [name, move.to] as const)));
   const vclusters = new Set<VClusterId | null | undefined>();
   for (const nodeId of nodes) {
     const present = tables.nodes.assignment(nodeId);
     if (present !== null && !tables.inEmergency(nodeId, present))
-      vclusters.add(present).add(moved.get(nodeId));
+      vclusters.add(present).add(moved.get(nodeId)).add(arrivals.get(nodeId));
   }
   const sizes = plan && waveSizes(plan.waves, nodes.length);
   // Digests contain the refusals of the released methods.

@@ -167,6 +167,22 @@ describe('a newer value', () => {
     site.run(setPolicy({ required_rollout: '1,100%' }));
     expect(site.outcome({ ...set(A, sysctl('newer')), supersedes: true })).toMatch(/^rolloutRequired/u);
   });
+
+  test.each([
+    ['a', { VCluster: 'b' }, { moves: [{ from: 'a', nodes: ['n1'], to: 'b' }] }],
+    ['b', { VCluster: 'b' }, { moves: [{ from: 'a', nodes: ['n1'], to: 'b' }] }],
+    ['a', { Group: 'h' }, { groups: [{ name: 'h', nodes: ['n1'] }] }],
+  ])('needs the rollout that %s requires once a wave has put a node into %j', (strict, scope, joining) => {
+    const site = new Overlaps();
+    site.run(change({ groups: [{ name: 'h', nodes: ['n9'] }] }));
+    const older = site.start(change(joining));
+    site.now(change(policyOf({ required_rollout: '1,100%' }, strict)));
+    site.now(set(scope, sysctl('before the wave')));
+    site.step(older, 'wave', ['n1']);
+    expect(site.outcome({ ...set(scope, sysctl('newer')), supersedes: true })).toMatch(/^rolloutRequired/u);
+    site.now(set({ VCluster: 'c' }, sysctl('elsewhere')));
+    expect(site.status(site.start(set(scope, sysctl('newer'))))?.state).toBe('running');
+  });
 });
 
 describe('a lock', () => {
