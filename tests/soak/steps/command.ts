@@ -103,12 +103,24 @@ async function comparePlan(run: Run, effect: Effect, length: number): Promise<vo
     checkPlan(ledger, effect, before);
 }
 
-function checkReceipt(ledger: Ledger, result: Result, tag: string, value: string | undefined): void {
-  const [receipt] = rowsOf<{ sequence?: number | null; policy_ref?: string }>(result);
+interface Sent {
+  /** The rollouts that were open before the command. */
+  readonly open: ReadonlySet<number>;
+  readonly tag: string;
+  readonly value: string | undefined;
+}
+
+function checkReceipt(ledger: Ledger, result: Result, { open, tag, value }: Sent): void {
+  const [receipt] = rowsOf<{ sequence?: number | null; index?: number; rollout?: string }>(result);
   if (typeof receipt?.sequence !== 'number') return;
   const entry: Entry | undefined = ledger.model.entries[receipt.sequence];
+  // A change that an open rollout already has writes nothing, and its receipt names that rollout.
+  const isRepeated =
+    receipt.rollout !== undefined && receipt.index === undefined && open.has(receipt.sequence);
   const isThere =
-    entry !== undefined && tagOf(entry) === tag && JSON.stringify(entry).includes(`"${value ?? ''}`);
+    entry !== undefined &&
+    (isRepeated || tagOf(entry) === tag) &&
+    JSON.stringify(entry).includes(`"${value ?? ''}`);
   demand(isThere, `an acknowledged change is not in the log: ${result.stdout}`);
   ledger.count('receipts');
 }
@@ -165,6 +177,7 @@ export async function command(run: Run, [who = '', ...words]: readonly string[])
   const isTagged = WITH_PLAN.test(text) || WITH_MESSAGE.test(text);
   const effect = words[0] === 'planned' ? await planOf(run, args) : undefined;
   const isRead = READING.test(text) || args.includes('--plan');
+  const open = new Set(ledger.model.rollouts.keys());
   const result = await site.run(
     [...args, ...(isRead ? [] : ['--json']), ...(isTagged ? ['-m', tag] : [])],
     person,
@@ -178,7 +191,7 @@ export async function command(run: Run, [who = '', ...words]: readonly string[])
   if (isRefused) return 'refused';
   await observeAfter(run, args[1]);
   if (result.code !== 0) return 'unknown';
-  if (isTagged) checkReceipt(ledger, result, tag, value);
+  if (isTagged) checkReceipt(ledger, result, { open, tag, value });
   acknowledge(ledger, args, length);
   if (effect !== undefined) await comparePlan(run, effect, length);
   return 'done';
