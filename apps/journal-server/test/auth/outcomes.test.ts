@@ -1,7 +1,7 @@
 /** The views of changes show each reader only what the roles allow. */
 import { writeFileSync } from 'node:fs';
 import { Metadata, status } from '@grpc/grpc-js';
-import { journal, scopeToWire } from '@pact-journal/journal-proto';
+import { journal, scopeToWire, stream } from '@pact-journal/journal-proto';
 import { beforeAll, expect, test } from 'vitest';
 import { People } from '../support/people.ts';
 import { clientOf } from '../support/raw-call.ts';
@@ -64,30 +64,32 @@ beforeAll(async () => {
   return () => cluster.stop();
 });
 
-/** Returns the raw responses as text, or the name of the error. */
+/** Returns the raw responses as text, or the name of the error. It stops after the text `last`. */
 async function call(
   who: keyof typeof ROLES | 'node',
   { path }: { readonly path: string },
   request = Buffer.of(),
+  last?: string,
 ): Promise<string> {
   const client = clientOf(
     cluster.only.grpc,
     cluster.channel(who === 'node' ? cluster.identity('node-lab1/client') : {}),
   );
-  return await client
-    .makeServerStreamRequest(
-      path,
-      (bytes: Buffer) => bytes,
-      String,
-      request,
-      who === 'node' ? new Metadata() : await cluster.as(...ROLES[who]),
-    )
-    .toArray()
-    .then(
-      (all) => all.join(),
-      (error: unknown) => status[(error as { code: status }).code],
-    )
-    .finally(() => client.close());
+  const metadata = who === 'node' ? new Metadata() : await cluster.as(...ROLES[who]);
+  const responses = client.makeServerStreamRequest(path, (bytes: Buffer) => bytes, String, request, metadata);
+  let text = '';
+  try {
+    for await (const response of responses) {
+      text += String(response);
+      if (last !== undefined && text.includes(last)) break;
+    }
+    return text;
+  } catch (error) {
+    return status[(error as { code: status }).code];
+  } finally {
+    responses.on('error', () => undefined).cancel();
+    client.close();
+  }
 }
 
 test.each(['status', 'status --json', 'log --changes', 'log --changes --json', 'log --json'])(
@@ -154,6 +156,25 @@ test('only an administrator reads the items in the record of a site', async () =
   for (const scope of ['', ' --global', ' --vcluster lab --inherited'])
     expect(await run('viewer', `log --json${scope}`, 0)).not.toContain('"wanted"');
 });
+
+test.each([
+  ['node', { nodeId: 'lab1' }, /hidden/u],
+  ['viewer', { vclusterId: 'lab' }, /hidden/u],
+  ['admin', {}, /"wanted"/u],
+] as const)(
+  'a subscription of the %s has no records and no foreign notes',
+  async (who, interest, foreign) => {
+    const { subscribeConfigUpdates: method } = stream.BootConfigServiceDefinition;
+    const [last, request] = [
+      `vm.last_${who}`,
+      stream.SubscribeRequest.create({ ...interest, fromSequence: 1 }),
+    ];
+    await run('admin', `set kernel ${last} 1 --vcluster lab`, 0);
+    const updates = await call(who, method, Buffer.from(method.requestSerialize(request)), last);
+    expect(updates).toContain('shared_lab');
+    expect(updates).not.toMatch(foreign);
+  },
+);
 
 test('only an administrator lists the writes', async () => {
   const { listWrites } = journal.ChangeServiceDefinition;

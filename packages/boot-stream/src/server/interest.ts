@@ -25,7 +25,9 @@ export function concerns(interest: Interest, entry: ConfigEntry, view: JournalVi
   const { nodeId, vclusterId } = interest;
   const { scope } = entry;
   if (entry.change !== undefined) return changeFor(interest, entry, view) !== undefined;
-  if (scope === 'Global') return true;
+  // A step such as a pause is stored as global, but changes no node, and can be about any virtual cluster.
+  if (scope === 'Global')
+    return entry.rollout === undefined || changesConfiguration(entry.entry_type) || isWatcherOfAll(interest);
   if (!('VCluster' in scope)) {
     if (nodeId !== '') return namesNode(scope, nodeId);
     const vclusters = vclustersOfMove(entry, view);
@@ -130,7 +132,8 @@ export function* entriesOf(
     if (first === undefined || first.head.done === true) return;
     const entry = first.head.value;
     if (entry.sequence >= to) return;
-    if (entry.sequence > last && (entry.change === undefined || concerns(interest, entry, view))) yield entry;
+    const isPlain = entry.change === undefined && entry.rollout === undefined;
+    if (entry.sequence > last && (isPlain || concerns(interest, entry, view))) yield entry;
     last = entry.sequence;
     first.head = first.entries.next();
   }

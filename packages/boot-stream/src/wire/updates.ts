@@ -6,6 +6,7 @@ import {
   nodesIn,
 } from '@pact-journal/journal-state';
 import { inherits } from '@pact-journal/journal-state/internal/config';
+import { stepIn } from '@pact-journal/journal-state/internal/rollouts';
 import type { ConfigEntry, EntryScope, JournalView, StateDelta } from '@pact-journal/journal-state';
 import { stream, timestampToWire } from '@pact-journal/journal-proto';
 import { framed } from '@pact-journal/rpc-server';
@@ -114,7 +115,7 @@ export class UpdateFrames {
     // The configuration before and after a move belongs to two virtual clusters, so only the node gets it.
     if (nodeId === '' && nodesIn(entry.scope).length > 0) return frameOf(entry, 'node_change', entry);
     return isNodeList(entry.scope)
-      ? updateFrame({ ...entry, scope: { Node: nodeId } }, view)
+      ? updateFrame({ ...stepIn(entry, { Node: nodeId }), scope: { Node: nodeId } }, view)
       : this.#shared(entry, view);
   }
 
@@ -130,7 +131,7 @@ export class UpdateFrames {
   #shared(entry: ConfigEntry, view: JournalView): Buffer {
     const known = this.#frames.get(entry.sequence);
     if (known !== undefined) return known;
-    const frame = updateFrame(entry, view);
+    const frame = updateFrame(entry.scope === 'Global' ? stepIn(entry, 'Global') : entry, view);
     this.#frames.set(entry.sequence, frame);
     this.#sizeBytes += frame.length;
     for (const [sequence, oldest] of this.#frames) {
