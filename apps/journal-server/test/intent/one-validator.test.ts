@@ -82,6 +82,9 @@ test.each(['gateway 10.0.0.254', 'dns=10.0.0.2 10.0.0.3', 'gw=10.0.0.2 up'])(
 test.each([
   ['//nas/lab', 'user=ada,password=hunter2'],
   ['//nas/lab', 'username=ada%hunter2'],
+  ['//nas/lab', 'pwd=hunter2'],
+  ['//nas/lab', 'credentials=ada:hunter2'],
+  ['lab:', 'account-key=hunter2'],
   ['mon:/', 'name=admin,secret=hunter2'],
   ['https://ada:hunter2@nas/dav', 'ro'],
 ])('the password in the mount of %s with %s is refused everywhere', async (value, options) => {
@@ -98,6 +101,17 @@ test.each([
   const site = `[vclusters.a.mounts."/lab"]\nsource = "${value}"\ntype = "cifs"\noptions = "${options}"\n`;
   await expect(apply(site)).rejects.toThrow(refusal);
 });
+
+test.each(['credentials=/lab.cred', 'token=/etc/lab/token', 'use_token=true', 'bypass=1'])(
+  'the mount option %s is accepted everywhere',
+  async (options) => {
+    await startJournal();
+    const mounts = { '/lab': { value: '//nas/lab', spec: { fs_type: 'cifs', options } } };
+    new JournalFixture().submit(aCommit(scope, { mounts }));
+    await pact(`set mounts /lab //nas/lab --type cifs --options ${options} --vcluster b`);
+    await apply(`[vclusters.a.mounts."/lab"]\nsource = "//nas/lab"\ntype = "cifs"\noptions = "${options}"\n`);
+  },
+);
 
 test('a broken Liquid template passes neither a dry run nor a strict test', async () => {
   await startJournal();

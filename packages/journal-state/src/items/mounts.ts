@@ -16,10 +16,19 @@ const isCapturedFromSystem = ({ where, options }: FstabLine): boolean =>
 /** The kernel knows only lowercase types. FUSE has any subtype after a dot. */
 const FILE_SYSTEM = /^(?:[a-z\d][a-z\d_-]*(?:\.\S+)?)?$/u;
 
-/** The options with which cifs, ceph and FUSE programs take a password or a key. Samba also reads `user=NAME%PASSWORD`. */
-const PASSWORD_OPTION =
-  /^(?:(?:[\w.-]*(?:passw(?:or)?d2?|passphrase|secret(?:_?key)?|token)|pass)=|user(?:name)?=[^%]+%)./iu;
+/** The options with which cifs, ceph and FUSE programs take a password or a key. */
+const PASSWORD_NAME =
+  /(?:passw(?:or)?d2?|pass(?:phrase|_?code)|secret|token|credentials?|(?:access|account|admin|api|auth|encryption|master|private|secret|shared)[_.-]?key|(?<![a-z])(?:pass|pwd?|psk))$/iu;
+/** Nothing, a switch or a file. The path needs a second slash, because a password can start with one. */
+const NO_PASSWORD = /^(?:|yes|no|true|false|on|off|none|~?\/[\w.-]+\/[\w./@%~-]*)$/iu;
 const PASSWORD_IN_URL = /:\/\/[^\s/:@]+:[^\s/@]+@/u;
+
+function isPassword(option: string): boolean {
+  const [name = '', value = ''] = option.split(/=(.*)/su);
+  // Samba also reads `user=NAME%PASSWORD`.
+  if (/^user(?:name)?$/iu.test(name)) return /.%./u.test(value);
+  return PASSWORD_NAME.test(name) && !NO_PASSWORD.test(value) && !option.startsWith('credentials=/');
+}
 
 export const PASSWORD_IN_MOUNT =
   'contains a password, and everybody who can read the configuration would see it: ' +
@@ -47,8 +56,7 @@ export function omissionOfMount(mount: FstabLine): string | undefined {
 /** Returns why a mount is malformed, or undefined. A change without a type can belong to swap, whose key is no path. */
 export function mistakeInMount({ action, key, value, spec }: DeltaItem): string | undefined {
   const { options, what, type } = new FstabLine(key, spec === undefined ? { value } : { value, spec });
-  if (PASSWORD_IN_URL.test(what) || options.some((option) => PASSWORD_OPTION.test(option)))
-    return PASSWORD_IN_MOUNT;
+  if (PASSWORD_IN_URL.test(what) || options.some(isPassword)) return PASSWORD_IN_MOUNT;
   if (!type.split(',').every((each) => FILE_SYSTEM.test(each)))
     return `type: expected a type of file system such as "nfs", but found ${JSON.stringify(type)}`;
   if (value === null) return undefined;

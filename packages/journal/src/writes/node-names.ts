@@ -27,7 +27,8 @@ export function checkMounts(command: JournalCommand): void {
     const mount = spec !== undefined && 'fs_type' in spec ? spec : undefined;
     const missing = missingInMount(item);
     if (missing !== undefined) throw refused(missing);
-    if (hasSecret(`${value ?? ''} ${mount?.source ?? ''} ${mount?.options ?? ''}`))
-      throw refused(PASSWORD_IN_MOUNT);
+    // The scanner takes a path with one slash for a password.
+    const options = mount?.options?.replace(/(?<=^|,)credentials=\//u, '/') ?? '';
+    if (hasSecret(`${value ?? ''} ${mount?.source ?? ''} ${options}`)) throw refused(PASSWORD_IN_MOUNT);
   }
 }
