@@ -8,6 +8,7 @@ import {
   type Change,
   type JournalCommand,
 } from '@pact-journal/journal-state';
+import { toEnd } from '@pact-journal/journal-state/internal/config';
 import { nativeSha256 } from '@pact-journal/journal-state/node';
 import { anEntry, anIdentity } from '@pact-journal/journal-state/testing';
 import { saveDataset } from '../backup/dataset.ts';
@@ -25,6 +26,8 @@ const PLAN = {
   waves: '1,10%,100%',
 };
 const KEYS = 20;
+/** `apply` offers a record each time, but the journal needs one only after thousands of entries. */
+const TURNS_PER_OFFER = 100;
 /** A million entries span almost six years. */
 const MS_PER_ENTRY = 180_000;
 
@@ -53,27 +56,40 @@ export async function writeRolloutHistory(entries: number, dataDir: string): Pro
       rollout: { id, step: name },
       ...(nodes && { nodes }),
     });
-  const start = (turn: number): number =>
-    submit({
+  const site = Object.fromEntries(NODES.map((_, at) => [`vm.base${at}`, '1']));
+  const wholeSite = (): Change => ({
+    ...changeOf(site),
+    moves: [{ from: null, nodes: NODES, to: 'compute' }],
+  });
+  const offerRecord = (id: number): void => {
+    const whole = JSON.stringify(wholeSite());
+    const wanted = toEnd(state.review.changes.recordOf(id, author.role, whole, () => undefined));
+    if (wanted !== undefined)
+      submit({ type: 'StepRollout', author, rollout: { id, step: 'acknowledge', wanted } });
+  };
+  const start = (turn: number): number => {
+    const [kernel, isOfSite] = [{ [`vm.key${turn % KEYS}`]: String(turn) }, turn % 2 === 0];
+    const id = submit({
       type: 'CommitChange',
       author,
-      change: changeOf({ [`vm.key${turn % KEYS}`]: String(turn) }),
+      change: changeOf(kernel),
       message: `change ${turn}`,
       rollout: PLAN,
-      ...(turn % 2 === 0 && { policy_ref: 'site:hpc' }),
+      ...(isOfSite && { policy_ref: 'site:hpc' }),
     });
+    if (isOfSite) Object.assign(site, kernel);
+    if (turn % TURNS_PER_OFFER === 0) offerRecord(id);
+    return id;
+  };
   const finish = (id: number, end: Step): void => {
     for (const nodes of WAVES) for (const name of ['wave', 'pass'] as const) step(id, name, nodes);
     step(id, end);
   };
   submit({ type: 'RaiseFeatureLevel' });
-  const base = changeOf(Object.fromEntries(NODES.map((_, at) => [`vm.base${at}`, '1'])));
-  submit({
-    type: 'CommitChange',
-    author,
-    change: { ...base, moves: [{ from: null, nodes: NODES, to: 'compute' }] },
-    policy_ref: 'site:hpc',
-  });
+  submit({ type: 'CommitChange', author, change: wholeSite(), policy_ref: 'site:hpc' });
+  // `status` finds this only if it compares the oldest items of the site.
+  const override = { scope: { Node: nodeName(1) }, state_delta: deltaOf({ kernel: { 'vm.base0': '2' } }) };
+  submit({ type: 'AppendEntry', entry: anEntry({ author, ...override }) });
   for (let turn = 1; state.entryCount < entries; turn += 1) {
     // An odd distance hits both revisions of the site and single commands.
     if (turn % 19 === 0) finish(start(turn), 'undo');

@@ -11,7 +11,11 @@ import { nodeName } from './site.ts';
 
 const CALLS_PER_ROUND = 20;
 const PATIENCE = { attemptTimeoutMs: 120_000, deadlineMs: 120_000 };
-const STATUS = { line: 'status', expected: /site hpc: .* of 100 nodes.* is paused since/su, commits: false };
+const STATUS = {
+  line: 'status',
+  expected: /site hpc: .* of 100 nodes\n +1 overridden .* is paused since/su,
+  commits: false,
+};
 const CASES = {
   status: STATUS,
   changes: {
