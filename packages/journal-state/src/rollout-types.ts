@@ -154,6 +154,8 @@ export interface RolloutStatus {
   readonly undo?: {
     readonly confirmed: number;
     readonly total: number;
+    /** The time of the undo, as long as some nodes have not confirmed it. Members up to 0.19.0 omit it. */
+    readonly since?: string;
     /** The nodes still reboot into the old configuration. */
     readonly rebooting?: true;
     /** Some nodes keep the change until they have drained. */

@@ -130,6 +130,7 @@ function Rollout({ rollout }: { readonly rollout: RolloutStatus }): JSX.Element 
         {undo !== undefined && (
           <strong>{` Undone on ${count(undo.confirmed)} of ${count(undo.total)}.`}</strong>
         )}
+        {undo?.since !== undefined && ` It waits for the others since ${clock(undo.since)}.`}
         {(end === undefined || rollout.catch_up === 'paused') && waitOf(rollout)}
         {jobsEnd !== undefined &&
           (jobsEnd === 'unknown' ? (

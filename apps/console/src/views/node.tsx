@@ -49,6 +49,11 @@ function Facts({ node }: { readonly node: NodeAnswer }): JSX.Element {
       <p class="node-condition">
         <ConditionMark condition={condition} />{' '}
         {reason === '' ? LOOKS[condition].meaning : inSiteWords(reason)}
+        {node.since !== undefined && (
+          <>
+            , since <Time at={node.since} full />
+          </>
+        )}
       </p>
       <SilentMembers members={node.silent_members} />
       {node.emergencies.map(({ sequence, started_at: since, author, reason: why }) => (

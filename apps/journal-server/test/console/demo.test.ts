@@ -130,6 +130,16 @@ it('the map has a legend, takes the selectors of the command line, and leads to 
   await page.close();
 }, 300_000);
 
+it('the page of a node says since when it waits', async () => {
+  const [node = ''] = /(?<=outdated +sim\[)\d+/u.exec(await pact('node', 'status')) ?? [];
+  const page = await open(`config?node=sim${node}`);
+  await page
+    .locator('.node-condition')
+    .getByText(/\d{4}-/u)
+    .waitFor();
+  await page.close();
+}, 300_000);
+
 it('the page of a node loads in a hidden tab, and follows a commit when the tab returns', async () => {
   const hide = `for (const [name, value] of [['hidden', true], ['visibilityState', 'hidden']])
     Object.defineProperty(document, name, { value, configurable: true })`;

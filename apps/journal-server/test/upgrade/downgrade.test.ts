@@ -35,7 +35,7 @@ test('a cluster that holds its level goes back to the release with all data, and
   for (const change of CHANGES) await mixed.done(present, change.split(' '), leader);
   for (const id of MEMBERS) await mixed.done(present, ['snapshot'], id);
   expect(await mixed.done(present, ['status'])).toContain(
-    `feature level  ${String(release.level)}; held by member 1, member 2, member 3\n`,
+    `feature level  ${String(release.level)}; held by member 1, member 2, member 3${release.level < present.level ? ', since 20' : '\n'}`,
   );
   for (const id of await mixed.leaderLast()) {
     await traffic.goesOn();
@@ -94,7 +94,7 @@ async function raisesLevel(): Promise<void> {
     });
   }
   expect(await mixed.done(present, ['status'])).toContain(
-    `feature level  ${String(release.level)}; waits for member ${String(last)}\n`,
+    `feature level  ${String(release.level)}; waits for member ${String(last)}, since 20`,
   );
   await mixed.expectEqualDigests();
 

@@ -52,6 +52,7 @@ export function printRollout({ globals, out }: CliContext, status: ListedRollout
   if (undo !== undefined)
     out.line(`  undone on ${formatCount(undo.confirmed)} of ${formatCount(undo.total)}`);
   for (const { names, reason } of undo?.others ?? []) out.line(`    ${names}: ${inSiteWords(reason)}`);
+  if (undo?.since !== undefined) out.line(`  waits for these nodes since ${formatTime(undo.since)}`);
   for (const { names, output, state } of nodes) {
     // The state already says that a vital sign has failed.
     const [first = '', ...more] = inSiteWords(output)

@@ -12,6 +12,7 @@ import { Option, type Command } from 'commander';
 import type { CliContext } from '../context.ts';
 import { CliError, describeFailure, EXIT_CODES } from '../errors.ts';
 import { parseCount, parseDuration } from '../input/parse.ts';
+import { sinceWords } from '../output/node-explanation.ts';
 import { printRollout, rolloutHeadline, withoutSigns } from '../output/rollout.ts';
 import type { DeliveryOptions } from '@pact-journal/journal-state/internal/effect';
 
@@ -195,11 +196,11 @@ export async function followRollout(
     const { name, state } = status;
     const hasEnded = state === 'complete' || state === 'undone';
     const isLate = performance.now() - startedMs >= timeoutS * 1_000;
-    const { others = [], rebooting = false, draining = false } = status.undo ?? {};
+    const { others = [], rebooting = false, draining = false, since } = status.undo ?? {};
     const codes = others.map(({ reason }) => reasonIn(reason).code);
     if (!isLate && (rebooting || draining || codes.some((code) => TRANSIENT.includes(code)))) {
       if (undoneMs === undefined && !context.globals.json)
-        context.out.line(`${name}: waits for the nodes to confirm the undo`);
+        context.out.line(`${name}: waits for the nodes to confirm the undo${sinceWords(since)}`);
       if (undoneMs === undefined || codes.includes('rebooting')) undoneMs = performance.now();
       if (performance.now() - undoneMs < UNDO_MS_MAX) continue;
     }

@@ -134,6 +134,8 @@ export interface NodeAnswer extends NodeRow {
   /** The members that did not answer. */
   readonly silent_members: readonly number[];
   readonly groups: readonly string[];
+  /** If it waits: when that began. */
+  readonly since?: string | undefined;
   /** The name of the rollout whose wave has reached it. */
   readonly rollout?: string | undefined;
   readonly emergencies: readonly {

@@ -76,6 +76,7 @@ export async function nodeAnswer(
     rollout: rollout && rolloutName(rollout.id),
     condition: CONDITIONS.find((each) => each === explained.condition) ?? 'silent',
     reason,
+    since: explained.since,
     heard_ago_ms: heardAgoMs,
     silent_members: silentMembers,
     groups,

@@ -92,7 +92,15 @@ export class UndoWatch {
       count: alike.length,
       names: foldNames(alike.sort()),
     }));
-    return { confirmed, total, others, ...(rebooting && { rebooting }), ...(draining && { draining }) };
+    const wait = others.length > 0 && { since: new Date(undo.atMs).toISOString() };
+    return {
+      confirmed,
+      total,
+      ...wait,
+      others,
+      ...(rebooting && { rebooting }),
+      ...(draining && { draining }),
+    };
   }
 
   #undoOf(state: JournalState, id: number): Undo | undefined {

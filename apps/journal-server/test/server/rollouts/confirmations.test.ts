@@ -90,7 +90,10 @@ it('names the nodes that have not confirmed an undo, also with another leader an
   await shows('rollout status', DEAD);
   for (const node of [good, broken]) node.switchOff();
   await pact('member transfer');
-  await shows('rollout status', `  undone on 1 of 3\n    a2: ${DEAD}\n    a3: not connected\n`);
+  await shows(
+    'rollout status',
+    `  undone on 1 of 3\n    a2: ${DEAD}\n    a3: not connected\n  waits for these nodes since 20`,
+  );
   await expectAlarms(1);
 
   await cluster.stopAll('SIGKILL');

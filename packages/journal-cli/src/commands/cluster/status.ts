@@ -178,9 +178,16 @@ function levelFields({
   const highest = Math.max(...members.map(({ feature_level }) => feature_level ?? level));
   const holding = members.filter(({ holds_feature_level }) => holds_feature_level === true);
   const older = members.filter(({ feature_level }) => (feature_level ?? level) < highest);
-  return [
-    ['feature level', [String(level), ...note('held by', holding), ...note('waits for', older)].join('; ')],
-  ];
+  const notes = [...note('held by', holding), ...note('waits for', older)];
+  // The journal does not record upgrades, so the wait is at least as old as the longest run of an upgraded member.
+  const uptimesMs = members.flatMap(({ feature_level, uptime_ms }) =>
+    (feature_level ?? level) > level ? (uptime_ms ?? []) : [],
+  );
+  const since =
+    notes.length > 0 && uptimesMs.length > 0
+      ? `, since ${formatTime(new Date(Date.now() - Math.max(...uptimesMs)).toISOString())} or earlier`
+      : '';
+  return [['feature level', [String(level), ...notes].join('; ') + since]];
 }
 
 /** Shows the certificate that expires first. */
