@@ -138,7 +138,7 @@ const journalOrder = inOrder('journal', '^packages/journal/src/', JOURNAL_PARTS,
 const NODE = '^apps/pact-node/src/';
 /** The folders and files of pact-node, from top to bottom. */
 const NODE_PARTS = [
-  'start bytecode main commands follow apply signs kinds jobs units sessions',
+  'start bytecode main commands follow apply signs kinds jobs units hooks slurm sessions',
   'identity journal settings invocation scene bundle state system messages',
 ].flatMap((row) => row.split(' '));
 

@@ -69,6 +69,7 @@ nodes = "login1"
 [groups.cpu]
 nodes = "cpu001"
 variables = { hardware = "CPUs=8", switch = "leaf1" }
+files."/etc/slurm/cgroup.conf" = { content = "CgroupPlugin=disabled" }
 services.exporter = "enabled"
 files."/etc/systemd/system/exporter.service" = { source = "files/exporter.service", restart = "exporter" }
 `;

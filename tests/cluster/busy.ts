@@ -84,7 +84,10 @@ export const BUSY: Checks = {
 
   async 'a plain apply reverts a lockout under jobs'(cluster) {
     await underJobs(cluster, COMPUTE_NODES, async () => {
-      const output = await applyBad(cluster, addFile('"/etc/security/limits.conf" = { absent = true }'));
+      const output = await applyBad(
+        cluster,
+        addFile('"/etc/pam.d/common-session" = { content = "session required pam_typo.so" }'),
+      );
       assert.match(output, /undone on 1 of 1[^]*root could log in before this change/u);
     });
     await assertOn(cluster, NODE_NAMES, 'id -un', 'root');

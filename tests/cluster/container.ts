@@ -7,7 +7,6 @@ import { inNewCgroup } from './cgroups.ts';
 import type { Machine } from './machine.ts';
 import { BRIDGE, ip } from './network.ts';
 import { isRunning, PATIENCE_MS, startLogged } from './processes.ts';
-import { RELEASE } from './systems.ts';
 
 const OPTIONS = [
   ...['--quiet', '--register=no', '--keep-unit', '--settings=no', '--console=read-only'],
@@ -20,9 +19,14 @@ const OPTIONS = [
 const ENVIRONMENT = {
   ...process.env,
   SYSTEMD_NSPAWN_API_VFS_WRITABLE: 'network',
-  // Since version 258, systemd refuses to boot with the first version of cgroups.
-  ...(RELEASE === 'sid' && { SYSTEMD_NSPAWN_UNIFIED_HIERARCHY: '1' }),
 };
+
+/** The systemd of Debian 13 and later needs the second version of cgroups. */
+const cgroupsFor = (root: string): NodeJS.ProcessEnv =>
+  /^1[12]\./u.test(readFileSync(join(root, 'etc/debian_version'), 'utf8'))
+    ? {}
+    : { SYSTEMD_NSPAWN_UNIFIED_HIERARCHY: '1' };
+
 /** With --keep-unit, systemd-nspawn leaves the reboot of a container to its caller. */
 const REBOOT_STATUS = 133;
 
@@ -65,15 +69,18 @@ export class Container implements Machine {
     this.#boots += 1;
     ip(`netns add ${name}`);
     ip(`link add ${name} up master ${BRIDGE} type veth peer name eth0 address ${this.#mac} netns ${name}`);
+    const root = join(this.#directory, keepDisk ? 'disk' : 'image');
     const args = [
       ...inNewCgroup(this.#directory, `${name}-${this.#boots}`),
       ...['systemd-nspawn', ...OPTIONS, `--machine=${name}`, `--network-namespace-path=/run/netns/${name}`],
-      `--directory=${join(this.#directory, keepDisk ? 'disk' : 'image')}`,
+      `--directory=${root}`,
       `--volatile=${keepDisk ? 'no' : 'overlay'}`,
       ...this.#options,
       '--boot',
     ];
-    this.#nspawn = startLogged(this.consoleLog, 'sh', args, { env: this.#environment });
+    this.#nspawn = startLogged(this.consoleLog, 'sh', args, {
+      env: { ...this.#environment, ...cgroupsFor(root) },
+    });
     this.#nspawn.once('exit', (status) => {
       if (status !== REBOOT_STATUS) return;
       ip(`link delete ${name}`);

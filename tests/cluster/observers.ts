@@ -21,6 +21,18 @@ export const OBSERVERS: Checks = {
     await cluster.admin.on('ctl1', 'scontrol update NodeName=$(sinfo -h -t drain -o %N) State=RESUME');
   },
 
+  async 'a firewall that only breaks steps between compute nodes is reverted'(cluster) {
+    const rules =
+      'table inet site { chain input { type filter hook input priority 0; ip saddr 10.0.1.0/24 iif != lo ct state new tcp dport != { 22, 6818 } drop; }; }';
+    const load = '["sh", "-c", "nft flush ruleset; [ ! -e /etc/site.nft ] || nft -f /etc/site.nft"]';
+    const output = await applyBad(
+      cluster,
+      addFile(`"/etc/site.nft" = { content = "${rules};", run = ${load} }`),
+    );
+    assert.match(output, /undone on 1 of 1[^]*observer:step: .*srun from cpu/u);
+    await assertInService(cluster);
+  },
+
   async 'a profile that gives sbatch a wrong partition is reverted'(cluster) {
     const edit = `printf '%s\\n' '[nodes.ctl1.files."/etc/profile.d/batch.sh"]' 'content = "export SBATCH_PARTITION=typo"' >>site/site.toml`;
     assert.match(await applyBad(cluster, edit), /ctl1: failed: observer:sbatch: .*nvalid partition/u);

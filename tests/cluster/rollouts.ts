@@ -24,10 +24,11 @@ const applyTypo = (text: string, flags = ''): string =>
   `cp -r site broken && printf %s '${text}' >>broken/files/slurm.liquid &&
   pact-journal apply broken ${PATIENT} ${flags} -m "a typing error" && rm -r broken`;
 
-/** Afterward, the clients of Slurm in this shell get no answer from the controller. */
-const DEAF =
-  '(cat /etc/slurm/slurm.conf; echo SlurmctldPort=1; echo MessageTimeout=1) >/run/deaf.conf; export SLURM_CONF=/run/deaf.conf';
-const ALL_HOOKS = ['idle', 'health', 'resume'].map((name) => `/etc/pact/hooks/${name}`).join(' && ');
+/** Runs commands whose Slurm clients get no answer from the controller. */
+const deaf = (commands: string): string =>
+  `(cat /etc/slurm/slurm.conf; echo SlurmctldPort=1; echo MessageTimeout=1) >/run/deaf.conf
+  unshare --mount sh -c 'mount --bind /run/deaf.conf /etc/slurm/slurm.conf && ${commands}'`;
+const ALL_HOOKS = ['idle', 'health', 'resume'].map((name) => `pact-node hook ${name}`).join(' && ');
 
 export const ROLLOUTS: Checks = {
   'a slurm.conf that keeps slurmd from starting reaches one node, and is undone while jobs run on the others':
@@ -66,7 +67,7 @@ export const ROLLOUTS: Checks = {
   async 'the hooks find a node that Slurm knows by another name, and never take no answer for idle'(cluster) {
     const { admin } = cluster;
     const hook = (name: string, hostname: string): string =>
-      `unshare --uts sh -c 'hostname ${hostname} && exec /etc/pact/hooks/${name}'`;
+      `unshare --uts sh -c 'hostname ${hostname} && exec pact-node hook ${name}'`;
     const reasonIs = (reason: string): Promise<void> =>
       assertOn(cluster, ['ctl1'], 'sinfo -h -n cpu002 -o %E', reason);
     await admin.on('cpu002', 'echo 10.0.1.2 n12.example.org n12 >>/etc/hosts');
@@ -80,35 +81,33 @@ export const ROLLOUTS: Checks = {
     ] as const) {
       await admin.on('ctl1', `scontrol update NodeName=cpu002 NodeHostname=${ofSlurm}`);
       await admin.on('cpu002', `systemd-run --unit=idle --collect ${hook('idle', hostname)}`);
-      await eventually(() => admin.on('cpu002', 'pgrep --cgroup /system.slice/idle.service -x sleep'));
-      await reasonIs('pact-rollout');
+      await eventually(() => reasonIs('pact-rollout'));
+      await admin.on('cpu002', 'systemctl is-active idle');
       await admin.on('cpu002', `systemctl stop idle && ${hook('resume', hostname)}`);
       await reasonIs('none');
     }
     await admin.on('ctl1', `scontrol update NodeName=cpu002 NodeHostname=cpu002 && scancel ${job}`);
     await admin.on('cpu002', `pact-node apply && ${ALL_HOOKS}`);
-    await assert.rejects(admin.on('cpu002', `${DEAF}; ${ALL_HOOKS}`), /Unable to contact slurm controller/u);
+    await assert.rejects(admin.on('cpu002', deaf(ALL_HOOKS)), /Unable to contact slurm controller/u);
   },
 
   async 'the hooks let a rollout repair a machine without slurmd while the controller does not answer'(
     cluster,
   ) {
     const { admin } = cluster;
-    await admin.on('ctl1', `${DEAF}; ${ALL_HOOKS}`);
-    await admin.on('cpu002', `systemctl stop slurmd; ${DEAF}; cd /etc/pact/hooks; $PWD/idle && $PWD/health`);
+    await admin.on('ctl1', deaf(ALL_HOOKS));
+    await admin.on(
+      'cpu002',
+      `systemctl stop slurmd; ${deaf('pact-node hook idle && pact-node hook health')}`,
+    );
     await admin.on('cpu002', ALL_HOOKS);
     await assertOn(cluster, ['ctl1'], 'sinfo -h -o %E', 'none');
-    await admin.on('cpu002', '/etc/pact/hooks/idle');
+    await admin.on('cpu002', 'pact-node hook idle');
     // The controller can notice the missing slurmd at any time. A second drain cannot know who has stopped it.
     await admin.on('ctl1', 'scontrol update NodeName=cpu002 State=NoResp');
-    await admin.on('cpu002', '/etc/pact/hooks/health && /etc/pact/hooks/idle');
-    const withoutResume = 'mount --bind /dev/null /etc/pact/hooks/resume && /etc/pact/hooks/health';
-    await assert.rejects(
-      admin.on('cpu002', `unshare --mount sh -c '${withoutResume}'`),
-      /would stay drained/u,
-    );
-    await assert.rejects(admin.on('cpu002', '/etc/pact/hooks/resume'), /stays drained until slurmd runs/u);
-    await admin.on('cpu002', 'systemctl start slurmd && /etc/pact/hooks/recover');
+    await admin.on('cpu002', 'pact-node hook health && pact-node hook idle');
+    await assert.rejects(admin.on('cpu002', 'pact-node hook resume'), /stays drained until slurmd runs/u);
+    await admin.on('cpu002', 'systemctl start slurmd && pact-node hook recover');
     await assertOn(cluster, ['ctl1'], 'sinfo -h -o %E', 'none');
   },
 

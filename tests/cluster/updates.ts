@@ -21,10 +21,10 @@ export function downloadPackages(): string {
     mirror=$(grep -om 1 'http[^ ]*[^/ ]' system/etc/apt/sources.list)
     printf 'deb %s main\\n' "$mirror ${release}" "$mirror ${release}-updates" "$mirror-security ${release}-security" >system/etc/apt/sources.list
     chroot system sh -ec 'apt-get -qq update; mkdir -p /debs/old /debs/new /debs/tool
-      old=$(apt-cache madison libssl3 | cut -d "|" -f 2 | uniq | sed -n 2p | xargs)
+      old=$(apt-cache madison libssl3t64 | cut -d "|" -f 2 | uniq | sed -n 2p | xargs)
       [ -n "$old" ] || { echo the mirror has only one version of OpenSSL; exit 1; }
-      cd /debs/old; apt-get download libssl3=$old openssl=$old libwrap0 libexpat1
-      cd /debs/new; apt-get download libssl3 openssl
+      cd /debs/old; apt-get download libssl3t64=$old openssl=$old openssl-provider-legacy=$old libwrap0 libexpat1
+      cd /debs/new; apt-get download libssl3t64 openssl openssl-provider-legacy
       apt-get -qq install --download-only --no-install-recommends needrestart; mv /var/cache/apt/archives/*.deb /debs/tool'
     mv system/debs image`,
   );
@@ -96,29 +96,29 @@ export const UPDATES: Checks = {
     cluster,
   ) {
     const { admin } = cluster;
-    const old = await admin.on('cpu001', versionOf('libssl3'));
+    const old = await admin.on('cpu001', versionOf('libssl3t64'));
     await admin.run(`rm mirror/security/*; cp image/debs/new/* mirror/security; ${INDEX}`);
-    const fixed = `${await admin.run('dpkg-deb --field mirror/security/libssl3_*.deb Version')} installed`;
+    const fixed = `${await admin.run('dpkg-deb --field mirror/security/libssl3t64_*.deb Version')} installed`;
     // One node has only /proc to find its outdated services.
     await admin.on('cpu002', 'dpkg --purge needrestart');
     for (const node of NODE_NAMES)
-      assert.match(await admin.on(node, 'pact-node updates || :'), /^libssl3 .*\(security\)/mu);
+      assert.match(await admin.on(node, 'pact-node updates || :'), /^libssl3t64 .*\(security\)/mu);
     await underJobs(cluster, ['cpu001'], async () => {
       await admin.run('pact-journal updates adopt --security');
       await admin.run('pact-journal rollout status --wait');
-      await assertOn(cluster, ['ctl1', 'cpu002', 'cpu003'], `${OUTDATED}; ${versionOf('libssl3')}`, fixed);
-      await assertOn(cluster, ['cpu001'], versionOf('libssl3'), old);
+      await assertOn(cluster, ['ctl1', 'cpu002', 'cpu003'], `${OUTDATED}; ${versionOf('libssl3t64')}`, fixed);
+      await assertOn(cluster, ['cpu001'], versionOf('libssl3t64'), old);
       assert.match(
-        await admin.run('pact-journal updates show libssl3 || :'),
+        await admin.run('pact-journal updates show libssl3t64 || :'),
         /outdated.*cpu001|cpu001.*outdated/u,
       );
     });
-    await eventually(() => assertOn(cluster, ['cpu001'], `${OUTDATED}; ${versionOf('libssl3')}`, fixed));
+    await eventually(() => assertOn(cluster, ['cpu001'], `${OUTDATED}; ${versionOf('libssl3t64')}`, fixed));
     await assertInService(cluster);
     await assertOn(cluster, ['cpu003'], 'needrestart -b -l | grep SVC | grep -vE "user@|logind" || :', '');
     await reboot(cluster, 'cpu002');
     await eventually(() =>
-      assertOn(cluster, ['cpu002'], `${OUTDATED}; ${versionOf('libssl3')}; pact-node diff`, fixed),
+      assertOn(cluster, ['cpu002'], `${OUTDATED}; ${versionOf('libssl3t64')}; pact-node diff`, fixed),
     );
     await eventually(async () =>
       assert.match(

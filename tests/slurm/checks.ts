@@ -1,7 +1,7 @@
 /** What a change may do to Slurm's jobs. Each check starts with a running and a held job, and Slurm shows whether they survive. */
 import assert from 'node:assert/strict';
 import { eventually } from '../cluster/processes.ts';
-import { CONFIG, file, guard, PARTITION, type SlurmSite } from './site.ts';
+import { CONFIG, file, PARTITION, type SlurmSite } from './site.ts';
 
 const DROPS = /would drop 2 of its jobs/u;
 const UNKNOWN = /cannot tell .* --accept-loss unit:slurmctld\.service/u;
@@ -53,7 +53,7 @@ export const CHECKS: Readonly<Record<string, (site: SlurmSite) => Promise<void>>
     assert.equal(await site.run(traces), before);
   },
 
-  async 'a trial or a guard that fails stops the change'(site) {
+  async 'a trial that fails stops the change'(site) {
     await site.assertRefused(added(site, 'SlurmdTimeot=1'), UNKNOWN);
     for (const [program, script] of [
       ['slurmctld', 'kill -SEGV $$'],
@@ -67,7 +67,6 @@ export const CHECKS: Readonly<Record<string, (site: SlurmSite) => Promise<void>>
     await site.run(`PATH=/usr/local/sbin:$PATH pact-node apply ${ACCEPT}; grep 'exit 1' ${CONFIG}`);
     // A changed unit stops before the check, which is no outage.
     await site.assertRefused(renamed(site) + file(DROP_IN, '[Service]\nNice=1\n'), UNKNOWN);
-    await site.assertRefused(renamed(site) + guard('0644'), /the check has ended with status 126/u);
   },
 
   async 'options and included files are checked before the restart'(site) {

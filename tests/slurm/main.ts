@@ -19,6 +19,7 @@ const SETUP = String.raw`dpkg --force-unsafe-io --install /srv/pact-node.deb
   rm -rf /etc/resolv.conf /etc/systemd/system/timers.target.wants
   install -o slurm -m 600 /etc/munge/munge.key /etc/slurm/slurm.key
   install -d -o slurm /var/spool/slurmctld /var/spool/empty
+  useradd pact-test
   systemctl disable mariadb munge slurmctld slurmd slurmdbd; systemctl mask console-getty`;
 
 /** slurmdbd fails at its first query with the library of MariaDB 11.8.9, so all systems get the one from Debian 12. */
@@ -45,8 +46,6 @@ for (const system of chosen) {
   copyFileSync(deb, join(image, 'srv/pact-node.deb'));
   command('chroot', [image, 'sh', '-ec', SETUP]);
   process.env['PACT_TEST_SYSTEM'] = system;
-  // The systemd of Debian 13 and later needs the second version of cgroups.
-  process.env['SYSTEMD_NSPAWN_UNIFIED_HIERARCHY'] = '1';
   if ((await runInSandbox('tests/slurm/run.ts', directory)) !== 0) failed += 1;
 }
 console.log(`${chosen.length - failed} passed, ${failed} failed`);

@@ -3,6 +3,8 @@ import { startNetwork } from '../cluster/network.ts';
 import { enterSandbox } from '../cluster/sandbox.ts';
 import { writeCertificates } from '../undo/member.ts';
 import { CHECKS } from './checks.ts';
+import { HOOK_CHECKS } from './hooks.ts';
+import { record } from './record.ts';
 import { SlurmSite } from './site.ts';
 
 const { directory, args } = enterSandbox();
@@ -11,7 +13,8 @@ startNetwork();
 writeCertificates([1]);
 const system = process.env['PACT_TEST_SYSTEM'] ?? '';
 const site = new SlurmSite(directory, system.endsWith('+slurm') ? 'slurm' : 'munge');
-const chosen = Object.entries(CHECKS).filter(([title]) => new RegExp(args[0] ?? '', 'u').test(title));
+const all = { ...(process.env['PACT_RECORD'] === '1' && { record }), ...HOOK_CHECKS, ...CHECKS };
+const chosen = Object.entries(all).filter(([title]) => new RegExp(args[0] ?? '', 'u').test(title));
 let failed = 0;
 for (const [title, check] of chosen)
   try {

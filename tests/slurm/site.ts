@@ -1,4 +1,4 @@
-/** One machine that is both controller and compute node, with the example site's guard and a real member. */
+/** One machine that is both controller and compute node, with Slurm support and a real member. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -8,17 +8,15 @@ import { TestNode } from '../undo/node.ts';
 import { root } from '../../scripts/lib/workspace.mjs';
 
 export const CONFIG = '/etc/slurm/slurm.conf';
-export const HOOK = '/etc/pact/hooks/restart';
 export const PARTITION = 'PartitionName=long Nodes=n1';
 
 const example = (path: string): string => readFileSync(join(root, 'apps/examples/slurm-site', path), 'utf8');
-const GUARD = example('files/slurm-keeps-jobs.sh');
 const CONFIG_FIELDS = /slurm\.liquid", template = true, (.*) \}$/mu.exec(example('site.toml'))?.[1];
 const JOBS = 'squeue -h -S i -o "%A %P %T"; pgrep -xf "sleep 1d"';
 
 export const file = (path: string, content: string, fields = 'restart = "slurmctld"'): string =>
   `files."${path}" = { content = ${JSON.stringify(content)}, ${fields} }\n`;
-export const guard = (mode: string): string => file(HOOK, GUARD, `mode = "${mode}"`);
+export const support = (settings = ''): string => file('/etc/pact/slurm', settings, 'mode = "0644"');
 
 const settingsFor = (auth: string): string => `ClusterName=test
 SlurmctldHost=n1
@@ -30,6 +28,7 @@ SlurmdSpoolDir=/var/spool/slurmd
 SlurmctldLogFile=/var/log/slurm/slurmctld.log
 ProctrackType=proctrack/linuxproc
 SelectType=select/cons_tres
+TopologyPlugin=topology/tree
 MessageTimeout=5
 ReturnToService=2
 NodeName=n1
@@ -54,12 +53,13 @@ export class SlurmSite {
     const [member, node] = [this.#member, this.#node];
     await Promise.all([member.start(), node.boot()]);
     // A new journal needs a moment to reach its feature level.
-    await eventually(() => this.#commit(guard('0755') + this.config(), []));
+    await eventually(() => this.#commit(support() + this.config(), []));
     await member.command(['node', 'assign', node.name, 'site']);
     await member.command(['node', 'register', node.name, `--mac=${node.mac}`]);
     await node.follow(member.address, readFileSync(ADMIN.PACT_CA, 'utf8'));
     await this.run(`plugin=disabled; case $(slurmd -V) in *' 22.'*) plugin=cgroup/v1; esac
       echo CgroupPlugin=$plugin >/etc/slurm/cgroup.conf
+      echo SwitchName=leaf Nodes=n1 >/etc/slurm/topology.conf
       systemctl --quiet enable --now ${this.auth === 'munge' ? 'munge' : ''} slurmctld slurmd`);
     await this.submit();
   }
@@ -74,17 +74,26 @@ export class SlurmSite {
     return (await this.#node.run(script)).trim();
   }
 
+  /** Also finds Slurm below /opt. */
+  slurm(script: string): Promise<string> {
+    return this.run(`PATH=$PATH:/opt/slurm/bin; ${script}`);
+  }
+
   /** Returns the declaration of slurm.conf after one replacement. */
   config(from: string | RegExp = '', to = ''): string {
-    return file(CONFIG, settingsFor(this.auth).replace(from, to), CONFIG_FIELDS ?? assert.fail('no check'));
+    return file(
+      CONFIG,
+      settingsFor(this.auth).replace(from, to),
+      CONFIG_FIELDS ?? assert.fail('the example has no slurm.conf'),
+    );
   }
 
   apply(toml: string, ...flags: readonly string[]): Promise<string> {
     return this.#commit(toml, ['--now', '--wait', ...flags]);
   }
 
-  rollOut(toml: string): Promise<string> {
-    return this.#commit(toml, ['--rollout=100%', '--wait']);
+  rollOut(toml: string, ...flags: readonly string[]): Promise<string> {
+    return this.#commit(toml, ['--rollout=100%', '--wait', ...flags]);
   }
 
   async assertKept(): Promise<void> {

@@ -12,6 +12,7 @@ export const USAGE = `Usage: pact-node COMMAND [OPTION]...
   signs                  list what works on this node now. Changes nothing
   check                  list what will not work on this system, and why. Changes nothing, and needs no journal
   updates                list the available package updates, and report them to the journal. Changes no package
+  hook NAME [ARG]...     run one hook of rollouts, to test it. The hook idle really drains this node
   apply                  fetch the configuration, apply it, and revert manual changes
   boot                   the same while the node boots. It waits for the journal, and activates the network
   fetch                  for the initramfs: only wait for the configuration, and leave it in /run/pact-node/download
@@ -37,6 +38,7 @@ const COMMANDS = [
   'signs',
   'check',
   'updates',
+  'hook',
   'apply',
   'boot',
   'fetch',
@@ -53,6 +55,8 @@ export interface Invocation {
   readonly bundle: string | undefined;
   /** Absolute, and without the root. Links are not resolved. */
   readonly paths: readonly string[];
+  /** The same arguments as they were given. */
+  readonly words?: readonly string[];
   readonly accepts?: readonly string[];
   readonly message?: string | undefined;
   readonly tokenFile?: string | undefined;
@@ -70,7 +74,7 @@ const wrong = (what: string): ExitError => new ExitError(2, `${what}: see --help
 export function parseArguments(args: readonly string[]): readonly [Subcommand, Invocation] | undefined {
   const [name = '', ...rest] = args;
   const values = new Map<string, string | undefined>();
-  const [paths, accepts]: [string[], string[]] = [[], []];
+  const [words, accepts]: [string[], string[]] = [[], []];
   let [root, isOffline, wantsHelp] = ['', false, ['--help', '-h', 'help'].includes(name)];
   let prints = false;
   let access: Invocation['access'];
@@ -86,8 +90,9 @@ export function parseArguments(args: readonly string[]): readonly [Subcommand, I
     else if (word === '--no-secret') access = 'public';
     else if (word === '--print' && name === 'commit') prints = true;
     else if (word === '--offline') isOffline = true;
-    else paths.push(pathOf(word));
+    else words.push(word);
   }
+  const paths = words.map(pathOf);
   if (wantsHelp) return undefined;
   const command = commandOf(name, paths);
   const host = hostAt(root, { isOffline, isBooting: command === 'boot' });
@@ -101,6 +106,7 @@ export function parseArguments(args: readonly string[]): readonly [Subcommand, I
       config,
       bundle,
       paths,
+      words,
       accepts,
       message,
       tokenFile,
@@ -113,7 +119,7 @@ export function parseArguments(args: readonly string[]): readonly [Subcommand, I
 function commandOf(name: string, paths: readonly string[]): Subcommand {
   const command = COMMANDS.find((each) => each === name);
   if (command === undefined) throw wrong(name === '' ? 'missing command' : `unknown command ${name}`);
-  if (paths.length > 0 && command !== 'diff' && command !== 'commit')
+  if (paths.length > 0 && !['diff', 'commit', 'hook'].includes(command))
     throw wrong(`${command} takes no paths`);
   return command;
 }

@@ -13,6 +13,7 @@ const COMMANDS: Record<Subcommand, () => Promise<(invocation: Invocation) => Pro
   signs: async () => (await import('./commands/signs.ts')).commandSigns,
   check: async () => (await import('./commands/check.ts')).commandCheck,
   updates: async () => (await import('./commands/updates.ts')).commandUpdates,
+  hook: async () => (await import('./commands/hook.ts')).commandHook,
   guard: async () => (await import('./commands/guard.ts')).commandGuard,
   watch: async () => (await import('./commands/watch.ts')).commandWatch,
 };

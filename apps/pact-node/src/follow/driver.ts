@@ -10,7 +10,7 @@ import { patiently } from '../journal/patience.ts';
 import { KINDS_BY_STAGE } from '../kinds/table.ts';
 import { messageOf, say } from '../messages.ts';
 import { readJson, readLines, statOf, syncPath, writeDurably } from '../system/files.ts';
-import { hasHook, runHook } from '../system/hooks.ts';
+import { hasHook, runHook } from '../hooks.ts';
 import { bootId, type Host } from '../system/host.ts';
 import { makeOwnFolders, withLock } from '../system/lock.ts';
 import { bootsWithChanges, noteForBoot } from './boot-guard.ts';

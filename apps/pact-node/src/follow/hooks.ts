@@ -3,7 +3,7 @@ import { cpSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { readText } from '@pact-journal/host-capture/internal/readers';
 import { messageOf, say } from '../messages.ts';
-import { failureOf, hasHook, pathOf, runHook } from '../system/hooks.ts';
+import { callHook, failureOf, hasSiteHook, pathOf, runHook } from '../hooks.ts';
 import type { Host } from '../system/host.ts';
 import type { ProgramOptions } from '../system/programs.ts';
 import type { IdleCause, JobReport } from './decide/model.ts';
@@ -16,7 +16,7 @@ export const inPhase = (
 
 /** The hook prints one line per job: its latest end in seconds since 1970, or another word if it has no time limit. */
 export async function askJobs(host: Host): Promise<JobReport> {
-  const result = hasHook(host, 'jobs') ? await host.programs.run(pathOf(host, 'jobs'), []) : undefined;
+  const result = await callHook(host, 'jobs');
   if (result === undefined) return { state: 'unknown' };
   if (result.status !== 0)
     return { state: 'failed', output: failureOf('jobs', result.status, result.output) };
@@ -80,7 +80,7 @@ export class IdleHook {
   async #start(host: Host, options: ProgramOptions): Promise<void> {
     try {
       writeFileSync(`${host.state}/drained`, '');
-      if (host.hasSystemd && hasHook(host, 'resume'))
+      if (host.hasSystemd && hasSiteHook(host, 'resume'))
         cpSync(dirname(pathOf(host, 'resume')), formerHooks(host), {
           recursive: true,
           force: false,

@@ -3,7 +3,7 @@ import { mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { stripVTControlCharacters } from 'node:util';
 import { historyIn, type BundleHeader } from '@pact-journal/boot-files/internal/protocol';
 import { messageOf, say } from '../messages.ts';
-import { hasHook, pathOf } from '../system/hooks.ts';
+import { callHook } from '../hooks.ts';
 import type { Host } from '../system/host.ts';
 import type { ProgramResult } from '../system/programs.ts';
 import type { JournalContact } from './contact.ts';
@@ -34,15 +34,15 @@ function stateFor({ run }: Host, { phase, rollout }: Order): string {
 
 /** Returns the hook's result lines, and one more for its exit status. */
 async function observe(host: Host, order: Order, signal: AbortSignal): Promise<string> {
-  if (!hasHook(host, 'observe')) return 'unknown hook * the observer has no /etc/pact/hooks/observe';
   const env = { ...inPhase(order.phase).env, PACT_STATE: stateFor(host, order) };
-  const run = (): Promise<ProgramResult> =>
-    host.programs.run(pathOf(host, 'observe'), order.nodes, { env, signal, timeoutMs: HOOK_MS_MAX });
+  const run = (): Promise<ProgramResult | undefined> =>
+    callHook(host, 'observe', { env, signal, timeoutMs: HOOK_MS_MAX }, order.nodes);
   const first = await run();
+  if (first === undefined) return 'unknown hook * the observer has no /etc/pact/hooks/observe';
   // A shutdown of the observer says nothing about the change, and also ends this process before the second run.
   const wasKilled = first.status === 137 || first.status === 143;
   if (wasKilled) await host.clock.sleep(REPEAT_SECONDS, signal);
-  const { status, stdout, output } = wasKilled && !signal.aborted ? await run() : first;
+  const { status, stdout, output } = wasKilled && !signal.aborted ? ((await run()) ?? first) : first;
   const results = stripVTControlCharacters(stdout)
     .split(/[\r\n]/u)
     .flatMap((line) => (RESULT_LINE.test(line) ? line.slice(0, LINE_LENGTH_MAX) : []))

@@ -1,6 +1,6 @@
 /** A check that the policy requires must not count as known only because nothing has run it. */
 import { coversSign, uncheckedLine } from '@pact-journal/boot-files/internal/protocol';
-import { hasHook } from '../system/hooks.ts';
+import { hasHook } from '../hooks.ts';
 import type { Host } from '../system/host.ts';
 
 /** Returns a warning for each one that this node can never run. `readSigns` reports the single signs that it lacks. */

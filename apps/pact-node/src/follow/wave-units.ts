@@ -14,7 +14,7 @@ import {
   type UnitFacts,
 } from '../units/systemd.ts';
 import type { WaveCheck } from './decide/model.ts';
-import { OUTPUT_LENGTH_MAX } from '../system/hooks.ts';
+import { OUTPUT_LENGTH_MAX } from '../hooks.ts';
 
 /** A unit that an administrator has stopped is no problem of the change. */
 const shouldRun = (unit: UnitFacts): boolean =>

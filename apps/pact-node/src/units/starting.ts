@@ -2,7 +2,7 @@
 import { signName, type Reason } from '@pact-journal/boot-files/internal/protocol';
 import type { Scene } from '../scene.ts';
 import type { Job, Origin } from '../state/records.ts';
-import { hasHook, runHook } from '../system/hooks.ts';
+import { hasHook, runHook } from '../hooks.ts';
 import { guardEnvironment } from './guard-environment.ts';
 import type { Host } from '../system/host.ts';
 import { declaredStates, isDeclaredOff, isOwnUnit, type UnitMemory } from './memory.ts';

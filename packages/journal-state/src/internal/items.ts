@@ -43,6 +43,7 @@ export {
 export { ANY_VERSION, NOT_INSTALLED, problemOfPackage } from '../items/packages.ts';
 export { isSystemFolder, omissionOfPath, problemOfDeclaredPath, problemOfPath } from '../items/paths.ts';
 export { DECIDED_BY_THE_UNIT, omissionOfService, stateOf, unitOf } from '../items/services.ts';
+export { parseSlurmSettings, SLURM_PATH, type SlurmSettings } from '../items/slurm.ts';
 export { columnsOf, problemOfSysusers, SYSUSERS_PATH, sysusersIn } from '../items/sysusers.ts';
 export { deviceOf, escapePath, isDevice, unitNamed } from '../items/unit-names.ts';
 export {

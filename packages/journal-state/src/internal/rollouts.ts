@@ -17,7 +17,13 @@ export { planWords } from '../effect/words.ts';
 export { parseNodeLimit } from '../parse/waves.ts';
 export * from '../effect/default-rollout.ts';
 export * from '../effect/rollout-progress.ts';
-export { RULES_FOR_OBSERVERS, RULES_FOR_OPEN_CHANGES, RULES_FOR_SELECTED_REBOOTS } from '../parse/rules.ts';
+export {
+  RULES_FOR_OBSERVERS,
+  RULES_FOR_OPEN_CHANGES,
+  RULES_FOR_SELECTED_REBOOTS,
+  RULES_FOR_SLURM,
+} from '../parse/rules.ts';
 export { findingsIn, type ObserverFinding, type ObserverOrder } from '../rollouts/observers/findings.ts';
 export type { Replacement } from '../intent/replacements.ts';
 export { forecastOf, orderNodes, type RolloutForecast } from '../rollouts/order.ts';
+export { withoutSlurm } from '../rollouts/without-slurm.ts';

@@ -4,6 +4,7 @@ import type { DeltaItem, FileSpec } from '../types.ts';
 import type { EffectiveItem } from '../view.ts';
 import { accountAt, isPasswordHash, PASSWORDS, problemOfAccountFile } from './accounts.ts';
 import { isSystemFolder } from './paths.ts';
+import { problemOfSlurmSettings, SLURM_PATH } from './slurm.ts';
 import { problemOfSysusers, SYSUSERS_PATH } from './sysusers.ts';
 import { textIn } from './text.ts';
 import { parseUpdates, UPDATES_PATH } from './updates.ts';
@@ -44,6 +45,7 @@ export type ContentRule = (content: Uint8Array) => string | undefined;
 /** Returns the rule for a content that is no template, or undefined if the path can have any content. */
 export function contentRuleOf(path: string): ContentRule | undefined {
   if (path === UPDATES_PATH) return problemOfUpdates;
+  if (path === SLURM_PATH) return (content) => problemOfSlurmSettings(textIn(content));
   if (path.startsWith(PASSWORDS)) return problemOfPassword;
   if (SYSUSERS_PATH.test(path) && path.endsWith('.conf'))
     return (content) => problemOfSysusers(textIn(content));

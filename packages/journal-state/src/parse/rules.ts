@@ -98,3 +98,6 @@ export function levelOfRules(rules: number): number {
 
 /** From this version on, the newest intent wins, and rollouts share their drains. @internal */
 export const RULES_FOR_OPEN_CHANGES = 16;
+
+/** A `pact-node` with this level has Slurm support. @internal */
+export const RULES_FOR_SLURM = 16;

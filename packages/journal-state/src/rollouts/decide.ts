@@ -171,10 +171,24 @@ function refusalOf(census: Census): RolloutDecision | undefined {
         ? cannotReboot(facts, nodeId)
         : facts.installsPackages === true && facts.sightings.get(nodeId)?.boot === ''),
   );
-  const task = reboot && !old.some(onlyWrites) ? 'reboot' : 'change packages';
+  const unprotected = remaining.filter((nodeId) => endangersJobs(census, nodeId));
+  return (
+    refusalFor(old, reboot && !old.some(onlyWrites) ? 'reboot' : 'change packages') ??
+    refusalFor(unprotected, "protect Slurm's jobs")
+  );
+}
+
+/** Returns true if the node lacks the Slurm support that this change needs: its restart guard, or a drain within its wave. */
+function endangersJobs(census: Census, nodeId: ComputeNodeId): boolean {
+  const [{ slurm }, sighting] = [kindOf(census, nodeId), census.facts.sightings.get(nodeId)];
+  if (slurm === undefined || sighting?.lacksSlurm !== true) return false;
+  return slurm === 'changed' || sighting.isOlder === true || !census.settings.tracksNodes;
+}
+
+function refusalFor(old: readonly ComputeNodeId[], task: string): RolloutDecision | undefined {
   if (old.length === 0) return undefined;
   return {
-    failures: [{ nodes: old.sort(), output: `cannot ${task}: needs a newer pact-node` }],
+    failures: [{ nodes: old.toSorted(), output: `cannot ${task}: needs a newer pact-node` }],
     reason: `some nodes cannot ${task}`,
     step: 'undo',
   };

@@ -46,6 +46,8 @@ export interface Sighting {
   readonly isOlder?: boolean | undefined;
   /** Its pact-node runs the hook `observe`. */
   readonly canObserve?: boolean | undefined;
+  /** Its pact-node is too old for Slurm support. @internal */
+  readonly lacksSlurm?: boolean | undefined;
   /** When it last waited for a job within its wave. That time does not count toward its timeout. */
   readonly drainingMs?: number | undefined;
   /** The rollout whose change it has last begun to apply. */
@@ -62,6 +64,8 @@ export interface NodeKind {
   readonly isLeaving?: boolean;
   /** For a server: the other nodes need its part of the change. @internal */
   readonly isNeededFirst?: boolean;
+  /** It has Slurm support. `changed`: the change concerns Slurm itself. @internal */
+  readonly slurm?: 'used' | 'changed' | undefined;
   /** How many of its items change. @internal */
   readonly itemCount?: number;
 }

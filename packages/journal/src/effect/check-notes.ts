@@ -8,6 +8,7 @@ import {
 import type { Steps } from '@pact-journal/journal-state/internal/config';
 import { uncheckedIn } from '@pact-journal/journal-state/internal/reasons';
 import { RULES_FOR_OBSERVERS } from '@pact-journal/journal-state/internal/rollouts';
+import { SLURM_PATH } from '@pact-journal/journal-state/internal/items';
 import type { Compared } from './describe.ts';
 import { hostsOf, nodesAmong } from './findings.ts';
 import type { NodeContacts, Note } from './notes.ts';
@@ -34,7 +35,9 @@ function policyTexts(
     : [];
   if (observers.length === 0) return texts;
   const present = observers.filter((id) => whyAbsent(state, contacts, id) === undefined);
-  const hasHook = present.every((Node) => state.effectiveItem({ Node }, 'files', HOOK) !== undefined);
+  const hasHook = present.every((Node) =>
+    [HOOK, SLURM_PATH].some((path) => state.effectiveItem({ Node }, 'files', path) !== undefined),
+  );
   return [
     present.length === 0
       ? `observer is not checked: ${observers.map((id) => whyAbsent(state, contacts, id)).join(', ')}`

@@ -9,7 +9,8 @@ import {
 import type { journal } from '@pact-journal/journal-proto';
 import { RULES_FOR_MANAGED_NODES, RULES_FOR_TAKEOVERS } from '@pact-journal/journal-state/internal/commands';
 import type { ItemEffect } from '@pact-journal/journal-state/internal/effect';
-import { RULES_FOR_OBSERVERS } from '@pact-journal/journal-state/internal/rollouts';
+import { RULES_FOR_OBSERVERS, RULES_FOR_SLURM } from '@pact-journal/journal-state/internal/rollouts';
+import { SLURM_PATH } from '@pact-journal/journal-state/internal/items';
 
 export type Need =
   | 'check'
@@ -18,6 +19,7 @@ export type Need =
   | 'home'
   | 'load'
   | 'mount'
+  | 'slurm'
   | 'sudo'
   | 'takeover'
   | 'tmpfiles'
@@ -44,6 +46,7 @@ function endOf({ note, previous, value }: ItemEffect): readonly Need[] {
 }
 
 const LEVELS: Readonly<Partial<Record<Need, number>>> = {
+  slurm: RULES_FOR_SLURM,
   takeover: RULES_FOR_TAKEOVERS,
   updates: RULES_FOR_OBSERVERS,
 };
@@ -59,6 +62,7 @@ export function needsOf(item: ItemEffect): readonly Need[] {
   if (item.kind === 'packages') return ['package', ...endOf(item)];
   if (item.kind !== 'files') return [];
   if (item.key === UPDATES_PATH) return ['updates'];
+  if (item.key === SLURM_PATH) return item.action === 'Remove' ? [] : ['slurm'];
   const [account, spec] = [accountAt(item.key), fileSpecOf(item)];
   const fields: Need[] = (['check', 'edit', 'purge', 'run'] as const).filter(
     (name) => spec[name] !== undefined,

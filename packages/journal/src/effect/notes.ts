@@ -4,6 +4,7 @@ import type { journal } from '@pact-journal/journal-proto';
 import { formatScope, type ComputeNodeId } from '@pact-journal/journal-state';
 import type { Steps } from '@pact-journal/journal-state/internal/config';
 import type { Effect } from '@pact-journal/journal-state/internal/effect';
+import { SLURM_PATH } from '@pact-journal/journal-state/internal/items';
 import { adoptionNotes, dependencyNote, pinNote } from './downgrades.ts';
 import { hostsOf, type Findings } from './findings.ts';
 import { lesserClient, type Need } from './needs.ts';
@@ -45,6 +46,7 @@ const CANNOT: Readonly<Partial<Record<Need, string>>> = {
   purge: 'purge',
   reboot: 'reboot',
   run: 'run the command of',
+  slurm: 'drain or check Slurm, and only writes',
   takeover: 'apply the fields of feature level 12 in',
   updates: 'install the updates, and only writes',
   user: 'manage',
@@ -60,6 +62,8 @@ export function managesPackages({ version }: Side, id: ComputeNodeId): boolean {
 }
 
 function whyNoDrain({ version }: Side, Node: ComputeNodeId): string | undefined {
+  const slurm = version.config({ Node }).item('files', SLURM_PATH);
+  if (slurm !== undefined && fileSpecOf(slurm).type !== 'absent') return undefined;
   const item = version.config({ Node }).item('files', IDLE_HOOK);
   const spec = item && fileSpecOf(item);
   if (spec === undefined || spec.type === 'absent' || spec.type === 'directory') return CANNOT_DRAIN;

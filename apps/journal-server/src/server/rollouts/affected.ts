@@ -17,6 +17,7 @@ import type { WaveFiles } from '../boots/wave-files.ts';
 import type { Fleet } from '../fleet/fleet.ts';
 import { isTemplateInput, itemsIn } from './own-items.ts';
 import { markServers, type RoleKind } from './servers.ts';
+import { concernsSlurm, usesSlurm } from './slurm-items.ts';
 
 export type Affected = Pick<
   RolloutFacts,
@@ -29,6 +30,8 @@ export interface AffectedOptions {
   readonly fleet: Pick<Fleet, 'byName'>;
   readonly hardwareFacts: { get(nodeId: string): { readonly text: string } | undefined };
 }
+
+type Template = SpecChange & { readonly key: string };
 
 const TURN_MS = 5;
 
@@ -48,7 +51,7 @@ class Kinds {
   }
 
   /** `templates`: the files that only get another output. */
-  add(nodeId: string, effect: StateDelta, templates: readonly SpecChange[], manages: boolean): void {
+  add(nodeId: string, effect: StateDelta, templates: readonly Template[], manages: boolean): void {
     const journal = this.#options.journal();
     const vcluster = journal.assignment(nodeId);
     const drains =
@@ -60,10 +63,13 @@ class Kinds {
       ([key, { value }]) => [key, value] as const,
     );
     const role = JSON.stringify([vcluster, services]);
+    const isSlurms = [...effect.files, ...templates].some(concernsSlurm);
+    const slurm = usesSlurm(journal, nodeId, effect) ? (isSlurms ? 'changed' : 'used') : undefined;
     const name = JSON.stringify([
       role,
       this.#modelOf(nodeId),
       drains,
+      slurm,
       DELTA_KINDS.map((kind) => effect[kind].map(({ key }) => key)),
     ]);
     const isLeaving =
@@ -76,6 +82,7 @@ class Kinds {
       itemCount: deltaSize(effect),
       role,
       services,
+      slurm,
       effect,
     };
     this.#byName.set(name, known);
@@ -99,20 +106,22 @@ class Kinds {
   }
 }
 
-/** Returns the files of a node that ask for a drain or to arrive together, and whose output the rollout changes. */
+/** Returns the files of a node that concern Slurm, or ask for a drain or to arrive together, and whose output the rollout changes. */
 async function demandingTemplates(
   { files, journal }: AffectedOptions,
   rollout: ActiveRollout,
   nodeId: string,
-): Promise<readonly SpecChange[]> {
+): Promise<readonly Template[]> {
   const demanding = [...journal().inventory.items(nodeId, 'files')].filter(
-    ([, item]) =>
+    ([key, item]) =>
       item.spec !== undefined &&
       'template' in item.spec &&
-      (asksFor('drain', item) || asksFor('together', item)),
+      (asksFor('drain', item) || asksFor('together', item) || concernsSlurm({ ...item, key })),
   );
   const names = demanding.length === 0 ? [] : await files.changedNames(rollout, nodeId);
-  return demanding.flatMap(([path, item]) => (names?.includes(`files ${path}`) === false ? [] : item));
+  return demanding.flatMap(([key, item]) =>
+    names?.includes(`files ${key}`) === false ? [] : { ...item, key },
+  );
 }
 
 async function followersIn({ fleet }: AffectedOptions): Promise<ReadonlySet<string>> {

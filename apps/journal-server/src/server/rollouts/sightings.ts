@@ -8,6 +8,8 @@ import {
   nextSighting,
   OUTPUT_LENGTH_MAX,
   RULES_FOR_OBSERVERS,
+  RULES_FOR_SLURM,
+  withoutSlurm,
   type ObserverFinding,
   type RolloutFacts,
   type Sighting,
@@ -16,6 +18,7 @@ import type { ChangeWaits } from '../boots/change-waits.ts';
 import { otherMembers, type OtherMembersOptions } from '../rpc/other-members.ts';
 import type { Contacts } from '../boots/contacts.ts';
 import type { Observations } from './observations.ts';
+import { usesSlurm } from './slurm-items.ts';
 
 export interface SightingsOptions extends OtherMembersOptions {
   readonly journal: () => JournalState;
@@ -67,15 +70,14 @@ export async function updateSightings(
       decodeTurn(reported),
       level < RULES_FOR_BUSY_CLUSTERS,
     ];
+    const [canObserve, lacksSlurm] = [level >= RULES_FOR_OBSERVERS, level < RULES_FOR_SLURM];
     for (const [at, nodeId] of nodeIds.entries()) {
       const isRecorded = (rollout: number): boolean => hasRecorded(rollouts.dutyOf(nodeId), rollout);
+      const report = { seenMs, check, boot: boots?.[at], turn, isOlder, canObserve, lacksSlurm };
+      const isMisleading = lacksSlurm && usesSlurm(options.journal(), nodeId);
       known.set(
         nodeId,
-        nextSighting(
-          known.get(nodeId),
-          { seenMs, check, boot: boots?.[at], turn, isOlder, canObserve: level >= RULES_FOR_OBSERVERS },
-          isRecorded,
-        ),
+        nextSighting(known.get(nodeId), isMisleading ? withoutSlurm(report) : report, isRecorded),
       );
     }
   }

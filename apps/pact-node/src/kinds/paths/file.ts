@@ -131,7 +131,7 @@ export const fileKind: ItemKind<
         // A boot can need a file that the image has. It repairs a new one by itself.
         if (stat !== undefined) calls.fsync(descriptor);
       });
-      if (sight.item.jobs.length > 0) await checkCandidate(scene, sight.item, temporary);
+      await checkCandidate(scene, sight.item, temporary);
     });
     if (ids === undefined) throw new NotApplied(unknownOwner(owner), true);
   },

@@ -1,0 +1,51 @@
+/** Finds out whether a restarted slurmd would lose its running jobs. */
+import { readText } from '../../system/files.ts';
+import { SlurmError, type SlurmClient } from '../client.ts';
+import { givenNames, stepProcesses } from '../machine.ts';
+import { hasIncludes } from './config.ts';
+import { clearsState } from './options.ts';
+
+/** slurmd finds its steps in the same way as scontrol does. If it cannot parse the file, it does not start, and the jobs survive. */
+async function findsSteps(slurm: SlurmClient, path: string): Promise<boolean> {
+  const [name] = await givenNames(slurm);
+  const { output } = await slurm.run(['scontrol', 'listpids', ...(name === undefined ? [] : ['*', name])], {
+    variables: { SLURM_CONF: path },
+    timeoutMs: 10_000,
+  });
+  return /^-?\d+ +-?\d+ |fatal: Unable to process configuration/mu.test(output);
+}
+
+async function lossWithFile(slurm: SlurmClient, path: string): Promise<string | undefined> {
+  const isSafe = async (): Promise<boolean> =>
+    (await stepProcesses(slurm)).length === 0 || findsSteps(slurm, path);
+  // A step has no process for a moment when it begins or ends.
+  if (await slurm.poll(3, isSafe, Boolean)) return undefined;
+  if (!(await findsSteps(slurm, slurm.configPath)))
+    throw new SlurmError('scontrol listpids does not find them');
+  return 'slurmd would lose its running jobs, for example because SlurmdSpoolDir changes: pass --drain';
+}
+
+/** Unless Slurm moves the steps to other control groups, they belong to slurmd's unit. */
+async function stopEndsSteps(slurm: SlurmClient, steps: readonly string[]): Promise<boolean> {
+  const mode = await slurm.ask(['systemctl', 'show', '--property=KillMode', '--value', 'slurmd']);
+  const isInUnit = (pid: string): boolean =>
+    /^(?:0:|\d+:name=systemd):.*\/slurmd\.service(?:\/|$)/mu.test(
+      readText(`${slurm.host.kernel.proc}/${pid}/cgroup`) ?? '',
+    );
+  return !['process', 'none'].includes(mode.trim()) && steps.some(isInUnit);
+}
+
+/** Returns the loss with a new slurm.conf, or with a restart if there is no `candidate`. Throws a `SlurmError` if it cannot tell. */
+export async function lossOfSlurmd(
+  slurm: SlurmClient,
+  candidate: string | undefined,
+): Promise<string | undefined> {
+  if (candidate !== undefined) return lossWithFile(slurm, candidate);
+  const steps = await stepProcesses(slurm);
+  if (steps.length === 0) return undefined;
+  if (await clearsState(slurm, 'slurmd'))
+    return 'with the option -c, slurmd would end its running jobs: pass --drain';
+  if (await stopEndsSteps(slurm, steps))
+    return 'systemd would end the running jobs together with slurmd: set KillMode=process in its unit';
+  return hasIncludes(slurm, slurm.configPath) ? lossWithFile(slurm, slurm.configPath) : undefined;
+}

@@ -1,0 +1,81 @@
+/** The hook `observe`: tests a sample as an ordinary user, and compares Slurm's state with the one before the wave. */
+import { readJson, writeFile } from '../../system/files.ts';
+import type { SlurmClient } from '../client.ts';
+import { TestAccount } from './account.ts';
+import { logIn } from './logins.ts';
+import { CheckResults } from './results.ts';
+import { testSample, type SampleNotes } from './sample.ts';
+import { assertKeepsJobs, compareNode, compareNodes, nodeIn, takeView, type ClusterView } from './view.ts';
+
+export interface ObserveRequest {
+  readonly nodes: readonly string[];
+  readonly isBefore: boolean;
+  /** A directory that lasts from `before` until `after`. */
+  readonly folder: string;
+}
+
+interface Baseline extends SampleNotes {
+  readonly view: ClusterView;
+  readonly working: readonly string[];
+}
+
+/** Any other name could be an option of ssh. */
+const isHostName = (name: string): boolean => /^[a-z\d][\w.-]*$/iu.test(name);
+
+async function submitAndCancel(account: TestAccount): Promise<void> {
+  await account.ask(['scancel', await account.submit('true', ['--hold'])]);
+}
+
+/** Returns undefined if the controller does not respond. */
+async function useCluster(
+  account: TestAccount,
+  results: CheckResults,
+  sample: readonly string[],
+  earlier: Baseline | undefined,
+): Promise<Baseline | undefined> {
+  const first = await results.check('controller', '*', takeView(account.slurm, sample));
+  if (first === undefined) {
+    results.add('unknown', 'job', '*', 'the controller does not respond');
+    await Promise.all(
+      sample.map((name) =>
+        logIn(account, results, {
+          name,
+          mayNeedJob: nodeIn(earlier?.view, name) !== undefined,
+          submits: false,
+        }),
+      ),
+    );
+    return undefined;
+  }
+  const [notes] = await Promise.all([
+    testSample({ account, earlier, results, view: first }, sample),
+    results.check('submit', '*', submitAndCancel(account)),
+  ]);
+  // The test jobs can have drained nodes.
+  const view = await results.check('controller', '*', takeView(account.slurm));
+  return view && { ...notes, view, working: results.working };
+}
+
+/** Returns the lines `RESULT CHECK NODE REASON`. */
+export async function observeSample(
+  slurm: SlurmClient,
+  { folder, isBefore, nodes }: ObserveRequest,
+): Promise<readonly string[]> {
+  const file = `${folder}/slurm.json`;
+  const earlier = isBefore ? undefined : (readJson(file) as Baseline | undefined);
+  const [results, sample] = [new CheckResults(earlier?.working), nodes.filter(isHostName)];
+  for (const name of nodes)
+    if (!isHostName(name)) results.add('unknown', 'login', name, 'its name is not a host name');
+  const now = await TestAccount.use(slurm, (account) => useCluster(account, results, sample, earlier));
+  if (now === undefined) return results.lines;
+  if (isBefore) writeFile(file, JSON.stringify(now));
+  const before = (earlier ?? now).view;
+  for (const name of sample) compareNode(results, before, now.view, name);
+  if (isBefore || earlier !== undefined) {
+    compareNodes(results, before, now.view);
+    await results.check('queue', '*', assertKeepsJobs(slurm, before, now.view, sample));
+  } else
+    for (const check of ['nodes', 'queue'])
+      results.add('unknown', check, '*', "the observer lacks Slurm's state from before the change");
+  return results.lines;
+}

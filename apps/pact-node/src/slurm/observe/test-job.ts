@@ -1,0 +1,135 @@
+/** The life of a test job on one compute node. */
+import { attempt, SlurmError, type SlurmClient } from '../client.ts';
+import { cancelJobs, isAlive, listJobs, type SlurmJob } from '../jobs.ts';
+import { describeNodes, isOutOfService, listNodes, type SlurmNode } from '../nodes.ts';
+import type { TestAccount } from './account.ts';
+import type { ClusterView } from './view.ts';
+
+export interface RunningJob {
+  readonly result: 'works';
+  readonly node: SlurmNode;
+  readonly id: string;
+}
+
+export type JobStart =
+  RunningJob | { readonly result: 'broken' | 'unknown'; readonly node: SlurmNode; readonly reason: string };
+
+/** Runs a step, and then waits for SIGURG. */
+const SCRIPT = 'trap go=1 URG; srun --overlap true || exit; until [ "$go" ]; do sleep 0.2 || exit; done';
+/** How long the job waits for a CPU on a node that has other jobs. */
+const QUEUE_SECONDS = 15;
+/** By default, the scheduler looks at each job within a minute. */
+const SCHEDULER_SECONDS = 130;
+
+export const placedOn = ({ name, partition }: SlurmNode): readonly string[] => [
+  `--nodelist=${name}`,
+  `--partition=${partition}`,
+];
+
+/** Returns true if more waiting would not start a pending job. */
+export const isStuck = ({ reason }: SlurmJob): boolean => /^(?:Partition|Invalid|Bad)|held/iu.test(reason);
+
+const isUndecided = ({ state, reason }: SlurmJob): boolean =>
+  state === 'PENDING' && ['None', 'Priority'].includes(reason);
+const isActive = ({ state }: SlurmJob): boolean => state === 'RUNNING' || state === 'COMPLETING';
+
+/**
+ * Returns true if a test job can start soon. An earlier test job or an epilog makes a node look allocated, but ends within seconds.
+ * With preemption, a test job could displace a job on a node that is partly in use.
+ */
+export function hasRoom(
+  { settings }: SlurmClient,
+  { canPreempt, jobs }: ClusterView,
+  { name, state }: SlurmNode,
+): boolean {
+  if (state === 'idle' || canPreempt) return state === 'idle';
+  if (/^(?:mixed-?|planned|completing)$/u.test(state)) return true;
+  return (
+    state.startsWith('allocated') &&
+    jobs.some((job) => job.nodes === name && job.user === settings.account && isActive(job))
+  );
+}
+
+async function readJob(slurm: SlurmClient, id: string): Promise<SlurmJob> {
+  const [job] = await listJobs(slurm, '--states=all', `--jobs=${id}`);
+  if (job === undefined) throw new SlurmError(`Slurm has forgotten job ${id}`);
+  return job;
+}
+
+/** A prolog or an epilog that fails drains its node. It can also do that itself, with its own reason. */
+async function assertInService(slurm: SlurmClient, { name }: SlurmNode, when: string): Promise<void> {
+  const drained = (await listNodes(slurm, [name])).filter(isOutOfService);
+  if (drained.length > 0) throw new SlurmError(`${when}: ${describeNodes(drained)}`);
+}
+
+/** Waits as long as the scheduler has not looked at the job, or no user's job is in its way. */
+async function awaitStart(slurm: SlurmClient, node: SlurmNode, id: string): Promise<SlurmJob> {
+  const { clock } = slurm.host;
+  const began = clock.uptime();
+  const isWorthWaiting = async (job: SlurmJob): Promise<boolean> => {
+    if (job.state !== 'PENDING') return false;
+    if (job.reason === 'None') return true;
+    await assertInService(slurm, node, `while job ${id} waited`);
+    if (isStuck(job)) return false;
+    const others = await listJobs(slurm, `--nodelist=${node.name}`);
+    const waited = clock.uptime() - began;
+    return others.some((other) => isAlive(other) && other.user !== slurm.settings.account)
+      ? (isUndecided(job) || others.some(({ state }) => state === 'COMPLETING')) && waited < QUEUE_SECONDS
+      : waited < QUEUE_SECONDS + slurm.settings.stepSeconds;
+  };
+  await slurm.poll(
+    SCHEDULER_SECONDS,
+    async () => isWorthWaiting(await readJob(slurm, id)),
+    (waits) => !waits,
+  );
+  return readJob(slurm, id);
+}
+
+async function launch(account: TestAccount, node: SlurmNode): Promise<JobStart> {
+  const { slurm } = account;
+  const id = await account.submitFirst(SCRIPT, placedOn(node));
+  const job = await awaitStart(slurm, node, id);
+  if (job.state === 'PENDING') {
+    await cancelJobs(slurm, [id]);
+    if (job.reason === 'None') throw new SlurmError(`the scheduler ignores job ${id}`);
+    if (isStuck(job)) throw new SlurmError(`job ${id} cannot start: ${job.reason}`);
+    return { result: 'unknown', node, reason: `the test job found no free CPU: ${job.reason}` };
+  }
+  // This step waits for the prolog, and connects back like an interactive job.
+  const step = await attempt(account.ask(['srun', `--jobid=${id}`, '--overlap', '--chdir=/', 'true']));
+  if (!(step instanceof SlurmError)) return { result: 'works', node, id };
+  const { state, reason } = await readJob(slurm, id);
+  throw new SlurmError(`${step.message}; job ${id} on ${node.name} is ${state} ${reason}`);
+}
+
+export async function startJob(account: TestAccount, view: ClusterView, node: SlurmNode): Promise<JobStart> {
+  if (!hasRoom(account.slurm, view, node))
+    return { result: 'unknown', node, reason: `the node is ${node.state}` };
+  const start = await attempt(launch(account, node));
+  return start instanceof SlurmError ? { result: 'broken', node, reason: start.message } : start;
+}
+
+/** Lets a second job end next to the test job, if the node has a CPU for it. Its epilog must not end the user's other jobs. */
+export async function runNeighbor(account: TestAccount, { node }: RunningJob): Promise<void> {
+  const { slurm } = account;
+  if (!(await listNodes(slurm, [node.name])).some(({ state }) => state.startsWith('mixed'))) return;
+  const id = await account.submitFirst('true', placedOn(node));
+  await slurm.poll(
+    slurm.settings.stepSeconds,
+    () => readJob(slurm, id),
+    (job) => !isUndecided(job) && !isActive(job),
+  );
+  await cancelJobs(slurm, [id]);
+}
+
+/** A job is COMPLETING until its epilog has ended. If the epilog fails, the job still completes. */
+export async function endJob(slurm: SlurmClient, { id, node }: RunningJob): Promise<void> {
+  const signal = async (): Promise<SlurmJob> => {
+    const job = await readJob(slurm, id);
+    if (job.state === 'RUNNING') await slurm.run(['scancel', '--quiet', '--batch', '--signal=URG', id]);
+    return job;
+  };
+  const { state, reason } = await slurm.poll(slurm.settings.stepSeconds, signal, (job) => !isActive(job));
+  if (state !== 'COMPLETED') throw new SlurmError(`job ${id} on ${node.name} is ${state} ${reason}`);
+  await assertInService(slurm, node, `after job ${id}`);
+}
