@@ -43,6 +43,8 @@ export interface RolloutFailure {
 
 /** One comparison of a sample by an observer, before and after the sample's wave. @internal */
 export interface Survey {
+  /** The observer waits in the scheduler's queue, and tests only the node that is free first. @internal */
+  readonly awaits_job?: true;
   /** Per node, the observer's results before the wave: the names of checks, with `!` before a broken one and `?` before an unknown one. */
   readonly baseline?: readonly string[];
   /** The sample. Sorted. */

@@ -6,10 +6,11 @@ import {
   type JournalCommand,
 } from '@pact-journal/journal-state';
 import { toEnd } from '@pact-journal/journal-state/internal/config';
-import type {
-  ActiveRollout,
-  RolloutPlan,
-  RolloutStatus,
+import {
+  RULES_FOR_SLURM,
+  type ActiveRollout,
+  type RolloutPlan,
+  type RolloutStatus,
 } from '@pact-journal/journal-state/internal/rollouts';
 import { nativeSha256 as sha256 } from '@pact-journal/journal-state/node';
 import { aCommit, anIdentity, restoreFrom, vcluster } from '@pact-journal/journal-state/testing';
@@ -30,6 +31,8 @@ export interface ClusterOptions {
   readonly hidesTypes?: boolean;
   /** The policy names an observer, as in the example site. */
   readonly isObserved?: boolean;
+  /** Each change can break jobs, so it needs a test job. */
+  readonly changesSlurm?: boolean;
 }
 
 /** Replaces the default configuration, which has one file and one kernel, and whose changes affect all nodes. */
@@ -71,13 +74,23 @@ export class Cluster implements World, Led {
   readonly #affected = new Map<ActiveRollout, AffectedNodes>();
   readonly #bundles: Bundles;
   readonly #leader: SimulatedLeader;
+  readonly #rules: number | undefined;
   readonly #scenario: Scenario | undefined;
 
   constructor(
-    { seed, nodeCount, jobs, faults, hidesTypes = false, isObserved = false }: ClusterOptions,
+    {
+      seed,
+      nodeCount,
+      jobs,
+      faults,
+      hidesTypes = false,
+      isObserved = false,
+      changesSlurm = false,
+    }: ClusterOptions,
     scenario?: Scenario,
   ) {
     this.#scenario = scenario;
+    this.#rules = scenario?.rules ?? (changesSlurm ? RULES_FOR_SLURM : undefined);
     this.skipsRounds = scenario?.skipsRounds ?? false;
     this.#bundles = new Bundles(scenario?.read ?? readItems);
     this.#leader = new SimulatedLeader(this, isObserved);
@@ -85,7 +98,11 @@ export class Cluster implements World, Led {
     const oddType = Math.floor(random() * TYPES);
     const outages = outagesOf(faults, nodeCount, random, scenario?.faultsUntil);
     const typeAt = (at: number): number => Math.floor((at * TYPES) / nodeCount);
-    const kinds = Array.from({ length: TYPES }, () => ({ drains: false, isServer: false }));
+    const kinds = Array.from({ length: TYPES }, () => ({
+      drains: false,
+      isServer: false,
+      ...(changesSlurm && { jobProof: 'slurm.conf' }),
+    }));
     this.jobs = jobs;
     this.#names = outages.map((_, at) => `n${String(at).padStart(5, '0')}`);
     this.#kinds = new Map(
@@ -142,7 +159,7 @@ export class Cluster implements World, Led {
     const { result } = this.journal.apply({
       command,
       time,
-      ...(this.#scenario && { rules: this.#scenario.rules }),
+      ...(this.#rules !== undefined && { rules: this.#rules }),
     });
     if (this.journal.entryCount === entryCount) return result;
     const { nodes, rollout } = command.type === 'StepRollout' ? command : {};

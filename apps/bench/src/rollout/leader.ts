@@ -207,7 +207,13 @@ export class SimulatedLeader {
     const [{ byName, journal, time }, { size }] = [this.#cluster, this.#observer.reports];
     this.#sightings.set(OBSERVER, { seenMs: clockMs(time.now), canObserve: true });
     const isUp = (name: string): boolean => (byName.get(name)?.seenUntil ?? 0) >= time.now;
-    this.#hasNews = this.#observer.work(journal.rollouts.dutyOf(OBSERVER).observe ?? [], time.now, isUp);
+    const freeAt = (name: string): number => byName.get(name)?.machine.job?.ends ?? time.now;
+    this.#hasNews = this.#observer.work(
+      journal.rollouts.dutyOf(OBSERVER).observe ?? [],
+      time.now,
+      isUp,
+      freeAt,
+    );
     if (this.#observer.reports.size > size) this.wake();
   }
 }

@@ -115,7 +115,7 @@ export class Machine {
   /** The next job usually starts at once. Otherwise the machine stays idle for as long as a job would take. */
   #schedule(seconds = this.#jobs.next(this.#random)): void {
     const { now } = this.#time;
-    const getsJob = !this.isDrained && this.#random() < BUSY_SHARE;
+    const getsJob = !this.isDrained && this.#random() < (this.#jobs.busyShare ?? BUSY_SHARE);
     // Users ask for more time than their jobs need.
     this.job = getsJob
       ? { ends: now + seconds, limit: Math.ceil(now + seconds * (1 + 3 * this.#random())) }

@@ -1,5 +1,5 @@
 /**
- * `pnpm bench rollout [--seeds 100] [--seed 1] [--nodes 400] [--jobs FILE] [--faults FILE] [--large 10000] [--skip-peers]`
+ * `pnpm bench rollout [--seeds 100] [--seed 1] [--nodes 400] [--jobs FILE] [--faults FILE] [--large 10000] [--skip-peers] [--only-slurm]`
  *
  * Simulates rollouts on a cluster that is 90 % busy and loses hardware. The peer is a strict rollout on the same clusters. `--large 10000`
  * also compares the leader's costs with those in a cluster of that size, which takes about a quarter of an hour.
@@ -58,6 +58,22 @@ function goodChanges(clusters: readonly ClusterOptions[], planOf: typeof rolling
     }),
     kernel_most_down: Math.max(...kernels.map((each) => each.mostDown)),
     lost_jobs: sum([...files, ...kernels].map((each) => each.lostJobs)),
+  };
+}
+
+/** Every node always has a job, so the test job must wait in the queue. */
+function slurmChanges(clusters: readonly ClusterOptions[]): Figures {
+  const minutes = clusters
+    .map((cluster) =>
+      attempt({ ...cluster, changesSlurm: true, jobs: { ...cluster.jobs, busyShare: 1 } }, 'file', 'good'),
+    )
+    .flatMap(({ isComplete, seconds }) => (isComplete ? seconds / 60 : []));
+  return {
+    slurm_complete: minutes.length,
+    ...(minutes.length > 0 && {
+      slurm_minutes: round(median(minutes)),
+      slurm_minutes_worst: round(percentile(minutes, 1)),
+    }),
   };
 }
 
@@ -121,6 +137,7 @@ export function run(args: readonly string[]): Promise<BenchReport> {
     faults: '',
     large: 0,
     'skip-peers': false,
+    'only-slurm': false,
     month: false,
     days: 30,
     verbose: false,
@@ -140,6 +157,8 @@ export function run(args: readonly string[]): Promise<BenchReport> {
     });
     return Promise.resolve({ ours: printed('overlapping changes', figures), peer: null, ratios: {} });
   }
+  const slurm = printed('a change to Slurm on a full cluster', slurmChanges(clusters));
+  if (options['only-slurm']) return Promise.resolve({ ours: slurm, peer: null, ratios: {} });
   const good = printed('good changes (times are medians)', goodChanges(clusters, rollingPlan));
   const bad = printed('bad changes', badChanges(clusters));
   const sizes = (options.large > 0 ? [options.nodes, options.large] : []).map((nodeCount) =>
@@ -152,5 +171,9 @@ export function run(args: readonly string[]): Promise<BenchReport> {
     const [ours = 0, theirs = 0] = [good[name], peer?.[name]];
     return ours > 0 && theirs > 0 ? [[name, round(theirs / ours)]] : [];
   });
-  return Promise.resolve({ ours: { ...good, ...bad, sizes }, peer, ratios: Object.fromEntries(ratios) });
+  return Promise.resolve({
+    ours: { ...good, ...slurm, ...bad, sizes },
+    peer,
+    ratios: Object.fromEntries(ratios),
+  });
 }

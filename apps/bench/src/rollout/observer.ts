@@ -7,20 +7,41 @@ import {
 
 export const OBSERVER = 'login1';
 const HOOK_SECONDS = 15;
+/** The longest pause between two looks at the queue, and the longest wait for a second node. */
+const ROOM_SECONDS = 20 + 120;
 
 export class SimulatedObserver {
   /** By the entries of their orders. */
   readonly reports = new Map<number, readonly ObserverFinding[]>();
-  #running: { readonly entry: number; readonly endsAt: number } | undefined;
+  #running:
+    { readonly entry: number; readonly endsAt: number; readonly nodes: readonly string[] } | undefined;
 
   /** Runs one order at a time. Returns true if there was one to work on. */
-  work(orders: readonly ObserverOrder[], now: number, isUp: (node: string) => boolean): boolean {
+  work(
+    orders: readonly ObserverOrder[],
+    now: number,
+    isUp: (node: string) => boolean,
+    freeAt: (node: string) => number,
+  ): boolean {
     const order = orders.find(({ entry }) => !this.reports.has(entry));
     if (order === undefined) return false;
-    const { entry, nodes } = order;
-    if (this.#running?.entry !== entry) this.#running = { entry, endsAt: now + HOOK_SECONDS };
-    if (now < this.#running.endsAt) return true;
-    const lines = nodes.map((node) => `${isUp(node) ? 'works' : 'broken'} login ${node}`);
+    const { awaitsJob, entry, phase } = order;
+    if (this.#running?.entry !== entry) {
+      // A placeholder gets the first free CPU, and keeps it until the test after the change.
+      const [first] =
+        awaitsJob && phase === 'before' ? order.nodes.filter(isUp).sort((a, b) => freeAt(a) - freeAt(b)) : [];
+      const startsAt = first === undefined ? now : freeAt(first) + ROOM_SECONDS;
+      this.#running = {
+        entry,
+        endsAt: startsAt + HOOK_SECONDS,
+        nodes: first === undefined ? order.nodes : [first],
+      };
+    }
+    const { endsAt, nodes } = this.#running;
+    if (now < endsAt) return true;
+    const lines = nodes.map(
+      (node) => `${isUp(node) ? 'works' : 'broken'} ${awaitsJob ? 'job' : 'login'} ${node}`,
+    );
     this.reports.set(entry, findingsIn(lines.join('\n'), nodes));
     return true;
   }

@@ -49,6 +49,8 @@ function weighted(jobs: readonly Job[], weightOf: (job: Job) => number): (random
 
 /** Draws the durations of jobs as one node sees them: a large job is on more nodes, and a long one is found running more often. */
 export interface Jobs {
+  /** The share of the time in which a node has a job. Default: 0.9. */
+  readonly busyShare?: number;
   readonly next: (random: Draw) => number;
   readonly running: (random: Draw) => number;
 }

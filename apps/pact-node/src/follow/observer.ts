@@ -3,7 +3,7 @@ import { mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { stripVTControlCharacters } from 'node:util';
 import { historyIn, type BundleHeader } from '@pact-journal/boot-files/internal/protocol';
 import { messageOf, say } from '../messages.ts';
-import { callHook } from '../hooks.ts';
+import { callHook, slurmHooksOf } from '../hooks.ts';
 import type { Host } from '../system/host.ts';
 import type { ProgramResult } from '../system/programs.ts';
 import type { JournalContact } from './contact.ts';
@@ -34,7 +34,11 @@ function stateFor({ run }: Host, { phase, rollout }: Order): string {
 
 /** Returns the hook's result lines, and one more for its exit status. */
 async function observe(host: Host, order: Order, signal: AbortSignal): Promise<string> {
-  const env = { ...inPhase(order.phase).env, PACT_STATE: stateFor(host, order) };
+  const env = {
+    ...inPhase(order.phase).env,
+    PACT_STATE: stateFor(host, order),
+    PACT_AWAITS_JOB: order.awaitsJob ? '1' : '',
+  };
   const run = (): Promise<ProgramResult | undefined> =>
     callHook(host, 'observe', { env, signal, timeoutMs: HOOK_MS_MAX }, order.nodes);
   const first = await run();
@@ -58,6 +62,16 @@ async function observe(host: Host, order: Order, signal: AbortSignal): Promise<s
     results.length > REPORT_LENGTH_MAX ? 'unknown output * the hook printed too many results' : '',
     status === 0 ? 'works hook *' : `broken hook * ${failure}: ${tail}`,
   ].join('\n');
+}
+
+/** Returns the one candidate that the hook tests. */
+async function firstWithRoom(
+  host: Host,
+  { nodes, phase }: Order,
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  const node = await (await slurmHooksOf(host))?.awaitRoom(nodes, phase === 'before', signal);
+  return node === undefined ? nodes.slice(0, 1) : [node];
 }
 
 export class Observer {
@@ -86,13 +100,21 @@ export class Observer {
     }
   }
 
+  async #test(order: Order, signal: AbortSignal): Promise<string> {
+    const { host } = this.#contact;
+    // The wait for a busy node must not hold up other orders.
+    const nodes = order.awaitsJob ? await firstWithRoom(host, order, signal) : order.nodes;
+    const results = this.#queue.then(() =>
+      signal.aborted ? '' : observe(host, { ...order, nodes }, signal),
+    );
+    this.#queue = results.catch(() => undefined);
+    return results;
+  }
+
   /** Never rejects. */
   async #serve(order: Order, stamp: string, signal: AbortSignal): Promise<void> {
     const { host } = this.#contact;
-    const results = this.#queue
-      .then(() => (signal.aborted ? '' : observe(host, order, signal)))
-      .catch((error: unknown) => `unknown hook * ${messageOf(error)}`);
-    this.#queue = results;
+    const results = this.#test(order, signal).catch((error: unknown) => `unknown hook * ${messageOf(error)}`);
     const report = `${String(order.entry)} ${stamp}\n${await results}\n`;
     while (!signal.aborted) {
       try {

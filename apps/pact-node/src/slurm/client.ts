@@ -99,12 +99,13 @@ export class SlurmClient {
   }
 
   /** Repeats `work` until it succeeds. Throws its last error when the time is over. */
-  async retry(seconds: number, work: () => Promise<unknown>): Promise<void> {
+  async retry<Result>(seconds: number, work: () => Promise<Result>): Promise<Result> {
     const last = await this.poll(
       seconds,
       () => attempt(work()),
       (result) => !(result instanceof SlurmError),
     );
     if (last instanceof SlurmError) throw last;
+    return last;
   }
 }

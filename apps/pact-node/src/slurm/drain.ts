@@ -5,6 +5,7 @@ import { listJobs, type SlurmJob } from './jobs.ts';
 import { isComputeNode, isRunning, ownNodes, stepProcesses, type OwnNode } from './machine.ts';
 import { describeNodes, DRAIN_REASON, isMisconfigured, isSilent, listNodes, resumeNodes } from './nodes.ts';
 import { readNotes, updateNotes } from './notes.ts';
+import { cancelPlaceholders } from './placeholders.ts';
 
 /** The hook `undone` must end within a minute. */
 const CONTACT_SECONDS = 45;
@@ -33,6 +34,7 @@ export async function drain(slurm: SlurmClient): Promise<void> {
     await slurm.ask(['scontrol', 'update', `NodeName=${name}`, 'State=DRAIN', `Reason=${DRAIN_REASON}`]);
     updateNotes(slurm.host, { wasDead: !hasSlurmd });
   }
+  for (const { name } of nodes) await cancelPlaceholders(slurm, name);
   // Thousands of nodes can wait at once, so they ask the controller only when no step is left.
   await awaitSteps(slurm);
   // Jobs can take days, so an outage of the controller only prolongs the wait.
@@ -71,6 +73,7 @@ export async function repairAfterUndo(slurm: SlurmClient): Promise<void> {
     );
     throw new SlurmError(`Slurm has drained these nodes since the change: ${describeNodes(drained)}`);
   });
+  if (inService.length > 0) await cancelPlaceholders(slurm);
   // If slurmd was down when a job began or ended, its node gets no jobs until the controller repeats its message.
   if (await isComputeNode(slurm))
     await slurm.poll(

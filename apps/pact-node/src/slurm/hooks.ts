@@ -6,11 +6,13 @@ import { realPath } from '../system/files.ts';
 import type { HookName } from '../system/hook-names.ts';
 import type { Host } from '../system/host.ts';
 import type { ProgramOptions, ProgramResult } from '../system/programs.ts';
-import { SlurmClient } from './client.ts';
+import { attempt, SlurmClient } from './client.ts';
 import { drain, jobEnds, repairAfterUndo, resume } from './drain.ts';
 import { guardJobs } from './guard/guard.ts';
 import { checkHealth, recordHealth, watchHealth } from './health.ts';
 import { observeSample } from './observe/observe.ts';
+import { TestAccount } from './observe/account.ts';
+import { awaitRoom } from './observe/room.ts';
 
 type SlurmHook = (
   slurm: SlurmClient,
@@ -45,8 +47,13 @@ const HOOKS: Readonly<Record<HookName, SlurmHook>> = {
       acceptedLosses: PACT_ACCEPTED_LOSSES.split(' '),
       restartingUnits: PACT_RESTARTING_UNITS.split(' '),
     }),
-  observe: (slurm, { PACT_PHASE, PACT_STATE = slurm.host.run }, nodes) =>
-    observeSample(slurm, { nodes, isBefore: PACT_PHASE !== 'after', folder: PACT_STATE }),
+  observe: (slurm, { PACT_AWAITS_JOB, PACT_PHASE, PACT_STATE = slurm.host.run }, nodes) =>
+    observeSample(slurm, {
+      nodes,
+      isBefore: PACT_PHASE !== 'after',
+      awaitsJob: PACT_AWAITS_JOB === '1',
+      folder: PACT_STATE,
+    }),
 };
 
 const printed = (lines: readonly string[]): ProgramResult => {
@@ -66,6 +73,19 @@ export class SlurmHooks {
     const { configPath, host } = this.#slurm;
     const [given, known] = [path, configPath].map((each) => realPath(host.root + each) ?? each);
     return given === known;
+  }
+
+  /** Waits without a time limit until a test job can run. Returns the candidate that has room, unless any of them will do. */
+  async awaitRoom(
+    candidates: readonly string[],
+    isBefore: boolean,
+    signal: AbortSignal,
+  ): Promise<string | undefined> {
+    const { host, settings } = this.#slurm;
+    if (!host.isLive) return undefined;
+    const slurm = new SlurmClient(host, settings, signal);
+    const node = await attempt(TestAccount.use(slurm, (account) => awaitRoom(account, candidates, isBefore)));
+    return candidates.find((each) => each === node);
   }
 
   /** Never rejects. */

@@ -227,6 +227,11 @@ const FEATURES: readonly Feature[] = [
       (command.rollout.step === 'acknowledge' ||
         (command.rollout.revision ?? command.rollout.wanted) !== undefined),
   ),
+  feature(
+    16,
+    'wait for a test job',
+    (command) => command.type === 'StepRollout' && command.rollout.survey?.awaits_job === true,
+  ),
   feature(16, 'replace parts of open rollouts', (command) => 'supersedes' in command),
   feature(
     16,

@@ -56,3 +56,4 @@ export {
   type AdoptedVersion,
 } from '../items/updates.ts';
 export { mistakeInItem, validationSteps, type ItemVerdict } from '../items/validate.ts';
+export { foldNames } from '../parse/fold-names.ts';

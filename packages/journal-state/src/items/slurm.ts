@@ -13,6 +13,8 @@ export interface SlurmSettings {
   readonly key: string;
   /** Further arguments of sbatch. */
   readonly jobOptions: readonly string[];
+  /** The beginnings of further keys whose change can break jobs. */
+  readonly affectsJobs: readonly string[];
   /** The time limit of each step of a test, including a prolog or an epilog. */
   readonly stepSeconds: number;
   /** How long a trial controller can take to respond. */
@@ -23,6 +25,7 @@ const PATH = [/^(?:\/[^\s:/]+)+$/u, 'an absolute path without a slash at the end
 const SECONDS = [/^[1-9]\d{0,2}$/u, 'a number from 1 to 999'] as const;
 const RULES = {
   account: [/^\w[\w.@-]*$/u, 'a user name'],
+  affects_jobs: [/^[^*,"']+$/u, 'the beginnings of paths or other keys, with only spaces between them'],
   config: [/^(?:\/[^\s/]+)*\/slurm\.conf$/u, 'an absolute path that ends in /slurm.conf'],
   job_options: [/^--[^\s"']+(?:\s+--[^\s"']+)*$/u, 'options such as --account=ops, without quotes'],
   key: PATH,
@@ -58,6 +61,7 @@ export function parseSlurmSettings(text: string): SlurmSettings {
     account: valueOf('account') ?? 'pact-test',
     key: valueOf('key') ?? '/etc/ssh/pact-test.key',
     jobOptions: valueOf('job_options')?.split(/\s+/u) ?? [],
+    affectsJobs: valueOf('affects_jobs')?.split(/\s+/u) ?? [],
     stepSeconds: Number(valueOf('step_seconds') ?? 30),
     trialSeconds: Number(valueOf('trial_seconds') ?? 25),
   };

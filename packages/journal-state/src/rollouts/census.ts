@@ -79,10 +79,11 @@ export const needsTurn = (census: Census, nodeId: ComputeNodeId): boolean =>
     census.facts.sightings.get(nodeId)?.isOlder === true ||
     isDisturbed(census, nodeId));
 
-/** The job on such a node can be the observer's own, and a drain would spoil that test. */
+/** The job on such a node can be the observer's own, and a drain would spoil that test. A wait in the queue can take hours, so it does not count. */
 const isBeingTested = ({ facts, rollout }: Census, nodeId: ComputeNodeId): boolean =>
   facts.open.some(
-    ({ id, survey }) => id !== rollout.id && survey?.phase === 'before' && survey.nodes.includes(nodeId),
+    ({ id, survey }) =>
+      id !== rollout.id && survey?.phase === 'before' && !survey.awaits_job && survey.nodes.includes(nodeId),
   );
 
 function readinessIn(census: Census, nodeId: ComputeNodeId, { name }: NodePhase): Readiness {

@@ -64,8 +64,10 @@ export interface NodeKind {
   readonly isLeaving?: boolean;
   /** For a server: the other nodes need its part of the change. @internal */
   readonly isNeededFirst?: boolean;
-  /** It has Slurm support. `changed`: the change concerns Slurm itself. @internal */
+  /** It has Slurm support. `changed`: the change concerns that support, or can break jobs. @internal */
   readonly slurm?: 'used' | 'changed' | undefined;
+  /** The change can break jobs. One test job proves it for all nodes that have the same string here. @internal */
+  readonly jobProof?: string | undefined;
   /** How many of its items change. @internal */
   readonly itemCount?: number;
 }
@@ -108,7 +110,7 @@ export interface RolloutFacts {
   readonly knownAbout?: (
     rollout: ActiveRollout,
   ) => Pick<RolloutFacts, 'affected' | 'kinds' | 'trials'> | undefined;
-  /** The feature level allows the steps `reserve` and `release`, and shared reboots. @internal */
+  /** The feature level allows the steps `reserve` and `release`, shared reboots, and surveys that await a job. @internal */
   readonly sharesDrains?: boolean;
   /** The rollout for which this one is queued. */
   readonly blocker?: number | undefined;

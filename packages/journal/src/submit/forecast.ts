@@ -11,6 +11,8 @@ interface Forecast {
   readonly canaries: readonly ComputeNodeId[];
   readonly first: readonly ComputeNodeId[];
   readonly last: readonly ComputeNodeId[];
+  /** Further notes, with their nodes. */
+  readonly remarks?: ReadonlyMap<string, readonly ComputeNodeId[]>;
   /** How many nodes have the change after each wave. */
   readonly waveSizes: readonly number[];
 }
@@ -36,7 +38,7 @@ function durationWords({ first, last, waveSizes }: Forecast, plan: RolloutPlan):
 }
 
 export function* forecastNotes(
-  { canaries, first, last, waveSizes }: Forecast,
+  { canaries, first, last, remarks, waveSizes }: Forecast,
   plan: RolloutPlan,
   rights: Rights,
 ): Steps<readonly Note[]> {
@@ -45,6 +47,7 @@ export function* forecastNotes(
     [first, 'will go before the other nodes'],
     [canaries, 'expected as canaries; an idle node can take the place of a busy one'],
     [last, 'will go last, after an ordinary node has passed'],
+    ...Array.from(remarks ?? [], ([remark, nodes]) => [nodes, remark] as const),
   ] as const) {
     const nodes = yield* nodesAmong(list, (id) => rights.readsNode(id, undefined));
     if (nodes.size > 0) notes.push({ topic: 'rollout', text, ...(yield* hostsOf(nodes)) });

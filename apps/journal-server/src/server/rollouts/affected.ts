@@ -17,12 +17,12 @@ import type { WaveFiles } from '../boots/wave-files.ts';
 import type { Fleet } from '../fleet/fleet.ts';
 import { isTemplateInput, itemsIn } from './own-items.ts';
 import { markServers, type RoleKind } from './servers.ts';
-import { concernsSlurm, usesSlurm } from './slurm-items.ts';
+import { JobItems, slurmFieldsOf, usesSlurm } from './slurm-items.ts';
 
 export type Affected = Pick<
   RolloutFacts,
   'affected' | 'followers' | 'installsPackages' | 'installsUpdates' | 'isTogether' | 'kinds' | 'trials'
->;
+> & { readonly canBreakJobs?: boolean };
 
 export interface AffectedOptions {
   readonly journal: () => JournalState;
@@ -38,6 +38,7 @@ const TURN_MS = 5;
 /** Groups the nodes of a rollout. See `RolloutFacts.kinds`. */
 class Kinds {
   readonly ofNodes = new Map<string, RoleKind>();
+  readonly jobItems: JobItems;
   isTogether = false;
   readonly #options: AffectedOptions;
   readonly #rollout: ActiveRollout;
@@ -48,6 +49,7 @@ class Kinds {
   constructor(options: AffectedOptions, rollout: ActiveRollout) {
     this.#rollout = rollout;
     this.#options = options;
+    this.jobItems = new JobItems(options.journal());
   }
 
   /** `templates`: the files that only get another output. */
@@ -63,8 +65,7 @@ class Kinds {
       ([key, { value }]) => [key, value] as const,
     );
     const role = JSON.stringify([vcluster, services]);
-    const isSlurms = [...effect.files, ...templates].some(concernsSlurm);
-    const slurm = usesSlurm(journal, nodeId, effect) ? (isSlurms ? 'changed' : 'used') : undefined;
+    const slurm = slurmFieldsOf(this.jobItems.changedOn(nodeId, effect, templates), services);
     const name = JSON.stringify([
       role,
       this.#modelOf(nodeId),
@@ -82,7 +83,7 @@ class Kinds {
       itemCount: deltaSize(effect),
       role,
       services,
-      slurm,
+      ...slurm,
       effect,
     };
     this.#byName.set(name, known);
@@ -106,17 +107,19 @@ class Kinds {
   }
 }
 
-/** Returns the files of a node that concern Slurm, or ask for a drain or to arrive together, and whose output the rollout changes. */
+/** Returns the files of a node that can break jobs, or ask for a drain or to arrive together, and whose output the rollout changes. */
 async function demandingTemplates(
   { files, journal }: AffectedOptions,
   rollout: ActiveRollout,
   nodeId: string,
+  jobItems: JobItems,
 ): Promise<readonly Template[]> {
+  const affectsJobs = usesSlurm(journal(), nodeId) ? jobItems.testFor(nodeId) : () => false;
   const demanding = [...journal().inventory.items(nodeId, 'files')].filter(
     ([key, item]) =>
       item.spec !== undefined &&
       'template' in item.spec &&
-      (asksFor('drain', item) || asksFor('together', item) || concernsSlurm({ ...item, key })),
+      (asksFor('drain', item) || asksFor('together', item) || affectsJobs({ ...item, key })),
   );
   const names = demanding.length === 0 ? [] : await files.changedNames(rollout, nodeId);
   return demanding.flatMap(([key, item]) =>
@@ -176,7 +179,7 @@ export async function affectedBy(options: AffectedOptions, rollout: ActiveRollou
     kinds.add(
       nodeId,
       effect,
-      changesInputs ? await demandingTemplates(options, rollout, nodeId) : [],
+      changesInputs ? await demandingTemplates(options, rollout, nodeId, kinds.jobItems) : [],
       manages,
     );
     const alike = byVCluster.get(vcluster) ?? [];
@@ -190,6 +193,7 @@ export async function affectedBy(options: AffectedOptions, rollout: ActiveRollou
     installsPackages,
     installsUpdates,
     kinds: kinds.ofNodes,
+    canBreakJobs: [...kinds.ofNodes.values()].some(({ jobProof }) => jobProof !== undefined),
     isTogether: kinds.isTogether,
     followers: await followersIn(options),
   };

@@ -1,8 +1,31 @@
 /** Predicts the order of a rollout that has not started, for its plan. */
-import { entrySeq } from '@pact-journal/journal-state';
-import { forecastOf } from '@pact-journal/journal-state/internal/rollouts';
+import { entrySeq, type JournalState } from '@pact-journal/journal-state';
+import { forecastOf, whyNoProof, type ActiveRollout } from '@pact-journal/journal-state/internal/rollouts';
 import type { Forecaster, JournalMember } from '@pact-journal/journal/internal/member';
-import { affectedBy, type AffectedOptions } from './affected.ts';
+import { affectedBy, type Affected, type AffectedOptions } from './affected.ts';
+
+/** Groups the nodes with Slurm support by whether the rollout waits for a test job. */
+function jobRemarks(
+  { review, rollouts }: JournalState,
+  rollout: ActiveRollout,
+  affected: Affected,
+): ReadonlyMap<string, readonly string[]> {
+  const facts = { ...affected, ...rollouts.facts, policyOf: (nodeId: string) => review.policyOfNode(nodeId) };
+  const proofWords = (obstacle: string | undefined): string =>
+    obstacle === undefined
+      ? 'the change can break jobs, so it widens only after a test job, which waits for a free CPU'
+      : `the change can break jobs, but will not wait for a test job, because ${obstacle}`;
+  const remarks = new Map<string, string[]>();
+  for (const [nodeId, { jobProof, slurm }] of affected.kinds ?? []) {
+    if (slurm === undefined) continue;
+    const text =
+      jobProof === undefined
+        ? 'no item is known to affect jobs, so the change will not wait for a test job'
+        : proofWords(whyNoProof(rollout, facts, nodeId));
+    if (remarks.get(text)?.push(nodeId) === undefined) remarks.set(text, [nodeId]);
+  }
+  return remarks;
+}
 
 export async function forecast(
   options: AffectedOptions & Pick<JournalMember, 'now'>,
@@ -19,5 +42,6 @@ export async function forecast(
     waves: [],
     reached: new Map(),
   };
-  return forecastOf(plan, await affectedBy(options, rollout));
+  const affected = await affectedBy(options, rollout);
+  return { ...forecastOf(plan, affected), remarks: jobRemarks(options.journal(), rollout, affected) };
 }

@@ -136,7 +136,10 @@ export class RolloutDriver {
         : undefined;
     for (const nodeId of only ? sightings.keys() : []) if (!late.has(nodeId)) sightings.delete(nodeId);
     const withBoots = [...open, ...returning].some(
-      (rollout) => rollout.plan.reboot !== undefined || watched.get(rollout)?.installsPackages === true,
+      (rollout) =>
+        rollout.plan.reboot !== undefined ||
+        watched.get(rollout)?.installsPackages === true ||
+        watched.get(rollout)?.canBreakJobs === true,
     );
     const heard = await updateSightings(sightings, this.#options, () => clock.now(), {
       withBoots,

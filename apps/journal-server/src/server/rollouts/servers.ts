@@ -17,7 +17,8 @@ const SERVERS_MAX = 2;
 const SERVER_UNITS = /^(?:slurmctld|slurmdbd|nfs-(?:kernel-)?server)(?:\.service)?$/u;
 const WORKER_UNITS = /^slurmd(?:\.service)?$/u;
 
-const isOn = (state: string | null): boolean => state !== null && state !== 'disabled' && state !== 'masked';
+export const isOn = (state: string | null): boolean =>
+  state !== null && state !== 'disabled' && state !== 'masked';
 const runs = ({ services }: RoleKind, units: RegExp): boolean =>
   services.some(([unit, state]) => isOn(state) && units.test(unit));
 const startedBy = ({ effect }: RoleKind): readonly string[] =>

@@ -60,6 +60,11 @@ export class TestAccount {
     return id;
   }
 
+  /** Lets a job outlast `use`. */
+  keep(id: string): void {
+    this.#submitted.delete(id);
+  }
+
   /** Submits a job at the head of the queue. Behind a waiting job, it would start only with the next backfill. */
   async submitFirst(script: string, options: readonly string[]): Promise<string> {
     const id = await this.submit(script, options);

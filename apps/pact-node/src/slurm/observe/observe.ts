@@ -10,6 +10,8 @@ import { assertKeepsJobs, compareNode, compareNodes, nodeIn, takeView, type Clus
 export interface ObserveRequest {
   readonly nodes: readonly string[];
   readonly isBefore: boolean;
+  /** The rollout has waited for room for this test. */
+  readonly awaitsJob: boolean;
   /** A directory that lasts from `before` until `after`. */
   readonly folder: string;
 }
@@ -32,6 +34,7 @@ async function useCluster(
   results: CheckResults,
   sample: readonly string[],
   earlier: Baseline | undefined,
+  isLast: boolean,
 ): Promise<Baseline | undefined> {
   const first = await results.check('controller', '*', takeView(account.slurm, sample));
   if (first === undefined) {
@@ -48,7 +51,7 @@ async function useCluster(
     return undefined;
   }
   const [notes] = await Promise.all([
-    testSample({ account, earlier, results, view: first }, sample),
+    testSample({ account, earlier, isLast, results, view: first }, sample),
     results.check('submit', '*', submitAndCancel(account)),
   ]);
   // The test jobs can have drained nodes.
@@ -59,14 +62,16 @@ async function useCluster(
 /** Returns the lines `RESULT CHECK NODE REASON`. */
 export async function observeSample(
   slurm: SlurmClient,
-  { folder, isBefore, nodes }: ObserveRequest,
+  { awaitsJob, folder, isBefore, nodes }: ObserveRequest,
 ): Promise<readonly string[]> {
   const file = `${folder}/slurm.json`;
   const earlier = isBefore ? undefined : (readJson(file) as Baseline | undefined);
   const [results, sample] = [new CheckResults(earlier?.working), nodes.filter(isHostName)];
   for (const name of nodes)
     if (!isHostName(name)) results.add('unknown', 'login', name, 'its name is not a host name');
-  const now = await TestAccount.use(slurm, (account) => useCluster(account, results, sample, earlier));
+  const now = await TestAccount.use(slurm, (account) =>
+    useCluster(account, results, sample, earlier, awaitsJob && !isBefore),
+  );
   if (now === undefined) return results.lines;
   if (isBefore) writeFile(file, JSON.stringify(now));
   const before = (earlier ?? now).view;

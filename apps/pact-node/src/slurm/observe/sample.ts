@@ -4,7 +4,15 @@ import type { SlurmNode } from '../nodes.ts';
 import type { TestAccount } from './account.ts';
 import { logIn, startStepFrom } from './logins.ts';
 import type { CheckResults } from './results.ts';
-import { endJob, hasRoom, runNeighbor, startJob, type JobStart, type RunningJob } from './test-job.ts';
+import {
+  endJob,
+  hasRoom,
+  queuePlaceholder,
+  runNeighbor,
+  startJob,
+  type JobStart,
+  type RunningJob,
+} from './test-job.ts';
 import { nodeIn, type ClusterView } from './view.ts';
 
 /** What the test after the change takes over from the one before. */
@@ -19,6 +27,8 @@ export interface SampleTest {
   readonly account: TestAccount;
   readonly results: CheckResults;
   readonly view: ClusterView;
+  /** This test ends a proof, so it does not hand its CPUs back to placeholders. */
+  readonly isLast: boolean;
   readonly earlier: SampleNotes | undefined;
 }
 
@@ -34,7 +44,10 @@ function helperFor(
   const inSample = free.filter((node) => compute.includes(node)).length;
   if (inSample > 1 || (inSample === 0 && !hasOthers)) return undefined;
   const meritOf = ({ isInDefault, name, state }: SlurmNode): number =>
-    4 * Number(name === earlier?.helper) + 2 * Number(isInDefault) + Number(state === 'idle');
+    8 * Number(view.held.includes(name)) +
+    4 * Number(name === earlier?.helper) +
+    2 * Number(isInDefault) +
+    Number(state === 'idle');
   // The first nodes are the likely canaries of other rollouts.
   return free
     .filter((node) => !compute.includes(node))
@@ -99,10 +112,12 @@ async function useOtherNode(
 
 /** Ends the job, and reports the check `job` for these nodes. */
 async function finish(
-  { account, results }: SampleTest,
+  { account, isLast, results, view }: SampleTest,
   start: JobStart,
   names: readonly string[],
 ): Promise<void> {
+  if (start.result === 'works' && !isLast && view.held.includes(start.node.name))
+    await attempt(queuePlaceholder(account, start.node));
   const end =
     start.result === 'works' ? await attempt(endJob(account.slurm, start).then(() => '')) : start.reason;
   for (const name of names)

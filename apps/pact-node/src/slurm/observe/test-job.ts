@@ -4,6 +4,7 @@ import { cancelJobs, isAlive, listJobs, type SlurmJob } from '../jobs.ts';
 import { describeNodes, isOutOfService, listNodes, type SlurmNode } from '../nodes.ts';
 import type { TestAccount } from './account.ts';
 import type { ClusterView } from './view.ts';
+import { cancelPlaceholders, PLACEHOLDER } from '../placeholders.ts';
 
 export interface RunningJob {
   readonly result: 'works';
@@ -50,7 +51,7 @@ export function hasRoom(
   );
 }
 
-async function readJob(slurm: SlurmClient, id: string): Promise<SlurmJob> {
+export async function readJob(slurm: SlurmClient, id: string): Promise<SlurmJob> {
   const [job] = await listJobs(slurm, '--states=all', `--jobs=${id}`);
   if (job === undefined) throw new SlurmError(`Slurm has forgotten job ${id}`);
   return job;
@@ -63,7 +64,12 @@ async function assertInService(slurm: SlurmClient, { name }: SlurmNode, when: st
 }
 
 /** Waits as long as the scheduler has not looked at the job, or no user's job is in its way. */
-async function awaitStart(slurm: SlurmClient, node: SlurmNode, id: string): Promise<SlurmJob> {
+async function awaitStart(
+  slurm: SlurmClient,
+  node: SlurmNode,
+  id: string,
+  isHeld: boolean,
+): Promise<SlurmJob> {
   const { clock } = slurm.host;
   const began = clock.uptime();
   const isWorthWaiting = async (job: SlurmJob): Promise<boolean> => {
@@ -73,7 +79,7 @@ async function awaitStart(slurm: SlurmClient, node: SlurmNode, id: string): Prom
     if (isStuck(job)) return false;
     const others = await listJobs(slurm, `--nodelist=${node.name}`);
     const waited = clock.uptime() - began;
-    return others.some((other) => isAlive(other) && other.user !== slurm.settings.account)
+    return !isHeld && others.some((other) => isAlive(other) && other.user !== slurm.settings.account)
       ? (isUndecided(job) || others.some(({ state }) => state === 'COMPLETING')) && waited < QUEUE_SECONDS
       : waited < QUEUE_SECONDS + slurm.settings.stepSeconds;
   };
@@ -85,10 +91,17 @@ async function awaitStart(slurm: SlurmClient, node: SlurmNode, id: string): Prom
   return readJob(slurm, id);
 }
 
-async function launch(account: TestAccount, node: SlurmNode): Promise<JobStart> {
+/** Queues a placeholder that gets the node's next free CPU, and outlasts this run. */
+export async function queuePlaceholder(account: TestAccount, node: SlurmNode): Promise<void> {
+  account.keep(await account.submitFirst(PLACEHOLDER.script, [...PLACEHOLDER.options, ...placedOn(node)]));
+}
+
+async function launch(account: TestAccount, view: ClusterView, node: SlurmNode): Promise<JobStart> {
   const { slurm } = account;
   const id = await account.submitFirst(SCRIPT, placedOn(node));
-  const job = await awaitStart(slurm, node, id);
+  const isHeld = view.held.includes(node.name);
+  if (isHeld) await cancelPlaceholders(slurm, node.name);
+  const job = await awaitStart(slurm, node, id, isHeld);
   if (job.state === 'PENDING') {
     await cancelJobs(slurm, [id]);
     if (job.reason === 'None') throw new SlurmError(`the scheduler ignores job ${id}`);
@@ -104,8 +117,12 @@ async function launch(account: TestAccount, node: SlurmNode): Promise<JobStart> 
 
 export async function startJob(account: TestAccount, view: ClusterView, node: SlurmNode): Promise<JobStart> {
   if (!hasRoom(account.slurm, view, node))
-    return { result: 'unknown', node, reason: `the node is ${node.state}` };
-  const start = await attempt(launch(account, node));
+    return {
+      result: 'unknown',
+      node,
+      reason: `the node is ${node.state}${isOutOfService(node) ? `: ${node.reason}` : ''}`,
+    };
+  const start = await attempt(launch(account, view, node));
   return start instanceof SlurmError ? { result: 'broken', node, reason: start.message } : start;
 }
 

@@ -3,10 +3,13 @@ import { linesOf, SlurmError, type SlurmClient } from '../client.ts';
 import { isAlive, listJobs, type SlurmJob } from '../jobs.ts';
 import { describeNodes, isOutOfService, isRejected, isSilent, listNodes, type SlurmNode } from '../nodes.ts';
 import type { CheckResults } from './results.ts';
+import { listPlaceholders } from '../placeholders.ts';
 
 export interface ClusterView {
   readonly nodes: readonly SlurmNode[];
   readonly jobs: readonly SlurmJob[];
+  /** The nodes on which a placeholder runs. */
+  readonly held: readonly string[];
   readonly canPreempt: boolean;
   /** How long the controller remembers a finished job. 0 means forever. */
   readonly minJobAgeSeconds: number;
@@ -30,9 +33,12 @@ export async function takeView(slurm: SlurmClient, sample: readonly string[] = [
     (all) => !all.some(isUnsettled),
   );
   const config = await slurm.ask(['scontrol', 'show', 'config']);
+  const jobs = await listJobs(slurm, '--states=all');
+  const hasOwn = jobs.some(({ state, user }) => state === 'RUNNING' && user === slurm.settings.account);
   return {
     nodes,
-    jobs: await listJobs(slurm, '--states=all'),
+    jobs,
+    held: hasOwn ? (await listPlaceholders(slurm)).map((job) => job.nodes) : [],
     canPreempt: !/^PreemptMode += OFF/mu.test(config),
     minJobAgeSeconds: Number(/^MinJobAge += (\d+)/mu.exec(config)?.[1] ?? 0),
     at: slurm.host.clock.uptime(),

@@ -8,6 +8,8 @@ export interface ObserverOrder {
   readonly rollout: number;
   readonly phase: 'before' | 'after';
   readonly nodes: readonly ComputeNodeId[];
+  /** See `Survey.awaits_job`. @internal */
+  readonly awaitsJob?: true;
 }
 
 export interface ObserverFinding {
@@ -38,7 +40,7 @@ export function orderOf(rollout: ActiveRollout): ObserverOrder | undefined {
   const { entry, nodes, phase } = survey;
   return phase === 'after' && openSample(rollout).length === 0
     ? undefined
-    : { entry, rollout: id, phase, nodes };
+    : { entry, rollout: id, phase, nodes, ...(survey.awaits_job && { awaitsJob: true }) };
 }
 
 /**

@@ -32,7 +32,8 @@ export const mayReconnect = ({ facts, rollout }: Census, observer: ComputeNodeId
 export function whyNoReport(census: Census): string | undefined {
   const { facts, rollout } = census;
   if (rollout.survey === undefined || mayReconnect(census, rollout.survey.observer)) return undefined;
-  const { atMs, observer, phase } = rollout.survey;
-  const isOverdue = phase !== 'wave' && facts.nowMs - Math.max(atMs, facts.watchedSinceMs) >= REPORT_MS_MAX;
+  const { atMs, awaits_job, observer, phase } = rollout.survey;
+  const isOverdue =
+    !awaits_job && phase !== 'wave' && facts.nowMs - Math.max(atMs, facts.watchedSinceMs) >= REPORT_MS_MAX;
   return isOverdue ? `${observer} did not report in time` : whyAbsent(census, observer);
 }

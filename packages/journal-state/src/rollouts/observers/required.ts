@@ -5,15 +5,20 @@ import type { Census } from '../census.ts';
 import type { RolloutDecision } from '../facts.ts';
 import { unknownChecksOf } from '../reports.ts';
 import { isObserved } from './policy.ts';
+import { JOB_CHECK } from './proofs.ts';
 
 const pause = (reason: string): RolloutDecision => ({ reason, step: 'pause', unknown: true });
 
 export const pauseFor = (check: string, detail = ''): RolloutDecision =>
   pause(`the required check ${check} is unknown${detail}`);
 
-function firstUnknown({ facts, nodes }: Census, nodeId: ComputeNodeId): string | undefined {
-  const required = facts.policyOf?.(nodeId)?.required_checks;
-  if (required === undefined) return undefined;
+function firstUnknown(
+  { facts, nodes, rollout: { survey } }: Census,
+  nodeId: ComputeNodeId,
+): string | undefined {
+  const isProof = survey?.awaits_job === true && survey.nodes.includes(nodeId);
+  const required = [...(facts.policyOf?.(nodeId)?.required_checks ?? []), ...(isProof ? [JOB_CHECK] : [])];
+  if (required.length === 0) return undefined;
   const { unobserved = [] } = nodes.get(nodeId) ?? {};
   // An older pact-node does not report what it could not check.
   const own =

@@ -17,8 +17,10 @@ import { pauseFor } from './required.ts';
 import { AWAITS_OBSERVER } from './verdicts.ts';
 import { isReservedFor } from '../drains.ts';
 import { requiredOfObserver } from './policy.ts';
+import { JOB_CHECK, proofCandidates, unprovenAmong } from './proofs.ts';
 
 type Nodes = readonly ComputeNodeId[];
+type StepFor = (census: Census, next: NextNodes) => RolloutDecision;
 
 const SAMPLE_MAX = 8;
 /** A node starts another survey only if its stage has had fewer than this many. */
@@ -30,10 +32,18 @@ const BASELINE_MS_MAX = 600_000;
 const INVITATION_MS = 8_000;
 const WAITS = 'the observer';
 
-const record = ({ baseline, nodes, observer, phase, round, stage }: Survey): RolloutDecision => ({
+const record = ({ awaits_job, baseline, nodes, observer, phase, round, stage }: Survey): RolloutDecision => ({
   nodes: [observer],
   step: 'observe',
-  survey: { ...(baseline && { baseline }), nodes, observer, phase, round, stage },
+  survey: {
+    ...(awaits_job && { awaits_job }),
+    ...(baseline && { baseline }),
+    nodes,
+    observer,
+    phase,
+    round,
+    stage,
+  },
 });
 
 /** Returns true if the next wave is the single first canary. */
@@ -56,7 +66,7 @@ export function continueSurvey(census: Census): RolloutDecision | undefined {
   const { survey } = rollout;
   if (survey?.phase === 'before') {
     const findings = facts.observations?.get(survey.entry);
-    const sample = choosesCanary(census) ? bestOf(survey.nodes, findings) : survey.nodes;
+    const sample = survey.awaits_job || choosesCanary(census) ? bestOf(survey.nodes, findings) : survey.nodes;
     if (findings === undefined)
       return whyNoReport(census) && record({ ...survey, nodes: sample, phase: 'wave' });
     return record({
@@ -152,6 +162,26 @@ function beginSurvey(
   });
 }
 
+/** The observer chooses among all nodes that are like `first`. */
+function beginProof(census: Census, first: ComputeNodeId): RolloutDecision {
+  const named = observersOf(census, first);
+  const present = named.filter((each) => whyAbsent(census, each) === undefined);
+  const observer = present.find((each) => each !== first) ?? present[0];
+  if (observer === undefined)
+    return named.some((each) => mayReconnect(census, each))
+      ? WAITS
+      : pauseFor(JOB_CHECK, `: ${whyAbsent(census, named[0] ?? '') ?? ''}`);
+  const { rounds, stage } = stageOf(census);
+  return record({
+    awaits_job: true,
+    nodes: proofCandidates(census, first, observer),
+    observer,
+    phase: 'before',
+    round: rounds + 1,
+    stage,
+  });
+}
+
 /** Keeps the sample's drained nodes from taking another long job while the observer works. */
 function keepDrained(census: Census, sample: Nodes): RolloutDecision {
   const { by, drains, facts, rollout } = census;
@@ -169,7 +199,8 @@ function keepDrained(census: Census, sample: Nodes): RolloutDecision {
       facts.nowMs - (rollout.waiting?.get(nodeId)?.invited?.atMs ?? Infinity) >= INVITATION_MS &&
       by.ready.includes(nodeId),
   );
-  return nodes.length === 0 ? WAITS : { nodes, step: 'invite' };
+  if (nodes.length > 0) return { nodes, step: 'invite' };
+  return rollout.survey?.awaits_job ? 'a test job of the observer' : WAITS;
 }
 
 /** Returns the nodes that can take the change now, because the survey has their results, or no observer could get any. */
@@ -185,15 +216,49 @@ function preparedSample(census: Census): Nodes {
   return survey.baseline === undefined && survey.nodes.some(canDoBetter) ? [] : survey.nodes;
 }
 
+/** Returns the present stage, and how many surveys it has had. */
+function stageOf({ nodes, passed, rollout: { end, plan, survey } }: Census): {
+  readonly rounds: number;
+  readonly stage: number;
+} {
+  const wavesPassed = waveSizes(plan.waves, nodes.size).filter((size) => size <= passed.length).length;
+  const stage = end === undefined ? Math.max(wavesPassed, survey?.stage ?? 0) : CATCH_UP_STAGE;
+  return { rounds: survey?.stage === stage ? survey.round : 0, stage };
+}
+
+const isOpen = ({ nodes, rollout, settings }: Census): boolean =>
+  openSample(rollout).some((nodeId) => {
+    const state = nodes.get(nodeId)?.state;
+    return state === 'checking' || (state === 'passed' && settings.tracksNodes);
+  });
+
+/** Holds the next nodes back if one of them needs a proof, except for the sample of that proof. */
+function withProof(census: Census, next: NextNodes, stepFor: StepFor): RolloutDecision | undefined {
+  if (next.step !== 'wave' && next.step !== 'invite') return undefined;
+  const [{ by }, { survey }] = [census, census.rollout];
+  // An invitation of a busy node, or of one that is off, only begins its drain.
+  const unproven = unprovenAmong(census, next.nodes).filter(
+    (nodeId) => next.step === 'wave' || by.idle.includes(nodeId),
+  );
+  if (unproven[0] === undefined) return undefined;
+  const prepared = survey?.awaits_job && survey.baseline ? preparedSample(census) : [];
+  const nodes = prepared.filter((nodeId) => unproven.includes(nodeId));
+  if (nodes.length > 0)
+    return stepFor(census, { ...next, nodes, ...(next.step === 'wave' && { canaries: nodes, off: [] }) });
+  const isUnderWay = prepared.some((nodeId) => by.arriving.includes(nodeId) || by.soon.includes(nodeId));
+  return isUnderWay || isOpen(census) ? WAITS : beginProof(census, unproven[0]);
+}
+
 /** Puts a survey before the next nodes if they need one. An idle node is tested before its invitation, while it still accepts jobs. */
-export function withSurvey(
-  census: Census,
-  next: NextNodes,
-  stepFor: (census: Census, next: NextNodes) => RolloutDecision,
-): RolloutDecision {
-  const { by, nodes, passed, rollout, settings } = census;
-  const { end, plan, reached, survey } = rollout;
+export function withSurvey(census: Census, next: NextNodes, stepFor: StepFor): RolloutDecision {
+  const { survey } = census.rollout;
   if (survey?.phase === 'before') return keepDrained(census, survey.nodes);
+  return withProof(census, next, stepFor) ?? withSample(census, next, stepFor);
+}
+
+function withSample(census: Census, next: NextNodes, stepFor: StepFor): RolloutDecision {
+  const { by, rollout, settings } = census;
+  const { reached, survey } = rollout;
   if (next.step !== 'wave' && next.step !== 'invite') return stepFor(census, next);
   const idle = new Set(by.idle);
   const candidates =
@@ -203,9 +268,7 @@ export function withSurvey(
           census,
           next.nodes.filter((nodeId) => idle.has(nodeId)),
         );
-  const wavesPassed = waveSizes(plan.waves, nodes.size).filter((size) => size <= passed.length).length;
-  const stage = end === undefined ? Math.max(wavesPassed, survey?.stage ?? 0) : CATCH_UP_STAGE;
-  const rounds = survey?.stage === stage ? survey.round : 0;
+  const { rounds, stage } = stageOf(census);
   const prepared = preparedSample(census);
   const isUnderWay = prepared.some((nodeId) => next.nodes.includes(nodeId) || by.arriving.includes(nodeId));
   // If the last sample never got the change, an ordinary node must take its place.
@@ -217,11 +280,7 @@ export function withSurvey(
     ),
   );
   if (due.size === 0 || (isUnderWay && settings.isTogether)) return stepFor(census, next);
-  const isOpen = openSample(rollout).some((nodeId) => {
-    const state = nodes.get(nodeId)?.state;
-    return state === 'checking' || (state === 'passed' && settings.tracksNodes);
-  });
-  if (!isUnderWay && !isOpen) return beginSurvey(census, candidates, { round: rounds + 1, stage });
+  if (!isUnderWay && !isOpen(census)) return beginSurvey(census, candidates, { round: rounds + 1, stage });
   const others = (list: Nodes = []): Nodes => list.filter((nodeId) => !due.has(nodeId));
   if (others(next.nodes).length === 0) return WAITS;
   return stepFor(census, {

@@ -8,6 +8,7 @@ import { kindOf, type Census } from '../census.ts';
 import type { NodeVerdict } from '../facts.ts';
 import { HOOK_CHECK, openSample, type ObserverFinding } from './findings.ts';
 import { whyNoReport } from './presence.ts';
+import { JOB_CHECK } from './proofs.ts';
 
 export const AWAITS_OBSERVER: NodeVerdict = { state: 'checking', output: 'waits for the observer' };
 
@@ -16,7 +17,7 @@ const PREFIX = 'observer:';
 /** Returns the findings about a node. A result stays `broken` only if the change is to blame. */
 function compare(
   { facts }: Census,
-  { baseline = [], nodes }: Survey,
+  { awaits_job, baseline = [], nodes }: Survey,
   findings: readonly ObserverFinding[],
   node: ComputeNodeId,
 ): readonly (ObserverFinding & { readonly isSuspect?: boolean })[] {
@@ -25,7 +26,9 @@ function compare(
   const own = findings.filter((each) => each.node === node);
   const expected = new Set([
     ...before.filter((word) => /^[a-z]/u.test(word)),
-    ...required_checks.flatMap((name) => (name.startsWith(PREFIX) ? name.slice(PREFIX.length) : [])),
+    ...[...required_checks, ...(awaits_job ? [JOB_CHECK] : [])].flatMap((name) =>
+      name.startsWith(PREFIX) ? name.slice(PREFIX.length) : [],
+    ),
   ]);
   for (const check of expected)
     if (!own.some((each) => each.check === check))
