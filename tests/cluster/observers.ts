@@ -4,9 +4,27 @@ import { addFile, applyBad, assertInService, underJobs } from './busy.ts';
 import { COMPUTE_NODES, type Checks } from './cluster.ts';
 
 export const OBSERVERS: Checks = {
-  async 'the test job finds a failing epilog, and its node returns to service'(cluster) {
-    const output = await applyBad(cluster, 'echo Epilog=/bin/false >>site/files/slurm.liquid');
-    assert.match(output, /undone on 1 of 1[^]*observer:job: .*Epilog error/u);
+  async 'with a steady queue, a failing epilog drains only the canary, and a good one passes'(cluster) {
+    const { admin } = cluster;
+    const epilog = (program: string): string => `echo Epilog=/bin/${program} >>site/files/slurm.liquid`;
+    // The users' own programs fail, which is no evidence against a change.
+    const queue = await admin.on(
+      'ctl1',
+      'sbatch --parsable -o /dev/null --array=1-900 --wrap "sleep 8; false"',
+    );
+    assert.match(
+      await applyBad(cluster, epilog('false')),
+      /undone on 1 of 1[^]*observer:job: .*Epilog error/u,
+    );
+    const drained = "grep -i 'drain' /var/log/slurm/slurmctld.log | grep -o 'cpu00.' | sort -u | wc -l";
+    assert.equal(await admin.on('ctl1', drained), '1');
+    assert.match(
+      await admin.run(`${epilog('true')} && pact-journal apply site --plan`),
+      /widens only after a test job/u,
+    );
+    assert.match(await admin.run('pact-journal apply site --wait'), /works from ctl1: .*job, .*step/u);
+    await admin.on('ctl1', `scancel ${queue}`);
+    await admin.run('sed -i /^Epilog=/d site/files/slurm.liquid && pact-journal apply site --now --wait');
     await assertInService(cluster);
   },
 

@@ -46,6 +46,7 @@ export const HOOK_CHECKS: Readonly<Record<string, (site: SlurmSite) => Promise<v
       echo SlurmctldParameters=enable_configless >>/etc/controller/slurm.conf
       echo SLURM_CONF=/etc/controller/slurm.conf >/etc/default/slurmctld
       echo SLURMD_OPTIONS=--conf-server=n1 >/etc/default/slurmd
+      sed -i /^ConditionPath/d /lib/systemd/system/slurm*.service; systemctl daemon-reload
       systemctl restart slurmctld; systemctl restart slurmd`);
     await site.assertKept();
     await useHooks(site);

@@ -48,7 +48,7 @@ export function createFeatures(member: ServerMember): Features {
       member,
       () => fleet.contacts(),
       (command) => checkReports({ ...member, fleet, view: nodes.view }, command),
-      (change, plan) => forecast({ ...member, ...nodes, fleet, hardwareFacts: hardware.table }, change, plan),
+      (...planned) => forecast({ ...member, ...nodes, fleet, hardwareFacts: hardware.table }, ...planned),
     ),
   );
   const enrolled = add(enrollment(member, (nodeId) => nodes.files.addressesWithPrefixes(nodeId)));

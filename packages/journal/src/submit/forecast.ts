@@ -17,7 +17,11 @@ interface Forecast {
   readonly waveSizes: readonly number[];
 }
 
-export type Forecaster = (change: Change, plan: RolloutPlan) => Promise<Forecast | undefined>;
+export type Forecaster = (
+  change: Change,
+  plan: RolloutPlan,
+  message?: string | null,
+) => Promise<Forecast | undefined>;
 
 const SIZES_SHOWN = 8;
 

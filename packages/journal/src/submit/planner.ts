@@ -207,7 +207,9 @@ export class Planner {
     if (plan === undefined) return notes;
     const change = await stagedChange(reader.state, subject, plan);
     const forecast =
-      typeof change === 'string' || reader.isLate() ? undefined : await this.#forecast?.(change, plan);
+      typeof change === 'string' || reader.isLate()
+        ? undefined
+        : await this.#forecast?.(change, plan, subject.entry.message);
     return [
       ...notes,
       ...(await runWithPauses(checkNotes(reader.state, compared, contacts))),

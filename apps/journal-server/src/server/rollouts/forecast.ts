@@ -1,6 +1,7 @@
 /** Predicts the order of a rollout that has not started, for its plan. */
 import { entrySeq, type JournalState } from '@pact-journal/journal-state';
 import { forecastOf, whyNoProof, type ActiveRollout } from '@pact-journal/journal-state/internal/rollouts';
+import { acceptedLossesIn } from '@pact-journal/journal-state/internal/signs';
 import type { Forecaster, JournalMember } from '@pact-journal/journal/internal/member';
 import { affectedBy, type Affected, type AffectedOptions } from './affected.ts';
 
@@ -8,7 +9,7 @@ import { affectedBy, type Affected, type AffectedOptions } from './affected.ts';
 function jobRemarks(
   { review, rollouts }: JournalState,
   rollout: ActiveRollout,
-  affected: Affected,
+  affected: Affected & { readonly acceptedLosses: readonly string[] },
 ): ReadonlyMap<string, readonly string[]> {
   const facts = { ...affected, ...rollouts.facts, policyOf: (nodeId: string) => review.policyOfNode(nodeId) };
   const proofWords = (obstacle: string | undefined): string =>
@@ -29,7 +30,7 @@ function jobRemarks(
 
 export async function forecast(
   options: AffectedOptions & Pick<JournalMember, 'now'>,
-  ...[change, plan]: Parameters<Forecaster>
+  ...[change, plan, message]: Parameters<Forecaster>
 ): ReturnType<Forecaster> {
   const id = entrySeq(options.journal().entryCount);
   const rollout = {
@@ -43,5 +44,11 @@ export async function forecast(
     reached: new Map(),
   };
   const affected = await affectedBy(options, rollout);
-  return { ...forecastOf(plan, affected), remarks: jobRemarks(options.journal(), rollout, affected) };
+  return {
+    ...forecastOf(plan, affected),
+    remarks: jobRemarks(options.journal(), rollout, {
+      ...affected,
+      acceptedLosses: acceptedLossesIn(message ?? undefined),
+    }),
+  };
 }

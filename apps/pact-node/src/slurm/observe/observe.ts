@@ -64,7 +64,7 @@ export async function observeSample(
   slurm: SlurmClient,
   { awaitsJob, folder, isBefore, nodes }: ObserveRequest,
 ): Promise<readonly string[]> {
-  const file = `${folder}/slurm.json`;
+  const file = `${folder}/slurm-baseline.json`;
   const earlier = isBefore ? undefined : (readJson(file) as Baseline | undefined);
   const [results, sample] = [new CheckResults(earlier?.working), nodes.filter(isHostName)];
   for (const name of nodes)
