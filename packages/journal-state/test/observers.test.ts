@@ -6,10 +6,11 @@ import { nativeSha256 as sha256 } from '../src/node/index.ts';
 import { parseChange } from '../src/parse/change.ts';
 import type { RolloutPlan } from '../src/rollout-types.ts';
 import { decideRollout } from '../src/rollouts/decide.ts';
-import type { Sighting } from '../src/rollouts/facts.ts';
+import type { NodeKind, Sighting } from '../src/rollouts/facts.ts';
 import { findingsIn, type ObserverFinding, type ObserverOrder } from '../src/rollouts/observers/findings.ts';
 import { aCommit, anIdentity, aPolicy, JournalFixture, restoreFrom, vcluster } from '../src/testing/index.ts';
 import { timestampToMs } from '../src/timestamp.ts';
+import { withoutSlurm } from '../src/rollouts/without-slurm.ts';
 
 const STRICT = { healthy_seconds: 0, silent_seconds: 90, timeout_seconds: 600, waves: '1,10%,100%' };
 const ROLLING = { ...STRICT, rolling: { max_down: 500, max_failed: 500 } };
@@ -29,6 +30,9 @@ class Cluster extends JournalFixture {
   acceptedLosses: readonly string[] = [];
   busy = new Set<string>();
   ownOutput = '';
+  kindOf = (name: string): NodeKind => (name === 'server' ? SERVER : WORKER);
+  /** Changes what the leader has seen of a node. */
+  sighted = (sighting: Sighting): Sighting => sighting;
   /** Returns undefined while the hook still runs. */
   hook: (order: ObserverOrder) => string | undefined = () => 'works job *';
 
@@ -89,8 +93,9 @@ class Cluster extends JournalFixture {
       nowMs,
       watchedSinceMs: nowMs - 100_000,
       affected: this.nodes,
-      kinds: new Map(this.nodes.map((name) => [name, name === 'server' ? SERVER : WORKER])),
-      sightings: new Map([...this.nodes, ...this.living].map((name) => [name, sight(name)])),
+      kinds: new Map(this.nodes.map((name) => [name, this.kindOf(name)])),
+      sightings: new Map([...this.nodes, ...this.living].map((name) => [name, this.sighted(sight(name))])),
+      sharesDrains: this.kindOf('n1').jobProof !== undefined,
       isInEmergency: () => false,
       policyOf: () => this.rules,
       acceptedLosses: this.acceptedLosses,
@@ -272,5 +277,74 @@ test.each([{ observers: ['o1'] }, { required_checks: ['login'] }, { ignored_sign
       { type: 'CommitChange', author, change: parseChange({ policies: [{ vcluster_id: 'hpc', fields }] }) },
     ];
     expect(commands.map((command) => missingFeature(command, 14, 'leader')?.level)).toEqual([15, 15]);
+  },
+);
+
+describe.each([
+  ['rolling', ROLLING],
+  ['draining', DRAINING],
+])('a change that can break jobs, with a %s plan', (_, plan) => {
+  const [cpu, gpu, server] = [
+    { ...WORKER, jobProof: 'cpu' },
+    { ...WORKER, jobProof: 'gpu' },
+    { ...SERVER, jobProof: 'server' },
+  ];
+  const kindOf = (name: string): NodeKind => (name === 'server' ? server : name.endsWith('9') ? gpu : cpu);
+  const clusterWith = (fields: Partial<Cluster>): Cluster =>
+    Object.assign(new Cluster(40, plan), { kindOf, ...fields });
+  const reachedIn = ({ id, journal }: Cluster): readonly string[] => [...journal.rollouts.places(id).keys()];
+
+  test('needs one job per proof', () => {
+    const cluster = clusterWith({});
+    expect(cluster.run()).toMatch(/^complete/u);
+    const proofs = cluster.runs.filter(({ awaitsJob, phase }) => awaitsJob && phase === 'after');
+    expect(proofs.map(({ nodes }) => nodes.map(kindOf))).toEqual([[cpu], [gpu], [server]]);
+  });
+
+  test('waits for days on the node that the observer has chosen', () => {
+    const cluster = clusterWith({
+      hook: ({ nodes, phase }) => (phase === 'before' ? `works job ${nodes.at(-1) ?? ''}` : undefined),
+    });
+    cluster.run();
+    expect(cluster.step(3 * 86_400_000)).toBeUndefined();
+    expect(reachedIn(cluster)).toEqual(cluster.runs[0]?.nodes.slice(-1));
+  });
+
+  test.each(['unknown job * busy', 'broken job *', 'works login *'])(
+    'pauses on its canary after "%s"',
+    (report) => {
+      const cluster = clusterWith({ hook: () => report });
+      expect(cluster.run()).toMatch(/^paused the required check observer:job is unknown/u);
+      expect(reachedIn(cluster)).toHaveLength(1);
+      cluster.hook = () => 'works job *';
+      expect(cluster.resume().run()).toMatch(/^complete/u);
+    },
+  );
+
+  test('does not begin without an observer', () => {
+    const cluster = clusterWith({ living: new Set() });
+    expect(cluster.run()).toMatch(/^paused .*o1 is not connected/u);
+    expect(reachedIn(cluster)).toEqual([]);
+  });
+
+  test('does not wait if the loss is accepted', () => {
+    const cluster = clusterWith({ acceptedLosses: ['observer:job'], hook: () => 'unknown job *' });
+    expect(cluster.run()).toMatch(/^complete/u);
+  });
+});
+
+test.each([
+  ['used', ROLLING, /^complete\n.*slurm is not checked/u, 3],
+  ['used', DRAINING, /^running/u, 0],
+  ['used', STRICT, /^undone some nodes cannot protect/u, 0],
+  ['changed', ROLLING, /^undone some nodes cannot protect/u, 0],
+] as const)(
+  'a node that is too old for Slurm support is neither checked nor drained: %#',
+  (slurm, plan, expected, reached) => {
+    const [cluster, kind] = [new Cluster(3, plan), { ...WORKER, slurm }];
+    cluster.kindOf = () => kind;
+    cluster.sighted = (sighting) => withoutSlurm({ ...sighting, lacksSlurm: true });
+    expect(cluster.run()).toMatch(expected);
+    expect(cluster.journal.rollouts.places(cluster.id).size).toBe(reached);
   },
 );

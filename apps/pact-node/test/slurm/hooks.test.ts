@@ -1,0 +1,100 @@
+import { rmSync } from 'node:fs';
+import { parseSlurmSettings } from '@pact-journal/journal-state/internal/items';
+import { describe, expect, it } from 'vitest';
+import { callHook } from '../../src/hooks.ts';
+import { SlurmClient } from '../../src/slurm/client.ts';
+import { CheckResults } from '../../src/slurm/observe/results.ts';
+import { hasRoom } from '../../src/slurm/observe/test-job.ts';
+import { assertKeepsJobs, compareNode, takeView } from '../../src/slurm/observe/view.ts';
+import { ReplayedNode, VERSIONS } from './replay.ts';
+
+const [BEFORE, DRAIN, WATCH] = ['before', 'drain', 'watch'].map((PACT_PHASE) => ({ PACT_PHASE }));
+
+describe.each(VERSIONS)('with Slurm %s', (version) => {
+  it('a change that cuts off the controller fails, but a later outage does not', async () => {
+    const node = new ReplayedNode(version);
+    await node.hook('health', BEFORE);
+    expect(await node.hook('health')).toBe('0');
+    node.scene = 'noController';
+    expect(await node.hook('health')).toMatch(/^1 the Slurm controller does not answer/u);
+    expect(await node.hook('health', WATCH)).toBe('0');
+  });
+
+  it('a repair passes, and names what was not checked', async () => {
+    const node = new ReplayedNode(version);
+    node.scene = 'noController';
+    expect(await node.hook('health', BEFORE)).toBe('0');
+    node.scene = 'busy';
+    for (const phase of [{}, WATCH])
+      expect(await node.hook('health', phase)).toMatch(
+        /^0 slurm:controller,users,submit,node is not checked/u,
+      );
+  });
+
+  it.each(['jobs', 'idle', 'health', 'resume'] as const)('%s fails without a controller', async (name) => {
+    const node = new ReplayedNode(version);
+    node.scene = 'noController';
+    expect(await node.hook(name)).toMatch(/^1 cannot ask Slurm/u);
+  });
+
+  it('a node drains, and resumes even if the change turns the support off', async () => {
+    const node = new ReplayedNode(version);
+    expect(await node.hook('jobs')).toMatch(/^0 \w+$/u);
+    node.afterUpdate('drained');
+    expect([await node.hook('idle', DRAIN), await node.hook('jobs')]).toEqual(['0', '0']);
+    rmSync(`${node.host.root}/etc/pact/slurm`);
+    expect([await node.hook('resume'), await node.hook('resume')]).toEqual(['0', '']);
+    expect(node.updates).toEqual(['NodeName=n1 State=DRAIN Reason=pact-rollout', 'NodeName=n1 State=RESUME']);
+  });
+
+  it.each([
+    ['busy', ['NodeName=n1 State=RESUME']],
+    ['badEpilog', []],
+  ] as const)('an undo ends a drain by Slurm only if it is new: %s before', async (scene, expected) => {
+    const node = new ReplayedNode(version);
+    node.scene = scene;
+    await node.hook('health', BEFORE);
+    node.scene = 'badEpilog';
+    node.afterUpdate('busy');
+    for (const name of ['idle', 'resume', 'undone'] as const) expect(await node.hook(name, DRAIN)).toBe('0');
+    expect(node.updates).toEqual(expected);
+  });
+
+  it("the observer blames a drain, but not a user's failed or canceled job", async () => {
+    const node = new ReplayedNode(version);
+    const [slurm, results] = [new SlurmClient(node.host, parseSlurmSettings('')), new CheckResults()];
+    const before = await takeView(slurm);
+    node.scene = 'badEpilog';
+    const after = await takeView(slurm);
+    compareNode(results, before, after, 'n1');
+    await results.check('queue', '*', assertKeepsJobs(slurm, before, after, ['n1']));
+    expect(results.lines).toEqual(['broken scheduler n1 n1 drained Epilog error', 'works queue *']);
+    await expect(assertKeepsJobs(slurm, before, { ...after, jobs: [] }, [])).rejects.toThrow('forgotten');
+  });
+
+  it.each([
+    ['root', true],
+    ['pact-test', false],
+  ])("only a test job leaves a node free: root's job with account = %s", async (account, isFree) => {
+    const node = new ReplayedNode(version, { '/etc/pact/slurm': `account = ${account}` });
+    node.respond = (line) => (line.includes('placeholder') ? [0, ''] : undefined);
+    const slurm = new SlurmClient(node.host, parseSlurmSettings(`account = ${account}`));
+    const view = await takeView(slurm);
+    expect(view.nodes.some((each) => each.name === 'n1' && hasRoom(slurm, view, each))).toBe(isFree);
+    expect((await node.hook('jobs')) === '0').toBe(isFree);
+  });
+});
+
+it("runs the site's own hooks too, and stays drained until its `resume` succeeds", async () => {
+  const node = new ReplayedNode('24.11', { '/etc/pact/hooks/health': '', '/etc/pact/hooks/resume': '' });
+  node.scene = 'drained';
+  node.respond = (line) => (line.startsWith('/etc/pact/hooks') ? [3, 'no GPU'] : undefined);
+  expect([await node.hook('health'), await node.hook('resume')]).toEqual(['3 no GPU', '3 no GPU']);
+  expect(node.updates).toEqual([]);
+});
+
+it('runs no program for a node in a directory', async () => {
+  const node = new ReplayedNode('24.11');
+  expect(await callHook({ ...node.host, isLive: false }, 'idle')).toMatchObject({ status: 0 });
+  expect(node.calls).toEqual([]);
+});
