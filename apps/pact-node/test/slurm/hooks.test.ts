@@ -53,6 +53,8 @@ describe.each(VERSIONS)('with Slurm %s', (version) => {
   ] as const)('an undo ends a drain by Slurm only if it is new: %s before', async (scene, expected) => {
     const node = new ReplayedNode(version);
     node.scene = scene;
+    // A compute node notes only itself.
+    node.respond = (line) => (line === 'pgrep -ax slurmctld' ? [1, ''] : undefined);
     await node.hook('health', BEFORE);
     node.scene = 'badEpilog';
     node.afterUpdate('busy');
