@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { addFile, applyBad, assertInService, underJobs } from './busy.ts';
 import { COMPUTE_NODES, type Checks } from './cluster.ts';
+import { eventually } from './processes.ts';
 
 export const OBSERVERS: Checks = {
   async 'with a steady queue, a failing epilog drains only the canary, and a good one passes'(cluster) {
@@ -36,6 +37,12 @@ export const OBSERVERS: Checks = {
       `${epilog} && echo Epilog=/etc/slurm/epilog >>site/files/slurm.liquid`,
     );
     assert.match(output, /undone on 1 of 1[^]*observer:job: .*scratch/u);
+    await eventually(async () =>
+      assert.match(
+        (await cluster.admin.try('pact-journal rollout status')).output,
+        /out of service: cpu00. \(Slurm: drained: scratch/u,
+      ),
+    );
     await cluster.admin.on('ctl1', 'scontrol update NodeName=$(sinfo -h -t drain -o %N) State=RESUME');
   },
 

@@ -16,6 +16,7 @@ import { checkReports } from './nodes/abandoned-versions.ts';
 import { nodeRequests } from './nodes/node-requests.ts';
 import { forecast } from './rollouts/forecast.ts';
 import { rollouts } from './rollouts/rollouts.ts';
+import { slurmWatch } from './rollouts/slurm/watch.ts';
 import { secretsFeature } from './secrets/secret-service.ts';
 import { updatesFeature } from './updates/updates.ts';
 import { createClientPort, type ClientPort } from './wiring/client-port.ts';
@@ -42,6 +43,7 @@ export function createFeatures(member: ServerMember): Features {
   const protection = add(dataProtection(member));
   const { secrets } = add(secretsFeature(member, protection.backup));
   const nodes = add(followers(member));
+  const { slurm } = add(slurmWatch(member));
   const { fleet } = add(fleetFeature(member, nodes.contacts));
   const { raiser, drain } = add(
     journalFeature(
@@ -55,7 +57,7 @@ export function createFeatures(member: ServerMember): Features {
   const booting = add(boots(member, nodes, enrolled.sessions));
   const { hardware } = add(hardwareFeature(member, enrolled.unknown));
   const { inventories, updates } = add(updatesFeature(member));
-  const { driver } = add(rollouts(member, nodes, fleet, secrets.outputs, hardware.table));
+  const { driver } = add(rollouts(member, nodes, fleet, secrets.outputs, hardware.table, slurm));
   add(audit(member, enrolled.writer, protection.backup));
   // It answers each POST that the features above do not know.
   add(nodeRequests(member, nodes, fleet, hardware, methodsOf(all)));

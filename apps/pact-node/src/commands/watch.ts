@@ -8,6 +8,7 @@ import { runBundle } from '../follow/configuration.ts';
 import { known, type FollowAction, type ResultOf } from '../follow/decide/model.ts';
 import { Driver } from '../follow/driver.ts';
 import { Observer } from '../follow/observer.ts';
+import { SlurmReporter } from '../follow/slurm-reporter.ts';
 import { UpdateSchedule } from '../follow/update-schedule.ts';
 import type { Invocation } from '../invocation.ts';
 import { JournalError } from '../journal/members.ts';
@@ -43,6 +44,7 @@ async function isHarmless(host: Host, bundle: Bundle): Promise<boolean> {
 
 class Watcher extends Driver {
   readonly #observer = new Observer(this.contact);
+  readonly #slurm = new SlurmReporter(this.contact);
   readonly #updates = new UpdateSchedule(this.host, () => reportUpdates(this.#invocation));
   readonly #invocation: Invocation;
   #recorder: Recorder | undefined;
@@ -72,6 +74,7 @@ class Watcher extends Driver {
       );
       this.#record(this.fetched?.download.bundle);
       this.#observer.follow(known(result.header));
+      this.#slurm.follow(known(result.header));
       return result;
     } catch (error) {
       if (error instanceof JournalError) return {};

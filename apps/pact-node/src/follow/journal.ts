@@ -112,6 +112,10 @@ export class Journal {
     return String(answer.body) === 'open\n';
   }
 
+  async reportSlurm(body: string): Promise<void> {
+    await this.#request({ path: '/boot/self/slurm', body }).catch(throwJournalError);
+  }
+
   /** Returns true if one of the nodes declares this path in the same way, and undefined if the members are too old to tell. */
   async isDeclaredBy(
     { type, key: path }: BundleItem,

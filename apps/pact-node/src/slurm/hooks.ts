@@ -1,18 +1,20 @@
 /** Slurm's hooks. Each gets the same arguments and variables as a site's program, and returns the lines that one would print. */
 import { setMaxListeners } from 'node:events';
+import type { SlurmReport } from '@pact-journal/boot-files/internal/protocol';
 import { parseSlurmSettings } from '@pact-journal/journal-state/internal/items';
 import { messageOf } from '../messages.ts';
 import { realPath } from '../system/files.ts';
 import type { HookName } from '../system/hook-names.ts';
 import type { Host } from '../system/host.ts';
 import type { ProgramOptions, ProgramResult } from '../system/programs.ts';
-import { attempt, SlurmClient } from './client.ts';
+import { attempt, SlurmClient, SlurmError } from './client.ts';
 import { drain, jobEnds, repairAfterUndo, resume } from './drain.ts';
 import { guardJobs } from './guard/guard.ts';
 import { checkHealth, recordHealth, watchHealth } from './health.ts';
 import { observeSample } from './observe/observe.ts';
 import { TestAccount } from './observe/account.ts';
 import { awaitRoom } from './observe/room.ts';
+import { listOutages } from './outages.ts';
 
 type SlurmHook = (
   slurm: SlurmClient,
@@ -73,6 +75,12 @@ export class SlurmHooks {
     const { configPath, host } = this.#slurm;
     const [given, known] = [path, configPath].map((each) => realPath(host.root + each) ?? each);
     return given === known;
+  }
+
+  /** Returns undefined if the controller does not respond. */
+  async outages(): Promise<SlurmReport | undefined> {
+    const report = await attempt(listOutages(this.#slurm));
+    return report instanceof SlurmError ? undefined : report;
   }
 
   /** Waits without a time limit until a test job can run. Returns the candidate that has room, unless any of them will do. */

@@ -15,6 +15,8 @@ export interface SlurmNode {
   readonly reason: string;
 }
 
+type NodeStatus = Pick<SlurmNode, 'reason' | 'state'>;
+
 /** Marks the drains that pact-node may end. */
 export const DRAIN_REASON = 'pact-rollout';
 
@@ -51,19 +53,19 @@ export async function listNodes(
   return [...nodes.values()];
 }
 
-export const isInvalid = ({ state }: SlurmNode): boolean => state.startsWith('inval');
-export const isSilent = ({ state }: SlurmNode): boolean => state.endsWith('*');
+export const isInvalid = ({ state }: NodeStatus): boolean => state.startsWith('inval');
+export const isSilent = ({ state }: NodeStatus): boolean => state.endsWith('*');
 
 /** A drain for a rollout does not count. */
-export const isOutOfService = (node: SlurmNode): boolean =>
+export const isOutOfService = (node: NodeStatus): boolean =>
   node.reason !== DRAIN_REASON && (/^(?:drain|down|fail|inval)/u.test(node.state) || isSilent(node));
 
 /** Returns true if Slurm has drained the node for a reason that a wrong configuration causes. */
-export const isMisconfigured = (node: SlurmNode): boolean =>
+export const isMisconfigured = (node: NodeStatus): boolean =>
   isInvalid(node) || CONFIG_REASON.test(node.reason);
 
 /** Returns true if Slurm itself or NHC has taken the node out of service. An administrator's drain has another reason. */
-export const isRejected = (node: SlurmNode): boolean =>
+export const isRejected = (node: NodeStatus): boolean =>
   isOutOfService(node) && (isMisconfigured(node) || isSilent(node) || FAULT_REASON.test(node.reason));
 
 /** Describes the first few. */

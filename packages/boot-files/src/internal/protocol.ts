@@ -14,3 +14,4 @@ export * from '../protocol/refusals.ts';
 export * from '../protocol/update-states.ts';
 export * from '../protocol/updates.ts';
 export { VERSION_PATH } from '../system-file.ts';
+export type { SlurmOutage, SlurmReport } from '../protocol/slurm-report.ts';

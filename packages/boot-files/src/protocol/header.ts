@@ -36,6 +36,8 @@ export interface BundleHeader {
   readonly turn?: TurnOrder | undefined;
   /** What the node must test as an observer. */
   readonly observe?: readonly ObserverOrder[] | undefined;
+  /** As an observer, the node keeps reporting which nodes Slurm has out of service. */
+  readonly watchesSlurm?: boolean | undefined;
   /** Another rollout has set the node aside, so it must not resume. */
   readonly staysDrained?: boolean | undefined;
   /** `id`: the entry of the rollout or of its undo. `boot`: the boot that must end, or for `wait` the one before the change. */
@@ -150,6 +152,7 @@ const FIELDS: { readonly [Field in keyof Required<BundleHeader>]: HeaderField<Bu
     (orders) => encodeURI(JSON.stringify(orders)),
     (text) => JSON.parse(decodeURI(text)) as readonly ObserverOrder[],
   ),
+  watchesSlurm: { ...flag('slurm', 'watch'), decode: (lines) => lines.has('slurm') || undefined },
   staysDrained: { ...flag('stay', 'drained'), decode: (lines) => lines.has('stay') || undefined },
   reboot: {
     encode: ({ id, phase, boot }) => ({ reboot: [id, phase, boot].join(' ') }),

@@ -73,5 +73,7 @@ export function printRollout({ globals, out }: CliContext, status: ListedRollout
         ? '  the end of some jobs is unknown'
         : `  the jobs end by ${formatTime(status.jobs_end_by)}`,
     );
+  for (const { names, reason } of status.out_of_service ?? [])
+    out.line(`  out of service: ${names} (${reason})`);
   if (status.without_signs !== undefined) out.line(`  ${withoutSigns(status.without_signs)}`);
 }

@@ -23,6 +23,7 @@ import { RpcError, type HttpExchange } from '@pact-journal/rpc-server';
 import { AcceptedLosses } from './accepted-losses.ts';
 import type { WaveFiles } from './wave-files.ts';
 import type { BundleRequest } from './responses.ts';
+import { slurmWatchers } from './slurm-support.ts';
 
 export interface NodeViewOptions {
   readonly files: Pick<WaveFiles, 'of' | 'committed'>;
@@ -331,13 +332,17 @@ export class NodeView {
   /** Returns what the policy turns on. */
   #duties(
     nodeId: string,
-  ): Pick<BundleHeader, 'managesPackages' | 'recordedGroups' | 'ignoredSigns' | 'requiredChecks'> {
+  ): Pick<
+    BundleHeader,
+    'managesPackages' | 'recordedGroups' | 'ignoredSigns' | 'requiredChecks' | 'watchesSlurm'
+  > {
     const policy = this.#options.journal().review.policyOfNode(nodeId);
     return {
       managesPackages: policy?.manage_packages === true,
       recordedGroups: policy?.record_sessions,
       ignoredSigns: policy?.ignored_signs,
       requiredChecks: policy?.required_checks,
+      watchesSlurm: slurmWatchers(this.#options.journal()).has(nodeId) || undefined,
     };
   }
 

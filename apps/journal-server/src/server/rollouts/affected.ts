@@ -17,7 +17,8 @@ import type { WaveFiles } from '../boots/wave-files.ts';
 import type { Fleet } from '../fleet/fleet.ts';
 import { isTemplateInput, itemsIn } from './own-items.ts';
 import { markServers, type RoleKind } from './servers.ts';
-import { JobItems, slurmFieldsOf, usesSlurm } from './slurm-items.ts';
+import { JobItems, slurmFieldsOf } from './slurm/items.ts';
+import { usesSlurm } from '../boots/slurm-support.ts';
 
 export type Affected = Pick<
   RolloutFacts,

@@ -44,6 +44,8 @@ import { outputFilter } from '../secrets/node-output.ts';
 import type { ServerMember } from '../member.ts';
 import type { FailureOutputs } from '../secrets/failure-outputs.ts';
 import { overview } from './overview.ts';
+import { outOfServiceAfter } from './slurm/out-of-service.ts';
+import type { SlurmReports } from './slurm/reports.ts';
 
 const methods = withLimits(journal.RolloutServiceDefinition, {
   previewRollout: { size: 'largest' },
@@ -65,12 +67,13 @@ export interface RolloutServiceOptions {
   readonly fleet: Pick<Fleet, 'all' | 'byName'>;
   readonly observations: Pick<Observations, 'list'>;
   readonly outputs: FailureOutputs;
+  readonly slurm: SlurmReports;
   readonly undos: Pick<UndoWatch, 'statusOf'>;
 }
 
 export function rolloutService(
   context: ServerMember,
-  { driver, waits, contacts, fleet, observations, outputs, undos }: RolloutServiceOptions,
+  { driver, waits, contacts, fleet, observations, outputs, slurm, undos }: RolloutServiceOptions,
 ): ServiceMethods<typeof methods> {
   const { rpc, writer, journal: state } = context;
   const submit = async (
@@ -175,6 +178,7 @@ export function rolloutService(
         const jobsEnd = returning?.waiting && driver.jobsEndOf([...returning.waiting.keys()].filter(isShown));
         const notes = {
           ...(undo && { undo }),
+          ...outOfServiceAfter(state(), slurm, id, { filter, isShown }),
           ...(jobsEnd !== undefined && { jobs_end_by: jobsEnd }),
           ...(older.length > 0 && { without_signs: foldNames(older) }),
         };
@@ -190,9 +194,10 @@ export function rolloutService(
       if (elsewhere !== undefined) throw elsewhere;
       return { overview: toJson(await overview(context, { driver, fleet }, caller)) };
     }),
-    listFollowers: rpc.unary(methods.listFollowers, (request) =>
-      ownFollowers({ waits, contacts, observations }, request),
-    ),
+    listFollowers: rpc.unary(methods.listFollowers, (request) => ({
+      ...ownFollowers({ waits, contacts, observations }, request),
+      ...(request.withSlurm === true && { slurmReports: { texts: slurm.own } }),
+    })),
   };
 }
 

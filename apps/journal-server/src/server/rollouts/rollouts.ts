@@ -10,6 +10,7 @@ import { Observations } from './observations.ts';
 import { RolloutDriver } from './rollout-driver.ts';
 import { rolloutService } from './rollout-service.ts';
 import { UndoWatch } from './undo-watch.ts';
+import type { SlurmReports } from './slurm/reports.ts';
 
 export function rollouts(
   member: ServerMember,
@@ -17,6 +18,7 @@ export function rollouts(
   fleet: Fleet,
   outputs: FailureOutputs,
   hardwareFacts: AffectedOptions['hardwareFacts'],
+  slurm: SlurmReports,
 ): Feature & { readonly driver: RolloutDriver } {
   const observations = new Observations(member, nodes.view);
   const driver = new RolloutDriver({ ...member, ...nodes, fleet, observations, outputs, hardwareFacts });
@@ -25,7 +27,7 @@ export function rollouts(
     driver,
     methods: byPath(
       journal.RolloutServiceDefinition,
-      rolloutService(member, { ...nodes, driver, fleet, observations, outputs, undos }),
+      rolloutService(member, { ...nodes, driver, fleet, observations, outputs, slurm, undos }),
     ),
     routes: { POST: (request) => observations.serve(request) },
     jobs: [driver],

@@ -18,7 +18,7 @@ import type { ChangeWaits } from '../boots/change-waits.ts';
 import { otherMembers, type OtherMembersOptions } from '../rpc/other-members.ts';
 import type { Contacts } from '../boots/contacts.ts';
 import type { Observations } from './observations.ts';
-import { usesSlurm } from './slurm-items.ts';
+import { usesSlurm } from '../boots/slurm-support.ts';
 
 export interface SightingsOptions extends OtherMembersOptions {
   readonly journal: () => JournalState;

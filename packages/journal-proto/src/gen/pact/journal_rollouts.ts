@@ -125,7 +125,11 @@ export interface ListFollowersRequest {
     | boolean
     | undefined;
   /** Lists only these followers. Only their names are set. */
-  only?: Followers | undefined;
+  only?:
+    | Followers
+    | undefined;
+  /** Also lists the reports about Slurm. */
+  withSlurm?: boolean | undefined;
 }
 
 /** The compute nodes that wait for this member, or did so a short time ago. */
@@ -137,7 +141,11 @@ export interface ListFollowersResponse {
     | Followers
     | undefined;
   /** What observers have reported to this member about their open orders, each as JSON. */
-  observations?: TextList | undefined;
+  observations?:
+    | TextList
+    | undefined;
+  /** What each observer has last reported to this member about Slurm's nodes, as JSON. */
+  slurmReports?: TextList | undefined;
 }
 
 /** Compute nodes with the same report. */
@@ -823,7 +831,7 @@ export const ListRolloutsResponse: MessageFns<ListRolloutsResponse> = {
 };
 
 function createBaseListFollowersRequest(): ListFollowersRequest {
-  return { withBoots: undefined, only: undefined };
+  return { withBoots: undefined, only: undefined, withSlurm: undefined };
 }
 
 export const ListFollowersRequest: MessageFns<ListFollowersRequest> = {
@@ -833,6 +841,9 @@ export const ListFollowersRequest: MessageFns<ListFollowersRequest> = {
     }
     if (message.only !== undefined) {
       Followers.encode(message.only, writer.uint32(18).fork()).join();
+    }
+    if (message.withSlurm !== undefined) {
+      writer.uint32(24).bool(message.withSlurm);
     }
     return writer;
   },
@@ -866,6 +877,14 @@ export const ListFollowersRequest: MessageFns<ListFollowersRequest> = {
             message.only = Followers.decode(reader, reader.uint32());
             continue;
           }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.withSlurm = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -885,12 +904,13 @@ export const ListFollowersRequest: MessageFns<ListFollowersRequest> = {
     const message = createBaseListFollowersRequest();
     message.withBoots = object.withBoots ?? undefined;
     message.only = (object.only !== undefined && object.only !== null) ? Followers.fromPartial(object.only) : undefined;
+    message.withSlurm = object.withSlurm ?? undefined;
     return message;
   },
 };
 
 function createBaseListFollowersResponse(): ListFollowersResponse {
-  return { groups: [], subscribers: undefined, observations: undefined };
+  return { groups: [], subscribers: undefined, observations: undefined, slurmReports: undefined };
 }
 
 export const ListFollowersResponse: MessageFns<ListFollowersResponse> = {
@@ -903,6 +923,9 @@ export const ListFollowersResponse: MessageFns<ListFollowersResponse> = {
     }
     if (message.observations !== undefined) {
       TextList.encode(message.observations, writer.uint32(26).fork()).join();
+    }
+    if (message.slurmReports !== undefined) {
+      TextList.encode(message.slurmReports, writer.uint32(34).fork()).join();
     }
     return writer;
   },
@@ -944,6 +967,14 @@ export const ListFollowersResponse: MessageFns<ListFollowersResponse> = {
             message.observations = TextList.decode(reader, reader.uint32());
             continue;
           }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.slurmReports = TextList.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -967,6 +998,9 @@ export const ListFollowersResponse: MessageFns<ListFollowersResponse> = {
       : undefined;
     message.observations = (object.observations !== undefined && object.observations !== null)
       ? TextList.fromPartial(object.observations)
+      : undefined;
+    message.slurmReports = (object.slurmReports !== undefined && object.slurmReports !== null)
+      ? TextList.fromPartial(object.slurmReports)
       : undefined;
     return message;
   },

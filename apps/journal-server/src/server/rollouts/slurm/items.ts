@@ -1,8 +1,9 @@
 /** Finds the items of a change that can break the jobs of a node with Slurm support. */
 import { DELTA_KINDS, type JournalState, type StateDelta } from '@pact-journal/journal-state';
-import { fileSpecOf, parseSlurmSettings, SLURM_PATH } from '@pact-journal/journal-state/internal/items';
+import { parseSlurmSettings, SLURM_PATH } from '@pact-journal/journal-state/internal/items';
 import type { NodeKind } from '@pact-journal/journal-state/internal/rollouts';
-import { isOn, type RoleKind } from './servers.ts';
+import { isOn, type RoleKind } from '../servers.ts';
+import { usesSlurm } from '../../boots/slurm-support.ts';
 
 export interface KeyedItem {
   readonly key: string;
@@ -13,13 +14,6 @@ export interface KeyedItem {
 const JOB_WORDS = /slurm|munge|prolog|epilog|nftables|\.nft$|ip6?tables|firewalld/u;
 /** The programs and files that slurm.conf names can be anywhere. */
 const NAMED_PATH = /(?:^|\s)(?:\w*(?:Prolog|Epilog|Program)\w*\s*=\s*"?|include\s+)(\/[^\s"*?[]+)/gimu;
-
-/** Returns true if the node has Slurm support, after the change `effect` if there is one. */
-export function usesSlurm(journal: JournalState, Node: string, effect?: StateDelta): boolean {
-  const changed = effect?.files.find(({ key }) => key === SLURM_PATH);
-  const item = changed ?? journal.effectiveItem({ Node }, 'files', SLURM_PATH);
-  return item !== undefined && changed?.action !== 'Remove' && fileSpecOf(item).type !== 'absent';
-}
 
 /** It reads the committed settings, so a change cannot exempt itself. */
 export class JobItems {
