@@ -20,7 +20,7 @@ for (const [title, check] of chosen)
   try {
     await site.start();
     await check(site);
-    console.log(`ok    ${system}, ${await site.run('sinfo --version')}: ${title}`);
+    console.log(`ok    ${system}, ${await site.slurm('sinfo --version')}: ${title}`);
   } catch (error) {
     failed += 1;
     console.log(`FAIL  ${system}: ${title}: ${error instanceof Error ? error.stack : String(error)}`);

@@ -93,7 +93,7 @@ export class SlurmSite {
   }
 
   rollOut(toml: string, ...flags: readonly string[]): Promise<string> {
-    return this.#commit(toml, ['--rollout=100%', '--wait', ...flags]);
+    return this.#commit(toml, ['--rollout=100%', '--max-failed=0', '--wait', ...flags]);
   }
 
   async assertKept(): Promise<void> {

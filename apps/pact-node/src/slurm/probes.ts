@@ -1,4 +1,6 @@
 /** The single checks of the hook `health`. */
+import { dirname } from 'node:path';
+import { exists } from '../system/files.ts';
 import { failureOf } from '../system/programs.ts';
 import { linesOf, SlurmError, type CommandLine, type SlurmClient } from './client.ts';
 import { isComputeNode } from './machine.ts';
@@ -25,6 +27,13 @@ const BRIEFLY = { timeoutMs: 20_000 };
 
 const hasSetting = async (slurm: SlurmClient, line: RegExp): Promise<boolean> =>
   line.test(await slurm.ask(['scontrol', 'show', 'config']));
+
+/** With auth/slurm, srun signs a task without an allocation itself. On a configless node, it would look for the key in slurmd's cache. */
+function signingKeys({ configPath, host }: SlurmClient): NodeJS.ProcessEnv {
+  const folder = dirname(configPath);
+  const paths = { SLURM_SACK_KEY: `${folder}/slurm.key`, SLURM_SACK_JWKS: `${folder}/slurm.jwks` };
+  return Object.fromEntries(Object.entries(paths).filter(([, path]) => exists(host.root + path)));
+}
 
 const RULES: Readonly<Record<SlurmProbe['name'], ProbeRule>> = {
   controller: {
@@ -94,10 +103,10 @@ const RULES: Readonly<Record<SlurmProbe['name'], ProbeRule>> = {
     // A drained node runs only a task without an allocation. That would run a prolog, but no epilog.
     async problem(slurm, [node = '']) {
       if (await hasSetting(slurm, /^Prolog(?:\[0\])? += \//mu)) return undefined;
-      const result = await slurm.run(
-        ['srun', '--chdir=/', '--no-allocate', `--nodelist=${node}`, 'true'],
-        BRIEFLY,
-      );
+      const result = await slurm.run(['srun', '--chdir=/', '--no-allocate', `--nodelist=${node}`, 'true'], {
+        ...BRIEFLY,
+        variables: signingKeys(slurm),
+      });
       return result.status === 0 ? undefined : `${node} cannot start a task: ${failureOf(result)}`;
     },
   },

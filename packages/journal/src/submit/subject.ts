@@ -15,7 +15,7 @@ import { changesOf } from '../effect/running-rollouts.ts';
 import type { ContentToStore } from '../effect/side.ts';
 import type { ChangingCommand } from './commands.ts';
 
-type Entry = Described & Partial<Pick<ConfigEntry, 'policy_ref'>>;
+type Entry = Described & Partial<Pick<ConfigEntry, 'message' | 'policy_ref'>>;
 type Contents = ReadonlyMap<string, ContentToStore>;
 
 export interface PlanSubject {
@@ -83,7 +83,8 @@ export function* subjectOfCommand(
   command: ChangingCommand,
   contents: Contents,
 ): Steps<PlanSubject> {
-  const entry = entryOf(state, command);
+  const { message }: Pick<Entry, 'message'> = 'message' in command ? command : {};
+  const entry = { ...entryOf(state, command), ...(message !== undefined && { message }) };
   checkTarget(state, entry);
   yield;
   const asked = command.type === 'AppendEntry' ? command.entry.state_delta : null;
