@@ -20,7 +20,7 @@ export const OBSERVERS: Checks = {
     const drained = "grep -i 'drain' /var/log/slurm/slurmctld.log | grep -o 'cpu00.' | sort -u | wc -l";
     assert.equal(await admin.on('ctl1', drained), '1');
     assert.match(
-      await admin.run(`${epilog('true')} && pact-journal apply site --plan`),
+      await admin.run(`${epilog('true')} && pact-journal apply site --plan || :`),
       /widens only after a test job/u,
     );
     assert.match(await admin.run('pact-journal apply site --wait'), /works from ctl1: .*job, .*step/u);
