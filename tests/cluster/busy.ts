@@ -46,7 +46,7 @@ export async function underJobs(
 }
 
 export async function assertInService(cluster: Cluster): Promise<void> {
-  await awaitOn(cluster, ['ctl1'], 'sinfo -h -o %E', 'none');
+  await awaitOn(cluster, ['ctl1'], 'sinfo -h -t drain,down -o %E', '');
   assertRanOn(await cluster.admin.on('ctl1', 'srun -N3 hostname'), COMPUTE_NODES);
 }
 

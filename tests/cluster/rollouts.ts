@@ -61,7 +61,7 @@ export const ROLLOUTS: Checks = {
     const output = await cluster.admin.run(`${set} --drain ${PATIENT} --wait`);
     assert.match(output, /complete, committed/u);
     await assertAllPassed(cluster);
-    await assertOn(cluster, ['ctl1'], 'sinfo -h -o %E', 'none');
+    await assertOn(cluster, ['ctl1'], 'sinfo -h -t drain,down -o %E', '');
   },
 
   async 'the hooks find a node that Slurm knows by another name, and never take no answer for idle'(cluster) {
@@ -69,7 +69,7 @@ export const ROLLOUTS: Checks = {
     const hook = (name: string, hostname: string): string =>
       `unshare --uts sh -c 'hostname ${hostname} && exec pact-node hook ${name}'`;
     const reasonIs = (reason: string): Promise<void> =>
-      assertOn(cluster, ['ctl1'], 'sinfo -h -n cpu002 -o %E', reason);
+      assertOn(cluster, ['ctl1'], 'sinfo -h -n cpu002 -t drain -o %E', reason);
     await admin.on('cpu002', 'echo 10.0.1.2 n12.example.org n12 >>/etc/hosts');
     const job = await startJob(cluster, 'cpu002');
     await assert.rejects(admin.on('cpu002', hook('idle', 'n10')), /Slurm has no node for n10/u);
@@ -84,7 +84,7 @@ export const ROLLOUTS: Checks = {
       await eventually(() => reasonIs('pact-rollout'));
       await admin.on('cpu002', 'systemctl is-active idle');
       await admin.on('cpu002', `systemctl stop idle && ${hook('resume', hostname)}`);
-      await reasonIs('none');
+      await reasonIs('');
     }
     await admin.on('ctl1', `scontrol update NodeName=cpu002 NodeHostname=cpu002 && scancel ${job}`);
     await admin.on('cpu002', `pact-node apply && ${ALL_HOOKS}`);
@@ -101,14 +101,14 @@ export const ROLLOUTS: Checks = {
       `systemctl stop slurmd; ${deaf('pact-node hook idle && pact-node hook health')}`,
     );
     await admin.on('cpu002', ALL_HOOKS);
-    await assertOn(cluster, ['ctl1'], 'sinfo -h -o %E', 'none');
+    await assertOn(cluster, ['ctl1'], 'sinfo -h -t drain,down -o %E', '');
     await admin.on('cpu002', 'pact-node hook idle');
     // The controller can notice the missing slurmd at any time. A second drain cannot know who has stopped it.
     await admin.on('ctl1', 'scontrol update NodeName=cpu002 State=NoResp');
     await admin.on('cpu002', 'pact-node hook health && pact-node hook idle');
     await assert.rejects(admin.on('cpu002', 'pact-node hook resume'), /stays drained until slurmd runs/u);
     await admin.on('cpu002', 'systemctl start slurmd && pact-node hook recover');
-    await assertOn(cluster, ['ctl1'], 'sinfo -h -o %E', 'none');
+    await assertOn(cluster, ['ctl1'], 'sinfo -h -t drain,down -o %E', '');
   },
 
   async 'the hooks undo a munge key that only one node has, although all of its units run'(cluster) {

@@ -38,7 +38,7 @@ export const HOOK_CHECKS: Readonly<Record<string, (site: SlurmSite) => Promise<v
     await site.run(`echo Epilog=/bin/false >>${CONFIG}; systemctl restart slurmd`);
     assert.match(await observe(site, 'after'), /^broken job n1 .*Epilog error/mu);
     await site.run('pact-node apply; pact-node hook undone');
-    assert.equal(await site.slurm(STATE), 'idle none');
+    assert.match(await site.slurm(STATE), /^idle/u);
   },
 
   async 'hooks: they work on a configless node'(site) {
@@ -68,7 +68,7 @@ export const HOOK_CHECKS: Readonly<Record<string, (site: SlurmSite) => Promise<v
         await site.rollOut(change, '--drain', '--healthy-for=1s'),
         /slurm\S* is not checked/u,
       );
-      await eventually(async () => assert.equal(await site.run(STATE), 'idle none'));
+      await eventually(async () => assert.match(await site.run(STATE), /^idle/u));
     }
     assert.equal(await site.run('grep -c "reason set to: pact-rollout" /var/log/slurm/slurmctld.log'), '2');
   },

@@ -13,6 +13,8 @@ export interface OwnNode {
   readonly isDrainedForRollout: boolean;
 }
 
+const CLOSED = / State=\S*(?:DRAIN|(?<!_)DOWN)/u;
+
 /** Throws if pgrep itself fails. */
 async function processes(slurm: SlurmClient, ...args: readonly string[]): Promise<readonly string[]> {
   const result = await slurm.run(['pgrep', ...args]);
@@ -45,8 +47,8 @@ async function showNodes(slurm: SlurmClient, ...name: readonly string[]): Promis
   return Array.from(result.stdout.matchAll(/^NodeName=(\S+).*/gmu), ([line, found = '']) => ({
     name: found,
     hostname: / NodeHostName=(\S+)/u.exec(line)?.[1] ?? '',
-    isClosed: / State=\S*(?:DRAIN|(?<!_)DOWN)/u.test(line),
-    isDrainedForRollout: / Reason=(.*?)(?: \[|$)/u.exec(line)?.[1] === DRAIN_REASON,
+    isClosed: CLOSED.test(line),
+    isDrainedForRollout: CLOSED.test(line) && / Reason=(.*?)(?: \[|$)/u.exec(line)?.[1] === DRAIN_REASON,
   }));
 }
 

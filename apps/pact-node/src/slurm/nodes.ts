@@ -25,6 +25,12 @@ const CONFIG_REASON =
   /^(?:Low |gres\/|(?:Prolog|Epilog) error|(?:Core|Mem)Spec|SlurmdSpoolDir|batch job complete failure)/u;
 const FAULT_REASON = /^(?:none$|NHC|Node unexpectedly|batch job|Kill task|Duplicate jobid|Not responding)/u;
 
+export const isClosed = (state: string): boolean => /^(?:drain|down|fail|inval)/u.test(state);
+
+/** Slurm 24.11 keeps showing the old reason for a while after a node has resumed. */
+export const reasonIn = (state: string, words: readonly string[]): string =>
+  isClosed(state) ? words.join(' ') : 'none';
+
 /** Returns the nodes that are in a partition, with one call. Without `names`, it returns all of them. */
 export async function listNodes(
   slurm: SlurmClient,
@@ -47,7 +53,7 @@ export async function listNodes(
         isInDefault,
         address,
         port: Number(port),
-        reason: words.join(' '),
+        reason: reasonIn(state, words),
       });
   }
   return [...nodes.values()];
@@ -58,7 +64,7 @@ export const isSilent = ({ state }: NodeStatus): boolean => state.endsWith('*');
 
 /** A drain for a rollout does not count. */
 export const isOutOfService = (node: NodeStatus): boolean =>
-  node.reason !== DRAIN_REASON && (/^(?:drain|down|fail|inval)/u.test(node.state) || isSilent(node));
+  node.reason !== DRAIN_REASON && (isClosed(node.state) || isSilent(node));
 
 /** Returns true if Slurm has drained the node for a reason that a wrong configuration causes. */
 export const isMisconfigured = (node: NodeStatus): boolean =>

@@ -1,7 +1,7 @@
 /** Lists the nodes that are out of service, with one call for a cluster of any size. */
 import type { SlurmReport } from '@pact-journal/boot-files/internal/protocol';
 import { linesOf, type SlurmClient } from './client.ts';
-import { isOutOfService, isRejected } from './nodes.ts';
+import { isClosed, isOutOfService, isRejected, reasonIn } from './nodes.ts';
 
 const REASON_LENGTH_MAX = 100;
 
@@ -10,7 +10,12 @@ export async function listOutages(slurm: SlurmClient): Promise<SlurmReport> {
   // A node has the same line in each of its partitions.
   const nodes = Array.from(new Set(linesOf(output)), (line) => {
     const [name = '', state = '', time, ...words] = line.trim().split(/\s+/u);
-    return { name, state, since: Number(time) || 0, reason: words.join(' ').slice(0, REASON_LENGTH_MAX) };
+    return {
+      name,
+      state,
+      since: isClosed(state) ? Number(time) || 0 : 0,
+      reason: reasonIn(state, words).slice(0, REASON_LENGTH_MAX),
+    };
   });
   const outages = nodes.filter(isOutOfService).map((node) => ({ ...node, isAutomatic: isRejected(node) }));
   return { total: nodes.length, outages, isStale: false };

@@ -100,3 +100,17 @@ it('runs no program for a node in a directory', async () => {
   expect(await callHook({ ...node.host, isLive: false }, 'idle')).toMatchObject({ status: 0 });
   expect(node.calls).toEqual([]);
 });
+
+it.each(['drained', 'badEpilog'] as const)(
+  'ignores the reason that a resumed node keeps: %s',
+  async (scene) => {
+    const node = new ReplayedNode('24.11');
+    await node.hook('health', BEFORE);
+    node.respond = (line) => [
+      0,
+      node.recorded(scene, line)[1].replace('+DRAIN', '').replaceAll('drained', 'idle'),
+    ];
+    expect([await node.hook('resume'), await node.hook('undone')]).toEqual(['0', '0']);
+    expect(node.updates).toEqual([]);
+  },
+);

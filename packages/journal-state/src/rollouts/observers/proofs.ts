@@ -42,7 +42,7 @@ export function whyNoProof(
 const canProve = ({ facts, rollout }: Census, nodeId: ComputeNodeId): boolean =>
   facts.sightings.get(nodeId)?.boot !== '0' && whyNoProof(rollout, facts, nodeId) === undefined;
 
-/** Returns those of the nodes that must wait for a proof. */
+/** Returns the nodes that must wait for a proof. */
 export function unprovenAmong(census: Census, nodes: readonly ComputeNodeId[]): readonly ComputeNodeId[] {
   const proofOf = (nodeId: ComputeNodeId): string | undefined => kindOf(census, nodeId).jobProof;
   if (census.rollout.isResting === true || nodes.every((nodeId) => proofOf(nodeId) === undefined)) return [];

@@ -1,4 +1,4 @@
-/** `POST /boot/NODE/slurm`: keeps the newest report of each observer in memory. Each member also collects those of the others. */
+/** `POST /boot/NODE/slurm`: keeps the newest report of each observer in memory. Each member also collects them from the other members. */
 import { status } from '@grpc/grpc-js';
 import type { SlurmOutage, SlurmReport } from '@pact-journal/boot-files/internal/protocol';
 import type { Caller } from '@pact-journal/journal-auth/internal/access';
