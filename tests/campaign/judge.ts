@@ -32,7 +32,7 @@ const NEW_JOBS = `in_service() { ! sinfo -h -n cpu001 -o '%T %E' | grep -E 'drai
   while squeue -h -n $out | grep -q .; do in_service; sleep 0.4; done
   in_service; cat $out; rm $out`;
 /** The long job ends if its node drains for a rollout, which would otherwise wait for a day. */
-const VISIT = `if sinfo -h -o %E | grep -q rollout
+const VISIT = `if sinfo -h -t drain -o %E | grep -q rollout
   then squeue -h -n running -t R | grep -q . && scancel -n running && echo ended
   else sbatch -Q -o /dev/null --wrap 'sleep 1'; fi`;
 /** This session ends while the node checks the change. */

@@ -45,7 +45,7 @@ export const badBootInRollout = (node: NodeName): Checks => ({
     // The bad boot, the way back, and the reboot of the undo.
     await assertBoots(cluster, node, 3);
     await assertOn(cluster, [node], 'pact-node diff', '');
-    await assertOn(cluster, ['ctl1'], `sinfo -h -n ${node} -o %E`, 'none');
+    await assertOn(cluster, ['ctl1'], `sinfo -h -n ${node} -t drain,down -o %E`, '');
   },
 });
 

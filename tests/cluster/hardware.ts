@@ -17,7 +17,7 @@ const BOOT = 'cat /proc/sys/kernel/random/boot_id';
 const MTU = 'cat /sys/class/net/eth0/mtu';
 
 const assertReason = (cluster: Cluster, node: NodeName, reason: string): Promise<void> =>
-  assertOn(cluster, ['ctl1'], `sinfo -h -n ${node} -o %E`, reason);
+  assertOn(cluster, ['ctl1'], `sinfo -h -n ${node} -t drain,down -o %E`, reason);
 
 export const HARDWARE: Checks = {
   async 'slurm.conf comes from adopted facts'({ admin }) {
@@ -47,7 +47,7 @@ export const REBOOTS: Checks = {
       assert.match(await admin.run('pact-journal rollout status'), /complete, committed[^]*cpu002: waiting/u),
     );
     await eventually(() => assertReason(cluster, 'cpu002', 'pact-rollout'));
-    await assertReason(cluster, 'cpu001', 'none');
+    await assertReason(cluster, 'cpu001', '');
     const between = await boots();
     assert.deepEqual(
       between.map((boot, at) => boot !== before[at]),

@@ -86,7 +86,8 @@ export const OBSERVERS: Checks = {
   },
 
   async 'Slurm does not restart with a partition or a spool directory that would drop a job'(cluster) {
-    await underJobs(cluster, ['cpu001'], async () => {
+    // The idle node is the canary, and one refusal would stay within the failure budget.
+    await underJobs(cluster, ['cpu001', 'cpu002'], async () => {
       assert.match(
         await applyBad(cluster, 'sed -i s,spool/slurmd,spool/typo, site/files/slurm.liquid'),
         /would lose its running jobs/u,

@@ -12,7 +12,7 @@ export const OPT_OUT: Checks = {
   async 'without the policy, a command commits at once and says so, and --rollout is strict'(cluster) {
     const { admin } = cluster;
     const assertReason = (reason: string): Promise<void> =>
-      assertOn(cluster, ['ctl1'], `sinfo -h -n ${NODE} -o %E`, reason);
+      assertOn(cluster, ['ctl1'], `sinfo -h -n ${NODE} -t drain,down -o %E`, reason);
     await admin.run("pact-journal policy set compute --set rollout= --set 'observers=[]'");
     try {
       assert.match(await admin.run(`${SET} --content 1 --wait 2>&1`), /committed \d+[^]*revert/u);
@@ -24,14 +24,14 @@ export const OPT_OUT: Checks = {
       await assertOn(cluster, [NODE], 'cat /etc/plain', '1');
       await assertOn(cluster, ['ctl1'], `squeue -h -j ${job} -o %T && scancel ${job}`, 'RUNNING');
       assert.match(await admin.run('pact-journal rollout status --wait'), /complete[^]*cpu002: passed/u);
-      await assertReason('none');
+      await assertReason('');
 
       await assert.rejects(
         admin.run(`${SET} --content 3 --restart slurmdd ${STRICT} --wait`),
         /undone on 1 of 1\s+cpu002: failed: .*slurmdd/u,
       );
       await assertOn(cluster, [NODE], 'cat /etc/plain', '2');
-      await eventually(() => assertReason('none'));
+      await eventually(() => assertReason(''));
     } finally {
       await admin.run(`pact-journal policy set compute --set rollout=1,10%,100% --set 'observers=["ctl1"]'`);
     }

@@ -55,7 +55,7 @@ export const VERDICTS: Checks = {
     await admin.run(`pact-journal set network eth0 mtu=1450 --node ${NODE} ${PATIENT} --reboot`);
     assert.match(await admin.run('pact-journal rollout status --wait'), /complete/u);
     await assertOn(cluster, [NODE], 'cat /sys/class/net/eth0/mtu', '1450');
-    await assertOn(cluster, ['ctl1'], `sinfo -h -n ${NODE} -o %E`, 'none');
+    await assertOn(cluster, ['ctl1'], `sinfo -h -n ${NODE} -t drain,down -o %E`, '');
     await admin.run(RESTORE_INTERFACE);
     await admin.run(`pact-journal unset kernel net.core.unknown --node ${NODE} --now`);
     await reboot(cluster, NODE);
