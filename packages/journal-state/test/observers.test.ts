@@ -32,7 +32,7 @@ class Cluster extends JournalFixture {
   ownOutput = '';
   kindOf = (name: string): NodeKind => (name === 'server' ? SERVER : WORKER);
   /** Changes what the leader has seen of a node. */
-  sighted = (sighting: Sighting): Sighting => sighting;
+  sighted: (sighting: Sighting, name: string) => Sighting = (sighting) => sighting;
   /** Returns undefined while the hook still runs. */
   hook: (order: ObserverOrder) => string | undefined = () => 'works job *';
 
@@ -94,7 +94,9 @@ class Cluster extends JournalFixture {
       watchedSinceMs: nowMs - 100_000,
       affected: this.nodes,
       kinds: new Map(this.nodes.map((name) => [name, this.kindOf(name)])),
-      sightings: new Map([...this.nodes, ...this.living].map((name) => [name, this.sighted(sight(name))])),
+      sightings: new Map(
+        [...this.nodes, ...this.living].map((name) => [name, this.sighted(sight(name), name)]),
+      ),
       sharesDrains: this.kindOf('n1').jobProof !== undefined,
       isInEmergency: () => false,
       policyOf: () => this.rules,
@@ -348,3 +350,13 @@ test.each([
     expect(cluster.journal.rollouts.places(cluster.id).size).toBe(reached);
   },
 );
+
+test('the planned canary keeps its place if it lists its jobs a moment later than the others', () => {
+  const cluster = new Cluster(4, DRAINING);
+  cluster.sighted = (sighting, name) => (name === 'n1' ? { ...sighting, turn: undefined } : sighting);
+  expect([cluster.step(), cluster.step(5_000), cluster.step(15_000)]).toEqual([
+    'enlist',
+    undefined,
+    'observe',
+  ]);
+});

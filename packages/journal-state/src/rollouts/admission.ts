@@ -8,6 +8,7 @@ import { foldNames } from '../parse/fold-names.ts';
 import { waveSizes } from '../parse/waves.ts';
 import { rearranges } from '../policy/reach.ts';
 import type { Steps } from '../steps.ts';
+import { timestampToMs } from '../timestamp.ts';
 import type { ComputeNodeId } from '../types.ts';
 import { cannotReboot, kindOf, mustDrain, type Census } from './census.ts';
 import { candidatesOf, withinPlaces } from './candidates.ts';
@@ -58,21 +59,27 @@ const waitForWave = ({ checking, rollout }: Census): NextNodes =>
   wait(`the nodes of wave ${String(rollout.waves.length)}`, checking);
 
 export function* admit(census: Census): Steps<NextNodes> {
-  const { by, checking, facts, remaining, rollout, settings } = census;
+  const { by, checking, remaining, rollout, settings } = census;
   if (by.unlisted.length > 0) return { step: settings.isTogether ? 'prepare' : 'enlist', nodes: by.unlisted };
   if (checking.length > 0 && (!settings.tracksNodes || remaining.length === 0)) return waitForWave(census);
   if (settings.isTogether && rollout.waves.length === 0 && remaining.length > 0) return allAtOnce(census);
-  const wasJustSeen = (nodeId: ComputeNodeId): boolean =>
-    facts.nowMs - (facts.sightings.get(nodeId)?.seenMs ?? -Infinity) < BUSY_MS_MAX;
-  const first = rollout.waves.length === 0 ? by.unsure.find(wasJustSeen) : undefined;
-  if (
-    first !== undefined &&
-    remaining.indexOf(first) < remaining.indexOf(by.ready[0] ?? '') &&
-    !mustDrain(census, first)
-  )
-    return wait(`the next request of ${first}`, [first]);
+  const first = rollout.waves.length === 0 ? lateCanary(census) : undefined;
+  if (first !== undefined) return wait(`the next request of ${first}`, [first]);
   if (settings.tracksNodes) return (yield* oneByOne(census)) ?? afterTheOthers(census);
   return remaining.length === 0 ? { step: 'complete' } : yield* wholeWave(census);
+}
+
+/** Returns a node that would lose its place as the canary only because its request or the list of its jobs is a moment late. */
+function lateCanary(census: Census): ComputeNodeId | undefined {
+  const { by, facts, phases, remaining } = census;
+  const isRecent = (atMs = -Infinity): boolean => facts.nowMs - atMs < BUSY_MS_MAX;
+  const precedes = (nodeId: ComputeNodeId, [other = '']: Nodes): boolean =>
+    remaining.indexOf(nodeId) < remaining.indexOf(other);
+  const unseen = by.unsure.find((nodeId) => isRecent(facts.sightings.get(nodeId)?.seenMs));
+  if (unseen !== undefined && precedes(unseen, by.ready) && !mustDrain(census, unseen)) return unseen;
+  const asked = by.soon.find((nodeId) => phases.get(nodeId)?.name === 'asked');
+  const isOpen = by.ready.length + by.arriving.length === 0 && isRecent(timestampToMs(census.rollout.since));
+  return asked !== undefined && isOpen && precedes(asked, by.idle) ? asked : undefined;
 }
 
 function allAtOnce(census: Census): NextNodes {
