@@ -24,7 +24,13 @@ export const OBSERVERS: Checks = {
       /widens only after a test job/u,
     );
     assert.match(await admin.run('pact-journal apply site --wait'), /works from ctl1: .*job, .*step/u);
-    await admin.on('ctl1', `scancel ${queue}`);
+    await admin.run(
+      "sed -i '/^Epilog=/s/true/false/' site/files/slurm.liquid && pact-journal apply site --now",
+    );
+    await eventually(async () =>
+      assert.match((await admin.try('pact-journal status')).output, /drained or lost 3 nodes since entry/u),
+    );
+    await admin.on('ctl1', `scancel ${queue}; scontrol update 'NodeName=cpu[001-003]' State=RESUME`);
     await admin.run('sed -i /^Epilog=/d site/files/slurm.liquid && pact-journal apply site --now --wait');
     await assertInService(cluster);
   },

@@ -415,6 +415,15 @@ groups:
           summary: '{{ $value }} rollouts are not undone on all of their nodes'
           description: 'These nodes can still have the change, or its damage.'
           runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/operations/runbooks.md#pactundounconfirmed'
+      - alert: PactDrainedAfterChange
+        expr: 'max by (job) (pact_alarms_raised{code="drainedAfterChange"}) > 0'
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Slurm has drained or lost many nodes since a change'
+          description: '"pact-journal status" names the change and the command that reverts it.'
+          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/operations/runbooks.md#pactdrainedafterchange'
       - alert: PactCallsFail
         expr: 'sum by (job, instance, method) (increase(pact_grpc_requests_total{code="INTERNAL", method!~".*/StreamBootConfig"}[10m])) > 0'
         for: 1m

@@ -44,7 +44,9 @@ export function createFeatures(member: ServerMember): Features {
   const { secrets } = add(secretsFeature(member, protection.backup));
   const nodes = add(followers(member));
   const { slurm } = add(slurmWatch(member));
-  const { fleet } = add(fleetFeature(member, nodes.contacts));
+  const { fleet } = add(
+    fleetFeature(member, nodes.contacts, (nodeId, filter) => slurm.describe(nodeId, filter)),
+  );
   const { raiser, drain } = add(
     journalFeature(
       member,

@@ -504,6 +504,10 @@ test(
     await alerts.provokes(['PactUndoUnconfirmed', 'PactChangeReverted', 'PactNodesSilent'], () =>
       cli('set kernel vm.swappiness 1 --node n1 --rollout 1 --silent-after 5s'),
     );
+    await cli('node assign n[2-3] ml');
+    await cli('policy set ml --set observers=["n1"]');
+    await cli('set files /etc/pact/slurm --content account=test --vcluster ml --now');
+    await alerts.provokes(['PactDrainedAfterChange'], () => silent.reportDrained(['n2', 'n3']));
   },
   TIMEOUT_MS,
 );

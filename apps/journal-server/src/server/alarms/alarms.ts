@@ -37,6 +37,7 @@ export const ALARM_CODES = [
   'secretKeyMissing',
   'historyDamaged',
   'undoUnconfirmed',
+  'drainedAfterChange',
 ] as const;
 
 export type AlarmCode = (typeof ALARM_CODES)[number];

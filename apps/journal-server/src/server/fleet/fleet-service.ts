@@ -11,7 +11,7 @@ import {
   type ServiceMethods,
 } from '@pact-journal/journal/internal/member';
 import { outputFilter, type OutputFilter } from '../secrets/node-output.ts';
-import { conditionOf } from './condition.ts';
+import { conditionOf, type NodeCondition } from './condition.ts';
 import type { Contacts } from '../boots/contacts.ts';
 import { NODES_PER_STEP, nodesAfter, Fleet, type FleetFacts } from './fleet.ts';
 import { waitingSince } from './waiting-since.ts';
@@ -20,27 +20,36 @@ import type { Feature, ServerMember } from '../member.ts';
 const methods = journal.FleetServiceDefinition;
 const NODES_PER_MESSAGE = 10_000;
 
-export function fleetFeature(member: ServerMember, contacts: Contacts): Feature & { readonly fleet: Fleet } {
+/** Returns what the scheduler reports about a node, if that needs attention. */
+type SchedulerNote = (nodeId: string, filter: OutputFilter) => string | undefined;
+
+/** The condition describes the node's configuration, so a drain only adds to its reason. */
+const withNote = ({ reason }: NodeCondition, note: string | undefined): string =>
+  [reason, note].filter(Boolean).join('; ');
+
+export function fleetFeature(
+  member: ServerMember,
+  contacts: Contacts,
+  noteOf: SchedulerNote,
+): Feature & { readonly fleet: Fleet } {
   const fleet = new Fleet({ ...member, contacts });
-  return { fleet, methods: byPath(methods, fleetService(member, fleet, contacts)) };
+  return { fleet, methods: byPath(methods, fleetService(member, fleet, contacts, noteOf)) };
 }
 
 function fleetService(
   context: ServerMember,
   fleet: Fleet,
   contacts: Pick<Contacts, 'list'>,
+  noteOf: SchedulerNote,
 ): ServiceMethods<typeof methods> {
   const { rpc, journal: state } = context;
   return {
     listConditions: rpc.unary(methods.listConditions, async (request, { caller }) =>
       runWithPauses(
-        conditions(
-          state(),
-          await fleet.all(),
-          request,
-          readableBy(caller, context),
-          outputFilter(caller, context),
-        ),
+        conditions(state(), await fleet.all(), request, readableBy(caller, context), {
+          filter: outputFilter(caller, context),
+          noteOf,
+        }),
       ),
     ),
     explainNode: rpc.unary(methods.explainNode, async (request, { caller }) => {
@@ -55,6 +64,7 @@ function fleetService(
       const verdict = conditionOf(facts, undefined, outputFilter(caller, context));
       return {
         ...verdict,
+        reason: withNote(verdict, noteOf(nodeId, outputFilter(caller, context))),
         since: waitingSince(state(), facts, verdict),
         heardAgoMs: facts.contact?.agoMs,
         silentMembers: [...silentMembers],
@@ -80,7 +90,7 @@ function* conditions(
   { nodes, silentMembers }: FleetFacts,
   { nodeIds, withinMs, after }: journal.ListConditionsRequest,
   isReadable: Readable | undefined,
-  filter: OutputFilter,
+  { filter, noteOf }: { readonly filter: OutputFilter; readonly noteOf: SchedulerNote },
 ): Generator<void, journal.ListConditionsResponse, undefined> {
   const wanted = nodeIds.length === 0 ? undefined : new Set(nodeIds);
   const found = new Map<string, journal.NodesInCondition>();
@@ -91,8 +101,9 @@ function* conditions(
     if (facts.isDecommissioned || wanted?.has(Node) === false || isReadable?.({ scope: { Node } }) === false)
       continue;
     const verdict = conditionOf(facts, withinMs, filter);
-    const key = `${verdict.condition} ${verdict.reason}`;
-    const same: journal.NodesInCondition = found.get(key) ?? { ...verdict, nodeIds: [] };
+    const reason = withNote(verdict, noteOf(Node, filter));
+    const key = `${verdict.condition} ${reason}`;
+    const same: journal.NodesInCondition = found.get(key) ?? { ...verdict, reason, nodeIds: [] };
     found.set(key, same);
     const since = waitingSince(state, facts, verdict);
     if (since !== undefined && since <= (same.since ?? since)) same.since = since;

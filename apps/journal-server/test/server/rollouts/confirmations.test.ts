@@ -236,3 +236,34 @@ it('an older pact-node does not pass a rollout of managed packages', async () =>
     'p1: failed: cannot change packages: needs a newer pact-node',
   );
 });
+
+it('names the change after which Slurm has drained nodes, on every member', async () => {
+  await pact('node assign slurm[1-4] batch --create');
+  await pact('policy set batch --set observers=["slurm1"]');
+  const set = (path: string, content: string): string =>
+    `set files ${path} --content ${content} --vcluster batch`;
+  expect((await attempt(set('/etc/pact/slurm', 'prefx=/opt'))).stderr).toContain('unknown setting');
+  await pact(set('/etc/pact/slurm', 'affects_jobs=/opt/mpi/'));
+  await pact(set('/etc/slurm/slurm.conf', 'Epilog=/opt/clean'));
+  const bad = await commit(set('/opt/clean', 'false'));
+  const [observer, other] = [new ScriptedNode('slurm1', member(2)), new ScriptedNode('slurm2', member(2))];
+  await observer.fetch(await commit(set('/etc/motd', 'harmless')));
+  expect(observer.header['slurm']).toBe('watch');
+  const plan = (path: string, flags = ''): Promise<string> =>
+    pact(`${set(path, 'new')} --rollout 1,100% --max-failed 1 --plan${flags}`);
+  expect(await plan('/etc/motd')).toContain('no item is known to affect jobs');
+  expect(await plan('/opt/mpi/env')).toContain('widens only after a test job');
+  expect(await plan('/opt/clean', ' --accept-loss observer:job')).toContain('observer:job is turned off');
+
+  expect(await other.reportDrained(['slurm3'])).toBe(403);
+  await observer.reportDrained(['slurm3', 'slurm4']);
+  await shows('node status slurm3', 'Slurm: drained: Epilog error');
+  const revert = `rollback --change ${String(bad)} --now`;
+  await shows('status', revert);
+  await pact(revert);
+  await observer.reportDrained(['slurm3', 'slurm4'], false, true);
+  await shows('node status slurm2', 'Slurm: no current report');
+  await expect
+    .poll(async () => (await attempt('status')).stdout, PATIENCE)
+    .not.toContain('Slurm has drained');
+});

@@ -59,6 +59,13 @@ export class ScriptedNode {
     );
   }
 
+  /** Reports as an observer that Slurm has just drained these of its ten nodes. Returns the status. */
+  async reportDrained(names: readonly string[], isAutomatic = true, isStale = false): Promise<number> {
+    const drain = { state: 'drained', reason: 'Epilog error', since: Date.now() / 1_000 + 60, isAutomatic };
+    const body = JSON.stringify({ total: 10, outages: names.map((name) => ({ ...drain, name })), isStale });
+    return (await this.request('slurm', { ':method': 'POST' }, body)).status;
+  }
+
   async request(
     file: string,
     fields: Fields = {},
