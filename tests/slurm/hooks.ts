@@ -42,6 +42,8 @@ export const HOOK_CHECKS: Readonly<Record<string, (site: SlurmSite) => Promise<v
   },
 
   async 'hooks: they work on a configless node'(site) {
+    // If this file exists, slurmd asks for its configuration with auth/slurm.
+    if (site.auth === 'munge') await site.run('rm /etc/slurm/slurm.key');
     await site.run(`systemctl stop pact-node; mkdir /etc/controller; cp -a /etc/slurm/. /etc/controller; rm /etc/slurm/*.conf
       echo SlurmctldParameters=enable_configless >>/etc/controller/slurm.conf
       echo SLURM_CONF=/etc/controller/slurm.conf >/etc/default/slurmctld

@@ -7,7 +7,11 @@ import { hostAt, type Host } from '../src/system/host.ts';
 import { folderWith } from './scratch.ts';
 
 const MISSING = 'Missing privilege separation directory: /run/sshd\r\n';
-const ITEM = { jobs: [checkJob([60, 'sshd', '-t', '-f', '%s'])], isSecret: false };
+const ITEM = {
+  key: '/etc/ssh/sshd_config',
+  jobs: [checkJob([60, 'sshd', '-t', '-f', '%s'])],
+  isSecret: false,
+};
 
 /** Returns the outcome of the check, and how often it ran. `complaint` returns what sshd prints. */
 async function check(complaint: (hasFolder: boolean) => string) {

@@ -105,7 +105,7 @@ const RULES: Readonly<Record<SlurmProbe['name'], ProbeRule>> = {
       if (await hasSetting(slurm, /^Prolog(?:\[0\])? += \//mu)) return undefined;
       const result = await slurm.run(['srun', '--chdir=/', '--no-allocate', `--nodelist=${node}`, 'true'], {
         ...BRIEFLY,
-        variables: signingKeys(slurm),
+        variables: (await hasSetting(slurm, /^AuthType += auth\/slurm/mu)) ? signingKeys(slurm) : {},
       });
       return result.status === 0 ? undefined : `${node} cannot start a task: ${failureOf(result)}`;
     },
