@@ -233,6 +233,8 @@ it('the released pact-node takes part in the rollouts of the policy', async () =
   expect(await set('good')).toContain('mixed[1-2]: passed');
   await expect(set('bad', '--max-failed', '0')).rejects.toThrow('undone');
   expect([released.read('/etc/motd'), present.read('/etc/motd')]).toEqual(['good', 'good']);
+  // Only this level has both the warnings of rolling plans and no Slurm support.
+  if ((await loadRelease()).level !== 15) return;
   const slurm = 'set files /etc/pact/slurm --content account=test --vcluster mixed --wait'.split(' ');
   await expect(admin(cluster, ...slurm)).rejects.toThrow("cannot protect Slurm's jobs");
   await admin(cluster, ...slurm, '--now');
