@@ -49,7 +49,8 @@ const SCRIPT = [
   // The startup files in /etc run, and must not write to the disks.
   'while read -r point; do mount -n -c -o remount,bind,ro none "$point"; done <disks 2>/dev/null',
   '{ systemd-socket-activate --accept --inetd -l "$port" nsenter --net=/proc/1/fd/9 \\',
-  'setpriv --no-new-privs ${dropped:+--bounding-set=${dropped#,}} "$@" 2>&1 & } | {',
+  // Root would get an inheritable capability back, whatever its bounding set.
+  'setpriv --no-new-privs ${dropped:+--inh-caps=${dropped#,} --bounding-set=${dropped#,}} "$@" 2>&1 & } | {',
   'read -r _ || exit',
   'read -r command <command',
   'ssh -v $tty -F config -M $offers -i key -l "$user" node "$command" <input >printed 2>messages',
