@@ -64,9 +64,9 @@ setpriv --reuid="$uid" --regid="$gid" --init-groups $limit sudo -k "$prompt" tru
 /** A rule can require a terminal, so the second attempt has one. */
 const SCRIPT = `export name="$1" uid="$2" gid="$3" prompt="$4" limit="$5" SHELL=/bin/sh
 [ ! -s overrides ] || { cp -p /etc/sudoers sudoers && cat overrides >>sudoers && mount -n --bind sudoers /etc/sudoers; }
-setpriv --bounding-set=-audit_write sh attempt 2>errors && exit
+setpriv --inh-caps=-audit_write --bounding-set=-audit_write sh attempt 2>errors && exit
 command -v script >/dev/null || { cat errors; exit 1; }
-setpriv --bounding-set=-audit_write script -qec 'sh attempt' /dev/null </dev/null`;
+setpriv --inh-caps=-audit_write --bounding-set=-audit_write script -qec 'sh attempt' /dev/null </dev/null`;
 
 /** Runs sudo with these PAM gates closed. Unless `isLogged` is set, the command leaves no trace. */
 export async function runSudo(
@@ -79,7 +79,9 @@ export async function runSudo(
   const [, , uid = '', gid = ''] = rowsOf(host, 'passwd').get(user) ?? [];
   const hasPassword = /^[^!*]/u.test(rowsOf(host, 'shadow').get(user)?.[1] ?? '');
   const { gainsNoRights, dropped } = await limitsOfSessions(reading);
-  const limit = `--bounding-set=-audit_write${dropped}${gainsNoRights ? ' --no-new-privs' : ''}`;
+  // sudo would get an inheritable capability back, whatever its bounding set.
+  const capabilities = `-audit_write${dropped}`;
+  const limit = `--inh-caps=${capabilities} --bounding-set=${capabilities}${gainsNoRights ? ' --no-new-privs' : ''}`;
   const args = [user, uid, gid, hasPassword ? '-S' : '-n', limit];
   const { status, stdout, output, log } = await runInRoom(reading, {
     pam: { service: 'sudo', user, closed },
