@@ -99,7 +99,7 @@ export const OBSERVERS: Checks = {
         /would lose its running jobs/u,
       );
       const edit = "sed -i 's/PartitionName=cpu/PartitionName=batch/' site/files/slurm.liquid";
-      assert.match(await applyBad(cluster, edit), /ctl1: failed: .*would drop 1 of its jobs/u);
+      assert.match(await applyBad(cluster, edit), /ctl1: failed: .*would drop 2 of its jobs/u);
     });
   },
 
