@@ -12,6 +12,7 @@ export interface Options {
   readonly clusters: number;
   /** Names of changes, such as `m17` for a mistake, `g3` for a good change, and `r5` for a reported one. */
   readonly only: readonly string[] | undefined;
+  readonly queue: boolean;
   readonly shell: boolean;
 }
 
@@ -21,6 +22,7 @@ const USAGE = `usage: npm run test:campaign -- [options]
   --mistakes N   but make at most this many
   --good N       how many good changes (default: 100)
   --clusters N   clusters of three containers that work at once (default: 6)
+  --queue        keep all CPUs busy during each rollout, with more jobs waiting
   --reported     replay the changes from public reports. It needs no seed
   --only m17,g3  replay these mistakes and good changes of the seed, or reported changes such as r5
   --shell        open the administrator's shell after each change. Without --only, it only starts a cluster`;
@@ -31,6 +33,7 @@ const OPTIONS = {
   mistakes: { type: 'string', default: '1000000' },
   good: { type: 'string', default: '100' },
   clusters: { type: 'string', default: '6' },
+  queue: { type: 'boolean', default: false },
   reported: { type: 'boolean', default: false },
   only: { type: 'string' },
   shell: { type: 'boolean', default: false },
@@ -64,6 +67,7 @@ export function readOptions(args: string[]): Options {
       good: count('good'),
       clusters: Math.min(count('clusters', 1, 64), values.shell ? 1 : (only?.length ?? Infinity)),
       only,
+      queue: values.queue,
       shell: values.shell,
     };
   } catch (error) {

@@ -11,6 +11,11 @@ import { addressOf, Machine, PATH } from './machine.ts';
 import type { EtcPath } from './mistakes.ts';
 import { NODES, SITE_FILE, type Change, type Site } from './site.ts';
 
+/** Fills the compute node with jobs of 15 to 44 seconds. Every third one fails, which is no evidence against a change. */
+const FILL = `setpriv --reuid=hpcuser --regid=hpcuser --clear-groups sbatch -Q -J queue -D / -o /dev/null --array=1-200 \
+  --wrap 'sleep $((15 + SLURM_ARRAY_TASK_ID * 13 % 30)); exit $((SLURM_ARRAY_TASK_ID % 3 == 0))'
+  until sinfo -h -n cpu001 -o %T | grep -q allocated; do sleep 0.5; done`;
+
 export interface Rollout {
   /** `refused`: no rollout has started, because the site is invalid or means the same as before. */
   readonly end: 'passed' | 'refused' | 'stuck' | 'undone';
@@ -62,6 +67,14 @@ export class Room {
     if (/^rollout-\d+: undone/mu.test(output)) return { end: 'undone', output };
     if (/^rollout-\d+: complete|\bcommitted \d/mu.test(output)) return { end: 'passed', output };
     return { end: output.includes('started rollout') ? 'stuck' : 'refused', output };
+  }
+
+  /** Runs `work` while the compute node is full, and further jobs wait for it. */
+  async withQueue<T>(work: () => Promise<T>): Promise<T> {
+    const controller = this.machines[0] ?? assert.fail();
+    await controller.run(FILL);
+    // If the change has broken Slurm, the judge reports that.
+    return work().finally(() => controller.run('timeout 20 scancel -n queue || :'));
   }
 
   /** Commits without a rollout, so that the journal undoes nothing. Returns false if a node reports a problem. */

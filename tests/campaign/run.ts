@@ -110,7 +110,7 @@ async function judge(room: Room, name: string, change: Change): Promise<Result> 
   const verdict: Verdict =
     change.byHand && knownHarm === undefined && options.only === undefined
       ? { end: 'screened', output: '' }
-      : await tryChange(room, change, knownHarm);
+      : await tryChange(room, change, options.queue, knownHarm);
   const result = { name, title: change.title, ...verdict };
   results.push(result);
   const { end, harm, afterUndo, output } = result;

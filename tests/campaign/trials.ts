@@ -28,9 +28,15 @@ export async function screen(room: Room, site: Site, change: ManualChange): Prom
 }
 
 /** Rolls out a change. An undone one is committed again to learn its harm, unless that is known. */
-export async function tryChange(room: Room, change: Change, knownHarm?: string): Promise<Verdict> {
+export async function tryChange(
+  room: Room,
+  change: Change,
+  hasQueue: boolean,
+  knownHarm?: string,
+): Promise<Verdict> {
   const { judge } = room;
-  const rollout = await judge.withUsers(() => room.rollOut(change));
+  const rollOut = (): Promise<Rollout> => judge.withUsers(() => room.rollOut(change));
+  const rollout = await (hasQueue ? room.withQueue(rollOut) : rollOut());
   if (rollout.end === 'refused' || rollout.end === 'stuck') return rollout;
   const complaint = await judge.complaint(STRICT_MS);
   if (rollout.end === 'passed') return { ...rollout, harm: complaint, isCommitted: true };
