@@ -29,6 +29,8 @@ export async function drain(slurm: SlurmClient): Promise<void> {
   // Without slurmd, no job can arrive. So a rollout can repair such a node even if Slurm does not respond.
   if (found instanceof SlurmError && hasSlurmd) throw found;
   const nodes = found instanceof SlurmError ? [] : found;
+  // If the node is still drained from an earlier change, that change can have stopped slurmd.
+  updateNotes(slurm.host, { wasDead: false });
   // A node that is drained or down already keeps its reason.
   for (const { name } of nodes.filter(({ isClosed }) => !isClosed)) {
     await slurm.ask(['scontrol', 'update', `NodeName=${name}`, 'State=DRAIN', `Reason=${DRAIN_REASON}`]);

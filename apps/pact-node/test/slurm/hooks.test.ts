@@ -95,6 +95,19 @@ it("runs the site's own hooks too, and stays drained until its `resume` succeeds
   expect(node.updates).toEqual([]);
 });
 
+it('resumes without slurmd only if the last drain took the node out of service without it', async () => {
+  const node = new ReplayedNode('24.11');
+  node.afterUpdate('drained');
+  const { respond } = node;
+  node.respond = (line) => {
+    if (line === 'systemctl --quiet is-enabled slurmd') return [0, ''];
+    return line === 'pgrep -ax slurmd' ? [1, ''] : respond(line);
+  };
+  expect([await node.hook('idle', DRAIN), await node.hook('resume')]).toEqual(['0', '0']);
+  await node.hook('idle', DRAIN);
+  expect(await node.hook('resume')).toBe('1 n1 stays drained until slurmd runs');
+});
+
 it('runs no program for a node in a directory', async () => {
   const node = new ReplayedNode('24.11');
   expect(await callHook({ ...node.host, isLive: false }, 'idle')).toMatchObject({ status: 0 });
