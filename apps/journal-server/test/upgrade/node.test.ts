@@ -234,11 +234,12 @@ it('the released pact-node takes part in the rollouts of the policy', async () =
   await expect(set('bad', '--max-failed', '0')).rejects.toThrow('undone');
   expect([released.read('/etc/motd'), present.read('/etc/motd')]).toEqual(['good', 'good']);
   // Only this level has both the warnings of rolling plans and no Slurm support.
-  if ((await loadRelease()).level !== 15) return;
-  const slurm = 'set files /etc/pact/slurm --content account=test --vcluster mixed --wait'.split(' ');
-  await expect(admin(cluster, ...slurm)).rejects.toThrow("cannot protect Slurm's jobs");
-  await admin(cluster, ...slurm, '--now');
-  expect(await set('unchecked')).toContain('mixed1: passed: slurm is not checked');
+  if ((await loadRelease()).level === 15) {
+    const slurm = 'set files /etc/pact/slurm --content account=test --vcluster mixed --wait'.split(' ');
+    await expect(admin(cluster, ...slurm)).rejects.toThrow("cannot protect Slurm's jobs");
+    await admin(cluster, ...slurm, '--now');
+    expect(await set('unchecked')).toContain('mixed1: passed: slurm is not checked');
+  }
   await set('together', '--together');
   await expect.poll(() => released.read('/etc/motd')).toBe('together');
 });
