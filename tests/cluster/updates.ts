@@ -164,7 +164,8 @@ export const UPDATES: Checks = {
       (await pids()).map((pid) => before.includes(pid)),
       [true, true, false],
     );
-    assert.match(plan, /cpu001: will restart plain.service, ssh.service\n/u);
+    // The listener of sshd does not load libwrap, but a session in its unit does.
+    assert.match(plan, /cpu001: will restart plain.service(?:, ssh.service)?\n/u);
     assert.match(
       await admin.on('cpu001', 'pact-node updates || :'),
       /new image: datafs[^]*new image: runner/u,
