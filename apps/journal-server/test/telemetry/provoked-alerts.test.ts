@@ -504,10 +504,17 @@ test(
     await alerts.provokes(['PactUndoUnconfirmed', 'PactChangeReverted', 'PactNodesSilent'], () =>
       cli('set kernel vm.swappiness 1 --node n1 --rollout 1 --silent-after 5s'),
     );
-    await cli('node assign n[2-3] ml');
-    await cli('policy set ml --set observers=["n1"]');
-    await cli('set files /etc/pact/slurm --content account=test --vcluster ml --now');
-    await alerts.provokes(['PactDrainedAfterChange'], () => silent.reportDrained(['n2', 'n3']));
+    for (const line of [
+      'node assign n[2-3] ml --create',
+      'policy set ml --set observers=["n1"]',
+      'set files /etc/pact/slurm --content account=test --vcluster ml --now',
+    ]) {
+      const { code, stderr } = await cli(line);
+      expect(code, stderr).toBe(0);
+    }
+    await alerts.provokes(['PactDrainedAfterChange'], async () =>
+      expect(await silent.reportDrained(['n2', 'n3'])).toBe(200),
+    );
   },
   TIMEOUT_MS,
 );
