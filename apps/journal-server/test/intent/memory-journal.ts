@@ -103,6 +103,7 @@ export async function memoryJournal(
       ...contacts().get(summary.node_id),
     }));
   const withoutNodes = {
+    slurm: { all: [] },
     driver: {
       jobsEndOf: ignore,
       verdictOf: ({ change }: { change: Change }) => ({
