@@ -196,7 +196,7 @@ export const CONFIGURATION: Readonly<Record<string, Feature>> = {
   rollouts: {
     share: 0.5,
     weight: 5,
-    methods: ['RolloutService/StartRollout', 'RolloutService/SteerRollout', 'POST observed'],
+    methods: ['RolloutService/StartRollout', 'RolloutService/SteerRollout', 'POST observed', 'POST slurm'],
     draw: (dice) =>
       dice.chance(0.3)
         ? policy(dice, `required_rollout=${dice.one('1,100%', '', '')}`)

@@ -35,6 +35,8 @@ async function scriptedNode(
         const body = `${field('sequence')} ${field('stamp')}\nbroken job *\n`;
         const response = await site.https.send(address, '/boot/self/observed', { node, body, signal });
         if (response.status === 200) assert.equal(String(response.body), 'closed\n');
+        const report = { node, body: '{"total":0,"outages":[],"isStale":false}', signal };
+        assert.notEqual((await site.https.send(address, '/boot/self/slurm', report)).status, 200);
       }
       const own = {
         'if-match': `"${field('stamp')}"`,
