@@ -70,3 +70,19 @@ describe.each(VERSIONS)('with Slurm %s', (version) => {
     expect(await node.hook('restart', variables, unit ?? CANDIDATE)).toMatch(expected);
   });
 });
+
+it.each([
+  ['/spool/%n', PASSES],
+  ['/previous', UNKNOWN],
+])('a stale socket refuses only a spool directory without a live step: %s', async (folder, expected) => {
+  const node = new ReplayedNode('24.11', {
+    ...FILES,
+    [CANDIDATE]: `SlurmdSpoolDir=${folder}`,
+    '/proc/net/unix': '0: 00000002 00000000 00010000 0001 01 7 /spool/n1/n1_1.4294967291\n',
+  });
+  node.respond = (line) => {
+    if (line === 'scontrol listpids') return [1, '', 'Unable to connect to slurmstepd: Connection refused'];
+    return /^(?:pgrep -ax|systemctl)/u.test(line) ? [1, ''] : undefined;
+  };
+  expect(await node.hook('restart', {}, CANDIDATE)).toMatch(expected);
+});

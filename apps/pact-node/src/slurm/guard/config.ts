@@ -1,4 +1,4 @@
-/** Reads as much of slurm.conf as a trial needs. */
+/** Reads as much of slurm.conf as the guard needs. */
 import { dirname, resolve } from 'node:path';
 import { readText } from '../../system/files.ts';
 import type { SlurmClient } from '../client.ts';
@@ -7,6 +7,7 @@ export interface SlurmConfig {
   /** With the included files, and without comments. */
   readonly text: string;
   readonly stateFolder: string;
+  readonly spoolFolder: string;
   readonly user: string;
 }
 
@@ -40,6 +41,7 @@ export function readSlurmConfig(slurm: SlurmClient, path: string): SlurmConfig |
   return {
     text,
     stateFolder: valueIn(text, 'StateSaveLocation') ?? '/var/spool',
+    spoolFolder: valueIn(text, 'SlurmdSpoolDir') ?? '/var/spool/slurmd',
     user: valueIn(text, 'SlurmUser') ?? 'root',
   };
 }

@@ -2,8 +2,18 @@
 import { readText } from '../../system/files.ts';
 import { SlurmError, type SlurmClient } from '../client.ts';
 import { givenNames, stepProcesses } from '../machine.ts';
-import { hasIncludes } from './config.ts';
+import { hasIncludes, readSlurmConfig } from './config.ts';
 import { clearsState } from './options.ts';
+
+/** Returns true if a process has an open socket in the file's spool directory. */
+function hasLiveSocket(slurm: SlurmClient, path: string, name: string | undefined): boolean {
+  const { kernel } = slurm.host;
+  const short = kernel.hostname().replace(/\..*/u, '');
+  const folder = readSlurmConfig(slurm, path)
+    ?.spoolFolder.replaceAll('%h', short)
+    .replaceAll('%n', name ?? short);
+  return folder !== undefined && readText(`${kernel.proc}/net/unix`)?.includes(` ${folder}/`) === true;
+}
 
 /** slurmd finds its steps in the same way as scontrol does. If it cannot parse the file, it does not start, and the jobs survive. */
 async function findsSteps(slurm: SlurmClient, path: string): Promise<boolean> {
@@ -12,6 +22,8 @@ async function findsSteps(slurm: SlurmClient, path: string): Promise<boolean> {
     variables: { SLURM_CONF: path },
     timeoutMs: 10_000,
   });
+  // Slurm 24.11 lists nothing if a step that has ended has left its socket behind.
+  if (output.includes('Unable to connect to slurmstepd') && hasLiveSocket(slurm, path, name)) return true;
   return /^-?\d+ +-?\d+ |fatal: Unable to process configuration/mu.test(output);
 }
 
