@@ -23,5 +23,6 @@ it('a stopping replica responds on a connection that was idle, and then closes i
 it('the manifest uses absolute names, and delays SIGTERM until the endpoint is removed', () => {
   const manifest = readFileSync(new URL('../src/registers/kubernetes.yaml', import.meta.url), 'utf8');
   expect(manifest).toMatch(/RAFT_ADDRESS.*\n.*\.svc\.cluster\.local\.:7001/u);
-  expect(manifest).toMatch(/preStop: \{ sleep/u);
+  // CoreDNS caches a pod's old address for 30 seconds.
+  expect(Number(/preStop: \{ sleep: \{ seconds: (\d+)/u.exec(manifest)?.[1])).toBeGreaterThan(30);
 });

@@ -36,7 +36,7 @@ spec:
       labels: { app: registers }
       annotations: { prometheus.io/scrape: 'true', prometheus.io/port: '8080' }
     spec:
-      terminationGracePeriodSeconds: 45 # 5 for preStop, 10 for requests, 10 for locks and 15 to leave the group
+      terminationGracePeriodSeconds: 75 # 35 for preStop, 10 for requests, 10 for locks and 15 to leave the group
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
@@ -46,8 +46,9 @@ spec:
         - name: registers
           image: registry.example/registers
           command: [node, main.ts] # without a shell or npm, which may not pass on SIGTERM
-          # Kubernetes takes a moment to stop sending new connections to a pod that it deletes.
-          lifecycle: { preStop: { sleep: { seconds: 5 } } }
+          # Kubernetes takes a moment to stop sending new connections to a pod that it deletes. The sleep also outlasts the
+          # cluster's DNS cache of 30 seconds, so each new pod of a rolling update finds the one before it.
+          lifecycle: { preStop: { sleep: { seconds: 35 } } }
           env:
             - name: NAMESPACE
               valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
