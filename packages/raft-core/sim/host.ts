@@ -104,6 +104,7 @@ export class Host {
   /** The newest committed entry when this machine lost data. The machine needs it before it has all data again. */
   #requiredEntry: EntryId | undefined;
   #offline = false;
+  #hasStarted = false;
 
   constructor(id: NodeId, world: Environment, bootstrap: RaftNodeOptions<number>['bootstrap']) {
     this.id = id;
@@ -161,6 +162,8 @@ export class Host {
   start(): void {
     if (this.#process !== undefined || this.#offline) return;
     const { clock: worldClock, network, random, tuning, hooks } = this.#world;
+    const isFirstStart = !this.#hasStarted;
+    this.#hasStarted = true;
     const clock = new NodeClock(worldClock, 0.98 + random.nextInt(5) * 0.01);
     const machine = new ObservedLedger(
       (entry) => hooks.onApplied(this, entry),
@@ -179,6 +182,8 @@ export class Host {
     this.#process = running;
     RaftNode.start<number>({
       ...tuning,
+      // A group turns leases on with one restart after another. Until then, most followers have no lease setting that protects the leader.
+      ...(network.signalsEnds && isFirstStart && this.id % 3 !== 1 && { readOnlyOption: 'safe' }),
       id: this.id,
       logStore,
       snapshotStore: this.#snapshots,

@@ -200,6 +200,14 @@ export const MUTANTS: readonly Mutant[] = [
     firstSeed: 141,
   },
   {
+    name: 'signal-ends-lease',
+    bug: 'a leader with a lease is replaced at once after a signal that its process has ended',
+    file: 'runtime/leadership/succession.ts',
+    find: ' || term !== this.#termWithoutLease',
+    replace: '',
+    firstSeed: 1_000_243,
+  },
+  {
     name: 'heartbeat-commit',
     bug: 'a heartbeat has a commit index after the last entry that the follower has acknowledged',
     file: 'core/raft/replication.ts',

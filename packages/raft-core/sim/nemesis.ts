@@ -88,6 +88,11 @@ export class Nemesis {
   /** Causes a random fault. */
   injectFault(): void {
     if (this.#group.isQuiet()) return;
+    const leader = this.#group.leader();
+    if (leader && this.#group.network.signalsEnds && this.#group.random.nextInt(4) === 0) {
+      if (this.#group.random.nextInt(2) === 0) return isolate(this.#group, leader);
+      this.#group.network.signalEnd(leader.id);
+    }
     // `leaderElected` needs several elections in a row, so most other faults are skipped.
     if (this.#crashesLeaders && this.#group.random.nextInt(4) > 0) return;
     if (this.#changesMembers && this.#group.random.nextInt(2) === 0) changeMembership(this.#group);
@@ -185,6 +190,8 @@ function isolate(group: Group, host: Host | undefined): void {
       [other, host.id],
     ]);
   cut(group, links);
+  // An isolated leader still answers reads, so this is the most harmful time for a false signal.
+  group.network.signalEnd(host.id);
 }
 
 /** Cuts links for some time. `network.heal` can restore them earlier. */

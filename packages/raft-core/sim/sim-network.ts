@@ -25,6 +25,7 @@ interface Endpoint {
 
 /** The time per byte of a slow transfer. */
 const TRICKLE_MS = 100;
+const MISSING_SIGNALS = 0.15;
 
 const nothing = (): boolean => false;
 
@@ -40,6 +41,8 @@ export class SimNetwork {
   /** Messages for which this returns true are always lost. */
   loses: (message: Message) => boolean = nothing;
   quality = NO_FAULTS;
+  /** False for a transport that cannot tell when a process has ended. */
+  signalsEnds = false;
   /** Called for every sent message. */
   onSend: (message: Message) => void = () => undefined;
   /** Called for every received message. */
@@ -68,7 +71,18 @@ export class SimNetwork {
   }
 
   detach(id: NodeId): void {
-    this.#endpoints.delete(id);
+    if (this.#endpoints.delete(id)) this.signalEnd(id);
+  }
+
+  /** Tells most other nodes that the process of `id` has ended, whether it has or not. */
+  signalEnd(id: NodeId): void {
+    if (!this.signalsEnds) return;
+    this.#faults.count(this.#endpoints.has(id) ? 'end_signal_false' : 'end_signal');
+    for (const [other, { clock, handler }] of this.#endpoints) {
+      if (other === id) continue;
+      if (this.#chance(MISSING_SIGNALS)) this.#faults.count('end_signal_missing');
+      else this.#world.schedule(this.delayMs(), () => clock.run(() => handler.unreachable(id, 'ended')));
+    }
   }
 
   passes(from: NodeId, to: NodeId): boolean {

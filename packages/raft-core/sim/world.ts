@@ -14,6 +14,7 @@ import { checkSlowMember } from './slow-member.ts';
 import { TraceHash } from './trace-hash.ts';
 import { planWorld, TICK_MS } from './tuning.ts';
 import type { WorldPlan } from './tuning.ts';
+import { hasShortcuts, setPromptReads } from './shortcuts.ts';
 
 /** The result of one simulation. */
 export interface RunResult {
@@ -59,6 +60,8 @@ export class World {
     this.#oracle = new Oracle(() => [...this.hosts].map(([id, host]) => [id, host.disk] as const));
     this.network = new SimNetwork(this.clock, this.random, this.faults);
     this.network.quality = this.#plan.network;
+    this.network.signalsEnds = hasShortcuts(seed);
+    setPromptReads(hasShortcuts(seed));
     this.network.onSend = (message) => {
       this.#guard(() => this.#oracle.sent(message, this.hosts.get(message.from)?.disk));
     };

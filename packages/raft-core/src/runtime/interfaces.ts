@@ -326,8 +326,12 @@ export interface CommittedEntries {
 export interface TransportHandler {
   /** Delivers messages in the order in which `from` sent them on one connection. Messages may be lost or duplicated. */
   receive(from: NodeId, messages: readonly Message[]): void;
-  /** Reports that a peer cannot be reached or a connection broke, so that messages may be lost. */
-  unreachable(peer: NodeId): void;
+  /**
+   * Reports that a peer cannot be reached or a connection broke, so that messages may be lost. Pass `ended` if you know that the
+   * peer's process has ended, after its last message. A leader is then replaced without an election timeout. A false report
+   * is safe, but can cause an election.
+   */
+  unreachable(peer: NodeId, cause?: 'ended'): void;
   /** Reads a part of a local snapshot for a peer. */
   readSnapshot(sha256: string, offset: number, maxBytes: number): Promise<Uint8Array>;
   /** Returns the stored snapshot that a `MsgSnap` with this index and term refers to. */

@@ -39,6 +39,7 @@ import { LeaderTasks } from './leadership/leader-tasks.ts';
 import { LeadershipView } from './leadership/leadership-view.ts';
 import { LeadershipTransfer } from './leadership/leadership-transfer.ts';
 import { SlowEntries } from './leadership/slow-entries.ts';
+import { Succession } from './leadership/succession.ts';
 import { MemberDirectory } from './membership/member-directory.ts';
 import { MembershipOperations } from './membership/membership-operations.ts';
 import type { NodeParts } from './node-parts.ts';
@@ -82,6 +83,7 @@ export class NodeLoop<Result> implements TransportHandler, NodeParts<Result> {
   readonly comparison: StateComparison<Result>;
   readonly monitor: HealthMonitor<Result>;
   readonly jobs: LeaderJobs = new LeaderJobs(this);
+  readonly succession: Succession = new Succession(this);
   readonly outbox: Outbox;
   /** Empty if this node belongs to no group. */
   groupId: string;
@@ -217,6 +219,7 @@ export class NodeLoop<Result> implements TransportHandler, NodeParts<Result> {
   halt(error: RaftError): void {
     this.#running = false;
     this.#ticker?.stop();
+    this.succession.stop();
     this.outbox.stop();
     this.applyWorker.halt(error);
     this.jobs.close();
@@ -329,13 +332,14 @@ export class NodeLoop<Result> implements TransportHandler, NodeParts<Result> {
     this.wake();
   }
 
-  unreachable(peer: NodeId): void {
+  unreachable(peer: NodeId, cause?: 'ended'): void {
     this.peers.lost(peer);
     this.handshake.lost(peer);
     this.call(() => {
       this.core.reportUnreachable(peer);
       this.catchUp.noteUnreachable(peer);
       if (this.transfer.targetLost(peer)) this.#directTransfer();
+      if (cause === 'ended') this.succession.ended(peer);
     });
   }
 
@@ -439,7 +443,7 @@ export class NodeLoop<Result> implements TransportHandler, NodeParts<Result> {
       if (!this.handshake.admit(message)) {
         if (isSnapshot && !this.handshake.participates) this.#earlySnapshot = message;
       } else if (isSnapshot) this.receiver.offer(message);
-      else this.#step(message);
+      else if (this.succession.admit(message)) this.#step(message);
     }
     if (this.#earlySnapshot !== undefined && this.handshake.participates) {
       this.inbox.push(this.#earlySnapshot);
@@ -506,14 +510,14 @@ export class NodeLoop<Result> implements TransportHandler, NodeParts<Result> {
     if (ready.softState !== undefined) {
       const successor = this.leadership.follow(ready.softState, this.core.basicStatus().term);
       if (successor !== undefined) this.transfer.succeeded(successor);
+      if (ready.softState.leader !== NO_NODE) this.reads.repeat(this.#ask);
     }
     for (const { requestContext, index } of ready.readStates) this.reads.confirmed(requestContext, index);
     // Vote requests wait until the candidate's own vote is durable. Otherwise it could win the election, crash, win the
     // same term again, and write different entries at the same indexes.
     const held = ready.messages.filter(({ type }) => type === 'MsgVote');
-    this.outbox.send(
-      held.length === 0 ? ready.messages : ready.messages.filter((each) => !held.includes(each)),
-    );
+    const sent = held.length === 0 ? ready.messages : ready.messages.filter((each) => !held.includes(each));
+    this.outbox.send(sent.map(this.succession.marked));
     const replicates = ready.messages.some(({ type, entries }) => type === 'MsgApp' && entries.length > 0);
     for (const message of ready.messages) {
       if (message.type === 'MsgStorageAppend') {

@@ -265,11 +265,12 @@ export class RaftNode<Result> {
    */
   setCampaignPriority(priority: CampaignPriority): void {
     this.#loop.core.setCampaignPriority(priority);
+    this.#loop.succession.priority = priority;
   }
 
   /** @deprecated Use `setCampaignPriority`. True is `low`. */
   setReluctant(reluctant: boolean): void {
-    this.#loop.core.setReluctant(reluctant);
+    this.setCampaignPriority(reluctant ? 'low' : 'normal');
   }
 
   /**

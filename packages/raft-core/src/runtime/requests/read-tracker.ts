@@ -91,6 +91,11 @@ export class ReadTracker {
     }
   }
 
+  /** Repeats the unanswered requests at once, for a new leader. */
+  repeat(ask: (context: Uint8Array) => void): void {
+    for (const round of this.#rounds) if (round.index === undefined) this.#ask(round, ask);
+  }
+
   /** Repeats unanswered requests and fails the reads that have exceeded the timeout. */
   tick(ask: (context: Uint8Array) => void, explain: Explain): void {
     const now = this.#clock.now();
