@@ -30,6 +30,7 @@ import { PeerLink } from './outbound/peer-link.ts';
 import { directAddress, PeerRoute } from './outbound/peer-route.ts';
 import { fetchSnapshot } from './outbound/snapshot-client.ts';
 import type { CallerRefusalCounts, GrpcPeerStats, RefusalCounts } from './stats.ts';
+import { hasEnded, isDirect } from './outbound/end-probe.ts';
 
 /** The size that raft-core counts for the smallest entry. */
 const ENTRY_SIZE_BYTES_MIN = 4;
@@ -56,6 +57,7 @@ export class GrpcTransport implements Transport {
   readonly #entryLimits = new Map<NodeId, number>();
   readonly #refusedMessages = new Map<RefusalReason, number>();
   readonly #refusedCallers = new Map<CallerRefusal, number>();
+  readonly #callers = new ConnectedCallers();
   #named: readonly Member[] = [];
   #handler: TransportHandler | undefined;
   #server: PeerServer | undefined;
@@ -245,6 +247,8 @@ export class GrpcTransport implements Transport {
     if (existing !== undefined) return existing;
     const other = this.#options.otherAddressOf?.(peer) ?? address;
     const route = new PeerRoute([address, other], () => this.#calledFrom.get(peer));
+    /** Where the peer's process listens, while the control lane is connected there without a proxy. */
+    let listener: string | undefined;
     const link: PeerLink = new PeerLink(peer, address, {
       limits: this.#options.limits,
       timings: this.#options.timings,
@@ -253,16 +257,21 @@ export class GrpcTransport implements Transport {
       check: (answer) =>
         findVersionMismatch(this.#hello(peer, WireLane.UNSPECIFIED), answer) ??
         this.#options.features?.refusal(peer, featuresOf(answer)),
-      connected: (lane, answer, socket) => {
-        if (lane === 'control') route.connected(socket);
+      connected: (lane, { acceptedAt = '', hello }, socket) => {
+        if (lane === 'control') {
+          route.connected(socket);
+          listener = isDirect(socket, acceptedAt) ? socket : undefined;
+        }
         this.#options.onEvent?.({ type: 'connected', peer, lane, address: route.address });
-        if (answer !== undefined) this.#handshakeDone(peer, answer);
+        if (hello !== undefined) this.#handshakeDone(peer, hello);
       },
       disconnected: (lane, reason, retryInMs, refused) => {
         const failure = { peer, lane, address: route.address, reason, retryInMs, refused };
         this.#options.onEvent?.({ type: 'disconnected', ...failure });
         this.#reportUnreachable(peer);
         if (lane !== 'control') return;
+        if (listener !== undefined) void this.#reportIfEnded(peer, listener);
+        listener = undefined;
         route.failed();
         if (route.hasAlternatives) link.closeCalls();
       },
@@ -302,6 +311,12 @@ export class GrpcTransport implements Transport {
     });
   }
 
+  /** As long as a stream from the peer is open, either it runs, or its last messages have not been read. */
+  async #reportIfEnded(peer: NodeId, listener: string): Promise<void> {
+    const isSilent = (): boolean => this.#server !== undefined && !this.#callers.has(peer);
+    if (await hasEnded(listener, isSilent)) this.#handler?.unreachable(peer, 'ended');
+  }
+
   #hello(to: NodeId, lane: Hello['lane']): Hello {
     return helloFrom(this.#options, { to, lane, address: this.address });
   }
@@ -310,7 +325,7 @@ export class GrpcTransport implements Transport {
     return {
       options: this.#options,
       outsiders: new OutsiderHellos((peer) => this.#named.some(({ id }) => id === peer)),
-      callers: new ConnectedCallers(),
+      callers: this.#callers,
       hello: () => ({ ...this.#hello(this.#options.id, WireLane.UNSPECIFIED), toNodeId: 0 }),
       receive: (from, messages) => {
         if (this.#server !== undefined) handler.receive(from, messages);

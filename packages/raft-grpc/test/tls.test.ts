@@ -1,10 +1,12 @@
 /** Mutual TLS with certificates that contain node ids. The fixtures are valid for 100 years and used nowhere else. */
 import { readFileSync } from 'node:fs';
+import { connect } from 'node:net';
 import { join } from 'node:path';
 import { credentials } from '@grpc/grpc-js';
 import { toNodeId } from '@pact-journal/raft-core';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import type { GrpcTransportOptions, TransportEvent } from '../src/index.ts';
+import { hasEnded } from '../src/outbound/end-probe.ts';
 import { append, startNode, stopAll } from './support/cluster.ts';
 
 const ONE = toNodeId(1);
@@ -39,6 +41,15 @@ function names(subjectAltName: string | undefined): readonly string[] {
 }
 
 describe('with mutual TLS', () => {
+  it('the probe of a peer is no failed handshake, but a begun handshake is', async () => {
+    const onHandshakeFailure = vi.fn();
+    const { address } = await startNode(1, { ...tls('node-1'), onHandshakeFailure });
+    expect(await hasEnded(address, () => true)).toBe(false);
+    expect(onHandshakeFailure).not.toHaveBeenCalled();
+    connect(Number(address.split(':')[1]), '127.0.0.1').end(Buffer.of(0x16, 3));
+    await vi.waitFor(() => expect(onHandshakeFailure).toHaveBeenCalledOnce(), WAIT);
+  });
+
   it('nodes with matching certificates exchange messages and snapshots', async () => {
     const first = await startNode(1, tls('node-1'));
     const second = await startNode(2, tls('node-2'));

@@ -18,6 +18,10 @@ export class ConnectedCallers {
     };
   }
 
+  has(id: NodeId): boolean {
+    return this.#callers.has(id);
+  }
+
   /** Returns the address of another process with this id, or undefined. */
   findOther(id: NodeId, address: string): string | undefined {
     const other = this.#callers.get(id)?.address;

@@ -14,7 +14,11 @@ import type { InboundHost } from './host.ts';
 const HELLO_TIMEOUT_MS = 5_000;
 
 /** Serves one stream of messages, which begins with a handshake. */
-export function serveMessages(host: InboundHost, call: ServerDuplexStream<Buffer, SendResponse>): void {
+export function serveMessages(
+  host: InboundHost,
+  localEnds: ReadonlyMap<string, string>,
+  call: ServerDuplexStream<Buffer, SendResponse>,
+): void {
   let peer: NodeId | undefined;
   let over = false;
   /** See `OutsiderHellos`. */
@@ -45,7 +49,7 @@ export function serveMessages(host: InboundHost, call: ServerDuplexStream<Buffer
     peer = outcome;
     // It also follows a lost connection.
     if (frame.hello.address !== '') call.once('close', host.callers.add(peer, frame.hello.address));
-    call.write({ hello: host.hello() });
+    call.write({ hello: host.hello(), acceptedAt: localEnds.get(call.getPeer()) });
     host.peerCalled(outcome, frame.hello, call.getPeer());
     deliver(peer, frame);
   };

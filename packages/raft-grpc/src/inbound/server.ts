@@ -38,12 +38,19 @@ export interface PeerServer {
 /** Fails with `addressInUse` or `listenFailed`. */
 export async function listen(host: InboundHost): Promise<PeerServer> {
   const { options } = host;
-  const service = createService(host);
+  /** The local end of each connection, by its remote end. */
+  const localEnds = new Map<string, string>();
+  const service = createService(host, localEnds);
   // With `serverCredentials`, the listener is plain and grpc-js does the TLS handshake.
   const injector = service.createConnectionInjector(
     options.serverCredentials ?? ServerCredentials.createInsecure(),
   );
-  const listener = createListener(options, (socket) => injector.injectConnection(socket));
+  const listener = createListener(options, (socket) => {
+    const remote = `${String(socket.remoteAddress)}:${String(socket.remotePort)}`;
+    localEnds.set(remote, `${String(socket.localAddress)}:${String(socket.localPort)}`);
+    socket.once('close', () => localEnds.delete(remote));
+    injector.injectConnection(socket);
+  });
   const port = await bind(listener, options.listen);
   const leaveWindows = sizeWindows(port, options.limits.windowBytes, options.timings.keepaliveTimeoutMs);
   return {
@@ -60,7 +67,7 @@ export async function listen(host: InboundHost): Promise<PeerServer> {
   };
 }
 
-function createService(host: InboundHost): Server {
+function createService(host: InboundHost, localEnds: ReadonlyMap<string, string>): Server {
   const { limits, timings } = host.options;
   const server = new Server({
     'grpc.max_receive_message_length': limits.maxFrameBytes,
@@ -71,7 +78,7 @@ function createService(host: InboundHost): Server {
     'grpc.max_concurrent_streams': 64,
   });
   const methods = {
-    send: serveMessages.bind(undefined, host),
+    send: serveMessages.bind(undefined, host, localEnds),
     describeSnapshot: describeSnapshot.bind(undefined, host),
     readSnapshot: readSnapshot.bind(undefined, host),
     readCommitted: readCommitted.bind(undefined, host),
@@ -107,11 +114,19 @@ function createListener(
           },
           onSecureConnection,
         );
-  listener.on('tlsClientError', (error: Error, socket: TLSSocket) => onHandshakeFailure?.(error, socket));
+  listener.on('tlsClientError', (error: Error, socket: TLSSocket) => {
+    if (!isProbe(error, socket)) onHandshakeFailure?.(error, socket);
+  });
   if (connectionGuard === undefined) listener.maxConnections = limits.maxConnections;
   else connectionGuard.receive(listener);
   return listener;
 }
+
+/** A member that tests whether this process runs closes its connection without a byte. Only the TCP socket counts those. */
+const isProbe = (
+  { code }: NodeJS.ErrnoException,
+  socket: TLSSocket & { readonly _parent?: Socket },
+): boolean => code === 'ECONNRESET' && socket._parent?.bytesRead === 0;
 
 /**
  * Returns why the client has no valid certificate, or undefined if it has one. A resumed session without a certificate counts

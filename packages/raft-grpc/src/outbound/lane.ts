@@ -20,7 +20,7 @@ export interface LaneHost {
   /** Returns why the peer's handshake is not compatible, or undefined if it is. */
   check(answer: Hello): string | undefined;
   /** `socket` is the remote end of the connection. */
-  connected(lane: LaneName, answer: Hello | undefined, socket: string): void;
+  connected(lane: LaneName, answer: SendResponse, socket: string): void;
   /** `refused` is true if the nodes reached each other, and one of them rejected the other. */
   disconnected(lane: LaneName, reason: string, retryInMs: number, refused: boolean): void;
   /** Reports lost messages. */
@@ -123,7 +123,7 @@ export class Lane {
     this.#timer = setTimeout(() => {
       this.#fail(stream, `no response within ${this.#host.timings.connectTimeoutMs} ms`);
     }, this.#host.timings.connectTimeoutMs);
-    stream.on('data', (answer: SendResponse) => this.#answered(stream, answer.hello));
+    stream.on('data', (answer: SendResponse) => this.#answered(stream, answer));
     stream.on('drain', () => {
       this.#blocked = false;
       this.#flush();
@@ -175,9 +175,9 @@ export class Lane {
     });
   }
 
-  #answered(stream: MessageStream, answer: Hello | undefined): void {
+  #answered(stream: MessageStream, answer: SendResponse): void {
     if (stream !== this.#stream || this.#state !== 'connecting') return;
-    const mismatch = answer === undefined ? undefined : this.#host.check(answer);
+    const mismatch = answer.hello && this.#host.check(answer.hello);
     if (mismatch === undefined) this.#ready(answer);
     else this.#fail(stream, mismatch, true);
   }
@@ -189,7 +189,7 @@ export class Lane {
     this.#fail(stream, describe(end), end.code === FAILED_PRECONDITION || end.code === PERMISSION_DENIED);
   }
 
-  #ready(answer: Hello | undefined): void {
+  #ready(answer: SendResponse): void {
     clearTimeout(this.#timer);
     this.#state = 'ready';
     this.#attempts = 0;

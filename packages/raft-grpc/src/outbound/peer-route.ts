@@ -1,6 +1,6 @@
 import { isIP } from 'node:net';
 
-const split = (address: string): readonly [host: string, port: string] => [
+export const splitAddress = (address: string): readonly [host: string, port: string] => [
   address.slice(0, address.lastIndexOf(':')).replace(/^\[(.*)\]$/u, '$1'),
   address.slice(address.lastIndexOf(':') + 1),
 ];
@@ -10,8 +10,8 @@ const split = (address: string): readonly [host: string, port: string] => [
  * socket is on loopback, where a proxy can have opened it.
  */
 export function directAddress(socket: string, advertised: string): string | undefined {
-  const ip = split(socket)[0].replace(/^::ffff:/u, '');
-  const [host, port] = split(advertised);
+  const ip = splitAddress(socket)[0].replace(/^::ffff:/u, '');
+  const [host, port] = splitAddress(advertised);
   if (host === '' || isIP(host) !== 0 || isIP(ip) === 0 || /^(?:127\.|::1$)/u.test(ip)) return undefined;
   return isIP(ip) === 6 ? `[${ip}]:${port}` : `${ip}:${port}`;
 }

@@ -150,7 +150,14 @@ export interface SendRequest {
 /** The handshake's answer. */
 export interface SendResponse {
   /** Who answered. */
-  hello: Hello | undefined;
+  hello:
+    | Hello
+    | undefined;
+  /**
+   * The IP address and the port that have accepted this connection. If the caller has connected to others, there is a proxy
+   * between the two. Older versions omit it.
+   */
+  acceptedAt?: string | undefined;
 }
 
 /** A log entry. */
@@ -652,13 +659,16 @@ export const SendRequest: MessageFns<SendRequest> = {
 };
 
 function createBaseSendResponse(): SendResponse {
-  return { hello: undefined };
+  return { hello: undefined, acceptedAt: undefined };
 }
 
 export const SendResponse: MessageFns<SendResponse> = {
   encode(message: SendResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     if (message.hello !== undefined) {
       Hello.encode(message.hello, writer.uint32(10).fork()).join();
+    }
+    if (message.acceptedAt !== undefined) {
+      writer.uint32(18).string(message.acceptedAt);
     }
     return writer;
   },
@@ -684,6 +694,14 @@ export const SendResponse: MessageFns<SendResponse> = {
             message.hello = Hello.decode(reader, reader.uint32());
             continue;
           }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.acceptedAt = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -702,6 +720,7 @@ export const SendResponse: MessageFns<SendResponse> = {
   fromPartial(object: DeepPartial<SendResponse>): SendResponse {
     const message = createBaseSendResponse();
     message.hello = (object.hello !== undefined && object.hello !== null) ? Hello.fromPartial(object.hello) : undefined;
+    message.acceptedAt = object.acceptedAt ?? undefined;
     return message;
   },
 };

@@ -1,0 +1,42 @@
+/** The transport reports the end of a peer only if the peer's own port refuses connections. */
+import { toNodeId } from '@pact-journal/raft-core';
+import { afterEach, expect, it, vi } from 'vitest';
+import { hasEnded, isDirect } from '../src/outbound/end-probe.ts';
+import { freeAddress, Relay, startNode, stopAll } from './support/cluster.ts';
+
+const PATIENT = { timeout: 60_000 };
+afterEach(stopAll);
+
+it('reports a peer that has ended, but not one whose proxy has', async () => {
+  const [own, behindProxy, direct] = [await startNode(1), await startNode(2), await startNode(3)];
+  const proxy = await Relay.to(behindProxy.address);
+  const reports = vi.spyOn(own.recorder, 'unreachable');
+  const ended = () => reports.mock.calls.filter((call) => call.length > 1);
+  const peers = [proxy, direct].map(({ address }, at) => ({ id: toNodeId(2 + at), address, attributes: {} }));
+  own.transport.setPeers(peers);
+  await expect.poll(() => peers.every(({ id }) => own.transport.stats(id)?.connected), PATIENT).toBe(true);
+  await proxy.stop();
+  await expect.poll(() => own.recorder.unreachablePeers.length, PATIENT).toBeGreaterThan(8);
+  await direct.transport.stop();
+  await expect.poll(ended, PATIENT).toEqual([[3, 'ended']]);
+});
+
+it('a peer has not ended while it listens or still sends', async () => {
+  const [{ address }, unused] = [await startNode(1), await freeAddress()];
+  const results = [
+    hasEnded(address, () => true),
+    hasEnded(unused, () => false),
+    hasEnded(unused, () => true),
+  ];
+  expect(await Promise.all(results)).toEqual([false, false, true]);
+});
+
+it.each([
+  ['10.0.0.1:9444', '::ffff:10.0.0.1:9444', true],
+  ['[fd00::1]:9444', 'fd00::1:9444', true],
+  ['10.0.0.1:9444', '127.0.0.1:9444', false],
+  ['10.0.0.1:9444', '10.0.0.1:9445', false],
+  ['', '', false],
+])('a call to "%s" that "%s" has accepted is direct: %s', (called, accepted, expected) =>
+  expect(isDirect(called, accepted)).toBe(expected),
+);
