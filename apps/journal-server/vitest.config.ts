@@ -28,6 +28,7 @@ export const suites: SuiteRules = {
     'cli/configuration-page',
     'console/demo',
     'deploy/procedures',
+    'server/raft/reset-connections',
     'telemetry/provoked-alerts',
     'telemetry/reverted-site',
   ],

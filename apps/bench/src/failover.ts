@@ -1,6 +1,7 @@
 /**
  * `failover`: the longest pause between two commits while a cluster of three members loses its leader, compared with etcd.
- * The leader is killed, stopped with SIGTERM, or removed from the cluster. The client calls one of the followers.
+ * The leader is killed, stopped with SIGTERM, removed from the cluster, or silenced with SIGSTOP, which leaves its connections open
+ * as a power cut does. The client calls one of the followers.
  *
  * Options: `--rounds N` (5) repeats everything and reports medians. Fails if a median is above its limit.
  */
@@ -13,9 +14,10 @@ import { requireDebianPackages, waitFor } from './commit/processes.ts';
 import { readOptions } from './options.ts';
 import { median, print, round, type BenchReport } from './report.ts';
 
-/** An election with the default settings takes up to 3 s. A transfer must take less than one election timeout. */
-const PAUSE_LIMITS_MS = { killed: 3_000, stopped: 900, removed: 3_200 } as const;
+/** Only a silent leader may cost an election timeout. With the default settings, that election takes up to 3 s. */
+const PAUSE_LIMITS_MS = { killed: 900, stopped: 900, removed: 900, silent: 3_000 } as const;
 type Loss = keyof typeof PAUSE_LIMITS_MS;
+const SIGNALS = { killed: 'SIGKILL', stopped: 'SIGTERM', silent: 'SIGSTOP' } as const;
 
 /** Commits start at this interval without waiting for each other, so that a lost one does not count as a pause. */
 const COMMIT_INTERVAL_MS = 10;
@@ -69,12 +71,13 @@ async function longestPauseMs(contender: Contender, loss: Loss): Promise<number>
     await sleep(BEFORE_LOSS_MS);
     longestMs = 0;
     if (loss === 'removed') await contender.removeLeader();
-    else process.kill(contender.leaderPid, loss === 'killed' ? 'SIGKILL' : 'SIGTERM');
+    else process.kill(contender.leaderPid, SIGNALS[loss]);
     await sleep(AFTER_LOSS_MS);
     endPause();
     return longestMs;
   } finally {
     clearInterval(commits);
+    if (loss === 'silent') process.kill(contender.leaderPid, 'SIGKILL');
     await contender.stop();
   }
 }

@@ -13,7 +13,7 @@ import { CallConsistency, ClientPosition } from './consistency.ts';
 import type { AttemptWatcher } from './consistency.ts';
 import type { Endpoint, Endpoints } from './endpoints.ts';
 import { JournalClientError } from './errors.ts';
-import { asClientError, errorOf, failureOf, noResponse } from './failures.ts';
+import { asClientError, errorOf, failureOf, retryPauseMs, noResponse } from './failures.ts';
 import type { AttemptFailure } from './failures.ts';
 import { requestFor } from './first-release.ts';
 import { checkedConsistency } from './options.ts';
@@ -257,7 +257,7 @@ export class Calls {
       }
       if (unwanted !== undefined) return unwanted.result;
       if (consistency.lower() && Date.now() < giveUpMs) continue;
-      const delayMs = backoffMs(round);
+      const delayMs = call.repeat === 'read' ? backoffMs(round) : retryPauseMs(round, failures);
       const nextMs = Date.now() + delayMs;
       const allDown = failures.every(({ kind }) => kind === 'notConnected');
       if (nextMs >= giveUpMs || (allDown && nextMs >= startedMs + this.#options.unreachableTimeoutMs)) {

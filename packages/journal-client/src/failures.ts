@@ -5,6 +5,7 @@ import { isWireError, OUTCOME_KEY, VALIDATION_CODE_KEY } from '@pact-journal/jou
 import { firstRelease } from '@pact-journal/journal-proto/internal/formats';
 import { isServiceError } from '@pact-journal/journal-proto/internal/pool';
 import { isJournalStateError } from '@pact-journal/journal-state';
+import { backoffMs } from '@pact-journal/utilities/internal/timing';
 import { isJournalClientError, JournalClientError } from './errors.ts';
 
 /** One failed attempt. */
@@ -137,3 +138,12 @@ export function asClientError(error: unknown, doing: string): unknown {
     return new JournalClientError('malformed', `${doing}: ${error.message}`, { cause: error });
   return error;
 }
+
+/** A handover can fail a call twice: first the old leader refuses it, and then that leader stops. */
+const PROMPT_RETRIES = 2;
+
+/** Returns the pause before the next attempt. A member delays its refusal until it knows the new leader, so the first ones need none. */
+export const retryPauseMs = (attempts: number, failures: readonly AttemptFailure[]): number =>
+  attempts <= PROMPT_RETRIES && failures.every(({ kind }) => kind !== 'overloaded')
+    ? 0
+    : backoffMs(Math.max(1, attempts - PROMPT_RETRIES));

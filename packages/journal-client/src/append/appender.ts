@@ -5,10 +5,9 @@
 import { randomUUID } from 'node:crypto';
 import { status } from '@grpc/grpc-js';
 import type { journal } from '@pact-journal/journal-proto';
-import { backoffMs } from '@pact-journal/utilities/internal/timing';
 import type { Endpoint, Endpoints } from '../endpoints.ts';
 import { JournalClientError } from '../errors.ts';
-import { errorOf } from '../failures.ts';
+import { errorOf, retryPauseMs } from '../failures.ts';
 import type { AttemptFailure } from '../failures.ts';
 import type { ResolvedClientOptions, WriteOptions } from '../options.ts';
 import { encodeItem } from './pending.ts';
@@ -265,7 +264,7 @@ export class Appender implements SessionHost {
     pending.uncertain ||= failure.outcomeUnknown;
     if (outcome.value.retryable) {
       if (failure.kind === 'notNow') this.#leaveWithoutLeader(endpoint);
-      this.#retry([pending]);
+      this.#retry([pending], failure);
       return;
     }
     // The journal remembers request IDs, so its answer is also valid for earlier attempts.
@@ -318,7 +317,7 @@ export class Appender implements SessionHost {
     const kept =
       failure.grpcCode === RESOURCE_EXHAUSTED ? this.#dropTooLarge(unanswered, failure) : unanswered;
     if (this.#failIfUnreachable(failure, kept)) return;
-    this.#retry(kept);
+    this.#retry(kept, failure);
   }
 
   /**
@@ -356,13 +355,15 @@ export class Appender implements SessionHost {
   }
 
   /** Sends these appends again after a delay. */
-  #retry(again: readonly PendingAppend[]): void {
+  #retry(again: readonly PendingAppend[], failure: AttemptFailure): void {
     this.#outbox.push(...again);
     if (this.#retryTimer !== undefined || this.#outbox.length === 0) return;
     this.#failedAttempts += 1;
     const { size } = this.#unreachable;
     const nextServer = size > 0 && size < this.#endpoints.addresses.length;
-    const delayMs = nextServer ? 0 : Math.min(RETRY_PAUSE_MAX_MS, backoffMs(this.#failedAttempts));
+    const delayMs = nextServer
+      ? 0
+      : Math.min(RETRY_PAUSE_MAX_MS, retryPauseMs(this.#failedAttempts, [failure]));
     this.#retryTimer = setTimeout(() => {
       this.#retryTimer = undefined;
       this.#flush();

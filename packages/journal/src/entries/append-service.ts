@@ -20,7 +20,7 @@ import {
   reportedAuthor,
   type Caller,
 } from '@pact-journal/journal-auth/internal/access';
-import type { ReceivedCall } from '../rpc/leader-client.ts';
+import { wasForwarded, type ReceivedCall } from '../rpc/leader-client.ts';
 import { refusalReason, statusOf } from '../rpc/grpc-status.ts';
 import { decoded, PASSED_ON_MESSAGE } from '../rpc/rpc.ts';
 import { ForwardedAppends } from './append-forward.ts';
@@ -80,6 +80,7 @@ class AppendSession implements DuplexListener {
   /** The undecided items by their correlation id. Empty without tracing. */
   readonly #traced = new Map<number, { readonly requestId: string; readonly startedMs: number }>();
   #outcomes: journal.AppendOutcome[] = [];
+  #nextLeader: Promise<void> | undefined;
   #flushing = false;
   #inFlight = 0;
   #paused = false;
@@ -241,7 +242,15 @@ class AppendSession implements DuplexListener {
     }
   }
 
+  /** A client repeats an unavailable item at once, so it gets that outcome when the next leader is known. */
   #decided(outcomes: readonly journal.AppendOutcome[]): void {
+    if (!outcomes.some(isUnavailable) || wasForwarded(this.#call)) return this.#report(outcomes);
+    this.#report(outcomes.filter((outcome) => !isUnavailable(outcome)));
+    this.#nextLeader ??= this.#context.leaderHold.nextLeader().then(() => (this.#nextLeader = undefined));
+    void this.#nextLeader.then(() => this.#report(outcomes.filter(isUnavailable)));
+  }
+
+  #report(outcomes: readonly journal.AppendOutcome[]): void {
     if (this.#traced.size > 0) for (const outcome of outcomes) this.#trace(outcome);
     if (this.#closed) return;
     for (const outcome of outcomes) this.#outcomes.push(outcome);
@@ -313,6 +322,9 @@ class AppendSession implements DuplexListener {
     this.#context.observer(appendStream.path, code, performance.now() - this.#startedMs);
   }
 }
+
+const isUnavailable = ({ outcome }: journal.AppendOutcome): boolean =>
+  outcome?.$case === 'failure' && outcome.value.code === Number(status.UNAVAILABLE);
 
 function requestIdOf(item: journal.AppendItem): string | undefined {
   if (item.requestId.length > REQUEST_ID_LENGTH_MAX) {

@@ -16,13 +16,15 @@ const ANSWER_MS = 500;
 const REPEAT_MS = 250;
 /** After a planned change of the leader, the old one still answers its last calls. In milliseconds. */
 const OLD_LEADER_MS = 1_000;
+/** Most elections end within this time. In milliseconds. */
+const ELECTION_MS = 2_000;
 /** Size of all held requests. */
 const HELD_BYTES_MAX = 64 * 1024 * 1024;
 /** Assumed memory of a held call besides its request. */
 const CALL_BYTES = 4 * 1024;
 
 export interface LeaderHoldOptions {
-  readonly node: Pick<RaftNode<unknown>, 'on'>;
+  readonly node: Pick<RaftNode<unknown>, 'on' | 'status'>;
   /** Returns true if this member is the leader. */
   readonly leads: () => boolean;
   readonly isStopping: () => boolean;
@@ -50,10 +52,14 @@ export class LeaderHold {
   readonly #waiting = new Sleepers();
   readonly #attempts = new Set<AbortController>();
   #heldBytes = 0;
+  /** The last change of the leader. The id is 0 if the leader was lost. */
+  #change: { readonly leaderId: number; readonly atMs: number };
 
   constructor(options: LeaderHoldOptions) {
     this.#options = options;
+    this.#change = { leaderId: options.node.status().leaderId, atMs: -Infinity };
     options.node.on('leaderChange', ({ leaderId }) => {
+      this.#change = { leaderId, atMs: performance.now() };
       if (leaderId === 0) return;
       this.#waiting.wake();
       const earlier = [...this.#attempts];
@@ -64,6 +70,16 @@ export class LeaderHold {
     });
   }
 
+  /**
+   * Resolves when a write that was unavailable is worth repeating: with the next leader, or after a short time. It resolves at once
+   * if that leader has just come, and if this member has lacked one for so long that the client should try another member.
+   */
+  async nextLeader(): Promise<void> {
+    const sinceMs = performance.now() - this.#change.atMs;
+    if (this.#change.leaderId === 0 ? sinceMs < ELECTION_MS : sinceMs > REPEAT_MS)
+      await this.#waiting.sleep(REPEAT_MS);
+  }
+
   /** Makes the write of a client. A client that sends a request ID repeats the call itself, on any member. */
   async write<Response>({
     answer,
@@ -71,7 +87,12 @@ export class LeaderHold {
     isRepeatable,
     requestBytes,
   }: HeldWrite<Response>): Promise<Response> {
-    if (wasForwarded(call) || call.header(REQUEST_ID_KEY) !== undefined) return answer();
+    if (wasForwarded(call)) return answer();
+    if (call.header(REQUEST_ID_KEY) !== undefined)
+      return answer().catch(async (error: unknown) => {
+        if (isUnavailable(error) && performance.now() < call.deadlineMs - ANSWER_MS) await this.nextLeader();
+        throw error;
+      });
     let requestId: string | undefined;
     let isCancelled = false;
     call.onCancel(() => {
@@ -104,6 +125,7 @@ export class LeaderHold {
     deadlineMs = Infinity,
     mayRepeat: (error: unknown) => boolean = lacksLeader,
   ): Promise<Result> {
+    let known = this.#change;
     try {
       return await write();
     } catch (error) {
@@ -115,7 +137,10 @@ export class LeaderHold {
         for (let last: unknown = error; ;) {
           const leftMs = untilMs - performance.now();
           if (leftMs <= 0 || this.#options.isStopping()) throw last;
-          await this.#waiting.sleep(Math.min(REPEAT_MS, leftMs));
+          // A leader that has come during the attempt would wake nobody.
+          if (known === this.#change || this.#change.leaderId === 0)
+            await this.#waiting.sleep(Math.min(REPEAT_MS, leftMs));
+          known = this.#change;
           try {
             return await write();
           } catch (next) {

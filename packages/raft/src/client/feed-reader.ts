@@ -81,12 +81,14 @@ export class FeedReader {
         const member = this.#member;
         const reason = this.#host.advise(describeFailure(error).replace(/^calling node \d+: /, ''));
         this.#problems.set(member.id, `member ${member.id} at ${member.address}: ${reason}`);
+        const hasWorked = this.#leaderId !== 0;
         this.#leaderId = 0;
         this.#takesProposals = false;
         this.#host.onLeader(false);
         this.#visit.abort();
         this.#host.caller.close();
-        await sleep(RETRY_MS);
+        // The next member can know the new leader already.
+        await sleep(hasWorked ? 0 : RETRY_MS);
         this.#visit = new AbortController();
         this.#member = this.#members.next(member);
       }
