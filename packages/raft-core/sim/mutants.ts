@@ -220,7 +220,7 @@ export const MUTANTS: readonly Mutant[] = [
     file: 'core/raft/snapshots.ts',
     find: '  if (index <= raft.log.committed) return false;\n',
     replace: '',
-    firstSeed: 167,
+    firstSeed: 192,
   },
   {
     name: 'stuck-window',

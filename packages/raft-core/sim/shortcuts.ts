@@ -4,10 +4,10 @@
  */
 import { ReadTracker } from '../src/runtime/requests/read-tracker.ts';
 
-/** From this seed on, every simulation has the shortcuts. Below it, one in three has them. */
+/** From this seed on, every simulation has the shortcuts. Below it, one in six has them. */
 const ALWAYS_FROM = 1_000_000;
 
-export const hasShortcuts = (seed: number): boolean => seed >= ALWAYS_FROM || seed % 3 === 2;
+export const hasShortcuts = (seed: number): boolean => seed >= ALWAYS_FROM || seed % 6 === 5;
 
 const repeat: unknown = Reflect.get(ReadTracker.prototype, 'repeat');
 

@@ -23,16 +23,18 @@ interface Vacancy {
   hasYielded: boolean;
 }
 
+type Parts = Pick<NodeParts<unknown>, 'call' | 'core' | 'directory' | 'handshake' | 'options'>;
+
 export class Succession {
   /** With `low`, this node only votes. */
   priority: CampaignPriority = 'normal';
-  readonly #node: NodeParts<unknown>;
+  readonly #node: Parts;
   /** The newest term whose leader uses no lease. A term has one leading process, so a restart cannot outdate this. */
   #termWithoutLease: Term | undefined;
   #vacancy: Vacancy | undefined;
   #cancelTurn: (() => void) | undefined;
 
-  constructor(node: NodeParts<unknown>) {
+  constructor(node: Parts) {
     this.#node = node;
   }
 
