@@ -5,6 +5,7 @@
 import { randomUUID } from 'node:crypto';
 import { status } from '@grpc/grpc-js';
 import type { journal } from '@pact-journal/journal-proto';
+import { backoffMs } from '@pact-journal/utilities/internal/timing';
 import type { Endpoint, Endpoints } from '../endpoints.ts';
 import { JournalClientError } from '../errors.ts';
 import { errorOf, retryPauseMs } from '../failures.ts';
@@ -85,6 +86,7 @@ export class Appender implements SessionHost {
         item,
         resolve,
         reject,
+        expiresMs: performance.now() + deadlineMs,
         timer: setTimeout(() => this.#cancel(pending, 'deadline'), deadlineMs),
         unlisten: () => signal?.removeEventListener('abort', abort),
         inFlight: false,
@@ -361,9 +363,10 @@ export class Appender implements SessionHost {
     this.#failedAttempts += 1;
     const { size } = this.#unreachable;
     const nextServer = size > 0 && size < this.#endpoints.addresses.length;
-    const delayMs = nextServer
-      ? 0
-      : Math.min(RETRY_PAUSE_MAX_MS, retryPauseMs(this.#failedAttempts, [failure]));
+    // An attempt that is unanswered at the deadline turns a certain failure into an unknown outcome.
+    const isLate = again.some(({ expiresMs }) => expiresMs - performance.now() < RETRY_PAUSE_MAX_MS);
+    const pauseMs = isLate ? backoffMs(this.#failedAttempts) : retryPauseMs(this.#failedAttempts, [failure]);
+    const delayMs = nextServer ? 0 : Math.min(RETRY_PAUSE_MAX_MS, pauseMs);
     this.#retryTimer = setTimeout(() => {
       this.#retryTimer = undefined;
       this.#flush();

@@ -11,6 +11,8 @@ export interface Receipt {
 
 /** An append without a final outcome. */
 export interface PendingAppend {
+  /** The deadline, as a time of performance.now. */
+  readonly expiresMs: number;
   readonly correlationId: number;
   readonly doing: string;
   /** The encoded AppendItem, which is the same in each attempt. */
