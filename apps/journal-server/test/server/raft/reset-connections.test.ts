@@ -5,7 +5,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { TestCluster } from '../../support/test-cluster.ts';
 
 const RESETS = 500;
-const PRELOAD = new URL('../../support/reset-connections.mjs', import.meta.url);
+const PRELOAD = new URL('../../support/reset-connections.ts', import.meta.url);
 
 test(`${RESETS} resets of all connections of a healthy leader cause no election`, async () => {
   const cluster = await TestCluster.prepare({ nodes: 3 });
