@@ -14,16 +14,16 @@ import { requireDebianPackages, waitFor } from './commit/processes.ts';
 import { readOptions } from './options.ts';
 import { median, print, round, type BenchReport } from './report.ts';
 
-/** Only a silent leader may cost a timeout. journal-client waits 10 s for its answer. */
-const PAUSE_LIMITS_MS = { killed: 900, stopped: 900, removed: 900, silent: 12_000 } as const;
+/** Only a silent leader may cost an election timeout. With the default settings, that election takes up to 3 s. */
+const PAUSE_LIMITS_MS = { killed: 900, stopped: 900, removed: 900, silent: 3_000 } as const;
 type Loss = keyof typeof PAUSE_LIMITS_MS;
 const SIGNALS = { killed: 'SIGKILL', stopped: 'SIGTERM', silent: 'SIGSTOP' } as const;
 
 /** Commits start at this interval without waiting for each other, so that a lost one does not count as a pause. */
 const COMMIT_INTERVAL_MS = 10;
 const BEFORE_LOSS_MS = 1_000;
-/** The measurement lasts this much longer than the limit. */
-const AFTER_LIMIT_MS = 3_000;
+/** The measurement lasts this many times the limit, so that it also shows how long an excessive pause is. */
+const MEASURED_LIMITS = 5;
 
 interface Contender {
   readonly leaderPid: number;
@@ -73,7 +73,7 @@ async function longestPauseMs(contender: Contender, loss: Loss): Promise<number>
     longestMs = 0;
     if (loss === 'removed') await contender.removeLeader();
     else process.kill(contender.leaderPid, SIGNALS[loss]);
-    await sleep(PAUSE_LIMITS_MS[loss] + AFTER_LIMIT_MS);
+    await sleep(PAUSE_LIMITS_MS[loss] * MEASURED_LIMITS);
     endPause();
     return longestMs;
   } finally {
