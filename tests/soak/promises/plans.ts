@@ -15,7 +15,7 @@ interface Item {
 
 export interface Effect {
   readonly parts: readonly { readonly nodes?: string; readonly items: readonly Item[] }[];
-  readonly omitted?: readonly { readonly what: string }[];
+  readonly omitted?: readonly unknown[];
 }
 
 /** The numbers of the nodes have one digit, so a host list is nearly a regular expression. */
@@ -44,11 +44,6 @@ function isTrue(
 }
 
 export function checkPlan(ledger: Ledger, effect: Effect, before: Views): void {
-  // On an overloaded host, a plan says that it is incomplete. The summary counts these apart from the compared ones.
-  if (effect.omitted?.some(({ what }) => what.startsWith('any change')) === true) {
-    ledger.count('plans that ran out of time');
-    return;
-  }
   for (const node of NODES) {
     const [old, now] = [before.get(node), ledger.present.get(node)];
     if (old?.size === 0 || now?.size === 0) continue;

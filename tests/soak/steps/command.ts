@@ -11,6 +11,7 @@ import { rowsOf, type Result } from '../site/site.ts';
 import { follow } from './rollouts.ts';
 import { itemAt, type Outcome, type Run } from './step.ts';
 
+const PLAN_ATTEMPTS = 3;
 const WITH_PLAN = /^(?:set|unset|apply|rollback|promote|group (?:set|remove)|node (?:assign|reset|adopt)) /u;
 const WITH_MESSAGE = /^(?:policy set|node remove) /u;
 const READING =
@@ -74,9 +75,13 @@ function valueOf(ledger: Ledger, args: readonly string[]): string | undefined {
 
 async function planOf({ ledger, site }: Run, args: readonly string[]): Promise<Effect | undefined> {
   const question = args[1] === 'approve' ? ['show', args[2] ?? '', '--effect'] : [...args, '--plan'];
-  const result = await site.run(['--json', ...question]);
-  checkPublic(ledger, 'a plan', result.output);
-  return rowsOf<{ effect?: Effect }>(result)[0]?.effect;
+  // On an overloaded host, a plan can say that it has left nodes out. The last one is compared in any case.
+  for (let attempt = 1; ; attempt += 1) {
+    const result = await site.run(['--json', ...question]);
+    checkPublic(ledger, 'a plan', result.output);
+    const effect = rowsOf<{ effect?: Effect }>(result)[0]?.effect;
+    if (attempt === PLAN_ATTEMPTS || (effect?.omitted ?? []).length === 0) return effect;
+  }
 }
 
 /** Compares a plan with the nodes, if its change is now in effect and is the only one. */
