@@ -20,6 +20,6 @@ export default defineConfig({
     options.esbuildOptions?.(esbuild, context);
     // The second copy of the code is compact. Its names and short lines keep stack traces useful.
     if (context.format === 'cjs')
-      Object.assign(esbuild, { minifySyntax: true, minifyWhitespace: true, lineLimit: 200 });
+      Object.assign(esbuild, { minifySyntax: true, minifyWhitespace: true, lineLimit: 500 });
   },
 });
