@@ -54,11 +54,17 @@ export async function admin(cluster: SecuredCluster, ...args: readonly string[])
   return stdout;
 }
 
+/** What an image needs of its cluster: the certificates, and the addresses of the members. */
+interface Members {
+  file(name: string): string;
+  readonly nodes: readonly { readonly grpc: string }[];
+}
+
 export class Image {
   readonly root = mkdtempSync(join(tmpdir(), 'pact-image-'));
   readonly #watchers: ChildProcess[] = [];
 
-  constructor(cluster: SecuredCluster, name: string, members = cluster.nodes) {
+  constructor(cluster: Members, name: string, members = cluster.nodes) {
     this.put('/etc/pact/node.conf', `MEMBERS="${members.map(({ grpc }) => grpc).join(' ')}"\n`);
     cpSync(cluster.file('server-ca.pem'), this.at('/etc/pact/server-ca.pem'));
     cpSync(cluster.file(`node-${name}/client.pem`), this.at('/etc/pact/node.pem'));

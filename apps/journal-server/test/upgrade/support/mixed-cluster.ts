@@ -43,8 +43,12 @@ export class MixedCluster {
     this.#flags = ['--auth-issuer', provider.issuer, '--backup-url', this.backupUrl, ...flags];
   }
 
-  /** Founds a cluster with this release. */
-  static async start(release: Program, flags: readonly string[] = []): Promise<MixedCluster> {
+  /** Founds a cluster with this release. Each of `computeNodes` gets a certificate. */
+  static async start(
+    release: Program,
+    flags: readonly string[] = [],
+    computeNodes: readonly string[] = [],
+  ): Promise<MixedCluster> {
     const provider = await OpenIdProvider.start();
     const token = (name: Person): Promise<string> =>
       provider.token(
@@ -54,7 +58,8 @@ export class MixedCluster {
     const tokens = { ada: await token('ada'), grace: await token('grace') };
     const mixed = new MixedCluster(await TestCluster.prepare({ nodes: 3 }), provider, tokens, flags);
     mkdirSync(join(mixed.directory, 'backup'));
-    const certs = await release.run(['certs', 'init', '--dir', mixed.#certs, '--members', '4']);
+    const nodes = computeNodes.flatMap((name) => ['--node', name]);
+    const certs = await release.run(['certs', 'init', '--dir', mixed.#certs, '--members', '4', ...nodes]);
     expect(certs).toMatchObject({ code: 0 });
     await Promise.all(MEMBERS.map((id) => mixed.start(id, release)));
     return mixed;
@@ -62,6 +67,15 @@ export class MixedCluster {
 
   get backupUrl(): string {
     return `file://${this.directory}/backup`;
+  }
+
+  get nodes(): TestCluster['places'] {
+    return this.cluster.places;
+  }
+
+  /** Returns the path of a certificate or a key. */
+  file(name: string): string {
+    return join(this.#certs, name);
   }
 
   get #certs(): string {
