@@ -182,7 +182,7 @@ export const settings = {
       integer(0, 100_000_000),
       'retained-entries',
       10_000,
-      'log entries that are kept after a snapshot, for members that are behind; at most as many bytes as between two snapshots',
+      'log entries that are kept after a snapshot, for members that are behind; at most as many bytes as between two snapshots. The leader keeps up to ten times as much for a member that is catching up',
     ),
     digestInterval: setting(
       duration(100, 3_600_000),
@@ -246,7 +246,7 @@ export const settings = {
       duration(50, 60_000),
       'election-timeout',
       800,
-      'time without a heartbeat before an election starts, up to twice this long; at least 5 heartbeats',
+      'time without a heartbeat before an election starts, up to twice this long; at least 5 heartbeats. A leader whose process has crashed is usually replaced sooner',
     ),
     maxPendingSize: setting(
       size(2 ** 20, 2 ** 34),

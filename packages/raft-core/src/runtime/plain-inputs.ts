@@ -27,6 +27,7 @@ interface PlainBootstrap extends Omit<Bootstrap, 'members' | 'learners'> {
   readonly learners?: readonly number[];
 }
 
+/** {@link RaftNodeOptions} for a state machine that may be asynchronous. */
 type Options<Result> = RaftNodeOptions<Result, AsyncStateMachine<Result>>;
 
 /** {@link RaftNodeOptions} as an argument. */
