@@ -83,7 +83,7 @@ test.for([
     namespace: hpc
     merged: {k: 1, <<: [{z: 1, a: 2}, {y: 1, z: 9}]}`,
     texts: [
-      '{{ numbered }} {{ numbered | dictsort | map("first") | list }} {{ copy[9] }} {{ numbered | to_nice_json }}',
+      '{{ numbered }} {{ numbered | dictsort | map("first") | list }} {{ copy[9] }} {{ numbered | to_json }} {{ numbered | tojson }}',
       '{{ numbered["9"] | default("-") }} {{ "9" in numbered }} {{ quoted }} {{ {1: 2, "1": 3} | length }}',
       '{% for key in numbered if key %}{{ key + 1 }}{% endfor %}',
       '{{ people[0].until }} {{ people[0].until is string }} {{ people | to_json }} {{ huge | to_json }} {{ long + 1 }}',

@@ -157,11 +157,14 @@ test('no group hides a virtual cluster with the same nodes from @NAME, and names
   expect(groups.size).toBe(0);
 });
 
-// The outputs are those of ansible-core 2.19. Older versions give only strings from macros.
+// The outputs are those of ansible-core 2.19. Older versions give only strings from macros, and sort integer keys in JSON as numbers.
 test.each([
   ['{% macro m(x) %}{{ x }}{% endmacro %}{{ [m(1), m([1]), m(none), m("")] }}', "[1, [1], None, '']"],
   ['{% set a %}{{ 1 }}{% endset %}{% set b %}1{% endset %}{{ [a, b] }}', "[1, '1']"],
   ['{{ [3, 1] | union([2]) | list | sort }} {{ [1, 2] is subset([3]) }}', '[1, 2, 3] False'],
+  ['{{ {9: 2, 10: 1} | to_nice_json }}', '{\n    "10": 1,\n    "9": 2\n}'],
+  ['{{ {"a": 2, 9: 3} | to_json(sort_keys=true) }}', '{"9": 3, "a": 2}'],
+  ['{{ {1: 1, "1": 2} | to_json }} {{ {10: 1, 9: 2} | tojson }}', '{"1": 2} {"9": 2, "10": 1}'],
 ])('%s gives %s', (jinja, output) => {
   expect(siteWith('a: 1').render(convertJinja(jinja).liquid, 'n1')).toBe(output);
 });

@@ -48,8 +48,11 @@ const sortedEntries = (value: unknown): (readonly [DictKey, unknown])[] =>
 
 const printableJson = ({ text }: Printable): string => (/^-?\d+$/u.test(text) ? text : `"${text}"`);
 
-export function jsonOf(root: unknown, indent: number | null, isSorted: boolean): string {
+/** Ansible's filters turn the keys into strings before they sort them. Jinja's `tojson` keeps their types. */
+export function jsonOf(root: unknown, indent: number | null, isSorted: boolean, keepsKeys = false): string {
   checkSize(indent ?? 0);
+  const keyed = (value: unknown): unknown =>
+    keepsKeys ? value : new Map(entriesOf(value).map(([key, each]) => [String(key), each]));
   const print = (value: unknown, margin: string): string => {
     if (value instanceof Float) return String(value);
     if (value instanceof Printable) return printableJson(value);
@@ -64,7 +67,7 @@ export function jsonOf(root: unknown, indent: number | null, isSorted: boolean):
     checkSize((inner.length * extentOf(root).size) / 64);
     const parts = isList(value)
       ? value.map((each) => print(each, inner))
-      : (isSorted ? sortedEntries : entriesOf)(value).map(
+      : (isSorted ? sortedEntries : entriesOf)(keyed(value)).map(
           ([key, each]) => `${print(String(key), inner)}: ${print(each, inner)}`,
         );
     const body =

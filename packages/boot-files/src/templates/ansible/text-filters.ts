@@ -230,7 +230,10 @@ export const TEXT_FILTERS: Filters = {
   to_json: filter({ indent: null, sort_keys: false }, toJson),
   to_nice_json: filter({ indent: 4, sort_keys: true }, toJson),
   tojson: unary((value) =>
-    jsonOf(value, null, true).replaceAll(/[<>&']/gu, (sign) => `\\u00${sign.charCodeAt(0).toString(16)}`),
+    jsonOf(value, null, true, true).replaceAll(
+      /[<>&']/gu,
+      (sign) => `\\u00${sign.charCodeAt(0).toString(16)}`,
+    ),
   ),
   from_json: unary((text) => parseExactly(stringOf(text))),
   to_yaml: toYaml(2, true),
