@@ -105,10 +105,10 @@ const YAML_WORD =
   /^(?:|~|=|<<|[Nn]ull|NULL|[Tt]rue|TRUE|[Ff]alse|FALSE|[Yy]es|YES|[Nn]o|NO|[Oo]n|ON|[Oo]ff|OFF)$/u;
 const YAML_NUMBER =
   /^(?:[-+]?(?:0b[01_]+|0x[\da-fA-F_]+|0[0-7_]*|[1-9][\d_]*(?::[0-5]?\d)*|\d[\d_]*\.[\d_]*(?:[eE][-+]\d+)?)|[-+]?\d[\d_]*(?::[0-5]?\d)+\.[\d_]*|\.\d[\d_]*(?:[eE][-+]\d+)?|\d{4}-\d\d-\d\d)$/u;
-const YAML_SYNTAX = /^[ #,[\]{}&*!|>'"%@`]|^[-?](?: |$)|^---|^\.\.\.|:(?: |$)| #| $/u;
-const YAML_UNSUPPORTED = /[^ -~]|^\d{4}-\d\d?-\d\d?[Tt ]|^[-+]?\.(?:inf|nan)$/iu;
+const YAML_SYNTAX = /^[ #,[\]{}&*!|>'"%@`]|^[-?](?: |$)|^---|^\.\.\.|:(?: |$)| #| $|\n/u;
+const YAML_UNSUPPORTED = /[^ -~\n]| \n|\n |^\d{4}-\d\d?-\d\d?[Tt ]|^[-+]?\.(?:inf|nan)$/iu;
 
-/** `isCompact`: collections of scalars take one line. Fails if PyYAML would fold a line or write an anchor. */
+/** `isCompact`: collections of scalars take one line. Fails if PyYAML would write double quotes or an anchor. */
 export function yamlOf(
   root: unknown,
   indent: number,
@@ -117,6 +117,7 @@ export function yamlOf(
   isCompact: boolean,
 ): string {
   const refuse = (): never => fail('this value has no simple form in YAML: use to_json or a loop');
+  const limit = width > 2 * indent ? width : 80;
   const seen = new Set<unknown>();
   const entries = isSorted ? sortedEntries : entriesOf;
   const isCollection = (value: unknown): boolean => isList(value) || isDict(value);
@@ -129,25 +130,53 @@ export function yamlOf(
       (isInFlow && /[,?[\]{}:]/u.test(value));
     return isQuoted ? `'${value.replaceAll("'", "''")}'` : value;
   };
-  const inline = (value: unknown, column: number): string | undefined => {
-    let text: string;
-    if (isCollection(value)) {
-      const parts = isList(value) ? value.map((each) => [each]) : entries(value);
-      if (seen.size === seen.add(value).size) refuse();
-      if (parts.length > 0 && (!isCompact || parts.flat().some(isCollection))) return undefined;
-      text = parts.map((part) => part.map((each) => scalar(each, true)).join(': ')).join(', ');
-      text = isList(value) ? `[${text}]` : `{${text}}`;
-    } else text = scalar(value);
-    return text.includes(' ') && column + text.lastIndexOf(' ') >= width ? refuse() : text;
+  const nameOf = (key: unknown, isInFlow = false): string =>
+    (isInFlow ? /\n|.{129}/u : /^$|\n|.{121}/u).test(String(key)) ? refuse() : scalar(key, isInFlow);
+  /** The value begins at `start`. A line that has passed the width breaks at the next space, and continues at `margin`. */
+  const inline = (value: unknown, start: number, margin: number): string | undefined => {
+    let [text, column] = ['', start];
+    const write = (part: string): void => {
+      checkSize((text += part).length);
+      column += part.length;
+    };
+    const breakLine = (to: number): void => {
+      write(width < 0 ? refuse() : `\n${' '.repeat(to)}`);
+      column = to;
+    };
+    const fold = (whole: string, to: number): void => {
+      for (const { 0: part, index } of whole.matchAll(/\n+| +|[^ \n]+/gu)) {
+        const isAtQuote = whole.startsWith("'") && (index === 1 || index === whole.length - 2);
+        const breaks = part === ' ' && column > limit && !isAtQuote;
+        if (!breaks) write(part);
+        if (breaks || part.startsWith('\n')) breakLine(to);
+      }
+    };
+    if (!isCollection(value)) {
+      fold(scalar(value), margin);
+      return text;
+    }
+    const parts = isList(value) ? value.map((each) => [undefined, each]) : entries(value);
+    if (seen.size === seen.add(value).size) refuse();
+    if (parts.length > 0 && (!isCompact || parts.flat().some(isCollection))) return undefined;
+    write(isList(value) ? '[' : '{');
+    for (const [at, [key, each]] of parts.entries()) {
+      if (at > 0) write(',');
+      if (column > limit) breakLine(margin);
+      else if (at > 0) write(' ');
+      if (key !== undefined) write(`${nameOf(key, true)}: `);
+      fold(scalar(each, true), margin + indent);
+    }
+    return text + (isList(value) ? ']' : '}');
   };
   const block = (value: unknown, column: number): string => {
     const lines = isList(value)
       ? value.map(
-          (each) => `- ${inline(each, column + 2) ?? ' '.repeat(indent - 2) + block(each, column + indent)}`,
+          (each) =>
+            `- ${inline(each, column + 2, column + indent) ?? ' '.repeat(indent - 2) + block(each, column + indent)}`,
         )
       : entries(value).map(([key, each]) => {
-          const name = key === '' || String(key).length > 120 ? refuse() : scalar(key);
-          const short = inline(each, column + name.length + 2);
+          const name = nameOf(key);
+          const short = inline(each, column + name.length + 2, column + indent);
           const inner = isList(each) ? column : column + indent;
           return short === undefined
             ? `${name}:\n${' '.repeat(inner)}${block(each, inner)}`
@@ -156,7 +185,7 @@ export function yamlOf(
     return joined(lines, `\n${' '.repeat(column)}`);
   };
   if (!isCollection(root) || indent < 2 || indent > 9) refuse();
-  return `${inline(root, 0) ?? block(root, 0)}\n`;
+  return `${inline(root, 0, indent) ?? block(root, 0)}\n`;
 }
 
 export function joined(parts: readonly string[], separator: string): string {
