@@ -13,6 +13,9 @@ const IN_VALUE = /(?<=[=,/:@])/y;
 const AFTER_WORD = /(?<=(?<![\w-])\w{1,64} )/y;
 const IN_HOSTS = /(?<=^\d{1,3}(?:\.\d{1,3}){3}[ \t][\w. \t-]{0,256})/my;
 
+/** A list of OpenSSL ciphers excludes some, as in `HIGH:!PSK:!RC4`. */
+const EXCLUDED_CIPHER = /(?<=\w:!)\w{0,8}PSK:/y;
+
 /** A count or a weight. A generic resource can have a type and flags before it. */
 const COUNT = /^(?::(?:[\w.-]+:){0,3}|=)\d+(?:\.\d+)?[KMGTP]?(?![^\s,;|"'\\])/i;
 const NEXT_SETTING = /^[ \t]+(?:[A-Z][A-Za-z]+=[^\s=]|[\\#])/;
@@ -34,5 +37,5 @@ export function isListedName(text: string, start: number, end: number): boolean 
       (text[start] !== '-' && !follows(AFTER_WORD) && follows(IN_LIST)) ||
       follows(IN_HOSTS)
     );
-  return ACCOUNT.test(rest);
+  return ACCOUNT.test(rest) || follows(EXCLUDED_CIPHER);
 }

@@ -28,7 +28,7 @@ const SECRET_WORD =
 const TOPIC_WORD = /auth(?:entication)?|jwt|(?<![a-z])(?:pin|salt)(?![a-z])/gu;
 /** Words that only contain one of the above. */
 const UNRELATED =
-  /key_?(?:board|map|cloak|stone|word|server|utils)|(?:mon|tur|hot|sort_?)key|pub(?:lic)?_?key|authori[sz]ed_?key|auth(?:or|select)|passwdqc|tokeniz|secretar|server_?tokens|(?:by|com)pass/gu;
+  /key_?(?:board|map|cloak|stone|word|server|utils)|(?:mon|tur|hot|sort_?|(?<![a-z])ide_?)key|pub(?:lic)?_?key|authori[sz]ed_?key|auth(?:or|select)|passwdqc|tokeniz|secretar|server_?tokens|(?:by|com)pass/gu;
 
 /** After these words, a name still means the secret itself. */
 const FORM = anyOf(String.raw`s \d+ b64 base64 code content crypted data default encrypted file hash hashed
@@ -41,9 +41,13 @@ const QUANTITY = anyOf(String.raw`age attempts bits bytes cost count days delay 
 
 /** Words for a property of a secret, or for a thing that belongs to it. */
 const PROPERTY =
-  anyOf(String.raw`algo(?:rithm)?s? backend basename ciphers? dir directory domains? enabled filename fingerprint
-  format groups? host hostname methods? mode modules? name namespace options? owner packages? path permissions perms
-  plugins? point polic(?:y|ies) provider realm repo scheme shell src state template types? ur[il]s? username version`);
+  anyOf(String.raw`algo(?:rithm)?s? backend basename characters checking ciphers? city country dir directory
+  domains? enabled filename fingerprint format groups? host hostname methods? mode modules? name namespace options? org ou
+  owner packages? path permissions perms plugins? point polic(?:y|ies) provider province realm repo scheme shell src
+  state template types? ur[il]s? username version`);
+
+/** After these words, a name is about the rules for passwords, as in `password_quality_check`. */
+const RULES = anyOf('complex(?:ity)? quality');
 
 /** In a name such as `use_password`, 0 and 1 are switches. */
 const VERB = anyOf(
@@ -56,6 +60,7 @@ const SMALL_OR_WITH_UNIT = /^(?:-?\d{1,3}|\d{1,6} ?(?:ms|[smhdw]|min|(?:second|m
 const ORDINARY_WORD = /^(?:[A-Za-z][a-z]{0,15}|[A-Z]{1,12}|[a-z]{1,4}\d|\d{1,3})$/u;
 const WEAK_PASSWORD = /change.?(?:me|it)|passw|secret|letmein|qwerty|^(?:admin|test)$/iu;
 const LOGIN = /[^\s:]:(?!\/\/|\d+(?:$|[\s/,]))[^\s:]|\?\w+=|\/\/[^\s/]+@/u;
+const APT_PIN = /^(?:release|origin|version) \S/u;
 const OPENPGP_ID = /^(?:0x)?(?:[\dA-F]{8}|[\dA-F]{16}|(?:[\dA-F]{4} {0,2}){10})$/iu;
 
 const wordsOf = (name: string): readonly string[] =>
@@ -81,7 +86,7 @@ function kindOf(name: string): NameKind | undefined {
   // By Ansible's convention, such a variable comes from an encrypted file.
   if (name.startsWith('vault_')) return 'mention';
   const last = after.at(-1) ?? '';
-  if (PROPERTY.test(last) || QUANTITY.test(last)) return 'property';
+  if (PROPERTY.test(last) || QUANTITY.test(last) || RULES.test(after[0] ?? '')) return 'property';
   return afterSecret === undefined ? 'topic' : 'mention';
 }
 
@@ -100,10 +105,10 @@ export const isOrdinaryWord = (text: string): boolean =>
 
 function isSecretText(name: string, kind: NameKind, text: string): boolean {
   if (isSwitch(text) || isLocation(text) || isAlgorithm(text) || isNumericSwitch(name, text)) return false;
-  if (isPublicKey(text)) return false;
+  if (isPublicKey(text) || (/(?:^|_)pin$/iu.test(name) && APT_PIN.test(text))) return false;
   if (
     OPENPGP_ID.test(text) &&
-    /(?:gpg|apt|repo|rpm|release)_?key(?:s|_?ids?(?:_|$)|$)|fingerprint/iu.test(name)
+    /(?:gpg|apt|repo|rpm|release|upstream)_?key(?:s|_?ids?(?:_|$)|$)|fingerprint/iu.test(name)
   )
     return false;
   const isCount = NUMBER.test(text) && wordsOf(name).some((word) => QUANTITY.test(word));
