@@ -48,6 +48,10 @@ test.each([
   ['hides a variable a', '{% for i in [1] %}{{ a | default(0) }}{% endfor %}{% set a = 1 %}'],
   ['block undefined', '{% set a %}{{ 1 if b }}{% endset %}'],
   ['escapes HTML', '{{ a | tojson + "<" }}'],
+  ['only a name', '{% block a scoped %}{% endblock %}'],
+  ['"extends"', '{% extends "part.j2" %}'],
+  ['filter random', '{% if 9 | random %}{% endif %}'],
+  ['method pop', '{% if a %}{% set _ = a.pop() %}{% endif %}'],
   ['does not end', '{% if a %}'],
   ['outside of the role', '{% include "../../outside" %}'],
   ['outside of the role', '{% include "link" %}'],
@@ -165,6 +169,23 @@ test.each([
   ['{{ {9: 2, 10: 1} | to_nice_json }}', '{\n    "10": 1,\n    "9": 2\n}'],
   ['{{ {"a": 2, 9: 3} | to_json(sort_keys=true) }}', '{"9": 3, "a": 2}'],
   ['{{ {1: 1, "1": 2} | to_json }} {{ {10: 1, 9: 2} | tojson }}', '{"1": 2} {"9": 2, "10": 1}'],
+  [
+    '{% set a = 1 %}{% block x %}{% set a = 2 %}{{ a }}{% block y %}{{ a }}{% endblock y %}{% endblock %}{{ a }}',
+    '211',
+  ],
+  ['{% for i in [1, 2] %}{% block x %}{{ i | default("-") }}{% endblock %}{% endfor %}', '--'],
+  [
+    '{% if a == 2 %}{{ 9 | random }}{{ lookup("env", "X") }}{% else %}{{ a | default(omit) }}{% endif %}.',
+    '1.',
+  ],
+  [
+    '{{ {"k": ["aa bb cc dd", "e:\\nf"]} | to_nice_yaml(indent=2, width=8) }}',
+    "k:\n- aa bb cc\n  dd\n- 'e:\n\n  f'\n",
+  ],
+  [
+    '{{ {"k": ["aa", "bb", "cc dd ee"], "m": {"a": 1, "b": 2}} | to_yaml(width=8) }}',
+    'k: [aa, bb,\n  cc dd ee]\nm: {a: 1,\n  b: 2}\n',
+  ],
 ])('%s gives %s', (jinja, output) => {
   expect(siteWith('a: 1').render(convertJinja(jinja).liquid, 'n1')).toBe(output);
 });
@@ -202,6 +223,36 @@ test('a variable reads a declared fact through ansible_facts, and no other fact'
   );
   expect(site.render(convertJinja('{{ a }}').liquid, 'n1')).toBe('Debian');
   expect(site.render(convertJinja('{{ b }}').liquid, 'n1')).toContain('has left out the variable b');
+});
+
+test('an unsupported form in a branch gives a warning, and fails for a node that needs it', () => {
+  const { liquid, warnings } = convertJinja('{% if a %}\n{{ a | shuffle | default(0) }}{% endif %}');
+  expect(warnings).toEqual([expect.stringMatching(/^line 2: .*gets no file: the filter shuffle/u)]);
+  expect(siteWith('a: [1]').render(liquid, 'n1')).toContain('unsupported shuffle');
+});
+
+test('the import leaves out a variable with a lookup only if its value needs that lookup', () => {
+  const omitted = new Omissions();
+  const site = siteWith(
+    `a: "{{ q('env', 'X') if false else 'no' }}", b: "{{ q('env', 'X') | default('no') }}"`,
+    omitted,
+  );
+  expect(site.render(convertJinja('{{ a }}').liquid, 'n1')).toBe('no');
+  expect(omitted.lists).toEqual([['values with a template', ['b']]]);
+});
+
+test.each([
+  ['n1.lab.example', 'n1', 'n1.lab.example lab.example', 3],
+  ['n1', 'n1', 'left out the variable long', 1],
+  ['10.0.0.1', 'left out the variable short', 'left out the variable long', 0],
+])('variables get the facts that follow from the name %s', (host, short, long, warnings) => {
+  const text = `${host} short="{{ ansible_hostname }}" long="{{ ansible_facts.fqdn }} {{ ansible_domain }}"`;
+  const source = readSource({ name: 'hosts', text }, new Omissions());
+  for (const [name, output] of Object.entries({ short, long }))
+    expect(new ImportedSite(source).render(convertJinja(`{{ ${name} }}`).liquid, host)).toMatch(
+      output.startsWith('left') ? output : new RegExp(`^${output}$`, 'u'),
+    );
+  expect(source.warnings).toHaveLength(warnings);
 });
 
 test('comment ignores an argument that Ansible does not know', () => {

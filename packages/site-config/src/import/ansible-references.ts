@@ -64,6 +64,11 @@ function checkComplete(value: unknown): void {
   if (isList(value) || isMap(value)) for (const each of value.values()) checkComplete(each);
 }
 
+/** A short name does not show the domain, and an address shows no name. */
+const followsFromName = (fact: string, host: string): boolean =>
+  !/^[\d.]+$|:/u.test(host) &&
+  (fact === 'ansible_hostname' || (/^ansible_(?:fqdn|domain)$/u.test(fact) && host.includes('.')));
+
 function storableKey(given: unknown): string | number {
   const key = given instanceof TypedKey ? given.value : given;
   if (typeof key === 'string' || typeof key === 'number') return key;
@@ -71,7 +76,7 @@ function storableKey(given: unknown): string | number {
 }
 
 export class References {
-  readonly warnings = new Set<string>();
+  readonly warnings: Set<string>;
   /** The same inventory without its roles. */
   readonly #hostvars: References;
   /** The texts that use a set operation. */
@@ -94,6 +99,7 @@ export class References {
     hostvars?: References,
   ) {
     this.#hostvars = hostvars ?? this;
+    this.warnings = hostvars?.warnings ?? new Set();
     this.#hosts = new Map(hosts.map((host) => [host.name, host]));
     this.#groups = groups;
     this.#isSecret = isSecret;
@@ -129,7 +135,11 @@ export class References {
   /** No secret may get into another variable. An undefined name can be one from an encrypted file. */
   #referenced(host: InventoryHost, name: string): unknown {
     const value = this.value(host, name);
-    if (this.#isSecret(name, value) || (value === undefined && isFact(name))) return this.#hidden;
+    if (this.#isSecret(name, value)) return this.#hidden;
+    if (value === undefined && isFact(name)) {
+      if (!followsFromName(name, host.name)) return this.#hidden;
+      this.warnings.add(`${name} comes from the host's name, unless the inventory declares it`);
+    }
     return value === undefined && !isNeverImported(name)
       ? attempt(() =>
           hostVariables({ ...host, address: undefined, vcluster: undefined }, () => undefined).get(name),

@@ -4,7 +4,7 @@ import { Expressions, type ExpressionContext } from './expressions.ts';
 import { collection, item, LiquidWriter, literal, operand, path, piped, type Code } from './liquid.ts';
 import { parseJinja, type Dialect } from './parse.ts';
 import { assignedIn, isNewValue, NameScope, targetsOf, type NameBinding } from './scopes.ts';
-import { DO, INCLUDE, isCallOf, mentions, nameOf, JinjaRefusal, refuse } from './tree.ts';
+import { BLOCK, DO, INCLUDE, isCallOf, mentions, nameOf, JinjaRefusal, refuse } from './tree.ts';
 import type { SetTag, Block, Expression, For, If, Mark, Statement } from './tree.ts';
 
 export const SOURCE_BYTES_MAX = 1024 * 1024;
@@ -42,11 +42,15 @@ class Converter implements ExpressionContext {
   readonly #iterated: Expression[] = [];
   readonly #macroNames = new Set<string>();
   #scope = new NameScope();
+  /** The outermost scope of the open file. A `block` sees only its names. */
+  #top = this.#scope;
   /** The scope around the macro or included file that is being expanded. */
   #outside: NameScope | undefined;
   /** The open macro or block has no fixed text, so one output can be its result. */
   #keepsType = false;
   #conditions = 0;
+  /** The number of open branches and loops, which a node can skip. */
+  #skippable = 0;
   #work = 0;
 
   constructor(options: ConvertOptions) {
@@ -56,7 +60,21 @@ class Converter implements ExpressionContext {
 
   template(text: string): void {
     this.#work += text.length;
+    const outer = this.#top;
+    this.#top = this.#scope;
     this.#block(parseJinja(text, this.#dialect));
+    this.#top = outer;
+  }
+
+  deferring(what: string, translate: () => Code): Code {
+    try {
+      return translate();
+    } catch (error) {
+      if (!(error instanceof JinjaRefusal) || (this.#skippable === 0 && !this.#dialect.isValue)) throw error;
+      this.warn(`a node that needs this line gets no file: ${error.message}`);
+      // No variable can have this name.
+      return piped(item(path('variables'), literal(`unsupported ${what}`)), 'mandatory');
+    }
   }
 
   local(name: string): Code | undefined {
@@ -157,7 +175,13 @@ class Converter implements ExpressionContext {
         refuse('a condition redefines a macro: move the condition into it');
       this.#scope.macros.set(node.name.value, node);
       this.#macroNames.add(node.name.value);
-    } else if (node.type === 'FilterStatement')
+    } else if (
+      node.type === 'FilterStatement' &&
+      node.filter.type === 'Identifier' &&
+      node.filter.value === BLOCK
+    )
+      this.#inScope(() => this.#block(node.body), this.#top);
+    else if (node.type === 'FilterStatement')
       this.out.output(this.#expressions.filter(this.#captured('block', node.body), node.filter));
     else this.#output(node);
   }
@@ -218,6 +242,7 @@ class Converter implements ExpressionContext {
   #branches(tag: 'if' | 'elsif', { test, body, alternate }: If): void {
     // `{% if list.append(x) %}{% endif %}` is a common way to call a method.
     this.out.tag(`${tag} ${tag === 'if' && this.#changeInPlace(test) ? 'false' : this.#value(test).text}`);
+    this.#skippable += 1;
     this.#block(body);
     const [next] = alternate;
     // A macro in a condition needs tags before that condition.
@@ -227,6 +252,7 @@ class Converter implements ExpressionContext {
       this.out.tag('else');
       this.#block(alternate);
     }
+    this.#skippable -= 1;
   }
 
   /** Writes the start of a loop, and returns its element. */
@@ -257,7 +283,9 @@ class Converter implements ExpressionContext {
       this.#scope.define('loop', path('forloop'));
       if (test !== undefined) this.out.tag(`if ${this.#value(test).text}`);
       this.#iterated.push(iterable.type === 'SelectExpression' ? iterable.lhs : iterable);
+      this.#skippable += 1;
       this.#block(body);
+      this.#skippable -= 1;
       this.#iterated.pop();
       if (test !== undefined) this.out.tag('endif');
     });

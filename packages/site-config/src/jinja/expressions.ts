@@ -28,6 +28,8 @@ export interface ExpressionContext {
   ofRole(name: string): string | null | undefined;
   isNamespace(name: string): boolean;
   warn(text: string): void;
+  /** For an expression that changes nothing. Where a node can skip it, its refusal becomes a value that fails when it is used. */
+  deferring(what: string, translate: () => Code): Code;
 }
 
 const CONSTANTS: ReadonlyMap<string, Code> = new Map([
@@ -158,7 +160,9 @@ export class Expressions {
       return literal(ofRole);
     }
     if (OF_PLAYBOOK.test(name))
-      refuse(`${name} exists only while a playbook runs: use a variable or a group instead`);
+      return this.#around.deferring(name, () =>
+        refuse(`${name} exists only while a playbook runs: use a variable or a group instead`),
+      );
     if (name === 'groups' || name === 'hostvars')
       this.#around.warn(
         'only a global template sees the nodes of other virtual clusters in groups and hostvars',
@@ -183,7 +187,8 @@ export class Expressions {
   filter(input: Code, filter: Expression): Code {
     const name = nameOf(filter.type === 'CallExpression' ? filter.callee : filter);
     if (/(?:union|intersect|difference)$/u.test(name)) this.#around.warn(`${name} ${RANDOM_ORDER}`);
-    return filtered(input, name, this.arguments(filter.type === 'CallExpression' ? filter.args : []));
+    const values = this.arguments(filter.type === 'CallExpression' ? filter.args : []);
+    return this.#around.deferring(name, () => filtered(input, name, values));
   }
 
   arguments(nodes: readonly Expression[]): Arguments {
@@ -288,9 +293,11 @@ export class Expressions {
       const [variable, otherwise] = [item(path('variables'), others[0]), named.get('default')];
       return otherwise === undefined ? variable : piped(variable, 'default', otherwise);
     }
-    return refuse(
-      `${name}() is not supported, because a template runs no code and reads no files: declare its result as a variable`,
-    );
+    const unsupported = (): never =>
+      refuse(
+        `${name}() is not supported, because a template runs no code and reads no files: declare its result as a variable`,
+      );
+    return /^(?:lookup|query|q|now)$/u.test(name) ? this.#around.deferring(name, unsupported) : unsupported();
   }
 
   #method(owner: Code, name: string, values: Arguments): Code {

@@ -4,11 +4,11 @@
  */
 import { parse } from '@huggingface/jinja';
 import { readTag, tokensOf } from './tag-tokens.ts';
-import { DO, INCLUDE, JinjaRefusal, refuse, type Block, type Mark, type Token } from './tree.ts';
+import { BLOCK, DO, INCLUDE, JinjaRefusal, refuse, type Block, type Mark, type Token } from './tree.ts';
 
 const TOKENS_MAX = 200_000;
 const DEPTH_MAX = 40;
-const KNOWN_TAG = /^(?:(?:end)?(?:if|for|set|macro|filter)|elif|else|break|continue)$/u;
+const KNOWN_TAG = /^(?:(?:end)?(?:if|for|set|macro|filter|block)|elif|else|break|continue)$/u;
 
 export interface Dialect {
   trim_blocks: boolean;
@@ -28,6 +28,14 @@ function applyHeader(header: string, dialect: Dialect): void {
     // For Python, "False" in quotes is true.
     dialect[name] = value !== 'False';
   }
+}
+
+/** The parser has no blocks, so a block becomes a filter. */
+function statementTokens(words: readonly string[]): readonly Token[] {
+  if (words[0] === 'endblock') return tokensOf(['endfilter'], false);
+  if (words[0] !== 'block') return tokensOf(words, false);
+  if (words.length !== 2) refuse('a block can have only a name: remove its tags');
+  return ['filter', BLOCK].map((value) => ({ type: 'Identifier', value }));
 }
 
 class Scanner {
@@ -88,10 +96,10 @@ class Scanner {
       ]);
     else if (KNOWN_TAG.test(name)) {
       if (name.startsWith('end')) this.#depth -= 1;
-      else if (/^(?:if|for|macro|filter)$/u.test(name) || (name === 'set' && !words.includes('=')))
+      else if (/^(?:if|for|macro|filter|block)$/u.test(name) || (name === 'set' && !words.includes('=')))
         this.#depth += 1;
       if (this.#depth > DEPTH_MAX) refuse('the tags are nested too deeply: split the template');
-      this.#enclose('Statement', tokensOf(words.at(-1) === ':' ? words.slice(0, -1) : words, false));
+      this.#enclose('Statement', statementTokens(words.at(-1) === ':' ? words.slice(0, -1) : words));
     } else
       refuse(
         `the tag "${name.slice(0, 40)}" is not supported: use set or include, or copy the macros and blocks into this file`,

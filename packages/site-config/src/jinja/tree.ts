@@ -104,6 +104,7 @@ export const PARENTHESES = '(group)';
 export const TUPLE = '(tuple)';
 export const INCLUDE = '(include)';
 export const DO = '(do)';
+export const BLOCK = '(block)';
 
 /** A form of Jinja that has no equal in Liquid. The message ends with a suggestion. */
 export class JinjaRefusal extends Error {
