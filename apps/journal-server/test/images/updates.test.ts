@@ -223,9 +223,13 @@ describe.each(MANAGERS)('%s', { timeout: 480_000 }, (manager) => {
       // apt takes every update in a chroot.
       image().put('/etc/apt/apt.conf.d/no-chroot', 'Dir::Bin::ischroot "/bin/false";\n');
       await applies({ files: key() });
-      expect(await listing()).toMatch(
-        /--security takes 1.10-1.*\nspare 1-1 -> 2-1 \(held back by its phasing\)/u,
-      );
+      // apt 2.2 gives a phased version a low priority, so the fix is its candidate.
+      const fix =
+        process.env['PACT_TEST_SYSTEM'] === 'bullseye' ? '-> 1.10-1 (security)' : '--security takes 1.10-1';
+      expect((await listing()).split('\n').slice(0, 2)).toEqual([
+        expect.stringContaining(fix),
+        'spare 1-1 -> 2-1 (held back by its phasing)',
+      ]);
       await adopt('--security');
       await ends('apply', 0);
       expect(installed()).toBe('crypto 1.10-1, libtool9 1-1, spare 1-1, tool 1-1');

@@ -8,6 +8,7 @@ import {
   inside,
   LOCK_SECONDS,
   outputOf,
+  withoutArchitecture,
   withScratchFile,
   type InstalledPackages,
   type PlanLimits,
@@ -60,6 +61,22 @@ export function simulate(
   );
   return withScratchFile(host, pins.join('') + (readText(`${host.root}/etc/apt/preferences`) ?? ''), (path) =>
     run('-o', `Dir::Etc::Preferences=${pathInside(host, path)}`),
+  );
+}
+
+/** Calls `work` with options under which apt sees a hold on these packages. The real holds stay as they are. */
+export function withHolds<Result>(
+  host: Host,
+  names: readonly string[],
+  work: (options: readonly string[]) => Promise<Result>,
+): Promise<Result> {
+  const held = new Set(names.map(withoutArchitecture));
+  const status = (readText(`${host.root}/var/lib/dpkg/status`) ?? '').replaceAll(
+    /^(Package: (\S+)\n(?:.+\n)*?Status: )\S+/gmu,
+    (whole, start: string, name: string) => (held.has(name) ? `${start}hold` : whole),
+  );
+  return withScratchFile(host, status, (path) =>
+    work(['-o', `Dir::State::status=${pathInside(host, path)}`, '-o', 'Dir::Cache::pkgcache=']),
   );
 }
 

@@ -1,9 +1,19 @@
 /** Updates with apt. */
+import { basename } from 'node:path';
 import { NOT_INSTALLED } from '@pact-journal/boot-files/internal/translation';
-import { exists, readLines, writeFile } from '../../system/files.ts';
+import { exists, listFolder, readLines, rename, writeFile } from '../../system/files.ts';
 import type { Host } from '../../system/host.ts';
 import type { ProgramResult } from '../../system/programs.ts';
-import { ask, describe, errorsIn, nativeOf, OPTIONS, pathInside, simulate } from './apt-commands.ts';
+import {
+  ask,
+  describe,
+  errorsIn,
+  nativeOf,
+  OPTIONS,
+  pathInside,
+  simulate,
+  withHolds,
+} from './apt-commands.ts';
 import { updatesOfApt } from './listings.ts';
 import {
   outputOf,
@@ -59,6 +69,15 @@ case " $* " in *" -L "* | *" --listfiles "*) ;; *) exec /usr/bin/dpkg-query "$@"
 const REPACK = `cd "$0" && chmod +x dpkg-query && PATH="$0:$PATH" &&
   exec dpkg-repack --deb-option=-Zgzip -- $(dpkg-query --show --showformat='\${binary:Package} ' "$@")`;
 
+/** apt 2.2 keeps the name that a file has in a local repository, which can lack the version or the architecture. */
+async function correctNames(host: Host, folder: string): Promise<void> {
+  const show = ['dpkg-deb', '--show', '--showformat=${Package}_${Version}_${Architecture}.deb'];
+  for (const name of listFolder(folder).filter((each) => /^[^_]*(?:_[^_]*)?\.deb$/u.test(each))) {
+    const { status, stdout } = await ask(host, [...show, pathInside(host, `${folder}/${name}`)]);
+    if (status === 0) rename(`${folder}/${name}`, `${folder}/${basename(stdout).replace(/_\d+:/u, '_')}`);
+  }
+}
+
 const needrestart = async (host: Host, ...options: readonly string[]): Promise<string> =>
   outputOf(await ask(host, ['needrestart', '-b', '-r', 'l', ...options]));
 
@@ -73,12 +92,18 @@ export const aptUpdates: UpdateManager = {
   /** Only `dist-upgrade` follows a replacement, but it also removes any package that is in the way. The next plan must keep those. */
   async upgrade(host, installed, limits) {
     const planOf = async (command: readonly string[], more: readonly string[]): Promise<PackageWishes> => {
-      const { status, stdout, output } = await simulate(
-        host,
-        [['apt-get', ...OPTIONS, ...command, '--no-install-recommends'], []],
-        installed,
-        { ...limits, kept: [...(limits.kept ?? []), ...more] },
-      );
+      const staying = [...(limits.kept ?? []), ...more];
+      const run = (options: readonly string[]): Promise<ProgramResult> =>
+        simulate(
+          host,
+          [['apt-get', ...OPTIONS, ...options, ...command, '--no-install-recommends'], []],
+          installed,
+          { ...limits, kept: staying },
+        );
+      const first = await run([]);
+      // apt 2.2 upgrades the dependencies of a named package anyway, and then fails. It respects holds, but must rebuild its cache for them.
+      const { status, stdout, output } =
+        first.status === 0 || staying.length === 0 ? first : await withHolds(host, staying, run);
       if (status !== 0) throw new Error(errorsIn(output));
       const changes = [...changesOfApt(stdout)];
       return new Map(changes.filter(([name, version]) => installed.get(name)?.versions[0] !== version));
@@ -110,11 +135,14 @@ export const aptUpdates: UpdateManager = {
 
   fileCheck: () => ['sh', '-c', 'dpkg-deb --info "$0" && dpkg-deb --contents "$0"'],
 
-  download: (host, packages, folder) =>
-    ask(host, [
+  async download(host, packages, folder) {
+    const result = await ask(host, [
       ...['env', `--chdir=${pathInside(host, folder)}`, 'apt-get', ...OPTIONS, 'download', '--'],
       ...packages.map(({ name, version }) => `${name}=${version}`),
-    ]),
+    ]);
+    await correctNames(host, folder);
+    return result;
+  },
 
   repacker: {
     isInstalled: ({ root }) => exists(`${root}/usr/bin/dpkg-repack`),
