@@ -12,6 +12,7 @@ interface PasswordOption {
 
 const PASSWORD_OPTIONS: readonly PasswordOption[] = [
   { command: 'ipmitool', option: '-P[ =]?' },
+  { command: 'ipmitool', option: String.raw`user set password \S+ ` },
   { command: 'ipmi(?!tool)[a-z-]+|bmc-[a-z]+|racadm|sshpass|mongo[a-z]*', option: '-p[ =]?' },
   { command: 'curl', option: '(?:-[a-zA-Z]*[uU] ?|--(?:proxy-)?user[ =])', before: String.raw`[^\s:]+:` },
   { command: 'lftp', option: '-u ?', before: String.raw`[^\s,]+,` },

@@ -86,8 +86,9 @@ export function isKeyFile(path: string, content: Uint8Array): boolean {
   const [line = '', ...others] = text.split('\n').filter((each) => !/^\s*(?:#.*)?$/u.test(each));
   if (others.length > 0 || (COMMAND.test(line) && !looksGenerated(line))) return false;
   if ((SETTINGS_NAME.test(name) || RULES_FOLDER.test(path)) && /\S[\s=:]+\S/u.test(line)) return false;
-  // A file such as `ops-keys` is a list, even if only one entry is left.
-  if (/keys$/iu.test(name) && isOrdinaryWord(line.trim())) return false;
+  // A file such as `ops-keys` is a list of people, even if only one entry is left.
+  const person = line.trim().replace(/@(?:[a-z\d-]+\.)+[a-z]+$/u, '');
+  if (/(?<!(?:api|access|secret|private)[_.-]?)keys$/iu.test(name) && isOrdinaryWord(person)) return false;
   return isSecretSetting(name, line);
 }
 

@@ -55,7 +55,7 @@ const SECRET_CONTENT: readonly RegExp[] = [
 
 /** Names with a secret value, or the ends of such names. In lower case. */
 const SECRET_WORDS = [
-  'passw(?:or)?d2?',
+  'passw(?:or)?d(?:2|_in)?',
   'passphrase',
   'pass_?code',
   'secret(?:[_.-]?key)?(?:[_.-]?base)?',
