@@ -155,6 +155,15 @@ test.each([
   expect(result.stderr).toContain(message);
 });
 
+test('members that join together can later rejoin through each other', async () => {
+  const grown = join(home, 'grown');
+  await runHere(['certs', 'bundle', '--dir', grown, '127.0.0.3']);
+  await runHere(['certs', 'bundle', '--dir', grown, '2=127.0.0.1', '3=127.0.0.2', '--join', '127.0.0.3']);
+  const root = machine();
+  expect(await install(root, read(grown, 'member-2.bundle'))).toMatchObject({ code: 0 });
+  expect(read(root, 'etc/journal.toml')).toContain('join = ["127.0.0.3:9443", "127.0.0.2:9443"]');
+});
+
 test('a cluster of two voters gets a warning, from its bundles to its configuration', async () => {
   const pair = join(home, 'pair');
   const bundled = (...args: readonly string[]): Promise<CliResult> =>

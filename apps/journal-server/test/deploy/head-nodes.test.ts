@@ -139,11 +139,22 @@ test('a learner on the second head node boots nodes, and takes over after the lo
   await hasMembers([1], [2]);
   expect((await cli('status')).stderr).toBe('');
 
-  lose(1);
+  site.kill(1);
   await bootsWith('30');
   await site.runOn(2, ...runbook('Most members are lost'));
   await commit('40');
   await bootsWith('40');
+
+  // The first head node returns with its disk, twice. It is the first endpoint of the command line.
+  for (const value of ['50', '60']) {
+    await site.runOn(1, 'systemctl start pact-journal');
+    const status = () => site.runOn(1, 'pact-journal status 2>&1 || true');
+    await expect.poll(status, WAIT).toContain('has a restored copy of this journal');
+    await bootsWith(String(Number(value) - 10));
+    await commit(value);
+    site.kill(1);
+    await bootsWith(value);
+  }
 });
 
 test('one member grows to three, and the first one can then lose its disk', async (context) => {

@@ -53,9 +53,11 @@ const ports = (host: string): string =>
 export function configOf({ id, host }: PlannedMember, cluster: PlannedCluster): string {
   const file = (name: string): string => quoted(join(CERTS_FOLDER, name));
   const own = (name: string): string => file(`member-${String(id)}/${name}`);
-  const joined = cluster.join.map((each) => quoted(addressOf(each, 'grpc')));
+  // The bundle also serves for a reinstallation, when the members of `join` can be gone.
+  const peers = cluster.members.flatMap((each) => (each.id === id ? [] : each.host));
+  const joined = [...new Set([...cluster.join, ...peers])].map((each) => quoted(addressOf(each, 'grpc')));
   const others =
-    joined.length > 0
+    cluster.join.length > 0
       ? `join = [${joined.join(', ')}]\n`
       : cluster.members
           .map((each) => `\n[[cluster.members]]\nid = ${String(each.id)}\n${ports(each.host)}\n`)

@@ -110,7 +110,8 @@ async function install(context: CliContext, file: string, flags: InstallFlags): 
   for (const warning of warnings) out.warn(warning);
   for (const path of report.saved) out.note(`kept the old file as ${path}`);
   // A running member reads new certificates by itself.
-  if (flags.start) await startService(report.written.includes(resolve(flags.config)) ? 'restart' : 'start');
+  const verb = report.written.includes(resolve(flags.config)) ? 'restart' : 'start';
+  if (flags.start) await startService(verb, (text) => out.warn(text));
   if (globals.json) return out.json({ ...report, started: flags.start });
   const what = `member ${String(report.member)} of cluster ${report.cluster_id} is installed`;
   out.line(flags.start ? `${what} and runs` : `${what}: start it with "systemctl enable --now ${SERVICE}"`);

@@ -6,6 +6,7 @@ import { reasonOf } from '@pact-journal/utilities/internal/system';
 import { SERVICE } from './places.ts';
 
 const run = promisify(execFile);
+const SLOW_START_MS = 60_000;
 
 /** Returns the id of a group. `group` can be an id too. */
 export async function groupIdOf(group: string): Promise<number> {
@@ -18,7 +19,9 @@ export async function groupIdOf(group: string): Promise<number> {
 }
 
 /** Enables the service, and resolves when it runs. It does not wait for the other members of a new cluster. */
-export async function startService(verb: 'start' | 'restart'): Promise<void> {
+export async function startService(verb: 'start' | 'restart', warn: (text: string) => void): Promise<void> {
+  const advice = `a member that joins must reach an address in cluster.join: see "journalctl --unit ${SERVICE}"`;
+  const slow = setTimeout(() => warn(`the service is still starting, and ${advice}`), SLOW_START_MS);
   try {
     await run('systemctl', ['enable', SERVICE]);
     await run('systemctl', [verb, SERVICE]);
@@ -30,5 +33,7 @@ export async function startService(verb: 'start' | 'restart'): Promise<void> {
       `the files are installed, but the service has not started (${reason}): see "journalctl --unit ${SERVICE}"`,
       { cause: error },
     );
+  } finally {
+    clearTimeout(slow);
   }
 }

@@ -302,7 +302,12 @@ export class RaftGroup extends JournalGroup {
   /** Returns true if this member has the only vote, and may use it. */
   isSoleVoter(): boolean {
     const { confState, id } = this.node.status();
-    return !this.isDuplicate() && confState.voters.length === 1 && confState.voters[0] === id;
+    return !this.#hasGivenWay() && confState.voters.length === 1 && confState.voters[0] === id;
+  }
+
+  /** Returns true if this member does not lead, because its cluster duplicates an older one, or a restored copy has replaced it. */
+  #hasGivenWay(): boolean {
+    return this.isDuplicate() || this.node.status().participation.waiting === 'replaced';
   }
 
   /** Returns true if this member has stopped serving, because its cluster duplicates an older one. */
@@ -312,7 +317,7 @@ export class RaftGroup extends JournalGroup {
 
   /**
    * Resolves when this member is the leader and has applied everything that was committed before. Also resolves if its cluster
-   * turns out to duplicate an older one, because it will never lead then.
+   * has given way to another one, because it will never lead then.
    */
   leads(): Promise<void> {
     const { node } = this;
@@ -326,7 +331,7 @@ export class RaftGroup extends JournalGroup {
       };
       const check = (): void => {
         const { lifecycle, fatal } = node.status();
-        if (this.isDuplicate()) finish();
+        if (this.#hasGivenWay()) finish();
         else if (lifecycle !== 'running') finish(fatal ?? new RaftError('stopped', 'the node was stopped'));
       };
       const endJob = node.whileLeading(() => finish());
