@@ -410,7 +410,7 @@ describe('a group that was restored', () => {
   async function replaceGroup(): Promise<void> {
     const { meta } = await cluster.clock.resolve(cluster.node(3).snapshot());
     const content = cluster.site(3).stateMachine.snapshot();
-    const alone = { ...meta.confState, voters: [THREE] };
+    const alone = { ...meta.confState, voters: [THREE], learners: [] };
     const replacedGroupId = meta.groupId ?? '';
     await restoreOne(
       THREE,
@@ -467,6 +467,22 @@ describe('a group that was restored', () => {
       }
     },
   );
+
+  it('stops a sole voter that returns after its learner has replaced the group', async () => {
+    cluster = await Cluster.start({ voters: 1, learners: 2 });
+    await commit('old');
+    await cluster.converge();
+    for (const id of [ONE, TWO]) await cluster.crash(id);
+    await replaceGroup();
+    // The second start has only the stored verdict.
+    for (const other of [THREE, undefined]) {
+      await restart(ONE);
+      await cluster.clock.advance(20_000);
+      expect(participation(ONE)).toMatchObject({ waiting: 'replaced', otherGroup: [THREE] });
+      expect(cluster.node(1).status()).toMatchObject({ role: 'follower', leaderId: 0 });
+      for (const id of other === undefined ? [] : [ONE, other]) await cluster.crash(id);
+    }
+  });
 
   it('does not stop the old group if that still has a leader', async () => {
     cluster = await Cluster.start({ voters: 5 });

@@ -265,6 +265,8 @@ export class MemberHandshake {
   }
 
   #enterReplaced(): void {
+    // A sole voter never loses its quorum, so it would lead forever.
+    if (this.#host.isLeader()) this.#host.reportDataLoss(this.#host.localReport().term, NOTHING, false);
     this.#wait('replaced');
     this.#host.replaced([...this.#replacedBy]);
   }
