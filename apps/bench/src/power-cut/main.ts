@@ -258,7 +258,12 @@ async function record({ bodies, generator, members }: Bench, boot: BootKind): Pr
 }
 
 async function enlargeArchive(bench: Bench): Promise<void> {
-  await record(bench, 'archive');
-  const missing = bench.options['large-bytes'] - statSync(join(bench.bodies, 'boot/self.tar.zst')).size;
-  if (missing > 0) await declareRandomFile(bench.members, bench.folder, missing);
+  const missingBytes = async (): Promise<number> => {
+    await record(bench, 'archive');
+    return bench.options['large-bytes'] - statSync(join(bench.bodies, 'boot/self.tar.zst')).size;
+  };
+  const missing = await missingBytes();
+  if (missing <= 0) return;
+  await declareRandomFile(bench.members, bench.folder, missing);
+  if ((await missingBytes()) > missing / 2) throw new Error('the random file is not in the archive');
 }

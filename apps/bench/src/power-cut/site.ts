@@ -47,5 +47,6 @@ export async function declareRandomFile(members: Members, folder: string, bytes:
   const site =
     'name = "random-file"\n[vclusters.compute.files]\n"/etc/random" = { source = "random", secret = false }\n';
   writeFileSync(join(folder, 'random.toml'), site);
-  await members.command('apply', join(folder, 'random.toml'));
+  // A rollout would wait forever for simulated nodes that have booted earlier.
+  await members.command('apply', join(folder, 'random.toml'), '--now');
 }
