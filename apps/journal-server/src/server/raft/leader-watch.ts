@@ -13,8 +13,8 @@ export interface Voters {
   readonly missing: readonly { readonly id: number; readonly address: string }[];
   /** The address at which the others reach this member. */
   readonly ownAddress: string;
-  /** True if this member has stopped serving, because its cluster duplicates an older one. */
-  readonly isDuplicate?: boolean;
+  /** True if another cluster has taken the place of this member's: an older one, or a restored copy. */
+  readonly hasGivenWay?: boolean;
 }
 
 export class LeaderWatch {
@@ -30,9 +30,9 @@ export class LeaderWatch {
 
   /** Returns the alarm at once if too few voters respond, and otherwise if an election takes too long. */
   alarms(nowMs: number): readonly Alarm[] {
-    const { leaderId, voters, missing, ownAddress, isDuplicate = false } = this.#voters();
+    const { leaderId, voters, missing, ownAddress, hasGivenWay = false } = this.#voters();
     // This member has not joined yet, or has stopped for good. Other alarms report that.
-    if (voters.length === 0 || isDuplicate) return [];
+    if (voters.length === 0 || hasGivenWay) return [];
     const needed = Math.floor(voters.length / 2) + 1;
     const isLost = voters.length - missing.length < needed;
     if (leaderId !== 0 || (!isLost && nowMs - this.#sinceMs < ELECTION_MS)) return [];

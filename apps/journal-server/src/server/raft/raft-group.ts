@@ -272,7 +272,7 @@ export class RaftGroup extends JournalGroup {
       voters: confState.voters,
       missing,
       ownAddress: this.#self.address,
-      isDuplicate: this.isDuplicate(),
+      hasGivenWay: this.#hasGivenWay(),
     };
   }
 

@@ -86,6 +86,8 @@ test('without a leader, the alarm contains the missing members and the solution'
   expect(watch.alarms(Date.now())).toEqual([]);
   // The others can have a leader that cannot connect to this member.
   expect(watch.alarms(Date.now() + 60_000)[0]?.message).toMatch(/open 10\.0\.0\.1:9444 in the firewall/u);
+  // No firewall is at fault if another cluster has taken over.
+  expect(new LeaderWatch({ on }, () => ({ ...voters, hasGivenWay: true })).alarms(Infinity)).toEqual([]);
   voters = { ...voters, leaderId: 1 };
   expect(watch.alarms(Date.now() + 60_000)).toEqual([]);
   // A node that is not a member yet.
