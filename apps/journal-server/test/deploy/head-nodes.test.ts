@@ -131,9 +131,14 @@ test('two head nodes and a third machine survive the loss of a head node', async
 test('a learner on the second head node boots nodes, and takes over after the loss of the first', async (context) => {
   skipUnlessScheduled(context, 9);
   await setUp('On one head node');
-  expect(await site.run(...guide('Without a third machine'))).not.toContain(TWO_VOTERS);
+  const [add = '', onFirst = ''] = guide('Without a third machine');
+  expect(await site.run(add)).not.toContain(TWO_VOTERS);
+  await site.runOn(1, onFirst);
   await hasMembers([1], [2]);
   site.kill(2);
+  await commit('20');
+  site.kill(1);
+  await site.runOn(1, 'systemctl start pact-journal');
   await commit('30');
   await site.runOn(2, 'systemctl start pact-journal');
   await hasMembers([1], [2]);
@@ -155,6 +160,13 @@ test('a learner on the second head node boots nodes, and takes over after the lo
     site.kill(1);
     await bootsWith(value);
   }
+
+  await site.runOn(1, ...runbook('A member has another journal'));
+  await hasMembers([2], [1]);
+  await commit('70');
+  await hasMembers([2], [1]);
+  site.kill(2);
+  await bootsWith('70');
 });
 
 test('one member grows to three, and the first one can then lose its disk', async (context) => {
