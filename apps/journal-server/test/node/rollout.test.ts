@@ -21,7 +21,7 @@ beforeEach((context) => {
 beforeAll(async () => {
   cluster = await SecuredCluster.start({
     nodes: 3,
-    computeNodes: ['a1', 'a2', 'b1', 'b2', 'c1', 'c2', 'd1', 'e1', 'f1', 'g1', 'g2', 'o1', 'q1', 'q2'],
+    computeNodes: ['a1', 'a2', 'b1', 'b2', 'c1', 'c2', 'd1', 'e1', 'f1', 'g1', 'g2', 'o1', 'q1', 'q2', 'r1'],
   });
 });
 
@@ -283,3 +283,34 @@ it('pauses for required checks that the node does not have', async () => {
     PATIENCE_MS,
   );
 });
+
+it('gives an observer time to connect if the member that knew it is down, and under a new leader', async () => {
+  const RECONNECT_MS = 20_000;
+  async function msUntilPause(sinceMs: number): Promise<number> {
+    await vi.waitFor(
+      async () => expect(await pact('rollout', 'status')).toMatch(/paused.*o2 is not connected/su),
+      PATIENCE_MS,
+    );
+    return Date.now() - sinceMs;
+  }
+  await pact('node', 'assign', 'r1', 'r', '--create');
+  new Image(cluster, 'r1', [cluster.node(1)]).watch();
+  const set = ['set', 'files', '/etc/motd', '--vcluster', 'r', '--content'];
+  await pact(...set, 'old', '--wait-timeout', '1m');
+  await pact('node', 'assign', 'o2', 'o', '--create');
+  const policy = ['observers=["o2"]', 'required_checks=["observer:motd"]', 'rollout=1'];
+  await pact('policy', 'set', 'r', ...policy.flatMap((each) => ['--set', each]));
+
+  await pact('member', 'transfer', '1');
+  await cluster.node(3).server.stop();
+  const startedMs = Date.now();
+  const [name = ''] = /rollout-\d+/u.exec(await pact(...set, 'new', ...QUICK)) ?? [];
+  expect(await msUntilPause(startedMs)).toBeGreaterThan(0.9 * RECONNECT_MS);
+
+  await cluster.startAlone(3);
+  await vi.waitFor(() => pact('member', 'transfer', '3'), PATIENCE_MS);
+  const transferredMs = Date.now();
+  await pact('member', 'transfer', '2');
+  await pact('rollout', 'resume', name);
+  expect(await msUntilPause(transferredMs)).toBeGreaterThan(0.9 * RECONNECT_MS);
+}, 180_000);
