@@ -3,7 +3,16 @@ import type { JournalState } from '@pact-journal/journal-state';
 import type { DirectorySnapshotStore } from '@pact-journal/wal-storage';
 import { fetchBatches } from './batches.ts';
 import { isBackupError } from './errors.ts';
-import { ARCHIVE, CHUNKS, chunkKey, IDENTITY_KEY, parseChunkKey, WRITERS } from './format/keys.ts';
+import {
+  ARCHIVE,
+  CHUNKS,
+  chunkKey,
+  IDENTITY_KEY,
+  LOG,
+  parseChunkKey,
+  SNAPSHOTS,
+  WRITERS,
+} from './format/keys.ts';
 import type { LogBatch } from './format/log-batch.ts';
 import type { ListedSnapshot, Repository } from './format/repository.ts';
 import { piecesOf, type BackupSnapshotRecord } from './format/snapshot-record.ts';
@@ -52,13 +61,20 @@ export interface VerifyOptions {
 
 /** Number of parallel reads. */
 const PARALLEL_READS = 4;
+const ATTEMPTS_MAX = 3;
 
 /** Rejects if the store cannot be read. Damage is part of the result. */
 export async function verifyBackup(
   repository: Repository,
   options: VerifyOptions = {},
 ): Promise<BackupVerification> {
-  return new Verifier(repository, options).run();
+  for (let attempt = 1; ; attempt += 1) {
+    const verifier = new Verifier(repository, options);
+    const result = await verifier.run();
+    // The leader prunes the backup at any time. Real damage shows in the next attempt too.
+    if (result.findings.length === 0 || attempt === ATTEMPTS_MAX || !(await verifier.hasShrunk()))
+      return result;
+  }
 }
 
 class Verifier {
@@ -69,6 +85,8 @@ class Verifier {
   readonly #inspect: VerifyOptions['inspect'];
   readonly #check = new HistoryCheck();
   readonly #checkedArchiveEnds: number[] = [];
+  /** The objects that a prune can delete, as listed at the start. */
+  #listed: readonly { readonly key: string }[] = [];
   #objects = 0;
   #doneBytes = 0;
   #totalBytes = 0;
@@ -85,6 +103,7 @@ class Verifier {
     const timeline = await this.#attempt(IDENTITY_KEY, () => readTimeline(this.#repository));
     if (timeline === undefined) return this.#report(undefined, undefined);
     const chunks = await listAll(this.#repository.store, CHUNKS);
+    this.#listed = [...timeline.snapshots, ...timeline.batches, ...chunks];
     const archive = this.#replays ? await listArchive(this.#repository.store) : [];
     this.#totalBytes = [...chunks, ...archive, ...timeline.batches].reduce(
       (sum, { sizeBytes }) => sum + sizeBytes,
@@ -97,6 +116,15 @@ class Verifier {
     const replay = await this.#replay(timeline, records);
     if (replay !== undefined) await this.#checkArchive(timeline, archive, replay.state);
     return this.#report(timeline, replay);
+  }
+
+  /** Returns true if an object has been deleted since `run` listed it. */
+  async hasShrunk(): Promise<boolean> {
+    const lists = await Promise.all(
+      [SNAPSHOTS, LOG, CHUNKS].map((prefix) => listAll(this.#repository.store, prefix)),
+    );
+    const present = new Set(lists.flat().map(({ key }) => key));
+    return this.#listed.some(({ key }) => !present.has(key));
   }
 
   /** Checks the parts that were archived in this backup, and those that an operator has copied into it. */

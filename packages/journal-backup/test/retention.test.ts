@@ -4,12 +4,13 @@ import { mkdirSync, mkdtempSync, readdirSync, rmSync, utimesSync } from 'node:fs
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { msToTimestamp } from '@pact-journal/journal-state';
-import { afterAll, expect, test } from 'vitest';
+import { afterAll, expect, test, vi } from 'vitest';
 import { Repository } from '../src/format/repository.ts';
 import { planRestore } from '../src/plan.ts';
 import { prune, type PruneReport } from '../src/retention.ts';
 import { DirectoryStore } from '../src/store/directory-store.ts';
 import { sourceOf } from '../src/store/object-store.ts';
+import { verifyBackup } from '../src/verify.ts';
 
 const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
@@ -103,6 +104,21 @@ test.each([
     expect(report.snapshots).toBe(HOURS.length - made.snapshots().length);
   },
 );
+
+test.each([
+  ['is no damage', []],
+  ['hides no damage', [`chunks/${createHash('sha256').update('of 24').digest('hex')}`]],
+])('a prune during a verification %s', async (_name, lost) => {
+  const made = await aBackup(HOURS);
+  const { repository } = made;
+  vi.spyOn(repository, 'snapshot').mockImplementationOnce(async (...args) => {
+    await pruned(made, NEWEST_MS);
+    await repository.store.remove(lost);
+    return repository.snapshot(...args);
+  });
+  const { findings, snapshots } = await verifyBackup(repository, { replay: false });
+  expect([findings.map(({ key }) => key), snapshots]).toEqual([lost, 8]);
+});
 
 test('unused chunks are kept for a day, even if a clock is ahead', async () => {
   const made = await aBackup([0, 12]);
