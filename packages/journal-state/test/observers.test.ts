@@ -30,6 +30,8 @@ class Cluster extends JournalFixture {
   acceptedLosses: readonly string[] = [];
   busy = new Set<string>();
   ownOutput = '';
+  /** How long this leader has watched the rollout. */
+  watchedMs = 100_000;
   kindOf = (name: string): NodeKind => (name === 'server' ? SERVER : WORKER);
   /** Changes what the leader has seen of a node. */
   sighted: (sighting: Sighting, name: string) => Sighting = (sighting) => sighting;
@@ -91,7 +93,7 @@ class Cluster extends JournalFixture {
     });
     const { command } = decideRollout(rollout, {
       nowMs,
-      watchedSinceMs: nowMs - 100_000,
+      watchedSinceMs: nowMs - this.watchedMs,
       affected: this.nodes,
       kinds: new Map(this.nodes.map((name) => [name, this.kindOf(name)])),
       sightings: new Map(
@@ -171,6 +173,19 @@ describe.each([
     expect(cluster.run()).toMatch(
       /^complete\nn1 passed observer is not checked: o1 is not connected\n.*works from o2/u,
     );
+  });
+
+  test.each([
+    [[], /^complete\n.*o1 is not connected/u],
+    [['observer:job'], /^paused .*o1 is not connected/u],
+  ])('gives an unknown observer 20 seconds to connect, with the required checks %j', (required, expected) => {
+    const cluster = Object.assign(new Cluster(3, plan), { watchedMs: 19_999 });
+    cluster.rules = { ...cluster.rules, required_checks: required };
+    cluster.living.clear();
+    expect(cluster.run()).toMatch(/^running/u);
+    expect(cluster.journal.rollouts.places(cluster.id).size).toBe(0);
+    cluster.watchedMs = 20_000;
+    expect(cluster.run()).toMatch(expected);
   });
 
   test('changes no node while a required observer is missing', () => {
@@ -333,7 +348,9 @@ describe.each([
   });
 
   test('does not begin without an observer', () => {
-    const cluster = clusterWith({ living: new Set() });
+    const cluster = clusterWith({ living: new Set(), watchedMs: 19_999 });
+    expect(cluster.run()).toMatch(/^running/u);
+    cluster.watchedMs = 20_000;
     expect(cluster.run()).toMatch(/^paused .*o1 is not connected/u);
     expect(reachedIn(cluster)).toEqual([]);
   });

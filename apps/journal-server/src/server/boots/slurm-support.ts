@@ -14,15 +14,12 @@ const known = new WeakMap<
   { readonly entryCount: number; readonly nodes: ReadonlySet<string> }
 >();
 
-/** Returns the observers that any policy names. */
-export const observersIn = (journal: JournalState): readonly string[] =>
-  [...journal.vclusters()].flatMap((vcluster) => journal.policy(vcluster).observers ?? []);
-
-/** Returns the observers with Slurm support, which report Slurm's state between rollouts too. */
+/** Returns the observers among them, which report Slurm's state between rollouts too. */
 export function slurmWatchers(journal: JournalState): ReadonlySet<string> {
   const [last, { entryCount }] = [known.get(journal), journal];
   if (last?.entryCount === entryCount) return last.nodes;
-  const nodes = new Set(observersIn(journal).filter((nodeId) => usesSlurm(journal, nodeId)));
+  const observers = [...journal.vclusters()].flatMap((vcluster) => journal.policy(vcluster).observers ?? []);
+  const nodes = new Set(observers.filter((nodeId) => usesSlurm(journal, nodeId)));
   known.set(journal, { entryCount, nodes });
   return nodes;
 }

@@ -11,7 +11,6 @@ import {
 } from '@pact-journal/journal-state/internal/rollouts';
 import { acceptedLossesIn } from '@pact-journal/journal-state/internal/signs';
 import { runWithPauses } from '@pact-journal/journal/internal/member';
-import { observersIn } from '../boots/slurm-support.ts';
 import type { Logger } from '../lifecycle/log.ts';
 import type { FailureOutputs } from '../secrets/failure-outputs.ts';
 import { updateSightings, type SightingsOptions } from './sightings.ts';
@@ -39,8 +38,6 @@ interface Watched
 interface Memory {
   readonly watched: WeakMap<ActiveRollout, Watched>;
   readonly sightings: Map<string, Sighting>;
-  /** Entries before this one are from earlier leaders. */
-  readonly firstSequence: number;
   /** Since when this leader has seen all nodes without a break. */
   sinceMs?: number | undefined;
   /** When the resting catch-ups are due, as a time of performance.now. */
@@ -68,15 +65,6 @@ function hasCommitSince(state: JournalState, sequence: number): boolean {
   return false;
 }
 
-/**
- * Only the member that a node has polled knows it as a follower, and forgets that when it stops. An observer always
- * runs pact-node, so it then gets the time to find another member.
- */
-function withObservers(state: JournalState, { followers }: Watched): Pick<RolloutFacts, 'followers'> {
-  const observers = new Set(observersIn(state));
-  return { followers: { has: (nodeId) => observers.has(nodeId) || followers?.has(nodeId) === true } };
-}
-
 export class RolloutDriver {
   readonly #options: RolloutDriverOptions;
   #memory: Memory | undefined;
@@ -88,8 +76,7 @@ export class RolloutDriver {
   /** Call it when this member becomes the leader. Idempotent. */
   start(): void {
     if (this.#memory !== undefined) return;
-    const firstSequence = this.#options.journal().entryCount;
-    this.#memory = { watched: new WeakMap(), sightings: new Map(), firstSequence };
+    this.#memory = { watched: new WeakMap(), sightings: new Map() };
     void this.#run(this.#memory);
   }
 
@@ -210,19 +197,13 @@ export class RolloutDriver {
   async #advance(
     memory: Memory,
     rollout: ActiveRollout,
-    seen: Omit<RolloutFacts, 'affected' | 'watchedSinceMs'> & { readonly haveAllAnswered: boolean },
+    seen: Omit<RolloutFacts, 'affected' | 'watchedSinceMs'>,
   ): Promise<void> {
-    const mayMissFollowers = !seen.haveAllAnswered || rollout.id < memory.firstSequence;
     let isCurrent = false;
     for (let left = rollout.plan.rolling ? STEPS_PER_ROUND : 1; left > 0; left -= 1) {
       const [known, { rollouts }] = [memory.watched.get(rollout), this.#options.journal()];
       if (known === undefined || memory !== this.#memory || !rollouts.facts.open.includes(rollout)) return;
-      const facts: RolloutFacts = {
-        ...seen,
-        ...known,
-        ...rollouts.facts,
-        ...(mayMissFollowers && withObservers(this.#options.journal(), known)),
-      };
+      const facts: RolloutFacts = { ...seen, ...known, ...rollouts.facts };
       known.verdict = await runWithPauses(decisionSteps(rollout, facts));
       const command = permittedStep(this.#options.journal(), rollout, known.verdict.command, seen.nowMs);
       const completes = command?.type === 'StepRollout' && command.rollout.step === 'complete';

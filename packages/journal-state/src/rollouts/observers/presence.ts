@@ -20,13 +20,16 @@ export function whyAbsent({ facts, rollout }: Census, observer: ComputeNodeId): 
   return sighting.canObserve === true ? undefined : `${observer} needs a newer pact-node`;
 }
 
-/** Returns true if this leader is too new to tell whether the observer is dead. */
+/**
+ * Returns true if this leader has watched too briefly to tell whether the observer is dead. A member forgets its nodes when
+ * it stops, so even an observer that no member knows can be on its way to another one.
+ */
 export const mayReconnect = ({ facts, rollout }: Census, observer: ComputeNodeId): boolean =>
   !facts.sightings.has(observer) &&
   (rollout.survey?.observer === observer &&
   (rollout.survey.phase !== 'wave' || rollout.survey.baseline !== undefined)
     ? unseenMs(facts, observer) < rollout.plan.silent_seconds * 1000
-    : facts.followers?.has(observer) === true && unseenMs(facts, observer) < RECONNECT_MS);
+    : unseenMs(facts, observer) < RECONNECT_MS);
 
 /** Returns why the present survey will get no report, or undefined if it still can. */
 export function whyNoReport(census: Census): string | undefined {
