@@ -152,10 +152,11 @@ describe('a local cluster', () => {
       '--data-dir',
       join(folder, 'greeting'),
     ]);
-    let out = '';
-    child.stdout.setEncoding('utf8').on('data', (text: string) => (out += text));
-    await expect.poll(() => out, { timeout: 60_000 }).toContain('Ctrl-C');
-    expect(out).toContain(`127.0.0.1:${base}`);
+    const chunks: string[] = [];
+    child.stdout.setEncoding('utf8').on('data', (text: string) => chunks.push(text));
+    await expect.poll(() => chunks.join(''), { timeout: 60_000 }).toContain('Ctrl-C');
+    const out = chunks.find((text) => text.includes('The journal is running'));
+    expect(out).toContain(`export PACT_ENDPOINT=127.0.0.1:${base}`);
     for (const command of ['init site', 'apply site', 'dev-node cpu001']) expect(out).toContain(command);
     child.kill('SIGINT');
     expect(await new Promise((resolve) => child.once('close', resolve))).toBe(0);

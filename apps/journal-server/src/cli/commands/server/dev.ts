@@ -142,8 +142,11 @@ async function show(
   context: CliContext,
 ): Promise<void> {
   const greet = (): void => {
-    if (context.globals.json) context.out.json({ ready: true, nodes });
-    else for (const line of greeting(nodes, plan, context.out.colors, demo)) context.out.line(line);
+    const { globals, out } = context;
+    if (globals.json) return out.json({ ready: true, nodes });
+    const lines = greeting(nodes, plan, out.colors, demo).map((line) => `${out.printable(line)}\n`);
+    // With one write, a script that has waited for the title also finds the addresses.
+    out.raw(lines.join(''));
   };
   if (!demo) return greet();
   const { startDemo } = await import('../../../dev/demo/site.ts');
