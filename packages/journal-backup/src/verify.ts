@@ -2,7 +2,7 @@
 import type { JournalState } from '@pact-journal/journal-state';
 import type { DirectorySnapshotStore } from '@pact-journal/wal-storage';
 import { fetchBatches } from './batches.ts';
-import { isBackupError } from './errors.ts';
+import { BackupError, isBackupError } from './errors.ts';
 import {
   ARCHIVE,
   CHUNKS,
@@ -63,18 +63,25 @@ export interface VerifyOptions {
 const PARALLEL_READS = 4;
 const ATTEMPTS_MAX = 3;
 
-/** Rejects if the store cannot be read. Damage is part of the result. */
+/** Rejects if the store cannot be read, or if prunes disturb every attempt. Damage is part of the result. */
 export async function verifyBackup(
   repository: Repository,
   options: VerifyOptions = {},
 ): Promise<BackupVerification> {
-  for (let attempt = 1; ; attempt += 1) {
+  const earlier: BackupFinding[] = [];
+  for (let attempt = 1; attempt <= ATTEMPTS_MAX; attempt += 1) {
     const verifier = new Verifier(repository, options);
     const result = await verifier.run();
-    // The leader prunes the backup at any time. Real damage shows in the next attempt too.
-    if (result.findings.length === 0 || attempt === ATTEMPTS_MAX || !(await verifier.hasShrunk()))
-      return result;
+    if (result.findings.length === 0 || !(await verifier.hasShrunk())) return result;
+    // The leader prunes the backup at any time. Only real damage shows in two attempts.
+    const findings = result.findings.filter(({ key }) => earlier.some((each) => each.key === key));
+    if (attempt === ATTEMPTS_MAX && findings.length > 0) return { ...result, findings };
+    earlier.push(...result.findings);
   }
+  throw new BackupError(
+    'unavailable',
+    `cannot verify ${repository.url}, because objects were deleted during each of ${String(ATTEMPTS_MAX)} attempts: try again while nothing prunes it`,
+  );
 }
 
 class Verifier {

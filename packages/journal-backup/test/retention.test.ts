@@ -120,6 +120,27 @@ test.each([
   expect([findings.map(({ key }) => key), snapshots]).toEqual([lost, 8]);
 });
 
+test.each([
+  ['end it without a verdict', []],
+  ['hide no damage, and add none', [`chunks/${createHash('sha256').update('of 24').digest('hex')}`]],
+])('prunes during all attempts of a verification %s', async (_name, lost) => {
+  const { repository } = await aBackup(HOURS);
+  await repository.store.remove(lost);
+  const verified = new Repository(repository.store);
+  let [keepCount, lastKey] = [HOURS.length, '~'];
+  // Each attempt reads the oldest snapshot first, and a prune deletes it just before that.
+  vi.spyOn(verified, 'snapshot').mockImplementation(async (key, clusterId) => {
+    if (key < lastKey) await prune(repository, { keepCount: (keepCount -= 1), keepAgeMs: 0 }, NEWEST_MS);
+    lastKey = key;
+    return repository.snapshot(key, clusterId);
+  });
+  const outcome = await verifyBackup(verified, { replay: false }).then(
+    ({ findings }) => findings.map(({ key }) => key),
+    String,
+  );
+  expect(outcome).toEqual(lost.length > 0 ? lost : expect.stringContaining('during each of 3 attempts'));
+});
+
 test('unused chunks are kept for a day, even if a clock is ahead', async () => {
   const made = await aBackup([0, 12]);
   expect(await pruned(made, NEWEST_MS + YEARS_MS)).toMatchObject({ snapshots: 0, chunks: 1 });
