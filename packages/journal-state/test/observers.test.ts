@@ -6,7 +6,7 @@ import { nativeSha256 as sha256 } from '../src/node/index.ts';
 import { parseChange } from '../src/parse/change.ts';
 import type { RolloutPlan } from '../src/rollout-types.ts';
 import { decideRollout } from '../src/rollouts/decide.ts';
-import type { NodeKind, Sighting } from '../src/rollouts/facts.ts';
+import type { NodeKind, RolloutFacts, Sighting } from '../src/rollouts/facts.ts';
 import { findingsIn, type ObserverFinding, type ObserverOrder } from '../src/rollouts/observers/findings.ts';
 import { aCommit, anIdentity, aPolicy, JournalFixture, restoreFrom, vcluster } from '../src/testing/index.ts';
 import { timestampToMs } from '../src/timestamp.ts';
@@ -32,6 +32,7 @@ class Cluster extends JournalFixture {
   ownOutput = '';
   /** How long this leader has watched the rollout. */
   watchedMs = 100_000;
+  known: Pick<RolloutFacts, 'followers' | 'memberLostAgoMs'> = {};
   kindOf = (name: string): NodeKind => (name === 'server' ? SERVER : WORKER);
   /** Changes what the leader has seen of a node. */
   sighted: (sighting: Sighting, name: string) => Sighting = (sighting) => sighting;
@@ -92,6 +93,7 @@ class Cluster extends JournalFixture {
       },
     });
     const { command } = decideRollout(rollout, {
+      ...this.known,
       nowMs,
       watchedSinceMs: nowMs - this.watchedMs,
       affected: this.nodes,
@@ -175,17 +177,25 @@ describe.each([
     );
   });
 
-  test.each([
+  describe.each([
     [[], /^complete\n.*o1 is not connected/u],
     [['observer:job'], /^paused .*o1 is not connected/u],
-  ])('gives an unknown observer 20 seconds to connect, with the required checks %j', (required, expected) => {
-    const cluster = Object.assign(new Cluster(3, plan), { watchedMs: 19_999 });
-    cluster.rules = { ...cluster.rules, required_checks: required };
-    cluster.living.clear();
-    expect(cluster.run()).toMatch(/^running/u);
-    expect(cluster.journal.rollouts.places(cluster.id).size).toBe(0);
-    cluster.watchedMs = 20_000;
-    expect(cluster.run()).toMatch(expected);
+  ])('with the required checks %j, an absent observer', (required, expected) => {
+    test.each([
+      ['gets 20 seconds if it has connected before', { followers: new Set(['o1']) }, 20_000],
+      ['gets the time for silence after the loss of a member', { memberLostAgoMs: 89_999 }, 90_000],
+      ['gets no time if no member can have forgotten it', { memberLostAgoMs: 90_000 }, 0],
+    ])('%s', (_name, known, limitMs) => {
+      const cluster = Object.assign(new Cluster(3, plan), { known, watchedMs: limitMs - 1 });
+      cluster.rules = { ...cluster.rules, required_checks: required };
+      cluster.living.clear();
+      if (limitMs > 0) {
+        expect(cluster.run()).toMatch(/^running/u);
+        expect(cluster.journal.rollouts.places(cluster.id).size).toBe(0);
+      }
+      cluster.watchedMs = limitMs;
+      expect(cluster.run()).toMatch(expected);
+    });
   });
 
   test('changes no node while a required observer is missing', () => {
@@ -348,9 +358,9 @@ describe.each([
   });
 
   test('does not begin without an observer', () => {
-    const cluster = clusterWith({ living: new Set(), watchedMs: 19_999 });
+    const cluster = clusterWith({ living: new Set(), known: { memberLostAgoMs: 0 }, watchedMs: 89_999 });
     expect(cluster.run()).toMatch(/^running/u);
-    cluster.watchedMs = 20_000;
+    cluster.watchedMs = 90_000;
     expect(cluster.run()).toMatch(/^paused .*o1 is not connected/u);
     expect(reachedIn(cluster)).toEqual([]);
   });

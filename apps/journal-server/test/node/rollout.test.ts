@@ -284,8 +284,8 @@ it('pauses for required checks that the node does not have', async () => {
   );
 });
 
-it('gives an observer time to connect if the member that knew it is down, and under a new leader', async () => {
-  const RECONNECT_MS = 20_000;
+it('gives an observer time to connect if a member is down or has restarted, and under a new leader', async () => {
+  const SILENT_MS = 15_000;
   async function msUntilPause(sinceMs: number): Promise<number> {
     await vi.waitFor(
       async () => expect(await pact('rollout', 'status')).toMatch(/paused.*o2 is not connected/su),
@@ -304,13 +304,19 @@ it('gives an observer time to connect if the member that knew it is down, and un
   await pact('member', 'transfer', '1');
   await cluster.node(3).server.stop();
   const startedMs = Date.now();
-  const [name = ''] = /rollout-\d+/u.exec(await pact(...set, 'new', ...QUICK)) ?? [];
-  expect(await msUntilPause(startedMs)).toBeGreaterThan(0.9 * RECONNECT_MS);
+  const change = [...set, 'new', '--healthy-for', '0s', '--silent-after', `${SILENT_MS / 1000}s`];
+  await pact(...change);
+  expect(await msUntilPause(startedMs)).toBeGreaterThan(0.9 * SILENT_MS);
+  await pact('rollout', 'abort');
 
+  const restartedMs = Date.now();
   await cluster.startAlone(3);
+  const [name = ''] = /rollout-\d+/u.exec(await pact(...change)) ?? [];
+  expect(await msUntilPause(restartedMs)).toBeGreaterThan(0.9 * SILENT_MS);
+
   await vi.waitFor(() => pact('member', 'transfer', '3'), PATIENCE_MS);
   const transferredMs = Date.now();
   await pact('member', 'transfer', '2');
   await pact('rollout', 'resume', name);
-  expect(await msUntilPause(transferredMs)).toBeGreaterThan(0.9 * RECONNECT_MS);
+  expect(await msUntilPause(transferredMs)).toBeGreaterThan(0.9 * SILENT_MS);
 }, 180_000);

@@ -21,6 +21,7 @@ export interface RolloutDriverOptions extends SightingsOptions, AffectedOptions 
   readonly outputs: Pick<FailureOutputs, 'submit'>;
   /** The time of the journal. Nothing is decided while it is in doubt. */
   readonly clock: { now(): number; readonly isDecided: boolean };
+  readonly hasSilentMembers: () => boolean;
   readonly log: Logger;
 }
 
@@ -38,6 +39,8 @@ interface Watched
 interface Memory {
   readonly watched: WeakMap<ActiveRollout, Watched>;
   readonly sightings: Map<string, Sighting>;
+  /** When a member was last down, as a time of performance.now. */
+  memberLostMs: number;
   /** Since when this leader has seen all nodes without a break. */
   sinceMs?: number | undefined;
   /** When the resting catch-ups are due, as a time of performance.now. */
@@ -76,7 +79,9 @@ export class RolloutDriver {
   /** Call it when this member becomes the leader. Idempotent. */
   start(): void {
     if (this.#memory !== undefined) return;
-    this.#memory = { watched: new WeakMap(), sightings: new Map() };
+    this.#memory = { watched: new WeakMap(), sightings: new Map(), memberLostMs: -Infinity };
+    // The earlier leader may have failed just now.
+    this.#noteLostMember(this.#memory);
     void this.#run(this.#memory);
   }
 
@@ -102,6 +107,11 @@ export class RolloutDriver {
     return latest === Infinity ? 'unknown' : msToTimestamp(latest * 1000);
   }
 
+  /** The members of a new cluster start one after the other, but have no nodes to forget. */
+  #noteLostMember(memory: Memory): void {
+    if (this.#options.journal().entryCount > 0) memory.memberLostMs = performance.now();
+  }
+
   async #run(memory: Memory): Promise<void> {
     const startedMs = performance.now();
     await this.#round(memory).catch((error: unknown) => {
@@ -116,6 +126,7 @@ export class RolloutDriver {
     const { sightings, watched } = memory;
     const { active, catchingUp, returning } = journal().rollouts;
     const [open, startedMs] = [[...catchingUp, ...active], performance.now()];
+    if (this.#options.hasSilentMembers()) this.#noteLostMember(memory);
     // Some node is nearly always broken, so a catch-up that waits only for such nodes must cost little.
     const isResting = returning.length === 0 && open.every((each) => each.isResting);
     if (isResting || !clock.isDecided) memory.sinceMs = undefined;
@@ -141,10 +152,11 @@ export class RolloutDriver {
         watched.get(rollout)?.installsPackages === true ||
         watched.get(rollout)?.canBreakJobs === true,
     );
-    const heard = await updateSightings(sightings, this.#options, () => clock.now(), {
+    const { haveAllAnswered, ...heard } = await updateSightings(sightings, this.#options, () => clock.now(), {
       withBoots,
       only,
     });
+    if (!haveAllAnswered) this.#noteLostMember(memory);
     const state = journal();
     const isInEmergency = (nodeId: string): boolean => state.nodeState(nodeId) === 'Emergency';
     const isGone = (nodeId: string): boolean =>
@@ -199,11 +211,12 @@ export class RolloutDriver {
     rollout: ActiveRollout,
     seen: Omit<RolloutFacts, 'affected' | 'watchedSinceMs'>,
   ): Promise<void> {
+    const memberLostAgoMs = performance.now() - memory.memberLostMs;
     let isCurrent = false;
     for (let left = rollout.plan.rolling ? STEPS_PER_ROUND : 1; left > 0; left -= 1) {
       const [known, { rollouts }] = [memory.watched.get(rollout), this.#options.journal()];
       if (known === undefined || memory !== this.#memory || !rollouts.facts.open.includes(rollout)) return;
-      const facts: RolloutFacts = { ...seen, ...known, ...rollouts.facts };
+      const facts: RolloutFacts = { ...seen, ...known, ...rollouts.facts, memberLostAgoMs };
       known.verdict = await runWithPauses(decisionSteps(rollout, facts));
       const command = permittedStep(this.#options.journal(), rollout, known.verdict.command, seen.nowMs);
       const completes = command?.type === 'StepRollout' && command.rollout.step === 'complete';

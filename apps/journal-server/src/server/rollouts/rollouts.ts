@@ -21,7 +21,15 @@ export function rollouts(
   slurm: SlurmReports,
 ): Feature & { readonly driver: RolloutDriver } {
   const observations = new Observations(member, nodes.view);
-  const driver = new RolloutDriver({ ...member, ...nodes, fleet, observations, outputs, hardwareFacts });
+  const driver = new RolloutDriver({
+    ...member,
+    ...nodes,
+    fleet,
+    observations,
+    outputs,
+    hardwareFacts,
+    hasSilentMembers: () => member.group.silentMembers().length > 0,
+  });
   const undos = new UndoWatch({ ...member, ...nodes, fleet });
   return {
     driver,

@@ -46,13 +46,17 @@ export function ownFollowers(
   return { groups: [...groups.values()], subscribers, observations: { texts: observations.list() } };
 }
 
+interface Heard extends Required<Pick<RolloutFacts, 'observations' | 'subscribers'>> {
+  readonly haveAllAnswered: boolean;
+}
+
 /** Adds the present contacts of all members to `known`, and returns their other facts. A member that does not answer adds none. */
 export async function updateSightings(
   known: Map<string, Sighting>,
   options: SightingsOptions,
   nowMs: () => number,
   request: journal.ListFollowersRequest,
-): Promise<Required<Pick<RolloutFacts, 'observations' | 'subscribers'>>> {
+): Promise<Heard> {
   const { listFollowers } = journal.RolloutServiceDefinition;
   const answers = await Promise.all(otherMembers(options).map((ask) => ask(listFollowers, request)));
   answers.push(ownFollowers(options, request));
@@ -86,6 +90,7 @@ export async function updateSightings(
   );
   const reports = answers.flatMap((answer) => answer?.observations?.texts ?? []);
   return {
+    haveAllAnswered: !answers.includes(undefined),
     subscribers,
     observations: new Map(reports.map((json) => JSON.parse(json) as [number, ObserverFinding[]])),
   };

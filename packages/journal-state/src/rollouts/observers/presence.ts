@@ -20,16 +20,17 @@ export function whyAbsent({ facts, rollout }: Census, observer: ComputeNodeId): 
   return sighting.canObserve === true ? undefined : `${observer} needs a newer pact-node`;
 }
 
-/**
- * Returns true if this leader has watched too briefly to tell whether the observer is dead. A member forgets its nodes when
- * it stops, so even an observer that no member knows can be on its way to another one.
- */
-export const mayReconnect = ({ facts, rollout }: Census, observer: ComputeNodeId): boolean =>
-  !facts.sightings.has(observer) &&
-  (rollout.survey?.observer === observer &&
-  (rollout.survey.phase !== 'wave' || rollout.survey.baseline !== undefined)
-    ? unseenMs(facts, observer) < rollout.plan.silent_seconds * 1000
-    : unseenMs(facts, observer) < RECONNECT_MS);
+/** Returns true if this leader has watched too briefly to tell whether the observer is dead. */
+export function mayReconnect({ facts, rollout }: Census, observer: ComputeNodeId): boolean {
+  if (facts.sightings.has(observer)) return false;
+  const [{ plan, survey }, waitedMs] = [rollout, unseenMs(facts, observer)];
+  const silentMs = plan.silent_seconds * 1000;
+  const isAtWork =
+    survey?.observer === observer && (survey.phase !== 'wave' || survey.baseline !== undefined);
+  // Only the lost member may have known the observer, which needs most of a minute to notice a power cut there.
+  if (isAtWork || (facts.memberLostAgoMs ?? Infinity) < silentMs) return waitedMs < silentMs;
+  return facts.followers?.has(observer) === true && waitedMs < RECONNECT_MS;
+}
 
 /** Returns why the present survey will get no report, or undefined if it still can. */
 export function whyNoReport(census: Census): string | undefined {
