@@ -133,6 +133,11 @@ function noLeader({ members, alarms, node_id }: ClusterReport): CliError {
   if (alarms.some(({ code }) => WAITING.has(code)))
     return new CliError('unreachable', 'there is no leader: the alarms show what the members wait for');
   const voters = members.filter(({ role }) => role !== 'learner');
+  if (voters.length === 0)
+    return new CliError(
+      'unreachable',
+      `member ${String(node_id)} has not joined a cluster: see its alarms and its log`,
+    );
   const silent = voters.filter(({ reachable }) => !reachable).map(({ id }) => `member ${String(id)}`);
   const needed = Math.floor(voters.length / 2) + 1;
   const answering = voters.length - silent.length;
