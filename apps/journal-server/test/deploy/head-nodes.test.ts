@@ -2,7 +2,7 @@
  * Runs the guides for one and for two head nodes as printed, including the loss of a machine. Each test has its own
  * turn, so that a run of CI starts at most one of these sites.
  */
-import { readFileSync, rmSync } from 'node:fs';
+import { readFileSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { skipUnlessScheduled } from '../../../../tests/support/scheduled.ts';
@@ -131,7 +131,7 @@ test('two head nodes and a third machine survive the loss of a head node', async
 test('a learner on the second head node boots nodes, and takes over after the loss of the first', async (context) => {
   skipUnlessScheduled(context, 9);
   await setUp('On one head node');
-  const [add = '', onFirst = ''] = guide('Without a third machine');
+  const [add = '', onFirst = '', onSecond = ''] = guide('Without a third machine');
   expect(await site.run(add)).not.toContain(TWO_VOTERS);
   await site.runOn(1, onFirst);
   await hasMembers([1], [2]);
@@ -163,10 +163,32 @@ test('a learner on the second head node boots nodes, and takes over after the lo
 
   await site.runOn(1, ...runbook('A member has another journal'));
   await hasMembers([2], [1]);
+
+  // Until it has its `join` again, only the running learner keeps it from starting a second cluster without its data.
+  const [data, aside] = [site.path(2, 'var/lib/pact/journal'), site.path(2, 'aside')];
+  site.kill(2);
+  renameSync(data, aside);
+  const started = site.runOn(2, 'systemctl start pact-journal').catch(() => undefined);
+  await expect
+    .poll(() => site.runOn(2, 'pact-journal status 2>&1 || true'), WAIT)
+    .toContain('member 2 has not joined a cluster');
+  site.kill(2);
+  await started;
+  rmSync(data, { recursive: true, maxRetries: 5 });
+  renameSync(aside, data);
+
+  await site.runOn(2, onSecond);
+  expect(readFileSync(site.path(2, 'etc/pact/journal.toml'), 'utf8')).toMatch(/^join = /mu);
   await commit('70');
   await hasMembers([2], [1]);
   site.kill(2);
   await bootsWith('70');
+
+  // The first head node still has the directory with its earlier journal.
+  await site.runOn(1, ...runbook('Most members are lost'));
+  await hasMembers([1]);
+  await bootsWith('70');
+  await commit('80');
 });
 
 test('one member grows to three, and the first one can then lose its disk', async (context) => {
