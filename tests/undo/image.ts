@@ -62,9 +62,12 @@ const DISABLED = {
   'chore.timer': '[Timer]\nOnActiveSec=1d\n[Install]\nWantedBy=timers.target\n',
 };
 
-/** What an administrator has done since the boot. An undo must return to this state, not to the image's. apt would start logind. */
+/**
+ * What an administrator has done since the boot. An undo must return to this state, not to the image's. apt would start logind,
+ * which starts dbus without waiting for it.
+ */
 export const MANUAL_STEPS =
-  'systemctl start manual started systemd-logind && systemctl stop stopped && sysctl -q net.ipv4.conf.lo.arp_ignore=3';
+  'systemctl start manual started dbus systemd-logind && systemctl stop stopped && sysctl -q net.ipv4.conf.lo.arp_ignore=3';
 
 const FILES = {
   '/opt/daemon': DAEMON,

@@ -106,7 +106,7 @@ export class UpgradeRoom {
     await member.command(['node', 'register', node.name, `--mac=${node.mac}`]);
     await node.follow(member.address, readFileSync(ADMIN.PACT_CA, 'utf8'));
     await trial.checkApplied([]);
-    await node.run('systemctl start systemd-logind');
+    await node.run('systemctl start dbus systemd-logind');
     const first = await recordOf(node);
 
     const hasNewerFiles =
