@@ -132,6 +132,8 @@ describe.each(MANAGERS)('%s', { timeout: 480_000 }, (manager) => {
         const output = await pact('updates', 'adopt', '--vcluster', name(), '--now', '--accept-loss=package');
         await ends('apply', 0);
         expect(packagesIn(image().root), listing).toEqual(expected);
+        // Some managers hold back every package of a seed, and that leaves nothing to revert.
+        if (output.includes('nothing new to adopt')) return expect(expected).toEqual(before);
 
         const named = Array.from(output.matchAll(/^ {2}(\w+).*cannot be reverted/gmu), ([, each]) => each);
         if (canRepack) expect(named).toEqual([]);
