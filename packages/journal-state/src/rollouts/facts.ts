@@ -98,7 +98,7 @@ export interface RolloutFacts {
   readonly isInEmergency: (nodeId: ComputeNodeId) => boolean;
   /** The nodes that have ever waited for changes at a running member. Any other node might never ask for its turn. */
   readonly followers?: Pick<ReadonlySet<ComputeNodeId>, 'has'>;
-  /** The time since a member was last down, or the leader changed. A member that stops forgets its `followers`. */
+  /** The time since a member was last down, or the leader changed. A member that stops forgets its `followers`. @internal */
   readonly memberLostAgoMs?: number;
   /** Returns true for a removed or decommissioned node. */
   readonly isGone?: (nodeId: ComputeNodeId) => boolean;
