@@ -305,13 +305,14 @@ it('gives an observer time to connect if a member is down or has restarted, and 
   await cluster.node(3).server.stop();
   const startedMs = Date.now();
   const change = [...set, 'new', '--healthy-for', '0s', '--silent-after', `${SILENT_MS / 1000}s`];
-  await pact(...change);
+  const start = async (): Promise<string> => /rollout-\d+/u.exec(await pact(...change))?.[0] ?? '';
+  const first = await start();
   expect(await msUntilPause(startedMs)).toBeGreaterThan(0.9 * SILENT_MS);
-  await pact('rollout', 'abort');
+  await pact('rollout', 'abort', first);
 
   const restartedMs = Date.now();
   await cluster.startAlone(3);
-  const [name = ''] = /rollout-\d+/u.exec(await pact(...change)) ?? [];
+  const name = await start();
   expect(await msUntilPause(restartedMs)).toBeGreaterThan(0.9 * SILENT_MS);
 
   await vi.waitFor(() => pact('member', 'transfer', '3'), PATIENCE_MS);
