@@ -2,9 +2,9 @@
 import { builtRelease } from './built-release.ts';
 
 /** Replace it with the tag of each new release. */
-export const NEWEST_RELEASE = '61b9eb8f';
+export const NEWEST_RELEASE = '2c8e2907';
 /** The last release with a lower feature level than the newest one. A long suite upgrades from it. */
-export const LOWER_LEVEL_RELEASE = 'f825089b';
+export const LOWER_LEVEL_RELEASE = '61b9eb8f';
 
 export function setup(): void {
   process.env['PACT_RELEASE_DIRECTORY'] = builtRelease(process.env['PACT_RELEASE'] ?? NEWEST_RELEASE);
