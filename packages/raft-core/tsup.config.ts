@@ -7,5 +7,6 @@ export default defineConfig(
     core: 'src/core/index.ts',
     testing: 'src/testing/index.ts',
     'internal-health': 'src/internal/health.ts',
+    'internal-members': 'src/internal/members.ts',
   }),
 );

@@ -67,7 +67,7 @@ export function isTemporary(error: unknown): boolean {
 export function anotherHistory(url: string, upTo: number): BackupError {
   return new BackupError(
     'foreignCluster',
-    `${url} contains another history of this cluster (up to entry ${String(upTo)}): use another URL for this one`,
+    `${url} contains another history of this cluster (up to entry ${String(upTo)}): use another URL for this one. If this journal is new because data was lost, restore that backup instead`,
   );
 }
 

@@ -102,6 +102,7 @@ const GROUPS: Readonly<Record<string, readonly Row[]>> = {
     ['backup', 'create, list, verify and prune backups'],
     ['loki', 'send entries to Loki again', () => import('./commands/cluster/loki.ts')],
     ['restore', 'restore a backup'],
+    ['start-over', 'begin an empty journal after a loss of data'],
     ['import', 'take over the data of the Rust journal'],
     ['verify', 'check a journal, a data directory or a backup', () => import('./commands/cluster/verify.ts')],
     ['wal', 'inspect, check and repair a data directory'],

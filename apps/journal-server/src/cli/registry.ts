@@ -10,6 +10,7 @@ export const SERVER_COMMANDS: ServerCommands = {
   doctor: () => import('./commands/cluster/doctor.ts'),
   backup: () => import('./commands/cluster/backup.ts'),
   restore: () => import('./commands/cluster/restore.ts'),
+  'start-over': () => import('./commands/cluster/start-over.ts'),
   import: () => import('./commands/cluster/import.ts'),
   wal: () => import('./commands/cluster/wal.ts'),
   verify: () => import('./verification/stored.ts'),

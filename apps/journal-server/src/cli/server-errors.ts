@@ -18,6 +18,7 @@ const meaning: Readonly<Record<ServerErrorCode, CliErrorCode>> = {
   cannotListen: 'failed',
   refused: 'refused',
   misconfigured: 'usage',
+  notReady: 'unreachable',
   damaged: 'damaged',
   fatal: 'failed',
 };

@@ -199,6 +199,7 @@ export class RunningServer {
       self: selfMember(config, version),
       founders: founders(config, version)?.members ?? [],
       joins: config.cluster.join.length > 0,
+      founding: group.founding,
     });
     watchRaft(group.node, member.metrics, log, failed);
     this.#watchMembership(member.membership, features);

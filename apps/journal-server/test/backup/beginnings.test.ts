@@ -12,7 +12,7 @@ import { Alarms } from '../../src/server/alarms/alarms.ts';
 import { JournalMachine } from '@pact-journal/journal/internal/member';
 import { BackupExport } from '../../src/server/data-protection/backup-export.ts';
 import { failureLine, runHere } from '../cli/run-cli.ts';
-import { usePlaces, verified, WAIT, withCluster } from './exporting-cluster.ts';
+import { startedOver, usePlaces, verified, WAIT, withCluster } from './exporting-cluster.ts';
 
 const places = usePlaces();
 const { directory } = places;
@@ -20,7 +20,7 @@ const { directory } = places;
 test('the first restore point is the first snapshot, and each later entry is one too', async () => {
   const url = places.s3.url('late');
   places.s3.fault = () => ({ kind: 'refuse', status: 503, code: 'ServiceUnavailable' });
-  await withCluster(1, url, [], async ({ commit, exported }) => {
+  await withCluster(1, url, ['--data-dir', await startedOver(directory)], async ({ commit, exported }) => {
     await commit(5);
     places.s3.fault = () => undefined;
     await exported();

@@ -2,7 +2,7 @@
 import { mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
-import { usePlaces, verified, WAIT } from './exporting-cluster.ts';
+import { startedOver, usePlaces, verified, WAIT } from './exporting-cluster.ts';
 import { LocalCluster } from './local-cluster.ts';
 
 const places = usePlaces();
@@ -22,7 +22,7 @@ test('the last export repeats failed requests, and includes the first snapshot',
   let refusals = Infinity;
   places.s3.fault = () =>
     refusals-- > 0 ? { kind: 'refuse', status: 503, code: 'ServiceUnavailable' } : undefined;
-  const cluster = await LocalCluster.start(1, url);
+  const cluster = await LocalCluster.start(1, url, { 'data-dir': await startedOver(places.directory) });
   await cluster.commit(20);
   refusals = 4;
   await cluster.stop();

@@ -14,7 +14,7 @@ import {
 import { failureLine, runHere } from '../cli/run-cli.ts';
 import { S3_ENVIRONMENT, S3Server, type Fault } from '../support/s3-server.ts';
 import { TestCluster } from '../support/test-cluster.ts';
-import { usePlaces, verified, WAIT, withCluster } from './exporting-cluster.ts';
+import { startedOver, usePlaces, verified, WAIT, withCluster } from './exporting-cluster.ts';
 
 const places = usePlaces();
 const { directory } = places;
@@ -237,7 +237,10 @@ test('a cluster does not write into the backup of another cluster, or of itself 
     await commit(10);
     await exported();
   });
-  for (const flags of [['--cluster-id', 'other'], []]) {
+  for (const flags of [
+    ['--cluster-id', 'other'],
+    ['--data-dir', await startedOver(directory)],
+  ]) {
     await withCluster(1, place, flags, async ({ journal, commit }) => {
       await commit(1);
       await vi.waitFor(async () => {

@@ -11,6 +11,7 @@ import {
   verifyBackup,
   type BackupVerification,
 } from '@pact-journal/journal-backup/internal/backup';
+import { runHere } from '../cli/run-cli.ts';
 import { S3_ENVIRONMENT, S3Server } from '../support/s3-server.ts';
 import { killAllNodes, TestCluster } from '../support/test-cluster.ts';
 
@@ -97,4 +98,11 @@ export async function verified(url: string): Promise<BackupVerification> {
   const result = await verifyBackup(new Repository(store));
   store.close();
   return result;
+}
+
+/** Returns a new data directory in which a member begins a journal without looking at its store. */
+export async function startedOver(parent: string): Promise<string> {
+  const dataDir = mkdtempSync(join(parent, 'data-'));
+  expect(await runHere(['start-over', '--data-dir', dataDir])).toMatchObject({ code: 0 });
+  return dataDir;
 }

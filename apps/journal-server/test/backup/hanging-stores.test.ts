@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { afterEach, expect, test, vi } from 'vitest';
 import { listAll, openStore } from '@pact-journal/journal-backup/internal/backup';
 import { runHere } from '../cli/run-cli.ts';
-import { usePlaces, verified, WAIT } from './exporting-cluster.ts';
+import { startedOver, usePlaces, verified, WAIT } from './exporting-cluster.ts';
 import { LocalCluster } from './local-cluster.ts';
 
 const places = usePlaces();
@@ -63,6 +63,7 @@ test('helpers that cannot be killed do not pile up', async () => {
 test('a leader with an unknown lag raises an alarm after a minute, and can stop', async () => {
   places.s3.fault = () => ({ kind: 'hang' });
   const cluster = await LocalCluster.start(1, places.s3.url('silent', '&timeout=3600'), {
+    'data-dir': await startedOver(places.directory),
     'drain-timeout': '0s',
   });
   await cluster.commit(1);

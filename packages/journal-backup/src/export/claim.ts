@@ -9,16 +9,15 @@ import { createHash } from 'node:crypto';
 import type { ExportCursor, JournalState } from '@pact-journal/journal-state';
 import { BackupError } from '../errors.ts';
 import { IDENTITY_KEY } from '../format/keys.ts';
-import type { BackupIdentity, Repository } from '../format/repository.ts';
+import type { BackupIdentity } from '../format/repository.ts';
+import { compareHistory, type HistorySources } from './own-history.ts';
 
 const CURSOR = 'backup';
 /** This many pairs fit into the detail of a cursor. */
 const ADDRESSES_MAX = 30;
 
-export interface ClaimOptions {
-  readonly repository: Repository;
-  readonly clusterId: string;
-  readonly journal: () => Pick<JournalState, 'cursor' | 'entryCount'>;
+export interface ClaimOptions extends HistorySources {
+  readonly journal: () => Pick<JournalState, 'cursor' | 'entry' | 'entryCount' | 'headHash'>;
   /** Commits the cursor. Rejects if this member is not the leader. */
   readonly moveCursor: (cursor: ExportCursor) => Promise<unknown>;
 }
@@ -35,14 +34,37 @@ export class BackupClaim {
     this.#prefix = `${shortHash(options.repository.url)}=`;
   }
 
+  /** Like `confirm`, but also compares the histories. Call it before the first write of each task. */
+  async verify(): Promise<BackupIdentity> {
+    if (this.#expected() === undefined) return this.take();
+    const identity = await this.confirm();
+    // A member without a quorum can be behind the backup that its cluster remembers.
+    await compareHistory(this.#options);
+    return identity;
+  }
+
+  /**
+   * Returns the backup in the store, even if the cluster remembers another one, or starts a backup. Rejects with
+   * `foreignCluster`, and writes nothing, if the store contains another history.
+   */
+  async take(): Promise<BackupIdentity> {
+    const { repository, clusterId } = this.#options;
+    await repository.ownIdentity(clusterId);
+    if (await compareHistory(this.#options)) return repository.claim(clusterId, new Date().toISOString());
+    throw new BackupError(
+      'unavailable',
+      `${repository.url} has entries that this member lacks, and no quorum confirms that they belong to this journal: try again when there is a leader`,
+    );
+  }
+
   /**
    * Checks that the store contains the backup of this cluster. Call it before every write. Starts a backup only at an
    * address that is new to the cluster. Rejects with `replaced` or `foreignCluster`.
    */
   async confirm(): Promise<BackupIdentity> {
     const { repository, clusterId } = this.#options;
-    if (this.#expected() === undefined) return repository.claim(clusterId, new Date().toISOString());
     const found = await repository.ownIdentity(clusterId);
+    if (this.#expected() === undefined) return found ?? this.take();
     if (found === undefined) {
       throw new BackupError(
         'replaced',

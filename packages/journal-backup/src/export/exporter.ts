@@ -9,15 +9,16 @@
 import type { Entry, StoredSnapshot } from '@pact-journal/raft-core';
 import { backoffMs } from '@pact-journal/utilities/internal/timing';
 import { anotherHistory, BackupError, isBackupError } from '../errors.ts';
-import { logKey } from '../format/keys.ts';
+import { logKey, writerKey } from '../format/keys.ts';
 import { BATCH_RAW_SIZE_BYTES, encodeBatch, type LogBatch } from '../format/log-batch.ts';
 import type { Repository } from '../format/repository.ts';
 import type { BackupSnapshotRecord } from '../format/snapshot-record.ts';
 import type { Retention } from '../retention.ts';
 import type { BackupClaim } from './claim.ts';
-import { appliedEntry, contradicts, couldHaveClock, type CommittedLog } from './committed-log.ts';
+import { contradicts, type CommittedLog } from './committed-log.ts';
 import { Flushes } from './flushes.ts';
 import { findLoss } from './losses.ts';
+import { couldHaveState } from './own-history.ts';
 import { Pruner, type PruneObserver } from './pruner.ts';
 import type { SnapshotUploader } from './snapshot-upload.ts';
 
@@ -34,6 +35,8 @@ export interface ExporterOptions {
   readonly snapshotIntervalMs: number;
   readonly retention: Retention;
   readonly observer: ExportObserver;
+  /** Resolves with true if a quorum confirms, after the call, that this member leads in this term. */
+  readonly leadsIn: (term: number) => Promise<boolean>;
   /** Returns the reason why this member must not export, or undefined. */
   readonly refusal: () => string | undefined;
 }
@@ -82,6 +85,8 @@ export class Exporter {
   #snapshotDueMs = 0;
   #shippedIndex = 0;
   #searching = false;
+  /** A later writer that appears after this one is a running copy of the cluster, which an operator must look at. */
+  #hasAnnounced = false;
   /** True until this session has read the log after the restore point. */
   #logIsUnread = true;
 
@@ -136,9 +141,11 @@ export class Exporter {
 
   async #session(): Promise<void> {
     const { repository, claim, nodeId, observer } = this.#options;
-    const identity = await claim.confirm();
+    const identity = await claim.verify();
+    if (!this.#hasAnnounced) await this.#removeStrayWriters();
     this.#signal.throwIfAborted();
     await repository.announceWriter(this.#term, nodeId, new Date().toISOString());
+    this.#hasAnnounced = true;
     const cursor = await this.#resume();
     this.#signal.throwIfAborted();
     claim.accept(identity);
@@ -148,6 +155,19 @@ export class Exporter {
     this.#logIsUnread = true;
     void this.#repairLoss();
     await this.#follow(cursor);
+  }
+
+  /**
+   * Deletes announcements of later terms that this cluster has never had. Earlier releases let a second journal with the
+   * same name announce itself, which would stop this export until its term is as high.
+   */
+  async #removeStrayWriters(): Promise<void> {
+    const { repository, claim, leadsIn } = this.#options;
+    const later = (await repository.writerTerms()).filter((term) => term > this.#term);
+    if (later.length === 0 || !(await leadsIn(this.#term))) return;
+    // A restored copy of this cluster can have begun to export meanwhile.
+    await claim.verify();
+    await repository.store.remove(later.map(writerKey));
   }
 
   /** Exports new entries until the export stops or fails. */
@@ -309,15 +329,9 @@ export class Exporter {
   }
 
   /** Does the same check for a snapshot, with its digest. */
-  #requireSameState({ index, term, clock, digest }: BackupSnapshotRecord): void {
-    const { log } = this.#options;
-    const ours = appliedEntry(log, index);
-    const known = log.checkpoint(index);
-    const differs =
-      (ours !== undefined && ours.term !== term) ||
-      !couldHaveClock(log, index, clock) ||
-      (known?.index === index && known.digest !== digest);
-    if (index > log.appliedIndex() || differs) throw anotherHistory(this.#options.repository.url, index);
+  #requireSameState(record: BackupSnapshotRecord): void {
+    const { log, repository } = this.#options;
+    if (!couldHaveState(log, record)) throw anotherHistory(repository.url, record.index);
   }
 
   async #ship(cursor: Cursor): Promise<Cursor> {

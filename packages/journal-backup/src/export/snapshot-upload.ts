@@ -51,7 +51,7 @@ export class SnapshotUploader {
 
   async #upload(stored: StoredSnapshot, signal: AbortSignal): Promise<SnapshotUpload> {
     const { repository, claim, sources, onRepair } = this.#options;
-    await claim.confirm();
+    await claim.verify();
     const record = await this.#recordOf(stored);
     const pieces = piecesOf(record);
     const sizeBytes = sum(pieces);

@@ -119,10 +119,13 @@ export class Repository {
     }
   }
 
+  async writerTerms(): Promise<readonly number[]> {
+    return (await listAll(this.store, WRITERS)).flatMap(({ key }) => parseWriterKey(key) ?? []);
+  }
+
   /** Returns the highest announced term, or 0. */
   async latestWriter(): Promise<number> {
-    const terms = (await listAll(this.store, WRITERS)).map(({ key }) => parseWriterKey(key) ?? 0);
-    return Math.max(0, ...terms);
+    return Math.max(0, ...(await this.writerTerms()));
   }
 
   /** Announces a writer, and earlier writers then stop. Rejects with `fenced` if a later one exists. */

@@ -9,10 +9,12 @@ export { appliedEntry, timeOfCommandFrom, type CommittedLog } from '../export/co
 export { Exporter, type ExportObserver, type ExportPart } from '../export/exporter.ts';
 export { LagClock } from '../export/lag.ts';
 export { findLoss } from '../export/losses.ts';
+export { holdsJournal } from '../export/own-history.ts';
 export { SnapshotUploader, type SnapshotUpload } from '../export/snapshot-upload.ts';
 export { chunkKey, FOLDERS, IDENTITY_KEY } from '../format/keys.ts';
 export { Repository, type BackupIdentity } from '../format/repository.ts';
 export { piecesOf, type BackupSnapshotRecord } from '../format/snapshot-record.ts';
+export { membersOfBackup, membersOfDirectory } from '../former-members.ts';
 export { archivedOperations, archiveSegment, listArchive } from '../history/archive.ts';
 export { recordedArchive, verifyArchiveEnds } from '../history/archive-ends.ts';
 export { CHAIN_START, segmentOf, type ChainEnd } from '../history/chains.ts';

@@ -1,7 +1,5 @@
 /** Reads the exported log, and fills its holes from the log of this member. */
 import { fetchAhead } from '../batches.ts';
-import { anotherHistory } from '../errors.ts';
-import { contradicts } from '../export/committed-log.ts';
 import { logKey } from '../format/keys.ts';
 import { BATCH_RAW_SIZE_BYTES, encodeBatch, type SealedHeader } from '../format/log-batch.ts';
 import type { ListedBatch } from '../format/repository.ts';
@@ -16,20 +14,6 @@ interface Hole {
   readonly before: SealedHeader | undefined;
   readonly next: SealedHeader;
   readonly damaged: readonly ListedBatch[];
-}
-
-/** Rejects with `foreignCluster` if the newest entry that both logs have is not the same. */
-export async function requireSameLog(
-  { repository, clusterId, log }: ScrubPass,
-  { batches }: Timeline,
-): Promise<void> {
-  for (const { key, firstIndex } of batches.toReversed()) {
-    if (firstIndex > log.appliedIndex()) continue;
-    const batch = await unlessDamaged(repository.batch(key, clusterId));
-    if (batch === undefined) continue;
-    if (contradicts(log, batch.entries)) throw anotherHistory(repository.url, batch.lastIndex);
-    return;
-  }
 }
 
 /** Checks the log after the restore point at `index`. */
@@ -56,16 +40,22 @@ export async function scrubLog(pass: ScrubPass, timeline: Timeline, index: numbe
   for (const { key, firstIndex } of damaged) {
     if (await isReadable(pass, key)) continue;
     if (firstIndex <= log.appliedIndex()) await repair(pass, key, () => repository.store.remove([key]));
-    else pass.onLoss({ message: `${key}: is damaged`, index: firstIndex });
+    else {
+      const persists = async (): Promise<boolean> =>
+        (await repository.has(key)) && !(await isReadable(pass, key));
+      pass.onLoss({ message: `${key}: is damaged`, index: firstIndex, persists });
+    }
   }
 }
 
-function checkLink({ onLoss }: ScrubPass, batch: SealedHeader, before: SealedHeader | undefined): void {
+function checkLink(pass: ScrubPass, batch: SealedHeader, before: SealedHeader | undefined): void {
   try {
     checkSuccession(logKey(batch.firstIndex), batch, before);
   } catch (error) {
     if (!isDamage(error)) throw error;
-    onLoss({ message: error.message, index: batch.firstIndex - 1 });
+    const persists = async (): Promise<boolean> =>
+      (await isUnchanged(pass, batch)) && (before === undefined || (await isUnchanged(pass, before)));
+    pass.onLoss({ message: error.message, index: batch.firstIndex - 1, persists });
   }
 }
 
@@ -74,16 +64,24 @@ async function isReadable({ repository, clusterId }: ScrubPass, key: string): Pr
   return (await unlessDamaged(repository.batchHeader(key, clusterId))) !== undefined;
 }
 
+async function isUnchanged({ repository, clusterId }: ScrubPass, batch: SealedHeader): Promise<boolean> {
+  const now = await unlessDamaged(repository.batchHeader(logKey(batch.firstIndex), clusterId));
+  return now?.sha256 === batch.sha256;
+}
+
 async function mend(pass: ScrubPass, hole: Hole): Promise<void> {
   const { repository, log } = pass;
   const [key, lastIndex] = [logKey(hole.firstIndex), hole.next.firstIndex - 1];
-  const [oldest] = await repository.snapshots();
-  const isPruned = oldest === undefined || oldest.index >= lastIndex;
-  if (isPruned || (await isReadable(pass, key))) return;
+  const persists = async (): Promise<boolean> => {
+    const [oldest] = await repository.snapshots();
+    const isPruned = oldest === undefined || oldest.index >= lastIndex;
+    return !isPruned && !(await isReadable(pass, key));
+  };
+  if (!(await persists())) return;
   if (log.firstIndex() <= hole.firstIndex && lastIndex <= log.appliedIndex())
     return repair(pass, key, () => fill(pass, hole));
   const message = `${key}: the log entries ${String(hole.firstIndex)} to ${String(lastIndex)} are missing or damaged`;
-  pass.onLoss({ message, index: lastIndex });
+  pass.onLoss({ message, index: lastIndex, persists });
 }
 
 async function fill(pass: ScrubPass, hole: Hole): Promise<void> {

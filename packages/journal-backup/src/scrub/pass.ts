@@ -9,6 +9,8 @@ export interface BackupLoss {
   readonly message: string;
   /** A new restore point avoids the damage if it has at least this log index. */
   readonly index: number;
+  /** Reads only the affected objects again. Resolves with false if they have changed, or are no longer needed. */
+  readonly persists: () => Promise<boolean>;
 }
 
 export interface ScrubPass {

@@ -3,7 +3,7 @@
  * can afford it. Exports, retention and other scrubs may run at the same time. It never deletes an intact object.
  */
 import type { ArchivedRange } from '@pact-journal/journal-state';
-import { chunkKey, parseChunkKey, parseWriterKey, WRITERS } from '../format/keys.ts';
+import { ARCHIVE, chunkKey, parseChunkKey, parseWriterKey, WRITERS } from '../format/keys.ts';
 import type { ListedSnapshot } from '../format/repository.ts';
 import { piecesOf } from '../format/snapshot-record.ts';
 import { verifyArchiveEnds } from '../history/archive-ends.ts';
@@ -12,7 +12,7 @@ import { CHAIN_START } from '../history/chains.ts';
 import { listAll } from '../store/object-store.ts';
 import { readTimeline } from '../timeline.ts';
 import { isChunkIntact, isDamage, putChunk, unlessDamaged } from './chunks.ts';
-import { requireSameLog, scrubLog } from './log.ts';
+import { scrubLog } from './log.ts';
 import { repair, type ScrubPass } from './pass.ts';
 
 /** `recent` reads the newest restore points, the log after them, and the end of the archive. */
@@ -27,17 +27,21 @@ export async function scrubBackup(
   depth: ScrubDepth,
   archive: readonly ArchivedRange[],
 ): Promise<void> {
-  const { createdAt } = await pass.claim.confirm();
+  const { createdAt } = await pass.claim.verify();
   const timeline = await readTimeline(pass.repository);
   const points = timeline.snapshots.slice(depth === 'all' ? 0 : -RECENT_POINTS);
-  await requireSameLog(pass, timeline);
   await scrubLog(pass, timeline, points[0]?.index ?? 0);
   const checked = new Set<string>();
   for (const point of points.toReversed()) await scrubPoint(pass, point, checked);
   await scrubWriters(pass);
   if (depth === 'all') await scrubUnusedChunks(pass, checked);
-  await checkArchive(pass, depth, archive, createdAt).catch((error: unknown) => {
-    if (isDamage(error)) pass.onLoss({ message: error.message, index: 0 });
+  await checkArchive(pass, depth, archive, createdAt).catch(async (error: unknown) => {
+    if (isDamage(error)) {
+      const listing = async (): Promise<string> =>
+        JSON.stringify(await listAll(pass.repository.store, ARCHIVE));
+      const before = await listing();
+      pass.onLoss({ message: error.message, index: 0, persists: async () => (await listing()) === before });
+    }
     // A restore point does not need the archive, which can be in an offline storage class.
     else if (depth === 'all') throw error;
   });
@@ -68,7 +72,9 @@ async function scrubPoint(
     const name = chunkKey(chunk.sha256);
     await repair(pass, name, () => putChunk(repository, chunk, sources, signal)).catch((error: unknown) => {
       if (!isDamage(error)) throw error;
-      pass.onLoss({ message: `${name}: is missing or damaged, and ${key} needs it`, index });
+      const persists = async (): Promise<boolean> =>
+        (await repository.has(key)) && !(await isChunkIntact(repository, chunk));
+      pass.onLoss({ message: `${name}: is missing or damaged, and ${key} needs it`, index, persists });
     });
   }
 }

@@ -39,6 +39,8 @@ export interface Bootstrap {
   readonly skipIndexes?: boolean;
   /** While it returns false, this node founds no empty group. It still joins one. @internal */
   readonly mayFound?: () => boolean;
+  /** While it returns true, no member of the list founds a group, not even a restored one. This node still joins one. @internal */
+  readonly vetoes?: () => boolean;
 }
 
 /** Options of a {@link RaftNode}. `Ms` is milliseconds, at most 2^31 - 1. All other numbers are integers. */
@@ -332,6 +334,7 @@ function checkFounders(bootstrap: Bootstrap): void {
     'allowIncomplete',
     'skipIndexes',
     'mayFound',
+    'vetoes',
   ]);
   if (unknown !== undefined) throw new RaftError('invalidArgument', `option bootstrap: ${unknown}`);
   for (const member of members) checkMember(member);

@@ -1,4 +1,5 @@
 /** The sources of `restore`: a backup, or the data directory of a stopped member. */
+import type { Member } from '@pact-journal/raft-core';
 import { openRemains, type DirectoryRemains } from '@pact-journal/wal-storage';
 import {
   backupSource,
@@ -12,6 +13,8 @@ import {
   type RestoreSource,
   CountedStore,
   localDirectory,
+  membersOfBackup,
+  membersOfDirectory,
   verifyBackup,
 } from '@pact-journal/journal-backup/internal/backup';
 import {
@@ -33,6 +36,8 @@ export interface RestoreOrigin {
   readonly newest: () => Promise<RestoreSource>;
   /** The log index of that end. */
   readonly lastIndex: number;
+  /** Returns the members at that end. */
+  readonly members: () => Promise<readonly Member[]>;
   /** The data directory, if the source is one. */
   readonly directory?: string;
   /** Total number of bytes to read. */
@@ -88,6 +93,7 @@ async function backupOrigin(
     source: backupSource(repository, plan),
     newest: async () => backupSource(repository, await planRestore(repository, { kind: 'end' })),
     lastIndex: reach.index,
+    members: () => membersOfBackup(repository),
     readBytes,
     description: `${describeTarget(target, 'the end of the backup')} of cluster ${clusterId}`,
     warnings: (restored) => warningsOf(plan, restored),
@@ -122,6 +128,7 @@ function directoryOrigin(directory: string, remains: DirectoryRemains, target: T
     source: directorySource(directory, remains, target),
     newest: () => Promise.resolve(directorySource(directory, remains, { kind: 'end' })),
     lastIndex,
+    members: () => Promise.resolve(membersOfDirectory(remains)),
     directory,
     readBytes: remains.snapshots[0]?.chunks.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) ?? 0,
     description: `${describeTarget(target, 'everything')} in ${directory}`,

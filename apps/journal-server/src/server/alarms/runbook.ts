@@ -3,6 +3,7 @@ export const SECTIONS = [
   'A member is cut off',
   'Most members are lost',
   'A member is dead',
+  'A member was reinstalled',
   'A member has another journal',
   'The history is damaged',
   'PactBackupDamaged',

@@ -165,7 +165,7 @@ export class BackupExport {
     await this.#prepare();
     const term = this.#term;
     const { repository, claim } = await this.#open();
-    const identity = await repository.claim(this.#options.config.cluster.id, new Date().toISOString());
+    const identity = await claim.take();
     if (term === undefined || !this.#leads(term))
       throw new BackupError('unavailable', 'the leader has changed: try again');
     claim.accept(identity);
@@ -178,7 +178,7 @@ export class BackupExport {
   async confirmed(): Promise<{ readonly repository: Repository; readonly identity: BackupIdentity }> {
     this.#requireSoundState();
     const { repository, claim } = await this.#open();
-    return { repository, identity: await claim.confirm() };
+    return { repository, identity: await claim.verify() };
   }
 
   /** Shows the outcome of archiving in the status and the alarms. */
@@ -262,6 +262,14 @@ export class BackupExport {
     await this.#open();
   }
 
+  /** Resolves with true when this member has applied everything that is committed, and with false without a quorum. */
+  #catchUp(): Promise<boolean> {
+    return this.#options.group.node.linearizableRead().then(
+      () => true,
+      () => false,
+    );
+  }
+
   #requireSoundState(): void {
     const reason = this.#options.refusal();
     if (reason !== undefined) throw new BackupError('diverged', reason);
@@ -301,7 +309,9 @@ export class BackupExport {
     const claim = new BackupClaim({
       repository,
       clusterId: cluster.id,
+      log: this.#committed,
       journal: () => machine.state,
+      catchUp: () => this.#catchUp(),
       moveCursor,
     });
     function* sources(signal: AbortSignal): Generator<SnapshotSource> {
@@ -353,6 +363,8 @@ export class BackupExport {
       intervalMs: backup.interval,
       snapshotIntervalMs: backup.snapshotInterval,
       retention: { keepCount: backup.keepCount, keepAgeMs: backup.keepAge },
+      leadsIn: async (own: number) =>
+        (await this.#catchUp()) && group.node.status().term === own && group.node.status().role === 'leader',
       refusal: this.#options.refusal,
       observer,
     };

@@ -9,6 +9,7 @@ import {
 } from '@pact-journal/journal-backup/internal/backup';
 import type { ArchivedRange } from '@pact-journal/journal-state';
 import { reasonOf } from '@pact-journal/utilities/internal/system';
+import { pause } from '@pact-journal/utilities/internal/timing';
 import type { Alarms } from '../alarms/alarms.ts';
 import { section } from '../alarms/runbook.ts';
 import type { Logger } from '../lifecycle/log.ts';
@@ -19,6 +20,8 @@ const ALARM_MS = 3_600_000;
 /** The pause after a scrub is this many times as long as the scrub, within `PAUSE_MS`. */
 const PAUSE_FACTOR = 200;
 const PAUSE_MS = { soon: 2_000, min: 30_000, max: 24 * 3_600_000 } as const;
+/** How often a member looks whether an operator has repaired the damage that its alarm names. */
+const RECHECK_MS = 10_000;
 /** Fewer failures in a row can be a short outage. */
 const ALARM_FAILURES = 3;
 
@@ -39,7 +42,7 @@ export interface BackupGuardOptions {
 export class BackupGuard {
   readonly #options: BackupGuardOptions;
   /** The findings of the last whole scrub, and of the shorter ones since then. */
-  #losses = new Set<string>();
+  #losses = new Map<string, BackupLoss>();
   #repairs = 0;
   #lastRepair: string | undefined;
   #failures = 0;
@@ -48,6 +51,7 @@ export class BackupGuard {
   #isWanted = false;
   #scrubTimer: NodeJS.Timeout | undefined;
   #alarmTimer: NodeJS.Timeout | undefined;
+  #isRechecking = false;
 
   constructor(options: BackupGuardOptions) {
     this.#options = options;
@@ -111,7 +115,7 @@ export class BackupGuard {
   async #scrubAll(): Promise<void> {
     const { isLeader, upload, signal } = this.#options;
     if (!isLeader() && this.#losses.size === 0) return;
-    const [known, repairs] = [new Set(this.#losses), this.#repairs];
+    const [known, repairs] = [new Set(this.#losses.keys()), this.#repairs];
     const losses = await this.#scrub('all', signal);
     const isNews = this.#repairs > repairs || losses.some(({ message }) => !known.has(message));
     if (isNews && isLeader()) await upload(signal);
@@ -123,16 +127,36 @@ export class BackupGuard {
     const onLoss = (loss: BackupLoss): void => {
       if (!this.#losses.has(loss.message)) log.error(`the backup is damaged: ${loss.message}`);
       losses.push(loss);
-      this.#losses.add(loss.message);
+      this.#losses.set(loss.message, loss);
       this.#updateAlarm();
+      void this.#recheck();
     };
     await scrubBackup(
       { ...(await open()), signal, onLoss, onRepair: (key) => this.repaired(key) },
       depth,
       archive(),
     );
-    if (depth === 'all') this.#losses = new Set(losses.map(({ message }) => message));
+    if (depth === 'all') this.#losses = new Map(losses.map((loss) => [loss.message, loss]));
     return losses;
+  }
+
+  /**
+   * Starts a scrub when the first finding no longer holds. The next regular one can be a day away, and `backup create`
+   * starts one only on the member that gets the call.
+   */
+  async #recheck(): Promise<void> {
+    if (this.#isRechecking) return;
+    const { signal } = this.#options;
+    this.#isRechecking = true;
+    while (this.#losses.size > 0) {
+      await pause(RECHECK_MS, signal);
+      if (signal.aborted) return;
+      const [first] = this.#losses.values();
+      // The regular scrub reports a store that fails.
+      const persists = await first?.persists().catch(() => true);
+      if (persists === false && !this.#isRunning) this.scrubSoon();
+    }
+    this.#isRechecking = false;
   }
 
   #updateAlarm(): void {
@@ -142,7 +166,7 @@ export class BackupGuard {
   }
 
   #problem(): string | undefined {
-    const [first] = this.#losses;
+    const [first] = this.#losses.keys();
     const more = this.#losses.size > 1 ? ` (and ${String(this.#losses.size - 1)} more)` : '';
     if (first !== undefined) return `the backup has damage that no member can repair: ${first}${more}`;
     return this.#failures >= ALARM_FAILURES

@@ -3,11 +3,12 @@
  * - `portInUse`, `cannotListen`: it cannot listen on an address
  * - `refused`: the data directory belongs to another cluster, member or process, or the cluster refuses this member
  * - `misconfigured`: a package that the configuration needs is not installed
+ * - `notReady`: something that the start must check cannot be read yet, so the start is repeated
  * - `damaged`: the data directory is damaged
  * - `fatal`: consensus or storage stopped while the server was running
  */
 export type ServerErrorCode =
-  'portInUse' | 'cannotListen' | 'refused' | 'misconfigured' | 'damaged' | 'fatal';
+  'portInUse' | 'cannotListen' | 'refused' | 'misconfigured' | 'notReady' | 'damaged' | 'fatal';
 
 /** Reports that a server cannot start or continue. The message is one line for the operator. */
 export class ServerError extends Error {

@@ -14,7 +14,8 @@ const PROGRAMS: readonly (readonly [string, string])[] = [
 ];
 
 /** What a directory can contain although no member has used it yet. */
-const USUAL = /^(\..*|lost\+found|index|local|purged|secret-keys|raft|raft\.unused(-\d+)?|removed\.json)$/u;
+const USUAL =
+  /^(\..*|lost\+found|index|local|purged|secret-keys|raft|raft\.unused(-\d+)?|removed\.json|start-over)$/u;
 
 /**
  * Throws `refused` if another program has its data in this directory. The message names the program. Changes nothing.

@@ -8,6 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { RepeatLog } from '@pact-journal/journal-auth/internal/helpers';
 import { reasonOf, systemCode } from '@pact-journal/utilities/internal/system';
 import type { ServerConfig } from '../../config/index.ts';
+import { isServerError } from './errors.ts';
 import type { Logger } from './log.ts';
 
 const RETRY_MS = 1_000;
@@ -69,6 +70,7 @@ export async function retryStart<Result>(
 }
 
 function isTemporary(error: unknown): boolean {
+  if (isServerError(error) && error.code === 'notReady') return true;
   for (let cause = error; cause instanceof Error; cause = cause.cause) {
     if (TEMPORARY.has(systemCode(cause) ?? '')) return true;
   }
@@ -79,12 +81,25 @@ function isTemporary(error: unknown): boolean {
  * Finds file systems that are not mounted. Without this check, a server would find an empty directory instead of its
  * data.
  */
-async function missingFileSystem({ node, tls, peer }: ServerConfig): Promise<string | undefined> {
+function missingFileSystem({ node, tls, peer }: ServerConfig): Promise<string | undefined> {
+  return missingMount([
+    node.dataDir,
+    tls.cert,
+    tls.key,
+    tls.clientCa,
+    tls.userCa,
+    peer.cert,
+    peer.key,
+    peer.ca,
+  ]);
+}
+
+/** Describes the first path whose file system is in /etc/fstab but not mounted. Returns undefined if there is none. */
+export async function missingMount(paths: readonly string[]): Promise<string | undefined> {
   const [expected, mounted] = await Promise.all(
     ['/etc/fstab', '/proc/self/mountinfo'].map((path) => readFile(path, 'utf8').catch(() => '')),
   );
   if (expected === undefined || mounted === undefined || mounted === '') return undefined;
-  const paths = [node.dataDir, tls.cert, tls.key, tls.clientCa, tls.userCa, peer.cert, peer.key, peer.ca];
   for (const path of paths.filter((each) => each !== '')) {
     const missing = unmountedParent(resolve(path), expected, mounted);
     if (missing !== undefined) return `${missing} is in /etc/fstab but not mounted yet, and ${path} is on it`;

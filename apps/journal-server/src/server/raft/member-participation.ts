@@ -4,6 +4,7 @@ import type { Member, Participation, RaftNode } from '@pact-journal/raft-core';
 import type { AlarmCode, Alarms } from '../alarms/alarms.ts';
 import { section } from '../alarms/runbook.ts';
 import type { Logger } from '../lifecycle/log.ts';
+import type { FoundingGuard } from './founding/founding-guard.ts';
 
 const RECOVERY = section('Most members are lost');
 
@@ -14,6 +15,7 @@ interface Known {
   readonly founders: readonly Member[];
   /** True if this member requests to join a cluster. */
   readonly joins: boolean;
+  readonly founding?: FoundingGuard;
 }
 
 /** Returns the message of an alarm, or undefined if there is no problem. */
@@ -24,8 +26,17 @@ const messages: Partial<Readonly<Record<AlarmCode, Message>>> = {
     waiting === 'joining' && unresponsive.length === 0 && !joins
       ? `this member is not in the running cluster: add it with "pact-journal member add-learner ${addressed(self)} --promote-when-caught-up"`
       : undefined,
-  waitingForMembers: ({ waiting, unresponsive }, { self, founders }) => {
-    if (waiting !== 'bootstrapping' || unresponsive.length === 0) return undefined;
+  waitingForMembers: ({ waiting, unresponsive, vetoing = [] }, { self, founders, founding }) => {
+    if (waiting !== 'bootstrapping') return undefined;
+    if (founding?.obstacle !== undefined) {
+      const silent = unresponsive.length === 0 ? '' : `waiting for ${list(unresponsive)}: `;
+      return silent + founding.obstacle.message;
+    }
+    if (unresponsive.length === 0) {
+      return vetoing.length === 0
+        ? undefined
+        : `a new cluster starts when no member finds an earlier one: waiting for ${list(vetoing)}. The alarms there give the reason`;
+    }
     const [them, theyRun] = unresponsive.length === 1 ? ['it', 'it runs'] : ['them', 'they run'];
     const addresses = founders.filter(({ id }) => unresponsive.includes(id)).map(({ address }) => address);
     return `a new cluster starts when all of cluster.members respond: waiting for ${list(unresponsive)}. Start ${them}, or correct the list. If ${theyRun}, check the firewalls: this member must reach ${addresses.join(' and ')}, and the others must reach it at ${self.address}`;
@@ -87,6 +98,7 @@ export function watchParticipation(
     }
   };
   node.on('participationChange', report);
+  own.founding?.afterEachCheck(() => report(node.status().participation));
   report(node.status().participation);
 }
 

@@ -1,6 +1,6 @@
 /** This member's part in the cluster: storage, network and state machine of one RaftNode. */
 import { existsSync } from 'node:fs';
-import { rename, stat } from 'node:fs/promises';
+import { rename, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { CommandResult } from '@pact-journal/journal-state';
 import { COMMAND_SIZE_BYTES_MAX } from '@pact-journal/journal-state/internal/commands';
@@ -41,6 +41,7 @@ import type { Alarms } from '../alarms/alarms.ts';
 import { ServerError } from '../lifecycle/errors.ts';
 import { refuseForeignDirectory } from '../lifecycle/foreign-directory.ts';
 import { refuseOtherMember } from '../lifecycle/other-member.ts';
+import { FoundingGuard } from './founding/founding-guard.ts';
 import { askForMembers, askToJoin } from './joining.ts';
 import type { Voters } from './leader-watch.ts';
 import type { Logger } from '../lifecycle/log.ts';
@@ -68,6 +69,7 @@ export interface RaftGroupOptions {
 
 export class RaftGroup extends JournalGroup {
   readonly changes: MembershipChanges;
+  readonly founding: FoundingGuard;
   readonly #config: ServerConfig;
   readonly snapshots: DirectorySnapshotStore;
   readonly logStore: Pick<WalStorage['log'], 'firstIndex' | 'entries' | 'shortage' | 'endFile' | 'purge'>;
@@ -84,11 +86,19 @@ export class RaftGroup extends JournalGroup {
       storage,
       waitsForRoom,
       level,
-    }: { transport: GrpcTransport; storage: WalStorage; waitsForRoom: Promise<void>; level: GroupLevel },
+      founding,
+    }: {
+      transport: GrpcTransport;
+      storage: WalStorage;
+      waitsForRoom: Promise<void>;
+      level: GroupLevel;
+      founding: FoundingGuard;
+    },
     options: RaftGroupOptions,
   ) {
     const { config, version } = options;
     super(node, level, config.cluster.id, readdress(config));
+    this.founding = founding;
     this.snapshots = storage.snapshots;
     this.logStore = storage.log;
     this.waitsForRoom = waitsForRoom;
@@ -185,13 +195,14 @@ export class RaftGroup extends JournalGroup {
       if (event.type === 'peerTime') clock.peerSaid(event.peer, event.timeMs);
       peerLog.observe(event);
     });
+    const founding = new FoundingGuard({ ...options, channel: joinerOf(options).channel });
     const node = await RaftNode.start<CommandResult>({
       id: toNodeId(id),
       logStore: storage.log,
       snapshotStore: storage.snapshots,
       stateMachine: machine,
       transport: config.cluster.readdress ? readdressed(transport, readdress(config)) : transport,
-      ...(bootstrap === undefined ? {} : { bootstrap }),
+      ...(bootstrap === undefined ? {} : { bootstrap: { ...bootstrap, vetoes: founding.vetoes } }),
       ...(initialPeers === undefined ? {} : { initialPeers }),
       ...(address === undefined ? {} : { ownAddress: address }),
       tickIntervalMs: heartbeatInterval,
@@ -207,7 +218,15 @@ export class RaftGroup extends JournalGroup {
     level.attach(node, (each) => (each === id ? level.levels.self : levelOfPeer(each, transport)));
     logDataLoss(node, log);
     if (bootstrap !== undefined) logOutdatedFounders(node, bootstrap.members, log);
-    if (isNew && bootstrap?.members.length === 1) await firstStart(node);
+    founding.watch(node);
+    if (bootstrap?.members.length === 1) {
+      await founding.settled(node).catch(async (error: unknown) => {
+        await node.stop();
+        // `restore` needs an empty directory.
+        if (isNew && node.status().groupId === '') await rm(join(dataDir, 'raft'), { recursive: true });
+        throw error;
+      });
+    }
     const compareVoters = (): void => {
       clock.votersAre(node.status().confState.voters, id);
     };
@@ -216,7 +235,7 @@ export class RaftGroup extends JournalGroup {
       peerLog.keepOnly(members);
       compareVoters();
     });
-    return new RaftGroup(node, { transport, storage, waitsForRoom, level }, options);
+    return new RaftGroup(node, { transport, storage, waitsForRoom, level, founding }, options);
   }
 
   /**
@@ -436,16 +455,4 @@ function transportFor(
   });
   security.renewsPeer(transport);
   return transport;
-}
-
-/** Resolves when a new cluster of one member exists, or when this member finds out that its cluster exists already. */
-async function firstStart(node: RaftNode<CommandResult>): Promise<void> {
-  await new Promise<void>((resolve, reject) => {
-    node.on('fatal', ({ error }) => {
-      reject(error);
-    });
-    node.on('participationChange', ({ waiting }) => {
-      if (waiting !== 'bootstrapping') resolve();
-    });
-  });
 }

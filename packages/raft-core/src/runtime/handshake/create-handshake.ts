@@ -20,6 +20,7 @@ export function createHandshake<Result>(loop: NodeParts<Result>, recovered: Reco
       founders: (bootstrap?.members ?? []).map((member) => member.id).sort((a, b) => a - b),
       allowIncomplete: bootstrap?.allowIncomplete ?? false,
       mayFound: bootstrap?.mayFound,
+      vetoes: bootstrap?.vetoes,
       run: newId(),
       localReport: () => {
         const last = loop.core.lastEntry();

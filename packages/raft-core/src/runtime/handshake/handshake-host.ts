@@ -25,6 +25,8 @@ export interface HandshakeHost {
   readonly allowIncomplete: boolean;
   /** See `Bootstrap.mayFound`. */
   readonly mayFound?: (() => boolean) | undefined;
+  /** See `Bootstrap.vetoes`. */
+  readonly vetoes?: (() => boolean) | undefined;
   readonly run: string;
   localReport(): LocalReport;
   /** A part of the report that is fast to get. Each `status()` needs it several times. */

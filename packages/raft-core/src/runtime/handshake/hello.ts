@@ -46,6 +46,8 @@ export interface Hello {
   readonly hasLeader?: boolean;
   /** See `SnapshotMeta.duplicateOf`. */
   readonly duplicateOf?: readonly NodeId[];
+  /** See `Bootstrap.vetoes`. Older versions ignore it. */
+  readonly vetoes?: boolean;
   /** See `findNextVoters`. Only a node that has lost data gets it. */
   readonly nextVoters?: readonly NodeId[] | undefined;
 }

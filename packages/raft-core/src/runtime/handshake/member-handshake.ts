@@ -9,6 +9,7 @@
  * | ------------------------------- | ------------------------------- | ----------------------------------------------- |
  * | none, with a bootstrap list     | all are new too, no other calls | the lowest id chooses the group id; all start   |
  * | none, with a bootstrap list     | some have not answered          | the node waits                                  |
+ * | none or restored, with a list   | one of them or the node vetoes  | the node waits                                  |
  * | none                            | belong to a group               | the node lost its data or is new: see below     |
  * | less than others have received  | belong to the same group        | the node lost data: see below                   |
  * | some                            | belong to a replacement         | the node waits                                  |
@@ -106,7 +107,9 @@ export class MemberHandshake {
     );
     const isNew = this.#host.ownGroup().groupId === '' && !votersOf(confState).includes(this.#host.id);
     const remembered = [...this.#replacedBy, ...this.#host.duplicates.duplicateOf];
+    const vetoing = this.#waiting === 'bootstrapping' ? this.#vetoing() : [];
     return {
+      ...(vetoing.length > 0 && { vetoing }),
       waiting: isNew && this.#waiting !== 'bootstrapping' ? reasonWithoutData(newest) : this.#waiting,
       unresponsive: others.filter((id) => !this.#known.has(id)),
       recovering: others.filter((id) => {
@@ -356,7 +359,7 @@ export class MemberHandshake {
     if (!present.every((other) => this.#isNew(other))) return;
     const groupId = others.map((other) => this.#known.get(other)?.groupId ?? '').find((name) => name !== '');
     if (groupId === undefined && id !== (source ?? Math.min(id, ...present))) return;
-    if (groupId === undefined && this.#host.mayFound?.() === false) return;
+    if (groupId === undefined && (this.#host.mayFound?.() === false || this.#isVetoed())) return;
     if (source === undefined || this.#host.initial !== null) return this.#bootstrap(groupId);
     this.#bootstrapFrom = this.#host.localReport().last;
     this.#host.copyFirstSnapshot(source);
@@ -382,8 +385,16 @@ export class MemberHandshake {
   #tryBootstrapRestored(others: readonly NodeId[]): void {
     const inviting = others.find((other) => this.#invites(other));
     const isFirst = others.every((other) => other > this.#host.id && this.#newRuns.has(other));
-    if (inviting === undefined && !isFirst) return;
+    if (inviting === undefined && (!isFirst || this.#isVetoed())) return;
     this.#bootstrap(inviting === undefined ? undefined : this.#known.get(inviting)?.groupId);
+  }
+
+  #isVetoed(): boolean {
+    return this.#host.vetoes?.() === true || this.#vetoing().length > 0;
+  }
+
+  #vetoing(): readonly NodeId[] {
+    return this.#others(this.#host.founders).filter((id) => this.#known.get(id)?.vetoes === true);
   }
 
   #bootstrap(groupId: string | undefined): void {
@@ -527,6 +538,7 @@ export class MemberHandshake {
       initial: this.#host.initial,
       nextVoters: this.#known.get(to)?.vouches === false ? this.#host.nextVoters() : undefined,
       founders: this.#waiting === 'bootstrapping' ? this.#host.founders : [],
+      ...(this.#waiting === 'bootstrapping' && this.#host.vetoes?.() === true && { vetoes: true }),
       hasLeader: this.#host.isLeader() || this.#host.hasLeader(),
       contradicts: this.#conflicts(to),
       vouches: this.#waiting === undefined || this.#waiting === 'starting',

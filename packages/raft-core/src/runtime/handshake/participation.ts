@@ -27,4 +27,6 @@ export interface Participation {
   readonly conflicting: readonly NodeId[];
   /** New members with another bootstrap list, or with other restored data. */
   readonly bootstrapMismatch: readonly NodeId[];
+  /** Other members that veto the new group. Missing if there are none. @internal */
+  readonly vetoing?: readonly NodeId[];
 }

@@ -26,6 +26,7 @@ import {
   type EffectiveSetting,
   type ServerConfig,
 } from '../../../config/index.ts';
+import { saveFormerMembers } from '../../../server/raft/founding/former-members.ts';
 import { founders } from '../../../server/raft/members.ts';
 import { restoreKeys } from '../../backup/restore-keys.ts';
 import { withOrigin, type RestoreOrigin } from '../../backup/restore-origins.ts';
@@ -93,7 +94,8 @@ async function run(
   if (founding === undefined)
     throw new CliError(
       'usage',
-      'cluster.join cannot be used with restore: a restored member starts a new cluster',
+      'cluster.join cannot be used with restore, because a restored member starts a new cluster. If the other members still have the journal, ' +
+        'restore nothing: start this one with an empty data directory. If they are lost, remove cluster.join from the configuration, and repeat the command',
     );
   await requireTarget(dataDir);
   const dry = flags.dryRun === true;
@@ -117,6 +119,7 @@ async function run(
       pausesRollouts: isEarlier,
       complete: async (state, into) => {
         checkExactPoint(state, target);
+        if (into !== undefined) await saveFormerMembers(into, await origin.members());
         const keys = await restoreKeys(state, {
           from: origin.directory,
           into,

@@ -1,0 +1,112 @@
+/**
+ * Keeps a member from founding a cluster beside an earlier one. The member can still join its cluster if that one calls.
+ *
+ * The guard vetoes from the start until a check finds no obstacle. The veto binds all founders, because only some of them
+ * may have the evidence.
+ */
+import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { MemberChannel } from '@pact-journal/journal-auth/internal/tls';
+import type { RaftNode } from '@pact-journal/raft-core';
+import { reasonOf } from '@pact-journal/utilities/internal/system';
+import { pause } from '@pact-journal/utilities/internal/timing';
+import type { ServerConfig } from '../../../config/index.ts';
+import { ServerError } from '../../lifecycle/errors.ts';
+import type { Logger } from '../../lifecycle/log.ts';
+import { findEarlierJournal, START_OVER_FILE } from './earlier-journal.ts';
+import { findFormerLeader, FORMER_MEMBERS_FILE } from './former-members.ts';
+import type { Obstacle } from './obstacle.ts';
+
+const RETRY_MS = 1_000;
+/** A running cluster calls its members within this many election timeouts. */
+const CALL_ELECTIONS = 3;
+
+type Node = Pick<RaftNode<unknown>, 'on' | 'status'>;
+
+export interface FoundingGuardOptions {
+  readonly config: ServerConfig;
+  readonly channel: () => MemberChannel;
+  readonly log: Logger;
+  /** Aborts when the server stops. */
+  readonly signal: AbortSignal;
+}
+
+export class FoundingGuard {
+  /** The result of the last check, while this member waits to found a cluster. */
+  obstacle: Obstacle | undefined;
+  readonly #options: FoundingGuardOptions;
+  #isClear = false;
+  #onCheck = (): void => undefined;
+
+  constructor(options: FoundingGuardOptions) {
+    this.#options = options;
+  }
+
+  readonly vetoes = (): boolean => !this.#isClear;
+
+  afterEachCheck(listener: () => void): void {
+    this.#onCheck = listener;
+  }
+
+  /** Repeats the check in the background until it passes, or until the node has a cluster. */
+  watch(node: Node): void {
+    void this.#checkUntilClear(node);
+    let hasCluster = false;
+    const forgetOnce = (): void => {
+      if (hasCluster || node.status().groupId === '') return;
+      hasCluster = true;
+      void this.#forget();
+    };
+    node.on('participationChange', forgetOnce);
+    node.on('leaderChange', forgetOnce);
+    forgetOnce();
+  }
+
+  /**
+   * For an only founder: resolves when it has founded its cluster, or has found out that the cluster exists. Rejects with
+   * `refused` or `notReady` if there is an obstacle.
+   */
+  async settled(node: Node): Promise<void> {
+    const { config, signal } = this.#options;
+    const patientUntilMs = performance.now() + CALL_ELECTIONS * config.raft.electionTimeout;
+    while (isFounding(node)) {
+      const { obstacle } = this;
+      if (obstacle !== undefined && performance.now() > patientUntilMs)
+        throw new ServerError(obstacle.kind === 'unchecked' ? 'notReady' : 'refused', obstacle.message);
+      await pause(config.raft.heartbeatInterval, signal);
+      signal.throwIfAborted();
+    }
+    const { fatal } = node.status();
+    if (fatal !== undefined) throw fatal;
+  }
+
+  async #checkUntilClear(node: Node): Promise<void> {
+    const { config, channel, signal } = this.#options;
+    const isRestored = node.status().lastIndex > 0;
+    while (isFounding(node) && !this.#isClear && !signal.aborted) {
+      const check = isRestored ? findFormerLeader(config, channel) : findEarlierJournal(config);
+      this.obstacle = await check.catch((error: unknown): Obstacle => ({
+        kind: 'unchecked',
+        message: `cannot check for an earlier cluster, so no new one is started: ${reasonOf(error)}`,
+      }));
+      this.#isClear = this.obstacle === undefined;
+      this.#onCheck();
+      if (!this.#isClear) await pause(RETRY_MS, signal);
+    }
+  }
+
+  /** Deletes the files that were meant for this start only. */
+  async #forget(): Promise<void> {
+    const { config, log } = this.#options;
+    for (const name of [START_OVER_FILE, FORMER_MEMBERS_FILE]) {
+      await rm(join(config.node.dataDir, name), { force: true }).catch((error: unknown) => {
+        log.warn(`cannot delete ${name} in the data directory: ${reasonOf(error)}`);
+      });
+    }
+  }
+}
+
+function isFounding(node: Node): boolean {
+  const { lifecycle, participation } = node.status();
+  return lifecycle === 'running' && participation.waiting === 'bootstrapping';
+}
