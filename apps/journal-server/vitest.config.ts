@@ -4,7 +4,7 @@ import { packageConfig, type SuiteRules } from '../../vitest.base.ts';
 export const suites: SuiteRules = {
   quick: [
     'auth/{certificates,programs,without-provider}',
-    'backup/config-check',
+    'backup/{config-check,second-history}',
     'cli/{bundles,documented-commands,launcher}',
     'config/*',
     'intent/{older-members,one-request,one-validator}',

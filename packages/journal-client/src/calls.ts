@@ -18,6 +18,7 @@ import type { AttemptFailure } from './failures.ts';
 import { requestFor } from './first-release.ts';
 import { checkedConsistency } from './options.ts';
 import type { CallOptions, ResolvedClientOptions, WriteOptions } from './options.ts';
+import { noteOtherJournal } from './other-journal.ts';
 
 /**
  * Whether a call may be repeated if its outcome is unknown.
@@ -91,7 +92,10 @@ export class Calls {
             else reject(new JournalClientError('malformed', empty));
           },
         );
-        running.on('status', (end) => watcher.observe(end.metadata));
+        running.on('status', ({ metadata: trailers }) => {
+          watcher.observe(trailers);
+          if (call.repeat !== 'read') noteOtherJournal(this.#options, endpoint.address, trailers);
+        });
         const abort = (): void => running.cancel();
         call.signal?.addEventListener('abort', abort, { once: true });
       });

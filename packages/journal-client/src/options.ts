@@ -61,6 +61,8 @@ export interface JournalClientOptions {
    * for `local` reads. Must not throw.
    */
   readonly onUnconfirmed?: (read: UnconfirmedRead) => void;
+  /** Called before a write returns, if its server knows members with another journal of the same name. Must not throw. @internal */
+  readonly onOtherJournal?: (endpoint: string, memberIds: readonly string[]) => void;
 }
 
 /** Options of each call. */
@@ -218,6 +220,7 @@ export function resolveOptions(options: JournalClientOptions): ResolvedClientOpt
     channelOptions: options.channelOptions ?? {},
     consistency: checkedConsistency(options.consistency ?? 'monotonic'),
     onUnconfirmed: options.onUnconfirmed ?? (() => undefined),
+    onOtherJournal: options.onOtherJournal ?? (() => undefined),
     unreachableTimeoutMs: options.unreachableTimeoutMs ?? deadlineMs,
   };
 }

@@ -16,6 +16,9 @@ export const HISTORY_KEY = 'x-pact-history';
 /** Next to the position: the member has no leader. */
 export const NO_LEADER_KEY = 'x-pact-no-leader';
 
+/** Next to the position: the IDs of the members that have another journal with the same name, separated by commas. */
+export const OTHER_JOURNAL_KEY = 'x-pact-other-journal';
+
 /** In the trailers of a failed call: the member could not get as current as the request requires. */
 export const REFUSED_KEY = 'x-pact-not-current';
 

@@ -16,6 +16,8 @@ type Connecting = Pick<CliContext, 'env' | 'globals'>;
 
 /** The outputs that have shown the warning about a missing majority. A command can connect several times. */
 const warned = new WeakSet<CliContext['out']>();
+/** The same for the warning about a second journal. */
+const warnedOfJournal = new WeakSet<CliContext['out']>();
 
 /**
  * Connects to the endpoints, and closes the connection after `use`. Each run is a new client, so only a linearizable read
@@ -43,6 +45,13 @@ export function withJournal<Result>(
         `no majority confirms the answer of ${endpoint}, so it may be outdated: see pact-journal status`,
       );
     },
+    onOtherJournal: (endpoint, memberIds) => {
+      if (warnedOfJournal.has(out)) return;
+      warnedOfJournal.add(out);
+      out.warn(
+        `two journals have this cluster's name, and this command writes only to the one at ${endpoint}, not to the one on member ${memberIds.join(' and ')}: see docs/operations/runbooks.md, "A member has another journal"`,
+      );
+    },
   });
 }
 
@@ -58,7 +67,7 @@ export function withLocalReads<Result>(
 async function connected<Result>(
   context: Connecting,
   use: (journal: JournalClient) => Promise<Result>,
-  options: Pick<JournalClientOptions, 'endpoints' | 'consistency' | 'onUnconfirmed'>,
+  options: Pick<JournalClientOptions, 'endpoints' | 'consistency' | 'onUnconfirmed' | 'onOtherJournal'>,
 ): Promise<Result> {
   const { JournalClient: Client } = await import('@pact-journal/journal-client');
   // A user waits, so the command fails at once if no server responds.

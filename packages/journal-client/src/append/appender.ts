@@ -2,6 +2,7 @@
  * Sends the appends of all callers on one stream. All appends of one turn of the event loop share a message. If a stream
  * breaks, unanswered appends are repeated on the next one with the same request ID.
  */
+import type { Metadata } from '@grpc/grpc-js';
 import { randomUUID } from 'node:crypto';
 import { status } from '@grpc/grpc-js';
 import type { journal } from '@pact-journal/journal-proto';
@@ -11,6 +12,7 @@ import { JournalClientError } from '../errors.ts';
 import { errorOf, retryPauseMs } from '../failures.ts';
 import type { AttemptFailure } from '../failures.ts';
 import type { ResolvedClientOptions, WriteOptions } from '../options.ts';
+import { noteOtherJournal } from '../other-journal.ts';
 import { encodeItem } from './pending.ts';
 import type { AppendCommand, PendingAppend, Receipt } from './pending.ts';
 import { AppendSession, MAX_ITEMS_PER_MESSAGE, MESSAGE_BYTES } from './session.ts';
@@ -233,6 +235,10 @@ export class Appender implements SessionHost {
   }
 
   // What a session reports.
+
+  headers({ endpoint }: AppendSession, headers: Metadata): void {
+    noteOtherJournal(this.#options, endpoint.address, headers);
+  }
 
   writable(session: AppendSession): void {
     if (session === this.#successor && this.#session !== undefined) {

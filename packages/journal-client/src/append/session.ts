@@ -31,6 +31,8 @@ export interface SessionHost {
   unsupported(pending: PendingAppend, error: unknown): void;
   /** Reports that the stream accepts messages, for the first time or again. */
   writable(session: AppendSession): void;
+  /** Reports the metadata with which the server begins its answers. */
+  headers(session: AppendSession, headers: Metadata): void;
   /** Reports that an answer is late. This repeats until the answer comes or the stream ends. */
   stalled(session: AppendSession): void;
 }
@@ -80,6 +82,7 @@ export class AppendSession {
       {},
     );
     this.#call.on('data', (response: journal.AppendStreamResponse) => this.#receive(response));
+    this.#call.on('metadata', (headers: Metadata) => this.#host.headers(this, headers));
     this.#call.on('drain', () => {
       this.#blocked = false;
       this.#host.writable(this);

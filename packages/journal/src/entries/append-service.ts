@@ -30,6 +30,7 @@ import { failureOutcome } from './append-outcome.ts';
 import { authored, claimedBy, invalid } from '../rpc/errors.ts';
 import type { JournalMember } from '../member/member.ts';
 import { withLimits } from '../rpc/request-limits.ts';
+import { otherJournalMetadata } from '../rpc/read-gate.ts';
 
 const { appendStream } = withLimits(journal.JournalAppendServiceDefinition, {
   appendStream: { hasManyItems: true },
@@ -58,6 +59,7 @@ export class AppendService {
       maxMessageBytes: context.maxMessageBytes,
       windowBytes: WINDOW_BYTES,
       open: (call, stream) => {
+        call.respondWith(() => otherJournalMetadata(context.group.node.status().participation.otherGroup));
         const passed = { call, caller: context.access.callerOf(call.identity) };
         const session = new AppendSession(passed, stream, context, () => this.#sessions.delete(session));
         this.#sessions.add(session);

@@ -10,11 +10,17 @@ export interface ReadGateOptions {
     readonly appliedIndex: number;
     readonly leaderId: number;
     readonly groupId?: string;
+    readonly participation?: { readonly otherGroup: readonly number[] };
   };
   readonly entryCount: () => number;
   readonly lag: LagGuard;
   /** Returns why this member must not answer a call from its journal, or undefined. */
   readonly refusal: (call: IncomingCall) => string | undefined;
+}
+
+/** Returns the response metadata that names the members with another journal. */
+export function otherJournalMetadata(memberIds: readonly number[]): Readonly<Record<string, string>> {
+  return memberIds.length === 0 ? {} : { [reads.OTHER_JOURNAL_KEY]: memberIds.join(',') };
 }
 
 export class ReadGate {
@@ -38,11 +44,12 @@ export class ReadGate {
     const seen = seenBy(call);
     let isConfirmed = false;
     call.respondWith(() => {
-      const { appliedIndex, groupId = '', leaderId } = this.#options.raft();
+      const { appliedIndex, groupId = '', leaderId, participation } = this.#options.raft();
       return {
         [reads.POSITION_KEY]: String(Math.max(appliedIndex, this.#forwarded.get(call) ?? 0)),
         ...(groupId === '' ? {} : { [reads.HISTORY_KEY]: encodeURIComponent(groupId) }),
         ...(leaderId === 0 && !isConfirmed ? { [reads.NO_LEADER_KEY]: '1' } : {}),
+        ...otherJournalMetadata(participation?.otherGroup ?? []),
       };
     });
     const isEnough = (): boolean => mode === 'local' && (seen === undefined || this.#has(seen));
