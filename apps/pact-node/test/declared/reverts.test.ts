@@ -145,11 +145,34 @@ describe('the saved packages', () => {
     expect([await irreversibleOn(node), await node.apply([MAY])]).toEqual([[], '']);
     const fetches = node.commands.flatMap((each) => /(?:download|staging) -- (.*)/su.exec(each)?.[1] ?? []);
     expect(fetches).toEqual(['plain=1 site=1 tools=1', 'xml']);
-    expect(node.commands.filter((each) => each.startsWith('sh -c while read -r path'))).toHaveLength(3);
     expect([node.printed, existsSync(node.disk.at('/var/lib/pact-node/staging'))]).toEqual([
       expect.not.stringMatching(/cannot|not saved|damaged/u),
       false,
     ]);
+  });
+
+  it.each([
+    ['its cached file is damaged', { '/var/cache/apt/archives/xml_1_all.deb': text('torn') }],
+    ['its saved file is damaged', { [`${SAVED}/xml_1_all.deb`]: text('torn') }],
+    ['dpkg-repack would refuse it as unconfigured', { '/usr/bin/dpkg-repack': text('') }],
+  ])('are not promised for a package if %s', async (_, files) => {
+    const node = new AptNode(OLD, MIRROR);
+    node.withdraw('xml=1');
+    node.unconfigured = 'xml=1';
+    node.disk.add(files);
+    expect(await irreversibleOn(node)).toContain('xml');
+    expect(await lossesOn(node)).toEqual([expect.stringContaining('--accept-loss package:xml')]);
+  });
+
+  it('lack only the file that the mirror lists and does not have, which is a loss', async () => {
+    const node = new AptNode(OLD, MIRROR);
+    const { respond } = node;
+    node.respond = (words, input) => {
+      if (words.includes('download') && words.includes('plain=1')) throw new Error('404 Not Found');
+      return respond(words, input);
+    };
+    expect(await lossesOn(node)).toEqual([expect.stringContaining('--accept-loss package:plain')]);
+    expect(saved(node)).toEqual(['dev=1', 'site=1', 'tools=1', 'xml=1']);
   });
 
   it('can be missing, and the node says why', async () => {

@@ -51,6 +51,26 @@ function dnfNode(installed: string, answers: Readonly<Record<string, string>> = 
   return node;
 }
 
+describe('a line of a dnf plugin', () => {
+  const inventoryWith = (answers: Readonly<Record<string, string>>) => {
+    const node = dnfNode('lib noarch 1-1 1\n', { '--available': 'lib 1-1\n', ...answers });
+    return takeInventory(node.host, node.bundle([]));
+  };
+
+  it.each([
+    ['updateinfo', 'NOTE: Skipping kernel-5.14.0-70.el9.x86_64, because it has no module\n', false],
+    ['check-update', 'kernel.x86_64 5.14.0-70.el9 skipped\n', false],
+    ['updateinfo', 'a note\ni RLSA-2024:1 Important/Sec. lib-1-1.noarch\n', true],
+    ['updateinfo', '  FEDORA-1 bugfix lib-1:2-1.el9.noarch\n', true],
+  ])('is no advisory: %s prints %j', async (command, output, marksSecurity) => {
+    expect(await inventoryWith({ [command]: output })).toMatchObject({ marksSecurity });
+  });
+
+  it('is no repository', async () => {
+    expect((await inventoryWith({ '--available': 'plugin loaded\n' })).unknown).toContain('cannot read');
+  });
+});
+
 describe('the constraints for the manager', () => {
   it.each([
     ['', {}, []],

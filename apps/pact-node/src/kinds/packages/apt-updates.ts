@@ -1,7 +1,6 @@
 /** Updates with apt. */
-import { basename } from 'node:path';
 import { NOT_INSTALLED } from '@pact-journal/boot-files/internal/translation';
-import { exists, listFolder, readLines, rename, writeFile } from '../../system/files.ts';
+import { exists, readLines } from '../../system/files.ts';
 import type { Host } from '../../system/host.ts';
 import type { ProgramResult } from '../../system/programs.ts';
 import {
@@ -14,6 +13,7 @@ import {
   simulate,
   withHolds,
 } from './apt-commands.ts';
+import { hasLocalConffiles } from './conffiles.ts';
 import { updatesOfApt } from './listings.ts';
 import {
   outputOf,
@@ -23,6 +23,7 @@ import {
   type UpdateManager,
 } from './manager.ts';
 import { changesOfApt } from './plans.ts';
+import { repack } from './repack.ts';
 
 export const refreshApt = (host: Host): Promise<ProgramResult> =>
   ask(host, [
@@ -53,29 +54,6 @@ async function findUnreplaced(host: Host, changes: PackageWishes): Promise<reado
   const arriving = new Map([...changes].filter(([name]) => !removed.includes(name)));
   const replaced = new Set([...(await replacedBy(host, arriving)).values()].flat());
   return removed.filter((name) => !replaced.has(withoutArchitecture(name)));
-}
-
-/**
- * dpkg-repack takes a link such as /lib64 for a directory only if one of its files comes next in dpkg's list. Otherwise it fails, as
- * for libc6. This dpkg-query sorts that list.
- */
-const SORTING_QUERY = String.raw`#!/bin/sh
-case " $* " in *" -L "* | *" --listfiles "*) ;; *) exec /usr/bin/dpkg-query "$@" ;; esac
-/usr/bin/dpkg-query "$@" |
-  perl -0777 -ne 'print sort { ($a =~ tr{/\n}{\1\0}r) cmp ($b =~ tr{/\n}{\1\0}r) } split /^(?=\/)/m'
-`;
-
-/** A name without its architecture can be ambiguous to dpkg-repack. */
-const REPACK = `cd "$0" && chmod +x dpkg-query && PATH="$0:$PATH" &&
-  exec dpkg-repack --deb-option=-Zgzip -- $(dpkg-query --show --showformat='\${binary:Package} ' "$@")`;
-
-/** apt 2.2 keeps the name that a file has in a local repository, which can lack the version or the architecture. */
-async function correctNames(host: Host, folder: string): Promise<void> {
-  const show = ['dpkg-deb', '--show', '--showformat=${Package}_${Version}_${Architecture}.deb'];
-  for (const name of listFolder(folder).filter((each) => /^[^_]*(?:_[^_]*)?\.deb$/u.test(each))) {
-    const { status, stdout } = await ask(host, [...show, pathInside(host, `${folder}/${name}`)]);
-    if (status === 0) rename(`${folder}/${name}`, `${folder}/${basename(stdout).replace(/_\d+:/u, '_')}`);
-  }
 }
 
 const needrestart = async (host: Host, ...options: readonly string[]): Promise<string> =>
@@ -135,29 +113,15 @@ export const aptUpdates: UpdateManager = {
 
   fileCheck: () => ['sh', '-c', 'dpkg-deb --info "$0" && dpkg-deb --contents "$0"'],
 
-  async download(host, packages, folder) {
-    const result = await ask(host, [
+  fileHeader: () => ['dpkg-deb', '--show', '--showformat=${Package}_${Version}_${Architecture}.deb'],
+
+  download: (host, packages, folder) =>
+    ask(host, [
       ...['env', `--chdir=${pathInside(host, folder)}`, 'apt-get', ...OPTIONS, 'download', '--'],
       ...packages.map(({ name, version }) => `${name}=${version}`),
-    ]);
-    await correctNames(host, folder);
-    return result;
-  },
+    ]),
 
-  repacker: {
-    isInstalled: ({ root }) => exists(`${root}/usr/bin/dpkg-repack`),
-    repack(host, packages, folder) {
-      writeFile(`${folder}/dpkg-query`, SORTING_QUERY);
-      return ask(host, [
-        'sh',
-        '-c',
-        REPACK,
-        pathInside(host, folder),
-        '--',
-        ...packages.map(({ name }) => name),
-      ]);
-    },
-  },
+  repacker: { isInstalled: ({ root }) => exists(`${root}/usr/bin/dpkg-repack`), hasLocalConffiles, repack },
 
   tools: { restarts: 'needrestart', reboot: 'needrestart' },
 

@@ -15,6 +15,7 @@ import {
   simulate,
 } from './apt-commands.ts';
 import { aptUpdates, refreshApt } from './apt-updates.ts';
+import { noteRepacked, writeBackCommand } from './conffiles.ts';
 import {
   inside,
   isVersion,
@@ -140,6 +141,12 @@ function replacingOnly(changes: PackageWishes): readonly string[] {
   return ['-o', `DPkg::Pre-Install-Pkgs::=${hook.replaceAll(/\n +/gu, ' ')}`];
 }
 
+/** The hook runs inside apt's lock, and also if this program is killed. */
+function writingBack(host: Host): readonly string[] {
+  const command = writeBackCommand(host);
+  return command === undefined ? [] : ['-o', `DPkg::Post-Invoke::=${command.join(' ')}`];
+}
+
 export const apt: PackageManager = {
   ...aptUpdates,
 
@@ -188,6 +195,8 @@ export const apt: PackageManager = {
   async repair(host) {
     if (listFolder(`${host.root}/var/lib/dpkg/updates`).length > 0)
       await runToTheEnd(host, inside(host, ['dpkg', '--force-confold', '--configure', '--pending']));
+    const writeBack = writeBackCommand(host);
+    if (writeBack !== undefined) outputOf(await ask(host, writeBack));
   },
 
   async areOlder(host, pairs) {
@@ -222,12 +231,16 @@ export const apt: PackageManager = {
       for (const [name, version] of changes)
         if (!wishes.has(name) && installed.get(name)?.versions[0] === version) changes.delete(name);
       const isLocal = [...changes].every(([name, version]) => version === NOT_INSTALLED || files?.has(name));
-      const command = [
-        ...[...INSTALL, ...removingOnly(changes), ...replacingOnly(changes)],
-        ...(isLocal && (files?.size ?? 0) > 0 ? WITHOUT_REPOSITORIES : []),
-        ...['--', ...argumentsOf(isExact ? changes : all)],
-      ];
-      return { changes, run: async () => errorsIn(await runToTheEnd(host, inside(host, command))) };
+      const run = async (): Promise<string> => {
+        await noteRepacked(host, files?.values() ?? []);
+        const command = [
+          ...[...INSTALL, ...removingOnly(changes), ...replacingOnly(changes), ...writingBack(host)],
+          ...(isLocal && (files?.size ?? 0) > 0 ? WITHOUT_REPOSITORIES : []),
+          ...['--', ...argumentsOf(isExact ? changes : all)],
+        ];
+        return errorsIn(await runToTheEnd(host, inside(host, command)));
+      };
+      return { changes, run };
     }
   },
 

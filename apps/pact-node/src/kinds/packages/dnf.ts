@@ -4,7 +4,7 @@ import { derivedFile } from '../../bundle/derived.ts';
 import { exists, listFolder, readLines, readText, writeFile } from '../../system/files.ts';
 import type { Host } from '../../system/host.ts';
 import type { ProgramResult } from '../../system/programs.ts';
-import { obsoletesIn, updatesOfDnf } from './listings.ts';
+import { hasAdvisoriesOfDnf, obsoletesIn, updatesOfDnf } from './listings.ts';
 import {
   askManager,
   isKernel,
@@ -52,9 +52,11 @@ const STRICT = '--setopt=*.skip_if_unavailable=False';
 const LENIENT = ['--setopt=*.skip_if_unavailable=True', '--setopt=*.metadata_expire=-1'];
 const UNFILTERED = ['--disableplugin=versionlock', '--disableexcludes=all'];
 const LIST_OFFERS = ['--quiet', 'repoquery', '--available', '--queryformat', '%{name} %{evr}'];
+/** A plugin can print its own lines, even with `--quiet`. */
+const OFFER = /^([\w.+-]+) ((?:\d+:)?[\w.+~^]*\d[\w.+~^]*-[\w.+~^]+)$/gmu;
 
 const offersOf = (output: string): PackageOffers =>
-  offersIn(Array.from(output.matchAll(/^(\S+) (\S+)$/gmu), ([, name = '', version = '']) => [name, version]));
+  offersIn(Array.from(output.matchAll(OFFER), ([, name = '', version = '']) => [name, version]));
 
 const hiding = ({ hidden = new Map() }: PlanLimits): readonly string[] =>
   [...hidden].flatMap(([name, versions]) =>
@@ -116,7 +118,8 @@ export const dnf: PackageManager = {
     const offers = offersOf(outputOf(await list('--assumeyes', '--refresh', ...LIST_OFFERS)));
     if (offers.size === 0) throw new Error('dnf has no repository');
     const fixes = updatesOfDnf(await list('--security', 'check-update'));
-    const hasAdvisories = fixes.size > 0 || /\S/u.test(outputOf(await list('updateinfo', '--list', '--all')));
+    const hasAdvisories =
+      fixes.size > 0 || hasAdvisoriesOfDnf(outputOf(await list('updateinfo', '--list', '--all')));
     return {
       newer: await newestUpgrades(host, dnf, packagesIn(installed), offers),
       insecure: hasAdvisories ? new Set(fixes.keys()) : undefined,
@@ -259,9 +262,9 @@ export const dnf: PackageManager = {
   offered: async (host, names) => offersOf((await ask(host, [...LIST_OFFERS, ...names])).stdout),
 
   async lacksNative(host, name) {
-    const query = ['--quiet', '--cacheonly', STRICT, 'repoquery', name + NATIVE];
+    const query = ['--cacheonly', STRICT, ...LIST_OFFERS, name + NATIVE];
     const { status, stdout } = await ask(host, query);
-    return status === 0 && !stdout.includes(NATIVE);
+    return status === 0 && offersOf(stdout).size === 0;
   },
 
   async automatic(host) {

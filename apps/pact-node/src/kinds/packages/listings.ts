@@ -107,8 +107,10 @@ const DNF_HAS_UPDATES = 100;
 /** Takes the result of `check-update`. A row has the package, its version and its repository, and a long name wraps the row. */
 export function updatesOfDnf(result: ProgramResult): PackageWishes {
   const [table = '', obsoleting] = outputOf(result, [0, DNF_HAS_UPDATES]).split(/^Obsoleting [Pp]ackages/mu);
+  // Any other line comes from a plugin.
+  if (result.status === 0) return new Map();
   const rows = [...table.matchAll(/^(\S+\.\w+)\s+(\S+-\S+)\s+\S+ *$/gmu)];
-  if (result.status === DNF_HAS_UPDATES && rows.length === 0 && obsoleting === undefined)
+  if (rows.length === 0 && obsoleting === undefined)
     throw new Error('cannot understand the updates that dnf lists');
   // Each package that would be replaced is indented below its successor.
   const replaced = obsoleting?.match(/(?<=^ {4})\S+/gmu) ?? [];
@@ -119,6 +121,12 @@ export function updatesOfDnf(result: ProgramResult): PackageWishes {
       .filter(([name]) => !name.endsWith('.src')),
   ]);
 }
+
+/** Takes the output of `updateinfo --list --all`. A row has a mark, the ID and the type of an advisory, and a package. */
+export const hasAdvisoriesOfDnf = (output: string): boolean =>
+  /^[i ] \S.* (?:bugfix|enhancement|newpackage|security|unknown|\w+\/Sec\.) +\S+-\S+-\S+\.\w+(?: |$)/mu.test(
+    output,
+  );
 
 /** Takes records that begin with `Name : NAME` and end with `Obsoletes :` and their list, as from `zypper info --obsoletes`. */
 export const obsoletesIn = (output: string): ReadonlyMap<string, readonly string[]> =>

@@ -113,8 +113,10 @@ export interface UpdateManager {
   sideBySide?(host: Host, installed: InstalledPackages): Promise<readonly string[]>;
   /** The folder in which the manager keeps its downloads. */
   readonly cache: string;
-  /** Returns the names that the file of a package can have. */
+  /** Returns the names under which the node can have saved a package. */
   fileNames(host: Host, each: PackageVersion): readonly string[];
+  /** Returns a command that prints one of those names for the file after it, from its header. The name can have an epoch. */
+  fileHeader(host: Host): readonly string[];
   /** Returns a command that fails if the file after it is no complete package. */
   fileCheck(host: Host): readonly string[];
   /** Puts the files of installed versions below a folder. The caller checks which have arrived. */
@@ -123,9 +125,11 @@ export interface UpdateManager {
     packages: readonly PackageVersion[],
     folder: string,
   ) => Promise<ProgramResult>;
-  /** The distribution's tool that builds such files from the installed ones. */
+  /** The distribution's tool that builds such files from the installed ones. It needs a whole package. */
   readonly repacker?: {
     isInstalled(host: Host): boolean;
+    /** Returns true if the tool has built this file, and it contains configuration that can have changed since. */
+    hasLocalConffiles(host: Host, file: string): Promise<boolean>;
     repack: UpdateManager['download'];
   };
   /** The commands behind the next two methods, for messages. */

@@ -42,7 +42,7 @@ export function labelOf(name: string, version: string): string {
 
 export const rpm: Pick<
   PackageManager,
-  'installed' | 'areOlder' | 'kernels' | 'files' | 'fileNames' | 'fileCheck'
+  'installed' | 'areOlder' | 'kernels' | 'files' | 'fileNames' | 'fileHeader' | 'fileCheck'
 > = {
   async installed(host) {
     const found = new Map<string, InstalledPackage>();
@@ -111,6 +111,11 @@ export const rpm: Pick<
   },
 
   fileCheck: ({ root }) => ['rpm', `--root=${root}/`, '--checksig', '--nosignature'],
+
+  fileHeader: ({ root }) => [
+    ...['rpm', `--root=${root}/`, '--query', '--nosignature', '--nomanifest'],
+    ...['--queryformat', '%{NAME}-%{VERSION}-%{RELEASE}.%|SOURCERPM?{%{ARCH}}:{src}|.rpm', '--package'],
+  ],
 
   fileNames: (_, { name, version }) => [`${labelOf(name, version)}.rpm`],
 };

@@ -21,6 +21,7 @@ import type { ProgramResult } from '../../system/programs.ts';
 import { copy, listTree, removeTree } from '../../system/trees.ts';
 import {
   isOffered,
+  outputOf,
   type PackageOffers,
   type PackageVersion,
   type PackageWishes,
@@ -30,30 +31,81 @@ import { managerOf } from './managers.ts';
 
 const SAVED_BYTES_MAX = 2 * 1024 ** 3;
 const CHECK_MS = 600_000;
+const FAILED_DOWNLOADS_MAX = 3;
 
 export interface ReplacedPackage extends PackageVersion {
   /** Its installed size, which is more than the size of its file. */
   readonly sizeBytes: number;
+  /** False if its installation has not finished. */
+  readonly isWhole: boolean;
 }
 
 const folderOf = ({ root }: Host): string => `${root}/var/lib/pact-node/packages`;
+const stagingOf = ({ root }: Host): string => `${root}/var/lib/pact-node/staging`;
 
-/** Returns the files below a folder, by their names without the epoch that apt puts into them. */
-const filesIn = (folder: string): ReadonlyMap<string, string> =>
-  new Map(
-    (statOf(folder) === undefined ? [] : (bestEffort(() => listTree(folder)) ?? []))
-      .filter((path) => !path.includes('/partial/'))
-      .map((path) => [basename(path).replace(/_\d+%3a/iu, '_'), path]),
+/** Paths, by the names that `fileNames` returns. */
+type PackageFiles = ReadonlyMap<string, string>;
+
+const savedOn = (host: Host): PackageFiles =>
+  new Map(listFolder(folderOf(host)).map((name) => [name, `${folderOf(host)}/${name}`]));
+
+/** Runs a script for each path, with a command in `"$@"`. Returns the lines that it prints. */
+async function forEachFile(
+  host: Host,
+  paths: Iterable<string>,
+  script: string,
+  command: readonly string[],
+): Promise<readonly string[]> {
+  const input = Array.from(paths, (path) => `${path}\n`).join('');
+  if (input === '') return [];
+  const args = ['-c', `while read -r path; do ${script}; done`, 'sh', ...command];
+  return outputOf(await host.programs.run('sh', args, { input, timeoutMs: CHECK_MS })).match(/.+/gu) ?? [];
+}
+
+const findDamaged = (host: Host, paths: Iterable<string>): Promise<readonly string[]> =>
+  forEachFile(
+    host,
+    paths,
+    '"$@" "$path" </dev/null >/dev/null 2>&1 || echo "$path"',
+    managerOf(host).fileCheck(host),
   );
 
-const findIn = (host: Host, files: ReadonlyMap<string, string>, each: PackageVersion): string | undefined =>
+/** Returns the complete files of these packages below a folder. A repository can give a file any name, so its header decides. */
+async function wholeFilesIn(
+  host: Host,
+  folder: string,
+  packages: readonly PackageVersion[],
+): Promise<PackageFiles> {
+  const manager = managerOf(host);
+  const wanted = new Set(packages.flatMap((each) => manager.fileNames(host, each)));
+  const paths = (
+    wanted.size === 0 || statOf(folder) === undefined ? [] : (bestEffort(() => listTree(folder)) ?? [])
+  ).filter((path) => !/\/(?:partial|repodata)\//u.test(path) && statOf(path)?.isFile() === true);
+  const script = 'printf "%s %s\\n" "$("$@" "$path" </dev/null 2>/dev/null)" "$path"';
+  const rows = await forEachFile(host, paths, script, manager.fileHeader(host));
+  const headers = new Map(
+    rows.map((row) => [row.slice(row.indexOf(' ') + 1), row.slice(0, row.indexOf(' '))]),
+  );
+  // A file without a header fails the check, which then names it.
+  const nameOf = (path: string): string =>
+    (headers.get(path) || basename(path)).replace(/_\d+(?::|%3a)/iu, '_');
+  const found = paths.filter((path) => wanted.has(nameOf(path)));
+  const damaged = await findDamaged(host, found);
+  for (const path of damaged) sayDamaged(path);
+  return new Map(found.filter((path) => !damaged.includes(path)).map((path) => [nameOf(path), path]));
+}
+
+const sayDamaged = (path: string): void =>
+  say(`the package file ${basename(path)} is damaged, and is not used`);
+
+const findIn = (host: Host, files: PackageFiles, each: PackageVersion): string | undefined =>
   managerOf(host)
     .fileNames(host, each)
     .flatMap((name) => files.get(name) ?? [])[0];
 
 /** Returns the paths of the saved packages among these wishes. */
 export function savedFiles(host: Host, wishes: PackageWishes): ReadonlyMap<string, string> {
-  const files = filesIn(folderOf(host));
+  const files = savedOn(host);
   return new Map(
     [...wishes].flatMap(([name, version]) => {
       const path = version === NOT_INSTALLED ? undefined : findIn(host, files, { name, version });
@@ -64,13 +116,8 @@ export function savedFiles(host: Host, wishes: PackageWishes): ReadonlyMap<strin
 
 /** Deletes the damaged files among these, because one of them would fail a whole transaction. */
 export async function dropDamaged(host: Host, paths: Iterable<string>): Promise<void> {
-  const input = Array.from(paths, (path) => `${path}\n`).join('');
-  if (input === '') return;
-  const script = 'while read -r path; do "$@" "$path" </dev/null >/dev/null 2>&1 || echo "$path"; done';
-  const args = ['-c', script, 'sh', ...managerOf(host).fileCheck(host)];
-  const { stdout } = await host.programs.run('sh', args, { input, timeoutMs: CHECK_MS });
-  for (const path of stdout.match(/.+/gu) ?? []) {
-    say(`the package file ${basename(path)} is damaged, and is not used`);
+  for (const path of await findDamaged(host, paths)) {
+    sayDamaged(path);
     removeFile(path);
   }
 }
@@ -78,20 +125,43 @@ export async function dropDamaged(host: Host, paths: Iterable<string>): Promise<
 /** Leaves half of the free space to the update itself. */
 const roomOn = ({ root }: Host): number => Math.min(SAVED_BYTES_MAX, freeBytesIn(`${root}/var/lib`) / 2);
 
+/** What the node has besides its repositories. The prediction and the saving both use it, so that they agree. */
+interface LocalSources {
+  readonly saved: PackageFiles;
+  readonly cached: PackageFiles;
+  readonly canRepack: (each: ReplacedPackage) => boolean;
+}
+
+async function sourcesOf(host: Host, packages: readonly ReplacedPackage[]): Promise<LocalSources> {
+  const manager = managerOf(host);
+  const present = savedOn(host);
+  const damaged = await findDamaged(
+    host,
+    packages.flatMap((each) => findIn(host, present, each) ?? []),
+  );
+  const saved = new Map([...present].filter(([, path]) => !damaged.includes(path)));
+  const unsaved = packages.filter((each) => findIn(host, saved, each) === undefined);
+  const hasRepacker = manager.repacker?.isInstalled(host) === true;
+  return {
+    saved,
+    cached: await wholeFilesIn(host, host.root + manager.cache, unsaved),
+    canRepack: ({ isWhole }) => hasRepacker && isWhole,
+  };
+}
+
 /** Returns the packages that have a source, and fit. Those that no repository has get the room first. */
 function savable(
   host: Host,
   packages: readonly ReplacedPackage[],
   offers: PackageOffers,
+  { saved, cached, canRepack }: LocalSources,
 ): readonly ReplacedPackage[] {
-  const manager = managerOf(host);
-  const [saved, cached] = [filesIn(folderOf(host)), filesIn(host.root + manager.cache)];
-  const canRepack = manager.repacker?.isInstalled(host) === true;
   let room = roomOn(host);
   return packages
     .toSorted((a, b) => Number(isOffered(offers, a)) - Number(isOffered(offers, b)))
     .filter((each) => {
-      const hasSource = canRepack || isOffered(offers, each) || findIn(host, cached, each) !== undefined;
+      const hasSource =
+        canRepack(each) || isOffered(offers, each) || findIn(host, cached, each) !== undefined;
       const fits = findIn(host, saved, each) !== undefined || (hasSource && each.sizeBytes <= room);
       if (fits) room -= each.sizeBytes;
       return fits;
@@ -99,13 +169,13 @@ function savable(
 }
 
 /** Returns the packages that neither `savePackages` nor a repository could bring back. It changes nothing. */
-export function findUnsavable(
+export async function findUnsavable(
   host: Host,
   packages: readonly ReplacedPackage[],
   offers: PackageOffers,
-): readonly ReplacedPackage[] {
+): Promise<readonly ReplacedPackage[]> {
   const lacking = packages.filter((each) => !isOffered(offers, each));
-  const possible = lacking.length === 0 ? [] : savable(host, lacking, offers);
+  const possible = lacking.length === 0 ? [] : savable(host, lacking, offers, await sourcesOf(host, lacking));
   return lacking.filter((each) => !possible.includes(each));
 }
 
@@ -123,42 +193,70 @@ function trim(host: Host, needed: ReadonlySet<string>): void {
   }
 }
 
-/** Puts the files of these packages into `staging`. If a source gives no complete file, the next one is tried. */
+/** Saves these packages. If a source gives no complete file, the next one is tried. */
 async function gather(
   host: Host,
   packages: readonly ReplacedPackage[],
   offers: PackageOffers,
-  staging: string,
+  { cached, canRepack }: LocalSources,
 ): Promise<void> {
   const manager = managerOf(host);
+  const staging = stagingOf(host);
   let lacking = packages;
   const take = async (
-    wanted: readonly ReplacedPackage[],
+    isWanted: (each: ReplacedPackage) => boolean,
     fetch: (...args: Parameters<UpdateManager['download']>) => Promise<ProgramResult | void>,
   ): Promise<void> => {
+    const wanted = lacking.filter(isWanted);
     if (wanted.length === 0) return;
+    removeTree(staging);
+    makePrivateFolder(staging);
     const result = await fetch(host, wanted, staging);
-    const fetched = filesIn(staging);
-    await dropDamaged(
-      host,
-      wanted.flatMap((each) => findIn(host, fetched, each) ?? []),
-    );
-    const whole = filesIn(staging);
-    lacking = lacking.filter((each) => findIn(host, whole, each) === undefined);
+    const fetched = await wholeFilesIn(host, staging, wanted);
+    for (const [name, path] of fetched) {
+      syncPath(path);
+      rename(path, `${folderOf(host)}/${name}`);
+    }
+    syncPath(folderOf(host));
+    lacking = lacking.filter((each) => findIn(host, fetched, each) === undefined);
     const failed = wanted.flatMap((each) => (lacking.includes(each) ? each.name : []));
     if (result && failed.length > 0)
       say(`cannot get ${failed.join(', ')}: ${result.output.trim().slice(-300)}`);
   };
-  const cached = filesIn(host.root + manager.cache);
-  await take(lacking, async () => {
-    for (const path of lacking.flatMap((each) => findIn(host, cached, each) ?? []))
-      await copy(host, path, `${staging}/${basename(path)}`);
-  });
   await take(
-    lacking.filter((each) => isOffered(offers, each)),
-    manager.download,
+    (each) => findIn(host, cached, each) !== undefined,
+    async () => {
+      for (const [name, path] of cached)
+        if (lacking.some((each) => findIn(host, cached, each) === path))
+          await copy(host, path, `${staging}/${name}`);
+    },
   );
-  if (manager.repacker?.isInstalled(host) === true) await take(lacking, manager.repacker.repack);
+  const offered = lacking.filter((each) => isOffered(offers, each));
+  await take((each) => offered.includes(each), manager.download);
+  // One missing file can fail a whole download. Several failures in a row mean that the mirror is down.
+  let failures = 0;
+  for (const each of offered.length > 1 ? offered : []) {
+    if (!lacking.includes(each) || failures === FAILED_DOWNLOADS_MAX) continue;
+    await take((other) => other === each, manager.download);
+    failures = lacking.includes(each) ? failures + 1 : 0;
+  }
+  if (manager.repacker !== undefined) await take(canRepack, manager.repacker.repack);
+}
+
+/** A repacked file is built again, so that a revert brings back no older configuration. */
+async function isDue(
+  host: Host,
+  each: ReplacedPackage,
+  { saved, canRepack }: LocalSources,
+): Promise<boolean> {
+  const file = findIn(host, saved, each);
+  if (file === undefined) return true;
+  return canRepack(each) && (await managerOf(host).repacker?.hasLocalConffiles(host, file)) === true;
+}
+
+export interface UnsavedPackage extends ReplacedPackage {
+  /** A repository lists it, and no download has disproved that. */
+  readonly isInMirror: boolean;
 }
 
 /** Returns the packages that it could not save. A saved file is durable and complete. */
@@ -166,30 +264,27 @@ export async function savePackages(
   host: Host,
   packages: readonly ReplacedPackage[],
   offers: PackageOffers,
-): Promise<readonly ReplacedPackage[]> {
+): Promise<readonly UnsavedPackage[]> {
   if (packages.length === 0) return [];
-  const [folder, staging] = [folderOf(host), `${host.root}/var/lib/pact-node/staging`];
+  let tried: readonly ReplacedPackage[] = [];
   try {
-    removeTree(staging);
-    for (const each of [folder, staging]) makePrivateFolder(each);
-    const present = filesIn(folder);
-    const due = savable(host, packages, offers).filter((each) => findIn(host, present, each) === undefined);
-    await gather(host, due, offers, staging);
-    const fetched = filesIn(staging);
-    for (const name of packages.flatMap((each) => managerOf(host).fileNames(host, each))) {
-      const path = fetched.get(name);
-      if (path === undefined) continue;
-      syncPath(path);
-      rename(path, `${folder}/${name}`);
-    }
-    syncPath(folder);
+    makePrivateFolder(folderOf(host));
+    const sources = await sourcesOf(host, packages);
+    for (const [name, path] of savedOn(host)) if (!sources.saved.has(name)) removeFile(path);
+    const due: ReplacedPackage[] = [];
+    for (const each of savable(host, packages, offers, sources))
+      if (await isDue(host, each, sources)) due.push(each);
+    await gather(host, due, offers, sources);
+    tried = due;
   } catch (error) {
     say(`cannot save the installed packages: ${messageOf(error)}`);
   }
-  removeTree(staging);
-  const saved = filesIn(folder);
+  removeTree(stagingOf(host));
+  const saved = savedOn(host);
   const needed = new Set(packages.flatMap((each) => findIn(host, saved, each) ?? []));
   for (const path of needed) setTimes(path, host.clock.nowMs());
   trim(host, needed);
-  return packages.filter((each) => findIn(host, saved, each) === undefined);
+  return packages
+    .filter((each) => findIn(host, saved, each) === undefined)
+    .map((each) => ({ ...each, isInMirror: isOffered(offers, each) && !tried.includes(each) }));
 }

@@ -75,8 +75,8 @@ export async function findReplaced(
   const changed = [...changes.keys()].flatMap((name) => installed.get(name) ?? []);
   const hasKernel = changed.some(({ name }) => /^k(?:ernel|mod)/u.test(name));
   const staying = (hasKernel ? await managerOf(host).sideBySide?.(host, installed) : undefined) ?? [];
-  return changed.flatMap(({ name, versions, sizeBytes = 0 }) =>
-    staying.includes(name) ? [] : versions.map((version) => ({ name, version, sizeBytes })),
+  return changed.flatMap(({ name, versions, isWhole, sizeBytes = 0 }) =>
+    staying.includes(name) ? [] : versions.map((version) => ({ name, version, isWhole, sizeBytes })),
   );
 }
 

@@ -34,11 +34,13 @@ const ROUNDS_MAX = 3;
 
 /**
  * Saves what a revert of these changes would need, and returns the versions that are lost. A diskless node loses none, because it can
- * return to its image. Its files take memory, so it saves only the versions that no repository has.
+ * return to its image. Its files take memory, so it saves only the versions that no repository has. While the mirror is down,
+ * a failed download does not show that a version is lost.
  */
 export async function secureWayBack(
   { host, installed, reverted }: UpdateBacklog,
   changes: PackageWishes,
+  isMirrorDown: boolean,
 ): Promise<readonly PackageVersion[]> {
   const isDiskless = bootsFromImage(host);
   if (isDiskless && host.isBooting) return [];
@@ -52,10 +54,11 @@ export async function secureWayBack(
   const wanted = replaced.filter((each) => !isDiskless || !isOffered(offers, each));
   const unsaved = await savePackages(host, wanted, offers);
   if (isDiskless) return [];
-  const risky = unsaved.flatMap((each) => (isOffered(offers, each) ? each.name : []));
+  const lost = unsaved.filter((each) => !(isMirrorDown ? isOffered(offers, each) : each.isInMirror));
+  const risky = unsaved.flatMap((each) => (lost.includes(each) ? [] : each.name));
   if (risky.length > 0)
     say(`a revert will need the mirror, because these are not saved: ${risky.join(', ')}`);
-  return unsaved.filter((each) => !isOffered(offers, each));
+  return lost;
 }
 
 /** Returns the packages that are only dependencies, before the transaction or after it. A successor inherits that from what it replaces. */
@@ -106,11 +109,16 @@ function failureOf(
 }
 
 /** Saves the way back, runs the plan, and schedules the restarts. Returns the errors of the manager. */
-async function carryOut(sight: UpdatesSight, backlog: UpdateBacklog, plan: CatchUpPlan): Promise<string> {
+async function carryOut(
+  sight: UpdatesSight,
+  backlog: UpdateBacklog,
+  plan: CatchUpPlan,
+  isMirrorDown: boolean,
+): Promise<string> {
   const [{ scene }, { host, installed }, { planner }] = [sight, backlog, plan];
   const { changes } = planner;
   const lost = new Set<string>();
-  for (const { name, version } of await secureWayBack(backlog, changes))
+  for (const { name, version } of await secureWayBack(backlog, changes, isMirrorDown))
     if (acceptsLossOf(scene.bundle, name)) lost.add(name);
     else say(`a revert cannot restore ${name} ${version}: it is neither saved nor in a repository`);
   const automatic = await findAutomatic(backlog, plan);
@@ -152,13 +160,18 @@ export async function installUpdates(
   await managerOf(host).repair?.(host);
   const plan = await planCatchUp(backlog, scene.bundle.header);
   const { planner, missing } = plan;
-  const errors = await carryOut(sight, backlog, plan);
+  const errors = await carryOut(sight, backlog, plan, refresh !== '');
   if (surplus.length > 0) await eraseKernels(host, surplus);
   let next = await readBacklog(scene);
   if (waitsForMirror(next, planner.changes)) {
     const { reverted } = next;
     const reverts = { ...next, wishes: only(next.wishes, (name) => reverted.has(name)) };
-    await carryOut(sight, reverts, await planCatchUp(reverts, scene.bundle.header, { withoutMirror: true }));
+    await carryOut(
+      sight,
+      reverts,
+      await planCatchUp(reverts, scene.bundle.header, { withoutMirror: true }),
+      true,
+    );
     next = await readBacklog(scene);
   }
   // An update can end the conflict that has held another one back.

@@ -102,7 +102,7 @@ async function findLost(
 ): Promise<ReadonlySet<string>> {
   const replaced = bootsFromImage(host) ? [] : await findReplaced(host, changes, installed);
   const offers = await offersFor(replaced.map(({ name }) => name));
-  return new Set(findUnsavable(host, replaced, offers).map(({ name }) => name));
+  return new Set((await findUnsavable(host, replaced, offers)).map(({ name }) => name));
 }
 
 /** Returns the packages that a revert would leave: the lost ones, and all that their new versions need. */

@@ -113,7 +113,8 @@ async function findLosses(host: Host, stored: Bundle, next: Bundle): Promise<rea
   const refresh = await refreshInTurn(host, next);
   const { planner } = await planCatchUp({ ...backlog, wishes }, next.header);
   // The new versions can be in a repository that comes with the change.
-  return describeLosses(next, await secureWayBack(backlog, planner.plan?.changes ?? wishes), refresh);
+  const lost = await secureWayBack(backlog, planner.plan?.changes ?? wishes, refresh !== '');
+  return describeLosses(next, lost, refresh);
 }
 
 export const updatesKind: ItemKind<
