@@ -2,7 +2,7 @@
  * Lets a release write a data directory, a backup and a spool into `releases/COMMIT`, with what it reads from them.
  * It needs faketime: the release runs in the past, so that its TTL and its approval are over whenever a test opens them.
  */
-import { cpSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { aCommit, anIdentity, anOperation, aPolicy, aRollback } from '@pact-journal/journal-state/testing';
@@ -23,6 +23,8 @@ import {
 
 const [commit] = process.argv.slice(2);
 if (commit === undefined) throw new Error('name the commit or the tag of a release');
+// The loader only warns of a missing library, and the release would run in the present.
+if (!existsSync(faketimeLibrary)) throw new Error(`${faketimeLibrary} is missing: install faketime`);
 const release = await loadRelease(builtRelease(commit));
 const cluster = await TestCluster.prepare();
 const directory = dirname(cluster.places[0]?.dataDir ?? '');
