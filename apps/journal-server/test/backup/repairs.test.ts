@@ -1,5 +1,5 @@
 /** Damages each kind of object in the backup of a running cluster. */
-import { randomBytes } from 'node:crypto';
+import { createHash, randomBytes } from 'node:crypto';
 import { mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
 import {
@@ -206,4 +206,26 @@ test('a bucket that returns wrong bytes once raises the alarm, and loses nothing
   await cluster.journal.createBackup();
   await expect.poll(() => cluster.alarms(), WAIT).toEqual(['backupDamaged']);
   expect(await verified(url)).toMatchObject({ findings: [] });
+});
+
+test('the alarm of a former leader ends when the object is back, although another member gets the commands', async () => {
+  const url = newPlace();
+  const { cluster, store } = await exporting(url, {}, 2);
+  const [leader, other = 0] = await cluster.leaderFirst();
+  const at = (id: number, ...words: string[]) => runHere([...words, '--endpoint', cluster.address(id)]);
+  // An old restore point lacks a chunk that the members no longer have.
+  const copy = randomBytes(100);
+  const lost = { sha256: createHash('sha256').update(copy).digest('hex'), sizeBytes: copy.length };
+  const repository = new Repository(store);
+  const [oldest] = await repository.snapshots();
+  await repository.createSnapshot({ ...(await repository.snapshot(oldest?.key ?? '')), manifest: lost });
+  await at(leader, 'backup', 'create');
+  const alarmsOfAll = async (): Promise<string> => (await at(other, 'status')).stdout;
+  await expect.poll(alarmsOfAll, WAIT).toContain('no member can repair');
+  await cluster.exported();
+  await store.write(chunkKey(lost.sha256), sourceOf(copy));
+  await cluster.journal.transferLeadership(other);
+  await at(other, 'backup', 'create');
+  // The next regular scrub is at least 30 seconds away, and for a large backup a day.
+  await expect.poll(alarmsOfAll, { ...WAIT, timeout: 25_000 }).not.toContain('no member can repair');
 });
