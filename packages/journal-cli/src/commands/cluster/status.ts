@@ -94,10 +94,19 @@ function print(out: Output, report: ClusterReport): void {
   }
   for (const [list, reason] of Object.entries(report.unchecked ?? {}))
     out.line(`${list} could not be checked: ${reason}`);
-  for (const alarm of report.alarms) {
-    out.line(
-      `${out.colors.red('alarm')} ${alarm.code} on member ${String(alarm.node_id)} since ${alarm.since}: ${alarm.message}`,
-    );
+  printAlarms(out, report.alarms);
+}
+
+/** An alarm about the site is the same on all members, and gets one line. */
+function printAlarms(out: Output, alarms: ClusterReport['alarms']): void {
+  const printed = new Set<string>();
+  const keyOf = ({ code, message, since }: (typeof alarms)[number]): string => [code, since, message].join();
+  for (const alarm of alarms) {
+    if (printed.has(keyOf(alarm))) continue;
+    printed.add(keyOf(alarm));
+    const ids = [...new Set(alarms.flatMap((each) => (keyOf(each) === keyOf(alarm) ? each.node_id : [])))];
+    const members = `${ids.length === 1 ? 'member' : 'members'} ${ids.join(', ')}`;
+    out.line(`${out.colors.red('alarm')} ${alarm.code} on ${members} since ${alarm.since}: ${alarm.message}`);
   }
 }
 

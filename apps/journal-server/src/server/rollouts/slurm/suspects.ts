@@ -15,7 +15,7 @@ export interface SuspectChange {
 const WINDOW_SECONDS = 86_400;
 /** Hardware fails at any time, so one node and this share of the cluster can be lost in that time. */
 const USUAL_SHARE = 0.02;
-const NODES_READ = 8;
+export const NODES_READ = 8;
 const SUSPECTS_MAX = 4;
 
 export const isUnusual = (lost: number, total: number): boolean => lost > 1 + USUAL_SHARE * total;
@@ -23,7 +23,7 @@ export const isUnusual = (lost: number, total: number): boolean => lost > 1 + US
 /** Returns the commits whose values these nodes have, and the newest commit of each node, which can be a removal. */
 export function changesOn(journal: JournalState, nodes: readonly string[]): readonly SuspectChange[] {
   const [found, items] = [new Map<number, boolean>(), new JobItems(journal)];
-  for (const Node of nodes.slice(0, NODES_READ)) {
+  for (const Node of nodes) {
     const [config, affectsJobs, newest] = [
       journal.effectiveConfig({ Node }),
       items.testFor(Node),
