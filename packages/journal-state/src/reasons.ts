@@ -89,6 +89,9 @@ const UNCHECKED_LINES = new RegExp(`^${UNCHECKED}.*`, 'gmu');
 export const uncheckedLine = (name: string, reason: string): string =>
   `${name === 'login' ? 'logins are' : `${name} is`} not checked: ${reason.replaceAll(/\s+/gu, ' ')}`;
 
+/** The checks that a node names in such a warning if it is out of service: already before its drain, or after it. */
+export const SERVICE_CHECKS = { outOfService: 'slurm:service', notReturned: 'slurm:resume' } as const;
+
 /** Returns those warnings from the output of a node. */
 export const uncheckedLinesIn = (output: string): readonly string[] => output.match(UNCHECKED_LINES) ?? [];
 
@@ -129,6 +132,7 @@ function summaryPattern(): RegExp {
     String.raw`the hook (?:idle|health|resume) ${status}|[\w:.@\\-]+ (?:does not run|starts)|silent for \d+ s`,
     `cannot change packages(?:: ${WORDS.tooOld})?|waits until it is idle|is healthy so far|reboots|was not rebooted`,
     'the hook health failed before the change too|never got the change|lost contact, like nodes without the change',
+    'is out of service, and waits for a working node',
     'waits for (?:its jobs|its turn|another rollout)|cannot drain: a hook fails|was not checked',
     String.raw`waits for the observer|works from \S+: [a-z][a-z\d, -]*`,
     'applies the change|did not pass in time|other output|took no part in the rollout',

@@ -144,7 +144,8 @@ describe.each([
     ['works job *', 'unknown job * busy', /^complete\n.*observer:job is not checked: busy/u],
     ['works job *', 'works job *\nBROKEN: job *', /^undone/u],
     ['works job *', '', /^complete\n.*observer:job is not checked: the hook has not reported it/u],
-    ['', 'broken job *', /^complete\n.*has no earlier result/u],
+    ['', 'broken copy *', /^complete\n.*has no earlier result/u],
+    ['', 'broken job *', /^paused the check observer:job fails/u],
     ['works job *', 'works job *\nbroken job server', /^undone.*\nserver failed/u],
   ])('compares "%s" with "%s"', (before, after, expected) => {
     expect(Object.assign(new Cluster(200, plan), { hook: changing(before, after) }).run()).toMatch(expected);

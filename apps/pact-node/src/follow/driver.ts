@@ -216,7 +216,8 @@ export class Driver implements Handlers<Exclude<ActionType, BootAction>> {
   }
 
   async resume(): Done<'resume'> {
-    return { hasResumed: await resumeNode(this.host) };
+    const failure = await resumeNode(this.host);
+    return { hasResumed: failure === undefined, failure };
   }
 
   async checkUnits({ units, hasRebooted, wave }: FollowAction<'checkUnits'>): Done<'checkUnits'> {
@@ -244,7 +245,10 @@ export class Driver implements Handlers<Exclude<ActionType, BootAction>> {
   }
 
   async finishUndo(): Done<'finishUndo'> {
-    const { failure } = await runHook(this.host, 'undone');
+    const { boot, phase } = this.fetched?.download.bundle.header.reboot ?? {};
+    const awaitsReboot = phase !== 'forward' && boot !== undefined && boot === bootId(this.host);
+    const variables = { PACT_AWAITS_REBOOT: awaitsReboot ? '1' : '' };
+    const { failure } = await runHook(this.host, 'undone', { variables });
     if (failure === undefined) rmSync(`${this.host.run}/undone`, { force: true });
     return { failure };
   }

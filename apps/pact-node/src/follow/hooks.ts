@@ -1,6 +1,7 @@
 /** The hooks with which a rollout asks for a node's jobs, drains the node, and returns it to service. */
 import { cpSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { SERVICE_CHECKS, summaryOf, uncheckedLinesIn } from '@pact-journal/boot-files/internal/protocol';
 import { readText } from '@pact-journal/host-capture/internal/readers';
 import { messageOf, say } from '../messages.ts';
 import { callHook, failureOf, hasSiteHook, pathOf, runHook } from '../hooks.ts';
@@ -14,18 +15,23 @@ export const inPhase = (
 ): ProgramOptions =>
   phase === undefined ? {} : { env: { ...process.env, LC_ALL: 'C', LANGUAGE: 'C', PACT_PHASE: phase } };
 
-/** The hook prints one line per job: its latest end in seconds since 1970, or another word if it has no time limit. */
+/** The hook prints one line per job: its latest end in seconds since 1970, or another word if it has no time limit. A warning is no job. */
 export async function askJobs(host: Host): Promise<JobReport> {
   const result = await callHook(host, 'jobs');
   if (result === undefined) return { state: 'unknown' };
   if (result.status !== 0)
     return { state: 'failed', output: failureOf('jobs', result.status, result.output) };
+  const warnings = uncheckedLinesIn(result.stdout);
+  const outage = warnings.find((line) => line.startsWith(`${SERVICE_CHECKS.outOfService} `));
   const ends = result.stdout
+    .split('\n')
+    .filter((line) => !warnings.includes(line))
+    .join(' ')
     .match(/\S+/gu)
     ?.map((word) => (/^\d{1,11}$/u.test(word) ? Number(word) : Infinity));
   const latest = ends?.reduce((a, b) => Math.max(a, b));
   return latest === undefined
-    ? { state: 'idle' }
+    ? { state: 'idle', ...(outage !== undefined && { output: summaryOf(outage) }) }
     : { state: 'busy', endsAt: latest === Infinity ? undefined : latest };
 }
 
@@ -47,13 +53,13 @@ export function noteDueHook(host: Host, name: 'recover' | 'resume'): void {
   if ((dueHook(host) ?? 'recover') === 'recover') writeFileSync(`${host.state}/drained`, `${name}\n`);
 }
 
-/** Returns false if it must be tried again. */
-export async function resumeNode(host: Host): Promise<boolean> {
+/** Returns the failure if it must be tried again. */
+export async function resumeNode(host: Host): Promise<string | undefined> {
   await resumeAsDrained(host);
   const { failure } = await runHook(host, dueHook(host) === 'recover' ? 'recover' : 'resume');
   if (failure === undefined) rmSync(`${host.state}/drained`);
   else process.stderr.write(`${failure}\n`);
-  return failure === undefined;
+  return failure;
 }
 
 /** One run of `idle`. It has no time limit. */

@@ -37,6 +37,7 @@ async function observe(host: Host, order: Order, signal: AbortSignal): Promise<s
   const env = {
     ...inPhase(order.phase).env,
     PACT_STATE: stateFor(host, order),
+    PACT_SPARED: order.spared?.join(' ') ?? '',
     PACT_AWAITS_JOB: order.awaitsJob ? '1' : '',
   };
   const run = (): Promise<ProgramResult | undefined> =>

@@ -3,8 +3,27 @@ import { attempt, SlurmError, type SlurmClient } from './client.ts';
 import { PATIENCE_SECONDS } from './health.ts';
 import { listJobs, type SlurmJob } from './jobs.ts';
 import { isComputeNode, isRunning, ownNodes, stepProcesses, type OwnNode } from './machine.ts';
-import { describeNodes, DRAIN_REASON, isMisconfigured, isSilent, listNodes, resumeNodes } from './nodes.ts';
+import {
+  describeNodes,
+  DRAIN_REASON,
+  drainNode,
+  FAILED_JOB_REASON,
+  isMisconfigured,
+  isRolloutReason,
+  isSilent,
+  isTransientReason,
+  listNodes,
+  resumeNodes,
+} from './nodes.ts';
 import { readNotes, updateNotes } from './notes.ts';
+import {
+  describeOwn,
+  drainedNodes,
+  forgetDrained,
+  holderOf,
+  outageWarnings,
+  recordDrained,
+} from './ownership.ts';
 import { cancelPlaceholders } from './placeholders.ts';
 
 /** The hook `undone` must end within a minute. */
@@ -13,11 +32,14 @@ const CONTACT_SECONDS = 45;
 const jobsOn = async (slurm: SlurmClient, nodes: readonly OwnNode[]): Promise<readonly SlurmJob[]> =>
   nodes.length === 0 ? [] : listJobs(slurm, `--nodelist=${nodes.map(({ name }) => name).join()}`);
 
-/** Returns when each job ends at the latest. A test job or an epilog ends within seconds, so only `drain` waits for those. */
-export const jobEnds = async (slurm: SlurmClient): Promise<readonly string[]> =>
-  (await jobsOn(slurm, await ownNodes(slurm)))
+/** Returns when each job ends at the latest. A test job or an epilog ends within seconds, so only `drain` waits for those. A warning follows if the node is out of service. */
+export async function jobEnds(slurm: SlurmClient): Promise<readonly string[]> {
+  const nodes = await ownNodes(slurm);
+  const ends = (await jobsOn(slurm, nodes))
     .filter((job) => job.state !== 'COMPLETING' && job.user !== slurm.settings.account)
     .map(({ endsAt }) => String(endsAt ?? 'unlimited'));
+  return [...ends, ...(await outageWarnings(slurm, nodes, []))];
+}
 
 async function awaitSteps(slurm: SlurmClient): Promise<void> {
   while ((await stepProcesses(slurm)).length > 0) await slurm.sleep(2);
@@ -31,9 +53,16 @@ export async function drain(slurm: SlurmClient): Promise<void> {
   const nodes = found instanceof SlurmError ? [] : found;
   // If the node is still drained from an earlier change, that change can have stopped slurmd.
   updateNotes(slurm.host, { wasDead: false });
-  // A node that is drained or down already keeps its reason.
-  for (const { name } of nodes.filter(({ isClosed }) => !isClosed)) {
-    await slurm.ask(['scontrol', 'update', `NodeName=${name}`, 'State=DRAIN', `Reason=${DRAIN_REASON}`]);
+  // A node that is out of service already keeps its state and its reason.
+  const open = nodes.filter(({ isClosed }) => !isClosed);
+  const earlier = drainedNodes(slurm.host) ?? [];
+  const own = nodes.filter((node) => holderOf(node, earlier) !== 'other');
+  recordDrained(
+    slurm.host,
+    own.map(({ name }) => name),
+  );
+  for (const { name } of open) {
+    await drainNode(slurm, name, DRAIN_REASON);
     updateNotes(slurm.host, { wasDead: !hasSlurmd });
   }
   for (const { name } of nodes) await cancelPlaceholders(slurm, name);
@@ -49,19 +78,68 @@ export async function drain(slurm: SlurmClient): Promise<void> {
   await awaitSteps(slurm);
 }
 
-/** Ends only a drain for a rollout. */
+/** Returns why a node that is drained for a rollout must not get jobs yet. */
+function obstacleFor({ flags, reason }: OwnNode): string | undefined {
+  if (flags.includes('INVALID_REG')) return 'the controller rejects it';
+  if (flags.includes('REBOOT_ISSUED') || (flags.includes('REBOOT_REQUESTED') && flags.includes('DOWN')))
+    return 'Slurm is rebooting it';
+  return isRolloutReason(reason) || isTransientReason(reason)
+    ? undefined
+    : 'repair and resume it, or drain it with your own reason';
+}
+
+async function endDrain(slurm: SlurmClient, node: OwnNode): Promise<void> {
+  const obstacle = obstacleFor(node);
+  if (obstacle !== undefined) throw new SlurmError(`${describeOwn(node)}: ${obstacle}`);
+  // RESUME would cancel the reboot that a person has asked for.
+  const state = node.flags.includes('REBOOT_REQUESTED') ? 'UNDRAIN' : 'RESUME';
+  await slurm.ask(['scontrol', 'update', `NodeName=${node.name}`, `State=${state}`]);
+}
+
+/** The controller asks a resumed node to register again, and can reject it or fail to reach it. */
+async function awaitService(slurm: SlurmClient, names: readonly string[]): Promise<void> {
+  await slurm.retry(PATIENCE_SECONDS, async () => {
+    const absent = (await ownNodes(slurm)).find(
+      (node) =>
+        names.includes(node.name) &&
+        (node.isClosed
+          ? holderOf(node, names) === 'rollout' && !isRolloutReason(node.reason)
+          : node.flags.includes('NOT_RESPONDING')),
+    );
+    if (absent !== undefined) throw new SlurmError(`${describeOwn(absent)}: it has not returned to service`);
+  });
+}
+
+/** Ends only a drain for a rollout. Succeeds when each node that `idle` has drained is in service, or has a person's reason. */
 export async function resume(slurm: SlurmClient): Promise<void> {
   const { wasDead = false, working } = readNotes(slurm.host);
   // A later wave can reboot the controller, which must not fail this node.
   if (working !== undefined) updateNotes(slurm.host, { working: [] });
-  const names = (await ownNodes(slurm)).flatMap((node) => (node.isDrainedForRollout ? node.name : []));
+  const drained = drainedNodes(slurm.host);
+  const nodes = (await ownNodes(slurm)).filter((node) => holderOf(node, drained) === 'rollout');
+  const names = nodes.map(({ name }) => name);
   if (names.length > 0 && !wasDead && !(await isRunning(slurm, 'slurmd')))
     throw new SlurmError(`${names.join()} stays drained until slurmd runs`);
-  await resumeNodes(slurm, names);
+  const awaited = [...new Set([...(drained ?? []), ...names])];
+  if (names.length > 0) recordDrained(slurm.host, awaited);
+  for (const node of nodes) await endDrain(slurm, node);
+  if (awaited.length > 0 && !wasDead) await awaitService(slurm, awaited);
+  forgetDrained(slurm.host);
+}
+
+/** If the undo needs a reboot, the node still runs the change. Its drain then lasts until the hook `resume` of that reboot. */
+async function endTestDrains(
+  slurm: SlurmClient,
+  inService: readonly string[],
+  awaitsReboot: boolean,
+): Promise<void> {
+  for (const { name, reason } of await ownNodes(slurm))
+    if (reason.startsWith(FAILED_JOB_REASON) && inService.includes(name))
+      await (awaitsReboot ? drainNode(slurm, name, DRAIN_REASON) : resumeNodes(slurm, [name]));
 }
 
 /** Resumes the nodes that Slurm has drained because of the change. A controller also drains nodes that never got its slurm.conf. */
-export async function repairAfterUndo(slurm: SlurmClient): Promise<void> {
+export async function repairAfterUndo(slurm: SlurmClient, awaitsReboot: boolean): Promise<void> {
   const { host } = slurm;
   const [{ inService = [] }, deadline] = [readNotes(host), host.clock.uptime() + CONTACT_SECONDS];
   await slurm.retry(PATIENCE_SECONDS, async () => {
@@ -75,7 +153,10 @@ export async function repairAfterUndo(slurm: SlurmClient): Promise<void> {
     );
     throw new SlurmError(`Slurm has drained these nodes since the change: ${describeNodes(drained)}`);
   });
-  if (inService.length > 0) await cancelPlaceholders(slurm);
+  if (inService.length > 0) {
+    await endTestDrains(slurm, inService, awaitsReboot);
+    await cancelPlaceholders(slurm);
+  }
   // If slurmd was down when a job began or ended, its node gets no jobs until the controller repeats its message.
   if (await isComputeNode(slurm))
     await slurm.poll(

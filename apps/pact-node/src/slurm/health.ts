@@ -2,8 +2,9 @@
 import { uncheckedLine } from '@pact-journal/boot-files/internal/protocol';
 import { attempt, SlurmError, type SlurmClient } from './client.ts';
 import { isComputeNode, isRunning, ownNodes } from './machine.ts';
-import { describeNodes, DRAIN_REASON, isInvalid, listNodes } from './nodes.ts';
+import { describeNodes, isDrainedForRollout, isInvalid, listNodes } from './nodes.ts';
 import { readNotes, updateNotes } from './notes.ts';
+import { drainedNodes, holderOf, outageWarnings } from './ownership.ts';
 import { repeats, runProbe, type SlurmProbe } from './probes.ts';
 
 /** Daemons that have just restarted need a moment. */
@@ -28,7 +29,7 @@ async function tryDaemons(slurm: SlurmClient): Promise<readonly Finding[]> {
   const own = (await ownNodes(slurm)).map(({ name }) => name);
   const isController = await isRunning(slurm, 'slurmctld');
   const inService = (await listNodes(slurm, isController ? undefined : own))
-    .filter((node) => !isInvalid(node) && ['none', DRAIN_REASON].includes(node.reason))
+    .filter((node) => !isInvalid(node) && (node.reason === 'none' || isDrainedForRollout(node)))
     .map(({ name }) => name);
   updateNotes(slurm.host, { inService });
   const findings: Finding[] = isController ? [[{ name: 'accepted', nodes: inService }, undefined]] : [];
@@ -68,7 +69,8 @@ export async function recordHealth(slurm: SlurmClient, when = 'before the change
 /** There are no notes after a reboot, or if this change turns the support on. A node that cannot reach the controller could never resume. */
 async function recordLate(slurm: SlurmClient): Promise<void> {
   await slurm.retry(PATIENCE_SECONDS, async () => {
-    const drained = (await ownNodes(slurm)).filter(({ isDrainedForRollout }) => isDrainedForRollout);
+    const recorded = drainedNodes(slurm.host);
+    const drained = (await ownNodes(slurm)).filter((node) => holderOf(node, recorded) === 'rollout');
     if (drained.length === 0) return;
     for (const name of ['controller', 'node'] as const)
       await runProbe(slurm, { name, nodes: drained.map((node) => node.name) });
@@ -86,7 +88,11 @@ export async function checkHealth(slurm: SlurmClient): Promise<readonly string[]
     });
   const notes = readNotes(slurm.host);
   updateNotes(slurm.host, { working: notes.working?.filter(repeats) ?? [] });
-  return notes.unchecked ?? [];
+  // If Slurm does not respond, the notes already have a warning.
+  const nodes = await attempt(ownNodes(slurm));
+  const outage =
+    nodes instanceof SlurmError ? [] : await outageWarnings(slurm, nodes, drainedNodes(slurm.host));
+  return [...outage, ...(notes.unchecked ?? [])];
 }
 
 /** The node has passed. An outage of the controller, or the broken hardware of another node, must not fail it now. */

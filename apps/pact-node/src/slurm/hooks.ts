@@ -42,19 +42,21 @@ const HOOKS: Readonly<Record<HookName, SlurmHook>> = {
   },
   resume: silently(resume),
   recover: silently(resume),
-  undone: silently(repairAfterUndo),
+  undone: (slurm, { PACT_AWAITS_REBOOT }) =>
+    repairAfterUndo(slurm, PACT_AWAITS_REBOOT === '1').then(() => []),
   restart: (slurm, { PACT_ACCEPTED_LOSSES = '', PACT_RESTARTING_UNITS = '' }, [subject = '']) =>
     guardJobs(slurm, {
       subject,
       acceptedLosses: PACT_ACCEPTED_LOSSES.split(' '),
       restartingUnits: PACT_RESTARTING_UNITS.split(' '),
     }),
-  observe: (slurm, { PACT_AWAITS_JOB, PACT_PHASE, PACT_STATE = slurm.host.run }, nodes) =>
+  observe: (slurm, { PACT_AWAITS_JOB, PACT_PHASE, PACT_SPARED = '', PACT_STATE = slurm.host.run }, nodes) =>
     observeSample(slurm, {
       nodes,
       isBefore: PACT_PHASE !== 'after',
       awaitsJob: PACT_AWAITS_JOB === '1',
       folder: PACT_STATE,
+      spared: PACT_SPARED.split(' '),
     }),
 };
 

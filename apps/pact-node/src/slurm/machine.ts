@@ -1,19 +1,23 @@
 /** Which parts of Slurm run on this machine, and under which names. */
 import { failureOf } from '../system/programs.ts';
 import { linesOf, SlurmError, succeeds, type SlurmClient } from './client.ts';
-import { DRAIN_REASON } from './nodes.ts';
+import { isClosed, isTransientReason } from './nodes.ts';
 
 export type SlurmDaemon = 'slurmd' | 'slurmctld';
 
 export interface OwnNode {
   readonly name: string;
   readonly hostname: string;
-  /** It is drained or down, for any reason. */
+  /** The parts of its state, such as `IDLE` and `DRAIN`. */
+  readonly flags: readonly string[];
+  /** It accepts no jobs, for any reason. */
   readonly isClosed: boolean;
-  readonly isDrainedForRollout: boolean;
+  /** Empty for a node that is in service. */
+  readonly reason: string;
+  readonly isReasonSinceBoot: boolean;
+  /** The reason looks like one of the controller, but another user has written it. */
+  readonly isImitation: boolean;
 }
-
-const CLOSED = / State=\S*(?:DRAIN|(?<!_)DOWN)/u;
 
 /** Throws if pgrep itself fails. */
 async function processes(slurm: SlurmClient, ...args: readonly string[]): Promise<readonly string[]> {
@@ -39,17 +43,38 @@ export const stepProcesses = (slurm: SlurmClient): Promise<readonly string[]> =>
 export const givenNames = async (slurm: SlurmClient): Promise<readonly string[]> =>
   (await processes(slurm, '-ax', 'slurmd')).flatMap((line) => / -[A-Za-z]*N *(\S+)/u.exec(line)?.[1] ?? []);
 
+async function nodeIn(
+  line: string,
+  name: string,
+  slurmUser: () => Promise<string | undefined>,
+): Promise<OwnNode> {
+  const flags = / State=(\S+)/u.exec(line)?.[1]?.split('+') ?? [];
+  const [, reason = '', author, time] = / Reason=(.*?)(?: \[(\S*)@([^\s\]]*)\]|$)/u.exec(line) ?? [];
+  return {
+    name,
+    hostname: / NodeHostName=(\S+)/u.exec(line)?.[1] ?? '',
+    flags,
+    isClosed: flags.some(isClosed),
+    reason: flags.some(isClosed) ? reason.trim() : '',
+    isImitation:
+      flags.some(isClosed) && isTransientReason(reason) && ((await slurmUser()) ?? author) !== author,
+    isReasonSinceBoot: Number(time) >= Number(/ BootTime=(\d+)/u.exec(line)?.[1]),
+  };
+}
+
 /** Unlike sinfo, this also finds a node that is in no partition. */
 async function showNodes(slurm: SlurmClient, ...name: readonly string[]): Promise<readonly OwnNode[]> {
   const result = await slurm.run(['scontrol', '--all', '--oneliner', 'show', 'node', ...name]);
   if (result.status !== 0 && !/^Node \S+ not found/mu.test(result.output))
     throw new SlurmError(`cannot ask Slurm for its nodes: ${failureOf(result)}`);
-  return Array.from(result.stdout.matchAll(/^NodeName=(\S+).*/gmu), ([line, found = '']) => ({
-    name: found,
-    hostname: / NodeHostName=(\S+)/u.exec(line)?.[1] ?? '',
-    isClosed: CLOSED.test(line),
-    isDrainedForRollout: CLOSED.test(line) && / Reason=(.*?)(?: \[|$)/u.exec(line)?.[1] === DRAIN_REASON,
-  }));
+  let config: Promise<string> | undefined;
+  const slurmUser = async (): Promise<string | undefined> =>
+    /^SlurmUser += ([^\s(]+)/mu.exec(await (config ??= slurm.ask(['scontrol', 'show', 'config'])))?.[1];
+  return Promise.all(
+    Array.from(result.stdout.matchAll(/^NodeName=(\S+).*/gmu), ([line, found = '']) =>
+      nodeIn(line, found, slurmUser),
+    ),
+  );
 }
 
 /** Returns Slurm's nodes on this machine. Throws if Slurm does not respond, or has no node for a running slurmd. */

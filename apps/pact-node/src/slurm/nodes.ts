@@ -19,13 +19,40 @@ type NodeStatus = Pick<SlurmNode, 'reason' | 'state'>;
 
 /** Marks the drains that pact-node may end. */
 export const DRAIN_REASON = 'pact-rollout';
+/** Marks a node that an observer has drained. Only an undo or a person ends that drain. */
+export const FAILED_JOB_REASON = 'pact-test: the test job failed';
+
+/** Slurm appends these to an existing reason, after ` : `. */
+const ABSENCE =
+  /^(?:Not responding|Node unexpectedly rebooted|reboot (?:requested|issued|timed out)|Reboot ASAP|ResumeTimeout reached)$/u;
 
 const FORMAT = '--Format=NodeList: ,StateLong: ,Partition: ,NodeAddr: ,Port: ,Reason: ';
 const CONFIG_REASON =
   /^(?:Low |gres\/|(?:Prolog|Epilog) error|(?:Core|Mem)Spec|SlurmdSpoolDir|batch job complete failure)/u;
 const FAULT_REASON = /^(?:none$|NHC|Node unexpectedly|batch job|Kill task|Duplicate jobid|Not responding)/u;
 
-export const isClosed = (state: string): boolean => /^(?:drain|down|fail|inval)/u.test(state);
+/** NHC writes an existing reason back with other spaces. */
+const partsOf = (reason: string): readonly string[] => reason.trim().split(/\s+:\s+/u);
+
+/** Returns true for `DRAIN_REASON`, also after Slurm or NHC has edited it. Any other addition comes from a person. */
+export function isRolloutReason(reason: string): boolean {
+  const [first, ...added] = partsOf(reason);
+  return first === DRAIN_REASON && added.every((part) => ABSENCE.test(part));
+}
+
+/** Returns true if Slurm or NHC has written this reason. */
+export const isAutomaticReason = (reason: string): boolean =>
+  CONFIG_REASON.test(reason) ||
+  FAULT_REASON.test(reason) ||
+  partsOf(reason).every((part) => ABSENCE.test(part));
+
+/** Returns true if the reason ends with an absence or a rejected registration. Slurm checks both again after a resume. */
+export const isTransientReason = (reason: string): boolean =>
+  /^(?:Low |gres\/|(?:Core|Mem)Spec)/u.test(reason) || partsOf(reason).every((part) => ABSENCE.test(part));
+
+/** Takes a state of sinfo, or one flag of scontrol. */
+export const isClosed = (state: string): boolean =>
+  /^(?:drain|down|fail|inval|reboot(?:\^|_issued))/iu.test(state);
 
 /** Slurm 24.11 keeps showing the old reason for a while after a node has resumed. */
 export const reasonIn = (state: string, words: readonly string[]): string =>
@@ -62,9 +89,12 @@ export async function listNodes(
 export const isInvalid = ({ state }: NodeStatus): boolean => state.startsWith('inval');
 export const isSilent = ({ state }: NodeStatus): boolean => state.endsWith('*');
 
+export const isDrainedForRollout = ({ reason, state }: NodeStatus): boolean =>
+  isRolloutReason(reason) && !state.startsWith('fail');
+
 /** A drain for a rollout does not count. */
 export const isOutOfService = (node: NodeStatus): boolean =>
-  node.reason !== DRAIN_REASON && (isClosed(node.state) || isSilent(node));
+  !isDrainedForRollout(node) && (isClosed(node.state) || isSilent(node));
 
 /** Returns true if Slurm has drained the node for a reason that a wrong configuration causes. */
 export const isMisconfigured = (node: NodeStatus): boolean =>
@@ -80,6 +110,10 @@ export const describeNodes = (nodes: readonly SlurmNode[]): string =>
     .slice(0, 4)
     .map(({ name, state, reason }) => `${name} ${state} ${reason}`)
     .join(', ') + (nodes.length > 4 ? ` and ${String(nodes.length - 4)} more` : '');
+
+export async function drainNode(slurm: SlurmClient, name: string, reason: string): Promise<void> {
+  await slurm.ask(['scontrol', 'update', `NodeName=${name}`, 'State=DRAIN', `Reason=${reason}`]);
+}
 
 export async function resumeNodes(slurm: SlurmClient, names: readonly string[]): Promise<void> {
   for (const batch of inBatches(names))

@@ -1,7 +1,7 @@
 /** Lists the nodes that are out of service, with one call for a cluster of any size. */
 import type { SlurmOutage, SlurmReport } from '@pact-journal/boot-files/internal/protocol';
 import { linesOf, type SlurmClient } from './client.ts';
-import { DRAIN_REASON, isClosed, isOutOfService, isRejected, reasonIn } from './nodes.ts';
+import { isClosed, isDrainedForRollout, isOutOfService, isRejected, reasonIn } from './nodes.ts';
 
 const REASON_LENGTH_MAX = 100;
 
@@ -19,7 +19,7 @@ export async function listOutages(slurm: SlurmClient): Promise<SlurmReport> {
   });
   const outages = nodes.flatMap((node): SlurmOutage | readonly [] => {
     if (isOutOfService(node)) return { ...node, isAutomatic: isRejected(node) };
-    return node.reason === DRAIN_REASON ? { ...node, isAutomatic: false, isForRollout: true } : [];
+    return isDrainedForRollout(node) ? { ...node, isAutomatic: false, isForRollout: true } : [];
   });
   return { total: nodes.length, outages, isStale: false };
 }

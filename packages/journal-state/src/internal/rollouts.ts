@@ -27,4 +27,4 @@ export { findingsIn, type ObserverFinding, type ObserverOrder } from '../rollout
 export type { Replacement } from '../intent/replacements.ts';
 export { forecastOf, orderNodes, type RolloutForecast } from '../rollouts/order.ts';
 export { withoutSlurm } from '../rollouts/without-slurm.ts';
-export { whyNoProof } from '../rollouts/observers/proofs.ts';
+export { isTurnedOff, JOB_CHECK, whyNoProof } from '../rollouts/observers/proofs.ts';

@@ -13,6 +13,7 @@ import type { ComputeNodeId } from '../types.ts';
 import { cannotReboot, kindOf, mustDrain, type Census } from './census.ts';
 import { candidatesOf, withinPlaces } from './candidates.ts';
 import { isReservedFor } from './drains.ts';
+import { countedPasses, witnessesIn } from './in-service.ts';
 import { limitPerKind } from './order.ts';
 import { rebootOf } from './settings.ts';
 import { isOccupied } from './phases.ts';
@@ -95,8 +96,9 @@ function allAtOnce(census: Census): NextNodes {
 function* wholeWave(census: Census): Steps<NextNodes> {
   const { by, nodes, remaining, rollout } = census;
   const [{ plan, reached }, { off, ready, unsure }] = [rollout, by];
-  const size = waveSizes(plan.waves, nodes.size).find((each) => each > reached.size) ?? nodes.size;
-  const [isLast, wanted] = [size === nodes.size, size - reached.size];
+  const counted = reached.size - (census.passed.length - countedPasses(census).length);
+  const size = waveSizes(plan.waves, nodes.size).find((each) => each > counted) ?? nodes.size;
+  const [isLast, wanted] = [size === nodes.size, size - counted];
   const isFull =
     (!isLast && ready.length >= wanted) ||
     (plan.reboot !== undefined && unsure.length > 0 && ready.length > 0);
@@ -104,6 +106,7 @@ function* wholeWave(census: Census): Steps<NextNodes> {
     return waitForUnsure(unsure);
   if (ready.length < wanted && by.soon.length + by.elsewhere.length > 0)
     return waitForOthers([...by.soon, ...by.elsewhere]);
+  if (ready.length === 0 && by.held.length > 0) return waitForUnsure(unsure);
   if (ready.length + reached.size === 0) return waitForAny(census);
   const taken = (yield* withinTrials(census, ready.slice(0, wanted), reached.keys())).slice(
     0,
@@ -121,7 +124,7 @@ function* withinTrials(census: Census, wave: Nodes, passed: Iterable<ComputeNode
 
 /** Returns a test whether no node of the same kind has passed. A resting catch-up has forgotten those nodes, and needs no canaries. */
 export function newKindTest(census: Census): (nodeId: ComputeNodeId) => boolean {
-  const tried = new Set(census.passed.map((nodeId) => kindOf(census, nodeId)));
+  const tried = new Set(witnessesIn(census).map((nodeId) => kindOf(census, nodeId)));
   return (nodeId) => census.rollout.isResting !== true && !tried.has(kindOf(census, nodeId));
 }
 
@@ -131,7 +134,8 @@ function* withinLimits(
   candidates: Nodes,
   isNewKind: (nodeId: ComputeNodeId) => boolean,
 ): Steps<Nodes> {
-  const { checking, facts, nodes, passed, rollout } = census;
+  const { checking, facts, nodes, rollout } = census;
+  const passed = countedPasses(census);
   const size =
     rollout.end === undefined
       ? waveSizes(rollout.plan.waves, nodes.size).find((each) => each > passed.length)
@@ -145,17 +149,20 @@ function* withinLimits(
     ...candidates.filter((nodeId) => !isNewKind(nodeId)),
   ];
   const few = ordered.filter((nodeId) => !isNewKind(nodeId) || hasRoom(nodeId));
-  const allowed = (yield* withinTrials(census, few, passed)).filter((nodeId) => !rollout.reached.has(nodeId));
+  const allowed = (yield* withinTrials(census, few, witnessesIn(census))).filter(
+    (nodeId) => !rollout.reached.has(nodeId),
+  );
   return withinPlaces(census, allowed).slice(0, room);
 }
 
 /** Returns the wave of those nodes that share their reboot with the same rollouts as the first one. The others get the next entry. */
 function waveOf(census: Census, ready: Nodes, isNewKind: (nodeId: ComputeNodeId) => boolean): NextNodes {
-  const { drains, facts, passed, rollout } = census;
+  const { drains, facts, rollout } = census;
   const ridersOf = (nodeId = ''): readonly number[] => drains.ridersOf(rollout, nodeId).map(({ id }) => id);
   const shared = ridersOf(ready[0]);
   const nodes = ready.filter((nodeId) => ridersOf(nodeId).join() === shared.join());
-  const hasNewValue = rollout.isResting === true ? undefined : facts.trials?.untriedAfter(passed);
+  const hasNewValue =
+    rollout.isResting === true ? undefined : facts.trials?.untriedAfter(witnessesIn(census));
   return {
     step: 'wave',
     nodes,
@@ -210,18 +217,20 @@ function busyToInvite(census: Census, isNewKind: (nodeId: ComputeNodeId) => bool
  * and the others wait for a job or for another rollout.
  */
 function afterTheOthers(census: Census): NextNodes {
-  const { by, checking, facts, nodes, passed, rollout } = census;
+  const { by, checking, facts, nodes, rollout } = census;
+  const passed = countedPasses(census);
   const { change, end, plan, reached, waiting } = rollout;
   if (checking.length > 0) return waitForWave(census);
   if (by.soon.length + by.arriving.length > 0)
     return wait('the next reports of its nodes', [...by.soon, ...by.arriving]);
   const inWave = [...reached.keys()].filter((nodeId) => nodes.get(nodeId)?.state === 'waiting');
-  const late = [...by.busy, ...by.elsewhere, ...by.idle, ...by.ready, ...inWave];
+  const late = [...by.busy, ...by.elsewhere, ...by.idle, ...by.ready, ...by.held, ...inWave];
   const withJobs = late.filter((nodeId) => nodes.get(nodeId)?.state === 'waiting');
   const draining = late.filter((nodeId) => mustDrain(census, nodeId));
   // A node can keep earlier values after the commit, but not an earlier virtual cluster or group.
   const mustWait =
     end !== undefined ||
+    by.held.length > 0 ||
     late.length > passed.length ||
     late.some(newKindTest(census)) ||
     by.ready.some((nodeId) => !mustDrain(census, nodeId)) ||

@@ -2,6 +2,7 @@
 import type { ComputeNodeId } from '../types.ts';
 import { kindOf, type Census } from './census.ts';
 import type { NodeKind } from './facts.ts';
+import { warnsOfOutage } from './in-service.ts';
 import { isOccupied } from './phases.ts';
 import { codeOf } from './reports.ts';
 
@@ -39,7 +40,12 @@ export function excuseOutage({ facts, failed, nodes, passed, phases, remaining, 
 export function reasonToStop(census: Census): string | undefined {
   const { facts, failed, nodes, passed, remaining, rollout, settings } = census;
   const { end, forgivenMs = 0, isResting, reached, waves } = rollout;
-  const suspects = new Set(failed.filter((nodeId) => nodes.get(nodeId)?.isExcused !== true));
+  // A person has already decided about a failure with `suspect`.
+  const suspects = new Set(
+    failed.filter(
+      (nodeId) => nodes.get(nodeId)?.isExcused !== true && nodes.get(nodeId)?.suspect === undefined,
+    ),
+  );
   const isStrict = (nodeId: ComputeNodeId): boolean =>
     !settings.tracksNodes ||
     reached.get(nodeId)?.isCanary === true ||
@@ -60,8 +66,8 @@ export function reasonToStop(census: Census): string | undefined {
   const byKind = new Map<NodeKind, typeof total>();
   for (const [nodeId, { failedMs = 0 }] of reached) {
     const hasFailed = suspects.has(nodeId) || failedMs > Math.max(forgivenMs, facts.nowMs - WINDOW_MS);
-    const state = nodes.get(nodeId)?.state;
-    if (!hasFailed && state !== 'passed' && state !== 'checking') continue;
+    const { output, state } = nodes.get(nodeId) ?? {};
+    if (!hasFailed && ((state !== 'passed' && state !== 'checking') || warnsOfOutage(output))) continue;
     const alike = byKind.get(kindOf(census, nodeId)) ?? { tried: 0, failed: 0 };
     byKind.set(kindOf(census, nodeId), alike);
     for (const tally of [total, alike]) {

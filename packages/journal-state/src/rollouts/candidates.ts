@@ -3,6 +3,7 @@ import type { ComputeNodeId } from '../types.ts';
 import { kindOf, mustDrain, type Census } from './census.ts';
 import { isReservedFor } from './drains.ts';
 
+import { countedPasses } from './in-service.ts';
 import { rankOf, RANKS } from './order.ts';
 import { rebootOf } from './settings.ts';
 
@@ -10,7 +11,7 @@ type Nodes = readonly ComputeNodeId[];
 
 /** Returns the highest rank whose nodes may go now. */
 export function openRank(census: Census): number {
-  const { by, checking, passed, phases } = census;
+  const { by, checking, phases } = census;
   const lowest = (...lists: readonly Nodes[]): number =>
     lists.reduce<number>(
       (least, list) => list.reduce((found, nodeId) => Math.min(found, rankOf(kindOf(census, nodeId))), least),
@@ -22,13 +23,13 @@ export function openRank(census: Census): number {
   ];
   if (underWay < RANKS.server || lowest(late) < RANKS.ordinary) return Math.min(underWay, lowest(late));
   // The change can be the repair of the controller, without which no node can drain.
-  return lowest(passed) < RANKS.server || census.rollout.end !== undefined
+  return lowest(countedPasses(census)) < RANKS.server || census.rollout.end !== undefined
     ? RANKS.server
     : lowest(late.filter((nodeId) => phases.get(nodeId)?.name !== 'blocked'));
 }
 
 /** A change that has no canary yet can reserve a node that is drained anyway, unless an observer needs that node back in service. */
-function laterCanaries({ down, drains, facts, rollout }: Census): Nodes {
+function laterCanaries({ by, down, drains, facts, rollout }: Census): Nodes {
   const isExamined = (nodeId: ComputeNodeId): boolean =>
     facts.open.some((other) => {
       const place = other.reached.get(nodeId);
@@ -41,6 +42,7 @@ function laterCanaries({ down, drains, facts, rollout }: Census): Nodes {
   return down.filter(
     (nodeId) =>
       rollout.waiting?.has(nodeId) === true &&
+      !by.held.includes(nodeId) &&
       !drains.progressOf(rollout).isProven(nodeId) &&
       (isReservedFor(rollout, nodeId) ||
         (drains.canStay(nodeId) && !drains.isHidden(rollout, nodeId) && !isExamined(nodeId))),

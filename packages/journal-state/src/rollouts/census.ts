@@ -11,6 +11,7 @@ import {
   type NodeVerdict,
   type RolloutFacts,
 } from './facts.ts';
+import { withOutageFirst } from './in-service.ts';
 import { judge, OFF, SUBSCRIBER, UNCHECKED, WAITS_FOR_JOBS } from './judge.ts';
 import { phaseOf, PHASES, type NodePhase, type Readiness } from './phases.ts';
 import { rebootOf, settingsOf, type RolloutSettings } from './settings.ts';
@@ -25,8 +26,8 @@ export interface Census {
   readonly phases: Map<ComputeNodeId, NodePhase>;
   /** The nodes outside the waves, in the order in which they should get the change. */
   readonly remaining: ComputeNodeId[];
-  /** The same nodes. `unlisted`: they must drain or prepare, and the journal has not recorded that yet. */
-  readonly by: Readonly<Record<Readiness | 'unlisted', ComputeNodeId[]>>;
+  /** The same nodes. `unlisted`: they must drain or prepare, and the journal has not recorded that yet. `held`: see `holdBack`. */
+  readonly by: Readonly<Record<Readiness | 'unlisted' | 'held', ComputeNodeId[]>>;
   /** The nodes whose check the rollout waits for. */
   readonly checking: ComputeNodeId[];
   readonly passed: ComputeNodeId[];
@@ -151,6 +152,7 @@ function emptyCensus(rollout: ActiveRollout, given: RolloutFacts): Census {
       busy: [],
       arriving: [],
       elsewhere: [],
+      held: [],
     },
     checking: [],
     passed: [],
@@ -165,7 +167,7 @@ export function* takeCensus(rollout: ActiveRollout, given: RolloutFacts): Steps<
   const { facts, nodes, phases, settings } = census;
   for (const [nodeId, place] of reached) {
     const phase = phaseOf(facts, settings.limits, nodeId);
-    const verdict = judge(rollout, facts, settings, nodeId, place, phase);
+    const verdict = withOutageFirst(judge(rollout, facts, settings, nodeId, place, phase));
     const { state } = verdict;
     if (state === 'passed') census.passed.push(nodeId);
     else if (state === 'failed' || state === 'silent') census.failed.push(nodeId);

@@ -29,6 +29,7 @@ import {
   type RolloutVerdict,
   type WaitCause,
 } from './facts.ts';
+import { holdBack, pauseForLostNodes } from './in-service.ts';
 import { SKIPPED, SUBSCRIBER, TOO_SLOW, UNCHECKED } from './judge.ts';
 import { pauseForUnknown } from './observers/required.ts';
 import { continueSurvey, withSurvey } from './observers/survey.ts';
@@ -55,6 +56,7 @@ export function* decisionSteps(rollout: ActiveRollout, facts: RolloutFacts): Ste
   const { id, last } = rollout;
   const census = yield* takeCensus(rollout, facts);
   addObservations(census);
+  holdBack(census);
   const [decision, awaited] = yield* decide(census);
   const { nodes, phases } = census;
   return typeof decision === 'string'
@@ -72,6 +74,7 @@ function* decide(census: Census): Steps<readonly [RolloutDecision, (WaitCause | 
     continueSurvey(census) ??
     pauseForUnknown(census) ??
     recordPasses(census) ??
+    pauseForLostNodes(census) ??
     endOfCatchUp(census);
   if (urgent !== undefined || rollout.isPaused) return urgent === undefined ? [''] : [urgent, observer];
   const refusal = rollout.waves.length === 0 ? refusalOf(census) : undefined;
@@ -200,7 +203,9 @@ function isHopeless(census: Census): boolean {
   if (rollout.end !== undefined || passed.length + census.checking.length > 0) return false;
   if ([...rollout.reached.keys()].some((nodeId) => nodes.get(nodeId)?.state === 'waiting')) return false;
   const rank = openRank(census);
+  const held = new Set(census.by.held);
   return remaining.every((nodeId) => {
+    if (held.has(nodeId)) return true;
     const { name = 'off', sinceMs = 0 } = phases.get(nodeId) ?? {};
     if (cannotTakePart(census, nodeId) || (rank < RANKS.ordinary && rankOf(kindOf(census, nodeId)) > rank))
       return true;

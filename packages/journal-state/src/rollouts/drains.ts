@@ -9,6 +9,7 @@ import { keysOf } from '../policy/reach.ts';
 import type { ActiveRollout } from '../tables/rollouts.ts';
 import type { ComputeNodeId } from '../types.ts';
 import type { SharedFacts, RolloutDecision } from './facts.ts';
+import { warnsOfOutage } from './in-service.ts';
 import { requiredOfObserver } from './observers/policy.ts';
 import { owesReboot, phaseOf } from './phases.ts';
 import { codeOf } from './reports.ts';
@@ -30,8 +31,8 @@ function progressOf(facts: SharedFacts, rollout: ActiveRollout): Progress {
   const { end, isResting, plan, reached } = rollout;
   const known = facts.knownAbout(rollout);
   const [passed, trying]: [ComputeNodeId[], ComputeNodeId[]] = [[], []];
-  for (const [nodeId, { result, wasOff }] of plan.rolling ? reached : [])
-    if (result === 'passed') passed.push(nodeId);
+  for (const [nodeId, { output, result, wasOff }] of plan.rolling ? reached : [])
+    if (result === 'passed' && !warnsOfOutage(output)) passed.push(nodeId);
     else if (result === undefined && !wasOff) trying.push(nodeId);
   const kinds = new Set(passed.map((nodeId) => known?.kinds?.get(nodeId)));
   const isUntried = known?.trials?.untriedAfter(passed);

@@ -27,7 +27,7 @@ export interface TurnReport {
   readonly state: 'unknown' | 'idle' | 'busy' | 'drained' | 'prepared' | 'failed';
   /** When its jobs end at the latest, in seconds since 1970. */
   readonly endsAt?: number | undefined;
-  /** The status and the output of the failed hook. */
+  /** The status and the output of the failed hook. In another state, the warning that the node is out of service. */
   readonly output?: string | undefined;
 }
 
@@ -100,6 +100,8 @@ export interface RolloutFacts {
   readonly followers?: Pick<ReadonlySet<ComputeNodeId>, 'has'>;
   /** The time since a member was last down, or the leader changed. A member that stops forgets its `followers`. @internal */
   readonly memberLostAgoMs?: number;
+  /** Returns true if an observer has seen that the scheduler has the node out of service. @internal */
+  readonly isOutOfService?: (nodeId: ComputeNodeId) => boolean;
   /** Returns true for a removed or decommissioned node. */
   readonly isGone?: (nodeId: ComputeNodeId) => boolean;
   /** Only for callers that do not pass `open`. A result overrides the node's phase. */
@@ -162,7 +164,7 @@ export interface NodeVerdict {
   readonly standsForWave?: boolean;
   /** For `passed`: an observer's checks that have no result, neither here nor on a similar node. */
   readonly unobserved?: readonly string[];
-  /** For `passed`: an observer's check that fails now, and was unknown on the whole sample before. */
+  /** An observer's check that fails now, and was unknown on the whole sample before. A person decides about the rollout. */
   readonly suspect?: string | undefined;
   /** For `waiting`: see `TurnReport`. */
   readonly endsAt?: number | undefined;

@@ -75,7 +75,7 @@ test.each([
   [ALL_WORK, `works hook *\n${ALL_WORK}`, 'works from login1: copy, job'],
   ['works hook *', 'works hook *', 'works from login1: hook'],
   ['broken job *', 'broken job * full', 'observer:job is not checked: it failed before the change too: full'],
-  ['', 'broken job * full', 'observer:job is not checked: it fails, and has no earlier result: full'],
+  ['', 'broken copy * full', 'observer:copy is not checked: it fails, and has no earlier result: full'],
   [ALL_WORK, 'unknown job * busy\nunknown copy * busy', 'observer:job,copy is not checked: busy'],
   ['unknown copy *', 'unknown job *', 'observer:job is not checked: the hook gives no reason'],
   [

@@ -26,11 +26,15 @@ export const checking = (output = 'applies the change'): Report => ({ state: 'ch
 export const fails = (output = 'slurmd.service does not run'): Report => ({ state: 'failed', output });
 export const passes = (output = ''): Report => ({ state: 'passed', output });
 
+export const OUT_OF_SERVICE = 'slurm:service is not checked';
+
 export interface Behavior {
   /** The node sends these in turn once it has a change, and then repeats the last one. */
   reports?: Report[];
   isOff?: boolean;
   hasJob?: boolean;
+  /** Who reports before its wave that its scheduler has it out of service. */
+  outageSeenBy?: 'itself' | 'observer';
   hasEmergency?: boolean;
   isRemoved?: boolean;
   agent?: 'older' | 'rust';
@@ -186,7 +190,11 @@ export class Site {
       isOlder: node.agent === 'older',
       canObserve: true,
       check: duty.check && report && { rollout: duty.check.rollout.id, ...report },
-      turn: duty.turn && { entry: duty.turn.entry, state },
+      turn: duty.turn && {
+        entry: duty.turn.entry,
+        state,
+        ...(node.outageSeenBy === 'itself' && { output: OUT_OF_SERVICE }),
+      },
     };
     this.#sightings.set(
       name,
@@ -211,6 +219,7 @@ export class Site {
         subscribers: new Set(this.#names.filter((name) => this.#nodes.get(name)?.agent === 'rust')),
         isInEmergency: (name) => this.#nodes.get(name)?.hasEmergency === true,
         isGone: (name) => this.#nodes.get(name)?.isRemoved === true,
+        isOutOfService: (name) => this.#nodes.get(name)?.outageSeenBy === 'observer',
         policyOf: () => this.policy,
       });
       this.#verdicts.set(rollout.id, verdict);

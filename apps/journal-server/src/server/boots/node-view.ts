@@ -21,6 +21,7 @@ import {
 } from '@pact-journal/journal-state/internal/rollouts';
 import { RpcError, type HttpExchange } from '@pact-journal/rpc-server';
 import { AcceptedLosses } from './accepted-losses.ts';
+import { withSparedNodes } from './spared-nodes.ts';
 import type { WaveFiles } from './wave-files.ts';
 import type { BundleRequest } from './responses.ts';
 import { slurmWatchers } from './slurm-support.ts';
@@ -221,6 +222,7 @@ export class NodeView {
       isPartial: options.onlyPublic === true,
       rollout: rollout && { ...rollout, names: this.#changes(nodeId, duty, options) },
       ...orders,
+      observe: orders.observe?.map((order) => withSparedNodes(this.#options.journal(), order)),
       gpus,
       compared: duties.managesPackages ? undefined : compared,
       acceptedLosses: this.#accepted.of(

@@ -17,7 +17,7 @@ import type { WaveFiles } from '../boots/wave-files.ts';
 import type { Fleet } from '../fleet/fleet.ts';
 import { isTemplateInput, itemsIn } from './own-items.ts';
 import { markServers, type RoleKind } from './servers.ts';
-import { JobItems, slurmFieldsOf } from './slurm/items.ts';
+import { JobItems, slurmFieldsOf, type PlannedContents } from './slurm/items.ts';
 import { usesSlurm } from '../boots/slurm-support.ts';
 
 export type Affected = Pick<
@@ -30,6 +30,7 @@ export interface AffectedOptions {
   readonly files: Pick<WaveFiles, 'changedNames' | 'changesOutputs'>;
   readonly fleet: Pick<Fleet, 'byName'>;
   readonly hardwareFacts: { get(nodeId: string): { readonly text: string } | undefined };
+  readonly planned?: PlannedContents | undefined;
 }
 
 type Template = SpecChange & { readonly key: string };
@@ -50,7 +51,7 @@ class Kinds {
   constructor(options: AffectedOptions, rollout: ActiveRollout) {
     this.#rollout = rollout;
     this.#options = options;
-    this.jobItems = new JobItems(options.journal(), rollout.change.values);
+    this.jobItems = new JobItems(options.journal(), rollout.change.values, options.planned);
   }
 
   /** `templates`: the files that only get another output. */

@@ -1,6 +1,11 @@
 /** Predicts the order of a rollout that has not started, for its plan. */
-import { entrySeq, type JournalState } from '@pact-journal/journal-state';
-import { forecastOf, whyNoProof, type ActiveRollout } from '@pact-journal/journal-state/internal/rollouts';
+import { entrySeq, type Change, type JournalState } from '@pact-journal/journal-state';
+import {
+  forecastOf,
+  whyNoProof,
+  type ActiveRollout,
+  type RolloutPlan,
+} from '@pact-journal/journal-state/internal/rollouts';
 import { acceptedLossesIn } from '@pact-journal/journal-state/internal/signs';
 import type { Forecaster, JournalMember } from '@pact-journal/journal/internal/member';
 import { affectedBy, type Affected, type AffectedOptions } from './affected.ts';
@@ -30,7 +35,10 @@ function jobRemarks(
 
 export async function forecast(
   options: AffectedOptions & Pick<JournalMember, 'now'>,
-  ...[change, plan, message]: Parameters<Forecaster>
+  change: Change,
+  plan: RolloutPlan,
+  message?: string | null,
+  planned?: AffectedOptions['planned'],
 ): ReturnType<Forecaster> {
   const id = entrySeq(options.journal().entryCount);
   const rollout = {
@@ -43,7 +51,7 @@ export async function forecast(
     waves: [],
     reached: new Map(),
   };
-  const affected = await affectedBy(options, rollout);
+  const affected = await affectedBy({ ...options, planned }, rollout);
   return {
     ...forecastOf(plan, affected),
     remarks: jobRemarks(options.journal(), rollout, {

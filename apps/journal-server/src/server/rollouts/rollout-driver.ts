@@ -16,11 +16,13 @@ import type { FailureOutputs } from '../secrets/failure-outputs.ts';
 import { updateSightings, type SightingsOptions } from './sightings.ts';
 import { affectedBy, type Affected, type AffectedOptions } from './affected.ts';
 import { permittedStep } from './permitted-step.ts';
+import type { SlurmReports } from './slurm/reports.ts';
 
 export interface RolloutDriverOptions extends SightingsOptions, AffectedOptions {
   readonly outputs: Pick<FailureOutputs, 'submit'>;
   /** The time of the journal. Nothing is decided while it is in doubt. */
   readonly clock: { now(): number; readonly isDecided: boolean };
+  readonly slurm: Pick<SlurmReports, 'isOutOfService'>;
   readonly hasSilentMembers: () => boolean;
   readonly log: Logger;
 }
@@ -162,7 +164,17 @@ export class RolloutDriver {
     const isGone = (nodeId: string): boolean =>
       state.nodeState(nodeId) === undefined || state.registry.get(nodeId)?.state === 'Revoked';
     const knownAbout = (rollout: ActiveRollout): Watched | undefined => watched.get(rollout);
-    const facts = { nowMs: clock.now(), sightings, ...heard, policyOf, isInEmergency, isGone, knownAbout };
+    const isOutOfService = (nodeId: string): boolean => this.#options.slurm.isOutOfService(nodeId);
+    const facts = {
+      nowMs: clock.now(),
+      sightings,
+      ...heard,
+      policyOf,
+      isInEmergency,
+      isGone,
+      isOutOfService,
+      knownAbout,
+    };
     if (only === undefined)
       memory.restingUntilMs = isResting ? startedMs + BACKGROUND_FACTOR * (performance.now() - startedMs) : 0;
     for (const rollout of open) await this.#advance(memory, rollout, facts);

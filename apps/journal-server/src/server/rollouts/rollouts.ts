@@ -28,6 +28,7 @@ export function rollouts(
     observations,
     outputs,
     hardwareFacts,
+    slurm,
     hasSilentMembers: () => member.group.silentMembers().length > 0,
   });
   const undos = new UndoWatch({ ...member, ...nodes, fleet });

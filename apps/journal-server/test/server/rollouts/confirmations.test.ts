@@ -1,4 +1,7 @@
 /** The journal says only what nodes have confirmed. */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { summaryOf } from '@pact-journal/boot-files/internal/protocol';
 import type { RolloutStatus } from '@pact-journal/journal-state/internal/rollouts';
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
@@ -259,10 +262,8 @@ it('names the change after which Slurm has drained nodes, on every member', asyn
   expect(await other.reportDrained(['slurm3'])).toBe(403);
   await observer.reportDrained(['slurm3', 'slurm4']);
   await shows('node status slurm3', 'Slurm: drained: Epilog error');
-  const revert = `rollback --change ${String(bad)} --now`;
-  await shows('status', revert);
+  await shows('status', `the earlier entry ${String(bad)} can break jobs`);
   await shows('status', `nodes since entry ${String(newest)}:`);
-  await pact(revert);
   await observer.reportDrained(['slurm3', 'slurm4'], false, true);
   await shows('node status slurm2', 'Slurm: no current report');
   await expect
@@ -320,4 +321,83 @@ it('shows a drain by pact-node only if no rollout needs it', async () => {
   await observer.reportDrained(['held2'], false, false, true);
   await shows('node status held2', 'Slurm: drained');
   await shows('rollout status', 'out of service: held2');
+});
+
+it('offers to revert only the files that can break jobs, to an earlier value, without giving access back', async () => {
+  await pact('node assign offer[1-4] offer --create');
+  await pact('policy set offer --set observers=["offer1"]');
+  const folder = mkdtempSync(join(tmpdir(), 'offer-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const declare = (files: Readonly<Record<string, string>>, isLocked: boolean): Promise<number> => {
+    const lines = Object.entries(files).map(([path, text]) => `files."${path}" = { content = "${text}" }`);
+    const carol = `users.carol = { uid = 2001, locked = ${String(isLocked)} }`;
+    writeFileSync(join(folder, 'change.toml'), [...lines, carol].join('\n'));
+    return commit(`commit -f ${folder}/change.toml --vcluster offer`);
+  };
+  const first = {
+    '/etc/slurm/epilog.sh': 'true',
+    '/etc/slurm/partitions.conf': 'PartitionName=a AllowGroups=staff,guests',
+    '/etc/pam.d/sshd': 'account sufficient pam_slurm_adopt.so',
+    '/etc/sudoers.d/slurm': 'carol ALL=(slurm) ALL',
+    '/etc/motd': 'old',
+  };
+  const second = {
+    ...first,
+    '/etc/slurm/epilog.sh': 'false',
+    '/etc/slurm/partitions.conf': 'PartitionName=a AllowGroups=staff',
+    '/etc/slurm/prolog.sh': 'new',
+    '/etc/pam.d/sshd': 'account required pam_slurm_adopt.so',
+    '/etc/sudoers.d/slurm': '# nobody',
+    '/etc/motd': 'new',
+  };
+  const site = await declare({ ...first, '/etc/pact/slurm': 'account=test' }, false);
+  const bad = await declare(second, true);
+  const observer = new ScriptedNode('offer1', member(2));
+  await observer.fetch(bad);
+  await observer.reportDrained(['offer3', 'offer4']);
+  await shows('status', 'alarm drainedAfterChange on members 1, 2, 3 ');
+  const alarms = (await attempt('status')).stdout.match(/^alarm drainedAfterChange.*/gmu) ?? [];
+  expect(alarms).toEqual([expect.stringContaining(`the earlier entry ${String(site)} can break jobs`)]);
+
+  const filesNow = async (): Promise<Readonly<Record<string, string>>> => {
+    const texts = Object.keys(second).map(async (path) => [
+      path,
+      await pact(`file get ${path} --node offer3`),
+    ]);
+    return Object.fromEntries(await Promise.all(texts)) as Record<string, string>;
+  };
+  for (const [, command = ''] of alarms.join().matchAll(/"pact-journal (.*?)"/gu)) await pact(command);
+  expect(await filesNow()).toEqual({ ...second, '/etc/slurm/epilog.sh': 'true' });
+  expect(await pact('get users carol --node offer3')).toContain('locked');
+  await expect.poll(async () => (await attempt('status')).stdout, PATIENCE).not.toContain('rollback');
+  await observer.reportDrained([]);
+});
+
+it("waits for a test job only if an update changes Slurm's own packages", async () => {
+  await pact('node assign patched1 patched --create');
+  await pact('policy set patched --set observers=["patched1"]');
+  await pact('set files /etc/pact/slurm --content affects_jobs=nvidia- --vcluster patched');
+  const adopt = async (packages: readonly string[], ...flags: readonly string[]) => {
+    const content = ['adoptions a', ...packages.map((each) => `debian-13 ${each} a`)].join('\n');
+    await runHere([
+      '--endpoint',
+      member(1),
+      'set',
+      'files',
+      '/srv/copy',
+      '--content',
+      content,
+      '--node',
+      'patched1',
+    ]);
+    const words = ['set', 'files', '/etc/pact/updates', '--content', content, '--vcluster', 'patched'];
+    return runHere(['--endpoint', member(1), ...words, ...flags]);
+  };
+  expect(await adopt(['slurmd 1'])).toMatchObject({ code: 0 });
+  const waits = async (packages: readonly string[]): Promise<boolean> =>
+    (await adopt(packages, '--rollout=1,100%', '--max-failed=1', '--plan')).stdout.includes(
+      'only after a test job',
+    );
+  const added = ['libmunge2 2', 'nvidia-driver 2', 'openssl 2'].map((line) => ['slurmd 1', line]);
+  expect(await Promise.all([['slurmd 2'], [], ...added].map(waits))).toEqual([true, true, true, true, false]);
 });

@@ -80,6 +80,8 @@ export type JobReport = Omit<NonNullable<WaitProgress['turn']>, 'entry'>;
 export interface WaitingState {
   readonly order: NonNullable<BundleHeader['turn']>;
   readonly report: JobReport;
+  /** The warning of the hook `jobs` that the node is out of service. */
+  readonly outage?: string | undefined;
   /** When the hook `jobs` is due. */
   readonly nextAsk: number;
   /** A time, or the end of the hook `idle`, that must end the wait for a commit. */
@@ -156,7 +158,7 @@ interface Signatures {
   /** `isGuess`: no rollout has this node now. */
   noteDrained: [{ readonly isGuess?: boolean }, object];
   /** After a success, the node is no longer drained. */
-  resume: [object, { hasResumed: boolean }];
+  resume: [object, { hasResumed: boolean; failure?: string | undefined }];
   /** With `hasRebooted`, all declared units are affected. */
   checkUnits: [
     { units: RunOutcome['rolloutUnits']; hasRebooted: boolean; wave: WaveMemory },

@@ -136,8 +136,9 @@ export function rest(turn: Turn): FollowActions {
 }
 
 /** A node passes only when it can get jobs again. */
-export function afterResume(turn: Turn, { hasResumed }: ResultOf<'resume'>): FollowActions {
+export function afterResume(turn: Turn, { failure = '', hasResumed }: ResultOf<'resume'>): FollowActions {
   const { rollout, reboot } = known(turn.state.header);
   if (reboot === undefined && rollout === undefined) return pause(turn, !hasResumed || hasWork(turn));
-  return pauseWith(turn, hasResumed ? PASSED : checking('the hook resume fails'));
+  const [, ...output] = failure.split('\n');
+  return pauseWith(turn, hasResumed ? PASSED : checking(['the hook resume fails', ...output].join('\n')));
 }

@@ -55,6 +55,7 @@ export function noteJobs(turn: Turn, { jobs }: ResultOf<'askJobs'>): void {
     order,
     hasWithdrawn,
     nextAsk,
+    outage: jobs.state === 'idle' ? jobs.output : undefined,
     report: hasWithdrawn ? { state: 'idle' } : report,
   };
 }
@@ -102,11 +103,14 @@ export function takeTurn(turn: Turn): FollowActions {
 export function withTurnReport(turn: Turn, actions: FollowActions): FollowActions {
   const [{ waiting }, last] = [turn.state, actions.at(-1)];
   if (waiting === undefined || last?.type !== 'wait') return actions;
-  const { nextAsk, order, report, wakes } = waiting;
+  const { nextAsk, order, outage, report, wakes } = waiting;
   const due = Math.min(nextAsk, typeof wakes === 'number' ? wakes : Infinity);
   return actions.with(-1, {
     ...last,
-    progress: { ...last.progress, turn: { ...report, entry: order.entry } },
+    progress: {
+      ...last.progress,
+      turn: { ...(outage !== undefined && { output: outage }), ...report, entry: order.entry },
+    },
     seconds: Math.min(last.seconds, Math.max(1, due - turn.facts.now)),
     untilIdle: last.untilIdle === true || wakes === 'idle',
   });

@@ -7,6 +7,8 @@ export class CheckResults {
   readonly lines: string[] = [];
   /** `CHECK NODE` for each check that works. */
   readonly working: string[] = [];
+  /** The same for each check that is broken. */
+  readonly broken: string[] = [];
   readonly #workedBefore: readonly string[];
 
   constructor(workedBefore: readonly string[] = []) {
@@ -17,6 +19,7 @@ export class CheckResults {
   add(result: CheckResult, check: string, node: string, reason = ''): void {
     this.lines.push([result, check, node, reason.replaceAll(/\s+/gu, ' ').slice(-280)].join(' ').trimEnd());
     if (result === 'works') this.working.push(`${check} ${node}`);
+    if (result === 'broken') this.broken.push(`${check} ${node}`);
   }
 
   hasWorked(check: string, node: string): boolean {

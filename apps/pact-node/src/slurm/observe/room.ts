@@ -2,7 +2,7 @@
 import { foldNames } from '@pact-journal/journal-state/internal/items';
 import { attempt, SlurmError } from '../client.ts';
 import { cancelJobs, type SlurmJob } from '../jobs.ts';
-import { DRAIN_REASON, isOutOfService, listNodes, type SlurmNode } from '../nodes.ts';
+import { isDrainedForRollout, isOutOfService, listNodes, type SlurmNode } from '../nodes.ts';
 import { listPlaceholders, placeholderIn } from '../placeholders.ts';
 import type { TestAccount } from './account.ts';
 import { isStuck, placedOn, queuePlaceholder, readJob } from './test-job.ts';
@@ -21,7 +21,7 @@ const RENEW_SECONDS = 180;
 const OUTAGE_SECONDS = 120;
 
 const isIdle = ({ state }: SlurmNode): boolean => state === 'idle';
-const takesJobs = (node: SlurmNode): boolean => !isOutOfService(node) && node.reason !== DRAIN_REASON;
+const takesJobs = (node: SlurmNode): boolean => !isOutOfService(node) && !isDrainedForRollout(node);
 
 /** Returns true if a user's job would take the next free CPU. */
 const hasQueue = ({ jobs }: ClusterView): boolean =>
@@ -106,7 +106,7 @@ export async function awaitRoom(
     idle !== undefined && !hasQueue(view) && (!needsTwo || view.nodes.filter(isIdle).length > 1);
   // With preemption, a job at the head of the queue could displace a user's job.
   if (view.canPreempt || hasEnough) return idle?.name;
-  const drained = compute.find(({ reason }) => reason === DRAIN_REASON);
+  const drained = compute.find(isDrainedForRollout);
   if (wanted.length === 0 && drained !== undefined && isBefore) {
     // This one starts when the node resumes.
     if (hasQueue(view)) await queuePlaceholder(account, drained);

@@ -6,6 +6,7 @@ import { logIn, startStepFrom } from './logins.ts';
 import type { CheckResults } from './results.ts';
 import {
   awaitPlaceholder,
+  drainAfterFailure,
   endJob,
   hasRoom,
   queuePlaceholder,
@@ -31,6 +32,8 @@ export interface SampleTest {
   /** This test ends a proof, so it does not hand its CPUs back to placeholders. */
   readonly isLast: boolean;
   readonly earlier: SampleNotes | undefined;
+  /** The nodes that are drained if their test job fails. */
+  readonly suspects: readonly string[];
 }
 
 const NO_ROOM = 'no other compute node has a free CPU';
@@ -124,30 +127,44 @@ async function useOtherNode(
     results.addOptional('srun', name, await startStepFrom(account, name, job.id));
 }
 
+/** Returns the reason for the result. A waiting job can take the CPU within a second, so this does not wait for the other checks. */
+async function afterFailure(
+  { account, suspects }: SampleTest,
+  node: SlurmNode,
+  reason: string,
+): Promise<string> {
+  if (!suspects.includes(node.name)) return reason;
+  const drain = await attempt(drainAfterFailure(account.slurm, node));
+  return drain instanceof SlurmError ? `${reason}; cannot drain ${node.name}: ${drain.message}` : reason;
+}
+
+async function begin(test: SampleTest, node: SlurmNode): Promise<JobStart> {
+  const start = await startJob(test.account, test.view, node);
+  if (start.result !== 'broken' || start.wasRefused === true) return start;
+  return { ...start, reason: await afterFailure(test, node, start.reason) };
+}
+
 /** Ends the job, and reports the check `job` for these nodes. */
-async function finish(
-  { account, isLast, results, view }: SampleTest,
-  start: JobStart,
-  names: readonly string[],
-): Promise<void> {
+async function finish(test: SampleTest, start: JobStart, names: readonly string[]): Promise<void> {
+  const { account, isLast, results, view } = test;
   const keepsCpu = start.result === 'works' && !isLast && view.held.includes(start.node.name);
   const placeholder = keepsCpu ? await attempt(queuePlaceholder(account, start.node)) : undefined;
   const end =
     start.result === 'works' ? await attempt(endJob(account.slurm, start).then(() => '')) : start.reason;
   if (typeof placeholder === 'string' && end === '' && names.includes(start.node.name))
     await attempt(awaitPlaceholder(account, start.node, placeholder));
-  for (const name of names)
-    if (end instanceof SlurmError) results.add('broken', 'job', name, end.message);
-    else results.add(start.result, 'job', name, end);
+  const hasFailed = end instanceof SlurmError;
+  const reason = hasFailed ? await afterFailure(test, start.node, end.message) : end;
+  for (const name of names) results.add(hasFailed ? 'broken' : start.result, 'job', name, reason);
 }
 
 export async function testSample(test: SampleTest, sample: readonly string[]): Promise<SampleNotes> {
-  const { account, results, view } = test;
+  const { results, view } = test;
   const compute = sample.flatMap((name) => nodeIn(view, name) ?? []);
   const others = sample.filter((name) => nodeIn(view, name) === undefined);
   const helper = helperFor(test, compute, others.length > 0);
   const starts = await Promise.all(
-    [...compute, ...(helper ? [helper] : [])].map((node) => startJob(account, view, node)),
+    [...compute, ...(helper ? [helper] : [])].map((node) => begin(test, node)),
   );
   const running = starts.filter((start) => start.result === 'works');
   const [open] = await Promise.all([

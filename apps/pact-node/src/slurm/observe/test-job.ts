@@ -1,7 +1,16 @@
 /** The life of a test job on one compute node. */
 import { attempt, SlurmError, type SlurmClient } from '../client.ts';
 import { cancelJobs, isAlive, listJobs, type SlurmJob } from '../jobs.ts';
-import { describeNodes, isOutOfService, listNodes, type SlurmNode } from '../nodes.ts';
+import {
+  describeNodes,
+  drainNode,
+  FAILED_JOB_REASON,
+  isClosed,
+  isDrainedForRollout,
+  isOutOfService,
+  listNodes,
+  type SlurmNode,
+} from '../nodes.ts';
 import type { TestAccount } from './account.ts';
 import type { ClusterView } from './view.ts';
 import { cancelPlaceholders, placeholderIn } from '../placeholders.ts';
@@ -12,8 +21,15 @@ export interface RunningJob {
   readonly id: string;
 }
 
-export type JobStart =
-  RunningJob | { readonly result: 'broken' | 'unknown'; readonly node: SlurmNode; readonly reason: string };
+interface FailedStart {
+  readonly result: 'broken' | 'unknown';
+  readonly node: SlurmNode;
+  readonly reason: string;
+  /** The controller has not accepted the job, so the node never got it. */
+  readonly wasRefused?: true;
+}
+
+export type JobStart = RunningJob | FailedStart;
 
 /** Runs a step, and then waits for SIGURG. */
 const SCRIPT = 'trap go=1 URG; srun --overlap true || exit; until [ "$go" ]; do sleep 0.2 || exit; done';
@@ -111,7 +127,8 @@ export async function awaitPlaceholder(account: TestAccount, node: SlurmNode, id
 
 async function launch(account: TestAccount, view: ClusterView, node: SlurmNode): Promise<JobStart> {
   const { slurm } = account;
-  const id = await account.submitFirst(SCRIPT, placedOn(node));
+  const id = await attempt(account.submitFirst(SCRIPT, placedOn(node)));
+  if (id instanceof SlurmError) return { result: 'broken', node, reason: id.message, wasRefused: true };
   const isHeld = view.held.includes(node.name);
   if (isHeld) await cancelPlaceholders(slurm, node.name);
   const job = await awaitStart(slurm, node, id, isHeld);
@@ -142,6 +159,14 @@ export async function startJob(account: TestAccount, view: ClusterView, node: Sl
     };
   const start = await attempt(launch(account, view, node));
   return start instanceof SlurmError ? { result: 'broken', node, reason: start.message } : start;
+}
+
+/** Keeps users' jobs away from a node whose test job has failed. Only the reason of a rollout is replaced, because `resume` would end that drain. */
+export async function drainAfterFailure(slurm: SlurmClient, { name }: SlurmNode): Promise<void> {
+  await slurm.retry(slurm.settings.stepSeconds, async () => {
+    for (const node of await listNodes(slurm, [name]))
+      if (!isClosed(node.state) || isDrainedForRollout(node)) await drainNode(slurm, name, FAILED_JOB_REASON);
+  });
 }
 
 /** Lets a second job end next to the test job, if the node has a CPU for it. Its epilog must not end the user's other jobs. */

@@ -1,7 +1,15 @@
 /** Compares Slurm's nodes and jobs with those before the wave. A job whose own program fails is no evidence against a change. */
 import { linesOf, type SlurmClient } from '../client.ts';
 import { isAlive, listJobs, type SlurmJob } from '../jobs.ts';
-import { describeNodes, isOutOfService, isRejected, isSilent, listNodes, type SlurmNode } from '../nodes.ts';
+import {
+  describeNodes,
+  FAILED_JOB_REASON,
+  isOutOfService,
+  isRejected,
+  isSilent,
+  listNodes,
+  type SlurmNode,
+} from '../nodes.ts';
 import type { CheckResults } from './results.ts';
 import { listPlaceholders } from '../placeholders.ts';
 
@@ -65,6 +73,8 @@ export function compareNode(
   if (node === undefined) {
     if (nodeIn(before, name)) results.add('broken', 'scheduler', name, `no partition has ${name}`);
   } else if (isRejected(node)) results.add('broken', 'scheduler', name, describeNodes([node]));
+  else if (node.reason === FAILED_JOB_REASON)
+    results.add('unknown', 'scheduler', name, describeNodes([node]));
   else if (newlyOut(before, after).includes(node))
     results.add(
       'unknown',

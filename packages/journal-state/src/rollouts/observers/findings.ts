@@ -12,6 +12,8 @@ export interface ObserverOrder {
   readonly awaitsJob?: true;
   /** @internal */
   readonly awaitsStep?: true;
+  /** The check `job` is turned off for these nodes, so a failure must not drain them. @internal */
+  readonly spared?: readonly ComputeNodeId[];
 }
 
 export interface ObserverFinding {

@@ -10,6 +10,7 @@ import type { ActiveRollout } from '../../tables/rollouts.ts';
 import type { ComputeNodeId } from '../../types.ts';
 import { kindOf, mustDrain, type Census } from '../census.ts';
 import type { RolloutFacts } from '../facts.ts';
+import { witnessesIn } from '../in-service.ts';
 import { rankOf } from '../order.ts';
 import { settingsOf } from '../settings.ts';
 
@@ -50,7 +51,7 @@ export function unprovenAmong(census: Census, nodes: readonly ComputeNodeId[]): 
   const proofOf = (nodeId: ComputeNodeId): string | undefined => kindOf(census, nodeId).jobProof;
   if (census.rollout.isResting === true || nodes.every((nodeId) => proofOf(nodeId) === undefined)) return [];
   const proven = new Set<string | undefined>([undefined]);
-  for (const nodeId of census.passed)
+  for (const nodeId of witnessesIn(census, (kind) => kind?.jobProof))
     if (!proven.has(proofOf(nodeId)) && canProve(census, nodeId)) proven.add(proofOf(nodeId));
   return nodes.filter((nodeId) => !proven.has(proofOf(nodeId)) && canProve(census, nodeId));
 }

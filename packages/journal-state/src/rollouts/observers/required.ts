@@ -1,11 +1,15 @@
 /** Pauses a rollout if a check that the policy requires has an unknown result, or if a person must judge a failure. */
 import { coversSign, isSignName } from '../../parse/signs.ts';
+import { SERVICE_CHECKS } from '../../reasons.ts';
 import type { ComputeNodeId } from '../../types.ts';
 import type { Census } from '../census.ts';
 import type { RolloutDecision } from '../facts.ts';
 import { unknownChecksOf } from '../reports.ts';
 import { isObserved } from './policy.ts';
 import { JOB_CHECK, STEP_CHECK } from './proofs.ts';
+
+/** These warnings name no check that the hook `health` has skipped. */
+const OUTAGES: readonly string[] = Object.values(SERVICE_CHECKS);
 
 const pause = (reason: string): RolloutDecision => ({ reason, step: 'pause', unknown: true });
 
@@ -27,7 +31,9 @@ function firstUnknown(
   const own =
     facts.sightings.get(nodeId)?.isOlder === true
       ? required
-      : unknownChecksOf(nodes.get(nodeId)).map((check) => (isSignName(check) ? check : 'health'));
+      : unknownChecksOf(nodes.get(nodeId))
+          .filter((check) => !OUTAGES.includes(check))
+          .map((check) => (isSignName(check) ? check : 'health'));
   const unknown = [...own.filter((name) => !isObserved(name)), ...unobserved];
   return required.find((name) =>
     unknown.some((each) => coversSign([name], each) || coversSign([each], name)),
@@ -37,7 +43,8 @@ function firstUnknown(
 /** A person who resumes accepts the unknown results of the waves so far. A pause for another reason accepts none. */
 export function pauseForUnknown(census: Census): RolloutDecision | undefined {
   const { isPaused, reached, unknown } = census.rollout;
-  for (const nodeId of census.passed) {
+  const suspects = census.checking.filter((nodeId) => census.nodes.get(nodeId)?.suspect !== undefined);
+  for (const nodeId of [...suspects, ...census.passed]) {
     const { result, wave = 0 } = reached.get(nodeId) ?? {};
     if (result === 'passed' || wave < (unknown?.entry ?? 0)) continue;
     const [check, suspect] = [firstUnknown(census, nodeId), census.nodes.get(nodeId)?.suspect];

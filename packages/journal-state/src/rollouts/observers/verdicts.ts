@@ -41,7 +41,8 @@ function compare(
     const history = before.includes(`!${check}`)
       ? 'it failed before the change too'
       : 'it fails, and has no earlier result';
-    const isSuspect = before.includes(`?${check}`) && !anywhere.includes(`!${check}`);
+    const isSuspect =
+      (before.includes(`?${check}`) || PREFIX + check === JOB_CHECK) && !anywhere.includes(`!${check}`);
     return { ...finding, result: 'unknown', reason: `${history}: ${reason}`, isSuspect };
   });
 }
@@ -59,6 +60,10 @@ const passedWith = (
   unobserved,
   suspect,
 });
+
+/** Returns true if a person has resumed the rollout after a pause for the unknown results of this node's wave. */
+const isAccepted = ({ rollout: { reached, unknown } }: Census, nodeId: ComputeNodeId): boolean =>
+  unknown !== undefined && unknown.reason === undefined && (reached.get(nodeId)?.wave ?? 0) < unknown.entry;
 
 function verdictOf(
   census: Census,
@@ -89,6 +94,10 @@ function verdictOf(
       output: losses.join('\n').slice(0, OUTPUT_LENGTH_MAX),
       standsForWave: !having('broken').every(isAlone),
     };
+  const job = compared.find(({ check, isSuspect }) => isSuspect === true && PREFIX + check === JOB_CHECK);
+  // A strict plan cannot set a node aside.
+  if (job !== undefined && (census.settings.tracksNodes || !isAccepted(census, nodeId)))
+    return { state: 'failed', output: `${JOB_CHECK}: failed: ${job.reason}`, suspect: JOB_CHECK };
   const byReason = new Map<string, readonly string[]>();
   for (const { check, reason } of having('unknown'))
     byReason.set(reason, [...(byReason.get(reason) ?? []), check]);
@@ -126,6 +135,7 @@ export function addObservations(census: Census): void {
     nodes.set(nodeId, verdict);
     if (verdict.state === 'passed') continue;
     passed.splice(passed.indexOf(nodeId), 1);
-    (verdict.state === 'failed' ? failed : checking).push(nodeId);
+    const awaitsPerson = verdict.suspect !== undefined && !isAccepted(census, nodeId);
+    (verdict.state === 'failed' && !awaitsPerson ? failed : checking).push(nodeId);
   }
 }

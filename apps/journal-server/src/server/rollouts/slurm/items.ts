@@ -1,5 +1,12 @@
 /** Finds the items of a change that can break the jobs of a node with Slurm support. */
-import { DELTA_KINDS, type Change, type JournalState, type StateDelta } from '@pact-journal/journal-state';
+import { parseUpdates, UPDATES_PATH } from '@pact-journal/boot-files/internal/protocol';
+import {
+  DELTA_KINDS,
+  type Change,
+  type DeltaItem,
+  type JournalState,
+  type StateDelta,
+} from '@pact-journal/journal-state';
 import { VARIABLES_FOLDER } from '@pact-journal/journal-state/internal/config';
 import { parseSlurmSettings, SLURM_PATH } from '@pact-journal/journal-state/internal/items';
 import type { NodeKind } from '@pact-journal/journal-state/internal/rollouts';
@@ -24,14 +31,38 @@ interface JobItem {
 /** Slurm, its authentication, its scripts, and the firewalls. */
 const JOB_WORDS = /slurm|munge|prolog|epilog|nftables|\bnft\b|ip6?tables|firewalld|\bufw\b/u;
 
+/** The contents of a change that is only planned, by their hashes. The journal does not have them yet. */
+export type PlannedContents = ReadonlyMap<string, { readonly content: Uint8Array }>;
+
+function updatedPackages(
+  contentOf: (hash: string) => Uint8Array | undefined,
+  ...hashes: readonly [string | null, string | null]
+): readonly string[] | undefined {
+  const versionsIn = (hash: string | null): ReadonlyMap<string, string> => {
+    const versions = hash === null ? [] : parseUpdates(new TextDecoder().decode(contentOf(hash))).versions;
+    return new Map(versions.map(({ name, system, version }) => [`${system} ${name} ${version}`, name]));
+  };
+  try {
+    const before = versionsIn(hashes[0]);
+    const after = versionsIn(hashes[1]);
+    return [...before, ...after].flatMap(([line, name]) => (before.has(line) && after.has(line) ? [] : name));
+  } catch {
+    return undefined;
+  }
+}
+
 /** It reads the committed settings, so a change cannot exempt itself. */
 export class JobItems {
   readonly #journal: JournalState;
   readonly #named: NamedPaths;
+  readonly #contentOf: (hash: string) => Uint8Array | undefined;
   /** The files that the change declares for nodes themselves. */
   readonly #ownFiles: ReadonlySet<string>;
+  /** By the hashes of two versions of the adopted updates. */
+  readonly #updated = new Map<string, readonly string[] | undefined>();
 
-  constructor(journal: JournalState, values: Change['values'] = []) {
+  constructor(journal: JournalState, values: Change['values'] = [], planned?: PlannedContents) {
+    this.#contentOf = (hash) => planned?.get(hash)?.content ?? journal.fileContent(hash);
     const own = values.filter(({ scope }) => scope !== 'Global' && ('Node' in scope || 'Nodes' in scope));
     this.#ownFiles = new Set(own.flatMap(({ state_delta }) => state_delta.files.map(({ key }) => key)));
     this.#journal = journal;
@@ -73,11 +104,23 @@ export class JobItems {
         this.#ownFiles.has(VARIABLES_FOLDER + name) ||
         journal.inventory.ownKeys(nodeId, 'files').has(VARIABLES_FOLDER + name),
     };
-    const byKey = new Map(items.filter(this.testFor(nodeId)).map((item) => [item.key, item]));
+    const affectsJobs = this.testFor(nodeId);
+    const updates = effect.files.filter(
+      (item) =>
+        item.key === UPDATES_PATH && (this.#packagesIn(item)?.some((key) => affectsJobs({ key })) ?? true),
+    );
+    const byKey = new Map([...items.filter(affectsJobs), ...updates].map((item) => [item.key, item]));
     return Array.from(byKey.values(), ({ key, spec = {}, value }) => ({
       key,
       variant: [value, spec, 'template' in spec ? branchesOf(textOf(value), inputs) : []],
     })).sort((a, b) => (a.key < b.key ? -1 : 1));
+  }
+
+  /** Returns the packages whose adopted version changes, or undefined if a version of the file cannot be read. */
+  #packagesIn({ previous, value }: DeltaItem): readonly string[] | undefined {
+    const key = [previous, value].join();
+    if (!this.#updated.has(key)) this.#updated.set(key, updatedPackages(this.#contentOf, previous, value));
+    return this.#updated.get(key);
   }
 
   #prefixesOf(Node: string): readonly string[] {

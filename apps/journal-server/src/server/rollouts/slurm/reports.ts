@@ -100,6 +100,17 @@ export class SlurmReports {
     return `Slurm: ${isCurrent ? '' : 'last seen '}${state}${reason !== 'none' && filter(nodeId, reason) === reason ? `: ${reason}` : ''}`;
   }
 
+  /** Returns true if a current report has the node out of service, for another reason than a rollout. */
+  isOutOfService(nodeId: string): boolean {
+    // The leader asks about every node in each round, and the policy costs more than this.
+    if (![...this.#all.values()].some(({ byName }) => byName.has(nodeId))) return false;
+    const report = this.#reportAbout(nodeId);
+    const outage = report?.byName.get(nodeId);
+    return (
+      report !== undefined && outage !== undefined && outage.isForRollout !== true && this.#isCurrent(report)
+    );
+  }
+
   #needsDrain(nodeId: string): boolean {
     const { check, reboot, staysDrained, turn } = this.#member.journal().rollouts.dutyOf(nodeId);
     const isChecked = check !== undefined && check.phase !== 'watch' && check.phase !== 'retry';
