@@ -3,6 +3,7 @@ import { startNetwork } from '../cluster/network.ts';
 import { enterSandbox } from '../cluster/sandbox.ts';
 import { writeCertificates } from '../undo/member.ts';
 import { CHECKS } from './checks.ts';
+import { DRAIN_CHECKS } from './drains.ts';
 import { HOOK_CHECKS } from './hooks.ts';
 import { record } from './record.ts';
 import { SlurmSite } from './site.ts';
@@ -13,7 +14,12 @@ startNetwork();
 writeCertificates([1]);
 const system = process.env['PACT_TEST_SYSTEM'] ?? '';
 const site = new SlurmSite(directory, system.endsWith('+slurm') ? 'slurm' : 'munge');
-const all = { ...(process.env['PACT_RECORD'] === '1' && { record }), ...HOOK_CHECKS, ...CHECKS };
+const all = {
+  ...(process.env['PACT_RECORD'] === '1' && { record }),
+  ...HOOK_CHECKS,
+  ...DRAIN_CHECKS,
+  ...CHECKS,
+};
 const chosen = Object.entries(all).filter(([title]) => new RegExp(args[0] ?? '', 'u').test(title));
 let failed = 0;
 for (const [title, check] of chosen)
@@ -24,6 +30,7 @@ for (const [title, check] of chosen)
   } catch (error) {
     failed += 1;
     console.log(`FAIL  ${system}: ${title}: ${error instanceof Error ? error.stack : String(error)}`);
+    console.log(await site.pact('rollout', 'status').catch(String));
     console.log(await site.run('journalctl --quiet --no-hostname --lines=30').catch(String));
   }
 process.exit(failed === 0 && chosen.length > 0 ? 0 : 1);

@@ -41,27 +41,41 @@ export class SlurmSite {
   readonly auth: 'munge' | 'slurm';
   readonly #member = new Member(1);
   readonly #node: TestNode;
+  readonly #second: TestNode;
   #jobs = '';
 
   constructor(directory: string, auth: SlurmSite['auth']) {
     this.#node = new TestNode(1, directory);
+    this.#second = new TestNode(2, directory);
     this.auth = auth;
   }
 
   /** Starts an empty journal and a clean node, whose partition `long` has a running and a held job. */
   async start(): Promise<void> {
     const [member, node] = [this.#member, this.#node];
-    await Promise.all([member.start(), node.boot()]);
+    await Promise.all([member.start(), node.boot(), this.#second.powerOff()]);
     // A new journal needs a moment to reach its feature level.
-    await eventually(() => this.#commit(support() + this.config(), []));
-    await member.command(['node', 'assign', node.name, 'site']);
+    await eventually(() => this.commit(support() + this.config(), []));
+    await this.#join(node, 'slurmctld slurmd');
+    await this.submit();
+  }
+
+  /** Starts the compute node n2, until the next `start`. */
+  async addNode(): Promise<void> {
+    await this.#second.boot();
+    await this.#second.run('hostname n2; echo n2 >/etc/hostname');
+    await this.#join(this.#second, 'slurmd');
+  }
+
+  async #join(node: TestNode, daemons: string): Promise<void> {
+    const member = this.#member;
+    await member.command(['node', 'assign', node.name, 'site', '--create']);
     await member.command(['node', 'register', node.name, `--mac=${node.mac}`]);
     await node.follow(member.address, readFileSync(ADMIN.PACT_CA, 'utf8'));
-    await this.run(`plugin=disabled; case $(slurmd -V) in *' 22.'*) plugin=cgroup/v1; esac
+    await node.run(`plugin=disabled; case $(slurmd -V) in *' 22.'*) plugin=cgroup/v1; esac
       echo CgroupPlugin=$plugin >/etc/slurm/cgroup.conf
       echo SwitchName=leaf Nodes=n1 >/etc/slurm/topology.conf
-      systemctl --quiet enable --now ${this.auth === 'munge' ? 'munge' : ''} slurmctld slurmd`);
-    await this.submit();
+      systemctl --quiet enable --now ${this.auth === 'munge' ? 'munge' : ''} ${daemons}`);
   }
 
   async submit(): Promise<void> {
@@ -89,11 +103,11 @@ export class SlurmSite {
   }
 
   apply(toml: string, ...flags: readonly string[]): Promise<string> {
-    return this.#commit(toml, ['--now', '--wait', ...flags]);
+    return this.commit(toml, ['--now', '--wait', ...flags]);
   }
 
   rollOut(toml: string, ...flags: readonly string[]): Promise<string> {
-    return this.#commit(toml, ['--rollout=100%', '--max-failed=0', '--wait', ...flags]);
+    return this.commit(toml, ['--rollout=100%', '--max-failed=0', '--wait', ...flags]);
   }
 
   async assertKept(): Promise<void> {
@@ -113,7 +127,11 @@ export class SlurmSite {
     await this.assertKept();
   }
 
-  #commit(toml: string, flags: readonly string[]): Promise<string> {
+  pact(...args: readonly string[]): Promise<string> {
+    return this.#member.command(args);
+  }
+
+  commit(toml: string, flags: readonly string[]): Promise<string> {
     return this.#member.command(['commit', '-f', '-', '--format=toml', '--vcluster=site', ...flags], toml);
   }
 }
