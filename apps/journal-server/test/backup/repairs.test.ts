@@ -213,7 +213,11 @@ test('the alarm of a former leader ends when the object is back, although anothe
   const { cluster, store } = await exporting(url, {}, 2);
   const [leader, other = 0] = await cluster.leaderFirst();
   const at = (id: number, ...words: string[]) => runHere([...words, '--endpoint', cluster.address(id)]);
-  // An old restore point lacks a chunk that the members no longer have.
+  for (let points = 0; points < 3; points += 1) {
+    await cluster.commit(1);
+    await at(leader, 'backup', 'create');
+  }
+  // An old restore point lacks a chunk that the members no longer have. Only a whole scrub reads it.
   const copy = randomBytes(100);
   const lost = { sha256: createHash('sha256').update(copy).digest('hex'), sizeBytes: copy.length };
   const repository = new Repository(store);

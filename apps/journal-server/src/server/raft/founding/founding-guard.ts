@@ -36,6 +36,8 @@ export class FoundingGuard {
   obstacle: Obstacle | undefined;
   readonly #options: FoundingGuardOptions;
   #isClear = false;
+  /** Resolves at the end of the running check, or of the last one. */
+  #checked = Promise.resolve();
   #onCheck = (): void => undefined;
 
   constructor(options: FoundingGuardOptions) {
@@ -63,16 +65,21 @@ export class FoundingGuard {
   }
 
   /**
-   * For an only founder: resolves when it has founded its cluster, or has found out that the cluster exists. Rejects with
-   * `refused` or `notReady` if there is an obstacle.
+   * For an only founder: resolves when it has founded its cluster, or has found out that the cluster exists. A restored
+   * one waits only for the check, because the server recognizes a restore by the missing cluster. Rejects with `refused`
+   * or `notReady` if there is an obstacle.
    */
   async settled(node: Node): Promise<void> {
     const { config, signal } = this.#options;
+    if (isRestored(node)) {
+      await this.#checked;
+      if (this.obstacle !== undefined) throw errorOf(this.obstacle);
+      return;
+    }
     const patientUntilMs = performance.now() + CALL_ELECTIONS * config.raft.electionTimeout;
     while (isFounding(node)) {
       const { obstacle } = this;
-      if (obstacle !== undefined && performance.now() > patientUntilMs)
-        throw new ServerError(obstacle.kind === 'unchecked' ? 'notReady' : 'refused', obstacle.message);
+      if (obstacle !== undefined && performance.now() > patientUntilMs) throw errorOf(obstacle);
       await pause(config.raft.heartbeatInterval, signal);
       signal.throwIfAborted();
     }
@@ -81,18 +88,26 @@ export class FoundingGuard {
   }
 
   async #checkUntilClear(node: Node): Promise<void> {
-    const { config, channel, signal } = this.#options;
-    const isRestored = node.status().lastIndex > 0;
+    const { signal } = this.#options;
     while (isFounding(node) && !this.#isClear && !signal.aborted) {
-      const check = isRestored ? findFormerLeader(config, channel) : findEarlierJournal(config);
-      this.obstacle = await check.catch((error: unknown): Obstacle => ({
-        kind: 'unchecked',
-        message: `cannot check for an earlier cluster, so no new one is started: ${reasonOf(error)}`,
-      }));
-      this.#isClear = this.obstacle === undefined;
-      this.#onCheck();
+      this.#checked = this.#check(node);
+      await this.#checked;
       if (!this.#isClear) await pause(RETRY_MS, signal);
     }
+  }
+
+  async #check(node: Node): Promise<void> {
+    const { config, channel } = this.#options;
+    try {
+      this.obstacle = await (isRestored(node)
+        ? findFormerLeader(config, channel)
+        : findEarlierJournal(config));
+    } catch (error) {
+      const message = `cannot check for an earlier cluster, so no new one is started: ${reasonOf(error)}`;
+      this.obstacle = { kind: 'unchecked', message };
+    }
+    this.#isClear = this.obstacle === undefined;
+    this.#onCheck();
   }
 
   /** Deletes the files that were meant for this start only. */
@@ -104,6 +119,14 @@ export class FoundingGuard {
       });
     }
   }
+}
+
+function errorOf({ kind, message }: Obstacle): ServerError {
+  return new ServerError(kind === 'unchecked' ? 'notReady' : 'refused', message);
+}
+
+function isRestored(node: Node): boolean {
+  return isFounding(node) && node.status().lastIndex > 0;
 }
 
 function isFounding(node: Node): boolean {
