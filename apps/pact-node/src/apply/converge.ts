@@ -22,9 +22,10 @@ import { prepareUnits } from '../units/stopping.ts';
 import { CommandJobs } from './command-jobs.ts';
 import { arrange, derive, deriveFromResult, recallRecords } from './derive.ts';
 import { Executor } from './executor.ts';
+import { GuardedFiles } from './guarded-files.ts';
 import { observe, type ItemFinding } from './observe.ts';
 import type { RunOutcome } from './outcome.ts';
-import { plan, type PlannedStep } from './plan.ts';
+import { plan, planDue, type PlannedStep, type Situation } from './plan.ts';
 import { runSystemJobs } from './system-jobs.ts';
 import { deferredDifferences, isFrozen, updateDeferrals, withoutDeferred } from './upgrade.ts';
 import { outcomeOf } from './verdict.ts';
@@ -54,6 +55,7 @@ class Run {
   readonly #scene: Scene;
   readonly #memory: UnitMemory;
   readonly #executor: Executor;
+  readonly #guarded: GuardedFiles;
   readonly #commands: CommandJobs;
   readonly #declaredIds: ReadonlySet<string>;
   readonly #findings = new Map<string, ItemFinding>();
@@ -72,6 +74,7 @@ class Run {
     this.#scene = scene;
     this.#memory = new UnitMemory(host);
     this.#executor = new Executor(scene);
+    this.#guarded = new GuardedFiles(scene, this.#executor);
     this.#commands = new CommandJobs(scene);
     this.#origin = { since: -1, undoes: options.undoes };
     this.#declaredIds = new Set(bundle.items.map(({ id }) => id));
@@ -112,9 +115,9 @@ class Run {
     return items.map(({ id }) => this.#findings.get(id)).filter((finding) => finding !== undefined);
   }
 
-  #plan(declared: readonly ItemFinding[]): readonly PlannedStep[] {
+  #situation(declared: readonly ItemFinding[]): Situation {
     const { bundle, state } = this.#scene;
-    return plan({
+    return {
       ...state,
       header: bundle.header,
       undoes: this.#options.undoes,
@@ -125,7 +128,7 @@ class Run {
       ended: this.#findingsOf(this.#ended),
       wereRight: this.#wereRight,
       tried: this.#executor.tried,
-    });
+    };
   }
 
   #noteOrigin({ since, rollout, undoes }: Origin): void {
@@ -187,6 +190,9 @@ class Run {
   async #runStage(stage: number, steps: readonly PlannedStep[]): Promise<void> {
     const { tried } = this.#executor;
     const { records } = this.#scene.state;
+    await this.#guarded.check(steps, () =>
+      planDue(this.#situation(this.#findingsOf(this.#scene.bundle.items))),
+    );
     await this.#executor.run(steps);
     if (stage === STAGES.endings) for (const kind of KINDS_BY_STAGE) kind.afterEndings?.(this.#scene);
     this.#ended = this.#ended.filter(({ id }) => records.has(id));
@@ -211,7 +217,7 @@ class Run {
     const { tried } = this.#executor;
     for (;;) {
       const declared = this.#findingsOf(this.#scene.bundle.items);
-      const steps = this.#plan(declared);
+      const steps = plan(this.#situation(declared));
       await beforeSteps(this.#scene, steps, declared, this.#options.undoes);
       await this.#executor.recordIntent(steps);
       await this.#prepareUnits(steps);
@@ -313,6 +319,7 @@ class Run {
       for (const { item, difference } of this.#findings.values())
         if (difference === undefined) this.#wereRight.add(item.id);
       const hasChanged = (await this.#execute()) || state.jobs.size > 0;
+      await this.#guarded.checkResult();
       if (host.isLive) await afterSteps(host).catch(() => (isStored = false));
       const isComplete = !(hasChanged && (await isOutdated()));
       const hasRunUnits = isComplete && (await this.#runJobs());

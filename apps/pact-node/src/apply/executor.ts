@@ -50,7 +50,7 @@ export class Executor {
     } catch {
       // An ending needs nothing new, and it can free a full disk.
       for (const step of steps)
-        if (step.action !== 'restore') this.#fail(step, failedWith(`cannot write to ${host.state}`));
+        if (step.action !== 'restore') this.fail(step, failedWith(`cannot write to ${host.state}`));
     }
   }
 
@@ -71,7 +71,7 @@ export class Executor {
           this.#isUnsaved = true;
         }
       } catch (error) {
-        this.#fail(step, failedWith(messageOf(error)));
+        this.fail(step, failedWith(messageOf(error)));
       }
     }
     const byKeeper = groupedBy([...kept], ([, [{ finding }]]) => kindOf(finding.item).keepTogether);
@@ -83,7 +83,7 @@ export class Executor {
       for (const [subject, [step, original]] of some) {
         const error = errors?.get(subject);
         if (error === undefined) state.originals.set(subject, original);
-        else this.#fail(step, failedWith(error));
+        else this.fail(step, failedWith(error));
       }
     }
   }
@@ -125,7 +125,8 @@ export class Executor {
     this.#isUnsaved ||= sizes() !== before;
   }
 
-  #fail({ finding: { item }, inverse: { record } }: PlannedStep, reason: Reason, hasChanged = false): void {
+  /** Fails a step, which then does not run. Its jobs stay only if it has changed something. */
+  fail({ finding: { item }, inverse: { record } }: PlannedStep, reason: Reason, hasChanged = false): void {
     const { records, jobs } = this.#scene.state;
     this.tried.add(item.id);
     this.failures.set(item.id, reason);
@@ -144,7 +145,7 @@ export class Executor {
         .catch((error: unknown) => ({ get: () => failedWith(messageOf(error)) }));
       for (const step of ofKind) {
         const reason = reasons?.get(step.finding.item.id);
-        if (reason !== undefined) this.#fail(step, reason);
+        if (reason !== undefined) this.fail(step, reason);
       }
     }
     for (const step of steps) await this.#run(step);
@@ -169,11 +170,8 @@ export class Executor {
       else if (action === 'put') await kind.put(sight);
       else if (record.isEnded !== true) kind.accept?.(sight);
     } catch (error) {
-      if (error instanceof NotApplied) return this.#fail(step, error.reason, error.hasChanged);
-      return this.#fail(
-        step,
-        failedWith(messageOf(error).replace(/^E[A-Z]+: (.*?), \w+(?: '[^]*)?$/u, '$1')),
-      );
+      if (error instanceof NotApplied) return this.fail(step, error.reason, error.hasChanged);
+      return this.fail(step, failedWith(messageOf(error).replace(/^E[A-Z]+: (.*?), \w+(?: '[^]*)?$/u, '$1')));
     }
     const { line, origin, began, subjects, earlier, isEnded } = record;
     const printed = action === 'put' ? kind.printed?.(sight) : record.printed;

@@ -142,13 +142,25 @@ function planDeclaration(
   };
 }
 
-export function plan(situation: Situation): readonly PlannedStep[] {
+function planAll(situation: Situation): readonly [endings: readonly PlannedStep[], readonly PlannedStep[]] {
   const endings = planEndings(situation);
-  const handedOver = new Set(endings.flatMap(({ inverse }) => inverse.record.subjects));
+  const handedOver = handedOverBy(endings);
   const steps = situation.declared
     .filter(({ item }) => !situation.tried.has(item.id))
     .map((finding) => planDeclaration(finding, situation, handedOver))
     .filter((step) => step !== undefined);
+  return [endings, steps];
+}
+
+const handedOverBy = (endings: readonly PlannedStep[]): ReadonlySet<string> =>
+  new Set(endings.flatMap(({ inverse }) => inverse.record.subjects));
+
+/** Returns all steps that the run still has, the endings first. Unlike `plan`, it includes those that must be observed again. */
+export const planDue = (situation: Situation): readonly PlannedStep[] => planAll(situation).flat();
+
+export function plan(situation: Situation): readonly PlannedStep[] {
+  const [endings, steps] = planAll(situation);
+  const handedOver = handedOverBy(endings);
   // A path below these leads to another place afterward, so it must be observed again first.
   const moving = [...endings, ...steps].filter(movesPaths).map(({ finding }) => `${finding.item.key}/`);
   const rankOf = ({ stage, finding }: PlannedStep): number =>

@@ -10,6 +10,7 @@ import type { DerivedItem } from '../bundle/derived.ts';
 import type { Scene } from '../scene.ts';
 import type { Job } from '../state/records.ts';
 import type { Host } from '../system/host.ts';
+import type { PathChange } from './paths/outlook.ts';
 
 /** The node is observed again after each stage. Packages need their sources and fixed IDs, and bring groups and files. They can be slow. */
 export const STAGES = {
@@ -211,6 +212,12 @@ export interface ItemKind<Declared, Observed, Original = never, Item extends Bun
   accept?(sight: Sight<Declared, Observed, Item>): void;
   /** `originals` lacks those that another item still needs. Without this method, the end has no effect. */
   restore?(sight: Sight<Declared, Observed, Item>, originals: readonly Original[]): Eventually<void>;
+  /** Return what `put` and `restore` would do to files and links, so that a guard can refuse them in advance. */
+  foreseePut?(sight: Sight<Declared, Observed, Item>): readonly PathChange[];
+  foreseeRestore?(
+    sight: Sight<Declared, Observed, Item>,
+    originals: readonly Original[],
+  ): readonly PathChange[];
   /** Returns the jobs of `restore`. It reads nothing. */
   restoreJobs?(sight: Sight<Declared, Observed, Item>, originals: readonly Original[]): readonly string[];
 }

@@ -9,13 +9,11 @@ import {
   type ItemOf,
 } from '@pact-journal/boot-files/internal/protocol';
 import type { Bundle } from '../../bundle/bundle.ts';
-import { slurmHooksOf } from '../../hooks.ts';
-import { failedWith } from '../../messages.ts';
 import { checkJob, checkOf, isCheck, loadJob, runCommand, runJob } from '../../jobs/commands.ts';
 import { loaderOf } from '../../jobs/loaders.ts';
 import { groupedBy, type Scene } from '../../scene.ts';
 import { exists } from '../../system/files.ts';
-import { guardEnvironment, type GuardedRun } from '../../units/guard-environment.ts';
+import type { GuardedRun } from '../../units/guard-environment.ts';
 import { NotApplied } from '../kind.ts';
 import { makeFolderOfSshd } from '../accounts/sshd.ts';
 
@@ -42,27 +40,10 @@ export function withCommands({ bundle }: Scene): Bundle {
 /** Throws if a check of the item refuses the file `candidate`. An image with programs runs its own. */
 export async function checkCandidate(
   run: GuardedRun,
-  { jobs, isSecret, key }: ItemOf<typeof FILE | typeof EDIT>,
+  { jobs, isSecret }: ItemOf<typeof FILE | typeof EDIT>,
   candidate: string,
 ): Promise<void> {
   for (const check of new Set(jobs.filter(isCheck))) await runCheck(run, check, candidate, isSecret);
-  if (key.endsWith('/slurm.conf')) await checkSlurmConfig(run, key, candidate, isSecret);
-}
-
-/** A later restart would read the file, so the guard cannot wait for the hook `restart`. */
-async function checkSlurmConfig(
-  run: GuardedRun,
-  path: string,
-  candidate: string,
-  isSecret: boolean,
-): Promise<void> {
-  const hooks = await slurmHooksOf(run.host);
-  if (hooks?.isConfig(path) !== true) return;
-  const { status, output } = await hooks.run('restart', [candidate.slice(run.host.root.length)], {
-    variables: guardEnvironment(run),
-  });
-  if (status !== 0)
-    throw new NotApplied(failedWith(isSecret ? 'Slurm could lose jobs with this file' : output));
 }
 
 async function runCheck(run: GuardedRun, check: string, candidate: string, isSecret: boolean): Promise<void> {

@@ -28,6 +28,7 @@ import { NOT_OUR_STORE } from '../storage/store.ts';
 import { CHANGED } from './attributes.ts';
 import { refuseExposure } from './exposure.ts';
 import { edited, unedited, type EditedText } from './lines.ts';
+import type { PathChange } from './outlook.ts';
 import { findOwners, setAttributes, unknownOwner } from './owners.ts';
 import { circumstancesOf, prepareFolder, removeTemporary, replacePath } from './places.ts';
 import { isSecret, PATH_RULES } from './rules.ts';
@@ -134,6 +135,20 @@ async function write(
   syncPath(dirname(file));
 }
 
+/** `edit` gets the text without the earlier edits, and returns undefined to remove the file. */
+function foresee(
+  { declared, observed }: EditSight,
+  edit: (base: string) => string | undefined,
+): readonly PathChange[] {
+  const after: PathChange['after'] = (before) => {
+    if (before !== undefined && !Buffer.isBuffer(before)) return before;
+    if (before === undefined && declared.mode === undefined) return undefined;
+    const text = edit(before === undefined ? '' : unedited(before.toString('latin1'), observed.edits));
+    return text === undefined ? undefined : Buffer.from(text, 'latin1');
+  };
+  return [{ path: declared.path, after }];
+}
+
 export const editKind: ItemKind<DeclaredEdit, EditFacts, Attributes | null, ItemOf<typeof EDIT>> = {
   ...PATH_RULES,
   format: EDIT,
@@ -236,6 +251,11 @@ export const editKind: ItemKind<DeclaredEdit, EditFacts, Attributes | null, Item
     });
     if ((declared.edit ?? edits[0]) !== undefined) writeDurably(storeOf(sight), JSON.stringify([next]));
   },
+  foreseePut: (sight) => foresee(sight, (base) => sight.declared.edit?.(base) ?? base),
+  foreseeRestore: (sight) =>
+    sight.observed.stat === undefined
+      ? []
+      : foresee(sight, (base) => (base === '' && sight.observed.edits[0]?.isNew === true ? undefined : base)),
   accept: ({ declared, scene }) => removeTemporary(scene, declared.path),
   async restore(sight) {
     const {

@@ -19,7 +19,14 @@ import { leftByArchives } from './archives.ts';
 import { formerDirectory, movePath } from './aside.ts';
 import { ATTRIBUTE_FIELDS, CHANGED, pathObserver, type OwnedPath, type PathFacts } from './attributes.ts';
 import { hasSelinux, labelTouched } from './labels.ts';
-import { copyOriginals, keepManualVersion, keepPath, restorePath, type PathOriginal } from './originals.ts';
+import {
+  copyOriginals,
+  foreseeRestoredPath,
+  keepManualVersion,
+  keepPath,
+  restorePath,
+  type PathOriginal,
+} from './originals.ts';
 import { setAttributes, unknownOwner } from './owners.ts';
 import {
   circumstancesOf,
@@ -58,6 +65,7 @@ export const PATH_METHODS = {
   keepTogether: copyOriginals,
   accept: ({ declared, scene }: Sight<Place, Found>): void => removeTemporary(scene, declared.path),
   restore: restorePath,
+  foreseeRestore: foreseeRestoredPath,
 };
 
 /** What this run has written need not be read again, unless something else has written to it since. */
@@ -111,6 +119,7 @@ export const fileKind: ItemKind<
       now !== undefined && now.ino === stat?.ino && now.size === stat.size && now.ctimeMs === stat.ctimeMs
     );
   },
+  foreseePut: ({ declared: { path, content } }) => [{ path, after: (before) => content ?? before }],
   async put(sight) {
     const {
       declared: { path, content, mode, owner },
@@ -154,6 +163,7 @@ export const linkKind: ItemKind<
     path: (_, { stat }) => unless(stat?.isDirectory() !== true, IS_DIRECTORY),
     target: (target, present) => unless(target === present.target, CHANGED),
   },
+  foreseePut: ({ declared: { path, target } }) => [{ path, after: () => ({ target }) }],
   async put(sight) {
     const {
       declared: { path, target },
@@ -171,6 +181,10 @@ export const linkKind: ItemKind<
     });
   },
 };
+
+/** A file that has appeared since the removal is not ours. */
+const hasAppeared = ({ item, observed, scene }: Sight<Place, Found>): boolean =>
+  observed.stat !== undefined && scene.state.records.get(item.id)?.replaces !== undefined;
 
 export const absentKind: ItemKind<Place, Found, PathOriginal> = {
   ...PATH_METHODS,
@@ -194,8 +208,8 @@ export const absentKind: ItemKind<Place, Found, PathOriginal> = {
     removeFile(scene.host.root + path);
   },
   async restore(sight, originals) {
-    const wasApplied = sight.scene.state.records.get(sight.item.id)?.replaces !== undefined;
-    // A file that has appeared since is not ours.
-    if (sight.observed.stat === undefined || !wasApplied) await restorePath(sight, originals);
+    if (!hasAppeared(sight)) await restorePath(sight, originals);
   },
+  foreseePut: ({ declared: { path } }) => [{ path, after: () => undefined }],
+  foreseeRestore: (sight, originals) => (hasAppeared(sight) ? [] : foreseeRestoredPath(sight, originals)),
 };

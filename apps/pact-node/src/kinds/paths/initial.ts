@@ -1,12 +1,20 @@
 /** A file that belongs to other programs once it exists. The node replaces or removes it only while it has its declared content. */
 import { FILE, INITIAL, LINK, parseItem } from '@pact-journal/boot-files/internal/protocol';
-import { NotApplied } from '../kind.ts';
+import { NotApplied, type Sight } from '../kind.ts';
 import { subjectOf } from '../mounts/covers.ts';
+import type { PathFacts } from './attributes.ts';
 import { fileKind, PATH_METHODS } from './file.ts';
-import { formerItem, restorePath } from './originals.ts';
+import { foreseeRestoredPath, formerItem, restorePath } from './originals.ts';
 import { unknownOwner } from './owners.ts';
 import { fingerprintOf } from './places.ts';
 import { declaredFingerprint, isSecret } from './rules.ts';
+
+/** Returns true unless another program has changed the file. */
+function isOurs({ item, declared, observed, scene }: Sight<{ readonly path: string }, PathFacts>): boolean {
+  const applied = parseItem(scene.state.records.get(item.id)?.replaces ?? '');
+  const present = fingerprintOf(scene.host.root + declared.path) ?? '';
+  return observed.stat === undefined || [item, applied].map(declaredFingerprint).includes(present);
+}
 
 export const initialKind: typeof fileKind = {
   ...PATH_METHODS,
@@ -39,11 +47,8 @@ export const initialKind: typeof fileKind = {
     return fileKind.put(sight);
   },
   async restore(sight, originals) {
-    const { item, observed, scene } = sight;
-    const applied = parseItem(scene.state.records.get(item.id)?.replaces ?? '');
-    const isUnchanged = [item, applied]
-      .map(declaredFingerprint)
-      .includes(fingerprintOf(scene.host.root + item.path) ?? '');
-    if (observed.stat === undefined || isUnchanged) await restorePath(sight, originals);
+    if (isOurs(sight)) await restorePath(sight, originals);
   },
+  foreseePut: (sight) => fileKind.foreseePut?.(sight) ?? [],
+  foreseeRestore: (sight, originals) => (isOurs(sight) ? foreseeRestoredPath(sight, originals) : []),
 };

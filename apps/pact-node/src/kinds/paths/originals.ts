@@ -30,6 +30,7 @@ import { NotApplied, type Sight } from '../kind.ts';
 import { subjectOf } from '../mounts/covers.ts';
 import { committedPaths, isDelivered, isGenerated, isSecretOfArchive } from './archives.ts';
 import { formerDirectory } from './aside.ts';
+import { stateFrom, type PathChange } from './outlook.ts';
 import { fingerprintOf, prepareFolder, removeEmptyFolders, removeTemporary, replacePath } from './places.ts';
 import { declaredFingerprint, isSecret } from './rules.ts';
 
@@ -139,6 +140,16 @@ export function keepManualVersion({ item, declared: { path }, scene }: PathSight
   createFile(kept, (calls, descriptor) => readPieces(file, (piece) => calls.write(descriptor, piece)));
   if (isStore) for (const each of [kept, dirname(kept)]) syncPath(each);
   say(`${path} was changed by hand: that version is now ${kept}`);
+}
+
+export function foreseeRestoredPath(
+  { item, declared: { path }, scene: { host } }: PathSight,
+  [original]: readonly PathOriginal[],
+): readonly PathChange[] {
+  if (original === undefined || (original?.isUnknown === true && !isSecret(item))) return [];
+  if (original?.isUnknown === true) return [{ path, after: () => undefined }];
+  const source = original === null ? formerDirectory(host.root + path) : copyPath(host, subjectOf(item));
+  return [{ path, after: () => stateFrom(host.root, source) }];
 }
 
 export async function restorePath(sight: PathSight, [original]: readonly PathOriginal[]): Promise<void> {

@@ -14,6 +14,7 @@ import { locator } from '../storage/locate.ts';
 import { movePath } from './aside.ts';
 import { touch } from './labels.ts';
 import type { PathOriginal } from './originals.ts';
+import { stateFrom } from './outlook.ts';
 import { circumstancesOf, folderAt, prepareFolder } from './places.ts';
 import { PATH_RULES } from './rules.ts';
 
@@ -125,6 +126,22 @@ export const purgeKind: ItemKind<{ readonly path: string }, readonly string[] | 
         `${purgedPath(scene.host, folder)}/in${encodeURIComponent(above)}${name}`,
       );
     }
+  },
+  foreseePut: ({ declared, scene }) =>
+    undeclaredIn(scene, declared.path).map((path) => ({
+      path,
+      // A directory goes with all that is in it, so its path then leads nowhere.
+      after: () =>
+        statOf(scene.host.root + path)?.isDirectory() === true ? { target: '/dev/null' } : undefined,
+    })),
+  foreseeRestore({ declared: { path: folder }, scene: { host } }) {
+    const store = purgedPath(host, folder);
+    return listFolder(store).flatMap((above) =>
+      listFolder(`${store}/${above}`)
+        .map((name) => ({ name, path: `${folder}${decodeURIComponent(above.slice('in'.length))}/${name}` }))
+        .filter(({ path }) => statOf(host.root + path) === undefined)
+        .map(({ name, path }) => ({ path, after: () => stateFrom(host.root, `${store}/${above}/${name}`) })),
+    );
   },
   async restore({ declared: { path: folder }, scene }) {
     const store = purgedPath(scene.host, folder);

@@ -137,6 +137,17 @@ async function leavesToOthers(
   return heir !== undefined;
 }
 
+/** Returns the originals of an item in a store, except those that another item still needs. */
+export function releasedOriginals(
+  { records, originals }: Scene['state'],
+  itemId: string,
+): readonly unknown[] {
+  const needed = new Set([...records].flatMap(([id, { subjects }]) => (id === itemId ? [] : subjects)));
+  return (records.get(itemId)?.subjects ?? [])
+    .filter((subject) => originals.has(subject) && !needed.has(subject))
+    .map((subject) => originals.get(subject));
+}
+
 export async function restoreStored(path: StoredPath): Promise<void> {
   const { kind, store, scene } = path;
   const [item, { node }] = [withoutCover(path.item), scene.bundle.header];
@@ -149,20 +160,14 @@ export async function restoreStored(path: StoredPath): Promise<void> {
     },
     async work(confirm) {
       const sight = await lookAgain(path, true);
-      const { records, originals } = sight.scene.state;
+      const { records } = sight.scene.state;
       const record = records.get(item.id);
       if (record !== undefined) {
         if (await leavesToOthers(scene, store, item)) return;
-        const needed = new Set(
-          [...records].flatMap(([id, { subjects }]) => (id === item.id ? [] : subjects)),
-        );
-        const released = record.subjects.filter((subject) => originals.has(subject) && !needed.has(subject));
+        const released = releasedOriginals(sight.scene.state, item.id);
         records.set(item.id, { ...record, replaces: appliedLine(record, sight) });
         confirm();
-        await kind.restore?.(
-          sight,
-          released.map((subject) => originals.get(subject)),
-        );
+        await kind.restore?.(sight, released);
         records.delete(item.id);
       }
       tidy(sceneOf(scene, store, sight.scene.state));

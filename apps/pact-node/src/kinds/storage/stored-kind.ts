@@ -8,7 +8,13 @@ import { withoutCover } from '../mounts/covers.ts';
 import { NOT_MOUNTED } from '../paths/places.ts';
 import { moveToStore } from './former-records.ts';
 import { locator, type PathStorage } from './locate.ts';
-import { putStored, restoreStored, type DeclaredPath, type StoredPath } from './shared-steps.ts';
+import {
+  putStored,
+  releasedOriginals,
+  restoreStored,
+  type DeclaredPath,
+  type StoredPath,
+} from './shared-steps.ts';
 import { hold, recordsIn, sceneOf } from './store.ts';
 
 interface Located<Observed> extends PathStorage {
@@ -35,6 +41,13 @@ export function withStores<Declared extends DeclaredPath, Observed, Original, It
     store,
     kind: kind as unknown as StoredPath['kind'],
   });
+  const inStore = (sight: Outer, store: string): Sight<Declared, Observed, Item> => ({
+    ...local(sight),
+    item: withoutCover(sight.item),
+    scene: sceneOf(sight.scene, store, recordsIn(sight.scene.host, store), sight.item.id),
+  });
+  const ownOriginals = (originals: readonly (Original | string)[]): readonly Original[] =>
+    originals.filter((each): each is Original => typeof each !== 'string');
   async function adopt(outer: Outer, store: string): Promise<boolean> {
     const { item, observed, scene } = outer;
     const record = scene.state.records.get(item.id);
@@ -125,10 +138,19 @@ export function withStores<Declared extends DeclaredPath, Observed, Original, It
     },
     restore: (sight, originals) =>
       sight.observed.store === undefined
-        ? kind.restore?.(
-            local(sight),
-            originals.filter((each): each is Original => typeof each !== 'string'),
-          )
+        ? kind.restore?.(local(sight), ownOriginals(originals))
         : restoreStored(stored(sight, sight.observed.store)),
+    foreseePut(sight) {
+      const { store } = sight.observed;
+      return kind.foreseePut?.(store === undefined ? local(sight) : inStore(sight, store)) ?? [];
+    },
+    foreseeRestore(sight, originals) {
+      const { store } = sight.observed;
+      if (store === undefined) return kind.foreseeRestore?.(local(sight), ownOriginals(originals)) ?? [];
+      const held = inStore(sight, store);
+      const { state } = held.scene;
+      if (!state.records.has(held.item.id)) return [];
+      return kind.foreseeRestore?.(held, releasedOriginals(state, held.item.id) as readonly Original[]) ?? [];
+    },
   };
 }

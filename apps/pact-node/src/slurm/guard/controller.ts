@@ -2,9 +2,9 @@
 import { bestEffort, exists } from '../../system/files.ts';
 import { attempt, SlurmError, succeeds, type SlurmClient } from '../client.ts';
 import { isAlive, listJobs, type SlurmJob } from '../jobs.ts';
-import { hasIncludes, readSlurmConfig } from './config.ts';
+import { readSlurmConfig, type SlurmConfig } from './config.ts';
 import { clearsState } from './options.ts';
-import { runTrial } from './trial.ts';
+import { missingError, runTrial } from './trial.ts';
 
 type Jobs = readonly SlurmJob[];
 
@@ -36,18 +36,20 @@ async function queueOf(slurm: SlurmClient): Promise<Jobs | undefined> {
     : jobs.filter((job) => isAlive(job) && job.user !== slurm.settings.account);
 }
 
-async function compareWithQueue(slurm: SlurmClient, path: string, queue: Jobs): Promise<string | undefined> {
-  if (lost(queue, (await runTrial(slurm, path)).kept).length === 0) return undefined;
+async function compareWithQueue(
+  slurm: SlurmClient,
+  config: SlurmConfig,
+  queue: Jobs,
+): Promise<string | undefined> {
+  if (lost(queue, (await runTrial(slurm, config)).kept).length === 0) return undefined;
   // A job can also be missing because it has just begun or ended.
   await slurm.sleep(SAVE_SECONDS);
-  const { kept } = await runTrial(slurm, path);
+  const { kept } = await runTrial(slurm, config);
   const ended = new Set(lost(queue, (await queueOf(slurm)) ?? queue));
   return describeLoss(lost(queue, kept).filter((job) => !ended.has(job)));
 }
 
-async function hasSaved(slurm: SlurmClient, path: string, name = 'job_state'): Promise<boolean> {
-  const config = readSlurmConfig(slurm, path);
-  if (config === undefined) return false;
+async function hasSaved(slurm: SlurmClient, config: SlurmConfig, name = 'job_state'): Promise<boolean> {
   const file = `${config.stateFolder}/${name}`;
   if (bestEffort(() => exists(slurm.host.root + file)) === true) return true;
   // Slurm's own user can read the state even with root_squash.
@@ -60,40 +62,43 @@ async function hasSaved(slurm: SlurmClient, path: string, name = 'job_state'): P
 /** A controller that is down or does not respond still has its saved jobs. */
 async function compareWithState(
   slurm: SlurmClient,
-  path: string,
+  config: SlurmConfig,
   state: ControllerState,
 ): Promise<string | undefined> {
-  const { configPath } = slurm;
-  const hadJobs = await hasSaved(slurm, configPath);
-  const present = hadJobs && path !== configPath ? await attempt(runTrial(slurm, configPath)) : undefined;
+  const former = readSlurmConfig(slurm);
+  const hadJobs = await hasSaved(slurm, former);
+  const present = hadJobs && config.path !== former.path ? await attempt(runTrial(slurm, former)) : undefined;
   const saved = present instanceof SlurmError ? undefined : present?.kept;
   if (saved?.length === 0) return undefined;
-  if (saved === undefined && !(await hasSaved(slurm, path))) {
+  if (saved === undefined && !(await hasSaved(slurm, config))) {
+    if (hadJobs && config.missing !== undefined) throw missingError(config.missing);
     if (hadJobs)
       return 'the controller would not find its saved jobs: keep StateSaveLocation, copy the state there';
     // A new controller has no state yet.
     if (state === 'down') return undefined;
     // A controller creates this file when it starts, and job_state only when it has something to save.
-    if (!(await hasSaved(slurm, path, 'clustername')))
+    if (!(await hasSaved(slurm, config, 'clustername')))
       throw new SlurmError('neither squeue nor StateSaveLocation shows the jobs');
   }
-  const { dropped, kept } = await runTrial(slurm, path);
+  const { dropped, kept } = await runTrial(slurm, config);
   return describeLoss([...lost(saved ?? [], kept), ...dropped]);
 }
 
-/** Checks a new slurm.conf. Without `candidate`, it checks a restart, which also reads the options and the included files. */
+/** Checks a new configuration. Without `candidate`, it checks a restart, which also reads the options and the included files. */
 export async function lossOfController(
   slurm: SlurmClient,
   state: ControllerState,
-  candidate: string | undefined,
+  candidate: SlurmConfig | undefined,
 ): Promise<string | undefined> {
   const queue = state === 'running' ? await queueOf(slurm) : undefined;
   if (queue?.length === 0) return undefined;
-  const path = candidate ?? slurm.configPath;
+  const config = candidate ?? readSlurmConfig(slurm);
   if (candidate === undefined) {
     if (await clearsState(slurm, 'slurmctld'))
       return 'with the option -c, the controller would drop all of its jobs: remove it';
-    if (readSlurmConfig(slurm, path) !== undefined && !hasIncludes(slurm, path)) return undefined;
+    if (config.missing === undefined && !config.hasIncludes) return undefined;
   }
-  return queue === undefined ? compareWithState(slurm, path, state) : compareWithQueue(slurm, path, queue);
+  return queue === undefined
+    ? compareWithState(slurm, config, state)
+    : compareWithQueue(slurm, config, queue);
 }

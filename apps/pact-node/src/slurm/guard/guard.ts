@@ -1,21 +1,24 @@
 /**
- * Refuses a slurm.conf or a restart with which Slurm would drop jobs, because no undo could bring them back. If the guard cannot tell,
+ * Refuses a configuration or a restart with which Slurm would drop jobs, because no undo could bring them back. If the guard cannot tell,
  * it refuses too, unless the controller was already down.
  */
 import { uncheckedLine } from '@pact-journal/boot-files/internal/protocol';
 import { attempt, SlurmError, succeeds, type SlurmClient } from '../client.ts';
 import { isEnabled, isRunning, type SlurmDaemon } from '../machine.ts';
 import { readNotes, updateNotes } from '../notes.ts';
-import { hasIncludes, readSlurmConfig } from './config.ts';
+import { readSlurmConfig, type SlurmConfig } from './config.ts';
 import { lossOfController } from './controller.ts';
 import { lossOfSlurmd } from './slurmd.ts';
 
-export interface GuardRequest {
-  /** The path of a new slurm.conf, or a unit that is about to restart. */
-  readonly subject: string;
+interface ChangeFacts {
   readonly acceptedLosses: readonly string[];
   /** The units that this change has stopped. */
   readonly restartingUnits: readonly string[];
+}
+
+export interface GuardRequest extends ChangeFacts {
+  /** The path of a new slurm.conf, or a unit that is about to restart. */
+  readonly subject: string;
 }
 
 function refuse(daemon: SlurmDaemon, loss: string | SlurmError | undefined): void {
@@ -34,9 +37,11 @@ const isUp = async (slurm: SlurmClient, daemon: SlurmDaemon): Promise<boolean> =
 
 async function guardController(
   slurm: SlurmClient,
-  candidate: string | undefined,
-  isStopped: boolean,
+  candidate: SlurmConfig | undefined,
+  { acceptedLosses, restartingUnits }: ChangeFacts,
 ): Promise<readonly string[]> {
+  if (acceptedLosses.includes('unit:slurmctld.service')) return [];
+  const isStopped = restartingUnits.includes('slurmctld.service');
   const state = (await isUp(slurm, 'slurmctld')) ? 'running' : isStopped ? 'stopped' : 'down';
   if (state === 'down' && candidate !== undefined && !(await isEnabled(slurm, 'slurmctld'))) return [];
   const loss = await attempt(lossOfController(slurm, state, candidate));
@@ -50,25 +55,32 @@ async function guardController(
   return [warning];
 }
 
-/** Returns the warnings, or throws the refusal. */
-export async function guardJobs(
+async function guardSlurmd(
   slurm: SlurmClient,
-  { subject, acceptedLosses, restartingUnits }: GuardRequest,
-): Promise<readonly string[]> {
-  const candidate = subject.startsWith('/') ? subject : undefined;
-  // The node can write an included file after this one. The check before the restart then covers both.
-  if (
-    candidate !== undefined &&
-    hasIncludes(slurm, candidate) &&
-    readSlurmConfig(slurm, candidate) === undefined
-  )
-    return [];
-  const concerns = (unit: string): boolean =>
-    (candidate !== undefined || subject === unit) && !acceptedLosses.includes(`unit:${unit}`);
+  candidate: SlurmConfig | undefined,
+  { acceptedLosses }: ChangeFacts,
+): Promise<void> {
   // A machine that boots has no running jobs.
-  if (concerns('slurmd.service') && !slurm.host.isBooting)
-    refuse('slurmd', await attempt(lossOfSlurmd(slurm, candidate)));
-  return concerns('slurmctld.service')
-    ? guardController(slurm, candidate, restartingUnits.includes('slurmctld.service'))
-    : [];
+  if (acceptedLosses.includes('unit:slurmd.service') || slurm.host.isBooting) return;
+  refuse('slurmd', await attempt(lossOfSlurmd(slurm, candidate)));
+}
+
+/** Checks a configuration that is not in place yet. Returns the warnings, or throws the refusal. */
+export async function guardCandidate(
+  slurm: SlurmClient,
+  candidate: SlurmConfig,
+  facts: ChangeFacts & { readonly concernsSlurmd: boolean },
+): Promise<readonly string[]> {
+  // slurmd does not start with a missing file, and its jobs survive that.
+  if (facts.concernsSlurmd && candidate.missing === undefined) await guardSlurmd(slurm, candidate, facts);
+  return guardController(slurm, candidate, facts);
+}
+
+/** Returns the warnings, or throws the refusal. */
+export async function guardJobs(slurm: SlurmClient, request: GuardRequest): Promise<readonly string[]> {
+  const { subject } = request;
+  if (subject.startsWith('/'))
+    return guardCandidate(slurm, readSlurmConfig(slurm, subject), { ...request, concernsSlurmd: true });
+  if (subject === 'slurmd.service') await guardSlurmd(slurm, undefined, request);
+  return subject === 'slurmctld.service' ? guardController(slurm, undefined, request) : [];
 }

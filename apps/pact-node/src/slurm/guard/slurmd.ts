@@ -2,37 +2,35 @@
 import { readText } from '../../system/files.ts';
 import { SlurmError, type SlurmClient } from '../client.ts';
 import { givenNames, stepProcesses } from '../machine.ts';
-import { hasIncludes, readSlurmConfig } from './config.ts';
+import { readSlurmConfig, type SlurmConfig } from './config.ts';
 import { clearsState } from './options.ts';
 
 /** Returns true if a process has an open socket in the file's spool directory. */
-function hasLiveSocket(slurm: SlurmClient, path: string, name: string | undefined): boolean {
+function hasLiveSocket(slurm: SlurmClient, config: SlurmConfig, name: string | undefined): boolean {
   const { kernel } = slurm.host;
   const short = kernel.hostname().replace(/\..*/u, '');
-  const folder = readSlurmConfig(slurm, path)
-    ?.spoolFolder.replaceAll('%h', short)
-    .replaceAll('%n', name ?? short);
-  return folder !== undefined && readText(`${kernel.proc}/net/unix`)?.includes(` ${folder}/`) === true;
+  const folder = config.spoolFolder.replaceAll('%h', short).replaceAll('%n', name ?? short);
+  return readText(`${kernel.proc}/net/unix`)?.includes(` ${folder}/`) === true;
 }
 
 /** slurmd finds its steps in the same way as scontrol does. If it cannot parse the file, it does not start, and the jobs survive. */
-async function findsSteps(slurm: SlurmClient, path: string): Promise<boolean> {
+async function findsSteps(slurm: SlurmClient, config: SlurmConfig): Promise<boolean> {
   const [name] = await givenNames(slurm);
   const { output } = await slurm.run(['scontrol', 'listpids', ...(name === undefined ? [] : ['*', name])], {
-    variables: { SLURM_CONF: path },
+    variables: { SLURM_CONF: config.path },
     timeoutMs: 10_000,
   });
   // Slurm 24.11 lists nothing if a step that has ended has left its socket behind.
-  if (output.includes('Unable to connect to slurmstepd') && hasLiveSocket(slurm, path, name)) return true;
+  if (output.includes('Unable to connect to slurmstepd') && hasLiveSocket(slurm, config, name)) return true;
   return /^-?\d+ +-?\d+ |fatal: Unable to process configuration/mu.test(output);
 }
 
-async function lossWithFile(slurm: SlurmClient, path: string): Promise<string | undefined> {
+async function lossWithFile(slurm: SlurmClient, config: SlurmConfig): Promise<string | undefined> {
   const isSafe = async (): Promise<boolean> =>
-    (await stepProcesses(slurm)).length === 0 || findsSteps(slurm, path);
+    (await stepProcesses(slurm)).length === 0 || findsSteps(slurm, config);
   // A step has no process for a moment when it begins or ends.
   if (await slurm.poll(3, isSafe, Boolean)) return undefined;
-  if (!(await findsSteps(slurm, slurm.configPath)))
+  if (!(await findsSteps(slurm, readSlurmConfig(slurm))))
     throw new SlurmError('scontrol listpids does not find them');
   return 'slurmd would lose its running jobs, for example because SlurmdSpoolDir changes: pass --drain';
 }
@@ -50,7 +48,7 @@ async function stopEndsSteps(slurm: SlurmClient, steps: readonly string[]): Prom
 /** Returns the loss with a new slurm.conf, or with a restart if there is no `candidate`. Throws a `SlurmError` if it cannot tell. */
 export async function lossOfSlurmd(
   slurm: SlurmClient,
-  candidate: string | undefined,
+  candidate: SlurmConfig | undefined,
 ): Promise<string | undefined> {
   if (candidate !== undefined) return lossWithFile(slurm, candidate);
   const steps = await stepProcesses(slurm);
@@ -59,5 +57,6 @@ export async function lossOfSlurmd(
     return 'with the option -c, slurmd would end its running jobs: pass --drain';
   if (await stopEndsSteps(slurm, steps))
     return 'systemd would end the running jobs together with slurmd: set KillMode=process in its unit';
-  return hasIncludes(slurm, slurm.configPath) ? lossWithFile(slurm, slurm.configPath) : undefined;
+  const config = readSlurmConfig(slurm);
+  return config.hasIncludes ? lossWithFile(slurm, config) : undefined;
 }

@@ -1,9 +1,9 @@
 /** Lets Slurm itself decide which jobs survive: a second slurmctld loads a copy of the saved state, without a network and the site's programs. */
-import { dirname } from 'node:path';
 import { makeOpenFolder, removeIfEmpty } from '../../system/files.ts';
 import { linesOf, SlurmError, type SlurmClient } from '../client.ts';
 import { isAlive, jobsIn, SQUEUE, type SlurmJob } from '../jobs.ts';
-import { readSlurmConfig } from './config.ts';
+import type { SlurmConfig } from './config.ts';
+import { nameServices } from './names.ts';
 
 export interface TrialJobs {
   readonly kept: readonly SlurmJob[];
@@ -15,11 +15,19 @@ export interface TrialJobs {
 const OUTSIDE = [
   String.raw`Slurmctld(?:Host|Addr|PidFile|LogFile|Primary\w+)|Control(?:Machine|Addr)|Backup\w+|StateSaveLocation`,
   String.raw`SlurmSchedLog\w+|\w+Slurmctld|Resv(?:Pro|Epi)log|(?:Suspend|Resume|ResumeFail|Reboot)Program|MailProg`,
-  String.raw`JobComp\w+|JobSubmitPlugins|BurstBufferType|Topology\w+|AuthInfo|AccountingStorage\w*Host`,
+  String.raw`JobComp\w+|JobSubmitPlugins|BurstBufferType|AuthInfo|AuthAlt\w+|AccountingStorage\w*Host`,
 ].join('|');
 
+/** The settings that need slurmdbd, or the controller's copy of its data. With them, Slurm can hold a job, but drops none. */
+const ACCOUNTING = String.raw`Accounting\w+|(?:Allow|Deny)?QOS|Priority(?:Type|WeightTRES)|TRESBillingWeights|Preempt(?:Type|Mode)`;
+/** The controller has no copy yet if the change turns accounting on, or adds a TRES. */
+const NEEDS_SLURMDBD = /initial connection to slurmdbd|must be up at slurmctld start|Problem adding tres/u;
+
+const without = (names: string, text: string): string =>
+  text.replaceAll(new RegExp(String.raw`(?<=^|\s)(?:${names})[ \t]*=[ \t]*(?:"[^"\n]*"|\S*)`, 'giu'), '');
+
 const isolated = (text: string, hostname: string): string =>
-  `${text.replaceAll(new RegExp(String.raw`(?<=^|\s)(?:${OUTSIDE})[ \t]*=[ \t]*(?:"[^"\n]*"|\S*)`, 'giu'), '')}
+  `${without(OUTSIDE, text).replaceAll(/\bDisableIPv4\b/giu, 'EnableIPv6')}
 SlurmctldHost=${hostname.replace(/\..*/u, '')}(127.0.0.1)
 StateSaveLocation=/run/state
 SlurmctldPidFile=/run/state/pid
@@ -53,19 +61,29 @@ for each in $refused; do
 done
 set +f
 mount --no-mtab -t tmpfs -o mode=755 trial "$work" && cd "$work" || exit
+# The resolver returns no IPv4 address unless the machine has one besides 127.0.0.1.
+ip link set lo up && ip address add 127.0.0.2/8 dev lo || exit
+"$TRIAL_NODE" --jitless --eval "$TRIAL_DNS_SERVER" >dns 2>&1 &
+replace() { [ ! -e "/etc/$1" ] || { printf '%s\n' "$2" >"$1" && mount --no-mtab --bind "$1" "/etc/$1"; }; }
+replace resolv.conf 'nameserver 127.0.0.1' && replace hosts '127.0.0.1 localhost' && replace nsswitch.conf "$TRIAL_NSSWITCH" &&
+  replace passwd "$TRIAL_PASSWD$(cat /etc/passwd)" && replace group "$TRIAL_GROUP$(cat /etc/group)" || exit
+until [ -n "$(ss -Hlu)" ]; do
+  if ! kill -0 $! 2>/dev/null; then cat dns >&2; exit 1; fi
+  sleep 0.02
+done
 mkdir etc munge && install -d -o "$user" state slurmctld && chmod 700 state || exit
 # Slurm needs the directory of each job, but not its script. A file can vanish for a moment while the controller replaces it.
 setpriv --reuid="$user" --regid="$(id -g "$user")" --init-groups sh -c '[ -d "$0" ] || exit 0; cd "$0" && for _ in 1 2 3; do
   find . -maxdepth 1 -xtype f ! -name "trigger_state*" ! -name "*.new" -exec cp -f --preserve=mode -t "$1" {} + &&
   find . -maxdepth 2 -type d -path "./hash.*" | (cd "$1" && xargs -r mkdir -p) && break; done' "$state" "$work/state" || exit
 # The accounts can come from a directory server.
-for service in nscd nslcd samba; do
-  [ ! -d /run/$service ] || { mkdir $service && mount --no-mtab --bind /run/$service $service; } || exit
+for service in nscd nslcd samba systemd/userdb; do
+  [ ! -d /run/$service ] || { mkdir -p $service && mount --no-mtab --bind /run/$service $service; } || exit
 done
-mount --no-mtab --rbind "$work" /run && cd /run && ln -s "$etc"/* etc && rm -f etc/slurm.conf && cat >etc/slurm.conf || exit
+# The trial's own /run would hide the files of a candidate.
+case $etc in /run/*) cp -a "$etc"/* etc ;; *) ln -s "$etc"/* etc ;; esac &&
+  chown -h "$user" etc/* && rm -f etc/slurm.conf && cat >etc/slurm.conf && mount --no-mtab --rbind "$work" /run && cd /run || exit
 export SLURM_CONF=/run/etc/slurm.conf TMPDIR=/run
-# The resolver returns no IPv4 address unless the machine has one besides 127.0.0.1.
-ip link set lo up && ip address add 127.0.0.2/8 dev lo || exit
 # The machine's own munged can be down.
 if command -v munged >/dev/null; then
   head -c 128 /dev/urandom | install -m 600 /dev/stdin munge/key &&
@@ -76,23 +94,21 @@ fi
 slurmctld -D >output 2>&1 &
 until [ -n "$(ss -Hlt)" ] && "$@" >jobs; do
   if ! kill -0 $! 2>/dev/null; then grep -E 'error:|fatal:' output >&2 || tail -n 1 output >&2; exit 1; fi
+  if grep 'initial connection to slurmdbd' output >&2; then exit 1; fi
   if [ $SECONDS -ge "$seconds" ]; then echo "no response within $seconds seconds" >&2; exit 1; fi
   sleep 0.1
 done
 cat jobs`;
 
-/** Returns the jobs after a start with this file. Throws a `SlurmError` if the trial has no result. */
-export async function runTrial(slurm: SlurmClient, path: string): Promise<TrialJobs> {
-  const [{ host, settings }, config] = [slurm, readSlurmConfig(slurm, path)];
-  if (config === undefined) throw new SlurmError('slurm.conf or a file that it includes is missing');
+export const missingError = (path: string): SlurmError => new SlurmError(`Slurm could not read ${path}`);
+
+/** Returns the jobs after a start with this configuration. Throws a `SlurmError` if the trial has no result. */
+export async function runTrial(slurm: SlurmClient, config: SlurmConfig): Promise<TrialJobs> {
+  const { host, settings } = slurm;
+  if (config.missing !== undefined) throw missingError(config.missing);
+  const variables = await nameServices(slurm, config.user);
   const work = `${host.root}/run/pact-slurm-trial.${String(process.pid)}`;
-  const args = [
-    work,
-    dirname(slurm.configPath),
-    config.stateFolder,
-    config.user,
-    String(settings.trialSeconds),
-  ];
+  const args = [work, config.folder, config.stateFolder, config.user, String(settings.trialSeconds)];
   const began = Math.floor(host.clock.nowMs() / 1_000);
   makeOpenFolder(work);
   const { status, stdout, output } = await slurm
@@ -111,10 +127,13 @@ export async function runTrial(slurm: SlurmClient, path: string): Promise<TrialJ
       ],
       {
         input: isolated(config.text, host.kernel.hostname()),
+        variables,
         timeoutMs: 1_000 * (settings.trialSeconds + 20),
       },
     )
     .finally(() => removeIfEmpty(work));
+  const plain = status !== 0 && NEEDS_SLURMDBD.test(output) ? without(ACCOUNTING, config.text) : config.text;
+  if (plain !== config.text) return runTrial(slurm, { ...config, text: plain });
   if (status !== 0)
     throw new SlurmError(
       `a trial controller has failed with status ${String(status)}: ${linesOf(output).slice(-2).join(' ')}`,
