@@ -2,6 +2,8 @@
 import type { OverlayCompressor } from '@pact-journal/overlay-builder';
 import { FIRST_LEVEL } from './levels/feature-levels.ts';
 import type { JournalMember } from './member/member.ts';
+import { checkAcknowledgement } from './writes/acknowledgements.ts';
+import { checkSiteName } from './writes/site-names.ts';
 import { checkContents } from './writes/content-check.ts';
 import { checkMounts, checkNodes } from './writes/node-names.ts';
 import { OverlayLimit } from './writes/overlay-limit.ts';
@@ -12,6 +14,7 @@ import { checkRequester, refuseNewApproval } from './writes/approvers.ts';
 
 type Checked = Pick<
   JournalMember,
+  | 'clock'
   | 'diskCheck'
   | 'featureLevel'
   | 'journal'
@@ -37,6 +40,8 @@ export function commitChecks(member: Checked, compressor: OverlayCompressor): re
     { ofCallers: (command) => (leads() ? checkRequester(command, journal) : undefined) },
     { ofCallers: (command) => (leads() ? checkWithdrawnTemplates(command, journal) : undefined) },
     { first: (command) => (leads() || featureLevel() > FIRST_LEVEL ? levelWait.before(command) : undefined) },
+    { first: (command) => (leads() ? checkSiteName(command, journal) : undefined) },
+    { first: (command) => (leads() ? checkAcknowledgement(command, member) : undefined) },
     { first: (command) => (leads() ? overlayLimit.check(command) : undefined) },
     { inOrder: (command) => (leads() ? checkContents(journal, command, featureLevel()) : undefined) },
     precheckOf(machine, leads),

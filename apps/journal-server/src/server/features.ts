@@ -14,6 +14,7 @@ import type { Feature, ServerMember } from './member.ts';
 import { members } from './members/members.ts';
 import { checkReports } from './nodes/abandoned-versions.ts';
 import { nodeRequests } from './nodes/node-requests.ts';
+import { restoredAccess } from './outcomes/restored-access.ts';
 import { forecast } from './rollouts/forecast.ts';
 import { rollouts } from './rollouts/rollouts.ts';
 import { slurmWatch } from './rollouts/slurm/watch.ts';
@@ -60,6 +61,7 @@ export function createFeatures(member: ServerMember): Features {
   const { hardware } = add(hardwareFeature(member, enrolled.unknown));
   const { inventories, updates } = add(updatesFeature(member));
   const { driver } = add(rollouts(member, nodes, fleet, secrets.outputs, hardware.table, slurm));
+  add(restoredAccess(member));
   add(audit(member, enrolled.writer, protection.backup));
   // It answers each POST that the features above do not know.
   add(nodeRequests(member, nodes, fleet, hardware, methodsOf(all)));

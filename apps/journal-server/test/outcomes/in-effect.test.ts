@@ -52,10 +52,12 @@ describe('a reverted revision', () => {
     expect(await answer()).toBe('2/2');
   });
 
-  test('is settled by a return to the previous revision, but not by its plan', async () => {
+  test('leaves only its removal of access open after a return to the previous revision', async () => {
     await apply(FIRST, '--plan');
     expect(await answer()).toBe(REVERTED);
     expect(await apply(FIRST)).toContain('records this revision');
+    expect(await answer()).toBe('2/2, alert: reverted');
+    await pact('rollout acknowledge 7');
     expect(await answer()).toBe('2/2');
     expect(await apply(FIRST)).not.toContain('records this revision');
   });
@@ -68,7 +70,7 @@ describe('a reverted revision', () => {
   });
 
   test("is not settled by another tenant's use of its name", async () => {
-    await apply('[vclusters.b]\nkernel.vm.b = 1', '--role pact-ops-b --now');
+    await apply('[vclusters.b]\nkernel.vm.b = 1', '--role pact-ops-b --now', 's', 4);
     expect(await answer()).toBe(REVERTED);
   });
 });
@@ -155,7 +157,7 @@ test('a command that a person aborts is no trouble, and a reverted one is forgot
 
 test('a request that the site has withdrawn is no trouble', async () => {
   await pact('policy set a --set two_person_approval=true');
-  await apply(SECOND);
+  await apply(`${FIRST}kernel.vm.t = 1`);
   expect(await apply(FIRST)).toContain('policy deny 8');
   expect(await answer()).toBe('2/2');
   await journal.pass(8 * 24 * 60);
@@ -168,7 +170,7 @@ test('an apply without --prune does not settle a reverted removal of access', as
   await finish('undo');
   for (const text of [rest, `${rest}kernel.vm.t = 1`]) await apply(text, '--now');
   expect(await answer()).toBe('0/2, n[1-2] reverted, alert: reverted');
-  await apply(rest, '--prune --now');
+  await apply(rest, '--prune --now --repeat 7');
   expect(await answer()).toBe('2/2');
 });
 

@@ -7,10 +7,10 @@ import { toEnd } from '@pact-journal/journal-state/internal/config';
 import { expect } from 'vitest';
 import { client, journal, open, pact } from '../intent/requests.ts';
 
-export async function apply(text: string, flags = '', name = 's'): Promise<string> {
+export async function apply(text: string, flags = '', name = 's', status = 0): Promise<string> {
   const folder = mkdtempSync(join(tmpdir(), 'pact-outcome-'));
   writeFileSync(join(folder, 'site.toml'), `name = "${name}"\n${text}`);
-  return pact(`apply ${folder} ${flags}`).finally(() => rmSync(folder, { recursive: true }));
+  return pact(`apply ${folder} ${flags}`, status).finally(() => rmSync(folder, { recursive: true }));
 }
 
 /** Lets the oldest open rollout reach n1, and then ends it. Returns its ID. */

@@ -14,6 +14,7 @@ import { CliError, describeFailure, EXIT_CODES } from '../errors.ts';
 import { parseCount, parseDuration } from '../input/parse.ts';
 import { sinceWords } from '../output/node-explanation.ts';
 import { printRollout, rolloutHeadline, withoutSigns } from '../output/rollout.ts';
+import { checkAccessRemoved } from './kept-access.ts';
 import type { DeliveryOptions } from '@pact-journal/journal-state/internal/effect';
 
 /** Durations are in seconds. */
@@ -32,6 +33,8 @@ export interface RolloutFlags {
   readonly together?: boolean;
   readonly queue?: boolean;
   readonly now?: boolean;
+  /** False after `--no-inherit`. */
+  readonly inherit?: boolean;
 }
 
 const ROLLOUT_FLAGS = [
@@ -111,6 +114,10 @@ export function addRolloutOptions(command: Command): Command {
       '--queue',
       'for a rollout: wait for the rollouts that it overlaps, instead of replacing their values',
     )
+    .option(
+      '--no-inherit',
+      'do not keep --drain, --reboot and --together of an earlier rollout of the same items',
+    )
     .addOption(
       new Option('--now', 'commit at once, despite the policy rollout and open rollouts').conflicts([
         ...ROLLOUT_FLAGS,
@@ -132,6 +139,7 @@ export const optionsOf = (flags: RolloutFlags): DeliveryOptions => ({
   drain: flags.drain,
   together: flags.together,
   queue: flags.queue,
+  no_inherit: flags.inherit === false || undefined,
 });
 
 /** Checks the values of the options. Whether they need `--rollout` depends on the policy. */
@@ -207,7 +215,7 @@ export async function followRollout(
     if (hasEnded || isLate) {
       await context.out.names.load(journal);
       printRollout(context, status);
-      if (state === 'complete') return;
+      if (state === 'complete') return checkAccessRemoved(journal, sequence);
       throw new CliError(
         'failed',
         hasEnded ? `${name} was undone: ${status.reason}` : `${name} has not ended yet`,

@@ -7,6 +7,7 @@ import {
   RULES_FOR_OPEN_CHANGES,
   type Holding,
   type Intent,
+  type TurnedDown,
 } from '@pact-journal/journal-state/internal/commands';
 import { inSiteWords } from '@pact-journal/journal-state/internal/effect';
 import type { NewFiles, Site } from '@pact-journal/site-config/internal/files';
@@ -46,6 +47,8 @@ interface SitePlan {
   /** The rollouts that already contain a part of the site. */
   readonly running: readonly number[];
   readonly intent: Intent | undefined;
+  /** The earlier values of the changed items that were turned down. Undefined if the member is too old to tell. */
+  readonly turnedDown: readonly TurnedDown[] | undefined;
   readonly notes: readonly string[];
   readonly warnings: readonly string[];
   /** Warns of the nodes that will not get an item of the site. Pass `wanted` with complete items. */
@@ -101,7 +104,9 @@ export async function sitePlanOf(
       ? checkout?.version
       : undefined;
   const isFirst =
-    expected.declarations.length + policies.length === 0 && !isProtected && intent?.git_commit === undefined;
+    expected.declarations.length + expected.assignments.size + policies.length === 0 &&
+    !isProtected &&
+    intent?.git_commit === undefined;
   const ask = async (plan: Plan): ReturnType<typeof replacedBy> =>
     hasIntents && !isFirst
       ? replacedBy(journal, { ...plan, policies: policies.map(({ changed }) => changed) })
@@ -159,6 +164,9 @@ export async function sitePlanOf(
       ...wholeSite(site, expected, options, plan),
       policies: wantedFields(site, policies),
     }),
+    turnedDown: replaced.every(({ turned_down }) => turned_down !== undefined)
+      ? replaced.flatMap(({ turned_down = [] }) => turned_down)
+      : undefined,
     intent: base < 0 ? intent : { ...intent, base },
     notes: prune || isComplete ? [] : leftoverNotes(site, expected, wanted),
   };

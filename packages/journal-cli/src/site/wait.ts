@@ -10,6 +10,7 @@ import { CliError, describeFailure, exitCodeError } from '../errors.ts';
 import { parseDuration } from '../input/parse.ts';
 import { startProgress, type ProgressBar } from '../output/progress.ts';
 import { formatCount } from '../output/tables.ts';
+import { checkAccessRemoved } from './kept-access.ts';
 import { followRollout, reportStart } from './rollout.ts';
 import { inSiteWords } from '@pact-journal/journal-state/internal/effect';
 
@@ -89,6 +90,7 @@ export async function waitForNodes(
       'failed',
       `the change is committed, but not in effect on ${formatCount(total - applied)} of the nodes`,
     );
+  for (const sequence of sequences) await checkAccessRemoved(journal, sequence);
 }
 
 async function settled(

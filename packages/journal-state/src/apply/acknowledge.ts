@@ -1,12 +1,13 @@
-/** The step `acknowledge`: a person accepts that a change has ended without its commit, or `apply` records a site. It changes no configuration. */
+/** The step `acknowledge`: a person accepts that a change is not in effect, or `apply` records a site. It changes no configuration. */
 import { JournalStateError } from '../errors.ts';
+import { RULES_FOR_OPEN_REMOVALS } from '../parse/rules.ts';
 import type { Tables } from '../tables/tables.ts';
 import { appendSpecial, type Appended } from './append.ts';
 import { checkHistory } from './quota.ts';
 import { NOTE, type StepRollout } from './rollout.ts';
 
 /** Returns true if an entry is a request or the start of a rollout, and that has ended without a commit. */
-function hasFailed(tables: Tables, sequence: number): boolean {
+export function hasFailed(tables: Tables, sequence: number): boolean {
   const { approvals, entries, rollouts } = tables;
   const [decided, record] = [approvals.decidedBy(sequence), rollouts.all.get(sequence)];
   if (decided !== undefined)
@@ -14,7 +15,10 @@ function hasFailed(tables: Tables, sequence: number): boolean {
   return record?.end !== undefined && entries.get(record.end).rollout?.step === 'undo';
 }
 
-/** The named entry must contain the whole change, because the author's rights are checked against it. @throws JournalStateError */
+/**
+ * The named entry must contain the whole change, because the author's rights are checked against it. From version 17 on, the leader checks
+ * that there is something to acknowledge. @throws JournalStateError
+ */
 export function checkAcknowledgement(
   tables: Tables,
   { author, rollout: { id, wanted, revision = wanted } }: StepRollout,
@@ -23,7 +27,7 @@ export function checkAcknowledgement(
   const isValid =
     id < tables.entries.length &&
     (revision === undefined
-      ? hasFailed(tables, id)
+      ? tables.rules >= RULES_FOR_OPEN_REMOVALS || hasFailed(tables, id)
       : tables.entries.get(id).policy_ref?.startsWith('site:') === true);
   if (isValid) return;
   const expected =

@@ -254,6 +254,12 @@ const FEATURES: readonly Feature[] = [
     (command) =>
       command.type !== 'StepRollout' && 'rollout' in command && command.rollout.reboot?.nodes !== undefined,
   ),
+
+  feature(
+    17,
+    'decline the precautions of an earlier change',
+    (command) => 'submitted' in command && command.submitted.options.no_inherit === true,
+  ),
 ];
 
 /** Returns what the command does with the features of exactly this level. */

@@ -3,6 +3,7 @@ import { inSiteWords } from '../config/site-kinds.ts';
 import { rolloutName } from '../parse/step-in.ts';
 import type { RolloutStatus } from '../rollout-types.ts';
 import { NODE_STATE_WORDS, waitWords } from './rollout-progress.ts';
+import { accessWords } from './words.ts';
 
 /** How a change has ended. `ended`: its TTL is over. `expired`: no one has approved it in time. */
 export type FinalState = 'committed' | 'reverted' | 'aborted' | 'replaced' | 'denied' | 'expired' | 'ended';
@@ -32,9 +33,16 @@ export interface ChangeSummary {
   readonly ended_by?: number | undefined;
   /** When its request or its TTL ends. */
   readonly expires_at?: string | undefined;
+  /** The items that newer changes have taken out of its rollout, wholly or in some fields. */
+  readonly never_committed?: readonly string[] | undefined;
+  /** The access that it should have removed, and that still exists. An acknowledgement ends this. */
+  readonly kept_access?: readonly string[] | undefined;
 }
 
-/** A change that needs a person. `stuck`: it has made no progress for its whole timeout, and jobs do not explain that. */
+/**
+ * A change that needs a person. `reverted`: it has ended without its commit, or has not removed the access that it should have removed.
+ * `stuck`: it has made no progress for its whole timeout, and jobs do not explain that.
+ */
 export interface TroubledChange extends ChangeSummary {
   readonly trouble: 'reverted' | 'paused' | 'stuck';
   /** The access that it should have removed. */
@@ -93,7 +101,19 @@ export function passedWords({ nodes, plan }: RolloutStatus): string {
 
 /** Returns how far a change has come. `status`: its open rollout, which only the leader knows. */
 export function progressWords(change: ChangeSummary, time: TimeFormat, status?: RolloutStatus): string {
-  const { commit, ended_by, expires_at, id, reason, request, rollout, since, state } = change;
+  const {
+    commit,
+    ended_by,
+    expires_at,
+    id,
+    kept_access,
+    never_committed,
+    reason,
+    request,
+    rollout,
+    since,
+    state,
+  } = change;
   const ending = expires_at && `${state === 'requested' ? 'expires' : 'ends'} at ${time(expires_at)}`;
   const isOpen = ended_by === undefined && state !== 'committed';
   return [
@@ -105,18 +125,26 @@ export function progressWords(change: ChangeSummary, time: TimeFormat, status?: 
     reason ? inSiteWords(reason) : isOpen && status?.reason && waitWords(status, time),
     state === 'paused' && `waits for a person since ${time(since)}`,
     ending,
+    kept_access && `this access was not removed: ${accessWords(kept_access)}`,
+    never_committed && `replaced, and never committed: ${accessWords(never_committed)}`,
   ]
     .filter(Boolean)
     .join('; ');
 }
 
+function remedyOf({ restores_access, site }: TroubledChange): string {
+  if (restores_access !== undefined) return 'remove the access with "set" and --now';
+  return site === undefined ? 'make it again' : 'correct or revert it in the site, and apply the site again';
+}
+
 /** Returns what has gone wrong, and what ends the trouble. */
 export function troubleWords(change: TroubledChange, time: TimeFormat): string {
-  const { id, reason, rollout = id, since, site, state, trouble } = change;
-  const what = `change ${String(id)} is ${trouble === 'reverted' ? `not in effect: ${state} at` : `${trouble} since`} ${time(since)}`;
+  const { commit, ended_by, id, reason, rollout = id, since, state, trouble } = change;
+  const extent = commit === undefined && ended_by !== undefined ? '' : 'fully ';
+  const what = `change ${String(id)} is ${trouble === 'reverted' ? `not ${extent}in effect: ${state} at` : `${trouble} since`} ${time(since)}`;
   const advice =
     trouble === 'reverted'
-      ? `${site === undefined ? 'make it again' : 'apply the site again'}, or run "pact-journal rollout acknowledge ${String(id)}"`
+      ? `${remedyOf(change)}, or run "pact-journal rollout acknowledge ${String(id)}"`
       : `see "pact-journal rollout status ${rolloutName(rollout)}"`;
   return `${what}${reason ? ` (${inSiteWords(reason)})` : ''}: ${advice}`;
 }

@@ -35,8 +35,12 @@ export function asksForRolling({
   return together === true || (waves !== undefined && (drain ?? queue ?? limit) !== undefined);
 }
 
-export const asksForRollout = ({ is_removal: _, now: _now, ...options }: DeliveryOptions): boolean =>
-  Object.values(options).some((value) => value !== undefined);
+export const asksForRollout = ({
+  is_removal: _,
+  no_inherit: _noInherit,
+  now: _now,
+  ...options
+}: DeliveryOptions): boolean => Object.values(options).some((value) => value !== undefined);
 
 export const POLICY_ADVICE = 'add policy.rollout = "1,10%,100%" to the virtual cluster';
 

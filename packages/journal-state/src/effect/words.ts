@@ -1,4 +1,5 @@
 /** The wording of entries, values and effects. The command line and the console share it, and each makes the text safe to display. */
+import { isRestoreNote } from '../rollouts/restored.ts';
 import { restoredKeys } from '../parse/delta.ts';
 import { changesConfiguration, RECORD_TYPES } from '../parse/entry.ts';
 import { formatScope } from '../parse/scope.ts';
@@ -238,6 +239,7 @@ export function messageOf(entry: ConfigEntry, { mark = String }: Wording = {}): 
   const type = proposal?.entry_type ?? entry_type;
   // Without a message of its author, the journal has stored the first keys of a rollout.
   if (entry.rollout !== undefined && message !== undefined) return inSiteWords(message);
+  if (isRestoreNote(entry)) return message ?? '';
   if (type === 'Rollback') return message ?? rollbackWords(entry, mark);
   // The Rust agent stores its command as the policy.
   if (RECORD_TYPES.includes(type)) return [policy_ref, message].filter(Boolean).join(': ');

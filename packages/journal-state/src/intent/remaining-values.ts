@@ -49,6 +49,8 @@ export function* placesIn(change: Pick<Change, 'values'>): Generator<readonly [S
 export class RemainingValues {
   /** The items in which the rollout loses something that it would have changed. */
   readonly replaced: ScopedKey[] = [];
+  /** The part of `replaced` in which it loses fields that the newer change does not name. A TTL on either side causes that. */
+  readonly unnamed: ScopedKey[] = [];
   /** Also true if an item only takes over newly committed fields. */
   isChanged = false;
   readonly #parts = new Map<string, ChangePart>();
@@ -98,7 +100,13 @@ export class RemainingValues {
     const rest =
       named && committed && left.length > 0 ? merge.withFields(place, item, committed, named) : undefined;
     if (rest === undefined || left.length < changed.length) this.replaced.push(place);
+    if (named === undefined) this.#noteUnnamed(place, changed);
     return rest;
+  }
+
+  #noteUnnamed(place: ScopedKey, lost: readonly string[]): void {
+    const named = this.#arrival.named(place);
+    if (named !== undefined && except(lost, named).length > 0) this.unnamed.push(place);
   }
 
   /** A commit has changed the value from which the item starts, so the fields that it has only copied follow. */
@@ -127,6 +135,7 @@ export class RemainingValues {
       committed && copied && canMix ? this.#merge.withFields(place, item, committed, copied) : undefined;
     if (rest !== undefined || !isOlder) return rest ?? item;
     this.replaced.push(place);
+    if (committed !== undefined) this.#noteUnnamed(place, differing(base, own));
     return undefined;
   }
 

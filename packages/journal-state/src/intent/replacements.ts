@@ -31,6 +31,8 @@ export interface Replacement {
   readonly rest: Change | undefined;
   /** The replaced items, groups, moves and fields of policies. Empty if the rollout only takes over newly committed fields. */
   readonly names: readonly string[];
+  /** The items in which the rollout loses other fields than those that the newer change names. */
+  readonly unnamed: readonly ScopedKey[];
   /** Why the rollout also loses parts that the newer change does not name. */
   readonly cause?: string | undefined;
   readonly kept?: RolloutStep['kept'] | undefined;
@@ -212,7 +214,8 @@ function replacementOf(
   if (isNew) rest = remainingStructure(rest, arrival.change, names);
   if (entry.assignment?.removed === true) rest = withoutNodes(rest, new Set(nodesIn(entry.scope)), names);
 
-  const ending = { rollout, rest: undefined, names, kept: 'reboot' } as const;
+  const unnamed = values?.unnamed ?? [];
+  const ending = { rollout, rest: undefined, names, unnamed, kept: 'reboot' } as const;
   if (isNew && (carries(tables, rest, arrival.change) || carries(tables, arrival.change, rest)))
     return { ...ending, cause: 'its approval does not cover the result of both changes' };
   if (names.length === 0 && values?.isChanged !== true) return undefined;
@@ -231,7 +234,13 @@ function replacementOf(
   )
     return { ...ending, cause: 'its parts must arrive together' };
   const isKept = arrival.event === 'start' && replaced.length > 0 && !isTemporary;
-  return { rollout, rest, names, kept: isKept ? wayBackFrom(before, rollout, replaced, entry) : undefined };
+  return {
+    rollout,
+    rest,
+    names,
+    unnamed,
+    kept: isKept ? wayBackFrom(before, rollout, replaced, entry) : undefined,
+  };
 }
 
 /** Changes nothing in the tables. `merge` collects the contents that the results need. */

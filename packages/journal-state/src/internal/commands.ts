@@ -23,3 +23,4 @@ export type { Holding, Replaced, ReplacedEntry } from '../query/site-origins.ts'
 export { parseDeliveryOptions } from '../parse/submission.ts';
 export { nothingToRollOut, undoAsValues } from '../apply/staged-rollback.ts';
 export { wholeItem } from '../apply/modify.ts';
+export type { TurnedDown } from '../query/changes/turned-down.ts';

@@ -37,8 +37,10 @@
  * - 15: a policy can name observers and require checks. A rollout records what it asks of an observer, and can pause for an unknown result.
  * - 16: a rollout can reboot only some of its nodes. A group cannot copy an account that a rollout overrides for its nodes.
  *   A command can replace parts of uncommitted rollouts, and one drain and one reboot can serve several rollouts.
+ * - 17: a person can acknowledge a change that was committed without its removal of access. A change can decline the drain or the reboot of
+ *   the change that it corrects.
  */
-export const RULES_NEWEST = 16;
+export const RULES_NEWEST = 17;
 
 /** Before this version, a command that changes several nodes or removes nodes is malformed. */
 export const RULES_FOR_SEVERAL_NODES = 3;
@@ -101,3 +103,6 @@ export const RULES_FOR_OPEN_CHANGES = 16;
 
 /** A `pact-node` with this level has Slurm support. @internal */
 export const RULES_FOR_SLURM = 16;
+
+/** From this version on, any change can be acknowledged. @internal */
+export const RULES_FOR_OPEN_REMOVALS = 17;

@@ -16,6 +16,7 @@ export const DELIVERY_FIELDS: FieldParsers<DeliveryOptions> = {
   is_removal: flag,
   max_down: optional((json, path) => parseNodeLimit(json, path, 1)),
   max_failed: optional((json, path) => parseNodeLimit(json, path, 0)),
+  no_inherit: flag,
   now: flag,
   queue: flag,
   reboot: flag,

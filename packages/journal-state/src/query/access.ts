@@ -1,19 +1,17 @@
 /** Finds the access that a change takes from people, or gives back: logins, SSH keys, sudo and membership in groups. */
-import { decodeUtf8 } from '../canonical.ts';
-import { siteKey } from '../config/site-kinds.ts';
-import { cellAt, isAccount, type ItemFields } from '../moment/fields.ts';
+import { cellAt } from '../moment/fields.ts';
 import { Moment, type Proposed } from '../moment/moment.ts';
 import { partsWithFiles } from '../parse/change-parts.ts';
-import { entrySeq, isRecord } from '../parse/fields.ts';
+import { entrySeq } from '../parse/fields.ts';
 import type { Tables } from '../tables/tables.ts';
 import type { Change } from '../types.ts';
 import { presentMoment, stagingOf } from '../moment/staged.ts';
 import { nodesSeeing } from '../policy/reach.ts';
 import type { Steps } from '../steps.ts';
+import { accessLostBy, fieldsIn, grantsAccess, isShut, textOf, type NewContents } from './grants.ts';
 
 /** The result is only advice, so a change of many nodes is judged by its first ones. */
 const SCOPES_MAX = 100;
-const ACCESS_FILE = /\/authorized_keys2?(?:\.d)?(?:\/|$)|^\/etc\/sudoers(?:\.d\/|$)/u;
 
 /** Each list has texts such as `the login of dave`. */
 export interface AccessChange {
@@ -29,55 +27,7 @@ export interface AccessQuestion {
   /** The entry that makes the change, if it is no plain commit. */
   readonly entry?: Proposed;
   /** The contents that are not stored yet. */
-  readonly contents?: ReadonlyMap<string, { readonly content?: Uint8Array | undefined }> | undefined;
-}
-
-const grantsAccess = ({ key }: { readonly key: string }): boolean =>
-  isAccount('files', key) || ACCESS_FILE.test(key);
-const listOf = (value: unknown): readonly string[] => (value ? [value].flat().map(String) : []);
-const linesOf = (text: string | null): readonly string[] =>
-  text?.split('\n').filter((line) => /^\s*[^\s#]/u.test(line)) ?? [];
-const onlyIn = (one: readonly string[], other: ReadonlySet<string>): readonly string[] =>
-  one.filter((each) => !other.has(each));
-const isShut = ({ absent, locked }: ItemFields): boolean => absent === true || locked === true;
-
-function fieldsOf(text: string | null): ItemFields {
-  try {
-    const json: unknown = JSON.parse(text ?? '{}');
-    return isRecord(json) ? json : {};
-  } catch {
-    // Nodes do not get a malformed account.
-    return {};
-  }
-}
-
-/** Compares two versions of a file. Null stands for a missing one. */
-function lostAccess(path: string, before: string | null, after: string | null): readonly string[] {
-  const { kind, key } = siteKey({ kind: 'files', key: path });
-  if (kind === 'files')
-    return onlyIn(linesOf(before), new Set(linesOf(after))).length > 0 ? [`a line of ${path}`] : [];
-  const [old, now] = [fieldsOf(before), fieldsOf(after)];
-  const lost = (field: string): readonly string[] =>
-    onlyIn(listOf(old[field]), new Set(isShut(now) ? [] : listOf(now[field])));
-  if (isShut(old)) return [];
-  if (kind === 'unix_groups') return lost('members').map((user) => `${user} in group ${key}`);
-  if (isShut(now) || (before !== null && after === null)) return [`the login of ${key}`];
-  return [
-    ...(lost('ssh_keys').length > 0 ? [`an SSH key of ${key}`] : []),
-    ...lost('groups').map((group) => `${key} in group ${group}`),
-  ];
-}
-
-/** Returns null for a missing file, and undefined for a content that is not public. */
-function textOf(
-  { contents }: Tables,
-  hash: string | null,
-  proposed?: AccessQuestion['contents'],
-): string | null | undefined {
-  if (hash === null) return null;
-  const bytes = contents.access(hash) === 'public' ? contents.get(hash) : proposed?.get(hash)?.content;
-  // Other characters than ASCII cannot be decoded safely, and names of accounts have none.
-  return bytes && decodeUtf8(bytes.map((byte) => Math.min(byte, 0x7f)));
+  readonly contents?: NewContents | undefined;
 }
 
 /** Considers only values with public contents, and neither moves nor the output of templates. */
@@ -99,12 +49,12 @@ export function accessChangeBy(
       if (old === undefined || now === undefined) continue;
       const cell = cellAt(tables, { scope, kind: 'files', key });
       const isEarlier = (): boolean =>
-        isShut(fieldsOf(old)) ||
+        isShut(fieldsIn(old)) ||
         delta.files.some((item) => item.key === key && item.value === null) ||
         (cell !== undefined &&
           [...cell.versions()].some((each) => before.reader.read(cell, each)?.value === value));
-      for (const text of lostAccess(key, old, now)) removed.add(text);
-      const gains = lostAccess(key, now, old);
+      for (const text of accessLostBy(key, old, now)) removed.add(text);
+      const gains = accessLostBy(key, now, old);
       for (const text of gains) granted.add(text);
       if (gains.length > 0 && isEarlier()) for (const text of gains) restored.add(text);
     }
@@ -128,7 +78,7 @@ export function* accessThroughRollouts(
     for (const moment of new Set([final, presentMoment(tables, stagingOf(tables, Node))]))
       for (const { key, previous, value } of moment.difference(committed, { Node }).files) {
         const [open, wanted] = keys.has(key) ? [textOf(tables, previous), textOf(tables, value)] : [];
-        for (const text of open && wanted !== undefined ? lostAccess(key, open, wanted) : [])
+        for (const text of open && wanted !== undefined ? accessLostBy(key, open, wanted) : [])
           found.set(text, (found.get(text) ?? new Set<string>()).add(Node));
       }
     yield;

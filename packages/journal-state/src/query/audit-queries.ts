@@ -3,6 +3,7 @@ import { retentionDays } from '../apply/archive.ts';
 import type { ArchivedRange } from '../archive-types.ts';
 import { OPERATION_IDS_MAX } from '../past/layout.ts';
 import type { Tables } from '../tables/tables.ts';
+import { restoreNotes, type RestoreNote } from './changes/restore-notes.ts';
 import { laterDecisions, type LaterDecision } from './later-decisions.ts';
 import { NODE_HISTORY_SIZE_BYTES_MAX } from '../limits.ts';
 
@@ -37,6 +38,11 @@ export class AuditQueries {
   /** The readable names of authors. */
   get names(): Pick<Tables['names'], 'capturePresent' | 'get' | 'principalsOf' | 'shown'> {
     return this.#tables.names;
+  }
+
+  /** Returns the notes that record the access which a restore to an earlier state of this journal gives back. @internal */
+  accessRemovedSince(earlier: AuditQueries): readonly RestoreNote[] {
+    return restoreNotes(earlier.#tables, this.#tables);
   }
 
   /** Returns the protective decisions that an earlier state of this journal lacks. It reads all files and nodes. */

@@ -3,6 +3,7 @@ import { UNSET, type KeyCell } from '../config/cell.ts';
 import { layersOf } from '../config/layers-of.ts';
 import { cellAt } from '../moment/fields.ts';
 import type { Tables } from '../tables/tables.ts';
+import { siteReferenceOf } from './changes/recent.ts';
 import type { Declaration } from './declarations.ts';
 
 /** A key can have millions of versions, most of them on disk. */
@@ -19,9 +20,11 @@ export function originFinder(tables: Tables): (declaration: Declaration) => Decl
   const sourceOf = (sequence: number): Source => {
     const known = sources.get(sequence);
     if (known !== undefined) return known;
-    const { author, policy_ref } = tables.entries.get(sequence);
-    const site = policy_ref?.startsWith('site:') === true ? policy_ref : undefined;
-    const source = { author: tables.names.shown(author.principal), site };
+    const entry = tables.entries.get(sequence);
+    const source = {
+      author: tables.names.shown(entry.author.principal),
+      site: siteReferenceOf(tables, entry),
+    };
     sources.set(sequence, source);
     return source;
   };
@@ -41,14 +44,17 @@ export function originFinder(tables: Tables): (declaration: Declaration) => Decl
     return undefined;
   };
   return (declaration) => {
-    const { group, item, kind, site } = declaration;
+    const { site: named, ...withoutSite } = declaration;
+    const { group, item, kind } = declaration;
     const scope = group === undefined ? declaration.scope : { Group: group };
     const cell = cellAt(tables, { scope, kind, key: item.key });
     // The key can be unset while a listing is under way.
     if (cell === undefined || cell.isUnset) return declaration;
     const sequence = cell.isKept ? cell.seq : cell.setBy;
+    // Another role's use of a site's name is like any other command.
+    const site = named && sourceOf(cell.setBy).site;
     const over_site = site === undefined && cell.of.cells.length > 1 ? overriddenSite(cell) : undefined;
     const origin = { author: sourceOf(sequence).author, ...(over_site && { over_site }), sequence };
-    return { ...declaration, origin };
+    return { ...(site === undefined ? withoutSite : declaration), origin };
   };
 }

@@ -1,6 +1,8 @@
 /** Queries about groups of nodes and their values. */
 import type { Tables } from '../tables/tables.ts';
 import type { ComputeNodeId, ConfigEntry } from '../types.ts';
+import { siteIn } from './changes/identity.ts';
+import { siteReferenceOf } from './changes/recent.ts';
 import { declarations, type Declaration } from './declarations.ts';
 
 export class GroupQueries {
@@ -23,8 +25,10 @@ export class GroupQueries {
     return (group) => {
       for (const sequence of groups.changesOf(group)) {
         if (!known.has(sequence)) {
-          const { assignment, policy_ref } = entries.get(sequence);
-          known.set(sequence, { policy_ref, isRemoval: assignment?.removed === true });
+          const entry = entries.get(sequence);
+          const isForeign = siteIn(entry) !== undefined && siteReferenceOf(this.#tables, entry) === undefined;
+          const policy_ref = isForeign ? null : entry.policy_ref;
+          known.set(sequence, { policy_ref, isRemoval: entry.assignment?.removed === true });
         }
         const found = known.get(sequence);
         if (found?.isRemoval === false) return found.policy_ref ?? undefined;

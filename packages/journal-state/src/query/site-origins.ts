@@ -15,6 +15,8 @@ import type { Tables } from '../tables/tables.ts';
 import { DELTA_KINDS } from '../types.ts';
 import type { Change, ComputeNodeId, VClusterId } from '../types.ts';
 import type { Intent } from '../intent-types.ts';
+import { recentChangesOf, siteReferenceOf } from './changes/recent.ts';
+import { turnedDownIn, type TurnedDown } from './changes/turned-down.ts';
 import { allScopes } from './declarations.ts';
 import { defaultPolicy } from '../parse/policy.ts';
 import { itemIn } from '../moment/item-merge.ts';
@@ -37,6 +39,8 @@ export interface Replaced {
   readonly entries: readonly ReplacedEntry[];
   /** The hashes of secrets in the change that their files had before they got a newer one. */
   readonly old_secrets: readonly string[];
+  /** The earlier values for the same items that were reverted or rolled back. Missing if the member is older than 0.21.0. @internal */
+  readonly turned_down?: readonly TurnedDown[];
 }
 
 /** Something that a site has set. `isOverridden`: another command has changed it since. */
@@ -67,6 +71,7 @@ export class SiteOrigins {
   /** The result names only keys in the scopes of the change, so everyone who can read those can get it. */
   *replacedBy(change: Change): Steps<Replaced> {
     const tables = this.#tables;
+    yield* recentChangesOf(tables).update();
     const base = tables.entries.length - 1;
     const found = new Map<number, ReplacedEntry>();
     // Adopting a manual value replaces nothing. It still needs a checkout that contains the site's previous value.
@@ -132,12 +137,18 @@ export class SiteOrigins {
         note(`policy ${name} (vcluster ${vcluster_id})`, setters, !changed.includes(name));
       }
     }
-    return { base, entries: [...found.values()], old_secrets: yield* this.#oldSecretsIn(change) };
+    return {
+      base,
+      entries: [...found.values()],
+      old_secrets: yield* this.#oldSecretsIn(change),
+      turned_down: yield* turnedDownIn(tables, change),
+    };
   }
 
   /** Lists the site's nodes and fields of policies. Of its values, it lists only the overridden ones, because declarations name their site. */
   *heldBy(site: string): Steps<readonly Holding[]> {
     const tables = this.#tables;
+    yield* recentChangesOf(tables).update();
     const held: Holding[] = [];
     const siteOf = (sequence: number): string | undefined => this.#originOf(sequence).site;
     for (const { vcluster_id: VCluster } of tables.policies.stored())
@@ -245,11 +256,13 @@ export class SiteOrigins {
   #originOf(sequence: number): Origin {
     const known = this.#origins.get(sequence);
     if (known !== undefined) return known;
-    const { author, expires, intent = {}, policy_ref, ttl_seconds } = this.#tables.entries.get(sequence);
-    const { base: _base, fields: _fields, ...source } = intent;
+    const entry = this.#tables.entries.get(sequence);
+    const { author, expires, intent = {}, policy_ref, ttl_seconds } = entry;
+    const { base: _base, fields: _fields, site: ofPolicy, ...source } = intent;
+    const site = siteReferenceOf(this.#tables, { ...entry, policy_ref: ofPolicy ?? policy_ref });
     const origin = {
       ...source,
-      ...(policy_ref?.startsWith('site:') === true && { site: policy_ref }),
+      ...(site !== undefined && { site }),
       sequence,
       author: this.#tables.names.shown(author.principal),
       hasExpired:

@@ -78,17 +78,19 @@ export function changeService(context: JournalMember, planner: Planner): Service
         }));
         return;
       }
+      yield* pausing(state().review.changes.readSites());
       const ownerOf = state().nodeGroups.owners();
       const found = take(state().groups(), Infinity, ({ name }) => ownerOf(name) === site);
       yield* map(found, ({ name }) => ({ names: [name] }));
     }),
-    listGroupValues: rpc.stream(methods.listGroupValues, ({ withOrigins }, caller) => {
+    listGroupValues: rpc.stream(methods.listGroupValues, function* ({ withOrigins }, caller) {
+      if (withOrigins === true) yield* pausing(state().review.changes.readSites());
       const isReadable = groupsReadableBy(caller, context);
       const found = take(state().nodeGroups.declarations(), Infinity, ({ group = '' }: Declaration) =>
         isReadable(group),
       );
       const listed = withOrigins === true ? map(found, state().originFinder()) : found;
-      return map(pages(map(listed, toJson), ITEMS_PER_MESSAGE), (declarations) => ({ declarations }));
+      yield* map(pages(map(listed, toJson), ITEMS_PER_MESSAGE), (declarations) => ({ declarations }));
     }),
   };
 }

@@ -13,7 +13,11 @@ interface ChangeView {
   summaryOf(shown: ConfigEntry): Steps<ChangeSummary | undefined>;
 }
 
-export function changeView(state: JournalState, request: journal.SearchEntriesRequest): ChangeView {
+export function changeView(
+  state: JournalState,
+  request: journal.SearchEntriesRequest,
+  nowMs: number,
+): ChangeView {
   const { filter, ofChange, onlyChanges = false, text, withoutSteps = false } = request;
   const { changes } = state.review;
   const id = ofChange !== undefined && ofChange < state.entryCount ? changes.idOf(ofChange) : undefined;
@@ -28,9 +32,10 @@ export function changeView(state: JournalState, request: journal.SearchEntriesRe
       return onlyChanges && (text ?? filter?.scope) === undefined ? changes.firstEntries : undefined;
     },
     *summaryOf(shown) {
-      return (ofChange === undefined ? onlyChanges : shown.sequence === id)
-        ? yield* changes.summaryOf(shown)
-        : undefined;
+      if (!(ofChange === undefined ? onlyChanges : shown.sequence === id)) return undefined;
+      const summary = yield* changes.summaryOf(shown);
+      const kept_access = yield* changes.keptAccess(shown, nowMs);
+      return kept_access.length === 0 ? summary : { ...summary, kept_access };
     },
   };
 }

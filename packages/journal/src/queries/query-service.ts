@@ -95,9 +95,10 @@ export function queryService(context: JournalMember): ServiceMethods<typeof meth
         yield* orOne(messages, { items: [], asOf: answered });
       },
     ),
-    listDeclarations: rpc.stream(methods.listDeclarations, ({ kind, scope, withOrigins }, caller) => {
+    listDeclarations: rpc.stream(methods.listDeclarations, function* ({ kind, scope, withOrigins }, caller) {
       const wanted = optionalScopeFromWire(scope);
       checkKnown(state(), wanted ?? 'Global');
+      if (withOrigins === true) yield* pausing(state().review.changes.readSites());
       const isReadable = wanted === undefined ? readableBy(caller, context) : undefined;
       const scopes = isReadable === undefined ? undefined : readableScopes(caller, state());
       const found = scopes === undefined ? state().declarations(wanted) : declarationsIn(state(), scopes);
@@ -107,7 +108,7 @@ export function queryService(context: JournalMember): ServiceMethods<typeof meth
         (each) => each.kind === (kind ?? each.kind) && isReadable?.(each) !== false,
       );
       const declarations = map(withOrigins === true ? map(listed, state().originFinder()) : listed, toJson);
-      return map(pages(declarations, ITEMS_PER_MESSAGE), (page) => ({ declarations: page }));
+      yield* map(pages(declarations, ITEMS_PER_MESSAGE), (page) => ({ declarations: page }));
     }),
     diff: rpc.unary(withBothForms(methods.diff), async (request, { call }) => {
       const leftScope = scopeFromWire(request.leftScope, 'left_scope');

@@ -71,7 +71,7 @@ export function searchMethods(context: JournalMember): Pick<ServiceMethods<typeo
       };
       const shownOf = (entry: ConfigEntry): ConfigEntry | undefined =>
         scope === undefined ? readablePart(entry, caller, context) : stepIn(entry, scope);
-      const view = changeView(state(), request);
+      const view = changeView(state(), request, context.clock.now());
       const find = (shortlist: Shortlist | undefined): Generator<ConfigEntry | undefined, void, undefined> =>
         state().search.entries(
           search,

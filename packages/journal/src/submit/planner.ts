@@ -22,7 +22,14 @@ import { notPossible } from '../rpc/errors.ts';
 import { runWithPauses } from '../rpc/pages.ts';
 import type { CallContext } from '../rpc/rpc.ts';
 import { forecastNotes, type Forecaster } from './forecast.ts';
-import { accessNotes, expectedRevisions, replacedRollouts } from './replaced.ts';
+import {
+  inheritanceNotes,
+  inheritanceOf,
+  undecidedReboot,
+  undecidedWaves,
+  type Inheritance,
+} from './precautions.ts';
+import { accessNotes, expectedRevisions, lossOfOtherFields, replacedRollouts } from './replaced.ts';
 import type { PlanSubject } from './subject.ts';
 
 /** `check` and `describe` are dry runs. Only `describe` has an effect. */
@@ -97,11 +104,16 @@ export class Planner {
     call: CallContext,
   ): Promise<PlannedDelivery> {
     const member = this.#member;
-    const { effect, ...delivery } = await this.#deliver(subject, options, purpose, call);
+    const inheritance = await inheritanceOf(member.journal(), subject, options, member.clock.now());
+    const { effect, ...delivery } = await this.#deliverWith(inheritance, subject, options, purpose, call);
     const isReplacing = (options.queue ?? delivery.already_in) === undefined;
     const revisions = isReplacing ? expectedRevisions(member.journal(), subject) : [];
     const isRolledOut = (delivery.plan ?? delivery.already_in) !== undefined;
-    const access = accessNotes(member, call, subject, { isRolledOut, revisions });
+    const access = [
+      ...(delivery.already_in === undefined ? inheritanceNotes(inheritance, isRolledOut) : []),
+      ...accessNotes(member, call, subject, { isRolledOut, revisions }),
+    ];
+    const refusal = delivery.refusal ?? lossOfOtherFields(member.journal(), subject, revisions);
     const replaces =
       isReplacing && purpose !== 'write'
         ? await runWithPauses(replacedRollouts(member, call, revisions, subject))
@@ -110,7 +122,33 @@ export class Planner {
       ...(access.length > 0 && { notes: [...(effect?.notes ?? []), ...access.map(generalNote)] }),
       ...(replaces.length > 0 && { replaces }),
     };
-    return { ...delivery, accessNotes: access, replaces, ...(effect && { effect: { ...effect, ...added } }) };
+    return {
+      ...delivery,
+      ...(refusal !== undefined && { refusal }),
+      accessNotes: access,
+      replaces,
+      ...(effect && { effect: { ...effect, ...added } }),
+    };
+  }
+
+  /** Plans with the precautions of earlier rollouts, or refuses if the author must choose. `asked`: the options of the request. */
+  async #deliverWith(
+    inheritance: Inheritance,
+    subject: PlanSubject,
+    asked: DeliveryOptions,
+    purpose: Purpose,
+    call: CallContext,
+  ): Promise<Delivery> {
+    const delivery = await this.#deliver(subject, inheritance.options, purpose, call);
+    if (inheritance.options === asked) return delivery;
+    if (delivery.needsWaves) {
+      const refusal = undecidedWaves(inheritance);
+      return refusal === undefined ? this.#deliver(subject, asked, purpose, call) : { refusal };
+    }
+    if (delivery.refusal !== undefined)
+      return { ...delivery, refusal: [delivery.refusal, ...inheritanceNotes(inheritance, true)].join('; ') };
+    const refusal = delivery.plan && undecidedReboot(inheritance);
+    return refusal === undefined ? delivery : { refusal };
   }
 
   async #deliver(

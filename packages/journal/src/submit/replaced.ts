@@ -3,7 +3,7 @@ import { readingTargets, restoringTargets } from '@pact-journal/journal-auth/int
 import { journal } from '@pact-journal/journal-proto';
 import { entrySeq, type Change, type JournalState } from '@pact-journal/journal-state';
 import type { Steps } from '@pact-journal/journal-state/internal/config';
-import { accessWords, type ReplacedRollout } from '@pact-journal/journal-state/internal/effect';
+import { accessWords, itemName, type ReplacedRollout } from '@pact-journal/journal-state/internal/effect';
 import { rollbackTargetIn, rolloutName } from '@pact-journal/journal-state/internal/rollouts';
 import { status } from '@grpc/grpc-js';
 import { RpcError } from '@pact-journal/rpc-server';
@@ -22,6 +22,8 @@ export interface Revision {
   readonly before: Change | undefined;
   readonly rest: Change | undefined;
   readonly cause?: string | undefined;
+  /** The items in which it loses other fields than those that the newer change names. */
+  readonly unnamed?: readonly Parameters<typeof itemName>[0][];
 }
 
 interface Handling {
@@ -33,7 +35,13 @@ export const expectedRevisions = (state: JournalState, { asked, entry }: PlanSub
   state.rollouts
     .replacementsBy(entry, asked)
     .filter(({ names, rest }) => names.length > 0 || rest === undefined)
-    .map(({ cause, rest, rollout }) => ({ id: rollout.id, before: rollout.change, rest, cause }));
+    .map(({ cause, rest, rollout, unnamed }) => ({
+      id: rollout.id,
+      before: rollout.change,
+      rest,
+      cause,
+      unnamed,
+    }));
 
 export function storedRevisions(state: JournalState, sequence: number): readonly Revision[] {
   const replaced = state.rollouts.replacedBy(sequence);
@@ -66,6 +74,21 @@ export function checkMayEnd(
         status.PERMISSION_DENIED,
         `this change would end all of ${rolloutName(id)}, because ${cause}, and your role cannot abort that rollout: ask an administrator, or wait for its end`,
       );
+}
+
+/**
+ * Returns a refusal if a change of some fields would drop a waiting change of other fields, because temporary and lasting fields cannot mix.
+ * A removal of access is urgent, so it is never refused.
+ */
+export function lossOfOtherFields(
+  { review }: JournalState,
+  { change, contents, entry }: PlanSubject,
+  revisions: readonly Revision[],
+): string | undefined {
+  const { id, unnamed: [item] = [] } = revisions.find(({ unnamed = [] }) => unnamed.length > 0) ?? {};
+  if (id === undefined || item === undefined) return undefined;
+  if (review.accessChangeBy(change, { contents, entry }).removed.length > 0) return undefined;
+  return `this change would drop other fields of ${itemName(item)} that wait in ${rolloutName(id)}, because a temporary or restored item cannot be merged: wait for that rollout, pass --queue, or abort it`;
 }
 
 function* settingsOf(change: Change | undefined): Steps<ReadonlyMap<string, string>> {
@@ -141,9 +164,7 @@ function delayOf(
 ): string | undefined {
   if (isRolledOut) {
     const first = review.requiresRollout(change) ? 'lift the policy required_rollout, and then ' : '';
-    const advice = isOfSite
-      ? 'use "set" with --now, or abort the rollout and apply with --now'
-      : 'run the command with --now';
+    const advice = isOfSite ? 'use "set" with --now' : 'run the command with --now';
     return `each node keeps it until its wave. If that is urgent, ${first}${advice}`;
   }
   const strict = rollouts.active.find(

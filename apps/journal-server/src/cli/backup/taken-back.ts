@@ -1,30 +1,45 @@
 /** Describes the protective decisions that a restore to an earlier point takes back. */
 import { inspectSource } from '@pact-journal/journal-backup/internal/backup';
-import type { JournalState, Scope } from '@pact-journal/journal-state';
+import { formatScope, type JournalState, type NewConfigEntry, type Scope } from '@pact-journal/journal-state';
 import { reasonOf } from '@pact-journal/utilities/internal/system';
 import type { RestoreOrigin } from './restore-origins.ts';
 
 type Decision = ReturnType<JournalState['audit']['decisionsSince']>[number];
 
-/** Returns one warning per decision. Never rejects, because later damage is a usual reason for an earlier point. */
+export interface TakenBack {
+  /** One per decision. */
+  readonly warnings: readonly string[];
+  /** These entries keep the lost removals of access open in the restored journal. */
+  readonly notes: readonly NewConfigEntry[];
+}
+
+/** Never rejects, because later damage is a usual reason for an earlier point. */
 export async function takenBack(
   restored: JournalState,
   { newest, lastIndex }: RestoreOrigin,
-): Promise<readonly string[]> {
+): Promise<TakenBack> {
   try {
-    return await inspectSource(await newest(), ({ state, index }) => [
-      ...state.audit
-        .decisionsSince(restored.audit)
-        .map((decision) => `this restore takes back ${describe(decision)}`),
-      ...(index < lastIndex ? [incomplete(`the log after index ${String(index)} is damaged`)] : []),
-    ]);
+    return await inspectSource(await newest(), ({ state, index }) => {
+      const notes = state.audit.accessRemovedSince(restored.audit);
+      const warnings = [
+        ...notes.map(
+          ({ access, scope }) =>
+            `this restore gives access back: ${access.join(', ')} (${formatScope(scope)}): remove it again with --now. "pact-journal status" lists it until then`,
+        ),
+        ...state.audit
+          .decisionsSince(restored.audit)
+          .map((decision) => `this restore takes back ${describe(decision)}`),
+        ...(index < lastIndex ? [incomplete(`the log after index ${String(index)} is damaged`)] : []),
+      ];
+      return { warnings, notes: notes.map(({ entry }) => entry) };
+    });
   } catch (error) {
-    return [incomplete(reasonOf(error))];
+    return { warnings: [incomplete(reasonOf(error))], notes: [] };
   }
 }
 
 const incomplete = (reason: string): string =>
-  `cannot list all that this restore takes back (${reason}): repeat the later erasures, key changes, revocations and policy changes`;
+  `cannot list all that this restore takes back (${reason}): repeat the later removals of access, erasures, key changes, revocations and policy changes`;
 const quoted = (word: string): string =>
   /^[\w@%+=:,./-]+$/u.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;
 const run = (command: string, ...words: readonly string[]): string =>

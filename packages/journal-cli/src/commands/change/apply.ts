@@ -36,11 +36,21 @@ import {
   withAcceptedLosses,
 } from '@pact-journal/journal-state/internal/signs';
 import { planRequests } from '../../site/requests.ts';
+import {
+  checkNoAccessLeftOut,
+  checkRest,
+  checkRolledOut,
+  repetitionIn,
+  repetitionWarnings,
+  UNCHECKED_REPETITION,
+} from '../../site/turned-down.ts';
+import { parseCount } from '../../input/parse.ts';
 import { confirmSite } from '../../site/confirm-site.ts';
 
 interface ApplyFlags extends CreateFlags, PlanFlags, SiteFlags, WayFlags {
   readonly file?: string;
   readonly full?: boolean;
+  readonly repeat?: readonly number[];
 }
 
 export function register(program: Command, context: CliContext): void {
@@ -54,6 +64,11 @@ export function register(program: Command, context: CliContext): void {
     .option('-f, --file <file>', 'the same')
     .option('--overwrite', 'replace newer changes that the site does not contain')
     .option('--restore-secrets', 'let an earlier version of a secret file replace the present one')
+    .option(
+      '--repeat <change>',
+      'commit the values of a reverted, aborted or rolled-back change again, even without a rollout; repeatable',
+      (text, earlier: readonly number[] = []) => [...earlier, parseCount('--repeat', 0)(text)],
+    )
     .option('--full', 'list every item that changes, not only a summary')
     .option(
       '--prune',
@@ -87,20 +102,23 @@ export async function apply(
     site.file === undefined
       ? undefined
       : await checkoutOf(site.file, files.sources.keys(), (text) => context.out.warn(text));
-  const { intent, level, policies, present, running, wanted, ...remarks } = await sitePlanOf(
-    journal,
-    site,
-    files,
-    flags,
-    checkout,
-  );
+  const {
+    intent,
+    level,
+    policies,
+    present,
+    running,
+    turnedDown,
+    wanted: asked,
+    ...remarks
+  } = await sitePlanOf(journal, site, files, flags, checkout);
   const changed = policies.map((each) => each.changed);
   // Loading the site has only warned of some mistakes, because the journal can already have those items.
-  for (const { delta } of flags.force === true ? [] : wanted.parts) checkWellFormed(delta);
-  await checkNames(journal, wanted, flags);
+  for (const { delta } of flags.force === true ? [] : asked.parts) checkWellFormed(delta);
+  await checkNames(journal, asked, flags);
   // Scripts can set a policy before its virtual cluster has nodes, so only a site that opts in is refused.
   const withPolicy = changed.flatMap(({ vcluster_id: VCluster }) =>
-    wanted.moves.some(({ to }) => to === VCluster) ? [] : { VCluster },
+    asked.moves.some(({ to }) => to === VCluster) ? [] : { VCluster },
   );
   await checkNewNames(journal, withPolicy, flags).catch((error: unknown) => {
     if (site.refusesConflicts === true || !(error instanceof CliError)) throw error;
@@ -108,12 +126,23 @@ export async function apply(
   });
   // Unchanged files count too: a site need not state that a file has become secret.
   const declared = present.declarations.filter(({ kind }) => kind === 'files');
-  for (const note of await keepSecrets(journal, files, wanted, declared)) context.out.warn(note);
-  const rehearsal = await rehearseOn(journal, present, wanted, files);
-  checkRehearsal(rehearsal, flags);
+  for (const note of await keepSecrets(journal, files, asked, declared)) context.out.warn(note);
+  const whole = await rehearseOn(journal, present, asked, files);
   const contents = await files.checked(journal);
+  context.out.contents.add(contents);
+  const repetition = await repetitionIn(
+    { ...whole.plan, policies: changed },
+    turnedDown ?? [],
+    flags.repeat ?? [],
+    context.out.contents,
+  );
+  const leftOut = flags.now === true ? repetition : undefined;
+  if (leftOut !== undefined) checkRest(leftOut);
+  const { policies: restOfPolicies = changed, ...wanted } = leftOut?.rest ?? asked;
+  const rehearsal = leftOut === undefined ? whole : await rehearseOn(journal, present, wanted, files);
+  checkRehearsal(rehearsal, flags);
   const isAtomic = level >= RULES_FOR_INTENTS;
-  const plan = isAtomic ? { ...rehearsal.plan, policies: changed } : rehearsal.plan;
+  const plan = isAtomic ? { ...rehearsal.plan, policies: restOfPolicies } : rehearsal.plan;
   const scopes = wanted.parts.length + wanted.groups.length + wanted.moves.length;
   const way = withLossesOf(site, flags);
   const steps = stepsOf(
@@ -123,6 +152,7 @@ export async function apply(
     hasSites(level) && (await touchesEmergency(journal, wanted, present)),
   );
   const planned = await planRequests(journal, way, { steps, contents });
+  if (repetition !== undefined && leftOut === undefined) checkRolledOut(repetition, planned);
 
   // The journal can have the hash of a file, but not its content. It does not tell everyone which secrets it has.
   const missing = contents.filter(({ secret, isPublic }) => (secret === true) === isPublic);
@@ -138,13 +168,15 @@ export async function apply(
       : 'nothing to commit, but other values override the site on some nodes';
   const warnings = [
     ...remarks.warnings,
+    ...repetitionWarnings(repetition, leftOut !== undefined),
+    ...(turnedDown === undefined && flags.now === true ? [UNCHECKED_REPETITION] : []),
     ...(flags.dryRun === true && policies.length > 0 ? await policyRightWarnings(journal) : []),
     ...overrides,
     ...(flags.now === true ? running : [])
       .map(rolloutName)
       .map(
         (name) =>
-          `--now does not speed up ${name}: run "pact-journal rollout abort ${name}" and apply again, or use "set" with --now for one item`,
+          `--now does not speed up ${name}: run "pact-journal rollout abort ${name}" and apply again with --repeat, or use "set" with --now for one item`,
       ),
   ];
   const notes = [
@@ -168,7 +200,6 @@ export async function apply(
       ? [NEEDS_APPROVAL]
       : []),
   ];
-  context.out.contents.add(contents);
   const print: typeof printShortPlan =
     flags.full === true
       ? (out, plan) => printPlan(out, plan, Infinity)
@@ -207,7 +238,7 @@ export async function apply(
       await confirmSite(context, journal, {
         id: site.id,
         author: wordsOf(flags).author,
-        whole: () => remarks.whole(rehearsal.plan),
+        whole: () => remarks.whole(whole.plan),
         gitVersion: intent && gitVersionOf({ intent }),
         change: receipts.findLast(({ index }) => index !== undefined)?.sequence,
       });
@@ -221,6 +252,7 @@ export async function apply(
         throw new CliError('changes', `${counted(missing.length, 'contents')} would be stored`);
     },
   });
+  if (leftOut !== undefined && flags.dryRun !== true) checkNoAccessLeftOut(leftOut);
 }
 
 function withLossesOf({ acceptedLosses = [] }: Site, flags: ApplyFlags): ApplyFlags {

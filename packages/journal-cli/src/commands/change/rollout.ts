@@ -63,7 +63,7 @@ export function register(program: Command, context: CliContext): void {
   addAuthorOptions(
     rollout
       .command('acknowledge')
-      .description('Accept that a change was reverted or has expired. This ends its alert.')
+      .description('Accept that a change, or its removal of access, is not in effect. This ends its alert.')
       .argument('<change>', 'its number in "status" or "log --changes"', parseName)
       .option('-m, --message <text>', 'why'),
   ).action((id: number, flags: AuthorFlags & { readonly message?: string }) =>

@@ -12,19 +12,28 @@ import { SiteComparison } from './comparison.ts';
 import { SiteWants } from './site-wants.ts';
 import type { ComparedSites } from './unmet.ts';
 import { overviewOf, type OverviewFacts } from './overview.ts';
-import { RecentChanges } from './recent.ts';
+import { OpenRemovals, removalWords } from './open-removals.ts';
+import { Precautions } from './precautions.ts';
+import { canRemoveAccess } from './removals.ts';
+import { recentChangesOf, type RecentChanges } from './recent.ts';
+import { hasFailed } from '../../apply/acknowledge.ts';
+import type { SiteEntry } from './site-owner.ts';
 import { courseOf, summaryOfChange } from './summary.ts';
 import { writesOf } from './writes.ts';
 
 export class ChangeQueries {
+  readonly precautions: Precautions;
   readonly #tables: Tables;
   readonly #recent: RecentChanges;
+  readonly #removals: OpenRemovals;
   readonly #wants: SiteWants;
   #scanned: (Pick<ComparedSites, 'comparisons'> & { readonly version: string }) | undefined;
 
   constructor(tables: Tables) {
+    this.precautions = new Precautions(tables);
     this.#tables = tables;
-    this.#recent = new RecentChanges(tables);
+    this.#recent = recentChangesOf(tables);
+    this.#removals = new OpenRemovals(tables, this.#recent);
     this.#wants = new SiteWants(tables, this.#recent);
   }
 
@@ -52,7 +61,7 @@ export class ChangeQueries {
   *stretchesOf(id: number): Steps<Shortlist> {
     const { approvals, entries, rollouts } = this.#tables;
     const { commit, ended_by, rollout = -1 } = yield* courseOf(this.#tables, entries.get(id));
-    if (ended_by !== undefined) yield* this.#recent.update();
+    if (ended_by !== undefined || canRemoveAccess(entries.get(id))) yield* this.#recent.update();
     const { end, settled = end } = rollouts.all.get(rollout) ?? {};
     const open =
       rollouts.active.get(rollout) ?? rollouts.catchingUp.get(rollout) ?? rollouts.returning.get(rollout);
@@ -76,6 +85,28 @@ export class ChangeQueries {
     return summaryOfChange(this.#tables, first);
   }
 
+  /** Returns the access that a change should have removed, and that still exists. `part`: what the reader can see of its first entry. */
+  *keptAccess(part: ConfigEntry, nowMs: number): Steps<readonly string[]> {
+    const first = this.#tables.entries.get(part.sequence);
+    return removalWords(yield* this.#removals.of(first, nowMs), first, part);
+  }
+
+  /** See `hasFailed`. */
+  hasFailed(sequence: number): boolean {
+    return hasFailed(this.#tables, sequence);
+  }
+
+  /** Reads who owns which site. Call it before a query for the origins of values. */
+  readSites(): Steps {
+    return this.#recent.update();
+  }
+
+  /** Returns true if an entry has the name of a site that belongs to another role. */
+  *usesForeignSite(entry: SiteEntry): Steps<boolean> {
+    yield* this.#recent.update();
+    return siteIn(entry) !== undefined && this.#recent.siteOf(entry) === undefined;
+  }
+
   /** See `writesOf`. */
   writesOf(sequence: number): Matches<ChangePart> {
     return writesOf(this.#tables, sequence);
@@ -92,6 +123,7 @@ export class ChangeQueries {
       ...facts,
       tables: this.#tables,
       recent: this.#recent,
+      removals: this.#removals,
       wants: this.#wants,
       ...(yield* this.#compare()),
     });
@@ -111,7 +143,9 @@ export class ChangeQueries {
     if (whole !== undefined) authorize(whole);
     yield* this.#recent.update();
     yield* this.#wants.update();
-    const site = this.#recent.siteEntries.get(id) ?? siteIn(this.#tables.entries.get(id)) ?? '';
+    const first = this.#tables.entries.get(id);
+    const site = siteIn(first) ?? '';
+    if (!this.#recent.canRecord(first, role, whole)) return undefined;
     if (!(yield* this.#wants.needsRecord(site, role, whole))) return undefined;
     if (wanted !== '' && !utf8Exceeds(wanted, WANTED_SIZE_BYTES_MAX)) return wanted;
     return this.#wants.sites.get(site)?.recorded === undefined ? undefined : '';
@@ -131,13 +165,13 @@ export class ChangeQueries {
       scopes.digest,
       groups.revision,
       nodes.rosterRevision,
-      this.#recent.siteEntries.size,
+      this.#recent.siteEntries.length,
     ].join();
     yield* this.#wants.update();
     if (this.#scanned?.version === version) return { ...this.#scanned, entryCount };
     const comparisons = new Map<string, SiteComparison>();
     for (const [name, { wants }] of [...this.#wants.sites]) {
-      const comparison = new SiteComparison(this.#tables, name);
+      const comparison = new SiteComparison(this.#tables, (entry) => this.#recent.siteOf(entry) === name);
       yield* comparison.scan(wants);
       comparisons.set(name, comparison);
     }

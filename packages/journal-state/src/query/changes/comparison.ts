@@ -11,8 +11,7 @@ import { scopeKey } from '../../parse/scope.ts';
 import { rolloutName } from '../../parse/step-in.ts';
 import type { Steps } from '../../steps.ts';
 import type { Tables } from '../../tables/tables.ts';
-import { DELTA_KINDS } from '../../types.ts';
-import { siteIn } from './identity.ts';
+import { DELTA_KINDS, type ConfigEntry } from '../../types.ts';
 import type { SiteWant } from './site-wants.ts';
 import { isRollback } from './summary.ts';
 import { differenceFrom, isSameWant, scopeOfWant, wantsIn, type WantDifference } from './wants.ts';
@@ -43,7 +42,7 @@ export class SiteComparison {
   /** The changes whose wants still count. True if the journal lacks one of them. */
   readonly isUnmet = new Map<number, boolean>();
   readonly #tables: Tables;
-  readonly #site: string;
+  readonly #isOfSite: (entry: ConfigEntry) => boolean;
   readonly #origins = new Map<number, Origin>();
   /** The scopes of the site, each with its worst difference. */
   readonly #scopes = new Map<string, SiteGap | undefined>();
@@ -56,9 +55,9 @@ export class SiteComparison {
   /** The open rollouts with another value than the site wants, such as an older revision that was approved late. */
   readonly #contrary = new Set<number>();
 
-  constructor(tables: Tables, site: string) {
+  constructor(tables: Tables, isOfSite: (entry: ConfigEntry) => boolean) {
     this.#tables = tables;
-    this.#site = site;
+    this.#isOfSite = isOfSite;
   }
 
   *scan(wants: ReadonlyMap<string, SiteWant>): Steps {
@@ -214,7 +213,7 @@ export class SiteComparison {
     if (known !== undefined) return known;
     const entry = this.#tables.entries.get(sequence);
     const reason = isRollback(entry) ? 'reverted' : 'overridden';
-    const origin = { isOwn: siteIn(entry) === this.#site, reason, since: entry.timestamp } as const;
+    const origin = { isOwn: this.#isOfSite(entry), reason, since: entry.timestamp } as const;
     this.#origins.set(sequence, origin);
     return origin;
   }

@@ -6,6 +6,7 @@ import type { FinalState } from '../../effect/change-words.ts';
 import { changesConfiguration } from '../../parse/entry.ts';
 import { lowerBound } from '../../past/sorted.ts';
 import { isSystem, SYSTEM_IDENTITY } from '../../policy/system.ts';
+import { isRestoreNote } from '../../rollouts/restored.ts';
 import type { Tables } from '../../tables/tables.ts';
 import { timestampToMs } from '../../timestamp.ts';
 import type { ConfigEntry, EntryType } from '../../types.ts';
@@ -20,7 +21,7 @@ const FIRST_TYPES: readonly EntryType[] = [
   'PendingApproval',
 ];
 
-export const siteIn = ({ policy_ref }: ConfigEntry): string | undefined =>
+export const siteIn = ({ policy_ref }: Pick<ConfigEntry, 'policy_ref'>): string | undefined =>
   policy_ref?.startsWith('site:') === true ? policy_ref.slice('site:'.length) : undefined;
 
 /** The policies of a change get their entries right before its commit. */
@@ -41,15 +42,15 @@ export function changeIdOf(tables: Tables, entry: ConfigEntry): number | undefin
     (rollout?.step === 'start' ? undefined : rollout?.id) ??
     commitOfPolicy(tables, entry);
   if (other !== undefined) return changeIdOf(tables, tables.entries.get(other));
-  return changesConfiguration(entry_type) || (group ?? policy ?? proposal ?? rollout) !== undefined
-    ? sequence
-    : undefined;
+  const isChange = changesConfiguration(entry_type) || (group ?? policy ?? proposal ?? rollout) !== undefined;
+  return isChange || isRestoreNote(entry) ? sequence : undefined;
 }
 
 /** Returns the outcome that an entry records. A change has one, and a second one when its TTL ends. */
 export function outcomeIn(tables: Tables, entry: ConfigEntry): FinalState | undefined {
   const { author, decision, expires, proposal, rollout, sequence, timestamp } = entry;
   if (expires !== undefined) return 'ended';
+  if (isRestoreNote(entry)) return 'reverted';
   if (decision !== undefined && decision.outcome !== 'approved')
     return decision.outcome === 'expired' ? 'expired' : 'denied';
   if (rollout === undefined)

@@ -10,7 +10,7 @@ import type { ActiveRollout } from '../../tables/rollouts.ts';
 import type { Tables } from '../../tables/tables.ts';
 import { msToTimestamp, timestampToMs } from '../../timestamp.ts';
 import type { Change, ConfigEntry } from '../../types.ts';
-import { accessChangeBy } from '../access.ts';
+import { removalWords, type OpenRemovals } from './open-removals.ts';
 import { rankOf, worse } from './comparison.ts';
 import type { SiteWants } from './site-wants.ts';
 import type { RecentChanges } from './recent.ts';
@@ -31,6 +31,7 @@ export interface OverviewFacts {
 interface Sources extends ComparedSites, OverviewFacts {
   readonly tables: Tables;
   readonly recent: RecentChanges;
+  readonly removals: OpenRemovals;
   readonly wants: SiteWants;
 }
 
@@ -72,7 +73,7 @@ function stuckSince(rollout: ActiveRollout, { nowMs, verdictOf }: OverviewFacts)
 
 function* troubleOf(sources: Sources, change: UnsettledChange): Steps<TroubledChange | undefined> {
   const { partOf, recent, tables } = sources;
-  const { asked, course, first, hasFailed } = change;
+  const { course, first, hasFailed } = change;
   const [part, open] = [partOf(first), openRollout(tables, change)];
   const isReverted = hasFailed && !recent.acknowledged.has(first.sequence);
   const isPaused = (open ?? tables.rollouts.returning.get(course.rollout ?? -1))?.isPaused === true;
@@ -81,8 +82,28 @@ function* troubleOf(sources: Sources, change: UnsettledChange): Steps<TroubledCh
   const summary = yield* summaryOfChange(tables, part);
   if (isPaused) return { ...summary, trouble: 'paused' };
   if (stuckMs !== undefined) return { ...summary, trouble: 'stuck', since: msToTimestamp(stuckMs) };
-  const access = part === first ? accessChangeBy(tables, asked).removed : [];
-  return { ...summary, trouble: 'reverted', restores_access: access.length > 0 ? access : undefined };
+  return { ...summary, trouble: 'reverted' };
+}
+
+/** Lists the changes that need a person, the oldest first. A paused one appears twice if it has also lost a removal of access. */
+function* troublesOf(
+  sources: Sources,
+  unsettled: readonly UnsettledChange[],
+): Steps<readonly TroubledChange[]> {
+  const { nowMs, partOf, removals, tables } = sources;
+  const troubles = new Map<string, TroubledChange>();
+  const add = (change: TroubledChange | undefined): void => {
+    if (change !== undefined) troubles.set(`${String(change.id)} ${change.trouble}`, change);
+  };
+  for (const change of unsettled) add(yield* troubleOf(sources, change));
+  for (const [id, open] of yield* removals.unattended(nowMs)) {
+    const first = tables.entries.get(id);
+    const part = partOf(first);
+    const restores_access = part === undefined ? [] : removalWords(open, first, part);
+    if (part !== undefined && restores_access.length > 0)
+      add({ ...(yield* summaryOfChange(tables, part)), trouble: 'reverted', restores_access });
+  }
+  return [...troubles.values()].sort((a, b) => a.id - b.id);
 }
 
 /** Lists the nodes that lack one revision of a site. */
@@ -198,8 +219,8 @@ function* siteStatus(
 export function* overviewOf(sources: Sources): Steps<Omit<ChangeOverview, 'silent_members'>> {
   const { nowMs, recent, tables } = sources;
   const unsettled = yield* unsettledChanges(tables, recent, sources, nowMs);
-  const [sites, changes]: [(SiteStatus | undefined)[], (TroubledChange | undefined)[]] = [[], []];
-  for (const change of unsettled) changes.push(yield* troubleOf(sources, change));
+  const changes = yield* troublesOf(sources, unsettled);
+  const sites: (SiteStatus | undefined)[] = [];
   for (const name of [...sources.comparisons.keys()].sort())
     sites.push(
       yield* siteStatus(
@@ -210,6 +231,6 @@ export function* overviewOf(sources: Sources): Steps<Omit<ChangeOverview, 'silen
     );
   return {
     sites: sites.filter((each) => each !== undefined),
-    changes: changes.filter((each) => each !== undefined),
+    changes,
   };
 }

@@ -3,11 +3,14 @@
  * of them: a change adds what it asks for, and a record of `apply` replaces the result with the whole site.
  */
 import { cellAt } from '../../moment/fields.ts';
+import { changesConfiguration } from '../../parse/entry.ts';
 import { wantedIn } from '../../parse/wanted.ts';
 import type { Steps } from '../../steps.ts';
 import type { Tables } from '../../tables/tables.ts';
 import type { Change, ConfigEntry } from '../../types.ts';
+import { changeIdOf } from './identity.ts';
 import type { RecentChanges } from './recent.ts';
+import { tenantOf } from './site-owner.ts';
 import { askedIn } from './summary.ts';
 import { differenceFrom, isRemoval, isSameWant, wantsIn, type Want } from './wants.ts';
 
@@ -27,9 +30,7 @@ export interface WantedSite {
   recorded: number | undefined;
 }
 
-const tenantOf = (role: string): string => (/^pact-(?:ops|regulated)-/u.test(role) ? role : '');
-
-/** Anyone can use the name of a site, so an operator can take back only what the same role has asked for. */
+/** A site can span the virtual clusters of several roles. An operator can take back only what the same role has asked for. */
 const canReplace = (tenant: string, known: SiteWant): boolean => tenant === '' || tenant === known.tenant;
 
 const ownsAll = (tenant: string, { wants }: WantedSite): boolean =>
@@ -41,6 +42,8 @@ export class SiteWants {
   readonly #recent: RecentChanges;
   /** The sequences of the folded entries, in ascending order. */
   readonly #folded: number[] = [];
+  /** The changes and records that were committed, as far as the entries are folded. */
+  readonly #committed = new Set<number>();
   #queue: readonly (readonly [sequence: number, site: string])[] = [];
   #folding: Steps | undefined;
 
@@ -51,21 +54,22 @@ export class SiteWants {
 
   /** Folds the new entries. Overlapping calls share the work on each entry. */
   *update(): Steps {
-    const [{ entries }, { siteEntries }] = [this.#tables, this.#recent];
+    const { entries } = this.#tables;
     for (;;) {
       while (this.#folding?.next().done === false) yield;
-      if (this.#queue.length < siteEntries.size) {
-        this.#queue = [...siteEntries].sort(([a], [b]) => a - b);
-        // An older entry has turned up.
-        if (this.#queue[this.#folded.length - 1]?.[0] !== this.#folded.at(-1)) {
+      if (this.#queue !== this.#recent.siteEntries) {
+        this.#queue = this.#recent.siteEntries;
+        // An older entry has turned up, or a site has another owner.
+        if (this.#folded.some((sequence, at) => this.#queue[at]?.[0] !== sequence)) {
           this.#folded.length = 0;
+          this.#committed.clear();
           this.sites.clear();
         }
       }
       const [next, previous] = [this.#queue[this.#folded.length], this.#folding];
       if (next === undefined) return;
       yield* entries.prepare(next[0]);
-      if (previous !== this.#folding || next !== this.#queue[this.#folded.length]) continue;
+      if (previous !== this.#folding || next[0] !== this.#queue[this.#folded.length]?.[0]) continue;
       this.#folding = this.#fold(entries.get(next[0]), next[1]);
       this.#folded.push(next[0]);
     }
@@ -91,15 +95,20 @@ export class SiteWants {
     const tenant = tenantOf(author.role);
     const site: WantedSite = this.sites.get(name) ?? { wants: new Map(), newest: -1, recorded: -1 };
     this.sites.set(name, site);
-    if (rollout?.step !== 'acknowledge') {
+    const isRecord = rollout?.step === 'acknowledge';
+    const id = isRecord ? by : (changeIdOf(this.#tables, entry) ?? by);
+    if (isRecord || changesConfiguration(entry.entry_type)) this.#committed.add(id);
+    if (isRecord) {
+      if (rollout.id >= site.newest) yield* this.#record(site, wantedIn(rollout.wanted), by, tenant);
+    } else if (id === by) {
       site.newest = by;
       for (const [key, want] of wantsIn(askedIn(entry))) {
         site.wants.set(key, { want, by, tenant });
         yield;
       }
-    } else if (rollout.id >= site.newest) yield* this.#record(site, wantedIn(rollout.wanted), by, tenant);
+    }
     for (const other of this.sites.values())
-      if (other !== site && (yield* takesOver(site, other, tenant))) other.wants.clear();
+      if (other !== site && (yield* takesOver(site, other, tenant, this.#committed))) other.wants.clear();
   }
 
   *#record(site: WantedSite, whole: Change | undefined, by: number, tenant: string): Steps {
@@ -155,12 +164,19 @@ export class SiteWants {
   }
 }
 
-/** Returns true if a site has everything of an older one, as after a change of its name. */
-function* takesOver(site: WantedSite, older: WantedSite, tenant: string): Steps<boolean> {
+/** Returns true if a site has committed everything of an older one, as after a change of its name. A mere request retires nothing. */
+function* takesOver(
+  site: WantedSite,
+  older: WantedSite,
+  tenant: string,
+  committed: ReadonlySet<number>,
+): Steps<boolean> {
   let isShared = false;
   for (const [key, known] of older.wants) {
-    if (!canReplace(tenant, known) || !(site.wants.has(key) || isRemoval(known.want))) return false;
-    isShared ||= site.wants.has(key);
+    const by = site.wants.get(key)?.by;
+    if (!canReplace(tenant, known) || !(by === undefined ? isRemoval(known.want) : committed.has(by)))
+      return false;
+    isShared ||= by !== undefined;
     yield;
   }
   return isShared;

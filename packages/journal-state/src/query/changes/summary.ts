@@ -16,13 +16,23 @@ import type { ActiveRollout } from '../../tables/rollouts.ts';
 import type { Tables } from '../../tables/tables.ts';
 import type { Change, ConfigEntry } from '../../types.ts';
 import { outcomeIn, siteIn } from './identity.ts';
+import { isSameWant, wantsIn, wantWords } from './wants.ts';
+import { changeAt } from '../../tables/rollout-revisions.ts';
 import { assert } from '../../errors.ts';
 import { keyWords } from '../../apply/change.ts';
 import { pausedSince } from '../../rollouts/status.ts';
 
 export type ChangeCourse = Omit<
   ChangeSummary,
-  'author' | 'git_version' | 'id' | 'message' | 'requested_at' | 'scopes' | 'site'
+  | 'author'
+  | 'git_version'
+  | 'id'
+  | 'kept_access'
+  | 'message'
+  | 'never_committed'
+  | 'requested_at'
+  | 'scopes'
+  | 'site'
 >;
 
 /** Returns what any kind of entry asks for. */
@@ -106,11 +116,29 @@ export function* courseOf(tables: Tables, entry: ConfigEntry): Steps<ChangeCours
   return { ...(isLate ? openCourse(tables, late, since) : { state, since }), commit: sequence, expires_at };
 }
 
+/** Returns the names of the parts of `shown` that newer changes have taken out of a rollout which has continued. */
+function replacedIn({ entries, rollouts }: Tables, rollout: number, shown: Change): readonly string[] {
+  const record = rollouts.all.get(rollout);
+  if (record?.revisions === undefined) return [];
+  const readable = new Map(wantsIn(shown));
+  const names = new Set<string>();
+  for (const at of record.revisions.filter((each) => entries.get(each).rollout?.step === 'replace')) {
+    const left = new Map(wantsIn(changeAt(record, entries, at)));
+    for (const [key, want] of wantsIn(changeAt(record, entries, at - 1))) {
+      const rest = left.get(key);
+      if (readable.has(key) && (rest === undefined || !isSameWant(rest, want))) names.add(wantWords(want));
+    }
+  }
+  return [...names];
+}
+
 /** `first`: the part of the change's first entry that the reader can see. */
 export function* summaryOfChange(tables: Tables, first: ConfigEntry): Steps<ChangeSummary> {
   const { author, message, sequence: id, timestamp } = first;
   const { proposal, ...asked } = first;
   const change = askedIn(first);
+  const course = yield* courseOf(tables, tables.entries.get(id));
+  const replaced = replacedIn(tables, course.rollout ?? -1, change);
   return {
     id,
     author: tables.names.shown(author.principal),
@@ -122,6 +150,7 @@ export function* summaryOfChange(tables: Tables, first: ConfigEntry): Steps<Chan
     requested_at: timestamp,
     site: siteIn(first),
     git_version: gitVersionOf(first),
-    ...(yield* courseOf(tables, tables.entries.get(id))),
+    ...course,
+    ...(replaced.length > 0 && { never_committed: replaced }),
   };
 }

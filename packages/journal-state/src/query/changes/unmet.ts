@@ -6,9 +6,7 @@ import { changeAt } from '../../tables/rollout-revisions.ts';
 import type { Tables } from '../../tables/tables.ts';
 import { timestampToMs } from '../../timestamp.ts';
 import type { Change, ConfigEntry } from '../../types.ts';
-import { accessChangeBy } from '../access.ts';
 import type { SiteComparison } from './comparison.ts';
-import { siteIn } from './identity.ts';
 import type { RecentChanges } from './recent.ts';
 import { askedIn, courseOf, type ChangeCourse } from './summary.ts';
 
@@ -31,7 +29,7 @@ export interface UnsettledChange {
   readonly hasFailed: boolean;
 }
 
-/** Returns true if later changes have named everything again. Another field of an account does not make up for its lock. */
+/** Returns true if later changes have named everything again. `removals.ts` decides about the access that a change removes. */
 function wasRepeated(tables: Tables, asked: Change, end: number): boolean {
   const { groups, nodes, policies } = tables;
   const isNamed = (place: Parameters<typeof cellAt>[1]): boolean =>
@@ -42,7 +40,7 @@ function wasRepeated(tables: Tables, asked: Change, end: number): boolean {
     ...asked.moves.map((move) => move.nodes.every((id) => nodes.assignment(id) === move.to)),
     ...(asked.policies ?? []).map(({ vcluster_id }) => (policies.version(vcluster_id) ?? -1) > end),
   ];
-  return checks.length > 0 && checks.every(Boolean) && accessChangeBy(tables, asked).removed.length === 0;
+  return checks.length > 0 && checks.every(Boolean);
 }
 
 /** Returns the open changes, and the ended ones that are still unmet. The oldest comes first. */
@@ -54,12 +52,10 @@ export function* unsettledChanges(
 ): Steps<readonly UnsettledChange[]> {
   const { entries, rollouts } = tables;
   const found: UnsettledChange[] = [];
-  for (const { id } of [...rollouts.active.values(), ...rollouts.catchingUp.values()])
-    recent.note(entries.get(id));
   for (const id of [...recent.unsettled].sort((a, b) => a - b)) {
     yield* entries.prepare(id);
     const first = entries.get(id);
-    const [site, course] = [siteIn(first), yield* courseOf(tables, first)];
+    const [site, course] = [recent.siteOf(first), yield* courseOf(tables, first)];
     const { commit, ended_by = Infinity, rollout = -1, since, state } = course;
     const record = rollouts.all.get(rollout);
     const asked = record ? changeAt(record, entries) : askedIn(first);

@@ -2,7 +2,7 @@
 import { canonicalJson } from '../../canonical.ts';
 import type { Declared } from '../../config/cell.ts';
 import { placesIn } from '../../intent/remaining-values.ts';
-import { cellAt, declaredAs, isSame, type ScopedKey } from '../../moment/fields.ts';
+import { cellAt, declaredAs, isSame, placeName, type ScopedKey } from '../../moment/fields.ts';
 import { fieldsOfPolicy } from '../../parse/intent.ts';
 import { defaultPolicy } from '../../parse/policy.ts';
 import { scopeKey, type LayerScope } from '../../parse/scope.ts';
@@ -36,6 +36,13 @@ export function* wantsIn(change: Change): Generator<readonly [string, Want]> {
   for (const { fields, vcluster_id: vcluster } of change.policies ?? [])
     for (const [field, value] of Object.entries(fields))
       yield [`policy ${field} ${vcluster}`, { type: 'policy', vcluster, field, value: canonicalJson(value) }];
+}
+
+/** Returns a name such as `users ada (global)`. */
+export function wantWords(want: Want): string {
+  if (want.type === 'item') return placeName(want.place);
+  if (want.type === 'group') return `group ${want.value.name}`;
+  return want.type === 'move' ? `node ${want.node}` : `policy ${want.field} (vcluster ${want.vcluster})`;
 }
 
 export const isSameWant = (a: Want, b: Want): boolean =>

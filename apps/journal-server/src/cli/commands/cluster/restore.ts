@@ -28,6 +28,7 @@ import {
 } from '../../../config/index.ts';
 import { saveFormerMembers } from '../../../server/raft/founding/former-members.ts';
 import { founders } from '../../../server/raft/members.ts';
+import { leaveRestoreNotes } from '../../../server/outcomes/restored-access.ts';
 import { restoreKeys } from '../../backup/restore-keys.ts';
 import { withOrigin, type RestoreOrigin } from '../../backup/restore-origins.ts';
 import { takenBack } from '../../backup/taken-back.ts';
@@ -125,11 +126,9 @@ async function run(
           into,
           keyDir: config.storage.secretKeyDir,
         });
-        leftToDo = [
-          ...keys,
-          ...unfinishedWarnings(state, isEarlier),
-          ...(isEarlier ? await takenBack(state, origin) : []),
-        ];
+        const lost = isEarlier ? await takenBack(state, origin) : { warnings: [], notes: [] };
+        if (into !== undefined) await leaveRestoreNotes(into, state, lost.notes);
+        leftToDo = [...keys, ...unfinishedWarnings(state, isEarlier), ...lost.warnings];
       },
     }).finally(() => progress.stop());
     const warnings = [

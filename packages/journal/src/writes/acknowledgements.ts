@@ -1,0 +1,33 @@
+/** An acknowledgement ends an alert, so a mistyped number must be refused. */
+import type { JournalCommand, JournalState } from '@pact-journal/journal-state';
+import { RULES_FOR_OPEN_REMOVALS } from '@pact-journal/journal-state/internal/commands';
+import type { JournalMember } from '../member/member.ts';
+import { validationError } from '../rpc/grpc-status.ts';
+import { runWithPauses } from '../rpc/pages.ts';
+
+type Checked = Pick<JournalMember, 'clock' | 'featureLevel' | 'journal'>;
+
+async function refuseNeedless(
+  id: number,
+  state: JournalState,
+  { clock, featureLevel }: Checked,
+): Promise<void> {
+  const { changes } = state.review;
+  const first = state.entry(id);
+  if (first === undefined || changes.hasFailed(id)) return;
+  const kept = changes.idOf(id) === id ? await runWithPauses(changes.keptAccess(first, clock.now())) : [];
+  if (kept.length > 0 && featureLevel() >= RULES_FOR_OPEN_REMOVALS) return;
+  const reason =
+    kept.length > 0
+      ? `change ${String(id)} can be acknowledged only from feature level ${String(RULES_FOR_OPEN_REMOVALS)} on: finish the upgrade`
+      : `${String(id)} is not a change that has ended without its commit, or whose removal of access is open: see "pact-journal log --changes"`;
+  throw validationError({ type: 'ValidationError', code: 'rolloutChanged', reason });
+}
+
+/** Returns undefined for other commands. Otherwise, the promise rejects if there is nothing to acknowledge. */
+export function checkAcknowledgement(command: JournalCommand, member: Checked): Promise<void> | undefined {
+  if (command.type !== 'StepRollout') return undefined;
+  const { id, revision, step, wanted } = command.rollout;
+  if (step !== 'acknowledge' || (revision ?? wanted) !== undefined) return undefined;
+  return refuseNeedless(id, member.journal(), member);
+}

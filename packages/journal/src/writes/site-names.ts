@@ -1,0 +1,33 @@
+/** A site belongs to the role that has created it. Another role's change under its name would rewrite what `status` compares. */
+import { status } from '@grpc/grpc-js';
+import type { JournalCommand, JournalState } from '@pact-journal/journal-state';
+import { RpcError } from '@pact-journal/rpc-server';
+import { runWithPauses } from '../rpc/pages.ts';
+
+type SiteEntry = Parameters<JournalState['review']['changes']['usesForeignSite']>[0];
+
+function entryOf(command: JournalCommand): SiteEntry | undefined {
+  if (command.type === 'AppendEntry') return command.entry;
+  if (command.type !== 'CommitChange') return undefined;
+  const { author, change, policy_ref = null } = command;
+  return { author, change, policy_ref, scope: 'Global' };
+}
+
+async function refuseForeign(entry: SiteEntry, name: string, state: JournalState): Promise<void> {
+  if (!(await runWithPauses(state.review.changes.usesForeignSite(entry)))) return;
+  // The message does not name the owner, whose scopes the caller may be unable to read.
+  throw new RpcError(
+    status.PERMISSION_DENIED,
+    `the site ${JSON.stringify(name)} belongs to another role, or to other virtual clusters: apply it with the role that has created it, or choose another name in site.toml`,
+  );
+}
+
+/** Returns undefined for a command without a site. Otherwise, the promise can reject with `PERMISSION_DENIED`. */
+export function checkSiteName(
+  command: JournalCommand,
+  journal: () => JournalState,
+): Promise<void> | undefined {
+  const entry = entryOf(command);
+  if (entry?.policy_ref?.startsWith('site:') !== true) return undefined;
+  return refuseForeign(entry, entry.policy_ref.slice('site:'.length), journal());
+}
