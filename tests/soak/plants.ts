@@ -46,6 +46,14 @@ export const PLANTS: Readonly<Record<string, readonly Edit[]>> = {
   'revoked-verify': [['packages/journal-state/src/snapshot/replay.ts', 'names|revoked|usage', 'names|usage']],
   // After a restore, a node keeps a lost entry if a new one gets its number.
   'reused-number': [[`${SERVER}/boots/node-view.ts`, "hash('sha256', groupId)", "hash('sha256', '')"]],
+  // Only a revert or an expiry keeps a removal of access open.
+  'forgotten-removal': [
+    [
+      'packages/journal-state/src/query/changes/open-removals.ts',
+      "course.state === 'requested'",
+      "!['reverted', 'expired'].includes(course.state)",
+    ],
+  ],
   // A lagging member confirms a report and drops it.
   'dropped-report': [
     [`${SERVER}/nodes/report-queue.ts`, 'await lag.catchUp().catch(() => this.#hold());', ''],

@@ -9,6 +9,7 @@ import type { Site } from './site/site.ts';
 import { backup, damageBackup, repairBackup, restore } from './steps/backups.ts';
 import { burst } from './steps/burst.ts';
 import { command } from './steps/command.ts';
+import { leave, logins } from './steps/departures.ts';
 import { nodeApply, nodeCommit } from './steps/images.ts';
 import {
   crash,
@@ -61,6 +62,8 @@ const STEPS: Readonly<Record<string, Step>> = {
   report,
   records,
   follow,
+  leave,
+  logins,
   stop,
   crash,
   lag,

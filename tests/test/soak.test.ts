@@ -46,6 +46,7 @@ test('the scripts have each kind of step, and each feature that is only an optio
   const kinds = lines.map((line) => /^call \S+ \S+\.(\S+)/u.exec(line)?.[1] ?? kindOf(line));
   const expected = [
     'start, write, burst, settle, pass, search, fetch, follow, certify, report, records, node-apply, node-commit',
+    'leave, logins',
     'crash, stop, lag, heal, fill-disk, damage-member, replace, upgrade, member rebuild, member transfer',
     'backup, restore, damage-backup, repair-backup, snapshot, overlay rebuild, loki resend, op record',
     'apply, rollback, promote, group set, group remove, policy set, policy approve, policy deny',
@@ -83,6 +84,7 @@ test.each([
   ['a crash during a step', /\ncrash /u],
   ['a full disk', /\nfill-disk /u],
   ['a replacement of the only member with a key', /^start 1.*secret encrypt.*\nreplace /su],
+  ['a removal of access', /\nleave /u],
   ['an upgrade', /\nupgrade /u],
 ])('the seeds of CI contain %s', (_what, steps) => {
   const [, seeds = '', length] =

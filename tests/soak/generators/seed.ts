@@ -1,6 +1,7 @@
 /** Turns a seed into a script. Each seed has a random subset of the features, so that rare pairs meet. */
 import { GROUPS } from '../names.ts';
 import { CONFIGURATION } from './configuration.ts';
+import { departure } from './departures.ts';
 import { Dice, type Feature } from './dice.ts';
 import { OPERATIONS } from './operations.ts';
 
@@ -69,6 +70,7 @@ const FAULTS: Readonly<Record<string, Feature>> = {
 export const FEATURES: Readonly<Record<string, Feature>> = { ...WORK, ...FAULTS };
 
 const LINES_PER_OVERLAP = 60;
+const LINES_PER_DEPARTURE = 35;
 
 /** Starts three rolling plans before the nodes connect, so that they share nodes, and sometimes a key. */
 function concurrentRollouts(dice: Dice): readonly string[] {
@@ -115,5 +117,11 @@ export function scriptOf(seed: number, lines: number): readonly string[] {
     script.splice(first + dice.below(script.length - first + 1), 0, ...concurrentRollouts(dice));
   for (let left = lines; left >= LINES_PER_OVERLAP; left -= LINES_PER_OVERLAP)
     script.splice(first + dice.below(script.length - first + 1), 0, acknowledgement(dice));
+  for (let left = lines; left >= LINES_PER_DEPARTURE; left -= LINES_PER_DEPARTURE) {
+    const [story, sequel] = departure(dice);
+    const at = first + dice.below(script.length - first + 1);
+    script.splice(at + dice.below(script.length - at + 1), 0, ...sequel);
+    script.splice(at, 0, ...story);
+  }
   return [...script, acknowledgement(dice), 'settle'];
 }

@@ -1,6 +1,7 @@
 /** What the journal has acknowledged in a run, and what the nodes have received. */
 import { createHash } from 'node:crypto';
 import { markersIn } from '../names.ts';
+import { Departures } from './logins.ts';
 import { Model } from './model.ts';
 import type { Views } from './views.ts';
 
@@ -35,6 +36,7 @@ export class Ledger {
   readonly refused = new Set<string>();
   /** The protections that each node had when a rollout began, as `ROLLOUT NODE`. */
   readonly neededApproval = new Set<string>();
+  readonly departures = new Departures();
   /** The damaged objects of the backup. `bad` is missing for a deleted one. */
   readonly damage = new Map<string, { readonly good: Buffer; readonly bad: Buffer | undefined }>();
   /** How often each check had something to compare. */
@@ -66,6 +68,7 @@ export class Ledger {
   /** Goes back to a log of this length. Audit records right after its last entry can be lost too. */
   takeBack(length: number): void {
     const kept = this.model.entries.slice(0, length);
+    this.departures.takeBack(length);
     this.model = new Model();
     for (const entry of kept) this.model.follow(entry);
     for (const at of this.views.keys()) if (at > length || this.ambiguous.has(at)) this.views.delete(at);

@@ -1,7 +1,9 @@
 /** After each step: reads the new entries and what each node receives, and compares them with the model. */
+import { gunzipSync } from 'node:zlib';
 import { FILES, markersIn, NODES } from '../names.ts';
 import type { Run } from '../steps/step.ts';
 import { demand, type Ledger } from './ledger.ts';
+import { leaversIn } from './logins.ts';
 import { isConfiguration, UNKNOWN, type Entry } from './model.ts';
 import { nodesOpenTo } from './protection.ts';
 import { checkPublic } from './secrecy.ts';
@@ -35,6 +37,22 @@ async function viewsAt({ site }: Run, member: number): Promise<Views> {
   return new Map(await Promise.all(NODES.map(boot)));
 }
 
+/** Reads who can log in. Only a bundle has the accounts. */
+export async function observeLogins({ ledger, site }: Run, member: number): Promise<void> {
+  const logins = new Map<string, readonly string[]>();
+  await site.cluster.until('the bundles of all nodes', async () => {
+    logins.clear();
+    for (const node of NODES) {
+      const { status, body } = await site.https.send(site.address(member), '/boot/self/bundle', { node });
+      demand(status === 200 || status === 404, `${node} gets no bundle: ${status}`);
+      for (const leaver of status === 200 ? leaversIn(gunzipSync(body).toString('latin1')) : [])
+        logins.set(leaver, [...(logins.get(leaver) ?? []), node]);
+    }
+    return true;
+  });
+  ledger.departures.see(logins, ledger.model);
+}
+
 /** With `member`, it boots the nodes from there even if the log has not grown. */
 export async function observe(run: Run, member?: number, exempt: readonly string[] = []): Promise<void> {
   const { ledger, site } = run;
@@ -64,6 +82,7 @@ export async function observe(run: Run, member?: number, exempt: readonly string
     ledger.model.follow(entry);
   }
   ledger.views.set(ledger.length, views);
+  if (ledger.departures.all.length > 0) await observeLogins(run, member ?? site.witness);
   for (const [node, view] of views) {
     checkValues(ledger, node, view);
     if (before === undefined || open.has(node)) continue;
@@ -117,7 +136,11 @@ function checkReferences({ ledger, site }: Run, entry: Entry): void {
   const { entry_type, parent, rollout, sequence } = entry;
   const { entries, failed } = ledger.model;
   if (rollout?.step === 'acknowledge' && (rollout.revision ?? rollout.wanted) === undefined) {
-    demand(failed.includes(rollout.id ?? -1), `an acknowledged change has not failed: entry ${sequence}`);
+    const isAboutAccess = /leaver\d|"Rollback"/u.test(JSON.stringify(entries[rollout.id ?? -1]));
+    demand(
+      isAboutAccess || failed.includes(rollout.id ?? -1),
+      `an acknowledged change has not failed: entry ${sequence}`,
+    );
     ledger.count('acknowledgements');
   }
   // A rollback has its target as its parent, and an earlier feature level sets none.

@@ -7,6 +7,7 @@ import { entriesOf, observe } from '../promises/observe.ts';
 import { bytesOf, checkFiles, checkPublic, filesIn } from '../promises/secrecy.ts';
 import { checkAllPoints, createPoint, putBack } from './backups.ts';
 import { command } from './command.ts';
+import { checkLogins } from './departures.ts';
 import { alarmsOf, checkVerify, heal, pass, stopAll } from './members.ts';
 import { checkOutcomes } from './outcomes.ts';
 import { checkReadings } from './readings.ts';
@@ -148,6 +149,7 @@ export const settle: Step = async (run) => {
   await observe(run);
   for (const scope of ledger.model.emergencies) await site.ask(['emergency', 'end', scope, '-m', 'repaired']);
   await endRollouts(run);
+  await checkLogins(run);
   await endAlarms(run);
   for (const id of site.running) await checkMember(run, id);
   await checkRecords(run);
