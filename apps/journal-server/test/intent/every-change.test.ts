@@ -302,8 +302,16 @@ test('manage_packages needs --now if running nodes would install packages withou
   for (const more of ['', 'vclusters.b.nodes = "m1"', 'nodes.n3.kernel.vm.swappiness = 9'])
     expect(await pact(site(more), 4)).toMatch(refusal);
   expect(journal.state.policy('a').manage_packages).toBeUndefined();
-  await journal.step(await canary(site('vclusters.a.packages.nhc = "*"')), 'undo');
-  for (const line of [`${on} --now`, on, off, `${site('')} --now`, `${off} --set rollout=`, on])
+  const reverted = await canary(site('vclusters.a.packages.nhc = "*"'));
+  await journal.step(reverted, 'undo');
+  for (const line of [
+    `${on} --now`,
+    on,
+    off,
+    `${site('')} --now --repeat ${reverted}`,
+    `${off} --set rollout=`,
+    on,
+  ])
     await pact(line);
   expect(journal.state.policy('a').manage_packages).toBe(true);
 });

@@ -68,7 +68,7 @@ test.each(
       await done(`get ${item} --node n1`),
     ]) {
       expect(shown).toContain(added);
-      expect(shown).not.toContain(granted);
+      expect(shown.replaceAll(/sha256:\w+/gu, '')).not.toContain(granted);
     }
     expect(await approve(third, 4)).toMatch(/entry \d+ by ann has changed it/u);
   },

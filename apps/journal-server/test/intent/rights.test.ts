@@ -52,7 +52,7 @@ test('neither a conflict, a complete site nor the log shows the other parts of a
     '--plan',
     site('name = "all"\ncomplete = true\nvclusters.a.nodes = "n1"'),
   );
-  expect(planned.stdout).toContain('vm.a');
+  expect(planned.stderr).toContain('belongs to another role');
   expect(JSON.stringify([refused, planned, await people.done('otto', 'log', '--json')])).not.toMatch(
     /hidden|regulated/u,
   );

@@ -93,6 +93,14 @@ test.each([
   expect(await carol()).toContain('locked');
 });
 
+test('--repeat names one change, or all', async () => {
+  await apply(site(BAD));
+  await finish('undo');
+  await apply(site(BAD), '--now --repeat 5', 's', 4);
+  await apply(site(BAD), '--now --repeat all');
+  expect(await epilog()).toContain('no-such-program');
+});
+
 test('a denied value stays out of the next request', async () => {
   await pact('policy set a --set two_person_approval=true');
   await apply(site(BAD));

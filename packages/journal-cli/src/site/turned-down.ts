@@ -140,17 +140,17 @@ class RepeatedValues {
 export async function repetitionIn(
   plan: Plan,
   earlier: readonly TurnedDown[],
-  allowed: readonly number[],
+  allowed: readonly (number | 'all')[],
   contents: ContentCache,
 ): Promise<Repetition | undefined> {
-  if (earlier.length === 0) return undefined;
+  if (earlier.length === 0 || allowed.includes('all')) return undefined;
   const files = earlier.flatMap(({ base, present, want }) =>
     want.type === 'item' && want.place.kind === 'files' ? [base, present, want.value] : [],
   );
   const paths = new Set(earlier.flatMap(({ want }) => (want.type === 'item' ? want.place.key : [])));
   const planned = plan.parts.flatMap(({ delta }) => delta.files.filter(({ key }) => paths.has(key)));
   await contents.load(hashesIn([...files, ...planned]));
-  const repeated = new RepeatedValues(earlier, allowed, contents);
+  const repeated = new RepeatedValues(earlier, allowed.map(Number), contents);
   const rest = repeated.rest(plan);
   if (repeated.found.size === 0) return undefined;
 

@@ -50,7 +50,7 @@ import { confirmSite } from '../../site/confirm-site.ts';
 interface ApplyFlags extends CreateFlags, PlanFlags, SiteFlags, WayFlags {
   readonly file?: string;
   readonly full?: boolean;
-  readonly repeat?: readonly number[];
+  readonly repeat?: readonly (number | 'all')[];
 }
 
 export function register(program: Command, context: CliContext): void {
@@ -66,8 +66,11 @@ export function register(program: Command, context: CliContext): void {
     .option('--restore-secrets', 'let an earlier version of a secret file replace the present one')
     .option(
       '--repeat <change>',
-      'commit the values of a reverted, aborted or rolled-back change again, even without a rollout; repeatable',
-      (text, earlier: readonly number[] = []) => [...earlier, parseCount('--repeat', 0)(text)],
+      'commit the values of a reverted, aborted or rolled-back change again, even without a rollout; repeatable, or all',
+      (text, earlier: ApplyFlags['repeat'] = []) => [
+        ...earlier,
+        text === 'all' ? text : parseCount('--repeat', 0)(text),
+      ],
     )
     .option('--full', 'list every item that changes, not only a summary')
     .option(
