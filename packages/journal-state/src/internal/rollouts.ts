@@ -28,5 +28,4 @@ export type { Replacement } from '../intent/replacements.ts';
 export { forecastOf, orderNodes, type RolloutForecast } from '../rollouts/order.ts';
 export { withoutSlurm } from '../rollouts/without-slurm.ts';
 export { isTurnedOff, JOB_CHECK, whyNoProof } from '../rollouts/observers/proofs.ts';
-export { whyNoProof } from '../rollouts/observers/proofs.ts';
 export type { Precaution } from '../query/changes/precautions.ts';
