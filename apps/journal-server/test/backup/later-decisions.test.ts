@@ -159,3 +159,26 @@ test('a restore lists the decisions that it takes back, with commands that repea
     expect.stringContaining('cannot list'),
   ]);
 });
+
+test('a restore names a lock that it takes back, and status lists it until it is repeated', async () => {
+  const old = newPlace();
+  const restored = newPlace();
+  const lock = 'set users guest --locked --vcluster v';
+  const cluster = await LocalCluster.start(1, '', { 'data-dir': old });
+  await done(cluster, 'node assign n1 v --create', 'set users guest --uid 2001 --vcluster v');
+  const point = await markPoint(cluster);
+  await done(cluster, lock);
+  await cluster.stop();
+  for (const flags of [['--dry-run'], []])
+    expect(await restore(old, restored, ...point, ...flags)).toEqual([
+      expect.stringContaining('gives access back: the login of guest (vcluster v)'),
+    ]);
+  const listed = async () => (await cluster.journal.changes.rollouts.overview()).changes;
+  await cluster.startMember(1, { 'data-dir': restored });
+  await expect.poll(listed).toMatchObject([{ trouble: 'reverted', restores_access: ['the login of guest'] }]);
+  await cluster.stop();
+  await cluster.startMember(1, { 'data-dir': restored });
+  expect(await listed()).toHaveLength(1);
+  await done(cluster, lock);
+  expect(await listed()).toEqual([]);
+});

@@ -69,7 +69,7 @@ export function register(program: Command, context: CliContext): void {
       'commit the values of a reverted, aborted or rolled-back change again, even without a rollout; repeatable, or all',
       (text, earlier: ApplyFlags['repeat'] = []) => [
         ...earlier,
-        text === 'all' ? text : parseCount('--repeat', 0)(text),
+        text === 'all' ? ('all' as const) : parseCount('--repeat', 0)(text),
       ],
     )
     .option('--full', 'list every item that changes, not only a summary')
