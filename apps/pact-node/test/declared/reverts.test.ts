@@ -175,6 +175,18 @@ describe('the saved packages', () => {
     expect(saved(node)).toEqual(['dev=1', 'site=1', 'tools=1', 'xml=1']);
   });
 
+  it('are identified by their headers', async () => {
+    const node = new AptNode(OLD, MIRROR);
+    const [cached, { respond }] = ['/var/cache/apt/archives/vendor.deb', node];
+    node.withdraw('xml=1');
+    node.disk.add({ [cached]: text('package') });
+    node.respond = (words, input) =>
+      words.includes('--show') && input.includes(cached)
+        ? `xml_1:1_all.deb ${node.disk.at(cached)}\n`
+        : respond(words, input);
+    expect([await irreversibleOn(node), await lossesOn(node), saved(node).join(' ')]).toEqual([[], [], OLD]);
+  });
+
   it('can be missing, and the node says why', async () => {
     const node = new AptNode(OLD, MIRROR);
     node.disk.add({ '/var/cache/apt/archives/dev_1_all.deb': text('torn') });

@@ -22,6 +22,7 @@ import { copy, listTree, removeTree } from '../../system/trees.ts';
 import {
   isOffered,
   outputOf,
+  withoutArchitecture,
   type PackageOffers,
   type PackageVersion,
   type PackageWishes,
@@ -32,6 +33,7 @@ import { managerOf } from './managers.ts';
 const SAVED_BYTES_MAX = 2 * 1024 ** 3;
 const CHECK_MS = 600_000;
 const FAILED_DOWNLOADS_MAX = 3;
+const USUAL_NAME = /(?:_[^_]+_\w+\.deb|-[^-]+-[^-]+\.\w+\.rpm)$/u;
 
 export interface ReplacedPackage extends PackageVersion {
   /** Its installed size, which is more than the size of its file. */
@@ -75,12 +77,18 @@ async function wholeFilesIn(
   host: Host,
   folder: string,
   packages: readonly PackageVersion[],
+  isWorthReading: (name: string) => boolean = () => true,
 ): Promise<PackageFiles> {
   const manager = managerOf(host);
   const wanted = new Set(packages.flatMap((each) => manager.fileNames(host, each)));
   const paths = (
     wanted.size === 0 || statOf(folder) === undefined ? [] : (bestEffort(() => listTree(folder)) ?? [])
-  ).filter((path) => !/\/(?:partial|repodata)\//u.test(path) && statOf(path)?.isFile() === true);
+  ).filter(
+    (path) =>
+      !/\/(?:partial|repodata)\//u.test(path) &&
+      isWorthReading(basename(path)) &&
+      statOf(path)?.isFile() === true,
+  );
   const script = 'printf "%s %s\\n" "$("$@" "$path" </dev/null 2>/dev/null)" "$path"';
   const rows = await forEachFile(host, paths, script, manager.fileHeader(host));
   const headers = new Map(
@@ -141,10 +149,13 @@ async function sourcesOf(host: Host, packages: readonly ReplacedPackage[]): Prom
   );
   const saved = new Map([...present].filter(([, path]) => !damaged.includes(path)));
   const unsaved = packages.filter((each) => findIn(host, saved, each) === undefined);
+  // A cache can have thousands of files, so the usual name of another package saves reading its header.
+  const isWorthReading = (file: string): boolean =>
+    !USUAL_NAME.test(file) || unsaved.some(({ name }) => file.includes(withoutArchitecture(name)));
   const hasRepacker = manager.repacker?.isInstalled(host) === true;
   return {
     saved,
-    cached: await wholeFilesIn(host, host.root + manager.cache, unsaved),
+    cached: await wholeFilesIn(host, host.root + manager.cache, unsaved, isWorthReading),
     canRepack: ({ isWhole }) => hasRepacker && isWhole,
   };
 }
@@ -193,13 +204,13 @@ function trim(host: Host, needed: ReadonlySet<string>): void {
   }
 }
 
-/** Saves these packages. If a source gives no complete file, the next one is tried. */
+/** Saves these packages. If a source gives no complete file, the next one is tried. Returns those whose own download has failed. */
 async function gather(
   host: Host,
   packages: readonly ReplacedPackage[],
   offers: PackageOffers,
   { cached, canRepack }: LocalSources,
-): Promise<void> {
+): Promise<readonly ReplacedPackage[]> {
   const manager = managerOf(host);
   const staging = stagingOf(host);
   let lacking = packages;
@@ -234,13 +245,16 @@ async function gather(
   const offered = lacking.filter((each) => isOffered(offers, each));
   await take((each) => offered.includes(each), manager.download);
   // One missing file can fail a whole download. Several failures in a row mean that the mirror is down.
+  const undelivered: ReplacedPackage[] = [];
   let failures = 0;
-  for (const each of offered.length > 1 ? offered : []) {
+  for (const each of offered) {
     if (!lacking.includes(each) || failures === FAILED_DOWNLOADS_MAX) continue;
-    await take((other) => other === each, manager.download);
+    if (offered.length > 1) await take((other) => other === each, manager.download);
+    if (lacking.includes(each)) undelivered.push(each);
     failures = lacking.includes(each) ? failures + 1 : 0;
   }
   if (manager.repacker !== undefined) await take(canRepack, manager.repacker.repack);
+  return undelivered;
 }
 
 /** A repacked file is built again, so that a revert brings back no older configuration. */
@@ -266,7 +280,7 @@ export async function savePackages(
   offers: PackageOffers,
 ): Promise<readonly UnsavedPackage[]> {
   if (packages.length === 0) return [];
-  let tried: readonly ReplacedPackage[] = [];
+  let undelivered: readonly ReplacedPackage[] = [];
   try {
     makePrivateFolder(folderOf(host));
     const sources = await sourcesOf(host, packages);
@@ -274,8 +288,7 @@ export async function savePackages(
     const due: ReplacedPackage[] = [];
     for (const each of savable(host, packages, offers, sources))
       if (await isDue(host, each, sources)) due.push(each);
-    await gather(host, due, offers, sources);
-    tried = due;
+    undelivered = await gather(host, due, offers, sources);
   } catch (error) {
     say(`cannot save the installed packages: ${messageOf(error)}`);
   }
@@ -286,5 +299,5 @@ export async function savePackages(
   trim(host, needed);
   return packages
     .filter((each) => findIn(host, saved, each) === undefined)
-    .map((each) => ({ ...each, isInMirror: isOffered(offers, each) && !tried.includes(each) }));
+    .map((each) => ({ ...each, isInMirror: isOffered(offers, each) && !undelivered.includes(each) }));
 }
