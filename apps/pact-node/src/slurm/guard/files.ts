@@ -69,7 +69,7 @@ export class SlurmFileGuard {
     return { folder: outlook.resolve(folder), main, companions, mainContents, otherContents };
   }
 
-  /** Returns the reason to refuse `next`. `variables` are those of the hook `restart`. */
+  /** Returns the reason to refuse `next`. It gets the same variables as the hook `restart`. */
   async judge(
     present: SlurmFiles,
     next: SlurmFiles,
