@@ -244,10 +244,10 @@ export class Driver implements Handlers<Exclude<ActionType, BootAction>> {
     return { jobs: await askJobs(this.host) };
   }
 
-  async finishUndo(): Done<'finishUndo'> {
-    const { boot, phase } = this.fetched?.download.bundle.header.reboot ?? {};
-    const awaitsReboot = phase !== 'forward' && boot !== undefined && boot === bootId(this.host);
-    const variables = { PACT_AWAITS_REBOOT: awaitsReboot ? '1' : '' };
+  async finishUndo({ remains }: FollowAction<'finishUndo'>): Done<'finishUndo'> {
+    // A reboot ends with the hook `resume` anyway.
+    if (remains === 'repair') this.noteDrained({ type: 'noteDrained', isGuess: true });
+    const variables = { PACT_UNDO_REMAINS: remains ?? '' };
     const { failure } = await runHook(this.host, 'undone', { variables });
     if (failure === undefined) rmSync(`${this.host.run}/undone`, { force: true });
     return { failure };

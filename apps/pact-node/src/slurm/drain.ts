@@ -127,19 +127,19 @@ export async function resume(slurm: SlurmClient): Promise<void> {
   forgetDrained(slurm.host);
 }
 
-/** If the undo needs a reboot, the node still runs the change. Its drain then lasts until the hook `resume` of that reboot. */
+/** If the undo has failed or needs a reboot, the node still runs the change. It then stays drained until the hook `resume` or `recover`. */
 async function endTestDrains(
   slurm: SlurmClient,
   inService: readonly string[],
-  awaitsReboot: boolean,
+  isIncomplete: boolean,
 ): Promise<void> {
   for (const { name, reason } of await ownNodes(slurm))
     if (reason.startsWith(FAILED_JOB_REASON) && inService.includes(name))
-      await (awaitsReboot ? drainNode(slurm, name, DRAIN_REASON) : resumeNodes(slurm, [name]));
+      await (isIncomplete ? drainNode(slurm, name, DRAIN_REASON) : resumeNodes(slurm, [name]));
 }
 
 /** Resumes the nodes that Slurm has drained because of the change. A controller also drains nodes that never got its slurm.conf. */
-export async function repairAfterUndo(slurm: SlurmClient, awaitsReboot: boolean): Promise<void> {
+export async function repairAfterUndo(slurm: SlurmClient, isIncomplete: boolean): Promise<void> {
   const { host } = slurm;
   const [{ inService = [] }, deadline] = [readNotes(host), host.clock.uptime() + CONTACT_SECONDS];
   await slurm.retry(PATIENCE_SECONDS, async () => {
@@ -154,7 +154,7 @@ export async function repairAfterUndo(slurm: SlurmClient, awaitsReboot: boolean)
     throw new SlurmError(`Slurm has drained these nodes since the change: ${describeNodes(drained)}`);
   });
   if (inService.length > 0) {
-    await endTestDrains(slurm, inService, awaitsReboot);
+    await endTestDrains(slurm, inService, isIncomplete);
     await cancelPlaceholders(slurm);
   }
   // If slurmd was down when a job began or ended, its node gets no jobs until the controller repeats its message.

@@ -42,8 +42,8 @@ const HOOKS: Readonly<Record<HookName, SlurmHook>> = {
   },
   resume: silently(resume),
   recover: silently(resume),
-  undone: (slurm, { PACT_AWAITS_REBOOT }) =>
-    repairAfterUndo(slurm, PACT_AWAITS_REBOOT === '1').then(() => []),
+  undone: (slurm, { PACT_UNDO_REMAINS = '' }) =>
+    repairAfterUndo(slurm, PACT_UNDO_REMAINS !== '').then(() => []),
   restart: (slurm, { PACT_ACCEPTED_LOSSES = '', PACT_RESTARTING_UNITS = '' }, [subject = '']) =>
     guardJobs(slurm, {
       subject,

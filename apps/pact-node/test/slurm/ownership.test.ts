@@ -103,15 +103,12 @@ describe.each(VERSIONS)('with Slurm %s', (version) => {
 
   it.each([
     ['', 'NodeName=n1 State=RESUME'],
-    ['1', 'NodeName=n1 State=DRAIN Reason=pact-rollout'],
-  ])(
-    'an undo ends the drain for a failed test job, after its reboot: %j',
-    async (PACT_AWAITS_REBOOT, update) => {
-      const node = await drainedNode();
-      enter(node, 'IDLE+DRAIN', 'pact-test: the test job failed [root@1]');
-      expect([await node.hook('undone', { PACT_AWAITS_REBOOT }), node.updates]).toEqual(['0', [update]]);
-    },
-  );
+    ['reboot', 'NodeName=n1 State=DRAIN Reason=pact-rollout'],
+  ])('an undo ends the drain for a failed test job, unless %j remains', async (PACT_UNDO_REMAINS, update) => {
+    const node = await drainedNode();
+    enter(node, 'IDLE+DRAIN', 'pact-test: the test job failed [root@1]');
+    expect([await node.hook('undone', { PACT_UNDO_REMAINS }), node.updates]).toEqual(['0', [update]]);
+  });
 });
 
 it('an observer does not take a slow reboot for an outage', async () => {

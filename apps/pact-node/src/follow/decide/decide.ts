@@ -9,6 +9,7 @@ import { afterBeginning, afterBootProbe, afterLook, afterTakingBack } from './bo
 import {
   hasEmergency,
   known,
+  type FollowAction,
   type FollowActions,
   type FollowEvent,
   type FollowState,
@@ -23,6 +24,7 @@ import {
   PASSED,
   pauseForShutdown,
   rest,
+  spoilsUndo,
 } from './pause.ts';
 import { afterReboot, followOrder, isShuttingDown, noticeOrder } from './reboot.ts';
 import {
@@ -163,7 +165,15 @@ function afterReport(turn: Turn, { isReported }: ResultOf<'report'>): FollowActi
   const jobs: FollowActions =
     known(state.outcome).hasOwnJobs && !hasEmergency(turn) ? [{ type: 'runOwnJobs' }] : [];
   const isUndone = turn.facts.undoneAt !== undefined && !hasEmergency(turn);
-  return [...jobs, ...(isUndone ? [{ type: 'finishUndo' } as const] : afterHooks(turn))];
+  return [...jobs, ...(isUndone ? [finishUndo(turn)] : afterHooks(turn))];
+}
+
+function finishUndo({ state, facts }: Turn): FollowAction {
+  const { reboot } = known(state.header);
+  if (reboot !== undefined && reboot.phase !== 'forward' && reboot.boot === facts.boot)
+    return { type: 'finishUndo', remains: 'reboot' };
+  const hasFailed = known(state.outcome).differences.some((each) => spoilsUndo(each, known(facts.undoneAt)));
+  return { type: 'finishUndo', ...(hasFailed && { remains: 'repair' }) };
 }
 
 function afterHealth(turn: Turn, { failure, unchecked = [], wave }: ResultOf<'checkHealth'>): FollowActions {

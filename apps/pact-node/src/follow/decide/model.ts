@@ -172,8 +172,8 @@ interface Signatures {
   /** Runs the hook `health` before the change of a rollout. The result has the same `id`. */
   recordHealth: [{ id: number }, { id: number; isHealthy: boolean }];
   askJobs: [object, { jobs: JobReport }];
-  /** Runs the hook `undone`. */
-  finishUndo: [object, { failure: string | undefined }];
+  /** Runs the hook `undone`. `remains`: what the node still needs before it is rid of the change. */
+  finishUndo: [{ remains?: 'reboot' | 'repair' }, { failure: string | undefined }];
   saveWave: [{ wave: WaveMemory | undefined }, object];
   noteRebootDue: [{ id: number }, object];
   noteRebooted: [{ from: string }, object];
