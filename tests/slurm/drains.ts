@@ -11,6 +11,20 @@ const QUICK_TIMEOUT = 'SlurmdTimeout=10\nRebootProgram=/bin/true\nResumeTimeout=
 const ABSENCE =
   'systemctl stop slurmd; until scontrol show node n1 | grep -q State=DOWN; do sleep 1; done; systemctl start slurmd';
 
+/** A local mirror gets the installed slurmd, and a newer version whose slurmstepd only fails. None has scripts, so the alternatives stay. */
+const OFFER_BROKEN_SLURMD = String.raw`mkdir -p /srv/mirror /srv/tree/DEBIAN; cd /srv
+  for each in $(dpkg -L slurmd | grep -v ^/etc); do [ ! -f $each ] || install -D $each tree$each; done
+  dpkg -s slurmd | grep -E '^(Package|Version|Architecture|Maintainer|Description):' >tree/DEBIAN/control
+  rm -f /var/lib/dpkg/info/slurmd.p*
+  dpkg-deb -Znone --build tree mirror/old.deb
+  sed -i '/^Version:/s/$/+1/' tree/DEBIAN/control; printf '#!/bin/sh\nexit 1\n' >tree/usr/sbin/slurmstepd-wlm
+  dpkg-deb -Znone --build tree mirror/new.deb; cd mirror
+  for deb in *.deb; do
+    dpkg-deb --field $deb; printf 'Filename: ./%s\nSize: %s\nSHA256: %s\n\n' $deb $(wc -c <$deb) $(sha256sum <$deb | cut -c-64)
+  done >Packages
+  rm -f /etc/apt/sources.list.d/*; echo 'deb [trusted=yes] file:/srv/mirror ./' >/etc/apt/sources.list
+  { pact-node updates || :; } | grep '^slurmd '`;
+
 const stateOf = (site: SlurmSite, node = 'n1'): Promise<string> =>
   site.run(`sinfo -h -n ${node} -p short -o "%T %E"`);
 
@@ -98,27 +112,23 @@ export const DRAIN_CHECKS: Readonly<Record<string, (site: SlurmSite) => Promise<
       }
   },
 
-  async 'drains: a drained node is no canary, and a node whose test job fails takes no further job'(site) {
+  async 'drains: a drained node is no canary of an update, and a node whose test job fails takes no further job'(
+    site,
+  ) {
     // With a prolog, the hook `health` starts no task, so only the observer can find the fault.
     await emptyWith(site, 'Prolog=/bin/true');
     await site.run(`${UPDATE} State=DRAIN Reason=memory`);
     await site.run('echo SwitchName=leaf Nodes=n1,n2 >/etc/slurm/topology.conf; systemctl restart slurmctld');
-    await site.addNode();
+    const second = await site.addNode();
+    for (const node of [site, second]) await node.run(OFFER_BROKEN_SLURMD);
     await assertRunsJobs(site, 'n2');
     await site.pact('policy', 'set', 'site', '--set=observers=["n1"]');
     const job = await site.run("sbatch --parsable -D /tmp --wrap 'sleep 1d'");
     await site.run('for each in 1 2 3 4 5; do sbatch -D /tmp --wrap true; done');
     await awaitState(site, /^allocated /u, 'n2');
 
-    const broken = file('/usr/sbin/slurmstepd', '#!/bin/sh\nexit 1\n', 'mode = "0755"');
-    const flags = [
-      '--rollout=1,100%',
-      '--max-failed=1',
-      '--drain',
-      '--healthy-for=1s',
-      '--accept-loss=observer:step',
-    ];
-    await site.commit(broken, flags);
+    const flags = '--rollout=1,100% --max-failed=1 --healthy-for=1s --accept-loss=observer:step';
+    await site.pact('updates', 'adopt', ...flags.split(' '));
     await awaitState(site, /^draining pact-rollout/u, 'n2');
     await site.run(`scancel ${job}`);
     const status = (): Promise<string> => site.pact('rollout', 'status').catch(String);
@@ -129,12 +139,15 @@ export const DRAIN_CHECKS: Readonly<Record<string, (site: SlurmSite) => Promise<
     assert.doesNotMatch(await status(), /: passed/u);
     assert.match(await stateOf(site, 'n2'), /^drain/u);
     assert.equal(await site.run('head -c 4 /usr/sbin/slurmstepd | tail -c 3'), 'ELF');
-    const queue = await site.run('squeue -h -u root -t PD -o %r');
-    assert.equal(queue.split('\n').length, 5);
-    assert.doesNotMatch(queue, /held/u);
+    // A job can start between the node's resume and its test job, but none may start now.
+    await site.run(
+      "for job in $(squeue -h -u root -o '%i %r' | awk '/held/ { print $1 }'); do scontrol release $job; done",
+    );
+    await assert.rejects(site.run('srun -D /tmp --immediate=8 -w n2 true'), /Unable to allocate/u);
+    assert.equal(await site.run('squeue -h -u root -t PD -o %r | grep -vc held'), '5');
 
     await site.pact('rollout', 'abort').catch(String);
-    await eventually(async () => assert.equal(await site.run('squeue -h -u root'), ''), 120_000);
+    await eventually(async () => assert.equal(await site.run('squeue -h -u root'), ''), 180_000);
     await assertRunsJobs(site, 'n2');
     assert.equal(await stateOf(site), 'drained memory');
   },

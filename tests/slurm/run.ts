@@ -30,6 +30,7 @@ for (const [title, check] of chosen)
   } catch (error) {
     failed += 1;
     console.log(`FAIL  ${system}: ${title}: ${error instanceof Error ? error.stack : String(error)}`);
+    console.log(await site.secondLog());
     console.log(await site.pact('rollout', 'status').catch(String));
     console.log(await site.run('journalctl --quiet --no-hostname --lines=30').catch(String));
   }

@@ -55,16 +55,22 @@ export class SlurmSite {
     const [member, node] = [this.#member, this.#node];
     await Promise.all([member.start(), node.boot(), this.#second.powerOff()]);
     // A new journal needs a moment to reach its feature level.
-    await eventually(() => this.commit(support() + this.config(), []));
+    await eventually(() => this.#commit(support() + this.config(), []));
     await this.#join(node, 'slurmctld slurmd');
     await this.submit();
   }
 
   /** Starts the compute node n2, until the next `start`. */
-  async addNode(): Promise<void> {
+  async addNode(): Promise<TestNode> {
     await this.#second.boot();
     await this.#second.run('hostname n2; echo n2 >/etc/hostname');
     await this.#join(this.#second, 'slurmd');
+    return this.#second;
+  }
+
+  /** Returns an empty string unless n2 runs. */
+  secondLog(): Promise<string> {
+    return this.#second.run('journalctl --quiet --lines=30').catch(() => '');
   }
 
   async #join(node: TestNode, daemons: string): Promise<void> {
@@ -103,11 +109,11 @@ export class SlurmSite {
   }
 
   apply(toml: string, ...flags: readonly string[]): Promise<string> {
-    return this.commit(toml, ['--now', '--wait', ...flags]);
+    return this.#commit(toml, ['--now', '--wait', ...flags]);
   }
 
   rollOut(toml: string, ...flags: readonly string[]): Promise<string> {
-    return this.commit(toml, ['--rollout=100%', '--max-failed=0', '--wait', ...flags]);
+    return this.#commit(toml, ['--rollout=100%', '--max-failed=0', '--wait', ...flags]);
   }
 
   async assertKept(): Promise<void> {
@@ -131,7 +137,7 @@ export class SlurmSite {
     return this.#member.command(args);
   }
 
-  commit(toml: string, flags: readonly string[]): Promise<string> {
+  #commit(toml: string, flags: readonly string[]): Promise<string> {
     return this.#member.command(['commit', '-f', '-', '--format=toml', '--vcluster=site', ...flags], toml);
   }
 }
