@@ -12,7 +12,7 @@ import { batchesAfter, readTimeline } from './timeline.ts';
 /** The first line of a manifest lists the members, and is much shorter. */
 const HEADER_SIZE_BYTES_MAX = 256 * 1024;
 
-/** Returns the members at the end of a backup. Skips damaged objects, because a restore may not need them. */
+/** Returns the members at the end of a backup. Skips damaged objects, because a restore might not need them. */
 export async function membersOfBackup(repository: Repository): Promise<readonly Member[]> {
   const timeline = await readTimeline(repository);
   for (const { key, index } of timeline.snapshots.toReversed()) {

@@ -1,4 +1,5 @@
 /** Starts a server on the loopback address, and lists its metrics and its HTTP routes. */
+import { mkdirSync } from 'node:fs';
 import { once } from 'node:events';
 import { get, type IncomingMessage } from 'node:http';
 import { connect, type IncomingHttpHeaders } from 'node:http2';
@@ -30,6 +31,7 @@ export async function serverLines(
 ): Promise<string[]> {
   const metrics = watchMetrics(application);
   const [client, raft, monitoring] = await Promise.all([freeAddress(), freeAddress(), freeAddress()]);
+  mkdirSync(join(scratch, 'backup'), { recursive: true });
   await serve(application, [
     ...['--data-dir', join(scratch, 'data'), '--backup-url', `file://${join(scratch, 'backup')}`],
     ...['--listen-grpc', client, '--listen-raft', raft, '--listen-metrics', monitoring],

@@ -97,7 +97,7 @@ function restore(from: string, place: NodePlace, ...more: string[]): Promise<Cli
 }
 
 describe('a member without data', () => {
-  test('starts no journal beside its backup, and names a restore that works', async () => {
+  test('starts no journal next to its backup, and names a restore that works', async () => {
     const [room, one] = await Room.open();
     await room.loseData(one);
     const before = room.contents();
@@ -251,7 +251,7 @@ describe('a member that is restored with an old list of members', () => {
       expect((await on(one, command)).stderr).toContain('two journals');
   });
 
-  test('is told what to do about cluster.join', async () => {
+  test('gets the remedy for cluster.join', async () => {
     const [room, one, two] = await Room.open();
     expect((await restore(room.store, one, '--join', two.grpc)).stderr).toContain('remove cluster.join');
   });

@@ -4,7 +4,7 @@ import type { Member, Participation, RaftNode } from '@pact-journal/raft-core';
 import type { AlarmCode, Alarms } from '../alarms/alarms.ts';
 import { section } from '../alarms/runbook.ts';
 import type { Logger } from '../lifecycle/log.ts';
-import type { FoundingGuard } from './founding/founding-guard.ts';
+import type { FoundingVeto } from './founding/founding-veto.ts';
 
 const RECOVERY = section('Most members are lost');
 
@@ -15,7 +15,7 @@ interface Known {
   readonly founders: readonly Member[];
   /** True if this member requests to join a cluster. */
   readonly joins: boolean;
-  readonly founding?: FoundingGuard;
+  readonly founding?: FoundingVeto;
 }
 
 /** Returns the message of an alarm, or undefined if there is no problem. */

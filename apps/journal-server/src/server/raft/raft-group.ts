@@ -41,7 +41,7 @@ import type { Alarms } from '../alarms/alarms.ts';
 import { ServerError } from '../lifecycle/errors.ts';
 import { refuseForeignDirectory } from '../lifecycle/foreign-directory.ts';
 import { refuseOtherMember } from '../lifecycle/other-member.ts';
-import { FoundingGuard } from './founding/founding-guard.ts';
+import { FoundingVeto } from './founding/founding-veto.ts';
 import { askForMembers, askToJoin } from './joining.ts';
 import type { Voters } from './leader-watch.ts';
 import type { Logger } from '../lifecycle/log.ts';
@@ -69,7 +69,7 @@ export interface RaftGroupOptions {
 
 export class RaftGroup extends JournalGroup {
   readonly changes: MembershipChanges;
-  readonly founding: FoundingGuard;
+  readonly founding: FoundingVeto;
   readonly #config: ServerConfig;
   readonly snapshots: DirectorySnapshotStore;
   readonly logStore: Pick<WalStorage['log'], 'firstIndex' | 'entries' | 'shortage' | 'endFile' | 'purge'>;
@@ -92,7 +92,7 @@ export class RaftGroup extends JournalGroup {
       storage: WalStorage;
       waitsForRoom: Promise<void>;
       level: GroupLevel;
-      founding: FoundingGuard;
+      founding: FoundingVeto;
     },
     options: RaftGroupOptions,
   ) {
@@ -195,7 +195,7 @@ export class RaftGroup extends JournalGroup {
       if (event.type === 'peerTime') clock.peerSaid(event.peer, event.timeMs);
       peerLog.observe(event);
     });
-    const founding = new FoundingGuard({ ...options, channel: joinerOf(options).channel });
+    const founding = new FoundingVeto({ ...options, channel: joinerOf(options).channel });
     const node = await RaftNode.start<CommandResult>({
       id: toNodeId(id),
       logStore: storage.log,

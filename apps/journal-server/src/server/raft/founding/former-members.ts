@@ -48,7 +48,7 @@ export async function findFormerLeader(
     message:
       `this member was restored, but cluster ${cluster.id} still has a leader, as its members at ${running.join(', ')} report, so no second one is started. ` +
       `To join that cluster, set cluster.join = ${JSON.stringify(running)} instead of cluster.members, move ${node.dataDir} away, and start again: see ${section('A member was reinstalled')}. ` +
-      'To replace that cluster, stop its members first. To try the restore beside it, listen on another port of 127.0.0.1, without backup.url',
+      'To replace that cluster, stop its members first. To try the restore next to it, listen on another port of 127.0.0.1, without backup.url',
   };
 }
 

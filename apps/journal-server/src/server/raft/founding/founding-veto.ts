@@ -1,7 +1,7 @@
 /**
- * Keeps a member from founding a cluster beside an earlier one. The member can still join its cluster if that one calls.
+ * Keeps a member from founding a cluster next to an earlier one. The member can still join its cluster if that one calls.
  *
- * The guard vetoes from the start until a check finds no obstacle. The veto binds all founders, because only some of them
+ * The veto holds from the start until a check finds no obstacle. The veto binds all founders, because only some of them
  * may have the evidence.
  */
 import { rm } from 'node:fs/promises';
@@ -23,7 +23,7 @@ const CALL_ELECTIONS = 3;
 
 type Node = Pick<RaftNode<unknown>, 'on' | 'status'>;
 
-export interface FoundingGuardOptions {
+export interface FoundingVetoOptions {
   readonly config: ServerConfig;
   readonly channel: () => MemberChannel;
   readonly log: Logger;
@@ -31,16 +31,16 @@ export interface FoundingGuardOptions {
   readonly signal: AbortSignal;
 }
 
-export class FoundingGuard {
+export class FoundingVeto {
   /** The result of the last check, while this member waits to found a cluster. */
   obstacle: Obstacle | undefined;
-  readonly #options: FoundingGuardOptions;
+  readonly #options: FoundingVetoOptions;
   #isClear = false;
   /** Resolves at the end of the running check, or of the last one. */
   #checked = Promise.resolve();
   #onCheck = (): void => undefined;
 
-  constructor(options: FoundingGuardOptions) {
+  constructor(options: FoundingVetoOptions) {
     this.#options = options;
   }
 
