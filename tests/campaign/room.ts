@@ -98,7 +98,7 @@ export class Room {
 
   /** Commits without a rollout, so that the journal undoes nothing. `refused`: the site is invalid. */
   commit(site: Site): Promise<'applied' | 'problem' | 'refused'> {
-    return this.#apply(site, ['--now', '--wait-timeout=90s']).then(
+    return this.#apply(site, ['--now', '--repeat=all', '--wait-timeout=90s']).then(
       () => 'applied',
       (error: unknown) => (/\bcommitted \d|nothing to change/u.test(String(error)) ? 'problem' : 'refused'),
     );

@@ -31,7 +31,7 @@ export const OBSERVERS: Checks = {
     );
     assert.match(await admin.run('pact-journal apply site --wait'), /works from ctl1: .*job, .*step/u);
     await admin.run(
-      "sed -i '/^Epilog=/s/true/false/' site/files/slurm.liquid && pact-journal apply site --now",
+      "sed -i '/^Epilog=/s/true/false/' site/files/slurm.liquid && pact-journal apply site --now --repeat all",
     );
     await eventually(async () =>
       assert.match((await admin.try('pact-journal status')).output, /drained or lost 3 nodes since entry/u),
