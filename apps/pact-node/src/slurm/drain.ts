@@ -96,16 +96,16 @@ async function endDrain(slurm: SlurmClient, node: OwnNode): Promise<void> {
   await slurm.ask(['scontrol', 'update', `NodeName=${node.name}`, `State=${state}`]);
 }
 
-/** The controller asks a resumed node to register again, and can reject it or fail to reach it. */
+/** The controller asks a resumed node to register again. It can then fail to reach it, reject it, or mark it down with its previous reason. */
 async function awaitService(slurm: SlurmClient, names: readonly string[]): Promise<void> {
+  const isAbsent = (node: OwnNode): boolean => {
+    if (!node.isClosed) return node.flags.includes('NOT_RESPONDING');
+    // Only another run of `idle` leaves a resumed node in this state.
+    const isDrainedAgain = node.reason === DRAIN_REASON && !node.flags.includes('DOWN');
+    return holderOf(node, names) === 'rollout' && !isDrainedAgain;
+  };
   await slurm.retry(PATIENCE_SECONDS, async () => {
-    const absent = (await ownNodes(slurm)).find(
-      (node) =>
-        names.includes(node.name) &&
-        (node.isClosed
-          ? holderOf(node, names) === 'rollout' && !isRolloutReason(node.reason)
-          : node.flags.includes('NOT_RESPONDING')),
-    );
+    const absent = (await ownNodes(slurm)).find((node) => names.includes(node.name) && isAbsent(node));
     if (absent !== undefined) throw new SlurmError(`${describeOwn(absent)}: it has not returned to service`);
   });
 }

@@ -15,7 +15,7 @@ import { isAutomaticReason, isRolloutReason } from './nodes.ts';
  * - `successor`: a person or a script has taken over the drain of `idle`.
  * - `other`: it was out of service without `idle`.
  */
-export type Holder = 'none' | 'rollout' | 'successor' | 'other';
+export type DrainHolder = 'none' | 'rollout' | 'successor' | 'other';
 
 const pathOfRecord = ({ state }: Host): string => `${state}/drained-nodes`;
 
@@ -35,7 +35,7 @@ export function recordDrained(host: Host, names: readonly string[]): void {
 export const forgetDrained = (host: Host): void => removeFile(pathOfRecord(host));
 
 /** `drained`: the result of `drainedNodes`. Without it, a reason that is newer than the boot is assumed to have replaced the one of `idle`. */
-export function holderOf(node: OwnNode, drained: readonly string[] | undefined): Holder {
+export function holderOf(node: OwnNode, drained: readonly string[] | undefined): DrainHolder {
   const { flags, isClosed, isImitation, isReasonSinceBoot, name, reason } = node;
   if (!isClosed) return 'none';
   const wasDrained = drained?.includes(name) ?? isReasonSinceBoot;
@@ -57,7 +57,7 @@ export async function outageWarnings(
   nodes: readonly OwnNode[],
   drained: readonly string[] | undefined,
 ): Promise<readonly string[]> {
-  const heldBy = (holder: Holder): OwnNode | undefined =>
+  const heldBy = (holder: DrainHolder): OwnNode | undefined =>
     nodes.find((node) => holderOf(node, drained) === holder);
   const taken = heldBy('successor');
   if (taken !== undefined)

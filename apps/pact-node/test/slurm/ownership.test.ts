@@ -60,6 +60,16 @@ describe.each(VERSIONS)('with Slurm %s', (version) => {
     expect(node.updates).toEqual([]);
   });
 
+  it('a node has not returned if the controller marks it down again', async () => {
+    const node = await drainedNode();
+    enter(node, 'DOWN', 'pact-rollout : reboot issued [slurm@1]');
+    const { respond } = node;
+    node.respond = (line) => (line.startsWith('scontrol update') ? [0, ''] : respond(line));
+    expect(await node.hook('resume')).toMatch(/^1 .*has not returned to service/u);
+    node.respond = respond;
+    expect(await node.hook('resume')).toBe('0');
+  });
+
   describe.each([
     ['IDLE+FAIL', 'bad DIMM [root@1]'],
     ['DOWN+DRAIN', 'bad DIMM : Not responding [slurm@1]'],
