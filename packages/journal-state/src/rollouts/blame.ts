@@ -2,9 +2,8 @@
 import type { ComputeNodeId } from '../types.ts';
 import { kindOf, type Census } from './census.ts';
 import type { NodeKind } from './facts.ts';
-import { warnsOfOutage } from './in-service.ts';
 import { isOccupied } from './phases.ts';
-import { codeOf } from './reports.ts';
+import { codeOf, warnsOfOutage } from './reports.ts';
 
 /** Hardware fails at a steady rate, so the budget applies to a sliding window. */
 const WINDOW_MS = 86_400_000;

@@ -11,9 +11,9 @@ import {
   type NodeVerdict,
   type RolloutFacts,
 } from './facts.ts';
-import { withOutageFirst } from './in-service.ts';
 import { judge, OFF, SUBSCRIBER, UNCHECKED, WAITS_FOR_JOBS } from './judge.ts';
 import { phaseOf, PHASES, type NodePhase, type Readiness } from './phases.ts';
+import { withOutageFirst } from './reports.ts';
 import { rebootOf, settingsOf, type RolloutSettings } from './settings.ts';
 
 export interface Census {

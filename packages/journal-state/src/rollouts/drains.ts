@@ -9,10 +9,9 @@ import { keysOf } from '../policy/reach.ts';
 import type { ActiveRollout } from '../tables/rollouts.ts';
 import type { ComputeNodeId } from '../types.ts';
 import type { SharedFacts, RolloutDecision } from './facts.ts';
-import { warnsOfOutage } from './in-service.ts';
 import { requiredOfObserver } from './observers/policy.ts';
 import { owesReboot, phaseOf } from './phases.ts';
-import { codeOf } from './reports.ts';
+import { codeOf, warnsOfOutage } from './reports.ts';
 import { rebootOf, settingsOf } from './settings.ts';
 
 type Nodes = readonly ComputeNodeId[];

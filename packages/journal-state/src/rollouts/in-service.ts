@@ -3,34 +3,19 @@
  * working node has passed, and does not count toward a wave or the commit. If no working node is connected, as in a maintenance or a
  * change of that one node, nothing better is available and it counts.
  */
-import { SERVICE_CHECKS, uncheckedLine } from '../reasons.ts';
 import type { ComputeNodeId } from '../types.ts';
 import type { Census } from './census.ts';
 import type { NodeKind, NodeVerdict, RolloutDecision } from './facts.ts';
 import { rankOf, RANKS } from './order.ts';
+import { hasNotReturned, warnsOfOutage } from './reports.ts';
 
 type Nodes = readonly ComputeNodeId[];
 type Grouping = (kind: NodeKind | undefined) => unknown;
-
-/** The journal keeps these words as the summary of the warning. */
-const wordsOf = (check: string): string => uncheckedLine(check, '').replace(/: $/u, '');
-const NOT_RETURNED = wordsOf(SERVICE_CHECKS.notReturned);
-const WARNINGS = [wordsOf(SERVICE_CHECKS.outOfService), NOT_RETURNED];
 
 const HELD: NodeVerdict = { state: 'pending', output: 'is out of service, and waits for a working node' };
 
 const byKind: Grouping = (kind) => kind;
 const byRank: Grouping = (kind) => rankOf(kind) === RANKS.server;
-
-export const warnsOfOutage = (output = ''): boolean => WARNINGS.some((words) => output.includes(words));
-
-/** Moves that warning to the first line, because the journal records only the beginning of an output. */
-export function withOutageFirst(verdict: NodeVerdict): NodeVerdict {
-  if (verdict.state !== 'passed' || !warnsOfOutage(verdict.output)) return verdict;
-  const lines = verdict.output.split('\n');
-  const sorted = lines.toSorted((a, b) => Number(warnsOfOutage(b)) - Number(warnsOfOutage(a)));
-  return { ...verdict, output: sorted.join('\n') };
-}
 
 /** A node's own report is more recent than an observer's, but it has one before its wave only if it must drain. */
 function isOutOfService({ facts, nodes, rollout }: Census, nodeId: ComputeNodeId): boolean {
@@ -99,14 +84,14 @@ export function holdBack(census: Census): void {
 
 /**
  * A script that replaces the reason of each drain looks like a person, and would take the cluster out of service wave by wave. So
- * such nodes have the same budget as failures, and at least one. A person who resumes the rollout accepts those of the waves so far.
+ * such nodes have the same budget as failures, and at least one. A person who resumes the rollout accepts the lost nodes of the waves so far.
  */
 export function pauseForLostNodes(census: Census): RolloutDecision | undefined {
   const { nodes, passed, remaining, rollout, settings } = census;
   if (rollout.isPaused || remaining.length === 0) return undefined;
   const lost = passed.filter(
     (nodeId) =>
-      nodes.get(nodeId)?.output.includes(NOT_RETURNED) === true &&
+      hasNotReturned(nodes.get(nodeId)) &&
       (rollout.reached.get(nodeId)?.wave ?? 0) >= (rollout.unknown?.entry ?? 0),
   );
   if (lost.length <= Math.max(1, settings.maxFailed)) return undefined;

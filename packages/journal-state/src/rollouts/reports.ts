@@ -2,7 +2,8 @@
  * Decodes the check that a node reports. Released nodes and stored entries carry a fixed beginning in place of a code. Only this module
  * knows those words, and decisions use its codes.
  */
-import { isLockout, summaryOf, textOf, uncheckedIn } from '../reasons.ts';
+import { isLockout, SERVICE_CHECKS, summaryOf, textOf, uncheckedIn, uncheckedLine } from '../reasons.ts';
+import type { NodeVerdict } from './facts.ts';
 
 const BEGINNINGS = [
   ['draining', textOf({ code: 'draining' })],
@@ -31,3 +32,21 @@ export const recordedCodeOf = ({ output = '' }: Report): ReportCode | undefined 
 /** Returns the checks that have no result. */
 export const unknownChecksOf = ({ output = '' }: Report = {}): readonly string[] =>
   uncheckedIn(output).map(({ check }) => check);
+
+/** The journal keeps these words as the summary of the warning. */
+const wordsOf = (check: string): string => uncheckedLine(check, '').replace(/: $/u, '');
+const NOT_RETURNED = wordsOf(SERVICE_CHECKS.notReturned);
+const WARNINGS = [wordsOf(SERVICE_CHECKS.outOfService), NOT_RETURNED];
+
+/** Returns true if a person or a script has taken over the node's drain. */
+export const hasNotReturned = ({ output = '' }: Report = {}): boolean => output.includes(NOT_RETURNED);
+
+export const warnsOfOutage = (output = ''): boolean => WARNINGS.some((words) => output.includes(words));
+
+/** Moves that warning to the first line, because the journal records only the beginning of an output. */
+export function withOutageFirst(verdict: NodeVerdict): NodeVerdict {
+  if (verdict.state !== 'passed' || !warnsOfOutage(verdict.output)) return verdict;
+  const lines = verdict.output.split('\n');
+  const sorted = lines.toSorted((a, b) => Number(warnsOfOutage(b)) - Number(warnsOfOutage(a)));
+  return { ...verdict, output: sorted.join('\n') };
+}

@@ -347,7 +347,7 @@ it('offers to revert only the files that can break jobs, to an earlier value, wi
     '/etc/slurm/partitions.conf': 'PartitionName=a AllowGroups=staff',
     '/etc/slurm/prolog.sh': 'new',
     '/etc/pam.d/sshd': 'account required pam_slurm_adopt.so',
-    '/etc/sudoers.d/slurm': '# nobody',
+    '/etc/sudoers.d/slurm': '# empty',
     '/etc/motd': 'new',
   };
   const site = await declare({ ...first, '/etc/pact/slurm': 'account=test' }, false);
