@@ -18,7 +18,7 @@ export interface Departure {
   acknowledgedAt: number | undefined;
 }
 
-/** Returns the leavers whom the text of a node's bundle lets in: with an account that is not locked, an SSH key, or a rule of sudo. */
+/** Returns the leavers that can log in according to a node's bundle: with an account that is not locked, an SSH key, or a rule of sudo. */
 export function leaversIn(bundle: string): readonly string[] {
   const accounts = bundle.match(/\{[^{}]*"comment": "leaver\d+"[^{}]*\}/gu) ?? [];
   const lines = bundle.match(/ssh-ed25519 AAAAleaver\d+|(?<=keeper,)leaver\d+(?=[\w,]* ALL=)/gu) ?? [];
@@ -84,9 +84,11 @@ function isUnderWay(departure: Departure, model: Model): boolean {
 }
 
 /** A removal that a restore has deleted is acknowledged through the note of that restore. */
-function acknowledgementOf({ change, leaver }: Departure, { entries }: Model): number | undefined {
+function acknowledgementOf(departure: Departure, model: Model): number | undefined {
+  const { change, leaver } = departure;
+  const { entries } = model;
   const isAbout = (id: number): boolean =>
-    id === change ||
+    [change, rolloutOf(departure, model)].includes(id) ||
     (entries[id]?.author.principal === 'system:restore' && entries[id].policy_ref?.includes(leaver) === true);
   const found = entries.find(
     ({ rollout }) =>

@@ -17,7 +17,7 @@ import {
 } from '../intent/requests.ts';
 import { answer, apply, finish } from './site.ts';
 
-const KEYS = '/root/.ssh/authorized_keys';
+const KEYS = '/etc/ssh/authorized_keys/root';
 const SUDO = '/etc/sudoers.d/lab';
 const LOCK = 'set users guest --locked --vcluster a';
 const LOGIN = ['the login of guest'];

@@ -13,9 +13,12 @@ async function refuseNeedless(
   { clock, featureLevel }: Checked,
 ): Promise<void> {
   const { changes } = state.review;
-  const first = state.entry(id);
-  if (first === undefined || changes.hasFailed(id)) return;
-  const kept = changes.idOf(id) === id ? await runWithPauses(changes.keptAccess(first, clock.now())) : [];
+  const named = state.entry(id);
+  if (named === undefined || changes.hasFailed(id)) return;
+  // The caller's roles were checked against the named entry, so it must contain the whole change.
+  const first = state.entry(changes.idOf(id) ?? -1);
+  const isWhole = first !== undefined && (first.sequence === id || named.rollout?.step === 'start');
+  const kept = isWhole ? await runWithPauses(changes.keptAccess(first, clock.now())) : [];
   if (kept.length > 0 && featureLevel() >= RULES_FOR_OPEN_REMOVALS) return;
   const reason =
     kept.length > 0
