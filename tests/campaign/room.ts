@@ -72,7 +72,12 @@ export class Room {
   async rollOut({ site, needsReboot = false }: Change): Promise<Rollout> {
     const controller = this.machines[0] ?? assert.fail();
     await controller.run(`[ ! -f ${CONTROLLER_LOG} ] || : >${CONTROLLER_LOG}`);
-    const flags = ['--wait-timeout=15m', ...this.#flags, ...(needsReboot ? ['--reboot'] : [])];
+    const flags = [
+      '--wait-timeout=15m',
+      '--no-inherit',
+      ...this.#flags,
+      ...(needsReboot ? ['--reboot'] : []),
+    ];
     let output = await this.#apply(site, flags).catch(String);
     // A node that drains can get the change after its commit.
     for (const deadline = Date.now() + CATCH_UP_MS; CATCHES_UP.test(output); await sleep(3_000)) {

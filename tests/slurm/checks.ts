@@ -77,7 +77,7 @@ export const CHECKS: Readonly<Record<string, (site: SlurmSite) => Promise<void>>
     await site.assertPasses(options('-v'));
     await site.assertPasses(site.config(PARTITION, 'Include %c.conf') + included(PARTITION));
     await site.assertRefused(included('PartitionName=longer Nodes=n1'), DROPS);
-    await site.assertPasses(included(PARTITION));
+    await site.assertPasses(included(`${PARTITION} MaxTime=9-0`));
     // The refusal leaves a changed unit stopped, and a retry must not take that for an outage.
     await assert.rejects(site.apply(options('-f /etc/other.conf') + file(DROP_IN, '[Service]\nNice=1\n')));
     assert.match(await site.run('pact-node apply 2>&1 || :'), UNKNOWN);

@@ -4,6 +4,7 @@ import { enterSandbox } from '../cluster/sandbox.ts';
 import { writeCertificates } from '../undo/member.ts';
 import { CHECKS } from './checks.ts';
 import { DRAIN_CHECKS } from './drains.ts';
+import { GUARD_CHECKS } from './guard-checks.ts';
 import { HOOK_CHECKS } from './hooks.ts';
 import { record } from './record.ts';
 import { SlurmSite } from './site.ts';
@@ -19,6 +20,7 @@ const all = {
   ...HOOK_CHECKS,
   ...DRAIN_CHECKS,
   ...CHECKS,
+  ...GUARD_CHECKS,
 };
 const chosen = Object.entries(all).filter(([title]) => new RegExp(args[0] ?? '', 'u').test(title));
 let failed = 0;

@@ -3,7 +3,6 @@ import { setMaxListeners } from 'node:events';
 import type { SlurmReport } from '@pact-journal/boot-files/internal/protocol';
 import { parseSlurmSettings } from '@pact-journal/journal-state/internal/items';
 import { messageOf } from '../messages.ts';
-import { realPath } from '../system/files.ts';
 import type { HookName } from '../system/hook-names.ts';
 import type { Host } from '../system/host.ts';
 import type { ProgramOptions, ProgramResult } from '../system/programs.ts';
@@ -71,12 +70,6 @@ export class SlurmHooks {
   /** `settings` is the text of the node's file. */
   constructor(host: Host, settings: string) {
     this.#slurm = new SlurmClient(host, parseSlurmSettings(settings));
-  }
-
-  isConfig(path: string): boolean {
-    const { configPath, host } = this.#slurm;
-    const [given, known] = [path, configPath].map((each) => realPath(host.root + each) ?? each);
-    return given === known;
   }
 
   /** Returns undefined if the controller does not respond. */

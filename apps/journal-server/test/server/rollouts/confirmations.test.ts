@@ -377,19 +377,8 @@ it("waits for a test job only if an update changes Slurm's own packages", async 
   await pact('node assign patched1 patched --create');
   await pact('policy set patched --set observers=["patched1"]');
   await pact('set files /etc/pact/slurm --content affects_jobs=nvidia- --vcluster patched');
-  const adopt = async (packages: readonly string[], ...flags: readonly string[]) => {
+  const adopt = (packages: readonly string[], ...flags: readonly string[]) => {
     const content = ['adoptions a', ...packages.map((each) => `debian-13 ${each} a`)].join('\n');
-    await runHere([
-      '--endpoint',
-      member(1),
-      'set',
-      'files',
-      '/srv/copy',
-      '--content',
-      content,
-      '--node',
-      'patched1',
-    ]);
     const words = ['set', 'files', '/etc/pact/updates', '--content', content, '--vcluster', 'patched'];
     return runHere(['--endpoint', member(1), ...words, ...flags]);
   };
