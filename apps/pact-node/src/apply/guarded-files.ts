@@ -3,27 +3,16 @@
  * read its files at any time, so the guard cannot wait for a restart. It judges all files that the run changes together, because one
  * of them can be right only with another.
  */
-import type { Stats } from 'node:fs';
-import { EDIT } from '@pact-journal/boot-files/internal/protocol';
 import { SLURM_PATH } from '@pact-journal/journal-state/internal/items';
-import { editsPath } from '../kinds/paths/edit.ts';
-import { PathOutlook, type PathChange, type PathState } from '../kinds/paths/outlook.ts';
-import { setAttributes } from '../kinds/paths/owners.ts';
-import { replacePath } from '../kinds/paths/places.ts';
-import { isSecret } from '../kinds/paths/rules.ts';
-import { kindOf, ownsPath } from '../kinds/table.ts';
+import { isSecret, kindOf, ownsPath, putBack, recordPathsOf, type FormerPath } from '../kinds/table.ts';
 import { failedWith, messageOf, say } from '../messages.ts';
 import type { Scene } from '../scene.ts';
 import type { SlurmFileGuard, SlurmFiles } from '../slurm/guard/files.ts';
-import { bestEffort, createFile, exists, makeLink, removeFile, statOf } from '../system/files.ts';
+import { bestEffort, exists, statOf } from '../system/files.ts';
+import { PathOutlook, type PathChange } from '../system/outlook.ts';
 import { guardEnvironment } from '../units/guard-environment.ts';
 import type { Executor } from './executor.ts';
 import type { PlannedStep } from './plan.ts';
-
-interface FormerPath {
-  readonly state: PathState;
-  readonly stat: Stats | undefined;
-}
 
 interface Approval {
   readonly guard: SlurmFileGuard;
@@ -37,19 +26,6 @@ function changesOf({ action, finding: { item, sight }, released }: PlannedStep):
   const kept = released.filter((subject) => originals.has(subject)).map((subject) => originals.get(subject));
   if (action === 'restore') return bestEffort(() => kind.foreseeRestore?.(sight, kept)) ?? [];
   return (action === 'put' ? bestEffort(() => kind.foreseePut?.(sight)) : undefined) ?? [];
-}
-
-async function putBack(scene: Scene, path: string, { state, stat }: FormerPath): Promise<void> {
-  if (stat === undefined) return removeFile(scene.host.root + path);
-  if (state === undefined) throw new Error('it was neither a file nor a link');
-  await replacePath(scene, path, (temporary) => {
-    if (!Buffer.isBuffer(state)) return makeLink(state.target, temporary);
-    createFile(temporary, (calls, descriptor) => {
-      calls.write(descriptor, state);
-      setAttributes(calls, descriptor, stat.mode, stat);
-      calls.fsync(descriptor);
-    });
-  });
 }
 
 export class GuardedFiles {
@@ -90,9 +66,7 @@ export class GuardedFiles {
     if (refusal !== undefined) return this.#refuse(own, involved, refusal);
     this.#approval = { guard, versions: [this.#approval?.versions[0] ?? before, after] };
     this.#accepted.push(...own);
-    const records = own.flatMap(({ finding: { item } }) =>
-      item.type === EDIT.type ? editsPath(host, item).slice(host.root.length) : [],
-    );
+    const records = own.flatMap(({ finding }) => recordPathsOf(host, finding.item));
     for (const place of [...future.met.values(), ...records])
       if (!this.#former.has(place))
         bestEffort(() =>

@@ -10,7 +10,7 @@ import type { DerivedItem } from '../bundle/derived.ts';
 import type { Scene } from '../scene.ts';
 import type { Job } from '../state/records.ts';
 import type { Host } from '../system/host.ts';
-import type { PathChange } from './paths/outlook.ts';
+import type { PathChange } from '../system/outlook.ts';
 
 /** The node is observed again after each stage. Packages need their sources and fixed IDs, and bring groups and files. They can be slow. */
 export const STAGES = {

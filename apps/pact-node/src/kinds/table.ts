@@ -82,6 +82,8 @@ export function declaredDirectories({ items }: Bundle, state?: NodeRecords): rea
 }
 
 export { directoryJudge } from './paths/foreign-directories.ts';
+export { putBack, recordPathsOf, type FormerPath } from './paths/put-back.ts';
+export { isSecret } from './paths/rules.ts';
 
 export const endRankOf = (item: BundleItem): number =>
   BY_TYPE.has(item.type) ? KINDS.indexOf(kindOf(item)) : KINDS.length;

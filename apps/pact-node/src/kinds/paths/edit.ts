@@ -28,7 +28,7 @@ import { NOT_OUR_STORE } from '../storage/store.ts';
 import { CHANGED } from './attributes.ts';
 import { refuseExposure } from './exposure.ts';
 import { edited, unedited, type EditedText } from './lines.ts';
-import type { PathChange } from './outlook.ts';
+import type { PathChange } from '../../system/outlook.ts';
 import { findOwners, setAttributes, unknownOwner } from './owners.ts';
 import { circumstancesOf, prepareFolder, removeTemporary, replacePath } from './places.ts';
 import { isSecret, PATH_RULES } from './rules.ts';

@@ -30,7 +30,7 @@ import { NotApplied, type Sight } from '../kind.ts';
 import { subjectOf } from '../mounts/covers.ts';
 import { committedPaths, isDelivered, isGenerated, isSecretOfArchive } from './archives.ts';
 import { formerDirectory } from './aside.ts';
-import { stateFrom, type PathChange } from './outlook.ts';
+import { stateFrom, type PathChange } from '../../system/outlook.ts';
 import { fingerprintOf, prepareFolder, removeEmptyFolders, removeTemporary, replacePath } from './places.ts';
 import { declaredFingerprint, isSecret } from './rules.ts';
 

@@ -14,7 +14,7 @@ import { locator } from '../storage/locate.ts';
 import { movePath } from './aside.ts';
 import { touch } from './labels.ts';
 import type { PathOriginal } from './originals.ts';
-import { stateFrom } from './outlook.ts';
+import { stateFrom } from '../../system/outlook.ts';
 import { circumstancesOf, folderAt, prepareFolder } from './places.ts';
 import { PATH_RULES } from './rules.ts';
 

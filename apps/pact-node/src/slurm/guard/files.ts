@@ -2,10 +2,10 @@
 import { dirname } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { parseSlurmSettings } from '@pact-journal/journal-state/internal/items';
-import type { PathOutlook } from '../../kinds/paths/outlook.ts';
 import { messageOf } from '../../messages.ts';
 import { listFolder, makeLink, makePrivateFolder, writeFile } from '../../system/files.ts';
 import type { Host } from '../../system/host.ts';
+import type { PathOutlook } from '../../system/outlook.ts';
 import { removeTree } from '../../system/trees.ts';
 import { SlurmClient } from '../client.ts';
 import { configOf, expandFile, type ExpandedFile, type SlurmConfig } from './config.ts';

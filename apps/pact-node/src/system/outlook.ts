@@ -1,7 +1,6 @@
 /** Reads the node's files as they would be after some steps. It changes nothing. Paths are absolute, without the root of an image. */
 import { basename, dirname, join } from 'node:path';
-import { groupedBy } from '../../scene.ts';
-import { bestEffort, readBytes, statOf, targetOf } from '../../system/files.ts';
+import { bestEffort, readBytes, statOf, targetOf } from './files.ts';
 
 /** The content of a file, or a link. Undefined for nothing, a directory, or a path that cannot be read. */
 export type PathState = Buffer | { readonly target: string } | undefined;
@@ -26,7 +25,7 @@ export const stateFrom = (root: string, file: string): PathState =>
 
 export class PathOutlook {
   readonly #root: string;
-  readonly #changesByName: ReadonlyMap<string, readonly PathChange[]>;
+  readonly #changesByName = new Map<string, PathChange[]>();
   readonly #beingLocated = new Set<PathChange>();
   /** Each path that a lookup has passed, including links and directories. No directory above one of them is a link. */
   readonly visited = new Map<string, PathState>();
@@ -36,7 +35,10 @@ export class PathOutlook {
   /** `changes` are in the order of their steps. Without any, this reads the present files. */
   constructor(root: string, changes: readonly PathChange[] = []) {
     this.#root = root;
-    this.#changesByName = groupedBy(changes, ({ path }) => basename(path));
+    for (const change of changes) {
+      const name = basename(change.path);
+      if (this.#changesByName.get(name)?.push(change) === undefined) this.#changesByName.set(name, [change]);
+    }
   }
 
   /** A declared path can lead through links, which can change too. */
