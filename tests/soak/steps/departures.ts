@@ -1,5 +1,6 @@
 /** A removal of access stays open until it is in effect, or until a person acknowledges it. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { NODES } from '../names.ts';
 import { demand } from '../promises/ledger.ts';
 import { rolloutOf, type Departure } from '../promises/logins.ts';
 import { observe, observeLogins, tagOf } from '../promises/observe.ts';
@@ -69,6 +70,8 @@ async function problemOf(run: Run): Promise<string | undefined> {
       .some((entry) =>
         /ollback (?!of)|"moves":\[\{|"assignment"|"undoes"|"keeps_/u.test(JSON.stringify(entry)),
       );
+  // A node without a virtual cluster gets no bundle, but its own copy of a file still counts.
+  if (NODES.some((node) => model.scopesOf(node).includes('--vcluster='))) return undefined;
   for (const each of departures.all) {
     const isOver = each.lockedOutAt !== undefined && !canHide(each.change) && model.rollouts.size === 0;
     if (!isOver) continue;

@@ -17,7 +17,11 @@ function site(text: string): string {
 
 beforeAll(async () => {
   cluster = await SecuredCluster.start();
-  people = await People.of(cluster, { admin: ['pact-platform-admin'], otto: ['pact-ops-a'] });
+  people = await People.of(cluster, {
+    admin: ['pact-platform-admin'],
+    otto: ['pact-ops-a'],
+    both: ['pact-ops-a', 'pact-ops-hidden'],
+  });
   const text =
     'name = "all"\n[vclusters]\na = { nodes = "n1", kernel.vm.a = 1 }\nhidden = { nodes = "hidden1", kernel.vm.hidden = 1, policy.regulated = true }';
   await people.done('admin', 'apply', site(text));
@@ -56,4 +60,12 @@ test('neither a conflict, a complete site nor the log shows the other parts of a
   expect(JSON.stringify([refused, planned, await people.done('otto', 'log', '--json')])).not.toMatch(
     /hidden|regulated/u,
   );
+});
+
+test('a site that spans two virtual clusters needs the roles for both', async () => {
+  const own = 'name = "pair"\ncomplete = true\nvclusters.a.kernel.vm.pair = 1\n';
+  for (const value of [1, 2])
+    await people.done('both', 'apply', site(`${own}vclusters.hidden.kernel.vm.pair = ${value}`));
+  const refused = await people.as('otto', 'apply', site(own.replace('vm.pair', 'vm.other')));
+  expect([refused.code, refused.stderr]).toEqual([4, expect.stringContaining('belongs to another role')]);
 });

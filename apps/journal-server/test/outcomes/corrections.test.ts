@@ -89,3 +89,12 @@ test('another item, a lock, and a change on the next day do not drain', async ()
   await pact('set files /etc/tuning --content two --vcluster a');
   expect(precautions()).toBe('');
 });
+
+test('the correction of a variable keeps the drain of the template that reads it', async () => {
+  const template = (value: string) =>
+    `[vclusters.a]\nvariables.ntp = "${value}"\nvariables.other = "1"\nfiles."/etc/ntp" = { content = "server {{ variables.ntp }}", template = true }`;
+  await apply('[vclusters.a]\nvariables.ntp = "tpyo"\nvariables.other = "1"', '--now');
+  await apply(template('tpyo'), '--drain');
+  expect(await pact('set variables other 2 --vcluster a --plan')).not.toContain('had --drain');
+  expect(await apply(template('typo'), '--plan', 's', 6)).toContain('had --drain');
+});

@@ -15,6 +15,10 @@ import {
   pact,
   startJournal,
 } from '../intent/requests.ts';
+import {
+  checkAccessRemoved,
+  checkSiteAccessRemoved,
+} from '../../../../packages/journal-cli/src/site/kept-access.ts';
 import { answer, apply, finish } from './site.ts';
 
 const KEYS = '/etc/ssh/authorized_keys/root';
@@ -231,6 +235,71 @@ test('no number of later entries ends a removal, or its acknowledgement', async 
     ])
       journal.state.apply({ time, rules: RULES_NEWEST, command: { type: 'AppendEntry', entry } });
   expect(await notRemoved()).toEqual(LOGIN);
+});
+
+test.each([
+  [`set files ${KEYS} --line kept --replaces leaver --part p`, `a line that the image has in ${KEYS}#p`],
+  [`set files ${KEYS} --absent`, `a line that the image has in ${KEYS}`],
+])('an aborted "%s" stays open until it is committed', async (line, words) => {
+  await pact(`${line} --vcluster a`);
+  await pact('rollout abort');
+  expect(await notRemoved()).toEqual([words]);
+  await pact(`${line} --vcluster a --now`);
+  expect(await notRemoved()).toEqual([]);
+});
+
+test('the removal of a rule from a part of sudoers stays open', async () => {
+  const part = (users: string) => `[vclusters.a.files."/etc/sudoers#p"]\nlines = ["${users} ALL=(ALL) ALL"]`;
+  await apply(part('keeper,leaver'), '--now');
+  await apply(part('keeper'));
+  await pact('rollout abort');
+  expect(await notRemoved()).toEqual(['a line of /etc/sudoers#p']);
+});
+
+test.each([
+  ['ops ALL=(root) /bin/a, /bin/b', []],
+  ['ops ALL=(ALL) NOPASSWD: ALL', []],
+  ['ops ALL=(root) /bin/a -x', [`a line of ${SUDO}`]],
+  ['ops ALL=(root) /bin/a, !/bin/a -x', [`a line of ${SUDO}`]],
+  ['ops ALL=(backup) /bin/a', [`a line of ${SUDO}`]],
+])('the aborted rule "%s" leaves %j open', async (rule, access) => {
+  await setFile(SUDO, 'ops ALL=(root) /bin/a', '--now');
+  await setFile(SUDO, rule);
+  await pact('rollout abort');
+  expect(await notRemoved()).toEqual(access);
+});
+
+test.each([
+  ['edits a narrower copy that keeps the user', 'keeper,leaver', [`a line of ${SUDO}`]],
+  ['moves the user to a narrower scope', 'keeper', []],
+])('a change that %s', async (_, narrower, access) => {
+  const rule = (scope: string, users: string, more = '') =>
+    `[${scope}.files."${SUDO}"]\ncontent = "${users} ALL=(ALL) ALL${more}"\nsecret = false\n`;
+  await apply(rule('global', 'keeper,leaver') + rule('vclusters.a', narrower), '--now');
+  await apply(rule('global', 'keeper') + rule('vclusters.a', 'keeper,leaver', '\\n# note'), '--now');
+  expect(await notRemoved()).toEqual(access);
+});
+
+test('a membership ends only if neither the user nor the group declares it', async () => {
+  await pact('set unix_groups sudo --members guest,ada --vcluster a --now');
+  await pact('set unix_groups sudo --members ada --vcluster a --now');
+  expect(await notRemoved()).toEqual(['guest in group sudo']);
+  await pact('set users guest --groups users --vcluster a --now');
+  expect(await notRemoved()).toEqual([]);
+});
+
+test('a repeated lock has the open removal of the first one', async () => {
+  await pact('set users guest --shell /bin/sh --node n1 --now');
+  await pact(`${LOCK} --now`);
+  await pact(`${LOCK} --comment again --now`);
+  await expect(checkAccessRemoved(client, Number(newest()))).rejects.toThrow('the login of guest');
+});
+
+test('a site fails its wait while one of its changes has an open removal', async () => {
+  await pact('set users guest --shell /bin/sh --node n1 --now');
+  await apply('[vclusters.a]\nusers.guest = { uid = 2001, locked = true }', '--now');
+  await expect(checkSiteAccessRemoved(client, 'site:s')).rejects.toThrow('the login of guest');
+  await checkSiteAccessRemoved(client, 'site:other');
 });
 
 describe('a restore', () => {

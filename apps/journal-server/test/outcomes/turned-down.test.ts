@@ -21,6 +21,8 @@ const LOCKED = ', locked = true';
 const epilog = () => pact('file get /etc/epilog --node n1');
 const carol = () => pact('get users carol --node n1');
 
+const rollBack = (flags = '') => completeAll().then(() => pact(`rollback --change 6 ${flags}`));
+
 beforeEach(async () => {
   await startJournal();
   await apply(site(GOOD), '--now');
@@ -30,7 +32,11 @@ describe.each([
   ['reverted', () => finish('undo')],
   ['aborted', () => pact('rollout abort')],
   ['replaced', () => pact('set files /etc/epilog --content false --vcluster a --now')],
-  ['rolled back', () => completeAll().then(() => pact('rollback --change 6 --now'))],
+  ['rolled back', () => rollBack('--now')],
+  [
+    'rolled back',
+    () => rollBack('--now').then(() => pact('set files /etc/epilog --content : --vcluster a --now')),
+  ],
 ])('an epilog that was %s', (state, end) => {
   beforeEach(async () => {
     await apply(site(BAD));
@@ -122,4 +128,39 @@ test.each([
   await finish('undo');
   expect(await apply(urgent, '--now', 's', 1)).toContain('this access was not removed');
   expect(committed('vm.t')).toBe('1');
+});
+
+test.each(['', 'on_conflict = "refuse"\n'])(
+  'a lock leaves a rollback under way alone: %s',
+  async (setting) => {
+    await apply(site(BAD));
+    await rollBack();
+    const before = open();
+    await apply(setting + site(BAD, LOCKED), '--now');
+    expect([open(), await carol()]).toEqual([before, expect.stringContaining('locked')]);
+  },
+);
+
+test('a corrected comment does not bring the rest of an edit back', async () => {
+  await apply(site(`# clen up\\n${BAD}`));
+  await finish('undo');
+  await apply(site(`# clean up\\n${BAD}`, LOCKED), '--now');
+  expect(await epilog()).not.toContain('no-such-program');
+});
+
+test('a reverted file stays out if it moves to another scope, and the nodes keep the old one', async () => {
+  await apply(site(BAD));
+  await finish('undo');
+  const moved = `complete = true\n[vclusters.a]\nusers.carol = { uid = 2001${LOCKED} }\n[nodes."n[1-2]".files]\n"/etc/epilog" = { content = "${BAD}" }`;
+  await apply(moved, '--now');
+  expect((await epilog()).trim()).toBe(GOOD);
+});
+
+test('a lock that was rolled back is new after the site has dropped it', async () => {
+  await apply(site(GOOD, LOCKED), '--now');
+  await rollBack('--now');
+  await apply(site(GOOD, LOCKED), '--now', 's', 4);
+  await apply(site(GOOD));
+  await apply(site(GOOD, LOCKED), '--now');
+  expect(await carol()).toContain('locked');
 });

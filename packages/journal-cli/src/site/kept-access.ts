@@ -41,3 +41,16 @@ export async function checkAccessRemoved(journal: JournalClient, sequence: numbe
       'A newer change or a narrower value allows it, or a node still waits for its jobs: see "pact-journal status"',
   );
 }
+
+/** Throws if any change of a site has an open removal of access. A repeated `apply` can have nothing left to commit for it. */
+export async function checkSiteAccessRemoved(journal: JournalClient, id: string): Promise<void> {
+  const overview = await journal.changes.rollouts.overview().catch(ifUnimplemented(undefined));
+  const open = overview?.changes.find(
+    ({ restores_access, site }) => restores_access && `site:${site ?? ''}` === id,
+  );
+  if (open?.restores_access === undefined) return;
+  throw new CliError(
+    'failed',
+    `change ${String(open.id)} of this site has not removed this access: ${accessWords(open.restores_access)}. See "pact-journal status"`,
+  );
+}

@@ -51,6 +51,8 @@ interface SitePlan {
   readonly turnedDown: readonly TurnedDown[] | undefined;
   readonly notes: readonly string[];
   readonly warnings: readonly string[];
+  /** Warns of the newer values that the plan, or this part of it, would overwrite. Throws if the site refuses that. */
+  readonly conflicts: (part?: Plan) => Promise<readonly string[]>;
   /** Warns of the nodes that will not get an item of the site. Pass `wanted` with complete items. */
   readonly overrides: (plan: Plan) => readonly string[];
   /** Returns all that the site declares. Pass `wanted` with complete items. */
@@ -142,9 +144,6 @@ export async function sitePlanOf(
     replaced = await ask(wanted);
   }
   const open = flags.queue === true ? [] : staged.map(({ sequence }) => sequence);
-  // Without an ID, the site's own entries look like those of other commands.
-  if (flags.overwrite !== true && site.id !== undefined)
-    warnings.push(...(await checkConflicts(replaced, site, checkout, open)));
   warnings.push(...checkSecrets(wanted, files, options.keptSecrets, flags));
 
   const base = isProtected && replaced.length > 0 ? Math.min(...replaced.map((each) => each.base)) : -1;
@@ -167,6 +166,16 @@ export async function sitePlanOf(
     turnedDown: replaced.every(({ turned_down }) => turned_down !== undefined)
       ? replaced.flatMap(({ turned_down = [] }) => turned_down)
       : undefined,
+    // Without an ID, the site's own entries look like those of other commands.
+    conflicts: async (part) =>
+      flags.overwrite === true || site.id === undefined
+        ? []
+        : checkConflicts(
+            part === undefined ? replaced : await replacedBy(journal, part),
+            site,
+            checkout,
+            open,
+          ),
     intent: base < 0 ? intent : { ...intent, base },
     notes: prune || isComplete ? [] : leftoverNotes(site, expected, wanted),
   };

@@ -7,6 +7,9 @@ import { CliError } from '../errors.ts';
 import type { ContentCache } from '../output/contents.ts';
 import type { DryRun } from './requests.ts';
 
+/** A corrected comment does not make a turned-down edit a new one. */
+const COMMENT = /^#(?!!|\d|include)/u;
+
 type Version =
   { readonly value: string | null; readonly spec?: DeltaItem['spec'] | undefined } | null | undefined;
 
@@ -37,7 +40,7 @@ function piecesOf(version: Version, { texts }: ContentCache): ReadonlySet<string
   if (!version) return new Set();
   const text = texts.get(version.value ?? '') ?? version.value ?? '';
   const lines = text.split('\n').map((line) => line.trim().replace(/,$/u, ''));
-  return new Set([...attributesOf(version), ...lines.filter(Boolean)]);
+  return new Set([...attributesOf(version), ...lines.filter((line) => line !== '' && !COMMENT.test(line))]);
 }
 
 /** Returns true if a version has all that an earlier change has done to an item. It can have further edits. */
@@ -187,9 +190,13 @@ export const repetitionWarnings = (
       : `this tries ${words}, again`,
   );
 
+export const hasRest = ({ rest }: Repetition): boolean =>
+  rest.parts.length + rest.groups.length + rest.moves.length + (rest.policies?.length ?? 0) > 0;
+
 /** Throws if `--now` leaves nothing to commit. */
-export function checkRest({ flags, rest, words }: Repetition): void {
-  if (rest.parts.length + rest.groups.length + rest.moves.length + (rest.policies?.length ?? 0) > 0) return;
+export function checkRest(repetition: Repetition): void {
+  if (hasRest(repetition)) return;
+  const { flags, words } = repetition;
   throw new CliError(
     'refused',
     `--now would only commit ${words.join('; and ')}: correct or revert it in the site, or pass ${flags}`,

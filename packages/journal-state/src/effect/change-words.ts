@@ -132,8 +132,9 @@ export function progressWords(change: ChangeSummary, time: TimeFormat, status?: 
     .join('; ');
 }
 
-function remedyOf({ restores_access, site }: TroubledChange): string {
-  if (restores_access !== undefined) return 'remove the access with "set" and --now';
+function remedyOf({ commit, restores_access, site }: TroubledChange): string {
+  if (restores_access !== undefined)
+    return `remove the access with "set" and --now${commit === undefined ? '' : ' in each scope that still has it'}`;
   return site === undefined ? 'make it again' : 'correct or revert it in the site, and apply the site again';
 }
 

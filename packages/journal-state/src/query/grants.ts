@@ -8,8 +8,9 @@ import { isAccount, type ItemFields } from '../moment/fields.ts';
 import { isRecord } from '../parse/fields.ts';
 import type { Tables } from '../tables/tables.ts';
 
-const SUDOERS = /^\/etc\/sudoers(?:\.d\/|$)/u;
-const KEY_FILE = /\/authorized_keys2?(?:\.d)?(?:\/|$)/u;
+/** The key of a named part of a file ends with `#` and that name. */
+const SUDOERS = /^\/etc\/sudoers(?:\.d\/|#|$)/u;
+const KEY_FILE = /\/authorized_keys2?(?:\.d)?(?:[/#]|$)/u;
 const PUBLIC_KEY = /(?:^|\s)(?:sk-)?(?:ssh|ecdsa)-\S+\s+([\w+/=]+)/u;
 const NO_SHELL = /\/(?:nologin|false)$/u;
 /** An account that the journal does not declare can come from the image or from LDAP. */
@@ -64,19 +65,42 @@ function grantsOfKey(line: string): readonly string[] {
   return [`key ${found[1] ?? ''}`, `line ${line.slice(0, found.index + found[0].length)}`];
 }
 
-/** Each user of a rule has the whole rule, and each of its words. An alias has only its members. */
+/** Each user of a rule has each of its hosts, target users and commands. An alias has only its members, and `Defaults` allow nothing. */
 function grantsOfRule(line: string): readonly string[] {
+  if (line.startsWith('Defaults')) return [];
   const compact = line.replace(/ #(?!\d).*/u, '').replaceAll(/ ?([,=:]) ?/gu, '$1');
   const [, alias, members = ''] = /^(\w+_Alias \w+)=(.*)/u.exec(compact) ?? [];
   if (alias !== undefined) return members.split(',').map((member) => `${alias} ${member}`);
-  const [users = '', ...others] = compact.split(' ');
-  const rule = others.join(' ');
-  const words = rule.split(/[ ,=:()]+/u);
-  // `ALL` stands for hosts and users too, so it counts only as a command.
-  const commands = words.filter(
-    (word) => word.startsWith('/') || (word === 'ALL' && /[ ,=:)]ALL(?:,|$)/u.test(rule)),
-  );
-  return users.split(',').flatMap((user) => [rule, ...commands].map((part) => `${user} ${part}`));
+  const [, users, hosts = '', rule = ''] = /^(\S+) ([^=\s]+)=(.*)/u.exec(compact) ?? [];
+  if (users === undefined) return [`line ${compact}`];
+  const targets = Array.from(rule.matchAll(/\(([^):]*)/gu), ([, names = '']) => names.split(',')).flat();
+  const commands = rule.replaceAll(/\([^)]*\) ?|\b[A-Z_]+:/gu, '').split(',');
+  const allowed = commands.filter((command) => !command.startsWith('!'));
+  const parts = [
+    ...hosts.split(',').map((host) => `on ${host}`),
+    ...(targets.length === 0 ? ['root'] : targets).map((target) => `as ${target}`),
+    ...allowed.map((command) => `runs ${command}`),
+    ...(allowed.length === commands.length ? ['has no exceptions'] : []),
+    ...(rule.includes('NOPASSWD:') ? ['needs no password'] : []),
+  ];
+  return users.split(',').flatMap((user) => parts.map((part) => `rule ${user} ${part}`));
+}
+
+/** In a rule of sudo, `ALL` includes each host, target user or command. */
+export const allows = (grants: Grants, id: string): boolean =>
+  grants.has(id) || grants.has(id.replace(/^(rule \S+ (?:on|as|runs)) .*/u, '$1 ALL'));
+
+/** Returns the other place that can declare the same membership: the group for a user's field, and the user for a group's field. */
+export function counterpartOf(
+  path: string,
+  id: string,
+): { readonly path: string; readonly id: string } | undefined {
+  const [, field, other = ''] = /^(group|member) (.*)/u.exec(id) ?? [];
+  const { key } = siteKey({ kind: 'files', key: path });
+  if (field === undefined || !isAccount('files', path)) return undefined;
+  return field === 'group'
+    ? { path: `/etc/pact/groups/${other}`, id: `member ${key}` }
+    : { path: `/etc/pact/users/${other}`, id: `group ${key}` };
 }
 
 function grantsOfUser(name: string, text: string | null): Grants {
@@ -110,7 +134,7 @@ export function grantsIn(path: string, text: string | null): Grants {
 
 /** Returns the grants that only `before` has. The loss of a login stands for all other losses of its account. */
 export function lostGrants(before: Grants, after: Grants): Grants {
-  const lost = [...before].filter(([id]) => !after.has(id));
+  const lost = [...before].filter(([id]) => !allows(after, id));
   const login = lost.find(([id]) => id === 'login') ?? lost.find(([id]) => id === UNDECLARED_LOGIN);
   return new Map(login === undefined ? lost : [login]);
 }

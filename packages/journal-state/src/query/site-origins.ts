@@ -16,7 +16,7 @@ import { DELTA_KINDS } from '../types.ts';
 import type { Change, ComputeNodeId, VClusterId } from '../types.ts';
 import type { Intent } from '../intent-types.ts';
 import { recentChangesOf, siteReferenceOf } from './changes/recent.ts';
-import { turnedDownIn, type TurnedDown } from './changes/turned-down.ts';
+import type { TurnedDown } from './changes/turned-down.ts';
 import { allScopes } from './declarations.ts';
 import { defaultPolicy } from '../parse/policy.ts';
 import { itemIn } from '../moment/item-merge.ts';
@@ -137,12 +137,7 @@ export class SiteOrigins {
         note(`policy ${name} (vcluster ${vcluster_id})`, setters, !changed.includes(name));
       }
     }
-    return {
-      base,
-      entries: [...found.values()],
-      old_secrets: yield* this.#oldSecretsIn(change),
-      turned_down: yield* turnedDownIn(tables, change),
-    };
+    return { base, entries: [...found.values()], old_secrets: yield* this.#oldSecretsIn(change) };
   }
 
   /** Lists the site's nodes and fields of policies. Of its values, it lists only the overridden ones, because declarations name their site. */

@@ -12,6 +12,7 @@ import { withLimits } from '../rpc/request-limits.ts';
 import { effectOfApproval } from '../submit/approval.ts';
 import { changeCommand } from '../submit/commands.ts';
 import type { Planner } from '../submit/planner.ts';
+import { checkSiteName, mayReadAll } from '../writes/site-names.ts';
 import { submitMethod } from '../submit/submit-method.ts';
 
 const methods = withLimits(journal.ChangeServiceDefinition, {
@@ -24,15 +25,18 @@ export function changeService(context: JournalMember, planner: Planner): Service
   const { rpc, writer, journal: state } = context;
   return {
     submitChange: submitMethod(context, planner),
-    commitChange: rpc.write(methods.commitChange, async (request, { requestId, author }) => {
+    commitChange: rpc.write(methods.commitChange, async (request, { requestId, author, caller }) => {
       const command = await changeCommand(request, author);
+      await checkSiteName(command, state, mayReadAll(context, caller));
       const { sequence = 0, pendingApproval = false, index, term } = await writer.submit(command, requestId);
       return { receipt: { index, term }, sequence, pendingApproval };
     }),
     previewChange: rpc.unary(methods.previewChange, async (request) => {
       if (request.onlyReplaced === true) {
-        const replaced = await runWithPauses(state().review.siteOrigins().replacedBy(changeIn(request)));
-        return { refusal: '', wantsApproval: false, replaced: toJson(replaced) };
+        const change = changeIn(request);
+        const replaced = await runWithPauses(state().review.siteOrigins().replacedBy(change));
+        const turned_down = await runWithPauses(state().review.changes.turnedDownIn(change));
+        return { refusal: '', wantsApproval: false, replaced: toJson({ ...replaced, turned_down }) };
       }
       const command = await changeCommand(request, undefined);
       await context.checkLevel(command);

@@ -34,7 +34,10 @@ export function changeView(
     *summaryOf(shown) {
       if (!(ofChange === undefined ? onlyChanges : shown.sequence === id)) return undefined;
       const summary = yield* changes.summaryOf(shown);
-      const kept_access = yield* changes.keptAccess(shown, nowMs);
+      const own = yield* changes.keptAccess(shown, nowMs);
+      // `--wait` asks for one change, and must fail again if its command is only repeated.
+      const repeated = ofChange === undefined ? [] : yield* changes.repeatedAccess(shown, nowMs);
+      const kept_access = [...new Set([...own, ...repeated])];
       return kept_access.length === 0 ? summary : { ...summary, kept_access };
     },
   };

@@ -18,7 +18,7 @@ import { validationError } from '../rpc/grpc-status.ts';
 import { runWithPauses } from '../rpc/pages.ts';
 import { withLimits } from '../rpc/request-limits.ts';
 import type { CallContext, ServiceMethods } from '../rpc/rpc.ts';
-import { checkSiteName } from '../writes/site-names.ts';
+import { checkSiteName, mayReadAll } from '../writes/site-names.ts';
 import type { WriteReceipt } from '../writes/writer.ts';
 import { submittedCommand, UNNAMED, type ChangingCommand } from './commands.ts';
 import { checkItems } from './items.ts';
@@ -76,8 +76,8 @@ async function submit(
   const earlier = repeated();
   if (earlier !== undefined) return earlier;
 
-  // The writer checks this too, but a plan must not promise a commit.
-  if (dryRun) await checkSiteName(asked, member.journal);
+  // The writer checks this too, but it knows only one of the caller's roles, and gets no plans.
+  await checkSiteName(asked, member.journal, mayReadAll(member, call.caller));
   const subject = await validated(member, asked, request);
   const warnings = request.force ? [] : await checkItems(member.journal(), asked, subject);
   const delivery = await planner.plan(

@@ -1,7 +1,9 @@
 /** A site belongs to the role that has created it. Another role's change under its name would rewrite what `status` compares. */
 import { status } from '@grpc/grpc-js';
+import type { Caller } from '@pact-journal/journal-auth/internal/access';
 import type { JournalCommand, JournalState } from '@pact-journal/journal-state';
 import { RpcError } from '@pact-journal/rpc-server';
+import type { JournalMember } from '../member/member.ts';
 import { runWithPauses } from '../rpc/pages.ts';
 
 type SiteEntry = Parameters<JournalState['review']['changes']['usesForeignSite']>[0];
@@ -13,8 +15,26 @@ function entryOf(command: JournalCommand): SiteEntry | undefined {
   return { author, change, policy_ref, scope: 'Global' };
 }
 
-async function refuseForeign(entry: SiteEntry, name: string, state: JournalState): Promise<void> {
-  if (!(await runWithPauses(state.review.changes.usesForeignSite(entry)))) return;
+type VClusterTest = (vclusters: readonly string[]) => boolean;
+
+/** A site can span the virtual clusters of several roles. It does not belong to a user who has only some of them. */
+export const mayReadAll =
+  ({ access }: Pick<JournalMember, 'access'>, caller: Caller): VClusterTest =>
+  (vclusters) =>
+    access.canRead(
+      caller,
+      vclusters.map((id) => ({ kind: 'vcluster', id })),
+    );
+
+async function refuseForeign(
+  entry: SiteEntry,
+  name: string,
+  state: JournalState,
+  hasRoles: VClusterTest,
+): Promise<void> {
+  const { changes } = state.review;
+  if (!(await runWithPauses(changes.usesForeignSite(entry))) && hasRoles(changes.vclustersOfSite(entry)))
+    return;
   // The message does not name the owner, whose scopes the caller may be unable to read.
   throw new RpcError(
     status.PERMISSION_DENIED,
@@ -26,8 +46,9 @@ async function refuseForeign(entry: SiteEntry, name: string, state: JournalState
 export function checkSiteName(
   command: JournalCommand,
   journal: () => JournalState,
+  hasRoles: VClusterTest = () => true,
 ): Promise<void> | undefined {
   const entry = entryOf(command);
   if (entry?.policy_ref?.startsWith('site:') !== true) return undefined;
-  return refuseForeign(entry, entry.policy_ref.slice('site:'.length), journal());
+  return refuseForeign(entry, entry.policy_ref.slice('site:'.length), journal(), hasRoles);
 }

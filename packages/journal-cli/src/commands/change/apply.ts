@@ -40,11 +40,13 @@ import {
   checkNoAccessLeftOut,
   checkRest,
   checkRolledOut,
+  hasRest,
   repetitionIn,
   repetitionWarnings,
   UNCHECKED_REPETITION,
 } from '../../site/turned-down.ts';
 import { parseCount } from '../../input/parse.ts';
+import { checkSiteAccessRemoved } from '../../site/kept-access.ts';
 import { confirmSite } from '../../site/confirm-site.ts';
 
 interface ApplyFlags extends CreateFlags, PlanFlags, SiteFlags, WayFlags {
@@ -140,6 +142,8 @@ export async function apply(
     context.out.contents,
   );
   const leftOut = flags.now === true ? repetition : undefined;
+  // If nothing is left, a stale checkout is the better explanation.
+  const conflicts = await remarks.conflicts(leftOut && hasRest(leftOut) ? leftOut.rest : undefined);
   if (leftOut !== undefined) checkRest(leftOut);
   const { policies: restOfPolicies = changed, ...wanted } = leftOut?.rest ?? asked;
   const rehearsal = leftOut === undefined ? whole : await rehearseOn(journal, present, wanted, files);
@@ -171,6 +175,7 @@ export async function apply(
       : 'nothing to commit, but other values override the site on some nodes';
   const warnings = [
     ...remarks.warnings,
+    ...conflicts,
     ...repetitionWarnings(repetition, leftOut !== undefined),
     ...(turnedDown === undefined && flags.now === true ? [UNCHECKED_REPETITION] : []),
     ...(flags.dryRun === true && policies.length > 0 ? await policyRightWarnings(journal) : []),
@@ -255,7 +260,10 @@ export async function apply(
         throw new CliError('changes', `${counted(missing.length, 'contents')} would be stored`);
     },
   });
-  if (leftOut !== undefined && flags.dryRun !== true) checkNoAccessLeftOut(leftOut);
+  if (flags.dryRun === true) return;
+  if (leftOut !== undefined) checkNoAccessLeftOut(leftOut);
+  if ((flags.wait ?? flags.waitTimeout) !== undefined && site.id !== undefined)
+    await checkSiteAccessRemoved(journal, site.id);
 }
 
 function withLossesOf({ acceptedLosses = [] }: Site, flags: ApplyFlags): ApplyFlags {

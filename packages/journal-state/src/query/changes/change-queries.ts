@@ -13,6 +13,8 @@ import { SiteWants } from './site-wants.ts';
 import type { ComparedSites } from './unmet.ts';
 import { overviewOf, type OverviewFacts } from './overview.ts';
 import { OpenRemovals, removalWords } from './open-removals.ts';
+import { EMPTY_DELTA } from '../../parse/delta.ts';
+import { turnedDownIn, type TurnedDown } from './turned-down.ts';
 import { Precautions } from './precautions.ts';
 import { canRemoveAccess } from './removals.ts';
 import { recentChangesOf, type RecentChanges } from './recent.ts';
@@ -91,6 +93,26 @@ export class ChangeQueries {
     return removalWords(yield* this.#removals.of(first, nowMs), first, part);
   }
 
+  /** Like `keptAccess`, for the earlier changes whose removal this one repeats. */
+  *repeatedAccess(part: ConfigEntry, nowMs: number): Steps<readonly string[]> {
+    const { commit } = yield* courseOf(this.#tables, this.#tables.entries.get(part.sequence));
+    if (commit === undefined) return [];
+    const entry = this.#tables.entries.get(commit);
+    return removalWords(yield* this.#removals.repeatedBy(entry, nowMs), entry, part);
+  }
+
+  /** See `turnedDownIn`. */
+  *turnedDownIn(change: Change): Steps<readonly TurnedDown[]> {
+    yield* this.#recent.update();
+    yield* this.#wants.update();
+    return yield* turnedDownIn(this.#tables, change, [...this.#wants.sites.values()]);
+  }
+
+  /** Returns the virtual clusters of an operator's site. Each of its changes needs the roles for all of them. */
+  vclustersOfSite(entry: Pick<ConfigEntry, 'policy_ref'>): readonly string[] {
+    return [...(this.#recent.sites.get(siteIn(entry) ?? '')?.owner.vclusters ?? [])];
+  }
+
   /** See `hasFailed`. */
   hasFailed(sequence: number): boolean {
     return hasFailed(this.#tables, sequence);
@@ -146,6 +168,11 @@ export class ChangeQueries {
     const first = this.#tables.entries.get(id);
     const site = siteIn(first) ?? '';
     if (!this.#recent.canRecord(first, role, whole)) return undefined;
+    const values = this.vclustersOfSite(first).map((VCluster) => ({
+      scope: { VCluster },
+      state_delta: EMPTY_DELTA,
+    }));
+    if (values.length > 1) authorize({ groups: [], moves: [], values });
     if (!(yield* this.#wants.needsRecord(site, role, whole))) return undefined;
     if (wanted !== '' && !utf8Exceeds(wanted, WANTED_SIZE_BYTES_MAX)) return wanted;
     return this.#wants.sites.get(site)?.recorded === undefined ? undefined : '';

@@ -4,8 +4,8 @@
  * The rule compares what a change has asked for with what the journal declares. So it does not matter whether a revert, an abort, a denial,
  * an expiry, a newer change or a restore has kept the removal from taking effect.
  */
-import { itemIn, startingValue } from '../../moment/item-merge.ts';
-import type { Moment } from '../../moment/moment.ts';
+import { itemIn } from '../../moment/item-merge.ts';
+import { Moment } from '../../moment/moment.ts';
 import { presentMoment, stagingOf } from '../../moment/staged.ts';
 import { footprintOf } from '../../policy/reach.ts';
 import { EMPTY_DELTA } from '../../parse/delta.ts';
@@ -15,7 +15,7 @@ import type { Tables } from '../../tables/tables.ts';
 import { timestampToMs } from '../../timestamp.ts';
 import type { ConfigEntry } from '../../types.ts';
 import type { RecentChanges } from './recent.ts';
-import { canRemoveAccess, RemovalReader, type Removal } from './removals.ts';
+import { canRemoveAccess, RemovalReader, versionIn, type Removal } from './removals.ts';
 import { removalsInNote } from './restore-notes.ts';
 import { askedIn, courseOf, type ChangeCourse } from './summary.ts';
 
@@ -52,6 +52,18 @@ export class OpenRemovals {
       nowMs,
       new RemovalReader(this.#tables),
     );
+  }
+
+  /** Returns the open removals of earlier changes that a commit only repeats. It changes nothing about them, so it has none of its own. */
+  *repeatedBy(commit: ConfigEntry, nowMs: number): Steps<readonly Removal[]> {
+    if (!canRemoveAccess(commit)) return [];
+    yield* this.#recent.update();
+    const reader = new RemovalReader(this.#tables);
+    const after = new Moment(this.#tables, commit.sequence);
+    const asked = askedIn(commit);
+    return [...(yield* this.unattended(nowMs))]
+      .flatMap(([id, removals]) => (id < commit.sequence ? removals : []))
+      .filter((removal) => itemIn(asked, removal.place) !== undefined && !keepsIn(reader, after, removal));
   }
 
   /** Returns the open removals that need a person, by change. One that was only handed over to a newer rollout needs none yet. */
@@ -143,4 +155,4 @@ export class OpenRemovals {
 }
 
 const keepsIn = (reader: RemovalReader, moment: Moment, removal: Removal): boolean =>
-  reader.keeps(removal, startingValue(moment, removal.place)?.value ?? null);
+  reader.keeps(removal, versionIn(moment, removal.place));

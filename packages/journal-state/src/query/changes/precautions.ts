@@ -2,6 +2,7 @@
  * Finds the earlier rollouts of a change's items that had `--drain`, `--reboot` or `--together`. Only their command line had these options,
  * so the author of a correction cannot see them in the site.
  */
+import { VARIABLES_FOLDER } from '../../config/template.ts';
 import { UPDATES_PATH } from '../../items/updates.ts';
 import { cellAt, type ScopedKey } from '../../moment/fields.ts';
 import { itemIn } from '../../moment/item-merge.ts';
@@ -14,8 +15,8 @@ import type { Steps } from '../../steps.ts';
 import type { RolloutRecord } from '../../tables/rollouts.ts';
 import type { Tables } from '../../tables/tables.ts';
 import { timestampToMs } from '../../timestamp.ts';
-import type { Change, ComputeNodeId } from '../../types.ts';
-import { grantsAccess } from '../grants.ts';
+import type { Change, ComputeNodeId, DeltaItem } from '../../types.ts';
+import { grantsAccess, textOf } from '../grants.ts';
 
 const DAY_MS = 86_400_000;
 /** How long after its end a rollout still counts. A failed one is usually corrected, but a finished one only if a mistake shows soon. */
@@ -41,13 +42,29 @@ export interface PrecautionQuestion {
 const isCareful = ({ reboot, rolling }: RolloutPlan): boolean =>
   (reboot ?? rolling?.drain ?? rolling?.together) !== undefined;
 
-/** Returns the part of a change whose keys, groups and nodes the other one names too. */
-function sharedPart(change: Change, other: Change): Change {
+const isTemplate = ({ spec }: DeltaItem): boolean => spec !== undefined && 'template' in spec;
+
+/** Returns true if the first file is a variable that the second one can read. */
+function feeds(tables: Tables, variable: DeltaItem, template: DeltaItem): boolean {
+  if (!variable.key.startsWith(VARIABLES_FOLDER) || !isTemplate(template)) return false;
+  return textOf(tables, template.value)?.includes(variable.key.slice(VARIABLES_FOLDER.length)) ?? true;
+}
+
+/** Returns the part of a change whose keys, groups and nodes the other one names too. A template and its variables count as one item. */
+function sharedPart(tables: Tables, change: Change, other: Change): Change {
+  const isRelevant = (item: DeltaItem): boolean => item.key.startsWith(VARIABLES_FOLDER) || isTemplate(item);
+  const inputs = other.values.flatMap(({ state_delta }) => state_delta.files.filter(isRelevant));
+  const isRelated = (item: DeltaItem): boolean =>
+    isRelevant(item) && inputs.some((each) => feeds(tables, item, each) || feeds(tables, each, item));
   const moved = new Set(other.moves.flatMap(({ nodes }) => nodes));
   const parts = Array.from(partsOf(change), ({ scope, delta }) => ({
     scope,
     delta: mapKinds((kind) =>
-      delta[kind].filter(({ key }) => keysOf(other).has(`${kind} ${canonicalKey(kind, key)}`)),
+      delta[kind].filter(
+        (item) =>
+          keysOf(other).has(`${kind} ${canonicalKey(kind, item.key)}`) ||
+          (kind === 'files' && isRelated(item)),
+      ),
     ),
   }));
   return {
@@ -78,10 +95,14 @@ export class Precautions {
       const isOpen = end === undefined || (late?.waiting?.size ?? 0) > 0;
       const ageMs = nowMs - (timestampToMs(entries.get(late?.last ?? settled ?? id).timestamp) ?? 0);
       if (!isOpen && ageMs > (entries.typeOf(end) === 'Commit' ? FINISHED_MS : FAILED_MS)) continue;
-      const own = sharedPart(rollouts.active.get(id)?.change ?? entries.get(id).change ?? change, change);
+      const own = sharedPart(
+        this.#tables,
+        rollouts.active.get(id)?.change ?? entries.get(id).change ?? change,
+        change,
+      );
       const earlier = this.#stillCounting(record, own, removesAccess);
       const reached = new Set(nodesSeeing(this.#tables, earlier));
-      const nodes = nodesSeeing(this.#tables, sharedPart(change, earlier)).filter((node) =>
+      const nodes = nodesSeeing(this.#tables, sharedPart(this.#tables, change, earlier)).filter((node) =>
         reached.has(node),
       );
       if (nodes.length > 0) found.push({ rollout: id, plan, isOpen, nodes: nodes.toSorted() });

@@ -3,6 +3,7 @@
  *
  * A note is a `ServiceLifecycle` by `system:restore`, which all feature levels accept. Its `policy_ref` is a JSON array with one row per
  * removal: the scope, the path, and the hash of the grant's ID. For a secret file, the row has the hashes of the two contents instead.
+ * A grant of the image's own file is short, and stands there itself.
  */
 import { encodeUtf8, formatHash } from '../../canonical.ts';
 import { accessWords } from '../../effect/words.ts';
@@ -15,7 +16,7 @@ import type { Tables } from '../../tables/tables.ts';
 import type { ConfigEntry, EntryScope, NewConfigEntry } from '../../types.ts';
 import { grantsAccess, secretWords } from '../grants.ts';
 import { changeIdOf } from './identity.ts';
-import { canRemoveAccess, RemovalReader, type Removal } from './removals.ts';
+import { canRemoveAccess, imageWords, isOfImage, RemovalReader, type Removal } from './removals.ts';
 import { allScopes } from '../declarations.ts';
 
 /** A `policy_ref` can have 64 KiB. */
@@ -78,7 +79,11 @@ export function restoreNotes(earlier: Tables, later: Tables): readonly RestoreNo
   const batches = new Map<string, { readonly scope: LayerScope; rows: string[]; words: Set<string> }[]>();
   for (const { grant, place, words } of lostRemovals(earlier, later)) {
     const { key, scope } = place;
-    const row = JSON.stringify([scope, key, typeof grant === 'string' ? hashOf(earlier, grant) : grant]);
+    const row = JSON.stringify([
+      scope,
+      key,
+      typeof grant === 'string' && !isOfImage(grant) ? hashOf(earlier, grant) : grant,
+    ]);
     if (seen.has(row)) continue;
     seen.add(row);
     const ofScope = batches.get(scopeKey(scope)) ?? [];
@@ -132,6 +137,7 @@ export function removalsInNote(tables: Tables, reader: RemovalReader, note: Conf
     const place = { scope, kind: 'files', key } as const;
     const common = { place, since: note.sequence, exempt: null, isTemporary: false };
     if (typeof stored !== 'string') return [{ ...common, grant: stored, words: secretWords(key) }];
+    if (isOfImage(stored)) return [{ ...common, grant: stored, words: imageWords(key) }];
     return reader
       .contentsAt(place, note.sequence)
       .flatMap((hash) => [...(reader.grantsOf(key, hash) ?? [])])

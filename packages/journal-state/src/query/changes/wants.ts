@@ -23,7 +23,7 @@ export interface WantDifference {
   readonly scopes: readonly LayerScope[];
 }
 
-const itemName = ({ key, kind, scope }: ScopedKey): string => `${kind}\0${scopeKey(scope)}\0${key}`;
+export const itemName = ({ key, kind, scope }: ScopedKey): string => `${kind}\0${scopeKey(scope)}\0${key}`;
 
 /** Lists the wants with their names. Two wants with the same name concern the same thing. */
 export function* wantsIn(change: Change): Generator<readonly [string, Want]> {

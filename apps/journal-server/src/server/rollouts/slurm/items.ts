@@ -32,7 +32,7 @@ interface JobItem {
 const JOB_WORDS = /slurm|munge|prolog|epilog|nftables|\bnft\b|ip6?tables|firewalld|\bufw\b/u;
 
 /** The contents of a change that is only planned, by their hashes. The journal does not have them yet. */
-export type PlannedContents = ReadonlyMap<string, { readonly content: Uint8Array }>;
+export type PlannedContents = ReadonlyMap<string, { readonly content?: Uint8Array | undefined }>;
 
 function updatedPackages(
   contentOf: (hash: string) => Uint8Array | undefined,
