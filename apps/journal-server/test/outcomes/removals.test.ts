@@ -15,10 +15,6 @@ import {
   pact,
   startJournal,
 } from '../intent/requests.ts';
-import {
-  checkAccessRemoved,
-  checkSiteAccessRemoved,
-} from '../../../../packages/journal-cli/src/site/kept-access.ts';
 import { answer, apply, finish } from './site.ts';
 
 const KEYS = '/etc/ssh/authorized_keys/root';
@@ -288,18 +284,20 @@ test('a membership ends only if neither the user nor the group declares it', asy
   expect(await notRemoved()).toEqual([]);
 });
 
-test('a repeated lock has the open removal of the first one', async () => {
+test('a repeated lock fails its wait like the first one', async () => {
   await pact('set users guest --shell /bin/sh --node n1 --now');
   await pact(`${LOCK} --now`);
-  await pact(`${LOCK} --comment again --now`);
-  await expect(checkAccessRemoved(client, Number(newest()))).rejects.toThrow('the login of guest');
+  await pact(`${LOCK} --comment again`);
+  expect(await pact(`rollout status ${await finish('complete')} --wait`, 1)).toContain('the login of guest');
 });
 
-test('a site fails its wait while one of its changes has an open removal', async () => {
-  await pact('set users guest --shell /bin/sh --node n1 --now');
-  await apply('[vclusters.a]\nusers.guest = { uid = 2001, locked = true }', '--now');
-  await expect(checkSiteAccessRemoved(client, 'site:s')).rejects.toThrow('the login of guest');
-  await checkSiteAccessRemoved(client, 'site:other');
+test('a site fails its wait while one of its earlier changes has an open removal', async () => {
+  await apply('[vclusters.a]\nusers.guest = { uid = 2001, locked = true }');
+  await pact('rollout abort');
+  const waiting = apply('[vclusters.a]\nkernel.vm.t = 1', '--wait', 's', 1);
+  await expect.poll(open).toHaveLength(1);
+  await finish('complete');
+  expect(await waiting).toContain('of this site has not removed this access: the login of guest');
 });
 
 describe('a restore', () => {
