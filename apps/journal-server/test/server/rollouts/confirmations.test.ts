@@ -337,6 +337,7 @@ it('offers to revert only the files that can break jobs, to an earlier value, wi
   const first = {
     '/etc/slurm/epilog.sh': 'true',
     '/etc/slurm/partitions.conf': 'PartitionName=a AllowGroups=staff,guests',
+    '/etc/slurm/nested.conf': '',
     '/etc/pam.d/sshd': 'account sufficient pam_slurm_adopt.so',
     '/etc/sudoers.d/slurm': 'carol ALL=(slurm) ALL',
     '/etc/motd': 'old',
@@ -345,6 +346,8 @@ it('offers to revert only the files that can break jobs, to an earlier value, wi
     ...first,
     '/etc/slurm/epilog.sh': 'false',
     '/etc/slurm/partitions.conf': 'PartitionName=a AllowGroups=staff',
+    '/etc/slurm/nested.conf': 'Include staff-only.conf',
+    '/etc/slurm/staff-only.conf': 'PartitionName=DEFAULT AllowGroups=staff',
     '/etc/slurm/prolog.sh': 'new',
     '/etc/pam.d/sshd': 'account required pam_slurm_adopt.so',
     '/etc/sudoers.d/slurm': '# empty',

@@ -10,9 +10,9 @@ import { JobItems } from './items.ts';
 /** Accounts, updates, logins, keys and firewalls. */
 const ACCESS_PATH =
   /^\/etc\/pact\/|pam|ssh|sudo|security|polkit|munge|key|jwks|slurmdbd|job_submit|nft|tables|firewall|ufw/u;
-/** The settings of Slurm that decide who can run or see jobs. */
+/** The settings of Slurm that decide who can run or see jobs. An included file can have any of them. */
 const ACCESS_SETTING =
-  /\b(?:(?:Allow|Deny|Auth)\w*|RootOnly|DisableRootJobs|PrivateData|UsePAM|JobSubmitPlugins|AccountingStorageEnforce)\s*=/iu;
+  /^\s*Include\s|\b(?:(?:Allow|Deny|Auth)\w*|RootOnly|DisableRootJobs|PrivateData|UsePAM|JobSubmitPlugins|AccountingStorageEnforce)\s*=/iu;
 /** These characters need no quotes in a shell. */
 const PLAIN_WORD = /^[\w/][\w/.+@:-]*$/u;
 /** A revert of only some files could be worse than none. */
