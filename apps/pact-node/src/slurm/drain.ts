@@ -2,7 +2,14 @@
 import { attempt, SlurmError, type SlurmClient } from './client.ts';
 import { PATIENCE_SECONDS } from './health.ts';
 import { listJobs, type SlurmJob } from './jobs.ts';
-import { isComputeNode, isRunning, ownNodes, stepProcesses, type OwnNode } from './machine.ts';
+import {
+  closedByPeople,
+  isComputeNode,
+  isRunning,
+  ownNodes,
+  stepProcesses,
+  type OwnNode,
+} from './machine.ts';
 import {
   describeNodes,
   DRAIN_REASON,
@@ -143,7 +150,12 @@ export async function repairAfterUndo(slurm: SlurmClient, isIncomplete: boolean)
   const { host } = slurm;
   const [{ inService = [] }, deadline] = [readNotes(host), host.clock.uptime() + CONTACT_SECONDS];
   await slurm.retry(PATIENCE_SECONDS, async () => {
-    const drained = (await listNodes(slurm, inService)).filter(isMisconfigured);
+    const suspects = (await listNodes(slurm, inService)).filter(isMisconfigured);
+    const kept = await closedByPeople(
+      slurm,
+      suspects.map(({ name }) => name),
+    );
+    const drained = suspects.filter(({ name }) => !kept.has(name));
     if (drained.length === 0) return;
     await attempt(
       resumeNodes(

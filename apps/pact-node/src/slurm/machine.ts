@@ -1,5 +1,5 @@
 /** Which parts of Slurm run on this machine, and under which names. */
-import { failureOf } from '../system/programs.ts';
+import { failureOf, inBatches } from '../system/programs.ts';
 import { linesOf, SlurmError, succeeds, type SlurmClient } from './client.ts';
 import { isClosed, isTransientReason } from './nodes.ts';
 
@@ -75,6 +75,18 @@ async function showNodes(slurm: SlurmClient, ...name: readonly string[]): Promis
       nodeIn(line, found, slurmUser),
     ),
   );
+}
+
+/** Returns the nodes that a person has taken out of service, among those whose reason looks like one of Slurm. */
+export async function closedByPeople(
+  slurm: SlurmClient,
+  names: readonly string[],
+): Promise<ReadonlySet<string>> {
+  const closed = new Set<string>();
+  for (const batch of inBatches(names))
+    for (const { flags, isImitation, name } of await showNodes(slurm, batch.join()))
+      if (isImitation || flags.includes('FAIL')) closed.add(name);
+  return closed;
 }
 
 /** Returns Slurm's nodes on this machine. Throws if Slurm does not respond, or has no node for a running slurmd. */

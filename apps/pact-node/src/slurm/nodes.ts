@@ -27,9 +27,13 @@ const ABSENCE =
   /^(?:Not responding|Node unexpectedly rebooted|reboot (?:requested|issued|timed out)|Reboot ASAP|ResumeTimeout reached)$/u;
 
 const FORMAT = '--Format=NodeList: ,StateLong: ,Partition: ,NodeAddr: ,Port: ,Reason: ';
-const CONFIG_REASON =
-  /^(?:Low |gres\/|(?:Prolog|Epilog) error|(?:Core|Mem)Spec|SlurmdSpoolDir|batch job complete failure)/u;
-const FAULT_REASON = /^(?:none$|NHC|Node unexpectedly|batch job|Kill task|Duplicate jobid|Not responding)/u;
+/** The controller has rejected the node's registration. */
+const REJECTION = /^(?:Low (?:RealMemory|TmpDisk|CPUs|socket\*)|gres\/|(?:Core|Mem)Spec)/u;
+const CONFIG_REASON = new RegExp(
+  `${REJECTION.source}|^(?:(?:Prolog|Epilog) error|SlurmdSpoolDir|batch job complete failure)`,
+  'u',
+);
+const FAULT_REASON = /^(?:none$|NHC|Node unexpectedly|batch job |Kill task|Duplicate jobid|Not responding)/u;
 
 /** NHC writes an existing reason back with other spaces. */
 const partsOf = (reason: string): readonly string[] => reason.trim().split(/\s+:\s+/u);
@@ -48,7 +52,7 @@ export const isAutomaticReason = (reason: string): boolean =>
 
 /** Returns true if the reason ends with an absence or a rejected registration. Slurm checks both again after a resume. */
 export const isTransientReason = (reason: string): boolean =>
-  /^(?:Low |gres\/|(?:Core|Mem)Spec)/u.test(reason) || partsOf(reason).every((part) => ABSENCE.test(part));
+  REJECTION.test(reason) || partsOf(reason).every((part) => ABSENCE.test(part));
 
 /** Takes a state of sinfo, or one flag of scontrol. */
 export const isClosed = (state: string): boolean =>
@@ -89,8 +93,12 @@ export async function listNodes(
 export const isInvalid = ({ state }: NodeStatus): boolean => state.startsWith('inval');
 export const isSilent = ({ state }: NodeStatus): boolean => state.endsWith('*');
 
-export const isDrainedForRollout = ({ reason, state }: NodeStatus): boolean =>
-  isRolloutReason(reason) && !state.startsWith('fail');
+/** A resumed node can keep its reason, to which Slurm appends when it loses the node. With a drain, the state would be `drained`. */
+const isLostAfterRollout = ({ reason, state }: NodeStatus): boolean =>
+  isRolloutReason(reason) && state.startsWith('down');
+
+export const isDrainedForRollout = (node: NodeStatus): boolean =>
+  isRolloutReason(node.reason) && !node.state.startsWith('fail') && !isLostAfterRollout(node);
 
 /** A drain for a rollout does not count. */
 export const isOutOfService = (node: NodeStatus): boolean =>
@@ -102,7 +110,8 @@ export const isMisconfigured = (node: NodeStatus): boolean =>
 
 /** Returns true if Slurm itself or NHC has taken the node out of service. An administrator's drain has another reason. */
 export const isRejected = (node: NodeStatus): boolean =>
-  isOutOfService(node) && (isMisconfigured(node) || isSilent(node) || FAULT_REASON.test(node.reason));
+  isOutOfService(node) &&
+  (isMisconfigured(node) || isSilent(node) || isLostAfterRollout(node) || FAULT_REASON.test(node.reason));
 
 /** Describes the first few. */
 export const describeNodes = (nodes: readonly SlurmNode[]): string =>

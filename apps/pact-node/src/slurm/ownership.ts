@@ -41,7 +41,9 @@ export function holderOf(node: OwnNode, drained: readonly string[] | undefined):
   const wasDrained = drained?.includes(name) ?? isReasonSinceBoot;
   // Neither Slurm nor NHC sets this state.
   if (flags.includes('FAIL')) return wasDrained ? 'successor' : 'other';
-  if (isRolloutReason(reason)) return 'rollout';
+  // Without a drain, this reason can be left over from an earlier rollout.
+  if (isRolloutReason(reason))
+    return flags.includes('DRAIN') || drained?.includes(name) !== false ? 'rollout' : 'other';
   if (!wasDrained) return 'other';
   // NHC renews its own reason with each run, so the time proves nothing.
   const isUncertain = drained === undefined && reason.startsWith('NHC');

@@ -76,6 +76,8 @@ describe.each(VERSIONS)('with Slurm %s', (version) => {
     ['IDLE+DRAIN', 'pact-rollout : keep for ticket 7 [root@1]'],
     ['DOWN', 'pact-rollout : reboot issued : reboot complete [slurm@1]'],
     ['IDLE+DRAIN', 'gres/gpu 3 is too hot [ada@example.org@1]'],
+    ['IDLE+DRAIN', 'Low fan speed [slurm@1]'],
+    ['IDLE+DRAIN', 'batch jobs are slow here [root@1]'],
   ])("a person's %s, %s stays", (state, reason) => {
     it('if it comes before the drain', async () => {
       const node = new ReplayedNode(version);
@@ -112,6 +114,23 @@ describe.each(VERSIONS)('with Slurm %s', (version) => {
   );
 
   it.each([
+    ['DRAIN', 'Low RealMemory', 'slurm', 1],
+    ['DRAIN', 'Low fan speed', 'slurm', 0],
+    ['DRAIN', 'gres/gpu 3 is too hot', 'root', 0],
+    ['FAIL', 'Epilog error', 'root', 0],
+  ])('after %s with %j from %s, an undo makes %i updates', async (flag, reason, author, count) => {
+    const node = await drainedNode();
+    enter(node, `IDLE+${flag}`, `${reason} [${author}@1]`);
+    const { respond } = node;
+    node.respond = (line) =>
+      line.startsWith('sinfo') && node.scene === 'drained'
+        ? [0, `n1 ${flag === 'FAIL' ? 'fail' : 'drained'} short* n1 6818 ${reason}`]
+        : respond(line);
+    expect(await node.hook('undone')).toBe('0');
+    expect(node.updates).toHaveLength(count);
+  });
+
+  it.each([
     ['', 'NodeName=n1 State=RESUME'],
     ['reboot', 'NodeName=n1 State=DRAIN Reason=pact-rollout'],
   ])('an undo ends the drain for a failed test job, unless %j remains', async (PACT_UNDO_REMAINS, update) => {
@@ -129,4 +148,15 @@ it('an observer does not take a slow reboot for an outage', async () => {
   ];
   const slow = { isAutomatic: false, isForRollout: true };
   expect((await (await slurmHooksOf(node.host))?.outages())?.outages).toMatchObject([slow, slow]);
+});
+
+it('a node that is lost after its rollout is out of service, although Slurm has kept the old reason', async () => {
+  const reason = 'pact-rollout : Not responding';
+  const node = new ReplayedNode('24.11');
+  enter(node, 'DOWN', `${reason} [slurm@${AFTER_BOOT}]`);
+  expect(await askJobs(node.host)).toEqual({ state: 'idle', output: 'slurm:service is not checked' });
+  node.respond = () => [0, `n1 down 1 ${reason}`];
+  expect((await (await slurmHooksOf(node.host))?.outages())?.outages).toEqual([
+    { name: 'n1', state: 'down', since: 1, reason, isAutomatic: true },
+  ]);
 });
