@@ -1,5 +1,6 @@
 /** A member never starts a second history unasked, and never writes to the backup of another one. */
 import {
+  cpSync,
   mkdirSync,
   mkdtempSync,
   readdirSync,
@@ -11,7 +12,9 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { credentials } from '@grpc/grpc-js';
 import { openStore, Repository } from '@pact-journal/journal-backup/internal/backup';
+import { journal } from '@pact-journal/journal-proto';
 import { pino } from 'pino';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { freePlaces, groupFlags, type Flags, type NodePlace } from '../../../../tests/launcher/flags.ts';
@@ -195,6 +198,37 @@ describe('the backup of another history', () => {
       expect(room.contents()).toEqual(before);
     },
   );
+
+  test('gets no restore point from a former member that has no quorum', async () => {
+    const [room, one, two, restored] = await Room.open();
+    const members = groupFlags([one, two]);
+    await Promise.all([one, two].map((place) => room.start(place, members)));
+    await commit(one, 'shared');
+    await exported(one);
+    await room.stop();
+    const lagging = join(room.directory, 'lagging');
+    cpSync(room.store, lagging, { recursive: true });
+    await Promise.all([one, two].map((place) => room.start(place, members)));
+    await commit(two, 'lost');
+    await room.stop();
+    rmSync(room.store, { recursive: true });
+    renameSync(lagging, room.store);
+    expect(await restore(room.store, restored)).toMatchObject({ code: 0 });
+    await room.start(restored);
+    for (let count = 0; count < 8; count += 1) {
+      await commit(restored, `new${String(count)}`);
+      await exported(restored);
+    }
+    await room.stop();
+    const before = room.contents();
+    await room.start(two, members);
+    // The command line would repeat this call for a minute.
+    const client = new journal.BackupServiceClient(two.grpc, credentials.createInsecure());
+    onTestFinished(() => client.close());
+    const error = await new Promise((resolve) => client.createBackup({}, resolve));
+    expect(String(error)).toContain('no quorum confirms');
+    expect(room.contents()).toEqual(before);
+  });
 
   test('is continued by its own journal, although a second one has announced later terms', async () => {
     const [room, one] = await Room.open();

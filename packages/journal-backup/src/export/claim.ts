@@ -10,7 +10,7 @@ import type { ExportCursor, JournalState } from '@pact-journal/journal-state';
 import { BackupError } from '../errors.ts';
 import { IDENTITY_KEY } from '../format/keys.ts';
 import type { BackupIdentity } from '../format/repository.ts';
-import { compareHistory, type HistorySources } from './own-history.ts';
+import { requireOwnHistory, type HistorySources } from './own-history.ts';
 
 const CURSOR = 'backup';
 /** This many pairs fit into the detail of a cursor. */
@@ -38,8 +38,8 @@ export class BackupClaim {
   async verify(): Promise<BackupIdentity> {
     if (this.#expected() === undefined) return this.take();
     const identity = await this.confirm();
-    // A member without a quorum can be behind the backup that its cluster remembers.
-    await compareHistory(this.#options);
+    // A restored cluster continues the same backup, so the remembered identity does not prove the history.
+    await requireOwnHistory(this.#options);
     return identity;
   }
 
@@ -50,11 +50,8 @@ export class BackupClaim {
   async take(): Promise<BackupIdentity> {
     const { repository, clusterId } = this.#options;
     await repository.ownIdentity(clusterId);
-    if (await compareHistory(this.#options)) return repository.claim(clusterId, new Date().toISOString());
-    throw new BackupError(
-      'unavailable',
-      `${repository.url} has entries that this member lacks, and no quorum confirms that they belong to this journal: try again when there is a leader`,
-    );
+    await requireOwnHistory(this.#options);
+    return repository.claim(clusterId, new Date().toISOString());
   }
 
   /**

@@ -1,6 +1,6 @@
 /** Decides by reading alone whether a backup contains the history of this member. Equal cluster names do not prove that. */
 import type { JournalState } from '@pact-journal/journal-state';
-import { anotherHistory } from '../errors.ts';
+import { anotherHistory, BackupError } from '../errors.ts';
 import { ARCHIVE, LOG, SNAPSHOTS } from '../format/keys.ts';
 import type { LogBatch } from '../format/log-batch.ts';
 import type { ListedSnapshot, Repository } from '../format/repository.ts';
@@ -27,10 +27,10 @@ export async function holdsJournal(repository: Repository, clusterId: string): P
 }
 
 /**
- * Compares the newest intact objects with the journal. Rejects with `foreignCluster` if they differ. Resolves with false if
- * the backup is ahead of this member, and no quorum tells whether the cluster has those entries.
+ * Compares the newest intact objects with the journal. Rejects with `foreignCluster` if they differ, and with
+ * `unavailable` if the backup is ahead of this member, and no quorum tells whether the cluster has those entries.
  */
-export async function compareHistory(sources: HistorySources): Promise<boolean> {
+export async function requireOwnHistory(sources: HistorySources): Promise<void> {
   const { repository, log, journal, catchUp } = sources;
   const snapshots = await repository.snapshots();
   const [batch, record] = await Promise.all([
@@ -40,13 +40,16 @@ export async function compareHistory(sources: HistorySources): Promise<boolean> 
   const lastIndex = Math.max(batch?.lastIndex ?? 0, record?.index ?? 0);
   const isCurrent = lastIndex <= log.appliedIndex() || (await catchUp());
   if (contradicts(log, batch?.entries ?? [])) throw anotherHistory(repository.url, lastIndex);
-  if (!isCurrent) return false;
+  if (!isCurrent)
+    throw new BackupError(
+      'unavailable',
+      `${repository.url} has entries that this member lacks, and no quorum confirms that they belong to this journal: try again when there is a leader`,
+    );
   const isOwn =
     lastIndex <= log.appliedIndex() &&
     hasEntriesOf(journal(), batch?.checkpoint ?? null) &&
     (record === undefined || (record.entries <= journal().entryCount && couldHaveState(log, record)));
   if (!isOwn) throw anotherHistory(repository.url, lastIndex);
-  return true;
 }
 
 /** Returns false if this member certainly had another state at the index of the snapshot. */
