@@ -59,7 +59,10 @@ describe('an append stream on a member that stops', () => {
     } as unknown as JournalMember);
     const ends: unknown[] = [];
     const stream = { end: (end: unknown) => ends.push(end) } as unknown as DuplexStream;
-    const session = service.appendStream.open({ header: () => undefined } as never, stream);
+    const session = service.appendStream.open(
+      { header: () => undefined, respondWith: () => undefined } as never,
+      stream,
+    );
     const message = Buffer.from(journal.AppendStreamRequest.encode({ items: [] }).finish());
     return { service, session, elect, ends, send: () => session.onMessage(message) };
   }
