@@ -143,6 +143,8 @@ describe('a member without data', () => {
     expect(await startOver(one)).toMatchObject({ code: 0 });
     await room.start(one);
     expect(await printed(one, 'log')).not.toContain('real');
+    await expect.poll(() => printed(one, 'backup status'), PATIENT).toContain('another history');
+    expect(await on(one, 'backup prune --keep-count 1 --keep-age 0s')).toMatchObject({ code: 4 });
     await room.stop();
     expect(await startOver(one)).toMatchObject({ code: 4 });
     rmSync(join(one.dataDir, 'raft'), { recursive: true });

@@ -45,3 +45,16 @@ async function configuredAddress(context: CliContext): Promise<string> {
     'the cluster has no backup: set backup.url, or give an address such as file:///mnt/backup',
   );
 }
+
+/** Only the message of the export's failure reaches a client, and a full store must not keep a prune from making room. */
+const FOREIGN_STORE = /contains another history|is the backup of cluster|the leader of term \d+ writes to/u;
+
+/** Returns the address of the cluster's backup for a command that deletes from it. Throws if it holds the backup of another journal. */
+export async function ownAddress(context: CliContext): Promise<string> {
+  const { failure } = await withJournal(context, (journal) => journal.backupStatus());
+  if (!FOREIGN_STORE.test(failure)) return configuredAddress(context);
+  throw new CliError(
+    'refused',
+    `the configured backup is not this journal's: ${failure}. To prune it anyway, pass its address`,
+  );
+}

@@ -23,7 +23,7 @@ import {
   printTable,
 } from '@pact-journal/journal-cli/internal/commands';
 import { registerAudit } from '../../backup/audit.ts';
-import { withRepository } from '../../backup/repository.ts';
+import { ownAddress, withRepository } from '../../backup/repository.ts';
 import { verifyRepository } from '../../verification/backup.ts';
 
 const LONG_MS = 6 * 3_600_000;
@@ -164,11 +164,11 @@ function registerPrune(backup: Command, context: CliContext): void {
     )
     .option('--dry-run', 'show what would be deleted; delete nothing')
     .action(
-      (
+      async (
         url: string | undefined,
         flags: { readonly keepCount: number; readonly keepAge: number; readonly dryRun?: boolean },
       ) =>
-        withRepository(context, url, async (repository) => {
+        withRepository(context, url ?? (await ownAddress(context)), async (repository) => {
           const dryRun = flags.dryRun === true;
           const retention = { keepCount: flags.keepCount, keepAgeMs: flags.keepAge * 1_000 };
           const report = await prune(repository, retention, Date.now(), { dryRun });
