@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest';
 import { declaring } from '../node/declaring.ts';
 import { debianWith, inside, installDebian } from './debian.ts';
 import { MANAGERS, managing } from './managers.ts';
-import { IN_TURNS, skipScheduledTests } from './turns.ts';
+import { IN_TURNS, inTurnsUnless, skipScheduledTests } from './turns.ts';
 
 skipScheduledTests();
 const { applies, attempt, ends, image, name, pact } = declaring(12);
@@ -96,6 +96,89 @@ describe('dpkg-repack', { timeout: 480_000 }, () => {
     );
     await adoptAndRevert();
     expect(image().read('/opt/gate')).toBe('1');
+  });
+});
+
+describe('dpkg-maintscript-helper', { timeout: 480_000 }, () => {
+  const conffiles = (text: string, names: string) =>
+    Object.fromEntries(names.split(' ').map((each) => [`/etc/gate/${each}`, `${text}\n`]));
+  const script = [
+    '#!/bin/sh -e',
+    ...[
+      ...['removed', 'rewritten', 'untouched'].map((each) => `rm_conffile /etc/gate/${each}`),
+      ...['moved', 'tuned'].map((each) => `mv_conffile /etc/gate/${each} /etc/gate/${each}2`),
+    ].map((words) => `dpkg-maintscript-helper ${words} 2~ -- "$@"`),
+    '',
+  ].join('\n');
+  const old = {
+    name: 'gate',
+    version: '1',
+    files: {
+      ...conffiles('open 1', 'deleted moved removed rewritten tuned untouched'),
+      '/DEBIAN/preinst': '#!/bin/sh\n! test -e /refuse\n',
+    },
+  };
+  const fresh = {
+    name: 'gate',
+    version: '2',
+    files: { ...conffiles('open 2', 'moved2 tuned2'), '/DEBIAN/preinst': script, '/DEBIAN/postinst': script },
+  };
+  const { offer, byHand } = managing('apt', image, [old]);
+  const inGate = (command: string) => inside(image(), `cd /etc/gate; ${command}`);
+  const contents = () => inGate('grep . $(ls | grep -vF .dpkg-)').trim().split('\n');
+  const status = () => inGate("dpkg-query --show --showformat='${Version} ${Conffiles}' gate");
+
+  /** Returns dpkg's status before the adoption. */
+  function install(offered: Parameters<typeof offer>[0]): string {
+    installDebian(image(), withRepack);
+    offer();
+    byHand('install gate');
+    inGate('for each in moved removed rewritten tuned; do echo my $each >$each; done; chmod 600 removed');
+    inGate('rm deleted; echo stale >untouched.dpkg-bak');
+    offer(offered);
+    return status();
+  }
+
+  for (const source of ['the mirror', 'dpkg-repack'])
+    it(
+      `restores removed and renamed conffiles with a package from ${source}`,
+      inTurnsUnless(source === 'the mirror'),
+      async () => {
+        const before = install(source === 'the mirror' ? [old, fresh] : [fresh]);
+        const revert = await adopt();
+        inGate('echo later >rewritten; echo later >new; mv new tuned2');
+        await revert();
+        expect(contents()).toEqual([
+          'moved:my moved',
+          'removed:my removed',
+          'rewritten:later',
+          'tuned:later',
+          'untouched:open 1',
+        ]);
+        expect([status(), inGate('stat --format=%a removed').trim()]).toEqual([before, '600']);
+        await adopt();
+        expect(contents()).toEqual(['moved2:my moved', 'tuned2:later']);
+      },
+    );
+
+  it('leaves the files in place if the revert fails, and reports a lost edit', IN_TURNS, async () => {
+    install([old, fresh]);
+    await ends('updates', 1);
+    const output = await pact('updates', 'adopt', '--vcluster', name(), '--now');
+    await ends('apply', 0);
+    inGate('touch /refuse; rm rewritten.dpkg-bak');
+    await pact('rollback', '--change', /committed (\d+)/u.exec(output)?.[1] ?? output, '--now');
+    expect((await image().run('apply')).output).toContain('cannot restore the edits of /etc/gate/rewritten');
+    expect(contents()).toEqual(['moved2:my moved', 'tuned2:my tuned']);
+    inGate('rm /refuse');
+    await ends('apply', 0);
+    expect(contents()).toEqual([
+      'moved:my moved',
+      'removed:my removed',
+      'rewritten:open 1',
+      'tuned:my tuned',
+      'untouched:open 1',
+    ]);
   });
 });
 

@@ -16,6 +16,7 @@ import {
 } from './apt-commands.ts';
 import { aptUpdates, refreshApt } from './apt-updates.ts';
 import { noteRepacked, writeBackCommand } from './conffiles.ts';
+import { prepareConffiles, settleConffiles } from './dropped-conffiles.ts';
 import {
   inside,
   isVersion,
@@ -197,6 +198,7 @@ export const apt: PackageManager = {
       await runToTheEnd(host, inside(host, ['dpkg', '--force-confold', '--configure', '--pending']));
     const writeBack = writeBackCommand(host);
     if (writeBack !== undefined) outputOf(await ask(host, writeBack));
+    await settleConffiles(host);
   },
 
   async areOlder(host, pairs) {
@@ -238,7 +240,12 @@ export const apt: PackageManager = {
           ...(isLocal && (files?.size ?? 0) > 0 ? WITHOUT_REPOSITORIES : []),
           ...['--', ...argumentsOf(isExact ? changes : all)],
         ];
-        return errorsIn(await runToTheEnd(host, inside(host, command)));
+        try {
+          if (isExact) await prepareConffiles(host, changes);
+          return errorsIn(await runToTheEnd(host, inside(host, command)));
+        } finally {
+          await settleConffiles(host);
+        }
       };
       return { changes, run };
     }

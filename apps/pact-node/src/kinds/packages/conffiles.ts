@@ -25,11 +25,11 @@ import { ask, pathInside } from './apt-commands.ts';
 import { outputOf } from './manager.ts';
 
 /** Takes the place of a deleted conffile in a repacked package. If the package lacked the file, the next upgrade would bring it back. */
-const PLACEHOLDER = '# This file was deleted before pact-node saved its package.\n';
+export const PLACEHOLDER = '# This file was deleted before pact-node saved its package.\n';
 /** No file has this MD5, so dpkg treats every version as edited. */
 const UNKNOWN_MD5 = '0'.repeat(32);
 
-function md5Of(file: string): string | undefined {
+export function md5Of(file: string): string | undefined {
   const real = realPath(file);
   return real !== undefined && statOf(real)?.isFile() === true ? hash('md5', readBytes(real)) : undefined;
 }
