@@ -6,6 +6,7 @@ import { CONFIG, file, type SlurmSite } from './site.ts';
 const IDLE = 'PACT_PHASE=drain pact-node hook idle';
 const RESUME = 'pact-node hook resume 2>&1';
 const UPDATE = 'scontrol update NodeName=n1';
+const SHOW = 'scontrol --future -o show node n1';
 const QUICK_TIMEOUT = 'SlurmdTimeout=10\nRebootProgram=/bin/true\nResumeTimeout=600';
 /** slurmd stays away until the controller has marked the node down. */
 const ABSENCE =
@@ -89,6 +90,24 @@ export const DRAIN_CHECKS: Readonly<Record<string, (site: SlurmSite) => Promise<
     await site.run(`${IDLE}; ${UPDATE} State=DRAIN Reason="Kill task failed"`);
     assert.match(await site.run(`${RESUME} || :`), /repair and resume it/u);
     assert.equal(await stateOf(site), 'drained Kill task failed');
+  },
+
+  async "drains: a person's request for a busy node keeps the drain"(site) {
+    const powerSaving = 'SuspendTime=3600\nSuspendProgram=/bin/true\nResumeProgram=/bin/true';
+    await site.apply(site.config('ReturnToService=2', `RebootProgram=/bin/true\n${powerSaving}`));
+    for (const request of ['scontrol reboot ASAP nextstate=RESUME n1', `${UPDATE} State=POWER_DOWN_ASAP`]) {
+      await site.run(`timeout 3 env ${IDLE} || :; ${request}; ${RESUME}`);
+      assert.match(await site.run(SHOW), / State=ALLOCATED\+DRAIN\+(?:REBOOT_REQUESTED|POWER_DOWN)\b/u);
+      await site.run(`${UPDATE} State=RESUME`);
+    }
+  },
+
+  async "drains: a person's FUTURE stays"(site) {
+    await emptyWith(site, 'ReturnToService=0');
+    await site.run(`${IDLE}; PACT_PHASE=before pact-node hook health; ${UPDATE} State=FUTURE`);
+    assert.match(await site.run('pact-node hook health'), /^slurm:resume .*FUTURE/mu);
+    await site.run(`${RESUME}; timeout 20 env ${IDLE}; ${RESUME}`);
+    assert.match(await site.run(SHOW), / State=FUTURE/u);
   },
 
   async "drains: a person's state stays, whether it comes before or after the drain"(site) {

@@ -36,8 +36,14 @@ import { cancelPlaceholders } from './placeholders.ts';
 /** The hook `undone` must end within a minute. */
 const CONTACT_SECONDS = 45;
 
-const jobsOn = async (slurm: SlurmClient, nodes: readonly OwnNode[]): Promise<readonly SlurmJob[]> =>
-  nodes.length === 0 ? [] : listJobs(slurm, `--nodelist=${nodes.map(({ name }) => name).join()}`);
+/** A node in the state FUTURE has no jobs, and Slurm's other programs do not know its name. */
+const visibleNames = (nodes: readonly OwnNode[]): readonly string[] =>
+  nodes.filter(({ flags }) => !flags.includes('FUTURE')).map(({ name }) => name);
+
+async function jobsOn(slurm: SlurmClient, nodes: readonly OwnNode[]): Promise<readonly SlurmJob[]> {
+  const names = visibleNames(nodes);
+  return names.length === 0 ? [] : listJobs(slurm, `--nodelist=${names.join()}`);
+}
 
 /** Returns when each job ends at the latest. A test job or an epilog ends within seconds, so only `drain` waits for those. A warning follows if the node is out of service. */
 export async function jobEnds(slurm: SlurmClient): Promise<readonly string[]> {
@@ -72,7 +78,7 @@ export async function drain(slurm: SlurmClient): Promise<void> {
     await drainNode(slurm, name, DRAIN_REASON);
     updateNotes(slurm.host, { wasDead: !hasSlurmd });
   }
-  for (const { name } of nodes) await cancelPlaceholders(slurm, name);
+  for (const name of visibleNames(nodes)) await cancelPlaceholders(slurm, name);
   // Thousands of nodes can wait at once, so they ask the controller only when no step is left.
   await awaitSteps(slurm);
   // Jobs can take days, so an outage of the controller only prolongs the wait.
@@ -98,7 +104,7 @@ function obstacleFor({ flags, reason }: OwnNode): string | undefined {
 async function endDrain(slurm: SlurmClient, node: OwnNode): Promise<void> {
   const obstacle = obstacleFor(node);
   if (obstacle !== undefined) throw new SlurmError(`${describeOwn(node)}: ${obstacle}`);
-  // RESUME would cancel the reboot that a person has asked for.
+  // RESUME would cancel the reboot that a person has asked for. In Slurm 24.11, a bare ASAP on a drained node looks the same.
   const state = node.flags.includes('REBOOT_REQUESTED') ? 'UNDRAIN' : 'RESUME';
   await slurm.ask(['scontrol', 'update', `NodeName=${node.name}`, `State=${state}`]);
 }

@@ -78,13 +78,25 @@ async function recordLate(slurm: SlurmClient): Promise<void> {
   await recordHealth(slurm, 'after the change, without an earlier result');
 }
 
+/** Returns true if a person has set the probe's only node to FUTURE, so that Slurm's programs no longer find it. */
+async function isHidden(slurm: SlurmClient, { nodes }: SlurmProbe): Promise<boolean> {
+  const own = nodes.length === 1 ? await attempt(ownNodes(slurm)) : [];
+  return (
+    !(own instanceof SlurmError) &&
+    own.some(({ name, flags }) => name === nodes[0] && flags.includes('FUTURE'))
+  );
+}
+
 /** Returns the warnings, or throws if something no longer works. */
 export async function checkHealth(slurm: SlurmClient): Promise<readonly string[]> {
   const { working } = readNotes(slurm.host);
   if (working === undefined) await recordLate(slurm);
   else
     await slurm.retry(PATIENCE_SECONDS, async () => {
-      for (const probe of working) await runProbe(slurm, probe);
+      for (const probe of working) {
+        const failure = await attempt(runProbe(slurm, probe));
+        if (failure instanceof SlurmError && !(await isHidden(slurm, probe))) throw failure;
+      }
     });
   const notes = readNotes(slurm.host);
   updateNotes(slurm.host, { working: notes.working?.filter(repeats) ?? [] });

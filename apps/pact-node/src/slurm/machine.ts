@@ -17,6 +17,8 @@ export interface OwnNode {
   readonly isReasonSinceBoot: boolean;
   /** The reason looks like one of the controller, but another user has written it. */
   readonly isImitation: boolean;
+  /** `scontrol reboot nextstate=STATE` has set its state after the reboot. In Slurm 22.05, ASAP implies that. */
+  readonly hasNextState: boolean;
 }
 
 /** Throws if pgrep itself fails. */
@@ -58,13 +60,14 @@ async function nodeIn(
     reason: flags.some(isClosed) ? reason.trim() : '',
     isImitation:
       flags.some(isClosed) && isTransientReason(reason) && ((await slurmUser()) ?? author) !== author,
+    hasNextState: / NextState=(?:RESUME|DOWN)/u.test(line),
     isReasonSinceBoot: Number(time) >= Number(/ BootTime=(\d+)/u.exec(line)?.[1]),
   };
 }
 
 /** Unlike sinfo, this also finds a node that is in no partition. */
-async function showNodes(slurm: SlurmClient, ...name: readonly string[]): Promise<readonly OwnNode[]> {
-  const result = await slurm.run(['scontrol', '--all', '--oneliner', 'show', 'node', ...name]);
+async function showNodes(slurm: SlurmClient, ...args: readonly string[]): Promise<readonly OwnNode[]> {
+  const result = await slurm.run(['scontrol', '--all', '--oneliner', 'show', 'node', ...args]);
   if (result.status !== 0 && !/^Node \S+ not found/mu.test(result.output))
     throw new SlurmError(`cannot ask Slurm for its nodes: ${failureOf(result)}`);
   let config: Promise<string> | undefined;
@@ -100,11 +103,14 @@ export async function ownNodes(slurm: SlurmClient): Promise<readonly OwnNode[]> 
   const all = await showNodes(slurm);
   const aliases =
     (await slurm.run(['getent', 'hosts', full], { timeoutMs: 10_000 })).stdout.match(/\S+/gu) ?? [];
-  for (const name of [short, full, ...aliases, 'localhost']) {
-    const found = all.filter(({ hostname }) => hostname === name);
-    if (found.length > 0) return found;
-  }
-  if (await isRunning(slurm, 'slurmd'))
-    throw new SlurmError(`slurmd runs, but Slurm has no node for ${full}`);
-  return [];
+  const ownAmong = (nodes: readonly OwnNode[]): readonly OwnNode[] =>
+    [short, full, ...aliases, 'localhost']
+      .map((name) => nodes.filter(({ hostname }) => hostname === name))
+      .find((found) => found.length > 0) ?? [];
+  const listed = ownAmong(all);
+  if (listed.length > 0 || !(await isRunning(slurm, 'slurmd'))) return listed;
+  // Slurm hides a node in the state FUTURE, even with --all.
+  const hidden = ownAmong(await showNodes(slurm, '--future'));
+  if (hidden.length === 0) throw new SlurmError(`slurmd runs, but Slurm has no node for ${full}`);
+  return hidden;
 }

@@ -56,7 +56,7 @@ export const isTransientReason = (reason: string): boolean =>
 
 /** Takes a state of sinfo, or one flag of scontrol. */
 export const isClosed = (state: string): boolean =>
-  /^(?:drain|down|fail|inval|reboot(?:\^|_issued))/iu.test(state);
+  /^(?:drain|down|fail|future|inval|reboot(?:\^|_issued))/iu.test(state);
 
 /** Slurm 24.11 keeps showing the old reason for a while after a node has resumed. */
 export const reasonIn = (state: string, words: readonly string[]): string =>

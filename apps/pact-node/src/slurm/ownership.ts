@@ -34,13 +34,20 @@ export function recordDrained(host: Host, names: readonly string[]): void {
 
 export const forgetDrained = (host: Host): void => removeFile(pathOfRecord(host));
 
+/** Returns true for a state that neither Slurm nor NHC sets. */
+function hasPersonsState({ flags, hasNextState }: OwnNode): boolean {
+  if (flags.includes('FAIL') || flags.includes('FUTURE')) return true;
+  // Slurm ends the drain itself when it carries out these requests. They can have ASAP, which needs the drain until then.
+  const isAwaited = flags.includes('POWER_DOWN') || (flags.includes('REBOOT_REQUESTED') && hasNextState);
+  return isAwaited && flags.includes('DRAIN') && !flags.includes('DOWN');
+}
+
 /** `drained`: the result of `drainedNodes`. Without it, a reason that is newer than the boot is assumed to have replaced the one of `idle`. */
 export function holderOf(node: OwnNode, drained: readonly string[] | undefined): DrainHolder {
   const { flags, isClosed, isImitation, isReasonSinceBoot, name, reason } = node;
   if (!isClosed) return 'none';
   const wasDrained = drained?.includes(name) ?? isReasonSinceBoot;
-  // Neither Slurm nor NHC sets this state.
-  if (flags.includes('FAIL')) return wasDrained ? 'successor' : 'other';
+  if (hasPersonsState(node)) return wasDrained ? 'successor' : 'other';
   // Without a drain, this reason can be left over from an earlier rollout.
   if (isRolloutReason(reason))
     return flags.includes('DRAIN') || drained?.includes(name) !== false ? 'rollout' : 'other';

@@ -72,6 +72,8 @@ describe.each(VERSIONS)('with Slurm %s', (version) => {
 
   describe.each([
     ['IDLE+FAIL', 'bad DIMM [root@1]'],
+    ['ALLOCATED+DRAIN+POWER_DOWN', 'pact-rollout [root@1]'],
+    ['ALLOCATED+DRAIN+REBOOT_REQUESTED NextState=RESUME', 'pact-rollout [root@1]'],
     ['DOWN+DRAIN', 'bad DIMM : Not responding [slurm@1]'],
     ['IDLE+DRAIN', 'pact-rollout : keep for ticket 7 [root@1]'],
     ['DOWN', 'pact-rollout : reboot issued : reboot complete [slurm@1]'],
@@ -94,6 +96,18 @@ describe.each(VERSIONS)('with Slurm %s', (version) => {
       expect(await node.hook('health')).toMatch(/^0 slurm:resume is not checked/u);
       expect([await node.hook('resume'), node.updates]).toEqual(['0', []]);
     });
+  });
+
+  it("a person's FUTURE stays, although Slurm hides the node", async () => {
+    const node = await drainedNode();
+    enter(node, 'FUTURE', 'pact-rollout [root@1]');
+    const { respond } = node;
+    node.respond = (line) => {
+      if (line.endsWith('show node --future')) return respond(SHOW);
+      return /show node|--nodelist=n1/u.test(line) ? [1, 'Node n1 not found\n'] : respond(line);
+    };
+    expect(await node.hook('health')).toMatch(/^0 slurm:resume is not checked.*FUTURE/u);
+    expect([await node.hook('resume'), await node.hook('idle', DRAIN), node.updates]).toEqual(['0', '0', []]);
   });
 
   it.each([
