@@ -55,6 +55,15 @@ export const GUARD_CHECKS: Readonly<Record<string, (site: SlurmSite) => Promise<
     await eventually(async () => assert.equal(await site.run('squeue -h -t RUNNING,PENDING'), ''));
   },
 
+  async 'a file that SlurmUser cannot read is refused'(site) {
+    const part = (fields: string): string => own('long.conf', PARTITION, `${fields}, restart = "slurmctld"`);
+    const include = site.config(PARTITION, 'Include long.conf');
+    const unreadable = /runs as slurm, and could not read \/etc\/slurm\/long\.conf/u;
+    await assertRefused(site, include + part('mode = "0600"'), unreadable);
+    await site.assertPasses(include + part('mode = "0640", owner = "root:slurm"'));
+    await assertRefused(site, part('mode = "0600"'), unreadable);
+  },
+
   async 'the files of one change are checked together'(site) {
     const both = site.config(PARTITION, 'Include a.conf\nInclude z.conf');
     await site.apply(both + own('a.conf', PARTITION) + own('z.conf', ''));

@@ -61,7 +61,11 @@ export class GuardedFiles {
     const own = changing.filter(({ finding }) =>
       involved.some((step) => step.finding.item.id === finding.item.id),
     );
-    if (own.length === 0 || isSameFiles(before, after)) return;
+    if (own.length === 0) return;
+    const unreadable = await guard.judgeAccess(before, after, future.met, guardEnvironment(this.#scene));
+    // This reason quotes no content, so it also suits a secret.
+    if (unreadable !== undefined) return this.#refuse(own, [], unreadable);
+    if (isSameFiles(before, after)) return;
     const refusal = await guard.judge(before, after, guardEnvironment(this.#scene));
     if (refusal !== undefined) return this.#refuse(own, involved, refusal);
     this.#approval = { guard, versions: [this.#approval?.versions[0] ?? before, after] };

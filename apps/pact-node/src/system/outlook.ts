@@ -5,8 +5,16 @@ import { bestEffort, readBytes, statOf, targetOf } from './files.ts';
 /** The content of a file, or a link. Undefined for nothing, a directory, or a path that cannot be read. */
 export type PathState = Buffer | { readonly target: string } | undefined;
 
+export interface PathAccess {
+  readonly mode: number;
+  readonly uid: number;
+  readonly gid: number;
+}
+
 export interface PathChange {
   readonly path: string;
+  /** The new owner and mode, if the step declares them. */
+  readonly access?: PathAccess;
   /** Throws if the step would fail. */
   readonly after: (before: PathState) => PathState;
 }

@@ -84,6 +84,45 @@ describe('a change that would drop a job is never in place', () => {
   });
 });
 
+describe('SlurmUser must be able to read the files', () => {
+  const UNREADABLE = /runs as slurm, and could not read \/etc\/slurm\//u;
+  const SETTINGS = 'SlurmUser=slurm\nInclude one/part\n';
+  const part = (mode: number, owner = '0:0'): Declared => ({ ...file(PART, LONG), mode, owner });
+
+  function controller(): Controller {
+    const node = new Controller({ [CONFIG]: text(SETTINGS), [SPARE]: text('', 0, 0o600) });
+    const { respond } = node;
+    node.respond = (words, input) => {
+      if (words[0] === 'setpriv') throw new Error('refused');
+      if (words[0] === 'id') return words[1] === '-u' ? `${String(SLURM)}\n` : `${String(SLURM)} 77\n`;
+      return respond(words, input);
+    };
+    return node;
+  }
+
+  it.each<[string, Declared]>([
+    ['only a new mode', part(0o600)],
+    ['another group', part(0o640, '0:78')],
+    ['an owner without the permission', part(0o044, `${String(SLURM)}:0`)],
+    ['an edit of the mode', edit(PART, { mode: 0o600 })],
+    ['a file next to slurm.conf', file('/etc/slurm/gres.conf', '')],
+    ['a link to a private file', linked(PART, '../spare')],
+    ['a private file that is newly included', { ...file(CONFIG, `${SETTINGS}Include spare\n`), mode: 0o644 }],
+  ])('%s is refused', async (_, item) => {
+    const node = controller();
+    expect(await node.apply([item])).toMatch(UNREADABLE);
+    expect(await node.apply([item], { accepts: ['unit:slurmctld.service'] })).toBe('');
+  });
+
+  it.each<[string, Declared]>([
+    ['its own file', part(0o400, `${String(SLURM)}:0`)],
+    ['a file of one of its groups', part(0o640, '0:77')],
+    ['a key that munge does not need', file('/etc/slurm/slurm.key', '')],
+  ])('%s is accepted', async (_, item) => {
+    expect(await controller().apply([item])).toBe('');
+  });
+});
+
 describe('the files of one change are judged together', () => {
   it('so a partition can move between them, also with the end of a declaration', async () => {
     const node = new Controller();

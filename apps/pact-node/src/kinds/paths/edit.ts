@@ -251,7 +251,13 @@ export const editKind: ItemKind<DeclaredEdit, EditFacts, Attributes | null, Item
     });
     if ((declared.edit ?? edits[0]) !== undefined) writeDurably(storeOf(sight), JSON.stringify([next]));
   },
-  foreseePut: (sight) => foresee(sight, (base) => sight.declared.edit?.(base) ?? base),
+  foreseePut(sight) {
+    const { stat, wanted = {} } = sight.observed;
+    const access = { mode: 0, uid: 0, gid: 0, ...(stat && attributesOf(stat)), ...wanted };
+    return foresee(sight, (base) => sight.declared.edit?.(base) ?? base).map((change) =>
+      Object.keys(wanted).length === 0 ? change : { ...change, access },
+    );
+  },
   foreseeRestore: (sight) =>
     sight.observed.stat === undefined
       ? []

@@ -119,7 +119,9 @@ export const fileKind: ItemKind<
       now !== undefined && now.ino === stat?.ino && now.size === stat.size && now.ctimeMs === stat.ctimeMs
     );
   },
-  foreseePut: ({ declared: { path, content } }) => [{ path, after: (before) => content ?? before }],
+  foreseePut: ({ declared: { path, content, mode }, observed: { ids } }) => [
+    { path, access: { mode, uid: 0, gid: 0, ...ids }, after: (before) => content ?? before },
+  ],
   async put(sight) {
     const {
       declared: { path, content, mode, owner },

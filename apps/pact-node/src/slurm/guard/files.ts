@@ -5,21 +5,24 @@ import { parseSlurmSettings } from '@pact-journal/journal-state/internal/items';
 import { messageOf } from '../../messages.ts';
 import { listFolder, makeLink, makePrivateFolder, writeFile } from '../../system/files.ts';
 import type { Host } from '../../system/host.ts';
-import type { PathOutlook } from '../../system/outlook.ts';
+import type { PathAccess, PathOutlook } from '../../system/outlook.ts';
 import { removeTree } from '../../system/trees.ts';
 import { SlurmClient } from '../client.ts';
 import { configOf, expandFile, type ExpandedFile, type SlurmConfig } from './config.ts';
-import { guardCandidate } from './guard.ts';
+import { guardCandidate, guardsController, type ChangeFacts } from './guard.ts';
+import { findUnreadable } from './readable.ts';
 
 /** The files next to slurm.conf that the controller reads, and that can include others. */
 const COMPANIONS = [
   ...['acct_gather.conf', 'burst_buffer.conf', 'cgroup.conf', 'gres.conf', 'helpers.conf'],
   ...['job_container.conf', 'knl_generic.conf', 'mpi.conf', 'topology.conf'],
 ];
-/** Those in other formats. */
+/** Only auth/slurm reads these. */
+const KEYS = ['slurm.jwks', 'slurm.key'];
+/** The companions in other formats. */
 const OPAQUE_COMPANIONS = [
   ...['namespace.yaml', 'resources.yaml', 'rpc_queue.yaml', 'topology.yaml'],
-  ...['slurm.jwks', 'slurm.key'],
+  ...KEYS,
 ];
 
 /** The content of each file that was read, by its path. */
@@ -34,7 +37,18 @@ export interface SlurmFiles {
   /** slurm.conf and its included files. */
   readonly mainContents: Contents;
   readonly otherContents: Contents;
+  /** The existing files that the controller can need, without links. */
+  readonly places: ReadonlySet<string>;
 }
+
+function factsIn({ PACT_ACCEPTED_LOSSES = '', PACT_RESTARTING_UNITS = '' }: NodeJS.ProcessEnv): ChangeFacts {
+  return {
+    acceptedLosses: PACT_ACCEPTED_LOSSES.split(' '),
+    restartingUnits: PACT_RESTARTING_UNITS.split(' '),
+  };
+}
+
+const userOf = ({ folder, main }: SlurmFiles): string => configOf(main, '', folder).user;
 
 export const isSameFiles = (a: SlurmFiles, b: SlurmFiles): boolean =>
   isDeepStrictEqual([a.mainContents, a.otherContents], [b.mainContents, b.otherContents]);
@@ -66,7 +80,37 @@ export class SlurmFileGuard {
       const content = Buffer.from(missing === undefined ? text : 'the included file is missing\n');
       companions.set(name, missing === `${folder}/${name}` ? undefined : content);
     }
-    return { folder: outlook.resolve(folder), main, companions, mainContents, otherContents };
+    const unusedKeys = /auth\/slurm/iu.test(main.text) ? [] : KEYS.map((name) => `${folder}/${name}`);
+    const places = new Set(
+      [...mainContents, ...otherContents]
+        .filter(([path, content]) => content !== undefined && !unusedKeys.includes(path))
+        .map(([path]) => outlook.resolve(path)),
+    );
+    return { folder: outlook.resolve(folder), main, companions, mainContents, otherContents, places };
+  }
+
+  /** Returns the reason to refuse `next` if the controller could not read it. The trial cannot tell, because root prepares its files. */
+  async judgeAccess(
+    present: SlurmFiles,
+    next: SlurmFiles,
+    changes: PathOutlook['met'],
+    variables: NodeJS.ProcessEnv,
+  ): Promise<string | undefined> {
+    const user = userOf(next);
+    const changed = new Map(Array.from(changes, ([{ access }, place]) => [place, access]));
+    const files = new Map<string, PathAccess | undefined>();
+    for (const place of next.places) {
+      const isNewlyRead = !present.places.has(place) || user !== userOf(present);
+      if (changed.has(place) ? changed.get(place) !== undefined : isNewlyRead)
+        files.set(place, changed.get(place));
+    }
+    if (user === 'root' || files.size === 0) return undefined;
+    if (!(await guardsController(this.#slurm, factsIn(variables)))) return undefined;
+    const path = await findUnreadable(this.#slurm, user, files);
+    return (
+      path &&
+      `the controller runs as ${user}, and could not read ${path}: correct its owner or mode, or pass --accept-loss unit:slurmctld.service`
+    );
   }
 
   /** Returns the reason to refuse `next`. It gets the same variables as the hook `restart`. */
@@ -75,14 +119,12 @@ export class SlurmFileGuard {
     next: SlurmFiles,
     variables: NodeJS.ProcessEnv,
   ): Promise<string | undefined> {
-    const { PACT_ACCEPTED_LOSSES = '', PACT_RESTARTING_UNITS = '' } = variables;
     const staging = `${this.#slurm.host.run}/slurm-candidate`;
     try {
       await guardCandidate(this.#slurm, this.#stage(staging, present, next), {
         // slurmd finds its jobs with slurm.conf alone.
         concernsSlurmd: !isDeepStrictEqual(present.mainContents, next.mainContents),
-        acceptedLosses: PACT_ACCEPTED_LOSSES.split(' '),
-        restartingUnits: PACT_RESTARTING_UNITS.split(' '),
+        ...factsIn(variables),
       });
       return undefined;
     } catch (error) {

@@ -10,7 +10,7 @@ import { readSlurmConfig, type SlurmConfig } from './config.ts';
 import { lossOfController } from './controller.ts';
 import { lossOfSlurmd } from './slurmd.ts';
 
-interface ChangeFacts {
+export interface ChangeFacts {
   readonly acceptedLosses: readonly string[];
   /** The units that this change has stopped. */
   readonly restartingUnits: readonly string[];
@@ -34,6 +34,16 @@ function refuse(daemon: SlurmDaemon, loss: string | SlurmError | undefined): voi
 const isUp = async (slurm: SlurmClient, daemon: SlurmDaemon): Promise<boolean> =>
   (await attempt(isRunning(slurm, daemon))) === true ||
   succeeds(slurm.ask(['systemctl', '--quiet', 'is-active', daemon]));
+
+/** Returns false if the machine has no controller, or the change accepts its loss. */
+export const guardsController = async (
+  slurm: SlurmClient,
+  { acceptedLosses, restartingUnits }: ChangeFacts,
+): Promise<boolean> =>
+  !acceptedLosses.includes('unit:slurmctld.service') &&
+  (restartingUnits.includes('slurmctld.service') ||
+    (await isUp(slurm, 'slurmctld')) ||
+    isEnabled(slurm, 'slurmctld'));
 
 async function guardController(
   slurm: SlurmClient,
