@@ -11,6 +11,8 @@ import type { Run, Step } from './step.ts';
 const ATTEMPTS = 20;
 const PAUSE_MS = 500;
 
+const FOLDERS = ['/etc/pact/users', '/etc/ssh/authorized_keys', '/etc/sudoers.d'];
+
 interface Trouble {
   readonly id: number;
   readonly restores_access?: readonly string[];
@@ -20,7 +22,11 @@ interface Trouble {
 export const leave: Step = async (run, [leaver = '', scope = '', ...words]) => {
   const { departures, length } = run.ledger;
   await observeLogins(run, run.site.witness);
-  const hadAccess = departures.canLogIn({ leaver, scope }, run.ledger.model);
+  // If the grant was refused, the scope has nothing to remove, even if a node has its own copy.
+  const isGranted = FOLDERS.some(
+    (folder) => typeof run.ledger.model.valueIn([scope], `files ${folder}/${leaver}`) === 'string',
+  );
+  const hadAccess = isGranted && departures.canLogIn({ leaver, scope }, run.ledger.model);
   const outcome = await command(run, words);
   const { model } = run.ledger;
   const first = model.entries.slice(length).find((entry) => tagOf(entry) === `step-${run.line}`);
