@@ -1,6 +1,6 @@
 /**
  * Builds the command with which an alarm offers to revert a suspect. People run it in a hurry, and an entry can be a whole site. So it
- * only returns files that can break jobs to an earlier value, and leaves out each file that could give access back.
+ * only returns files that can break jobs to an earlier value, and leaves out the changes of access that it recognizes.
  */
 import { entrySeq, type DeltaItem, type EffectiveItem, type JournalState } from '@pact-journal/journal-state';
 import { fileSpecOf } from '@pact-journal/journal-state/internal/items';
