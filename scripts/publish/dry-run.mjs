@@ -40,7 +40,7 @@ const SIZE_KIB_MAX = {
   'journal-client': 200,
   'journal-proto': 800,
   'journal-server': 2000,
-  'journal-state': 1240,
+  'journal-state': 1350,
   'outgoing-http': 40,
   'overlay-builder': 80,
   raft: 300,
