@@ -105,7 +105,11 @@ export class Room {
   commit(site: Site): Promise<'applied' | 'problem' | 'refused'> {
     return this.#apply(site, ['--now', '--repeat=all', '--wait-timeout=90s']).then(
       () => 'applied',
-      (error: unknown) => (/\bcommitted \d|nothing to change/u.test(String(error)) ? 'problem' : 'refused'),
+      (error: unknown) => {
+        // A reverted mistake in a file of keys counts as a removal of access, although the nodes have this site.
+        if (String(error).includes('of this site has not removed this access')) return 'applied';
+        return /\bcommitted \d|nothing to change/u.test(String(error)) ? 'problem' : 'refused';
+      },
     );
   }
 

@@ -98,3 +98,10 @@ test('the correction of a variable keeps the drain of the template that reads it
   expect(await pact('set variables other 2 --vcluster a --plan')).not.toContain('had --drain');
   expect(await apply(template('typo'), '--plan', 's', 6)).toContain('had --drain');
 });
+
+test.each(['undo', 'complete'] as const)('after the step %s, a change has its canary again', async (step) => {
+  await apply(site('one'), '--together');
+  await finish(step);
+  await apply(site('two'));
+  expect(precautions()).toBe('');
+});

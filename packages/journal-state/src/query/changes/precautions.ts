@@ -93,6 +93,8 @@ export class Precautions {
       const { end, id, settled = end } = record;
       const late = rollouts.catchingUp.get(id);
       const isOpen = end === undefined || (late?.waiting?.size ?? 0) > 0;
+      // A change with `together` has no canary, so only the correction of an open one inherits that.
+      if (!isOpen && plan.rolling?.together === true) continue;
       const ageMs = nowMs - (timestampToMs(entries.get(late?.last ?? settled ?? id).timestamp) ?? 0);
       if (!isOpen && ageMs > (entries.typeOf(end) === 'Commit' ? FINISHED_MS : FAILED_MS)) continue;
       const own = sharedPart(
