@@ -1,8 +1,10 @@
 /** Logs events of Raft, and updates the metrics. */
 import type { CommandResult } from '@pact-journal/journal-state';
-import type { RaftError, RaftNode } from '@pact-journal/raft-core';
+import type { RaftError, RaftNode, RaftStatus } from '@pact-journal/raft-core';
 import type { Logger } from '../lifecycle/log.ts';
 import type { ServerMetrics } from './metrics.ts';
+
+type Leadership = Pick<RaftStatus, 'leaderId' | 'leader' | 'term'>;
 
 export function watchRaft(
   node: RaftNode<CommandResult>,
@@ -10,11 +12,15 @@ export function watchRaft(
   log: Logger,
   onFatal: (error: RaftError) => void,
 ): void {
-  node.on('leaderChange', ({ leaderId, leader, term }) => {
+  const noteLeader = ({ leaderId, leader, term }: Leadership): void => {
     metrics.leaderChanged();
     if (leaderId === 0) log.warn({ term }, 'lost the leader: the members elect a new one');
     else log.info({ leader_id: leaderId, address: leader?.address, term }, 'leader');
-  });
+  };
+  node.on('leaderChange', noteLeader);
+  // The first election can end before the server has started.
+  const status = node.status();
+  if (status.leaderId !== 0) noteLeader(status);
   node.on('roleChange', ({ role, previous, term }) => {
     if (role === 'candidate') metrics.stoodForElection();
     log.debug({ role, previous, term }, 'role changed');
