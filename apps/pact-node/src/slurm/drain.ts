@@ -146,9 +146,12 @@ async function endTestDrains(
   inService: readonly string[],
   isIncomplete: boolean,
 ): Promise<void> {
-  for (const { name, reason } of await ownNodes(slurm))
-    if (reason.startsWith(FAILED_JOB_REASON) && inService.includes(name))
-      await (isIncomplete ? drainNode(slurm, name, DRAIN_REASON) : resumeNodes(slurm, [name]));
+  for (const { name, reason } of await ownNodes(slurm)) {
+    if (!reason.startsWith(FAILED_JOB_REASON) || !inService.includes(name)) continue;
+    // A resumed node can keep its reason, so it is replaced in either case.
+    await drainNode(slurm, name, DRAIN_REASON);
+    if (!isIncomplete) await resumeNodes(slurm, [name]);
+  }
 }
 
 /** Resumes the nodes that Slurm has drained because of the change. A controller also drains nodes that never got its slurm.conf. */

@@ -145,13 +145,16 @@ describe.each(VERSIONS)('with Slurm %s', (version) => {
   });
 
   it.each([
-    ['', 'NodeName=n1 State=RESUME'],
-    ['reboot', 'NodeName=n1 State=DRAIN Reason=pact-rollout'],
-  ])('an undo ends the drain for a failed test job, unless %j remains', async (PACT_UNDO_REMAINS, update) => {
-    const node = await drainedNode();
-    enter(node, 'IDLE+DRAIN', 'pact-test: the test job failed [root@1]');
-    expect([await node.hook('undone', { PACT_UNDO_REMAINS }), node.updates]).toEqual(['0', [update]]);
-  });
+    ['', ['NodeName=n1 State=DRAIN Reason=pact-rollout', 'NodeName=n1 State=RESUME']],
+    ['reboot', ['NodeName=n1 State=DRAIN Reason=pact-rollout']],
+  ])(
+    'an undo ends the drain for a failed test job, unless %j remains',
+    async (PACT_UNDO_REMAINS, updates) => {
+      const node = await drainedNode();
+      enter(node, 'IDLE+DRAIN', 'pact-test: the test job failed [root@1]');
+      expect([await node.hook('undone', { PACT_UNDO_REMAINS }), node.updates]).toEqual(['0', updates]);
+    },
+  );
 });
 
 it('an observer does not take a slow reboot for an outage', async () => {

@@ -73,7 +73,7 @@ export function compareNode(
   if (node === undefined) {
     if (nodeIn(before, name)) results.add('broken', 'scheduler', name, `no partition has ${name}`);
   } else if (isRejected(node)) results.add('broken', 'scheduler', name, describeNodes([node]));
-  else if (node.reason === FAILED_JOB_REASON)
+  else if (node.reason === FAILED_JOB_REASON && isOutOfService(node))
     results.add('unknown', 'scheduler', name, describeNodes([node]));
   else if (newlyOut(before, after).includes(node))
     results.add(
