@@ -49,7 +49,7 @@ export function withJournal<Result>(
       if (warnedOfJournal.has(out)) return;
       warnedOfJournal.add(out);
       out.warn(
-        `two journals have this cluster's name, and this command writes only to the one at ${endpoint}, not to the one on member ${memberIds.toSorted((a, b) => a - b).join(', ')}: see docs/operations/runbooks.md, "A member has another journal"`,
+        `two journals have this cluster's name, and this command writes only to the one at ${endpoint}, not to the one on member ${memberIds.toSorted((a, b) => Number(a) - Number(b)).join(', ')}: see docs/operations/runbooks.md, "A member has another journal"`,
       );
     },
   });
