@@ -76,6 +76,17 @@ describe.each(VERSIONS)('with Slurm %s', (version) => {
   });
 
   it.each([
+    ['drained', 'unknown'],
+    ['mixed', 'works'],
+  ])('the reason of a failed test job on a node that is %s gives %s', async (state, result) => {
+    const slurm = new SlurmClient(new ReplayedNode(version).host, parseSlurmSettings(''));
+    const [view, results] = [await takeView(slurm), new CheckResults()];
+    const nodes = view.nodes.map((node) => ({ ...node, state, reason: 'pact-test: the test job failed' }));
+    compareNode(results, { ...view, nodes }, { ...view, nodes }, 'n1');
+    expect(results.lines.map((line) => line.split(' ', 3).join(' '))).toEqual([`${result} scheduler n1`]);
+  });
+
+  it.each([
     ['alice', 'n1', 1, 'unknown'],
     ['alice', 'n2', 1, 'works'],
     ['alice', 'n2', 5, 'unknown'],
