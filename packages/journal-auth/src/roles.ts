@@ -220,7 +220,7 @@ export const ROLES: readonly Row[] = [
     },
     ({ entry }) => actionOfEntry(entry?.entryType ?? config.EntryType.UNSPECIFIED),
   ),
-  row(configs.getEntry, 'follow', { on: entryAt, node: true }),
+  row(configs.getEntry, 'follow', { on: entryPartAt, node: true }),
   row(configs.getNodeState, 'follow', { on: knownNode, node: true }),
   row(configs.listEntries, 'follow', { on: (request) => listed(request.scope), node: true }),
   row(configs.getOverlay, 'read', { on: ({ vclusterId }) => vcluster(vclusterId), node: true }),

@@ -136,7 +136,7 @@ describe('a change', () => {
     ['a group with an unassigned node', 'an administrator', [GROUP], ['ml1', 'spare']],
     ['a group without nodes', 'an administrator', [GROUP, { Group: 'empty' }], ['ml1']],
   ])(
-    'of %s needs %s to be planned, committed, rolled out, steered and read',
+    'of %s needs %s to be planned, committed, rolled out, steered and undone',
     ([, needed, scopes, members = ['ml1']]) => {
       const site = new Site();
       site.group('g', members);
@@ -146,7 +146,6 @@ describe('a change', () => {
         call(commitChange, { change }),
         call(startRollout, { change }),
         call(steerRollout, { sequence }),
-        call(getEntry, { sequence }),
         call(getInverse, { sequence }),
       ])
         expect(site.needs(made), made.path).toBe(needed);
@@ -173,7 +172,7 @@ describe('a change', () => {
       site.append(aCommit(nodes('hpc1', 'ml1'), { kernel: { 'vm.a': '1' } })),
     ]) {
       expect(site.needs(call(getJournalEntry, { sequence }))).toBe('ml or hpc');
-      expect(site.needs(call(getEntry, { sequence }))).toBe('ml and hpc');
+      expect(site.needs(call(getEntry, { sequence }))).toBe('ml or hpc');
     }
   });
 });

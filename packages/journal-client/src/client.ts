@@ -30,6 +30,7 @@ import type {
   Scope,
   StateDelta,
   VClusterId,
+  Written,
 } from '@pact-journal/journal-state';
 import { operationsIn, type ArchiveListener } from './operation-pages.ts';
 import { Appender } from './append/appender.ts';
@@ -75,7 +76,8 @@ import type {
   NodeState,
   StoredGroup,
 } from './types.ts';
-import { resumed } from './resumed.ts';
+import { following, resumed } from './resumed.ts';
+import { completed } from './written.ts';
 import { submit } from './submit/submit.ts';
 import type { ChangeRequest, SubmitOptions, SubmitResult } from './submit/types.ts';
 
@@ -172,7 +174,7 @@ export class JournalClient extends PolicyCalls {
       const start =
         from === undefined
           ? await this.#present(subscription.nodeId, signal === undefined ? {} : { signal })
-          : { next: from, follows: undefined };
+          : { next: from, follows: options.follows };
       yield* followChanges(this.#calls, subscription, start, options);
     } catch (error) {
       throw asClientError(error, 'watching the journal');
@@ -263,9 +265,20 @@ export class JournalClient extends PolicyCalls {
     );
   }
 
-  /** Returns the matching entries in ascending order. */
-  entries(filter: EntryFilter = {}, options: CallOptions = {}): AsyncGenerator<ConfigEntry, void> {
+  /**
+   * Returns the matching entries in ascending order. With `written`, each entry also has what it has written, from which you can
+   * replay the log. `follows` is the hash of the entry before `from_sequence`: the call then fails with `refused` after a restore.
+   */
+  entries(
+    filter: EntryFilter = {},
+    {
+      follows,
+      written,
+      ...options
+    }: CallOptions & { readonly follows?: string | undefined; readonly written?: boolean } = {},
+  ): AsyncGenerator<ConfigEntry & { readonly written?: Written }, void> {
     const request = {
+      withWritten: written === true ? true : undefined,
       scope: optionalScope(filter.scope),
       entryTypes: (filter.entry_types ?? []).map(entryTypeToWire),
       author: filter.author,
@@ -275,20 +288,21 @@ export class JournalClient extends PolicyCalls {
     // A server of the first release ignores `since`.
     const isRecent = ({ timestamp }: ConfigEntry): boolean =>
       filter.since === undefined || Date.parse(timestamp) >= Date.parse(filter.since);
-    return resumed<ConfigEntry>(
+    const found = resumed<ConfigEntry>(
       this.#calls.position,
-      { from: filter.from_sequence, limit: filter.limit },
+      { from: filter.from_sequence, limit: filter.limit, follows },
       ({ sequence }) => sequence,
-      ({ from: fromSequence, limit }) =>
+      (rest) =>
         this.#calls.list(
           'listing entries',
           query.listJournalEntries,
-          { ...request, fromSequence, limit },
-          options,
+          { ...request, fromSequence: rest.from, limit: rest.limit },
+          following(options, rest.follows),
           ({ entries }) =>
             entries.map((entry) => firstRelease.entry.decode(entry, 'entries')).filter(isRecent),
         ),
     );
+    return written === true ? completed(found, this.#calls, filter.scope, options) : found;
   }
 
   /** Returns the entries that changed a key, oldest first, each with only its change of this key. */
@@ -462,6 +476,8 @@ export class JournalClient extends PolicyCalls {
   operations(
     filter: {
       readonly from?: number;
+      /** The hash of the operation before `from`. The call then fails with `refused` after a restore. */
+      readonly follows?: string;
       readonly limit?: number;
       readonly onArchived?: ArchiveListener['onArchived'];
     } = {},
@@ -469,11 +485,15 @@ export class JournalClient extends PolicyCalls {
   ): AsyncGenerator<AdminOperation, void> {
     return resumed<AdminOperation>(
       this.#calls.position,
-      { from: filter.from, limit: filter.limit },
+      { from: filter.from, limit: filter.limit, follows: filter.follows },
       ({ audit_sequence }) => audit_sequence,
-      (rest) =>
-        this.#calls.list('listing operations', audit.listOperations, rest, options, (page) =>
-          operationsIn(page, filter),
+      ({ follows, ...rest }) =>
+        this.#calls.list(
+          'listing operations',
+          audit.listOperations,
+          rest,
+          following(options, follows),
+          (page) => operationsIn(page, filter),
         ),
     );
   }

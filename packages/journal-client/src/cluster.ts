@@ -1,5 +1,6 @@
 import { journal, timestampFromWire } from '@pact-journal/journal-proto';
 import type { MethodDefinition } from '@grpc/grpc-js';
+import { following } from './resumed.ts';
 import type { Calls, Repeatability } from './calls.ts';
 import { membersFromWire, statusFromWire } from './mapping.ts';
 import type { CallOptions, MemberCallOptions } from './options.ts';
@@ -215,12 +216,13 @@ export class ClusterCalls {
   ): Promise<LokiResendReport> {
     const { resendEntries } = journal.LokiServiceDefinition;
     const report = { sent: 0, skipped: 0 };
+    let follows: string | undefined;
     for (let request = { fromSequence: from, toSequence: to }; ;) {
       const batch = await this.#ask(
         'sending entries to Loki',
         resendEntries,
         request,
-        options,
+        following(options, follows),
         'read',
         (it) => it,
       );
@@ -228,6 +230,7 @@ export class ClusterCalls {
       report.skipped += batch.skipped;
       if (batch.nextSequence >= batch.endSequence) return report;
       request = { fromSequence: batch.nextSequence, toSequence: batch.endSequence - 1 };
+      follows = batch.hash;
     }
   }
 

@@ -2,7 +2,7 @@
 import { status } from '@grpc/grpc-js';
 import type { StatusObject } from '@grpc/grpc-js';
 import { isWireError, OUTCOME_KEY, VALIDATION_CODE_KEY } from '@pact-journal/journal-proto';
-import { firstRelease } from '@pact-journal/journal-proto/internal/formats';
+import { firstRelease, reads } from '@pact-journal/journal-proto/internal/formats';
 import { isServiceError } from '@pact-journal/journal-proto/internal/pool';
 import { isJournalStateError } from '@pact-journal/journal-state';
 import { backoffMs } from '@pact-journal/utilities/internal/timing';
@@ -58,7 +58,7 @@ export function failureOfStatus(
   const [validationCode] = metadata.get(VALIDATION_CODE_KEY);
   const answered = metadata.get('content-type').length > 0;
   const isUnknownCall = code === status.UNIMPLEMENTED && details.startsWith('The server does not implement');
-  const kind = kindOf(code, details, answered);
+  const kind = validationCode === reads.HISTORY_CHANGED ? 'refused' : kindOf(code, details, answered);
   return {
     kind,
     endpoint,

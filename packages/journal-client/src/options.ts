@@ -124,6 +124,8 @@ export interface ConfigOptions extends CallOptions {
 export interface WatchOptions {
   /** The sequence of the first change. Default: the next one. */
   readonly from?: number;
+  /** The hash of the entry before `from`. The loop then fails with `refused` if the journal has another history. */
+  readonly follows?: string;
   /** Ends the loop without an error. */
   readonly signal?: AbortSignal;
   /** Called after each failure. The loop continues, with the same server or another one. */

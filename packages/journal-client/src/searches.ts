@@ -10,7 +10,8 @@ import type { AdminOperation, ConfigEntry, EntrySearch, OperationSearch } from '
 import type { ValueInEffect, ValueSearch } from '@pact-journal/journal-state/internal/history';
 import { JournalClientError } from './errors.ts';
 import { operationsIn, type ArchiveListener } from './operation-pages.ts';
-import { resumed } from './resumed.ts';
+import { following, resumed } from './resumed.ts';
+import { completed, type WrittenEntry } from './written.ts';
 import type { Calls } from './calls.ts';
 import type { ChangeSummary } from '@pact-journal/journal-state/internal/effect';
 
@@ -20,7 +21,7 @@ const query = journal.JournalQueryServiceDefinition;
 export type ValueEntry = ConfigEntry & { readonly in_effect: ValueInEffect | null };
 
 /** Servers up to version 0.13.0 send no `counts`. */
-type CountedEntry = ConfigEntry & {
+type CountedEntry = WrittenEntry & {
   readonly summary?: ChangeSummary;
   readonly counts?: Readonly<Record<'added' | 'modified' | 'removed', number>>;
 };
@@ -37,6 +38,7 @@ export class SearchCalls {
     search: EntrySearch,
     withCounts?: true,
     view: Pick<journal.SearchEntriesRequest, 'ofChange' | 'onlyChanges' | 'withoutSteps'> = {},
+    { follows, written }: { readonly follows?: string | undefined; readonly written?: boolean } = {},
   ): AsyncGenerator<CountedEntry, void> {
     const { author, entry_types = [], inherited, kinds = [], limit, scope, since, text, until } = search;
     const entryTypes = entry_types.map(entryTypeToWire);
@@ -46,6 +48,7 @@ export class SearchCalls {
       scope: scope && scopeToWire(scope),
       entryTypes,
       toSequence: search.to_sequence,
+      withWritten: written === true ? true : undefined,
     };
     const request = {
       ...view,
@@ -56,17 +59,24 @@ export class SearchCalls {
       inherited: inherited === 'also',
       onlyInherited: inherited === 'only',
     };
-    return resumed<CountedEntry>(
+    const found = resumed<CountedEntry>(
       this.#calls.position,
-      { from: search.from_sequence, limit },
+      { from: search.from_sequence, limit, follows },
       ({ sequence }) => sequence,
       (rest) => {
         const sent = { ...request, filter: { ...filter, fromSequence: rest.from, limit: rest.limit } };
-        return this.#calls.list('searching entries', query.searchEntries, sent, {}, ({ entries }) =>
-          entries.map((entry) => fromJson<ConfigEntry>(entry, 'entries')),
+        return this.#calls.list(
+          'searching entries',
+          query.searchEntries,
+          sent,
+          following({}, rest.follows),
+          ({ entries }) => entries.map((entry) => fromJson<ConfigEntry>(entry, 'entries')),
         );
       },
     );
+    return written === true
+      ? completed(found, this.#calls, inherited === undefined ? scope : undefined, {})
+      : found;
   }
 
   /**
@@ -106,12 +116,12 @@ export class SearchCalls {
       this.#calls.position,
       { from: search.from, limit: search.limit },
       ({ audit_sequence }) => audit_sequence,
-      (rest) =>
+      ({ follows, ...rest }) =>
         this.#calls.list(
           'searching operations',
           query.searchOperations,
           { ...request, ...rest },
-          {},
+          following({}, follows),
           matches,
         ),
     );

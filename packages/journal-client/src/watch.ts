@@ -9,6 +9,7 @@ import type {
   StateDelta,
   Timestamp,
   VClusterPolicy,
+  Written,
 } from '@pact-journal/journal-state';
 import { backoffMs, pause } from '@pact-journal/utilities/internal/timing';
 import type { Calls } from './calls.ts';
@@ -19,8 +20,8 @@ import type { WatchOptions } from './options.ts';
 export interface WatchedChange {
   readonly sequence: EntrySeq;
   readonly timestamp: Timestamp;
-  /** For a rollback, `state_delta` contains the new values. It is null if they are too large for a message. */
-  readonly entry?: ConfigEntry;
+  /** For a rollback, `state_delta` contains the new values. It is null if they are too large for a message. A watch without a node also gets `written`. */
+  readonly entry?: ConfigEntry & { readonly written?: Written };
   /** The new policy of the virtual cluster. */
   readonly policy?: VClusterPolicy;
   /** The new patterns of the drift blacklist. */

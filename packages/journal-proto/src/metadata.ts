@@ -15,7 +15,7 @@ export const VALIDATION_CODE_KEY = 'x-pact-validation-code';
 export const OUTCOME_KEY = 'x-pact-outcome';
 
 /**
- * In a subscription: the hash of the entry before `from_sequence`. The server sends it in the response headers. A
- * client that continues sends the last hash it has seen, because after a restore other entries have the same sequences.
+ * The hash of the entry before `from_sequence`. A client that continues a list or a subscription sends the last hash it has
+ * seen, because after a restore other entries have the same sequences. A subscription also has it in its response headers.
  */
 export const FOLLOWS_KEY = 'x-pact-follows';

@@ -41,3 +41,6 @@ export function positionIn(metadata: Metadata): number | undefined {
   const text = String(metadata.get(POSITION_KEY)[0] ?? '');
   return /^\d{1,16}$/u.test(text) ? Number(text) : undefined;
 }
+
+/** The validation code of a call whose `x-pact-follows` names a record of another history. */
+export const HISTORY_CHANGED = 'historyChanged';

@@ -12,7 +12,14 @@ const registry = createFileRegistry(fromBinary(FileDescriptorSetSchema, fileDesc
 
 const messages: Readonly<Record<string, string>> = {
   'pact.config.ConfigEntry':
-    'sequence=1 uint64; timestamp=2 google.protobuf.Timestamp; entry_type=3 pact.config.EntryType; scope=4 pact.config.Scope; author=5 pact.config.Identity; parent=6 ?uint64; state_delta=7 pact.config.StateDelta; policy_ref=8 string; ttl=9 ?google.protobuf.Duration; emergency_reason=10 ?string',
+    'sequence=1 uint64; timestamp=2 google.protobuf.Timestamp; entry_type=3 pact.config.EntryType; scope=4 pact.config.Scope; author=5 pact.config.Identity; parent=6 ?uint64; state_delta=7 pact.config.StateDelta; policy_ref=8 string; ttl=9 ?google.protobuf.Duration; emergency_reason=10 ?string; previous=100 ?uint64; expires=101 ?uint64; hash=102 ?string; written=103 ?pact.config.Written',
+  'pact.config.Written':
+    'values=1 *pact.config.WrittenValues; moves=2 *pact.config.WrittenMove; groups=3 *pact.config.WrittenGroup; incomplete=4 bool',
+  'pact.config.WrittenValues':
+    'scope=1 pact.config.Scope; group=2 ?string; state_delta=3 pact.config.StateDelta; replaces=4 bool; staged=5 bool',
+  'pact.config.WrittenMove':
+    'node_ids=1 *string; from_vcluster_id=2 ?string; to_vcluster_id=3 ?string; removed=4 bool',
+  'pact.config.WrittenGroup': 'name=1 string; node_ids=2 *string; order=3 uint32; appends=4 bool',
   'pact.config.Scope':
     'node_id=1 |string; vcluster_id=2 |string; global=3 |bool; nodes=100 |pact.config.NodeList',
   'pact.config.NodeList': 'node_ids=1 *string',
@@ -45,7 +52,7 @@ const messages: Readonly<Record<string, string>> = {
   'pact.journal.GetNodeStateRequest': 'node_id=1 string',
   'pact.journal.NodeStateResponse': 'node_id=1 string; config_state=2 string',
   'pact.journal.ListEntriesRequest':
-    'scope=1 pact.config.Scope; from_sequence=2 ?uint64; to_sequence=3 ?uint64; limit=4 ?uint32',
+    'scope=1 pact.config.Scope; from_sequence=2 ?uint64; to_sequence=3 ?uint64; limit=4 ?uint32; in_pieces=100 ?bool',
   'pact.journal.GetOverlayRequest': 'vcluster_id=1 string',
   'pact.journal.OverlayResponse': 'vcluster_id=1 string; version=2 uint64; data=3 bytes; checksum=4 string',
   'pact.stream.BootConfigRequest': 'node_id=1 string; vcluster_id=2 string; last_known_version=3 ?uint64',

@@ -1,4 +1,5 @@
 /** Read access to the state of the journal, for overlays, boots and services. */
+import type { LogReader, LogReaderOptions } from './query/written/log-reader.ts';
 import type {
   AdminOperation,
   Change,
@@ -169,6 +170,8 @@ export interface JournalView {
   };
   /** Searches in the entries and the audit records. @internal */
   readonly search?: { changesFrom(from: number): Iterable<ConfigEntry> };
+  /** Derives what entries have written. @internal */
+  logReader?(options?: LogReaderOptions): LogReader;
   /** The number of entries, which is also the next sequence. */
   readonly entryCount: number;
   /** The hash of the newest entry (`sha256:<hex>`), or the hash of nothing. */

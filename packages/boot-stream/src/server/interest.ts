@@ -25,6 +25,8 @@ export function concerns(interest: Interest, entry: ConfigEntry, view: JournalVi
   const { nodeId, vclusterId } = interest;
   const { scope } = entry;
   if (entry.change !== undefined) return changeFor(interest, entry, view) !== undefined;
+  // A group can have the nodes of any virtual cluster.
+  if (entry.group !== undefined) return nodeId !== '' || vclusterId === '';
   // A step such as a pause is stored as global, but changes no node, and can be about any virtual cluster.
   if (scope === 'Global')
     return entry.rollout === undefined || changesConfiguration(entry.entry_type) || isWatcherOfAll(interest);
@@ -59,8 +61,16 @@ export function changeFor(
   const shared = view.config.effect(entry.sequence, { VCluster });
   const own = nodeId === '' ? shared : view.config.effect(entry.sequence, { Node: nodeId }, VCluster);
   const isShared = JSON.stringify(own) === JSON.stringify(shared);
-  if (isShared && deltaSize(own) === 0) return undefined;
+  if (isShared && deltaSize(own) === 0 && !declaresForWatcher(interest, entry)) return undefined;
   return { ...plain, scope: isShared ? { VCluster } : { Node: nodeId }, state_delta: own };
+}
+
+/** A watcher needs each declaration of its scopes, even if the value in effect stays the same for now. */
+function declaresForWatcher({ nodeId, vclusterId }: Interest, { change, entry_type }: ConfigEntry): boolean {
+  if (nodeId !== '' || change === undefined || !changesConfiguration(entry_type)) return false;
+  return change.values.some(
+    ({ scope }) => scope === 'Global' || ('VCluster' in scope && scope.VCluster === vclusterId),
+  );
 }
 
 /** Returns true if the delta of an entry can differ from its effect on the subscriber, so that `changeFor` must compute it. */
@@ -132,7 +142,7 @@ export function* entriesOf(
     if (first === undefined || first.head.done === true) return;
     const entry = first.head.value;
     if (entry.sequence >= to) return;
-    const isPlain = entry.change === undefined && entry.rollout === undefined;
+    const isPlain = (entry.change ?? entry.rollout ?? entry.group) === undefined;
     if (entry.sequence > last && (isPlain || concerns(interest, entry, view))) yield entry;
     last = entry.sequence;
     first.head = first.entries.next();

@@ -1,18 +1,27 @@
 import { FOLLOWS_KEY, type stream } from '@pact-journal/journal-proto';
-import { nodesIn, type ConfigEntry, type EntrySeq, type JournalView } from '@pact-journal/journal-state';
+import {
+  nodesIn,
+  type ConfigEntry,
+  type EntrySeq,
+  type JournalView,
+  type Written,
+} from '@pact-journal/journal-state';
+import type { Steps } from '@pact-journal/journal-state/internal/config';
 import { HistoryReadError } from '@pact-journal/journal-state/internal/history';
 import { FairQueue } from '@pact-journal/rpc-server';
+import { runSlice } from '@pact-journal/utilities/internal/timing';
 import { BootStreamError } from '../errors.ts';
 import type { BootLimits } from '../limits.ts';
 import { checkSource } from '../source.ts';
 import type { BootSource } from '../source.ts';
 import { newestRules } from '../wire/blacklist.ts';
-import { effectFrame, updateFrame, UpdateFrames } from '../wire/updates.ts';
+import { effectFrame, updateFrame, UpdateFrames, watcherFrame } from '../wire/updates.ts';
 import { changeFor, entriesOf, needsEffect, vclustersOfMove } from './interest.ts';
 import type { Interest } from './interest.ts';
 import type { BootResponse } from './response.ts';
 import { statusOf } from './status.ts';
 import { checkId } from './validate.ts';
+import { writtenFor } from './watched.ts';
 
 /** Conditions of a subscription that are not in its request. */
 export interface SubscriptionTerms {
@@ -46,6 +55,8 @@ interface Subscriber {
   liveFrom: number;
   /** The size of the updates since `liveFrom` that the subscriber has not got, in bytes. */
   lagBytes: number;
+  /** The work on the next message of a watcher. A member that replaces its state gets a new view. */
+  unfinished?: { readonly view: JournalView; readonly steps: Steps<Written | undefined> } | undefined;
 }
 
 /** How many entries a subscriber gets in one turn. */
@@ -292,10 +303,8 @@ export class Subscriptions {
     let count = 0;
     for (const entry of entriesOf(subscriber.interest, subscriber.cursor, view)) {
       if (count++ === ENTRIES_A_TURN) return this.#wake(subscriber);
-      const { interest } = subscriber;
-      const change = needsEffect(interest, entry, view) ? changeFor(interest, entry, view) : undefined;
-      const frame =
-        change === undefined ? this.#frames.of(entry, view, interest.nodeId) : effectFrame(change);
+      const frame = this.#frameFor(subscriber, entry, view);
+      if (frame === undefined) return this.#wake(subscriber);
       const hasRoom = subscriber.call.write([frame]);
       subscriber.cursor = entry.sequence + 1;
       if (subscriber.liveFrom <= entry.sequence) subscriber.lagBytes -= this.#frames.sizeOf(entry, view);
@@ -307,6 +316,24 @@ export class Subscriptions {
     subscriber.cursor = Math.max(subscriber.cursor, view.entryCount);
     subscriber.liveFrom = Math.min(subscriber.liveFrom, subscriber.cursor);
     subscriber.lagBytes = 0;
+  }
+
+  /** Returns undefined if the message needs another turn. */
+  #frameFor(subscriber: Subscriber, entry: ConfigEntry, view: JournalView): Buffer | undefined {
+    const { interest } = subscriber;
+    const effect = (): ConfigEntry | undefined =>
+      needsEffect(interest, entry, view) ? changeFor(interest, entry, view) : undefined;
+    if (interest.nodeId !== '') {
+      const change = effect();
+      return change === undefined ? this.#frames.of(entry, view, interest.nodeId) : effectFrame(change);
+    }
+    if (subscriber.unfinished?.view !== view)
+      subscriber.unfinished = { view, steps: writtenFor(interest.vclusterId, entry, view) };
+    const step = runSlice(subscriber.unfinished.steps, SLICE_MS);
+    if (step.done !== true) return undefined;
+    subscriber.unfinished = undefined;
+    const change = effect();
+    return change === undefined ? watcherFrame(entry, view, step.value) : effectFrame(change, step.value);
   }
 
   #end(subscriber: Subscriber, error: unknown): void {

@@ -7,7 +7,7 @@ import {
 } from '@pact-journal/journal-state';
 import { inherits } from '@pact-journal/journal-state/internal/config';
 import { stepIn } from '@pact-journal/journal-state/internal/rollouts';
-import type { ConfigEntry, EntryScope, JournalView, StateDelta } from '@pact-journal/journal-state';
+import type { ConfigEntry, EntryScope, JournalView, StateDelta, Written } from '@pact-journal/journal-state';
 import { stream, timestampToWire } from '@pact-journal/journal-proto';
 import { framed } from '@pact-journal/rpc-server';
 import { blacklistAt, blacklistedVCluster } from './blacklist.ts';
@@ -39,7 +39,7 @@ export function vclusterOf(scope: EntryScope): string | undefined {
   return typeof scope === 'object' && 'VCluster' in scope ? scope.VCluster : undefined;
 }
 
-function payloadOf(entry: ConfigEntry, kind: UpdateKind, view: JournalView): unknown {
+function payloadOf(entry: ConfigEntry, kind: UpdateKind, view: JournalView): object {
   // A PolicyUpdate that was not appended by SetPolicy contains no policy. The update then contains the present one.
   if (kind === 'policy_change') return entry.policy ?? view.policy(vclusterOf(entry.scope) ?? '');
   if (kind === 'blacklist_change') return blacklistAt(blacklistedVCluster(entry) ?? '', entry.sequence, view);
@@ -65,7 +65,7 @@ function effectOf({ scope, sequence }: ConfigEntry, view: JournalView): StateDel
 }
 
 /** Returns the update for an entry whose delta is its effect already. It omits a delta or a change that exceeds the size of a message. */
-export function effectFrame(entry: ConfigEntry): Buffer {
+export function effectFrame(entry: ConfigEntry, written?: Written): Buffer {
   const { change, ...rest } = entry;
   const delta = entry.state_delta && withMountTexts(entry.state_delta);
   const fits = Buffer.byteLength(JSON.stringify(change ?? delta)) <= ENTRY_SIZE_BYTES_MAX;
@@ -73,6 +73,7 @@ export function effectFrame(entry: ConfigEntry): Buffer {
     entry,
     updateKind(entry),
     fits ? { ...entry, state_delta: delta } : { ...rest, state_delta: null },
+    written,
   );
 }
 
@@ -86,8 +87,33 @@ export function updateFrame(
   return frameOf({ ...entry, ...position }, kind, payloadOf(entry, kind, view));
 }
 
-function frameOf(entry: ConfigEntry, kind: UpdateKind, payload: unknown): Buffer {
-  const value = Buffer.from(JSON.stringify(payload));
+/** Returns the message for a subscriber without a node. */
+export function watcherFrame(entry: ConfigEntry, view: JournalView, written: Written | undefined): Buffer {
+  // The configuration before and after a move belongs to two virtual clusters, so only the node gets it.
+  if (nodesIn(entry.scope).length > 0) return frameOf(entry, 'node_change', entry, written);
+  const shown = entry.scope === 'Global' ? stepIn(entry, 'Global') : entry;
+  const kind = updateKind(shown);
+  return frameOf(shown, kind, payloadOf(shown, kind, view), written);
+}
+
+/** Adds `written` to the JSON of an entry. Its lists are left out if they exceed the size of a message. */
+function withWritten(entry: object, written: Written): Buffer {
+  const whole = Buffer.from(JSON.stringify({ ...entry, written }));
+  if (whole.length <= ENTRY_SIZE_BYTES_MAX) return whole;
+  const incomplete: Written = {
+    groups: [],
+    incomplete: true,
+    moves: [],
+    previous: written.previous,
+    values: [],
+  };
+  return Buffer.from(JSON.stringify({ ...entry, written: incomplete }));
+}
+
+function frameOf(entry: ConfigEntry, kind: UpdateKind, payload: object, written?: Written): Buffer {
+  const isEntry = kind === 'node_change' || kind === 'vcluster_change';
+  const value =
+    isEntry && written !== undefined ? withWritten(payload, written) : Buffer.from(JSON.stringify(payload));
   const { sequence, hash } = entry;
   const timestamp = timestampToWire(entry.timestamp);
   const update = { $case: CASES[kind], value };
@@ -108,12 +134,10 @@ export class UpdateFrames {
   }
 
   /**
-   * Returns the message for a subscriber. `nodeId`: its node. If the entry has several nodes, the message names only this
+   * Returns the message for the subscriber of a node. If the entry has several nodes, the message names only this
    * one, because nodes do not know such entries.
    */
   of(entry: ConfigEntry, view: JournalView, nodeId: string): Buffer {
-    // The configuration before and after a move belongs to two virtual clusters, so only the node gets it.
-    if (nodeId === '' && nodesIn(entry.scope).length > 0) return frameOf(entry, 'node_change', entry);
     return isNodeList(entry.scope)
       ? updateFrame({ ...stepIn(entry, { Node: nodeId }), scope: { Node: nodeId } }, view)
       : this.#shared(entry, view);

@@ -8,7 +8,7 @@ import { malformed, present, required, WireError } from './errors.ts';
 import { entryScopeFromWire, authorFromWire, identityToWire, scopeToWire } from './scope.ts';
 import { timestampFromWire, timestampToWire } from './time.ts';
 
-/** The fields of `pact.config.ConfigEntry`. Older clients use this message, so it gets no new fields. */
+/** The stored fields that `pact.config.ConfigEntry` has. */
 type FieldedEntry = Pick<
   ConfigEntry,
   | 'author'

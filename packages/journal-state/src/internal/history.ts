@@ -8,3 +8,10 @@ export type { SealedRecords } from '../query/sealed.ts';
 export { timelineOf, type TimelineRow } from '../query/timeline.ts';
 export type { ValueChange, ValueInEffect, ValueSearch } from '../query/value-history.ts';
 export { hasKind, mentions } from '../query/search.ts';
+export { restoresVersions } from '../query/written/declarations.ts';
+export {
+  isEmpty,
+  type LogReader,
+  type LogReaderOptions,
+  type LogRights,
+} from '../query/written/log-reader.ts';

@@ -259,6 +259,11 @@ export class EntryLog {
       : number === scope;
   }
 
+  /** Returns the number of the entry's scope. No scope has the number of an entry that `isShared`. */
+  scopeNumberOf(sequence: number): number {
+    return this.#field(sequence, SCOPE);
+  }
+
   /** Returns true if the entry has a change or a list of nodes. */
   isShared(sequence: number): boolean {
     return this.#field(sequence, SCOPE) === SEVERAL_NODES.number || this.isChange(sequence);

@@ -19,6 +19,14 @@ export class AuditQueries {
     return this.#tables.archive;
   }
 
+  /** Returns the hash of a record. Of the archived ones, only the last record of each part has one here. */
+  hashAt(position: number): string | undefined {
+    const { archive, operations } = this.#tables;
+    if (position >= operations.length) return undefined;
+    if (position >= operations.start) return operations.get(position).hash;
+    return archive.find(({ end }) => end === position + 1)?.hash;
+  }
+
   /** For how many days audit records stay before they can be archived. */
   get retentionDays(): number {
     return retentionDays(this.#tables);

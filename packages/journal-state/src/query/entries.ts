@@ -29,14 +29,25 @@ export function findEntries(tables: Tables, given: EntryFilterWithMoves): Iterab
   return { [Symbol.iterator]: () => withoutPauses(steps()) };
 }
 
-/** Like `findEntries`, with pauses. */
-export function* entrySteps(tables: Tables, given: EntryFilterWithMoves): Matches<ConfigEntry> {
-  yield* prepare(tables, { ...given, from_sequence: yield* firstSteps(tables, given) })();
+/** Like `findEntries`, with pauses. The entries in `adopted` count as entries of the filter's scope. */
+export function* entrySteps(
+  tables: Tables,
+  given: EntryFilterWithMoves,
+  adopted?: readonly number[],
+): Matches<ConfigEntry> {
+  yield* prepare(tables, { ...given, from_sequence: yield* firstSteps(tables, given) }, adopted)();
 }
 
-function prepare(tables: Tables, filter: EntryFilterWithMoves): () => Matches<ConfigEntry> {
+function prepare(
+  tables: Tables,
+  filter: EntryFilterWithMoves,
+  adopted: readonly number[] = [],
+): () => Matches<ConfigEntry> {
   const matching = matches(tables, filter);
-  const others = [movesOf(tables, filter), matchingSteps(tables, filter)].filter(({ length }) => length > 0);
+  const { scope, with_steps } = filter;
+  const steps = with_steps === true && scope !== undefined ? rolloutStepsOf(tables, scope) : [];
+  const ofOtherScopes = [steps, adopted].map((list) => matchingInAnyScope(tables, filter, list));
+  const others = [movesOf(tables, filter), ...ofOtherScopes].filter(({ length }) => length > 0);
   return function* () {
     for (const sequence of others.reduce((all, more) => merge(all, more, filter.limit), matching())) {
       if (sequence !== undefined) yield* tables.entries.prepare(sequence);
@@ -94,13 +105,15 @@ export function rolloutStepsOf({ entries, rollouts, scopes }: Tables, scope: Sco
   return found.filter((at) => !entries.isOfScope(at, number)).sort((a, b) => a - b);
 }
 
-function matchingSteps(tables: Tables, { scope, ...filter }: EntryFilterWithMoves): Indexed {
-  const { from_sequence = 0, to_sequence = Infinity, with_steps } = filter;
-  if (with_steps !== true || scope === undefined) return [];
+function matchingInAnyScope(
+  tables: Tables,
+  { scope: _any, ...filter }: EntryFilterWithMoves,
+  sequences: readonly number[],
+): Indexed {
+  if (sequences.length === 0) return sequences;
+  const { from_sequence = 0, to_sequence = Infinity } = filter;
   const isMatch = conditionOf(tables, filter);
-  return rolloutStepsOf(tables, scope).filter(
-    (at) => at >= from_sequence && at <= to_sequence && isMatch?.(at),
-  );
+  return sequences.filter((at) => at >= from_sequence && at <= to_sequence && isMatch?.(at));
 }
 
 /** Merges two ascending lists without common elements. Returns only the last `limit` elements. */

@@ -42,9 +42,9 @@ export class SearchQueries {
     return searchOperations(this.#tables, search, isAllowed, shortlist);
   }
 
-  /** Like `JournalState.entries`, with pauses. */
-  entrySteps(filter: EntryFilterWithMoves): Matches<ConfigEntry> {
-    return entrySteps(this.#tables, filter);
+  /** See `entrySteps`. */
+  entrySteps(filter: EntryFilterWithMoves, adopted?: readonly number[]): Matches<ConfigEntry> {
+    return entrySteps(this.#tables, filter, adopted);
   }
 
   /** Like `JournalState.operations`, with pauses. */

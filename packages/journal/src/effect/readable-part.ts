@@ -29,22 +29,39 @@ export function readablePart(
   if (caller.kind !== 'user') return undefined;
   if (entry.change !== undefined) {
     const change = partOfChange(entry.change, canRead, context);
-    return change && { ...entry, change };
+    return change && { ...withoutGroupNodes(entry), change };
   }
   const nodes = nodesIn(entry.scope).filter((Node) => canRead({ scope: { Node } }));
   // For the global scope, `stepIn` removes the names and outputs of all nodes.
   return nodes.length === 0 ? undefined : { ...stepIn(entry, 'Global'), scope: scopeOfNodes(nodes) };
 }
 
-/** Steps such as a pause, an abort or an acknowledgement are stored as global. A caller gets them only with a part of their change. */
+/**
+ * Steps such as a pause, an abort or an acknowledgement are stored as global. A caller gets them only with a part of their change.
+ * The nodes of a group without values are global too, and a caller gets them only if it can read all of them.
+ */
 export function isForeignNote(
-  { change, rollout, scope }: ConfigEntry,
+  { change, group, rollout, scope }: ConfigEntry,
   caller: Caller,
   context: Context,
 ): boolean {
+  if (group !== undefined) {
+    const nodes = (group.nodes ?? []).map((id) => ({ kind: 'node', id }) as const);
+    return !context.access.canRead(caller, nodes.length > 0 ? nodes : [{ kind: 'everything' }], 'follow');
+  }
   if (scope !== 'Global' || change !== undefined) return false;
   const first = rollout && rollout.step !== 'start' ? context.journal().entry(rollout.id) : undefined;
   return first !== undefined && readablePart(first, caller, context) === undefined;
+}
+
+/** The message of `group set` lists all nodes of the group, also those of other virtual clusters. */
+export function withoutGroupNodes(entry: ConfigEntry): ConfigEntry {
+  const [group] = entry.change?.groups ?? [];
+  if (group === undefined) return entry;
+  const words = `group ${group.name}`;
+  if (entry.message?.startsWith(`${words}: `) !== true) return entry;
+  const reason = entry.message.indexOf(': ', words.length + 2);
+  return { ...entry, message: words + (reason < 0 ? '' : entry.message.slice(reason)) };
 }
 
 /** Returns the caller's part of an entry. Throws NOT_FOUND or PERMISSION_DENIED. */

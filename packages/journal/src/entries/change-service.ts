@@ -1,12 +1,13 @@
 /** ChangeService: changes of several scopes, and the values of groups. */
-import { journal, scopeToWire, stateDeltaToWire, toJson } from '@pact-journal/journal-proto';
+import { journal, toJson } from '@pact-journal/journal-proto';
 import type { Declaration, EntrySeq } from '@pact-journal/journal-state';
 import { changeIn } from '@pact-journal/journal-auth/internal/roles';
 import type { ServiceMethods } from '../rpc/rpc.ts';
 import type { JournalMember } from '../member/member.ts';
 import { effectMethod } from '../effect/effect-method.ts';
 import { groupsReadableBy } from '../effect/reader.ts';
-import { map, pages, pausing, runWithPauses, take, withPauses } from '../rpc/pages.ts';
+import { map, pages, pausing, runWithPauses, take } from '../rpc/pages.ts';
+import { checkFollows } from '../rpc/follows.ts';
 import { readableBy } from '../services/readable.ts';
 import { withLimits } from '../rpc/request-limits.ts';
 import { effectOfApproval } from '../submit/approval.ts';
@@ -14,6 +15,7 @@ import { changeCommand } from '../submit/commands.ts';
 import type { Planner } from '../submit/planner.ts';
 import { checkSiteName, mayReadAll } from '../writes/site-names.ts';
 import { submitMethod } from '../submit/submit-method.ts';
+import { writesIn } from './list-writes.ts';
 
 const methods = withLimits(journal.ChangeServiceDefinition, {
   commitChange: { size: 'largest' },
@@ -44,25 +46,11 @@ export function changeService(context: JournalMember, planner: Planner): Service
       if (result?.type === 'ValidationError') return { refusal: result.reason, wantsApproval: false };
       return { refusal: '', wantsApproval: state().review.wantsApproval(command.change) };
     }),
-    listWrites: rpc.stream(methods.listWrites, ({ fromSequence, toSequence = Infinity }) => {
-      const { entryCount, review } = state();
-      function* writes(): Generator<journal.ListWritesResponse | undefined, void, undefined> {
-        for (let sequence = fromSequence; sequence < Math.min(entryCount, toSequence + 1); sequence += 1) {
-          yield undefined;
-          for (const part of review.changes.writesOf(sequence))
-            yield (
-              part && {
-                sequence,
-                ...(part.scope !== 'Global' && 'Group' in part.scope
-                  ? { scope: undefined, group: part.scope.Group }
-                  : { scope: scopeToWire(part.scope) }),
-                stateDelta: stateDeltaToWire(part.delta),
-              }
-            );
-        }
-      }
-      return withPauses(writes());
-    }),
+    listWrites: rpc.stream(
+      methods.listWrites,
+      (request) => writesIn(state(), request),
+      ({ fromSequence }, call) => checkFollows(context, call, 'entries', fromSequence),
+    ),
     describeEffect: effectMethod(context, planner.comparisons, (sequence, call) =>
       effectOfApproval(context, planner, sequence, call),
     ),

@@ -1,23 +1,26 @@
 /** ConfigService: the service that compute nodes and other clients of the pact system use. */
 import {
-  entryToWire,
+  type config,
   entryTypeFromWire,
   journal,
   newEntryFromWire,
   optionalScopeFromWire,
   overlayToWire,
 } from '@pact-journal/journal-proto';
-import { isNodeList, type EntryFilter, type EntrySeq } from '@pact-journal/journal-state';
+import type { EntryFilter, EntrySeq, Scope } from '@pact-journal/journal-state';
+import type { Steps } from '@pact-journal/journal-state/internal/config';
 import { entryAuthor, type Caller } from '@pact-journal/journal-auth/internal/access';
 import { approvalRequired, authored, claimedBy, requiredId, unknownNode } from '../rpc/errors.ts';
 import type { JournalMember } from '../member/member.ts';
 import { encodeEntry, isFromPact, recordRefusal, withAdviceForFiles } from './for-pact.ts';
-import { map } from '../rpc/pages.ts';
-import { readableEntryAt } from '../effect/readable-part.ts';
-import { readableBy, readableEntries } from '../services/readable.ts';
+import { checkFollows } from '../rpc/follows.ts';
+import { PAUSE, runWithPauses } from '../rpc/pages.ts';
+import { readableEntryAt, readablePart } from '../effect/readable-part.ts';
+import { readableBy } from '../services/readable.ts';
 import type { ServiceMethods } from '../rpc/rpc.ts';
 import { withLimits } from '../rpc/request-limits.ts';
-import { plainEntry } from './plain-entry.ts';
+import { entryMessages, plainMessage, type EntryView } from './entry-messages.ts';
+import { anonymous, entriesForReplay, logReaderFor } from './written-entries.ts';
 
 export const methods: typeof journal.ConfigServiceDefinition = withLimits(journal.ConfigServiceDefinition, {
   appendEntry: { size: 'largest', hasManyItems: true },
@@ -43,10 +46,9 @@ export function configService(context: JournalMember): ServiceMethods<typeof met
       },
       { onRefusal: ({ entry }, call) => recordRefusal(entry, call, context) },
     ),
-    getEntry: rpc.unary({ ...methods.getEntry, responseSerialize: encodeEntry }, (request, { caller }) => {
-      const entry = readableEntryAt(request.sequence, caller, context, 'follow');
-      return entryToWire(plainEntry(entry, state(), readableBy(caller, context)));
-    }),
+    getEntry: rpc.unary({ ...methods.getEntry, responseSerialize: encodeEntry }, ({ sequence }, { caller }) =>
+      runWithPauses(messageAt(sequence, caller, context)),
+    ),
     getNodeState: rpc.unary(methods.getNodeState, (request, { caller }) => {
       const nodeId = requiredId(request.nodeId, 'node_id');
       const configState = state().nodeState(nodeId);
@@ -54,20 +56,19 @@ export function configService(context: JournalMember): ServiceMethods<typeof met
       if (nodeId !== ALL_NODES) throw unknownNode(nodeId);
       return { nodeId: 'all nodes', configState: summaryFor(caller, context) };
     }),
-    listEntries: rpc.stream({ ...methods.listEntries, responseSerialize: encodeEntry }, (request, caller) => {
-      const filter = filterOf(request);
-      const [{ scope }, isReadable] = [filter, readableBy(caller, context)];
-      // Older clients do not know entries for several nodes. The reader of one node gets them with this node.
-      return map(readableEntries(filter, caller, context), (entry) =>
-        entryToWire(
-          scope === undefined
-            ? plainEntry(entry, state(), isReadable)
-            : isNodeList(entry.scope)
-              ? { ...entry, scope }
-              : entry,
-        ),
-      );
-    }),
+    listEntries: rpc.stream(
+      { ...methods.listEntries, responseSerialize: encodeEntry },
+      function* (request, caller) {
+        const filter = filterOf(request);
+        const view = { ...viewFor(caller, context, filter.scope), inPieces: request.inPieces };
+        for (const entry of entriesForReplay(filter, view.reader, caller, context)) {
+          const plain = entry === PAUSE ? PAUSE : plainMessage(entry, view);
+          if (plain !== undefined) yield plain;
+          else if (entry !== PAUSE) yield* entryMessages(entry, view);
+        }
+      },
+      ({ fromSequence }, call) => checkFollows(context, call, 'entries', fromSequence),
+    ),
     getOverlay: rpc.unary(methods.getOverlay, async (request, { call }) => {
       const vclusterId = requiredId(request.vclusterId, 'vcluster_id');
       const overlay = await overlays.current(vclusterId);
@@ -75,6 +76,28 @@ export function configService(context: JournalMember): ServiceMethods<typeof met
       return overlayToWire({ ...overlay, version: overlay.version as EntrySeq });
     }),
   };
+}
+
+const viewFor = (caller: Caller, context: JournalMember, scope?: Scope): EntryView => ({
+  state: context.journal(),
+  reader: logReaderFor(caller, context, { only: scope }),
+  isReadable: readableBy(caller, context),
+  scope,
+});
+
+function* messageAt(sequence: number, caller: Caller, context: JournalMember): Steps<config.ConfigEntry> {
+  const view = viewFor(caller, context);
+  const stored = view.state.entry(sequence);
+  const isHidden = stored?.change !== undefined && readablePart(stored, caller, context) === undefined;
+  const entry =
+    isHidden && (yield* view.reader.isConcernedBy(sequence))
+      ? anonymous(stored)
+      : readableEntryAt(sequence, caller, context, 'follow');
+  for (const message of entryMessages(entry, view)) {
+    if (message !== PAUSE) return message;
+    yield;
+  }
+  throw new Error('assertion failed: each entry has a message');
 }
 
 /** Returns the number of nodes per state, such as "12 Committed, 1 Drifted". Counts only nodes that the caller can read. */

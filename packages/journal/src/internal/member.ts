@@ -19,6 +19,7 @@ export { JournalMachine } from '../machine/journal-machine.ts';
 export { methodsOf, runLeaderJobs, type JournalFeature, type LeaderJob } from '../member/feature.ts';
 export type { JournalMember, MemberHost, MemberParts } from '../member/member.ts';
 export { approvalRequired, invalid, notFound, notPossible, requiredId, unknownNode } from '../rpc/errors.ts';
+export { checkFollows } from '../rpc/follows.ts';
 export { statusOf, validationError } from '../rpc/grpc-status.ts';
 export { LagGuard } from '../rpc/lag-guard.ts';
 export { LeaderClient, wasForwarded } from '../rpc/leader-client.ts';

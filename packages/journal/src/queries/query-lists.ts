@@ -5,7 +5,7 @@ import { firstRelease } from '@pact-journal/journal-proto/internal/formats';
 import type { IncomingCall, ServerStreamMethod } from '@pact-journal/rpc-server';
 import type { Caller } from '@pact-journal/journal-auth/internal/access';
 import type { ClientForms } from '../rpc/client-forms.ts';
-import type { RpcHost } from '../rpc/rpc.ts';
+import type { RpcHost, StreamCheck } from '../rpc/rpc.ts';
 import { map, type Pause } from '../rpc/pages.ts';
 
 export interface ListCall {
@@ -21,6 +21,7 @@ export function listMethod<Request, Name extends string, Response extends Record
   method: MethodDefinition<Request, Response>,
   list: Name,
   handler: (request: Request, call: ListCall) => Iterable<Response | Pause>,
+  check?: StreamCheck<Request>,
 ): ServerStreamMethod<Caller> {
   const guarded = (response: Response): Buffer => {
     const values = response[list];
@@ -28,10 +29,14 @@ export function listMethod<Request, Name extends string, Response extends Record
     const others = method.responseSerialize({ ...response, [list]: values.slice(0, -1) });
     return last === undefined ? others : Buffer.concat([others, firstRelease.onlyForFirstRelease(last)]);
   };
-  return rpc.encodedStream(method, (request, caller, call) => {
-    const { isFirstRelease, isGuarded, beforeEnd } = forms.list(call, method.requestSerialize(request));
-    const encoder: ListCall['encoder'] = (field) => (isFirstRelease ? field.encode : toJson);
-    const responses = handler(request, { caller, call, encoder });
-    return { messages: map(responses, isGuarded ? guarded : method.responseSerialize), beforeEnd };
-  });
+  return rpc.encodedStream(
+    method,
+    (request, caller, call) => {
+      const { isFirstRelease, isGuarded, beforeEnd } = forms.list(call, method.requestSerialize(request));
+      const encoder: ListCall['encoder'] = (field) => (isFirstRelease ? field.encode : toJson);
+      const responses = handler(request, { caller, call, encoder });
+      return { messages: map(responses, isGuarded ? guarded : method.responseSerialize), beforeEnd };
+    },
+    check,
+  );
 }

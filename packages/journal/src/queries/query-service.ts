@@ -29,6 +29,8 @@ import { parseRolloutPlan, RULES_FOR_OPEN_CHANGES } from '@pact-journal/journal-
 import type { Caller } from '@pact-journal/journal-auth/internal/access';
 import { requiredId, unknownNode, unknownVCluster } from '../rpc/errors.ts';
 import type { JournalMember } from '../member/member.ts';
+import { writtenEntries } from '../entries/written-entries.ts';
+import { checkFollows } from '../rpc/follows.ts';
 import { map, PAUSE, pages, pausing, runWithPauses, take, withPauses, type Pause } from '../rpc/pages.ts';
 import { entryInSteps, previewSteps } from '../effect/preview.ts';
 import { newest, readableBy, readableEntries, readableScopes } from '../services/readable.ts';
@@ -72,10 +74,15 @@ export function queryService(context: JournalMember): ServiceMethods<typeof meth
       methods.listJournalEntries,
       'entries',
       (request, { caller, encoder }) => {
-        const found = readableEntries(filterOf(request, state()), caller, context);
+        const filter = filterOf(request, state());
+        const found =
+          request.withWritten === true
+            ? writtenEntries(filter, caller, context)
+            : readableEntries(filter, caller, context);
         const field = isWholeChain(request) ? firstRelease.hashedEntry : firstRelease.entry;
         return map(entryPages(found, encoder(field)), (entries) => ({ entries }));
       },
+      ({ fromSequence }, call) => checkFollows(context, call, 'entries', fromSequence),
     ),
     getEffectiveConfig: listMethod(
       context,

@@ -27,10 +27,12 @@ import { stepIn } from '@pact-journal/journal-state/internal/rollouts';
 import type { Caller } from '@pact-journal/journal-auth/internal/access';
 import type { ServiceMethods } from '../rpc/rpc.ts';
 import { bounds } from '../entries/config-service.ts';
+import { logReaderFor, withWritten } from '../entries/written-entries.ts';
 import { requiredId } from '../rpc/errors.ts';
 import type { JournalMember } from '../member/member.ts';
 import { principalFor } from '../services/identity-service.ts';
 import { withArchiveNotice } from '../services/operation-pages.ts';
+import { checkFollows } from '../rpc/follows.ts';
 import { map, PAUSE, pages, pausing, withPauses, type Pause } from '../rpc/pages.ts';
 import { readableBy } from '../services/readable.ts';
 import { withLimits } from '../rpc/request-limits.ts';
@@ -55,86 +57,100 @@ type Searches = 'searchEntries' | 'searchOperations' | 'getValueHistory' | 'list
 export function searchMethods(context: JournalMember): Pick<ServiceMethods<typeof methods>, Searches> {
   const { rpc, index, journal: state } = context;
   return {
-    searchEntries: rpc.stream(methods.searchEntries, (request, caller) => {
-      const { filter, kinds, text, until } = request;
-      const given = filterOf(filter ?? journal.ListJournalEntriesRequest.create(), state());
-      const { scope } = given;
-      if (scope !== undefined && !hasExisted(state(), scope)) return [];
-      const mayReadAt = pastReadableBy(caller, scope, context);
-      const search: EntrySearch = {
-        ...{ ...given, text, until },
-        inherited: request.onlyInherited ? 'only' : request.inherited ? 'also' : undefined,
-        kinds:
-          kinds.length === 0
-            ? undefined
-            : kinds.map((kind) => (isFileTable(kind) ? kind : deltaKindFromWire(kind))),
-      };
-      const shownOf = (entry: ConfigEntry): ConfigEntry | undefined =>
-        scope === undefined ? readablePart(entry, caller, context) : stepIn(entry, scope);
-      const view = changeView(state(), request, context.clock.now());
-      const find = (shortlist: Shortlist | undefined): Generator<ConfigEntry | undefined, void, undefined> =>
-        state().search.entries(
-          search,
-          (entry, isInherited) => {
-            if (!view.has(entry)) return false;
-            if (scope === undefined) {
-              const part = shownOf(entry);
-              return part !== undefined && (text !== undefined || hasKind(part, search.kinds));
+    searchEntries: rpc.stream(
+      methods.searchEntries,
+      (request, caller) => {
+        const { filter, kinds, text, until } = request;
+        const given = filterOf(filter ?? journal.ListJournalEntriesRequest.create(), state());
+        const { scope } = given;
+        if (scope !== undefined && !hasExisted(state(), scope)) return [];
+        const mayReadAt = pastReadableBy(caller, scope, context);
+        const search: EntrySearch = {
+          ...{ ...given, text, until },
+          inherited: request.onlyInherited ? 'only' : request.inherited ? 'also' : undefined,
+          kinds:
+            kinds.length === 0
+              ? undefined
+              : kinds.map((kind) => (isFileTable(kind) ? kind : deltaKindFromWire(kind))),
+        };
+        const shownOf = (entry: ConfigEntry): ConfigEntry | undefined =>
+          scope === undefined ? readablePart(entry, caller, context) : stepIn(entry, scope);
+        const view = changeView(state(), request, context.clock.now());
+        const focus = { only: scope, withWider: search.inherited !== undefined };
+        const reader = filter?.withWritten === true ? logReaderFor(caller, context, focus) : undefined;
+        const find = (
+          shortlist: Shortlist | undefined,
+        ): Generator<ConfigEntry | undefined, void, undefined> =>
+          state().search.entries(
+            search,
+            (entry, isInherited) => {
+              if (!view.has(entry)) return false;
+              if (scope === undefined) {
+                const part = shownOf(entry);
+                return part !== undefined && (text !== undefined || hasKind(part, search.kinds));
+              }
+              if (isForeignNote(entry, caller, context)) return false;
+              return !isInherited || (mayReadAt(entry.sequence - 1) && mayReadAt(entry.sequence));
+            },
+            shortlist ??
+              index?.entries({
+                ...search,
+                kinds: text === undefined ? search.kinds?.map(storedKind) : undefined,
+              }),
+            // A search must not find the text that the response leaves out.
+            text === undefined ? undefined : textCheck(text, search, shownOf, caller, context),
+          );
+        function* encoded(): Generator<Uint8Array | Pause> {
+          for (const entry of withPauses(find(yield* pausing(view.shortlist())))) {
+            if (entry === PAUSE) {
+              yield PAUSE;
+              continue;
             }
-            if (isForeignNote(entry, caller, context)) return false;
-            return !isInherited || (mayReadAt(entry.sequence - 1) && mayReadAt(entry.sequence));
-          },
-          shortlist ??
-            index?.entries({
-              ...search,
-              kinds: text === undefined ? search.kinds?.map(storedKind) : undefined,
-            }),
-          // A search must not find the text that the response leaves out.
-          text === undefined ? undefined : textCheck(text, search, shownOf, caller, context),
-        );
-      function* encoded(): Generator<Uint8Array | Pause> {
-        for (const entry of withPauses(find(yield* pausing(view.shortlist())))) {
-          if (entry === PAUSE) {
-            yield PAUSE;
-            continue;
+            const step = shownOf(entry);
+            if (step === undefined) continue;
+            const isCounted =
+              request.withCounts === true && hasEffect(step) && step.entry_type !== 'Rollback';
+            const counts = isCounted ? yield* pausing(countChanges(state(), step)) : undefined;
+            const isFolded =
+              scope !== undefined && request.withoutNodeLists === true && isNodeList(step.scope);
+            const summary = yield* pausing(view.summaryOf(step));
+            yield toJson({
+              ...(reader === undefined ? step : yield* pausing(withWritten(step, reader, state()))),
+              ...(summary && { summary }),
+              ...(counts && { counts }),
+              ...(isFolded && { scope }),
+            });
           }
-          const step = shownOf(entry);
-          if (step === undefined) continue;
-          const isCounted = request.withCounts === true && hasEffect(step) && step.entry_type !== 'Rollback';
-          const counts = isCounted ? yield* pausing(countChanges(state(), step)) : undefined;
-          const isFolded = scope !== undefined && request.withoutNodeLists === true && isNodeList(step.scope);
-          const summary = yield* pausing(view.summaryOf(step));
-          yield toJson({
-            ...step,
-            ...(summary && { summary }),
-            ...(counts && { counts }),
-            ...(isFolded && { scope }),
-          });
         }
-      }
-      return map(pages(encoded(), ITEMS_PER_MESSAGE, SILENCE_MS_MAX), (entries) => ({ entries }));
-    }),
-    searchOperations: rpc.stream(methods.searchOperations, (request, caller) => {
-      const { nodeIds, operationId, operationTypes, scope, ...given } = request;
-      const named = optionalScopeFromWire(scope);
-      const scopes = [...(named === undefined ? [] : [named]), ...nodeIds.map((Node) => ({ Node }))];
-      const types = operationTypes.map((type) => operationTypeFromWire(type, 'operation_types'));
-      const search = {
-        ...given,
-        author: given.author && principalFor(state(), given.author),
-        author_name: given.author,
-        operation_id: operationId,
-        operation_types: types.length === 0 ? undefined : types,
-        scopes: scopes.length === 0 ? undefined : scopes,
-      };
-      const found = state().search.operations(
-        search,
-        readableBy(caller, context, 'audit') ?? (() => true),
-        index?.operations(search),
-      );
-      const operations = map(withPauses(found), operationToWire);
-      return withArchiveNotice(state(), search, pages(operations, ITEMS_PER_MESSAGE, SILENCE_MS_MAX));
-    }),
+        return map(pages(encoded(), ITEMS_PER_MESSAGE, SILENCE_MS_MAX), (entries) => ({ entries }));
+      },
+      ({ filter }, call) => checkFollows(context, call, 'entries', filter?.fromSequence),
+    ),
+    searchOperations: rpc.stream(
+      methods.searchOperations,
+      (request, caller) => {
+        const { nodeIds, operationId, operationTypes, scope, ...given } = request;
+        const named = optionalScopeFromWire(scope);
+        const scopes = [...(named === undefined ? [] : [named]), ...nodeIds.map((Node) => ({ Node }))];
+        const types = operationTypes.map((type) => operationTypeFromWire(type, 'operation_types'));
+        const search = {
+          ...given,
+          author: given.author && principalFor(state(), given.author),
+          author_name: given.author,
+          operation_id: operationId,
+          operation_types: types.length === 0 ? undefined : types,
+          scopes: scopes.length === 0 ? undefined : scopes,
+        };
+        const found = state().search.operations(
+          search,
+          readableBy(caller, context, 'audit') ?? (() => true),
+          index?.operations(search),
+        );
+        const operations = map(withPauses(found), operationToWire);
+        return withArchiveNotice(state(), search, pages(operations, ITEMS_PER_MESSAGE, SILENCE_MS_MAX));
+      },
+      ({ from }, call) => checkFollows(context, call, 'operations', from),
+    ),
     getValueHistory: rpc.stream(methods.getValueHistory, (request, caller) => {
       const search = {
         ...{ kind: deltaKindFromWire(request.kind), key: requiredId(request.key, 'key') },

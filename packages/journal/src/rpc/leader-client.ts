@@ -1,6 +1,6 @@
 /** Forwards calls to the client port of the leader. */
 import { Client, Metadata, status, type MethodDefinition, type ServiceError } from '@grpc/grpc-js';
-import { OUTCOME_KEY, REQUEST_ID_KEY } from '@pact-journal/journal-proto';
+import { FOLLOWS_KEY, OUTCOME_KEY, REQUEST_ID_KEY } from '@pact-journal/journal-proto';
 import { reads } from '@pact-journal/journal-proto/internal/formats';
 import type { Member, NotLeaderError } from '@pact-journal/raft-core';
 import { peerTarget } from '@pact-journal/raft-grpc/internal/peers';
@@ -121,7 +121,7 @@ export class LeaderClient {
   ): Metadata {
     const metadata = new Metadata();
     if (requestId !== undefined) metadata.set(REQUEST_ID_KEY, requestId);
-    for (const key of onPosition === undefined ? [] : [reads.MODE_KEY, reads.SEEN_KEY]) {
+    for (const key of onPosition === undefined ? [] : [reads.MODE_KEY, reads.SEEN_KEY, FOLLOWS_KEY]) {
       const value = call.header(key);
       if (value !== undefined) metadata.set(key, value);
     }

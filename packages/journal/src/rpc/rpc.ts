@@ -83,6 +83,9 @@ type Messages = Pick<ResponseStream, 'closed' | 'drained' | 'end' | 'write'>;
 
 type OpenStream = (message: Buffer, call: IncomingCall<Caller>, response: Messages) => Promise<void>;
 
+/** Rejects if an allowed call must not be answered. */
+export type StreamCheck<Request> = (request: Request, call: IncomingCall<Caller>) => Promise<void>;
+
 /** The response to a call with several messages. */
 interface EncodedResponse {
   readonly messages: Iterable<Buffer | Pause>;
@@ -278,16 +281,20 @@ export class RpcHost {
   stream<Request, Response>(
     method: MethodDefinition<Request, Response>,
     handler: (request: Request, caller: Caller) => Iterable<Response | Pause>,
+    check?: StreamCheck<Request>,
   ): ServerStreamMethod<Caller> {
-    return this.encodedStream(method, (request, caller) => ({
-      messages: map(handler(request, caller), method.responseSerialize),
-    }));
+    return this.encodedStream(
+      method,
+      (request, caller) => ({ messages: map(handler(request, caller), method.responseSerialize) }),
+      check,
+    );
   }
 
   /** Like {@link stream}, but the handler encodes the messages. */
   encodedStream<Request, Response>(
     method: MethodDefinition<Request, Response>,
     handler: (request: Request, caller: Caller, call: IncomingCall<Caller>) => EncodedResponse,
+    check?: StreamCheck<Request>,
   ): ServerStreamMethod<Caller> {
     const { access, observer, readGate, requestSizeBytesMax } = this.#options;
     const open: OpenStream = async (message, call, response) => {
@@ -297,8 +304,21 @@ export class RpcHost {
       const request = decoded(method, message);
       const caller = access.callerOf(call.identity);
       const sent = { messages: 0 };
-      const send = (): Promise<void> =>
-        this.#writeAll(method.path, request, () => handler(request, caller, call), call, response, sent);
+      const send = async (): Promise<void> => {
+        if (check !== undefined) {
+          await check(request, call);
+          // The check can wait for the commits that change the caller's rights.
+          access.authorize(caller, method.path, request, call);
+        }
+        await this.#writeAll(
+          method.path,
+          request,
+          () => handler(request, caller, call),
+          call,
+          response,
+          sent,
+        );
+      };
       try {
         if (access.ifAllowed((quiet) => quiet.authorize(caller, method.path, request, call)))
           return await send();

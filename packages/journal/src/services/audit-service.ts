@@ -5,6 +5,7 @@ import { authored, claimedBy } from '../rpc/errors.ts';
 import type { JournalMember } from '../member/member.ts';
 import { isRecordedLongAgo } from './late-operations.ts';
 import { withArchiveNotice } from './operation-pages.ts';
+import { checkFollows } from '../rpc/follows.ts';
 import { map, pages } from '../rpc/pages.ts';
 import { readableOperations } from './readable.ts';
 import type { ServiceMethods } from '../rpc/rpc.ts';
@@ -27,13 +28,17 @@ export function auditService(context: JournalMember): ServiceMethods<typeof meth
       }
       return { receipt: await writer.submit({ type: 'RecordOperation', operation }, requestId) };
     }),
-    listOperations: rpc.stream(methods.listOperations, ({ from, limit }, caller) => {
-      const filter = {
-        ...(from === undefined ? {} : { from }),
-        ...(limit === undefined ? {} : { limit }),
-      };
-      const found = map(readableOperations(filter, caller, context), operationToWire);
-      return withArchiveNotice(context.journal(), filter, pages(found, OPERATIONS_PER_MESSAGE));
-    }),
+    listOperations: rpc.stream(
+      methods.listOperations,
+      ({ from, limit }, caller) => {
+        const filter = {
+          ...(from === undefined ? {} : { from }),
+          ...(limit === undefined ? {} : { limit }),
+        };
+        const found = map(readableOperations(filter, caller, context), operationToWire);
+        return withArchiveNotice(context.journal(), filter, pages(found, OPERATIONS_PER_MESSAGE));
+      },
+      ({ from }, call) => checkFollows(context, call, 'operations', from),
+    ),
   };
 }

@@ -17,7 +17,7 @@ import type { Caller } from '@pact-journal/journal-auth/internal/access';
 import { LRUCache } from 'lru-cache';
 import type { JournalMember } from '../member/member.ts';
 import { map, PAUSE, take, TURN_MS, withPauses, type Pause } from '../rpc/pages.ts';
-import { isForeignNote, readablePart } from '../effect/readable-part.ts';
+import { isForeignNote, readablePart, withoutGroupNodes } from '../effect/readable-part.ts';
 
 /** The number of entries that are read in one step backward. */
 const ENTRIES_PER_STEP = 500;
@@ -70,11 +70,12 @@ export function readableScopes(caller: Caller, state: JournalState): readonly Sc
   return ['Global', ...names.map((VCluster) => ({ VCluster })), ...nodes.map((Node) => ({ Node }))];
 }
 
-/** Returns the entries that match the filter and that the caller can read. `limit` counts only these. */
+/** Returns the entries that match the filter and that the caller can read. `limit` counts only these. See `entrySteps` for `adopted`. */
 export function* readableEntries(
   filter: EntryFilter,
   caller: Caller,
   context: Pick<JournalMember, 'access' | 'journal'>,
+  adopted?: readonly number[],
 ): Generator<ConfigEntry | Pause> {
   const state = context.journal();
   const isReadable = readableBy(caller, context);
@@ -86,8 +87,12 @@ export function* readableEntries(
     const found =
       isReadable !== undefined && scope === 'Global' && filter.limit !== undefined
         ? newestEntries(state, filter, filter.limit, isShown)
-        : take(withPauses(state.search.entrySteps(filter)), Infinity, isShown);
-    yield* map(found, (entry) => (scope === undefined ? entry : entryIn(entry, scope)));
+        : take(withPauses(state.search.entrySteps(filter, adopted)), Infinity, isShown);
+    yield* map(found, (entry) =>
+      scope === undefined
+        ? entry
+        : entryIn(isReadable === undefined ? entry : withoutGroupNodes(entry), scope),
+    );
     return;
   }
   const scopes = readableScopes(caller, state);

@@ -2,7 +2,12 @@
 import { status } from '@grpc/grpc-js';
 import { journal } from '@pact-journal/journal-proto';
 import { RpcError } from '@pact-journal/rpc-server';
-import { invalid, notPossible, type ServiceMethods } from '@pact-journal/journal/internal/member';
+import {
+  checkFollows,
+  invalid,
+  notPossible,
+  type ServiceMethods,
+} from '@pact-journal/journal/internal/member';
 import type { LokiShipper } from '../../loki/index.ts';
 import type { ServerMember } from '../member.ts';
 
@@ -19,6 +24,7 @@ export function lokiService(
         const elsewhere = context.whoLeads();
         if (elsewhere !== undefined) throw elsewhere;
         if (loki === undefined) throw notPossible('Loki is not configured on the leader: set loki.url');
+        await checkFollows(context, call, 'entries', fromSequence);
         const { entryCount } = context.journal();
         const endSequence = Math.min(entryCount, (toSequence ?? Infinity) + 1);
         if (fromSequence >= endSequence)
@@ -37,6 +43,7 @@ export function lokiService(
           endSequence,
           sent: delivery.sent,
           skipped: delivery.skipped,
+          hash: context.journal().entry(delivery.end.next - 1)?.hash,
         };
       },
     ),

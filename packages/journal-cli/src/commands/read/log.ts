@@ -41,6 +41,7 @@ interface LogFlags extends ScopeFlags {
   readonly grep?: string;
   readonly inherited?: boolean;
   readonly from?: EntrySeq;
+  readonly previousHash?: string;
   readonly to?: EntrySeq;
   readonly limit?: number;
   readonly patch?: boolean;
@@ -49,8 +50,11 @@ interface LogFlags extends ScopeFlags {
   readonly steps?: boolean;
 }
 
-/** Prints matching entries. Returns the sequence of the last one, or -1 if there is none. */
-type Listing = (filter: EntrySearch) => Promise<number>;
+/** A search that continues after the entry with the hash `follows`. */
+type ContinuedSearch = EntrySearch & { readonly follows?: string | undefined };
+
+/** Prints matching entries. Returns the last one. */
+type Listing = (filter: ContinuedSearch) => Promise<ConfigEntry | undefined>;
 
 /** Interval between the requests of `--follow`. */
 const FOLLOW_INTERVAL_MS = 300;
@@ -81,6 +85,7 @@ export function register(program: Command, context: CliContext): void {
     )
     .option('--inherited', 'also the entries of wider scopes that have reached the node or virtual cluster')
     .option('--from <sequence>', 'lowest sequence', parseSequence('--from'))
+    .option('--previous-hash <hash>', 'fail if the entry before --from has another hash, as after a restore')
     .option('--to <sequence>', 'highest sequence', parseSequence('--to'))
     .option('-n, --limit <n>', 'only the newest n matches', parseCount('--limit', 1, 0xffff_ffff))
     .addOption(
@@ -109,15 +114,15 @@ export function register(program: Command, context: CliContext): void {
       ...(flags.since === undefined ? {} : { since: flags.since.toISOString() }),
     };
     await withJournal(context, async (journal) => {
-      if (flags.changes === true) return printChanges(context, journal, filter);
+      if (flags.changes === true) return printChanges(context, journal, filter, flags.previousHash);
       // A node gets a change with its wave, so --inherited needs the steps.
       const isFolded =
         context.out.isTerminal && !context.globals.json && (flags.steps ?? flags.inherited) === undefined;
       // Reads the end of the journal before the listing. `--follow` then starts after it.
       const known = flags.follow === true ? (await journal.status()).entries : 0;
       const list: Listing = (search) => print(context, journal, search, flags.patch === true, isFolded);
-      const last = await list(filter);
-      if (last < 0 && !context.globals.json) await remarkUnknown(context, journal, scope);
+      const last = await list({ ...filter, follows: flags.previousHash });
+      if (last === undefined && !context.globals.json) await remarkUnknown(context, journal, scope);
       if (isFolded)
         context.out.note(
           'the steps of rollouts are folded: --steps lists them, and --changes shows each outcome',
@@ -126,11 +131,13 @@ export function register(program: Command, context: CliContext): void {
       const type = flags.type?.filter((each) => each === 'AutoConverge' || RECORD_TYPES.includes(each));
       const wantsRecords = type === undefined ? flags.grep !== undefined : type.length > 0;
       if (wantsRecords && !context.globals.json && (flags.kind ?? flags.from ?? flags.to) === undefined) {
-        const limit = flags.limit !== undefined && last >= 0 ? 0 : flags.limit;
+        const limit = flags.limit !== undefined && last !== undefined ? 0 : flags.limit;
         await printOthers(context.out, journal, scope, { ...flags, type, limit, only: 'records' });
       }
       if (flags.follow !== true) return;
-      await untilInterrupted((signal) => follow(list, filter, Math.max(known, last + 1), signal));
+      await untilInterrupted((signal) =>
+        follow(list, filter, Math.max(known, (last?.sequence ?? -1) + 1), signal),
+      );
     });
   });
 }
@@ -143,16 +150,17 @@ function parseTypes(text: string): readonly EntryType[] {
 async function print(
   { globals, out }: CliContext,
   journal: JournalClient,
-  filter: EntrySearch,
+  filter: ContinuedSearch,
   withChanges: boolean,
   isFolded: boolean,
-): Promise<number> {
-  let last = -1;
+): Promise<ConfigEntry | undefined> {
+  let last: ConfigEntry | undefined;
   const checkHistory = journal.pinHistory();
-  for await (const entry of entriesOf(journal, filter, !globals.json, isFolded)) {
+  for await (const entry of entriesOf(journal, filter, globals.json, isFolded)) {
     checkHistory();
-    last = entry.sequence;
-    const effect = withChanges && hasEffect(entry) ? await effectOf(journal, { sequence: last }) : undefined;
+    last = entry;
+    const effect =
+      withChanges && hasEffect(entry) ? await effectOf(journal, { sequence: entry.sequence }) : undefined;
     if (globals.json) out.json({ ...entry, effect });
     else {
       await out.names.load(journal, entry.sequence);
@@ -168,9 +176,15 @@ async function printChanges(
   { globals, out }: CliContext,
   journal: JournalClient,
   filter: EntrySearch,
+  follows: string | undefined,
 ): Promise<void> {
   const progressOf = progressReader(out, journal);
-  for await (const { summary } of journal.search.entries(filter, undefined, { onlyChanges: true })) {
+  for await (const { summary } of journal.search.entries(
+    filter,
+    undefined,
+    { onlyChanges: true },
+    { follows },
+  )) {
     if (summary === undefined)
       throw new CliError('refused', 'the server is too old for --changes: upgrade it');
     const progress = await progressOf(summary);
@@ -182,18 +196,19 @@ async function printChanges(
 /** An old server has no search, and some callers can only list entries. */
 async function* entriesOf(
   journal: JournalClient,
-  filter: EntrySearch,
-  withCounts: boolean,
+  { follows, ...filter }: ContinuedSearch,
+  isJson: boolean,
   withoutSteps: boolean,
 ): AsyncGenerator<ConfigEntry> {
   const isSearch = (filter.inherited ?? filter.kinds ?? filter.text ?? filter.until) !== undefined;
+  const options = { follows, written: isJson };
   try {
-    if (isSearch || withCounts)
-      return yield* journal.search.entries(filter, withCounts || undefined, { withoutSteps });
+    if (isSearch || !isJson)
+      return yield* journal.search.entries(filter, !isJson || undefined, { withoutSteps }, options);
   } catch (error) {
     if (isSearch || !isJournalClientError(error, 'refused')) throw error;
   }
-  yield* journal.entries(filter);
+  yield* journal.entries(filter, options);
 }
 
 /** If only the message has the text, all items stay. */
@@ -232,9 +247,14 @@ async function remarkInherited(
 async function follow(list: Listing, filter: EntrySearch, from: number, signal: AbortSignal): Promise<void> {
   const { limit: _limit, ...matching } = filter;
   let next = from;
+  let follows: string | undefined;
   while (!signal.aborted && (filter.to_sequence === undefined || next <= filter.to_sequence)) {
-    const last = await list({ ...matching, from_sequence: next as EntrySeq });
-    if (last >= next) next = last + 1;
-    else await delay(FOLLOW_INTERVAL_MS, undefined, { signal });
+    const last = await list({ ...matching, from_sequence: next as EntrySeq, follows });
+    if (last === undefined) {
+      await delay(FOLLOW_INTERVAL_MS, undefined, { signal });
+      continue;
+    }
+    next = last.sequence + 1;
+    follows = last.hash;
   }
 }

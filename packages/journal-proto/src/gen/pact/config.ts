@@ -76,13 +76,16 @@ export interface ConfigEntry {
     | Identity
     | undefined;
   /**
-   * An earlier entry that this one follows. If a configuration entry has none, the server sets the previous configuration entry.
-   * For a rollback, the entry whose configuration is restored.
+   * For a rollback, the entry whose configuration is restored. For other entries, an earlier one that the author or the
+   * server has named. The end of a TTL has none. To walk the log, use `previous`.
    */
   parent?:
     | number
     | undefined;
-  /** The declared change. For reports of drift and capabilities, the observed one. */
+  /**
+   * The declared change. In a response, a rollback has the declarations that it has written into `scope`. For reports of
+   * drift and capabilities, the observed change.
+   */
   stateDelta:
     | StateDelta
     | undefined;
@@ -96,7 +99,95 @@ export interface ConfigEntry {
     | Duration
     | undefined;
   /** The reason for an emergency. */
-  emergencyReason?: string | undefined;
+  emergencyReason?:
+    | string
+    | undefined;
+  /**
+   * For a configuration entry: the previous one that the caller can read. Missing for the first one. Set by the server. An
+   * addition of this project, like the next three fields.
+   */
+  previous?:
+    | number
+    | undefined;
+  /** For the rollback that ends a TTL: the entry that has expired. Set by the server. */
+  expires?:
+    | number
+    | undefined;
+  /**
+   * Identifies the entry and all before it. To continue after this entry, send it in the metadata `x-pact-follows`. Set by
+   * the server.
+   */
+  hash?:
+    | string
+    | undefined;
+  /**
+   * All that the entry has written. If it is missing, a configuration entry has written `state_delta` into `scope`, and
+   * any other entry nothing. Set by the server.
+   */
+  written?: Written | undefined;
+}
+
+/** What an entry has written, as far as the caller can read it. An addition of this project. */
+export interface Written {
+  /** The new declarations. */
+  values: WrittenValues[];
+  /** The nodes that have another virtual cluster now. */
+  moves: WrittenMove[];
+  /** The nodes of groups. */
+  groups: WrittenGroup[];
+  /**
+   * The entry is too large for one message. With `in_pieces`, the next message of ListEntries has more of it. Otherwise the
+   * lists are empty.
+   */
+  incomplete: boolean;
+}
+
+/** New declarations of one scope or group, or the same ones for several nodes. */
+export interface WrittenValues {
+  /** Missing for a group. */
+  scope:
+    | Scope
+    | undefined;
+  /** The name of the group. */
+  group?:
+    | string
+    | undefined;
+  /** ADD replaces the item, REMOVE declares that it does not exist, and UNSET deletes the declaration. */
+  stateDelta:
+    | StateDelta
+    | undefined;
+  /** Delete all earlier declarations of this place first. */
+  replaces: boolean;
+  /** The nodes have these values from an open rollout. They are kept apart from the nodes' own values, and override them. */
+  staged: boolean;
+}
+
+/** Nodes that move from one virtual cluster to another. */
+export interface WrittenMove {
+  /** The names of the compute nodes. */
+  nodeIds: string[];
+  /** Missing if they had none. */
+  fromVclusterId?:
+    | string
+    | undefined;
+  /** Missing if they have none now. */
+  toVclusterId?:
+    | string
+    | undefined;
+  /** The nodes no longer exist. */
+  removed: boolean;
+}
+
+/** The nodes that a group has now. */
+export interface WrittenGroup {
+  /** The name of the group. */
+  name: string;
+  /** Empty if the group no longer exists, or has no node that the caller can read. */
+  nodeIds: string[];
+  /** If groups declare the same key, the one with the higher order wins, and then the later name. */
+  order: number;
+  /** The list is too long for one message, and these nodes add to the ones before. */
+  appends: boolean;
 }
 
 /** What an entry applies to. For each key, the narrowest scope wins: node, then virtual cluster, then global. */
@@ -404,6 +495,10 @@ function createBaseConfigEntry(): ConfigEntry {
     policyRef: "",
     ttl: undefined,
     emergencyReason: undefined,
+    previous: undefined,
+    expires: undefined,
+    hash: undefined,
+    written: undefined,
   };
 }
 
@@ -438,6 +533,18 @@ export const ConfigEntry: MessageFns<ConfigEntry> = {
     }
     if (message.emergencyReason !== undefined) {
       writer.uint32(82).string(message.emergencyReason);
+    }
+    if (message.previous !== undefined) {
+      writeUint64(writer.uint32(800), message.previous);
+    }
+    if (message.expires !== undefined) {
+      writeUint64(writer.uint32(808), message.expires);
+    }
+    if (message.hash !== undefined) {
+      writer.uint32(818).string(message.hash);
+    }
+    if (message.written !== undefined) {
+      Written.encode(message.written, writer.uint32(826).fork()).join();
     }
     return writer;
   },
@@ -535,6 +642,38 @@ export const ConfigEntry: MessageFns<ConfigEntry> = {
             message.emergencyReason = reader.string();
             continue;
           }
+          case 100: {
+            if (tag !== 800) {
+              break;
+            }
+
+            message.previous = readUint64(reader);
+            continue;
+          }
+          case 101: {
+            if (tag !== 808) {
+              break;
+            }
+
+            message.expires = readUint64(reader);
+            continue;
+          }
+          case 102: {
+            if (tag !== 818) {
+              break;
+            }
+
+            message.hash = reader.string();
+            continue;
+          }
+          case 103: {
+            if (tag !== 826) {
+              break;
+            }
+
+            message.written = Written.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -568,6 +707,390 @@ export const ConfigEntry: MessageFns<ConfigEntry> = {
     message.policyRef = object.policyRef ?? "";
     message.ttl = (object.ttl !== undefined && object.ttl !== null) ? Duration.fromPartial(object.ttl) : undefined;
     message.emergencyReason = object.emergencyReason ?? undefined;
+    message.previous = object.previous ?? undefined;
+    message.expires = object.expires ?? undefined;
+    message.hash = object.hash ?? undefined;
+    message.written = (object.written !== undefined && object.written !== null)
+      ? Written.fromPartial(object.written)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseWritten(): Written {
+  return { values: [], moves: [], groups: [], incomplete: false };
+}
+
+export const Written: MessageFns<Written> = {
+  encode(message: Written, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.values ?? []) {
+      WrittenValues.encode(v!, writer.uint32(10).fork()).join();
+    }
+    for (const v of message.moves ?? []) {
+      WrittenMove.encode(v!, writer.uint32(18).fork()).join();
+    }
+    for (const v of message.groups ?? []) {
+      WrittenGroup.encode(v!, writer.uint32(26).fork()).join();
+    }
+    if (message.incomplete !== false) {
+      writer.uint32(32).bool(message.incomplete);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): Written {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseWritten();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.values.push(WrittenValues.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.moves.push(WrittenMove.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.groups.push(WrittenGroup.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.incomplete = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<Written>): Written {
+    return Written.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<Written>): Written {
+    const message = createBaseWritten();
+    message.values = object.values?.map((e) => WrittenValues.fromPartial(e)) || [];
+    message.moves = object.moves?.map((e) => WrittenMove.fromPartial(e)) || [];
+    message.groups = object.groups?.map((e) => WrittenGroup.fromPartial(e)) || [];
+    message.incomplete = object.incomplete ?? false;
+    return message;
+  },
+};
+
+function createBaseWrittenValues(): WrittenValues {
+  return { scope: undefined, group: undefined, stateDelta: undefined, replaces: false, staged: false };
+}
+
+export const WrittenValues: MessageFns<WrittenValues> = {
+  encode(message: WrittenValues, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.scope !== undefined) {
+      Scope.encode(message.scope, writer.uint32(10).fork()).join();
+    }
+    if (message.group !== undefined) {
+      writer.uint32(18).string(message.group);
+    }
+    if (message.stateDelta !== undefined) {
+      StateDelta.encode(message.stateDelta, writer.uint32(26).fork()).join();
+    }
+    if (message.replaces !== false) {
+      writer.uint32(32).bool(message.replaces);
+    }
+    if (message.staged !== false) {
+      writer.uint32(40).bool(message.staged);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): WrittenValues {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseWrittenValues();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.scope = Scope.decode(reader, reader.uint32());
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.group = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.stateDelta = StateDelta.decode(reader, reader.uint32());
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.replaces = reader.bool();
+            continue;
+          }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.staged = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<WrittenValues>): WrittenValues {
+    return WrittenValues.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<WrittenValues>): WrittenValues {
+    const message = createBaseWrittenValues();
+    message.scope = (object.scope !== undefined && object.scope !== null) ? Scope.fromPartial(object.scope) : undefined;
+    message.group = object.group ?? undefined;
+    message.stateDelta = (object.stateDelta !== undefined && object.stateDelta !== null)
+      ? StateDelta.fromPartial(object.stateDelta)
+      : undefined;
+    message.replaces = object.replaces ?? false;
+    message.staged = object.staged ?? false;
+    return message;
+  },
+};
+
+function createBaseWrittenMove(): WrittenMove {
+  return { nodeIds: [], fromVclusterId: undefined, toVclusterId: undefined, removed: false };
+}
+
+export const WrittenMove: MessageFns<WrittenMove> = {
+  encode(message: WrittenMove, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.nodeIds ?? []) {
+      writer.uint32(10).string(v!);
+    }
+    if (message.fromVclusterId !== undefined) {
+      writer.uint32(18).string(message.fromVclusterId);
+    }
+    if (message.toVclusterId !== undefined) {
+      writer.uint32(26).string(message.toVclusterId);
+    }
+    if (message.removed !== false) {
+      writer.uint32(32).bool(message.removed);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): WrittenMove {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseWrittenMove();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.nodeIds.push(reader.string());
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.fromVclusterId = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.toVclusterId = reader.string();
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.removed = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<WrittenMove>): WrittenMove {
+    return WrittenMove.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<WrittenMove>): WrittenMove {
+    const message = createBaseWrittenMove();
+    message.nodeIds = object.nodeIds?.map((e) => e) || [];
+    message.fromVclusterId = object.fromVclusterId ?? undefined;
+    message.toVclusterId = object.toVclusterId ?? undefined;
+    message.removed = object.removed ?? false;
+    return message;
+  },
+};
+
+function createBaseWrittenGroup(): WrittenGroup {
+  return { name: "", nodeIds: [], order: 0, appends: false };
+}
+
+export const WrittenGroup: MessageFns<WrittenGroup> = {
+  encode(message: WrittenGroup, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.name !== "") {
+      writer.uint32(10).string(message.name);
+    }
+    for (const v of message.nodeIds ?? []) {
+      writer.uint32(18).string(v!);
+    }
+    if (message.order !== 0) {
+      writer.uint32(24).uint32(message.order);
+    }
+    if (message.appends !== false) {
+      writer.uint32(32).bool(message.appends);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): WrittenGroup {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseWrittenGroup();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.nodeIds.push(reader.string());
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.order = reader.uint32();
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.appends = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<WrittenGroup>): WrittenGroup {
+    return WrittenGroup.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<WrittenGroup>): WrittenGroup {
+    const message = createBaseWrittenGroup();
+    message.name = object.name ?? "";
+    message.nodeIds = object.nodeIds?.map((e) => e) || [];
+    message.order = object.order ?? 0;
+    message.appends = object.appends ?? false;
     return message;
   },
 };

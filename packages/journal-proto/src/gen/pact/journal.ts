@@ -54,7 +54,10 @@ export interface NodeStateResponse {
 
 /** The entries to stream. */
 export interface ListEntriesRequest {
-  /** Returns only entries of exactly this scope. If it is missing, returns all. */
+  /**
+   * Returns only entries that belong to exactly this scope or have written into it, each with only that part. If it is
+   * missing, returns all that the caller can read.
+   */
   scope:
     | Scope
     | undefined;
@@ -67,7 +70,11 @@ export interface ListEntriesRequest {
     | number
     | undefined;
   /** Returns only the newest n matches, the oldest of them first. */
-  limit?: number | undefined;
+  limit?:
+    | number
+    | undefined;
+  /** Sends an entry that is too large for one message as several messages with the same sequence. An addition of this project. */
+  inPieces?: boolean | undefined;
 }
 
 /** The overlay to read. */
@@ -378,7 +385,7 @@ export const NodeStateResponse: MessageFns<NodeStateResponse> = {
 };
 
 function createBaseListEntriesRequest(): ListEntriesRequest {
-  return { scope: undefined, fromSequence: undefined, toSequence: undefined, limit: undefined };
+  return { scope: undefined, fromSequence: undefined, toSequence: undefined, limit: undefined, inPieces: undefined };
 }
 
 export const ListEntriesRequest: MessageFns<ListEntriesRequest> = {
@@ -394,6 +401,9 @@ export const ListEntriesRequest: MessageFns<ListEntriesRequest> = {
     }
     if (message.limit !== undefined) {
       writer.uint32(32).uint32(message.limit);
+    }
+    if (message.inPieces !== undefined) {
+      writer.uint32(800).bool(message.inPieces);
     }
     return writer;
   },
@@ -443,6 +453,14 @@ export const ListEntriesRequest: MessageFns<ListEntriesRequest> = {
             message.limit = reader.uint32();
             continue;
           }
+          case 100: {
+            if (tag !== 800) {
+              break;
+            }
+
+            message.inPieces = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -464,6 +482,7 @@ export const ListEntriesRequest: MessageFns<ListEntriesRequest> = {
     message.fromSequence = object.fromSequence ?? undefined;
     message.toSequence = object.toSequence ?? undefined;
     message.limit = object.limit ?? undefined;
+    message.inPieces = object.inPieces ?? undefined;
     return message;
   },
 };
@@ -650,7 +669,10 @@ export const ConfigServiceDefinition = {
     responseSerialize: (value: NodeStateResponse): Buffer => asBuffer(NodeStateResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): NodeStateResponse => NodeStateResponse.decode(value),
   },
-  /** Streams the matching entries of this member, in ascending order of their sequences. */
+  /**
+   * Streams the matching entries of this member, in ascending order of their sequences. The metadata `x-pact-follows` can
+   * contain the hash of the entry before `from_sequence`. The call then fails with ABORTED if this journal has another history.
+   */
   listEntries: {
     path: "/pact.journal.ConfigService/ListEntries" as const,
     requestStream: false as const,
@@ -682,7 +704,10 @@ export interface ConfigServiceServer extends UntypedServiceImplementation {
   getEntry: handleUnaryCall<GetEntryRequest, ConfigEntry>;
   /** Reads the state of a node from this member. */
   getNodeState: handleUnaryCall<GetNodeStateRequest, NodeStateResponse>;
-  /** Streams the matching entries of this member, in ascending order of their sequences. */
+  /**
+   * Streams the matching entries of this member, in ascending order of their sequences. The metadata `x-pact-follows` can
+   * contain the hash of the entry before `from_sequence`. The call then fails with ABORTED if this journal has another history.
+   */
   listEntries: handleServerStreamingCall<ListEntriesRequest, ConfigEntry>;
   /** Returns the boot overlay of a virtual cluster. Builds it first if it is missing or outdated. */
   getOverlay: handleUnaryCall<GetOverlayRequest, OverlayResponse>;
@@ -740,7 +765,10 @@ export interface ConfigServiceClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: NodeStateResponse) => void,
   ): ClientUnaryCall;
-  /** Streams the matching entries of this member, in ascending order of their sequences. */
+  /**
+   * Streams the matching entries of this member, in ascending order of their sequences. The metadata `x-pact-follows` can
+   * contain the hash of the entry before `from_sequence`. The call then fails with ABORTED if this journal has another history.
+   */
   listEntries(request: ListEntriesRequest, options?: Partial<CallOptions>): ClientReadableStream<ConfigEntry>;
   listEntries(
     request: ListEntriesRequest,

@@ -662,7 +662,10 @@ export const AuditServiceDefinition = {
       asBuffer(RecordOperationResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): RecordOperationResponse => RecordOperationResponse.decode(value),
   },
-  /** Streams the operations of this member in ascending order. */
+  /**
+   * Streams the operations of this member in ascending order. The metadata `x-pact-follows` can contain the hash of the
+   * operation before `from`. The call then fails with ABORTED if this journal has another history.
+   */
   listOperations: {
     path: "/pact.journal.AuditService/ListOperations" as const,
     requestStream: false as const,
@@ -679,7 +682,10 @@ export const AuditServiceDefinition = {
 export interface AuditServiceServer extends UntypedServiceImplementation {
   /** Records one operation. */
   recordOperation: handleUnaryCall<RecordOperationRequest, RecordOperationResponse>;
-  /** Streams the operations of this member in ascending order. */
+  /**
+   * Streams the operations of this member in ascending order. The metadata `x-pact-follows` can contain the hash of the
+   * operation before `from`. The call then fails with ABORTED if this journal has another history.
+   */
   listOperations: handleServerStreamingCall<ListOperationsRequest, ListOperationsResponse>;
 }
 
@@ -700,7 +706,10 @@ export interface AuditServiceClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: RecordOperationResponse) => void,
   ): ClientUnaryCall;
-  /** Streams the operations of this member in ascending order. */
+  /**
+   * Streams the operations of this member in ascending order. The metadata `x-pact-follows` can contain the hash of the
+   * operation before `from`. The call then fails with ABORTED if this journal has another history.
+   */
   listOperations(
     request: ListOperationsRequest,
     options?: Partial<CallOptions>,

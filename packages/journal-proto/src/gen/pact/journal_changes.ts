@@ -235,7 +235,11 @@ export interface ListWritesResponse {
     | string
     | undefined;
   /** ADD replaces the scope's item, REMOVE declares that it does not exist, and UNSET deletes the scope's declaration. */
-  stateDelta: StateDelta | undefined;
+  stateDelta:
+    | StateDelta
+    | undefined;
+  /** In the last message of an entry: its hash, for `x-pact-follows`. */
+  hash?: string | undefined;
 }
 
 function createBaseSubmitChangeRequest(): SubmitChangeRequest {
@@ -1612,7 +1616,7 @@ export const ListWritesRequest: MessageFns<ListWritesRequest> = {
 };
 
 function createBaseListWritesResponse(): ListWritesResponse {
-  return { sequence: 0, scope: undefined, group: undefined, stateDelta: undefined };
+  return { sequence: 0, scope: undefined, group: undefined, stateDelta: undefined, hash: undefined };
 }
 
 export const ListWritesResponse: MessageFns<ListWritesResponse> = {
@@ -1628,6 +1632,9 @@ export const ListWritesResponse: MessageFns<ListWritesResponse> = {
     }
     if (message.stateDelta !== undefined) {
       StateDelta.encode(message.stateDelta, writer.uint32(34).fork()).join();
+    }
+    if (message.hash !== undefined) {
+      writer.uint32(42).string(message.hash);
     }
     return writer;
   },
@@ -1677,6 +1684,14 @@ export const ListWritesResponse: MessageFns<ListWritesResponse> = {
             message.stateDelta = StateDelta.decode(reader, reader.uint32());
             continue;
           }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.hash = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1700,6 +1715,7 @@ export const ListWritesResponse: MessageFns<ListWritesResponse> = {
     message.stateDelta = (object.stateDelta !== undefined && object.stateDelta !== null)
       ? StateDelta.fromPartial(object.stateDelta)
       : undefined;
+    message.hash = object.hash ?? undefined;
     return message;
   },
 };
@@ -1756,8 +1772,8 @@ export const ChangeServiceDefinition = {
     responseDeserialize: (value: Buffer): DescribeEffectResponse => DescribeEffectResponse.decode(value),
   },
   /**
-   * Streams what each entry has declared in each scope, in the order of the log. Only for administrators. Servers up to
-   * 0.19.0 lack it.
+   * Streams only the committed declarations of ConfigService.ListEntries, with one message per scope. Only for administrators.
+   * Accepts `x-pact-follows`. Servers up to 0.19.0 lack it.
    */
   listWrites: {
     path: "/pact.journal.ChangeService/ListWrites" as const,
@@ -1817,8 +1833,8 @@ export interface ChangeServiceServer extends UntypedServiceImplementation {
   /** Describes what a change does, as far as the caller can read it. Works at every feature level. Servers before 0.4.0 lack it. */
   describeEffect: handleUnaryCall<DescribeEffectRequest, DescribeEffectResponse>;
   /**
-   * Streams what each entry has declared in each scope, in the order of the log. Only for administrators. Servers up to
-   * 0.19.0 lack it.
+   * Streams only the committed declarations of ConfigService.ListEntries, with one message per scope. Only for administrators.
+   * Accepts `x-pact-follows`. Servers up to 0.19.0 lack it.
    */
   listWrites: handleServerStreamingCall<ListWritesRequest, ListWritesResponse>;
   /** Returns the change that undoes an entry. */
@@ -1898,8 +1914,8 @@ export interface ChangeServiceClient extends Client {
     callback: (error: ServiceError | null, response: DescribeEffectResponse) => void,
   ): ClientUnaryCall;
   /**
-   * Streams what each entry has declared in each scope, in the order of the log. Only for administrators. Servers up to
-   * 0.19.0 lack it.
+   * Streams only the committed declarations of ConfigService.ListEntries, with one message per scope. Only for administrators.
+   * Accepts `x-pact-follows`. Servers up to 0.19.0 lack it.
    */
   listWrites(request: ListWritesRequest, options?: Partial<CallOptions>): ClientReadableStream<ListWritesResponse>;
   listWrites(

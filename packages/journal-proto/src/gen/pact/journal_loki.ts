@@ -35,6 +35,8 @@ export interface ResendEntriesResponse {
   sent: number;
   /** The number of entries that are too old or too long for Loki. */
   skipped: number;
+  /** The hash of the entry before `next_sequence`, for `x-pact-follows`. */
+  hash?: string | undefined;
 }
 
 function createBaseResendEntriesRequest(): ResendEntriesRequest {
@@ -105,7 +107,7 @@ export const ResendEntriesRequest: MessageFns<ResendEntriesRequest> = {
 };
 
 function createBaseResendEntriesResponse(): ResendEntriesResponse {
-  return { nextSequence: 0, endSequence: 0, sent: 0, skipped: 0 };
+  return { nextSequence: 0, endSequence: 0, sent: 0, skipped: 0, hash: undefined };
 }
 
 export const ResendEntriesResponse: MessageFns<ResendEntriesResponse> = {
@@ -121,6 +123,9 @@ export const ResendEntriesResponse: MessageFns<ResendEntriesResponse> = {
     }
     if (message.skipped !== 0) {
       writeUint64(writer.uint32(32), message.skipped);
+    }
+    if (message.hash !== undefined) {
+      writer.uint32(42).string(message.hash);
     }
     return writer;
   },
@@ -170,6 +175,14 @@ export const ResendEntriesResponse: MessageFns<ResendEntriesResponse> = {
             message.skipped = readUint64(reader);
             continue;
           }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.hash = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -191,6 +204,7 @@ export const ResendEntriesResponse: MessageFns<ResendEntriesResponse> = {
     message.endSequence = object.endSequence ?? 0;
     message.sent = object.sent ?? 0;
     message.skipped = object.skipped ?? 0;
+    message.hash = object.hash ?? undefined;
     return message;
   },
 };
@@ -200,7 +214,8 @@ export type LokiServiceDefinition = typeof LokiServiceDefinition;
 export const LokiServiceDefinition = {
   /**
    * Sends one batch of entries to Loki again. Repeat the call from `next_sequence` until it reaches `end_sequence`. The
-   * leader answers. The call fails with UNAVAILABLE if Loki does not confirm the batch.
+   * leader answers. The call fails with UNAVAILABLE if Loki does not confirm the batch. Accepts `x-pact-follows`, like
+   * ConfigService.ListEntries.
    */
   resendEntries: {
     path: "/pact.journal.LokiService/ResendEntries" as const,
@@ -217,7 +232,8 @@ export const LokiServiceDefinition = {
 export interface LokiServiceServer extends UntypedServiceImplementation {
   /**
    * Sends one batch of entries to Loki again. Repeat the call from `next_sequence` until it reaches `end_sequence`. The
-   * leader answers. The call fails with UNAVAILABLE if Loki does not confirm the batch.
+   * leader answers. The call fails with UNAVAILABLE if Loki does not confirm the batch. Accepts `x-pact-follows`, like
+   * ConfigService.ListEntries.
    */
   resendEntries: handleUnaryCall<ResendEntriesRequest, ResendEntriesResponse>;
 }
@@ -225,7 +241,8 @@ export interface LokiServiceServer extends UntypedServiceImplementation {
 export interface LokiServiceClient extends Client {
   /**
    * Sends one batch of entries to Loki again. Repeat the call from `next_sequence` until it reaches `end_sequence`. The
-   * leader answers. The call fails with UNAVAILABLE if Loki does not confirm the batch.
+   * leader answers. The call fails with UNAVAILABLE if Loki does not confirm the batch. Accepts `x-pact-follows`, like
+   * ConfigService.ListEntries.
    */
   resendEntries(
     request: ResendEntriesRequest,

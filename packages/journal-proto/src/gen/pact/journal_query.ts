@@ -69,7 +69,11 @@ export interface ListJournalEntriesRequest {
     | number
     | undefined;
   /** Returns only entries of this time or later, in RFC 3339 in UTC with milliseconds. */
-  since?: string | undefined;
+  since?:
+    | string
+    | undefined;
+  /** Adds the field `written` to each entry that has one. The hash does not cover it. Servers up to 0.20.0 ignore this field. */
+  withWritten?: boolean | undefined;
 }
 
 /** Some of the entries. */
@@ -492,6 +496,7 @@ function createBaseListJournalEntriesRequest(): ListJournalEntriesRequest {
     toSequence: undefined,
     limit: undefined,
     since: undefined,
+    withWritten: undefined,
   };
 }
 
@@ -521,6 +526,9 @@ export const ListJournalEntriesRequest: MessageFns<ListJournalEntriesRequest> = 
     }
     if (message.since !== undefined) {
       writer.uint32(58).string(message.since);
+    }
+    if (message.withWritten !== undefined) {
+      writer.uint32(64).bool(message.withWritten);
     }
     return writer;
   },
@@ -604,6 +612,14 @@ export const ListJournalEntriesRequest: MessageFns<ListJournalEntriesRequest> = 
             message.since = reader.string();
             continue;
           }
+          case 8: {
+            if (tag !== 64) {
+              break;
+            }
+
+            message.withWritten = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -628,6 +644,7 @@ export const ListJournalEntriesRequest: MessageFns<ListJournalEntriesRequest> = 
     message.toSequence = object.toSequence ?? undefined;
     message.limit = object.limit ?? undefined;
     message.since = object.since ?? undefined;
+    message.withWritten = object.withWritten ?? undefined;
     return message;
   },
 };
@@ -2515,7 +2532,10 @@ export const JournalQueryServiceDefinition = {
       asBuffer(GetJournalEntryResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): GetJournalEntryResponse => GetJournalEntryResponse.decode(value),
   },
-  /** Streams the matching entries in ascending order of their sequences, many per message. */
+  /**
+   * Streams the matching entries in ascending order of their sequences, many per message. Accepts `x-pact-follows`, like
+   * ConfigService.ListEntries.
+   */
   listJournalEntries: {
     path: "/pact.journal.JournalQueryService/ListJournalEntries" as const,
     requestStream: false as const,
@@ -2608,7 +2628,10 @@ export const JournalQueryServiceDefinition = {
       asBuffer(SearchEntriesResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): SearchEntriesResponse => SearchEntriesResponse.decode(value),
   },
-  /** Streams the matching operations of the audit log in ascending order. */
+  /**
+   * Streams the matching operations of the audit log in ascending order. Accepts `x-pact-follows`, like
+   * AuditService.ListOperations.
+   */
   searchOperations: {
     path: "/pact.journal.JournalQueryService/SearchOperations" as const,
     requestStream: false as const,
@@ -2649,7 +2672,10 @@ export const JournalQueryServiceDefinition = {
 export interface JournalQueryServiceServer extends UntypedServiceImplementation {
   /** Returns an entry with all of its fields. */
   getJournalEntry: handleUnaryCall<GetJournalEntryRequest, GetJournalEntryResponse>;
-  /** Streams the matching entries in ascending order of their sequences, many per message. */
+  /**
+   * Streams the matching entries in ascending order of their sequences, many per message. Accepts `x-pact-follows`, like
+   * ConfigService.ListEntries.
+   */
   listJournalEntries: handleServerStreamingCall<ListJournalEntriesRequest, ListJournalEntriesResponse>;
   /**
    * Returns the configuration of a scope, now or after an earlier entry. Each key contains the entry, author and time
@@ -2668,7 +2694,10 @@ export interface JournalQueryServiceServer extends UntypedServiceImplementation 
   listEmergencies: handleUnaryCall<ListEmergenciesRequest, ListEmergenciesResponse>;
   /** Like ListJournalEntries, with more conditions. */
   searchEntries: handleServerStreamingCall<SearchEntriesRequest, SearchEntriesResponse>;
-  /** Streams the matching operations of the audit log in ascending order. */
+  /**
+   * Streams the matching operations of the audit log in ascending order. Accepts `x-pact-follows`, like
+   * AuditService.ListOperations.
+   */
   searchOperations: handleServerStreamingCall<SearchOperationsRequest, SearchOperationsResponse>;
   /** Returns the entries that changed the value in effect for a key, the oldest first. */
   getValueHistory: handleServerStreamingCall<GetValueHistoryRequest, GetValueHistoryResponse>;
@@ -2693,7 +2722,10 @@ export interface JournalQueryServiceClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: GetJournalEntryResponse) => void,
   ): ClientUnaryCall;
-  /** Streams the matching entries in ascending order of their sequences, many per message. */
+  /**
+   * Streams the matching entries in ascending order of their sequences, many per message. Accepts `x-pact-follows`, like
+   * ConfigService.ListEntries.
+   */
   listJournalEntries(
     request: ListJournalEntriesRequest,
     options?: Partial<CallOptions>,
@@ -2788,7 +2820,10 @@ export interface JournalQueryServiceClient extends Client {
     metadata?: Metadata,
     options?: Partial<CallOptions>,
   ): ClientReadableStream<SearchEntriesResponse>;
-  /** Streams the matching operations of the audit log in ascending order. */
+  /**
+   * Streams the matching operations of the audit log in ascending order. Accepts `x-pact-follows`, like
+   * AuditService.ListOperations.
+   */
   searchOperations(
     request: SearchOperationsRequest,
     options?: Partial<CallOptions>,

@@ -88,7 +88,7 @@ export interface ConfigComplete {
 export interface SubscribeRequest {
   /**
    * The name of the compute node. If it is empty, the subscriber gets no entries of nodes, except their moves into the
-   * virtual cluster or out of it.
+   * virtual cluster or out of it. Its entries then also have the field `written`.
    */
   nodeId: string;
   /** The name of the virtual cluster. If it is empty, the one to which the node is assigned. */

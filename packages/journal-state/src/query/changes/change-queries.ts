@@ -1,8 +1,7 @@
 /** Queries about whole changes, from their request to their outcome. Begin here. docs/internals/changes.md has the design. */
 import { utf8Exceeds } from '../../canonical.ts';
 import type { ChangeOverview, ChangeSummary, FinalState } from '../../effect/change-words.ts';
-import type { ChangePart } from '../../parse/change-parts.ts';
-import type { Matches, Steps } from '../../steps.ts';
+import type { Steps } from '../../steps.ts';
 import type { Tables } from '../../tables/tables.ts';
 import type { Change, ConfigEntry } from '../../types.ts';
 import type { Shortlist } from '../scan.ts';
@@ -21,7 +20,6 @@ import { recentChangesOf, type RecentChanges } from './recent.ts';
 import { hasFailed } from '../../apply/acknowledge.ts';
 import type { SiteEntry } from './site-owner.ts';
 import { courseOf, summaryOfChange } from './summary.ts';
-import { writesOf } from './writes.ts';
 
 export class ChangeQueries {
   readonly precautions: Precautions;
@@ -127,11 +125,6 @@ export class ChangeQueries {
   *usesForeignSite(entry: SiteEntry): Steps<boolean> {
     yield* this.#recent.update();
     return siteIn(entry) !== undefined && this.#recent.siteOf(entry) === undefined;
-  }
-
-  /** See `writesOf`. */
-  writesOf(sequence: number): Matches<ChangePart> {
-    return writesOf(this.#tables, sequence);
   }
 
   /** Returns false if `overview` needs no facts about nodes. */

@@ -1,0 +1,162 @@
+/** Lists entries together with what they have written, as far as the caller can read both. */
+import {
+  changesConfiguration,
+  entrySeq,
+  SYSTEM_IDENTITY,
+  type ConfigEntry,
+  type EntryFilterWithMoves,
+  type JournalState,
+  type Written,
+} from '@pact-journal/journal-state';
+import type { Steps } from '@pact-journal/journal-state/internal/config';
+import {
+  isEmpty,
+  type LogReader,
+  type LogReaderOptions,
+  type LogRights,
+} from '@pact-journal/journal-state/internal/history';
+import type { Caller } from '@pact-journal/journal-auth/internal/access';
+import { readablePart } from '../effect/readable-part.ts';
+import type { JournalMember } from '../member/member.ts';
+import { PAUSE, pausing, type Pause } from '../rpc/pages.ts';
+import { readableEntries } from '../services/readable.ts';
+import { fitsInto } from './written-pieces.ts';
+
+type Context = Pick<JournalMember, 'access' | 'journal'>;
+
+const HIDDEN_PER_STEP = 1_024;
+/** The largest entry and this addition together fit into a message of journal-client. */
+const JSON_BYTES_MAX = 128 * 1024;
+
+/** Returns the reader for one call. */
+export function logReaderFor(
+  caller: Caller,
+  context: Context,
+  focus: Omit<LogReaderOptions, 'rights'> = {},
+): LogReader {
+  return context.journal().logReader({ ...focus, rights: rightsOf(caller, context) });
+}
+
+const followsEverything = (caller: Caller, { access }: Context): boolean =>
+  access.canRead(caller, [{ kind: 'everything' }], 'follow');
+
+function rightsOf(caller: Caller, context: Context): LogRights | undefined {
+  if (followsEverything(caller, context)) return undefined;
+  const { access } = context;
+  const known = new Map<string, boolean>();
+  const readsVCluster = (id: string): boolean => {
+    const isReadable = known.get(id) ?? access.canRead(caller, [{ kind: 'vcluster', id }], 'follow');
+    known.set(id, isReadable);
+    return isReadable;
+  };
+  return {
+    readsVCluster,
+    readsNode: (id) => {
+      if (caller.kind === 'node') return caller.nodeId === id;
+      const present = context.journal().assignment(id);
+      return present !== undefined && readsVCluster(present);
+    },
+    readsEntry: (entry) => readablePart(entry, caller, context) !== undefined,
+  };
+}
+
+/** Adds the field `written` to the caller's part of an entry, for JSON. If it is large, it only says that it is `incomplete`. */
+export function* withWritten(shown: ConfigEntry, reader: LogReader, state: JournalState): Steps<ConfigEntry> {
+  const all = yield* reader.written(storedEntry(state, shown.sequence));
+  const isLinked = changesConfiguration(shown.entry_type);
+  if (!isLinked && isEmpty(all)) return shown;
+  const previous = isLinked ? all.previous : null;
+  const written: Written = fitsInto(all, JSON_BYTES_MAX)
+    ? { ...all, previous }
+    : { groups: [], incomplete: true, moves: [], previous, values: [] };
+  return Object.assign({ written }, shown);
+}
+
+export function storedEntry(state: JournalState, sequence: number): ConfigEntry {
+  const entry = state.entry(sequence);
+  if (entry === undefined) throw new Error(`assertion failed: entry ${String(sequence)} exists`);
+  return entry;
+}
+
+/** Like `readableEntries`, and also lists all other entries that a reader needs to replay the log. */
+export function* entriesForReplay(
+  filter: EntryFilterWithMoves,
+  reader: LogReader,
+  caller: Caller,
+  context: Context,
+): Generator<ConfigEntry | Pause> {
+  const { scope, from_sequence = 0, to_sequence = Infinity, ...conditions } = filter;
+  if (scope !== undefined) {
+    yield* readableEntries(filter, caller, context, yield* pausing(reader.widerEntries(scope)));
+    return;
+  }
+  if (followsEverything(caller, context) || Object.keys(conditions).length > 0) {
+    yield* readableEntries(filter, caller, context);
+    return;
+  }
+  const state = context.journal();
+  const end = Math.min(state.entryCount, to_sequence + 1);
+  if (end <= from_sequence) return;
+  let next: number = from_sequence;
+  for (const entry of readableEntries({ ...filter, to_sequence: entrySeq(end - 1) }, caller, context)) {
+    if (entry !== PAUSE) {
+      if (entry.sequence > next) yield* hiddenBetween(next, entry.sequence, reader, caller, context);
+      next = entry.sequence + 1;
+    }
+    yield entry;
+  }
+  yield* hiddenBetween(next, end, reader, caller, context);
+}
+
+/** Like `entriesForReplay`, and `withWritten` for each entry. */
+export function* writtenEntries(
+  filter: EntryFilterWithMoves,
+  caller: Caller,
+  context: Context,
+): Generator<ConfigEntry | Pause> {
+  const state = context.journal();
+  const reader = logReaderFor(caller, context, { only: filter.scope });
+  for (const entry of entriesForReplay(filter, reader, caller, context))
+    yield entry === PAUSE ? PAUSE : yield* pausing(withWritten(entry, reader, state));
+}
+
+/** Yields the entries from `start` up to before `end` that concern the caller, although they belong to other scopes. */
+function* hiddenBetween(
+  start: number,
+  end: number,
+  reader: LogReader,
+  caller: Caller,
+  context: Context,
+): Generator<ConfigEntry | Pause> {
+  function* firstFrom(from: number): Steps<number> {
+    for (let sequence = from; sequence < end; sequence += 1) {
+      if (yield* reader.isConcernedBy(sequence)) return sequence;
+      if (sequence % HIDDEN_PER_STEP === 0) yield;
+    }
+    return end;
+  }
+  for (let at = yield* pausing(firstFrom(start)); at < end; at = yield* pausing(firstFrom(at + 1))) {
+    const entry = storedEntry(context.journal(), at);
+    yield readablePart(entry, caller, context) ?? anonymous(entry);
+  }
+}
+
+/**
+ * Returns an entry without its author, message and content. A change of several scopes stays a link of the chain. Any other entry
+ * becomes a note, and the next link repeats what it has written.
+ */
+export function anonymous({ change, entry_type, hash, sequence, timestamp }: ConfigEntry): ConfigEntry {
+  return {
+    author: SYSTEM_IDENTITY,
+    emergency_reason: null,
+    entry_type: change !== undefined && changesConfiguration(entry_type) ? entry_type : 'PolicyUpdate',
+    hash,
+    parent: null,
+    policy_ref: null,
+    scope: 'Global',
+    sequence,
+    state_delta: null,
+    timestamp,
+    ttl_seconds: null,
+  };
+}
