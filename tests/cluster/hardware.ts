@@ -19,6 +19,13 @@ const MTU = 'cat /sys/class/net/eth0/mtu';
 const assertReason = (cluster: Cluster, node: NodeName, reason: string): Promise<void> =>
   assertOn(cluster, ['ctl1'], `sinfo -h -n ${node} -t drain,down -o %E`, reason);
 
+/** Asserts that at least `count` compute nodes run with another boot ID than in `before`. A node that is down does not count. */
+async function assertRebooted({ admin }: Cluster, before: readonly string[], count: number): Promise<void> {
+  const boots = await Promise.allSettled(COMPUTE_NODES.map((node) => admin.on(node, BOOT)));
+  const rebooted = boots.filter((boot, at) => boot.status === 'fulfilled' && boot.value !== before[at]);
+  assert.ok(rebooted.length >= count, `${rebooted.length} nodes have rebooted instead of ${count}`);
+}
+
 export const HARDWARE: Checks = {
   async 'slurm.conf comes from adopted facts'({ admin }) {
     assert.match(await admin.follow('Adopt the hardware #1'), /complete, committed/u);
@@ -43,6 +50,8 @@ export const REBOOTS: Checks = {
       Promise.all(COMPUTE_NODES.map((node) => admin.on(node, BOOT)));
     const before = await boots();
     await admin.run(`pact-journal set network eth0 mtu=1400 --vcluster compute ${PATIENT} --reboot`);
+    // The two idle nodes reboot one after the other, so each reboot has its own wait.
+    for (const count of [1, 2]) await eventually(() => assertRebooted(cluster, before, count));
     await eventually(async () =>
       assert.match(await admin.run('pact-journal rollout status'), /complete, committed[^]*cpu002: waiting/u),
     );
@@ -73,9 +82,12 @@ export const REBOOTS: Checks = {
       commitNow('cpu001', { files: { '/etc/pact/hooks/health': { content, mode: '0755' } } }, '--wait'),
     );
     const good = await admin.on('cpu001', MTU);
-    const { output } = await admin.try(
-      `pact-journal set network eth0 mtu=1300 --vcluster compute ${PATIENT} --reboot --wait`,
+    await admin.run(`pact-journal set network eth0 mtu=1300 --vcluster compute ${PATIENT} --reboot`);
+    // The first reboot ends with the undo, and the second one confirms it.
+    await eventually(async () =>
+      assert.match(await admin.run('pact-journal rollout status'), /undone by entry/u),
     );
+    const { output } = await admin.try('pact-journal rollout status --wait');
     assert.match(output, /undone on 1 of 1\n +cpu001: failed: the hook health/u);
     await assertOn(cluster, COMPUTE_NODES, MTU, good);
     assertRanOn(await admin.on('ctl1', 'srun -N3 hostname'), COMPUTE_NODES);

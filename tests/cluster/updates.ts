@@ -76,6 +76,16 @@ async function checkReverted(cluster: Cluster, edit: string, failure: RegExp): P
   await assertOn(cluster, ['cpu001'], `${OUTDATED}; pact-node updates | grep libwrap; pact-node diff`, '');
 }
 
+/** Asserts that `count` rollouts follow the number `replaced`, that none of them is undone, and that `status` shows no other undo. */
+async function assertNoUndoAfter({ admin }: Cluster, replaced: number, count: number): Promise<void> {
+  const all = await admin.run('pact-journal rollout status --all');
+  const later = [...all.matchAll(/^rollout-(\d+): .*/gmu)].filter(([, number]) => Number(number) > replaced);
+  const status = await admin.run('pact-journal status');
+  assert.equal(later.length, count, all);
+  for (const [headline] of later) assert.doesNotMatch(headline, /undone/u);
+  assert.doesNotMatch(status.replace(new RegExp(`rollout-${replaced}: undone.*`, 'u'), ''), /undo/u);
+}
+
 export const OLD_IMAGE: Checks = {
   async 'the image gets an older OpenSSL, and a local mirror'({ admin }) {
     const debs = quoted(downloadPackages());
@@ -214,8 +224,10 @@ ${git} init -q; ${git} add -A; ${git} commit -qm first; pact-journal apply site 
     };
     await catchesUp('cpu002', () =>
       catchesUp('cpu001', async () => {
-        await admin.run(`${addFile('"/etc/driver.conf" = { content = "2", drain = true }').replace('global', 'vclusters.compute')}
+        const started =
+          await admin.run(`${addFile('"/etc/driver.conf" = { content = "2", drain = true }').replace('global', 'vclusters.compute')}
 ${git} commit -qam driver; pact-journal apply site`);
+        const driver = Number(/rollout-(\d+)/u.exec(started)?.[1] ?? assert.fail(started));
         await passedOnCanary(1);
         await admin.run(`pact-journal updates adopt libwrap0=${version}
 sed -i '/^\\[groups.cpu\\]/a files."/etc/image-name" = { content = "new" }' site/site.toml
@@ -232,6 +244,8 @@ sed -i '/^dave =/s/bash/sh/' site/site.toml; ${git} commit -qam shell; pact-jour
         await eventually(() => admin.on('cpu003', '! test -e /etc/driver.conf'), 600_000);
         await placeIsFree();
         await passedOnCanary(3);
+        // The revert has replaced the whole rollout of the driver, so only that one ends as undone.
+        await assertNoUndoAfter(cluster, driver, 4);
       }),
     );
     await awaitOn(
