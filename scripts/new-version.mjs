@@ -2,7 +2,8 @@
  * `pnpm new-version`: raises the version of all packages, moves the texts in `.changeset/` to CHANGELOG.md, and records
  * the public surface. The packages that a changeset names decide whether it is listed for operators, library users or both.
  * A paragraph that begins with `Upgrade:` or `Incompatible:` goes under the first or second heading for those readers.
- * `--no-surface` skips the surface, for a trial in a partial copy of the repository.
+ * It first prints the suites that have no pass for the present code.
+ * `--no-surface` skips that list and the surface, for a trial in a partial copy of the repository.
  */
 import { readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -21,6 +22,7 @@ const AUDIENCES = {
   both: 'For operators and library users',
   libraries: 'For library users',
 };
+const isWholeCheckout = !scriptArgs().includes('--no-surface');
 const read = (file) => readFileSync(join(root, file), 'utf8');
 
 const files = readdirSync(join(root, '.changeset')).filter((file) => file.endsWith('.md'));
@@ -42,6 +44,8 @@ const changes = files.sort().flatMap((file) => {
       };
     });
 });
+// The new version changes the inputs of all suites, so the list comes first.
+if (isWholeCheckout) await runOrExit('bash', ['.ci/run', '--no-pass']);
 // A broken surface stops this command before it changes any file.
 await surface();
 // pact-node is private, and ships with the server.
@@ -74,7 +78,7 @@ writeFileSync(
 await surface('record', version);
 
 async function surface(...args) {
-  if (!scriptArgs().includes('--no-surface')) await runOrExit('node', ['scripts/surface.ts', ...args]);
+  if (isWholeCheckout) await runOrExit('node', ['scripts/surface.ts', ...args]);
 }
 
 /** @param {string[]} packages */

@@ -34,7 +34,7 @@ jobs:
         uses: actions/checkout@v6
         with:
           path: project
-          # The upgrade tests and the check of commit subjects need the history.
+          # The last landing, the upgrade tests and the check of commit subjects need the history.
           fetch-depth: 0
       - &raft-scripts
         uses: actions/checkout@v6
@@ -48,12 +48,23 @@ jobs:
           node-version-file: project/.nvmrc
       - id: list
         run: |
-          suites=$(project/.ci/run --list ${{ inputs.selection }} | jq -Rnc '[inputs]')
+          project/.ci/run --list --first-stage >first-stage
+          suites=$(project/.ci/run --list ${{ inputs.selection }} | grep -vxFf first-stage | jq -Rnc '[inputs]')
           echo "suites=$suites" >>"$GITHUB_OUTPUT"
+
+  first-stage:
+    runs-on: ubuntu-24.04
+    steps:
+      - *project
+      - *raft-scripts
+      - *node
+      - &micromamba
+        uses: mamba-org/setup-micromamba@v2
+      - run: sudo --preserve-env=PACT_RAFT_SCRIPTS env "PATH=$PATH" project/.ci/run --first-stage
 
   suite:
     name: ${{ matrix.suite }}
-    needs: list
+    needs: [list, first-stage]
     strategy:
       fail-fast: false
       matrix:
@@ -63,7 +74,7 @@ jobs:
       - *project
       - *raft-scripts
       - *node
-      - uses: mamba-org/setup-micromamba@v2
+      - *micromamba
       - run: sudo --preserve-env=PACT_RAFT_SCRIPTS env "PATH=$PATH" project/.ci/run ${{ matrix.suite }}
 
   # The one check that a branch rule must require.

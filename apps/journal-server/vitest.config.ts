@@ -32,6 +32,8 @@ export const suites: SuiteRules = {
     'telemetry/provoked-alerts',
     'telemetry/reverted-site',
   ],
+  'system-stored': ['stored/*'],
+  'system-rollout': ['node/default-rollout'],
   'system-auth': ['auth/*', 'server/secrets/*'],
   'system-backup': ['{backup,rust-journal}/*', 'server/{data-protection,history}/*'],
   'system-boots': ['node/*', 'server/{boots,fleet,rollouts}/*', 'server/manual-changes'],

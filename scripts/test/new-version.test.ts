@@ -1,5 +1,14 @@
 import { execFileSync } from 'node:child_process';
-import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -58,6 +67,8 @@ it('`pnpm new-version` moves the texts in .changeset to CHANGELOG.md, by audienc
   writeFileSync(join(copy, '.changeset/server.md'), SERVER_FIX);
   // The copy has no sources to read a surface from.
   writeFileSync(join(copy, 'scripts/surface.ts'), "console.log('surface', ...process.argv.slice(2));");
+  mkdirSync(join(copy, '.ci'));
+  writeFileSync(join(copy, '.ci/run'), 'echo "ci $* with $(ls .changeset/*.md | wc -l | xargs) changesets"');
   const output = execFileSync(process.execPath, ['scripts/new-version.mjs'], { cwd: copy, stdio: 'pipe' });
 
   const { version } = JSON.parse(readFileSync(join(copy, 'packages/zstd/package.json'), 'utf8'));
@@ -79,6 +90,7 @@ it('`pnpm new-version` moves the texts in .changeset to CHANGELOG.md, by audienc
     '**raft-core, zstd**',
     '- One line.\n  Another.\n- A second item.',
   ]);
+  expect(String(output)).toContain('ci --no-pass with 3 changesets');
   expect(String(output)).toContain(`surface record ${version}`);
   expect(existsSync(join(copy, '.changeset/test.md'))).toBe(false);
 });

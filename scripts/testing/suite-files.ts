@@ -7,6 +7,8 @@ import { root } from '../lib/workspace.mjs';
 /** The parts of `npm run test:system`, in the order in which CI starts them. They start many processes or other programs, or compute for long. */
 export const SYSTEM_SUITES = [
   'system-simulations',
+  'system-stored',
+  'system-rollout',
   'system-boots',
   'system-members',
   'system-auth',

@@ -12,6 +12,8 @@ export function fingerprintOf(versions: readonly string[], file: string): string
   const present = new Set(versions);
   const isUnchanged = known.length > 0 && known.every((line) => present.has(line));
   const fingerprint = isUnchanged ? previous : hash('sha256', [previous, ...versions].join('\n'));
+  // A user can then read the passes that root has recorded.
+  if (isUnchanged && known.length === versions.length) return fingerprint;
   mkdirSync(dirname(file), { recursive: true });
   writeFileSync(file, [fingerprint, ...versions].join('\n'));
   return fingerprint;

@@ -13,7 +13,7 @@ import { setTimeout } from 'node:timers/promises';
 
 /** The number of places in each lane. */
 const PLACES = {
-  /** Other suites wait for these. */
+  /** Other suites, or the second stage, wait for these. */
   setup: 3,
   /** These start members and commands, and wait for about half of the time. */
   members: 2,

@@ -16,7 +16,9 @@ export interface SuiteResult {
 }
 
 /** Returns a variable that `.ci/run` has set. */
-export function setting(name: 'DIRECTORY' | 'COMMIT' | 'SUITES' | 'HOST_NODE' | 'HOST_NPM'): string {
+export function setting(
+  name: 'DIRECTORY' | 'COMMIT' | 'SUITES' | 'FINGERPRINTS' | 'HOST_NODE' | 'HOST_NPM',
+): string {
   return process.env[`PACT_CI_${name}`] ?? fail('this is a task of CI: start it with .ci/run SUITE', 2);
 }
 

@@ -1,6 +1,7 @@
 /**
  * The suites of CI, and the tasks that prepare them. Each is the turbo task `ci:NAME` of this package, and
- * tests/turbo.jsonc has their dependencies. Within a lane, the one that is listed first goes first, so list long suites early.
+ * tests/turbo.jsonc has their dependencies. inputs.ts has the files that they read.
+ * Within a lane, the one that is listed first goes first, so list long suites early.
  */
 import { existsSync } from 'node:fs';
 import { builtRelease } from '../../scripts/lib/built-release.ts';
@@ -10,6 +11,7 @@ import { SYSTEM_SUITES } from '../../scripts/testing/suite-files.ts';
 import { installPackages } from '../cluster/debian.ts';
 import { SYSTEMS } from '../linux/systems.ts';
 import { debianRoot, debianWith, ROOT_TOOLS } from '../support/debian-root.ts';
+import { changedTests } from '../support/scheduled.ts';
 import type { Lane } from './lanes.ts';
 import { asUser, copyOf, home, machine, offline } from './machines.ts';
 import { inRun, setting } from './run-directory.ts';
@@ -21,10 +23,17 @@ export interface Suite {
   readonly command: () => string;
   /** The Debian packages that it needs on this host. */
   readonly packages?: readonly string[];
-  /** A `preparation` runs only for another suite. A `long` suite runs by name, with `--long`, or in its `turn`. */
-  readonly kind?: 'preparation' | 'long';
+  /**
+   * A `preparation` runs only for another suite. A `long` suite runs by name, with `--long`, or in its `turn`. A suite
+   * of `changes` runs only the changed files of a long one.
+   */
+  readonly kind?: 'preparation' | 'long' | 'changes';
   /** A long suite can have a turn without a slice of the cluster, if it is short enough, and uses no program that changes every day. */
   readonly turn?: number;
+  /** A whole run also takes the suite if one of these test files has changed since the last landing. */
+  readonly ownFiles?: RegExp;
+  /** A whole run leaves the suite out if it takes this long one, which has all of its tests. */
+  readonly partOf?: string;
   /** Returns the reason why it cannot run on this host, if there is one. */
   readonly obstacle?: () => string | undefined;
 }
@@ -61,6 +70,15 @@ const systemTests = (name: string): Suite => ({
   command: () => onTestMachine(`npm run test:system -- --suite=${name} ${WORKERS}`),
 });
 
+const UPGRADE_TEST = /\/test\/upgrade\/[^/]+\.test\.ts$/u;
+
+/** Returns the command that runs the upgrade tests, or only these files, from the release with a lower feature level. */
+function olderUpgrade(files: readonly string[] = []): string {
+  builtRelease(LOWER_LEVEL_RELEASE);
+  const filters = files.map((file) => quoted(`--under=${file}`)).join(' ');
+  return onTestMachine(`PACT_RELEASE=${LOWER_LEVEL_RELEASE} npm run test:upgrade -- ${WORKERS} ${filters}`);
+}
+
 /** The groups of tests/cluster/groups.ts, which would take each task long to load. */
 const CLUSTER_GROUPS = ['guide', 'busy', 'nodes', 'signs', 'sessions', 'rollouts', 'updates', 'site'];
 
@@ -90,6 +108,20 @@ export function installFor(names: readonly string[]): void {
   if (packages.size > 0) installPackages([...packages]);
 }
 
+/** These suites, with their preparations, give the early verdict. Together they must end within 20 minutes on two cores. */
+export const FIRST_STAGE: readonly string[] = [
+  ...['debian', 'test-programs', 'zstd', 'bundle', 'build'],
+  ...['lint', 'types', 'verify', 'first-start', 'quick'],
+  ...[
+    'simulator',
+    'conformance',
+    'conformance-exact',
+    'system-simulations',
+    'system-stored',
+    'system-rollout',
+  ],
+];
+
 export const SUITES: Readonly<Record<string, Suite>> = {
   lint: {
     lane: 'setup',
@@ -110,6 +142,14 @@ export const SUITES: Readonly<Record<string, Suite>> = {
   'test-programs': { lane: 'setup', kind: 'preparation', command: installPrograms },
   zstd: { lane: 'setup', kind: 'preparation', command: compileZstd },
   bundle: { lane: 'setup', kind: 'preparation', command: bundleProgram },
+  // With a low priority, these two would end last, and leave one core idle at the end of the first stage.
+  build: { lane: 'setup', kind: 'preparation', command: npm('build -- --output-logs=errors-only') },
+  verify: { lane: 'setup', command: npm('verify -- --rest') },
+  'earlier-release': {
+    lane: 'setup',
+    kind: 'preparation',
+    command: () => `echo ${quoted(builtRelease(NEWEST_RELEASE))}`,
+  },
   'failed-starts': {
     lane: 'setup',
     command: () => offline(`${PREREQUISITES} && missing_after_installation ${pristine('user')}`),
@@ -138,6 +178,7 @@ export const SUITES: Readonly<Record<string, Suite>> = {
     lane: 'containers',
     kind: 'long',
     turn: 13,
+    ownFiles: /^tests\/replicas\//u,
     command: npm('test:replicas'),
     packages: ['dnsmasq-base', 'golang-go', 'iproute2'],
   },
@@ -164,7 +205,14 @@ export const SUITES: Readonly<Record<string, Suite>> = {
         'npm run --silent soak -- --seed 703,1726,623,558,34,36,241,253,374,2444 --steps 40 --shorten 60',
       ),
   },
-  published: { lane: 'members', command: () => publishDryRun('--essential') },
+  published: { lane: 'members', partOf: 'slow-published', command: () => publishDryRun('--essential') },
+  'slow-published': {
+    lane: 'members',
+    kind: 'long',
+    turn: 12,
+    ownFiles: /^scripts\/publish\//u,
+    command: publishDryRun,
+  },
   ...Object.fromEntries(SYSTEM_SUITES.map((name) => [name, systemTests(name)])),
   'system-turn': systemTests('system-turn'),
   prerequisites: {
@@ -172,18 +220,11 @@ export const SUITES: Readonly<Record<string, Suite>> = {
     command: () => `${PREREQUISITES} && missing_before_installation ${pristine('prerequisites')}`,
   },
 
-  'earlier-release': {
-    lane: 'background',
-    kind: 'preparation',
-    command: () => `echo ${quoted(builtRelease(NEWEST_RELEASE))}`,
-  },
-  build: { lane: 'background', kind: 'preparation', command: npm('build -- --output-logs=errors-only') },
   release: {
     lane: 'background',
     command: () => `npm run --silent release -- --fast | tee ${quoted(inRun('printed'))}`,
     packages: ['rpm'],
   },
-  verify: { lane: 'background', command: npm('verify -- --rest') },
   'install-git': {
     lane: 'background',
     command: () => asUser(machine(debianWith(['git']), home('install-git')), '.ci/installs.sh git .'),
@@ -202,7 +243,13 @@ export const SUITES: Readonly<Record<string, Suite>> = {
 
   kubernetes: { lane: 'containers', kind: 'long', command: npm('test:kubernetes'), packages: ['golang-go'] },
   slurm: { lane: 'containers', kind: 'long', command: npm('test:slurm') },
-  takeover: { lane: 'containers', kind: 'long', turn: 14, command: npm('test:takeover') },
+  takeover: {
+    lane: 'containers',
+    kind: 'long',
+    turn: 14,
+    ownFiles: /^tests\/takeover\//u,
+    command: npm('test:takeover'),
+  },
   'slow-images': {
     lane: 'containers',
     kind: 'long',
@@ -213,16 +260,24 @@ export const SUITES: Readonly<Record<string, Suite>> = {
   ...inParts('linux', Object.keys(SYSTEMS), 'test:linux', IMAGE_TOOLS),
   'slow-undo': { lane: 'containers', kind: 'long', command: npm('test:undo -- --changes 32') },
   'system-slow': { ...systemTests('system-slow'), kind: 'long' },
+  'slow-deploy': {
+    lane: 'members',
+    kind: 'long',
+    command: () => onTestMachine(`PACT_TEST_SLOW=1 npm run test:system -- --suite=system-deploy ${WORKERS}`),
+  },
   'older-upgrade': {
     lane: 'members',
     kind: 'long',
     turn: 15,
-    command: () => {
-      builtRelease(LOWER_LEVEL_RELEASE);
-      return onTestMachine(`PACT_RELEASE=${LOWER_LEVEL_RELEASE} npm run test:upgrade -- ${WORKERS}`);
-    },
+    command: olderUpgrade,
   },
-  'slow-published': { lane: 'members', kind: 'long', turn: 12, command: publishDryRun },
+  'older-upgrade-changed': {
+    lane: 'members',
+    kind: 'changes',
+    ownFiles: UPGRADE_TEST,
+    partOf: 'older-upgrade',
+    command: () => olderUpgrade(changedTests().filter((file) => UPGRADE_TEST.test(file))),
+  },
   'newest-tools': {
     lane: 'members',
     kind: 'long',

@@ -26,11 +26,20 @@ export function outcomeOf(
   };
 }
 
-/** A suite without a result counts as a failure. `leftOut` has the reason for each suite that was not selected. */
+export const noPassLine = (suites: readonly string[]): string =>
+  suites.length === 0
+    ? 'all suites have passed with the present code'
+    : `no pass for the present code: ${suites.join(' ')}`;
+
+/**
+ * A suite without a result counts as a failure. `leftOut` has the reason for each suite that was not selected. The `notes`
+ * come right before the failures.
+ */
 export function summarize(
   results: ReadonlyMap<string, SuiteResult | undefined>,
   leftOut: ReadonlyMap<string, string>,
   wallSeconds: number,
+  notes: readonly string[] = [],
 ): { readonly text: string; readonly hasPassed: boolean } {
   const finished = [...results].flatMap(([name, result]) => (result ? [{ name, ...result }] : []));
   const missing = [...results.keys()].filter((name) => results.get(name) === undefined);
@@ -49,6 +58,7 @@ export function summarize(
     '',
     ...[...leftOut].map(([name, reason]) => `skipped suite ${name}: ${reason}`),
     ...finished.flatMap(({ skipped }) => skipped),
+    ...notes,
     ...finished.flatMap(({ failures }) => failures),
     ...missing.map((name) => `failed: ${name}: it has not run to its end`),
     `${total('passed')} passed, ${failed} failed`,

@@ -6,9 +6,10 @@ import { createInterface } from 'node:readline';
 import { stripVTControlCharacters } from 'node:util';
 import { fail, root } from '../../scripts/lib/workspace.mjs';
 import { confine } from './cgroup.ts';
-import { markFailed, markPassed } from './failures.ts';
 import { enterLane } from './lanes.ts';
-import { inRun, resultOf, saveResult } from './run-directory.ts';
+import { forgetPass, recordPass } from './passes.ts';
+import type { Fingerprints } from './present-code.ts';
+import { inRun, resultOf, saveResult, setting } from './run-directory.ts';
 import { SUITES } from './suites.ts';
 import { outcomeOf } from './summary.ts';
 
@@ -22,9 +23,9 @@ const rank = Object.keys(SUITES).indexOf(name);
 await enterLane(inRun(), suite.lane, rank);
 if (suite.lane === 'containers') await enterLane(inRun(), 'members', rank);
 console.log(`=== ${name}`);
-const hash = process.env['TURBO_HASH'] ?? fail('this is a task of turbo: start it with .ci/run SUITE', 2);
+const fingerprint = (JSON.parse(setting('FINGERPRINTS')) as Fingerprints)[name];
 // A suite that hangs until it is interrupted has failed too.
-markFailed(hash);
+forgetPass(name);
 const started = performance.now();
 const cpuSeconds = confine(name, suite.lane);
 // The settings of pnpm and turbo for this task must not reach the package managers that the suites test.
@@ -45,7 +46,8 @@ for (const input of [child.stdout, child.stderr])
 await once(child, 'close');
 
 const outcome = outcomeOf(name, lines, child.exitCode === 0);
-if (outcome.failed === 0) markPassed(hash);
+// A preparation has no fingerprint.
+if (outcome.failed === 0 && fingerprint !== undefined) recordPass(name, fingerprint);
 const wallSeconds = (performance.now() - started) / 1000;
 saveResult(name, { ...outcome, wallSeconds, cpuSeconds: cpuSeconds() });
 const times = `${wallSeconds.toFixed(0)} s, ${cpuSeconds().toFixed(0)} s of CPU`;

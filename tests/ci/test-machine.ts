@@ -5,7 +5,7 @@ import { BUILT_RELEASES } from '../../scripts/lib/built-release.ts';
 import { capture, command, fail, quoted, root } from '../../scripts/lib/workspace.mjs';
 import { debianWith } from '../support/debian-root.ts';
 import { PACKAGES } from '../support/programs.ts';
-import { currentTurn } from '../support/scheduled.ts';
+import { changedTests, currentTurn } from '../support/scheduled.ts';
 import { asUser, CHECKOUT, home, machine, offline } from './machines.ts';
 import { inRun } from './run-directory.ts';
 
@@ -69,6 +69,7 @@ export function onTestMachine(script: string): string {
       `--bind-ro=${BUILT_RELEASES}:/releases`,
       '--setenv=PACT_BUILT_RELEASES=/releases',
       `--setenv=PACT_TEST_TURN=${currentTurn() ?? ''}`,
+      `--setenv=PACT_TEST_CHANGED=${changedTests().join()}`,
       `--setenv=PACT_TEST_BUNDLE=${BUNDLE}`,
       // For a directory in /tmp, pnpm would start a second store and download every package again.
       '--setenv=npm_config_store_dir=/home/user/.local/share/pnpm/store',

@@ -4,6 +4,7 @@
  *
  * `GROUP...` runs only these groups.
  * `--essential` runs what CI runs: the groups `guide` and `jobs` of schedule.ts, and with `PACT_TEST_TURN` the group `turn`.
+ * With `PACT_TEST_CHANGED=FILE,FILE`, it also runs the checks of these files.
  * `--only REGEXP` starts the nodes, and then runs only the checks whose titles match.
  * `--shell` runs the first selected group, and opens the administrator's shell after its last check or first failure.
  * `--login-cost` runs no checks, and measures what recording adds to a login.

@@ -1,7 +1,7 @@
 /** The options of `npm run test:cluster`. */
 import { parseArgs } from 'node:util';
 import { fail } from '../../scripts/lib/workspace.mjs';
-import { currentTurn } from '../support/scheduled.ts';
+import { changedTests, currentTurn } from '../support/scheduled.ts';
 import { GROUPS, titlesOf, VM_GROUP, type Group } from './groups.ts';
 import { FIRST_START } from './scenarios.ts';
 import { groupsOfRun } from './schedule.ts';
@@ -24,7 +24,7 @@ interface Options extends Readonly<Record<Exclude<keyof typeof OPTIONS, 'only'>,
 }
 
 const groupsOf = (isEssential: boolean): readonly Group[] =>
-  isEssential ? groupsOfRun(currentTurn()) : GROUPS;
+  isEssential ? groupsOfRun(currentTurn(), changedTests()) : GROUPS;
 
 export function readOptions(args: string[]): Options {
   const names = groupsOf(args.includes('--essential')).map(({ name }) => name);

@@ -3,8 +3,13 @@
  * and a run takes the slice of its turn. That slice gets a new cluster, so it behaves the same when it runs alone:
  *
  *     PACT_TEST_TURN=3 npm run test:cluster -- --essential turn
+ *
+ * A run also takes the checks whose files have changed since the last landing, on one cluster per group.
  */
 import assert from 'node:assert/strict';
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { root } from '../../scripts/lib/workspace.mjs';
 import type { Checks } from './cluster.ts';
 import { GROUPS, titlesOf, type Group } from './groups.ts';
 import { POWER_CUT } from './scenarios.ts';
@@ -53,11 +58,15 @@ export const ESSENTIAL: readonly Group[] = [
   },
 ];
 
+const ESSENTIAL_TITLES = new Set(ESSENTIAL.flatMap(titlesOf));
+
+const slowTitlesOf = ({ checks }: Group): string[] =>
+  Object.keys(checks).filter((title) => !ESSENTIAL_TITLES.has(title));
+
 /** Divides the remaining checks of a group. Each of `cuts` names the first check of a further slice. */
 function slicesOf(name: string, ...cuts: readonly string[]): readonly Group[] {
   const group = groupNamed(name);
-  const essential = new Set(ESSENTIAL.flatMap(titlesOf));
-  const titles = Object.keys(group.checks).filter((title) => !essential.has(title));
+  const titles = slowTitlesOf(group);
   const starts = [0, ...cuts.map((words) => titles.indexOf(find(words)[0]))];
   assert.ok(
     !starts.includes(-1),
@@ -65,7 +74,6 @@ function slicesOf(name: string, ...cuts: readonly string[]): readonly Group[] {
   );
   return starts.map((start, at) => ({
     ...group,
-    name: 'turn',
     checks: pick(...titles.slice(start, starts[at + 1])),
   }));
 }
@@ -84,7 +92,18 @@ export const SLICES: readonly Group[] = [
 /** This turn has a cheap slice, so it also builds an image with the guide's own command. */
 export const IMAGE_TURN = 6;
 
-export const groupsOfRun = (turn: number | undefined): readonly Group[] => [
-  ...ESSENTIAL,
-  ...SLICES.filter((_, at) => at === turn),
-];
+/** A check's own file is the one that has its whole title. `changed` has paths from the root of the repository. */
+export function groupsOfRun(turn: number | undefined, changed: readonly string[]): readonly Group[] {
+  const slice = turn === undefined ? undefined : SLICES[turn];
+  const sources = changed
+    .filter((file) => file.startsWith('tests/cluster/') && existsSync(join(root, file)))
+    .map((file) => readFileSync(join(root, file), 'utf8'));
+  const isTaken = (title: string): boolean =>
+    title in (slice?.checks ?? {}) || sources.some((source) => source.includes(title));
+  const slow = GROUPS.map((group) => ({
+    ...group,
+    name: group.name === slice?.name ? 'turn' : `changed-${group.name}`,
+    checks: pick(...slowTitlesOf(group).filter(isTaken)),
+  }));
+  return [...ESSENTIAL, ...slow.filter(({ checks }) => Object.keys(checks).length > 0)];
+}

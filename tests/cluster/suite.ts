@@ -1,7 +1,7 @@
 /** Registers each check as a test. The groups run side by side, and the checks of one group run in order. */
 import { execFileSync } from 'node:child_process';
 import { afterAll, describe, expect, it } from 'vitest';
-import { currentTurn, skipUnlessScheduled } from '../support/scheduled.ts';
+import { skipUnlessScheduled } from '../support/scheduled.ts';
 import { literalGuideImage } from './debian.ts';
 import { titlesOf } from './groups.ts';
 import { guideSystem } from './guide.ts';
@@ -31,5 +31,5 @@ for (const group of groups)
 
 if (options.essential && options.groups.length === 0)
   for (const [turn, { checks }] of SLICES.entries())
-    for (const title of turn === currentTurn() ? [] : Object.keys(checks))
+    for (const title of Object.keys(checks).filter((each) => !groups.some((group) => each in group.checks)))
       it(title, (context) => context.skip(`scheduled: PACT_TEST_TURN=${turn} runs it`));

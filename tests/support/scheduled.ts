@@ -1,15 +1,16 @@
 /**
- * Slow tests take turns in CI: each run takes one of `TURNS` shares, which `.ci/run` derives from the commit's hash.
- * The long suites set `PACT_TEST_SLOW=1`, and so run all shares.
+ * Slow tests take turns in CI: each run takes one of `TURNS` shares, which `.ci/run` reads from the last landing.
+ * It also takes the slow tests of the files that have changed since then. The long suites set `PACT_TEST_SLOW=1`, and so run all shares.
  */
 import { hash } from 'node:crypto';
+import { join, relative } from 'node:path';
 import type { TestContext } from 'vitest';
 
 export const TURNS = 16;
 
 export const RUNS_SLOW_TESTS: boolean = process.env['PACT_TEST_SLOW'] === '1';
 
-/** Maps a commit or the name of a test to a turn, from 0 to `TURNS - 1`. */
+/** Maps the name of a test to a turn, from 0 to `TURNS - 1`. */
 export const turnOf = (text: string): number => hash('sha256', text, 'buffer').readUInt32BE() % TURNS;
 
 /** Returns the turn of this run, or undefined if it takes no share. Throws if `PACT_TEST_TURN` names no turn. */
@@ -20,15 +21,23 @@ export function currentTurn(): number | undefined {
   throw new Error(`invalid PACT_TEST_TURN "${text}": use a number from 0 to ${TURNS - 1}`);
 }
 
-/** Skips a slow test outside its turn. CI accepts the skip because its note begins with `scheduled:`. */
+/** The files that can define a slow test. */
+export const TEST_FILE = /\.test\.ts$|^(?:tests|scripts\/publish)\//u;
+
+/** Returns the test files that have changed since the last landing, from the root of the repository. */
+export const changedTests = (): string[] =>
+  (process.env['PACT_TEST_CHANGED'] ?? '').split(',').filter((file) => file !== '');
+
+/** Skips a slow test outside its turn, unless its file has changed. CI accepts the skip because its note begins with `scheduled:`. */
 export function skipUnlessScheduled(context: TestContext, turn = turnOf(context.task.fullName)): void {
+  const file = relative(join(import.meta.dirname, '../..'), context.task.file.filepath);
   context.skip(
-    !RUNS_SLOW_TESTS && turn !== currentTurn(),
+    !RUNS_SLOW_TESTS && turn !== currentTurn() && !changedTests().includes(file),
     `scheduled: PACT_TEST_TURN=${turn} or PACT_TEST_SLOW=1 runs it`,
   );
 }
 
-/** Returns the share of a turn. If there are fewer items than turns, some items get several turns. */
-export function shareOf<Item>(items: readonly Item[], turn: number): Item[] {
-  return items.filter((_, at) => at % TURNS === turn % items.length);
+/** Returns the files of a turn, and those that have changed. If there are fewer files than turns, some files get several turns. */
+export function shareOf(files: readonly string[], turn: number, changed: readonly string[]): string[] {
+  return files.filter((file, at) => at % TURNS === turn % files.length || changed.includes(file));
 }

@@ -6,9 +6,8 @@ import { fileTime } from '../../scripts/testing/file-times.ts';
 import { fingerprintOf } from '../ci/host-programs.ts';
 import { enterLane } from '../ci/lanes.ts';
 import { SUITES } from '../ci/suites.ts';
-import { outcomeOf, summarize } from '../ci/summary.ts';
+import { noPassLine, outcomeOf, summarize } from '../ci/summary.ts';
 import { GROUPS } from '../cluster/groups.ts';
-import { shareOf, turnOf, TURNS } from '../support/scheduled.ts';
 
 const resultFrom = (lines: string[]) => ({ ...outcomeOf('a', lines, true), wallSeconds: 9, cpuSeconds: 4 });
 
@@ -37,11 +36,14 @@ it('the summary names all that was left out, and fails for a suite without a res
     ['a', resultFrom([skipped, '7 passed, 0 failed'])],
     ['killed', undefined],
   ]);
-  const { text, hasPassed } = summarize(results, new Map([['other', 'it was not named']]), 10);
+  const { text, hasPassed } = summarize(results, new Map([['other', 'it was not named']]), 10, [
+    noPassLine(['killed', 'other']),
+  ]);
   expect(hasPassed).toBe(false);
-  expect(text.split('\n').slice(-4)).toEqual([
+  expect(text.split('\n').slice(-5)).toEqual([
     'skipped suite other: it was not named',
     skipped,
+    'no pass for the present code: killed other',
     'failed: killed: it has not run to its end',
     '7 passed, 1 failed',
   ]);
@@ -91,18 +93,6 @@ it('each group of the cluster test is a long suite', () => {
   const names = Object.keys(SUITES).filter((name) => name.startsWith('slow-cluster-'));
   expect(names.sort()).toEqual(GROUPS.map(({ name }) => `slow-cluster-${name}`).sort());
 });
-
-it.each([1, TURNS - 1, TURNS, 2 * TURNS + 1])(
-  'each of %i slow files gets a turn, and no turn is empty',
-  (length) => {
-    const files = Array.from({ length }, (_, at) => at);
-    const shares = Array.from({ length: 200 }, (_, commit) => shareOf(files, turnOf(String(commit))));
-    expect(new Set(shares.flat())).toEqual(new Set(files));
-    expect(shares.filter((share) => share.length === 0 || share.length > Math.ceil(length / TURNS))).toEqual(
-      [],
-    );
-  },
-);
 
 it('a pass outlives the installation of a program, but not its upgrade or removal', () => {
   const directory = mkdtempSync(join(tmpdir(), 'pact-programs-'));

@@ -6,6 +6,8 @@ import { root } from '../../scripts/lib/workspace.mjs';
 import { MACHINE, SITE_FILE, standingSite } from '../campaign/site.ts';
 import { GROUPS, titlesOf } from '../cluster/groups.ts';
 import { guideBlock } from '../cluster/guide.ts';
+import { REBOOTS } from '../cluster/hardware.ts';
+import { OBSERVERS } from '../cluster/observers.ts';
 import { OPT_OUT } from '../cluster/opt-out.ts';
 import { ESSENTIAL, groupsOfRun, SLICES } from '../cluster/schedule.ts';
 import { assertKeepsPolicy, withShortTimers } from '../cluster/site-policy.ts';
@@ -28,11 +30,32 @@ describe('the schedule of the cluster checks', () => {
   });
 
   it('starts two clusters, and one more for a turn', () => {
-    expect(groupsOfRun(undefined)).toHaveLength(2);
+    expect(groupsOfRun(undefined, [])).toHaveLength(2);
     for (const [turn, slice] of SLICES.entries()) {
-      expect(groupsOfRun(turn)).toEqual([...ESSENTIAL, slice]);
+      expect(groupsOfRun(turn, [])).toEqual([...ESSENTIAL, { ...slice, name: 'turn' }]);
       expect(slice.checks).not.toEqual({});
     }
+  });
+
+  const slowTitles = (turn: number | undefined, changed: readonly string[]): Record<string, string[]> =>
+    Object.fromEntries(
+      groupsOfRun(turn, changed)
+        .slice(ESSENTIAL.length)
+        .map(({ name, checks }) => [name, Object.keys(checks)]),
+    );
+
+  it('takes each slow check after a change of exactly one file', () => {
+    const files = globSync('tests/cluster/*.ts', { cwd: root });
+    const taken = files.flatMap((file) => Object.values(slowTitles(undefined, [file])).flat());
+    expect(taken.sort()).toEqual(SLICES.flatMap(({ checks }) => Object.keys(checks)).sort());
+  });
+
+  it('takes only the checks of the changed files, with one cluster per group', () => {
+    const changed = ['hardware', 'observers', 'deleted'].map((name) => `tests/cluster/${name}.ts`);
+    expect(slowTitles(0, changed)).toEqual({
+      turn: Object.keys(OBSERVERS),
+      'changed-rollouts': Object.keys(REBOOTS),
+    });
   });
 
   it.each([
