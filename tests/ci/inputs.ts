@@ -17,9 +17,9 @@ interface Inputs {
   readonly files?: readonly RegExp[];
 }
 
-/** All suites depend on the settings in the root, on the scripts, and on CI itself. */
+/** All suites depend on the settings in the root, on the scripts and CI itself, and on the helpers that those import. */
 const TOOLING =
-  /^(?!.*\.md$|\.ci\/landed\.json$|scripts\/test\/)(?:[^/]+$|(?:\.ci|proto|scripts)\/|tests\/(?:[^/]+$|ci\/|support\/|cluster\/debian\.ts$))/u;
+  /^(?!.*\.md$|\.ci\/landed\.json$|scripts\/test\/)(?:[^/]+$|(?:\.ci|proto|scripts)\/|tests\/(?:[^/]+$|ci\/|launcher\/|support\/|cluster\/debian\.ts$))/u;
 
 /** `pact-journal init` writes the site in `examples`. */
 const PROGRAMS = ['journal-server', 'pact-node', 'examples'];
