@@ -3,8 +3,18 @@ import type { ClientReadableStream, ServiceError } from '@grpc/grpc-js';
 import fc from 'fast-check';
 import { afterEach, describe, expect, it } from 'vitest';
 import { stream } from '@pact-journal/journal-proto';
-import type { ConfigEntry, EntryScope, EntrySeq } from '@pact-journal/journal-state';
-import { aCommit, aPolicy, aRollback, node, nodes, vcluster } from '@pact-journal/journal-state/testing';
+import type { ConfigEntry, EntryScope, EntrySeq, Written } from '@pact-journal/journal-state';
+import {
+  aCommit,
+  aDelta,
+  anIdentity,
+  aPolicy,
+  aRollback,
+  node,
+  nodes,
+  vcluster,
+} from '@pact-journal/journal-state/testing';
+import { LogCopy } from '../../../tests/support/log-copy.ts';
 import { Replica } from './support/replica.ts';
 import type { ReplicaOptions } from './support/replica.ts';
 
@@ -75,6 +85,48 @@ describe('SubscribeConfigUpdates', () => {
     const follower = new Follower(client, {});
     await expect.poll(() => follower.hasHeaders).toBe(true);
     expect(follower.updates).toEqual([]);
+  });
+
+  it.each(['', 'ml'])('lets the watcher of "%s" keep the declarations of its scopes', async (vclusterId) => {
+    const { replica, client } = await start();
+    const { fixture } = replica;
+    const author = anIdentity();
+    const commit = (state_delta: object) => {
+      const values = [{ scope: vcluster('ml'), state_delta: aDelta(state_delta) }];
+      fixture.try({ type: 'CommitChange', author, change: { groups: [], moves: [], values } });
+    };
+    fixture.move('n1', 'ml');
+    replica.append(change('Global', '1'), change(vcluster('other')), change('Global', '2'));
+    replica.append(aRollback(vcluster('ml'), 1), aCommit('Global', { kernel: { a: '3', b: '1' } }));
+    // The value in effect stays the same.
+    commit({ kernel: { b: '1' } });
+    fixture.try({ type: 'SetGroup', author, name: 'rack', node_ids: ['n2'] });
+    replica.append(aCommit('Global', { kernel: { b: '2' } }));
+    const follower = new Follower(client, { nodeId: '', vclusterId });
+    await expect.poll(() => follower.sequences.at(-1)).toBe(8);
+    const copy = new LogCopy();
+    const seen = follower.updates.map((update) => {
+      copy.apply((payload(update) as { written: Written }).written);
+      return Object.values(copy.valuesOf('n1'))
+        .map((item) => item?.value)
+        .join('');
+    });
+    expect([...new Set(seen)]).toEqual(['', '1', '2', '31']);
+    expect(seen[follower.sequences.indexOf(4)]).toBe('1');
+    const isOfAll = vclusterId === '';
+    expect([copy.declared.has('vcluster other'), copy.groups.has('rack')]).toEqual([isOfAll, isOfAll]);
+  });
+
+  it('tells a watcher if what an entry has written exceeds a message', async () => {
+    const { replica, client } = await start();
+    for (const key of ['a', 'b', 'c'])
+      replica.append(aCommit('Global', { kernel: { [key]: key.repeat(1_000_000) } }));
+    replica.append(aRollback('Global', 0), aRollback('Global', 2));
+    const follower = new Follower(client, { nodeId: '', fromSequence: 4 });
+    await expect.poll(() => follower.sequences).toEqual([4]);
+    expect(payload(follower.updates[0])).toMatchObject({
+      written: { incomplete: true, previous: 3, values: [] },
+    });
   });
 
   it('ends only the subscriptions that need an entry which the disk has lost', async () => {

@@ -19,8 +19,12 @@ export interface RunningMember {
 }
 
 /** `cli`: the arguments with which Node runs `pact-journal`. */
-export async function startMember(cli: readonly string[], dataDir: string): Promise<RunningMember> {
-  const server = await startServer(dataDir, [], cli);
+export async function startMember(
+  cli: readonly string[],
+  dataDir: string,
+  flags: readonly string[] = [],
+): Promise<RunningMember> {
+  const server = await startServer(dataDir, flags, cli);
   const { port } = server;
   const endpoints = [`127.0.0.1:${port}`];
   const client = new JournalClient({ endpoints });

@@ -27,7 +27,7 @@ const CASES = {
 };
 
 /** Unlike `cpuSeconds`, it is exact enough for one call, but omits the threads that have ended. */
-const threadsCpuMs = (pid: number): number =>
+export const threadsCpuMs = (pid: number): number =>
   readdirSync(`/proc/${pid}/task`).reduce(
     (sum, id) => sum + parseInt(readFileSync(`/proc/${pid}/task/${id}/schedstat`, 'utf8')) / 1e6,
     0,

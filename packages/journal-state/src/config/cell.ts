@@ -133,7 +133,7 @@ export class KeyCell implements Changing<CellState> {
   /** Returns the version right after `sequence`, or undefined if the key did not exist yet. */
   versionAt(sequence: number): KeyVersion | undefined {
     if (this.seq <= sequence) return this;
-    return this.#trail && this.of.versions.find(this.#trail, sequence);
+    return this.#trail && this.of.versions.find(this.#trail, sequence, this);
   }
 
   /** Cells of one key with the same text have the same versions. @internal */

@@ -1,4 +1,5 @@
 import type { Column } from '../past/column.ts';
+import { lowerBound } from '../past/sorted.ts';
 
 /**
  * The declaration of a key in a scope. `seq` is the entry that caused it. `setBy` is the entry that contains the item.
@@ -21,6 +22,16 @@ const NO_TRAIL: Trail = [0, 0, 0, 0];
 const [NEAR_STEP, FAR_STEP] = [16, 256];
 const [SEQ, SET_BY, IS_KEPT, PREVIOUS, NEAR, FAR, VERSION_NUMBERS] = [0, 1, 2, 3, 4, 5, 6];
 const RECENT_SLOTS = 1024;
+/** A longer trail gets an index in memory, when a reader first needs it. `pnpm bench read-log` measures the gain. */
+const WALKED_VERSIONS_MAX = 4 * NEAR_STEP;
+
+interface TrailIndex {
+  /** The far milestones, the oldest first, and their entries. */
+  readonly numbers: number[];
+  readonly sequences: number[];
+  /** The last result, and the entry that has replaced it. A reader of the log asks for it many times. */
+  last?: { readonly version: KeyVersion; readonly until: number };
+}
 
 /**
  * The earlier versions of all cells. Each one contains the trail before it, so adding a version reads nothing. Cells with
@@ -33,6 +44,7 @@ export class VersionLog {
   #firstOfStep = 0;
   /** A hash table of the trails that were added last. Only the present step's trails count, as after a restore. */
   #recent: (Trail | undefined)[] | undefined;
+  readonly #indexes = new WeakMap<object, TrailIndex>();
 
   constructor(column: Column) {
     this.#column = column;
@@ -74,22 +86,51 @@ export class VersionLog {
     ]);
   }
 
-  /** Returns the newest version whose `seq` is at most `sequence`. @throws HistoryReadError */
-  find([newest]: Trail, sequence: number): KeyVersion | undefined {
-    let number = newest;
+  /**
+   * Returns the newest version whose `seq` is at most `sequence`. `owner`: the one whose trail this is. With it, the time does not
+   * grow with the length of the trail. @throws HistoryReadError
+   */
+  find(trail: Trail, sequence: number, owner?: object): KeyVersion | undefined {
+    let [number] = trail;
     if (this.#field(number, SEQ) <= sequence) return this.#version(number);
+    const index =
+      owner !== undefined && trail[3] > WALKED_VERSIONS_MAX ? this.#indexOf(owner, trail) : undefined;
+    if (index !== undefined) {
+      const { last, numbers, sequences } = index;
+      if (last !== undefined && last.version.seq <= sequence && sequence < last.until) return last.version;
+      number = numbers[lowerBound(sequences, sequence + 1)] ?? number;
+    }
     for (const link of [FAR, NEAR, PREVIOUS]) {
       let next = this.#field(number, link);
       for (; next !== 0 && this.#field(next, SEQ) > sequence; next = this.#field(number, link)) number = next;
     }
-    number = this.#field(number, PREVIOUS);
-    return number === 0 ? undefined : this.#version(number);
+    const found = this.#field(number, PREVIOUS);
+    if (found === 0) return undefined;
+    const version = this.#version(found);
+    if (index !== undefined) index.last = { version, until: this.#field(number, SEQ) };
+    return version;
   }
 
   /** Returns the versions, the newest first. @throws HistoryReadError */
   *all([newest]: Trail): Generator<KeyVersion, void, undefined> {
     for (let number = newest; number !== 0; number = this.#field(number, PREVIOUS))
       yield this.#version(number);
+  }
+
+  /** Returns the index of a trail. It reads only the milestones that are new. */
+  #indexOf(owner: object, [, , far]: Trail): TrailIndex {
+    let known = this.#indexes.get(owner);
+    if (known === undefined) this.#indexes.set(owner, (known = { numbers: [], sequences: [] }));
+    const newest = known.numbers.at(-1) ?? 0;
+    if (newest === far) return known;
+    const added: { readonly number: number; readonly seq: number }[] = [];
+    for (let number = far; number > newest; number = this.#field(number, FAR))
+      added.push({ number, seq: this.#field(number, SEQ) });
+    for (const { number, seq } of added.reverse()) {
+      known.numbers.push(number);
+      known.sequences.push(seq);
+    }
+    return known;
   }
 
   #version(number: number): KeyVersion {

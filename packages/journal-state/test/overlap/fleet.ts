@@ -1,4 +1,6 @@
 /** Scripted nodes that follow several rollouts, and write down what their users would notice. Each tick is one second. */
+import { expect } from 'vitest';
+import { LogCopy, valuesIn } from '../../../../tests/support/log-copy.ts';
 import { canonicalJson } from '../../src/canonical.ts';
 import {
   decideRollout,
@@ -134,6 +136,7 @@ export class Fleet {
   readonly #sightings = new Map<string, Sighting>();
   readonly #observations = new Map<number, readonly ObserverFinding[]>();
   readonly #verdicts = new Map<number, RolloutVerdict>();
+  readonly #copy = new LogCopy();
   #known = new WeakMap<ActiveRollout, ReturnType<Fleet['affectedBy']>>();
   #leaderSinceMs: number;
   #checkedEntries = 0;
@@ -223,7 +226,7 @@ export class Fleet {
     return this;
   }
 
-  /** `verify` rejects the hash of an entry whose fields were not stored in sorted order. */
+  /** `verify` rejects the hash of an entry whose fields were not stored in sorted order. The log must also show what each node gets. */
   #checkNewEntries() {
     for (
       const { journal } = this.fixture;
@@ -233,6 +236,11 @@ export class Fleet {
       const entry = journal.entry(this.#checkedEntries);
       const json = JSON.stringify(entry);
       if (json !== canonicalJson(entry)) throw new Error(`an entry is not canonical: ${json}`);
+      this.#copy.apply(journal.written(this.#checkedEntries));
+    }
+    for (const Node of this.#machines.keys()) {
+      const served = valuesIn(journalOfWave(this.fixture.journal, Node).effectiveConfig({ Node }));
+      expect(this.#copy.valuesOf(Node), `what a reader of the log has for ${Node}`).toEqual(served);
     }
   }
 

@@ -62,7 +62,7 @@ function messageOf(
   written?: config.Written,
 ): config.ConfigEntry {
   const message = entryToWire(entry);
-  message.previous = changesConfiguration(entry.entry_type) ? (previous ?? undefined) : undefined;
+  message.previous = previous ?? undefined;
   message.expires = entry.expires;
   message.hash = entry.hash;
   message.written = written;
@@ -85,7 +85,7 @@ export function* entryMessages(
   view: EntryView,
 ): Generator<config.ConfigEntry | Pause, void> {
   const stored = storedEntry(view.state, shown.sequence);
-  const written = yield* pausing(view.reader.written(stored));
+  const written = yield* pausing(view.reader.written(stored, shown.entry_type));
   const { previous } = written;
   const given = withOneScope(shown, view);
   const entry = withRealDelta(given, stored, written, view.scope);

@@ -62,12 +62,11 @@ function rightsOf(caller: Caller, context: Context): LogRights | undefined {
 
 /** Adds the field `written` to the caller's part of an entry, for JSON. If it is large, it only says that it is `incomplete`. */
 export function* withWritten(shown: ConfigEntry, reader: LogReader, state: JournalState): Steps<ConfigEntry> {
-  const all = yield* reader.written(storedEntry(state, shown.sequence));
-  const isLinked = changesConfiguration(shown.entry_type);
-  if (!isLinked && isEmpty(all)) return shown;
-  const previous = isLinked ? all.previous : null;
+  const all = yield* reader.written(storedEntry(state, shown.sequence), shown.entry_type);
+  if (!changesConfiguration(shown.entry_type) && isEmpty(all)) return shown;
+  const { previous } = all;
   const written: Written = fitsInto(all, JSON_BYTES_MAX)
-    ? { ...all, previous }
+    ? all
     : { groups: [], incomplete: true, moves: [], previous, values: [] };
   return Object.assign({ written }, shown);
 }

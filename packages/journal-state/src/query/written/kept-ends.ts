@@ -23,6 +23,7 @@ const NOTHING_READ: Ends = { next: 0, cells: undefined };
 export class KeptEnds {
   readonly #tables: Tables;
   readonly #known = new WeakMap<ConfigKey | Layer, Ends>();
+  #first = Infinity;
 
   constructor(tables: Tables) {
     this.#tables = tables;
@@ -30,7 +31,7 @@ export class KeptEnds {
 
   /** Returns true if it is known already that the entry has ended no kept value of this key. */
   hasNone(of: ConfigKey, sequence: number): boolean {
-    if (of.cells.length === 1) return true;
+    if (of.cells.length === 1 || sequence <= this.#firstRollback()) return true;
     const { next, cells } = this.#known.get(of) ?? NOTHING_READ;
     return sequence < next && cells?.has(sequence) !== true;
   }
@@ -47,9 +48,20 @@ export class KeptEnds {
 
   /** Returns the entries that have ended a kept value of a scope, in ascending order. */
   *ofLayer(layer: Layer): Steps<readonly number[]> {
-    if (layer.scope === 'Global') return [];
+    if (layer.scope === 'Global' || this.#firstRollback() === Infinity) return [];
     const { cells } = yield* this.#read(layer, this.#tables.entries.length - 1, () => layer.allCells());
     return [...(cells?.keys() ?? [])].sort((a, b) => a - b);
+  }
+
+  /** No scope keeps a value before this entry. A rollout can be a rollback in waves. */
+  #firstRollback(): number {
+    const { entries, rollouts } = this.#tables;
+    if (this.#first === Infinity) {
+      const rollbacks = entries.ofType('Rollback');
+      const first = rollbacks.length === 0 ? undefined : rollbacks.at(0);
+      this.#first = Math.min(first ?? Infinity, rollouts.order[0] ?? Infinity);
+    }
+    return this.#first;
   }
 
   *#read(owner: ConfigKey | Layer, sequence: number, cellsOf: () => readonly KeyCell[]): Steps<Ends> {

@@ -75,9 +75,13 @@ export class LogReader {
     this.#options = options;
   }
 
-  /** Returns what a stored entry has written. */
-  *written(entry: ConfigEntry): Steps<Written> {
-    return yield* this.#written(entry, yield* this.#previous(entry));
+  /** Returns what a stored entry has written. `shownType`: the type with which the reader gets it, which decides if it is a link. */
+  *written(entry: ConfigEntry, shownType = entry.entry_type): Steps<Written> {
+    const { sequence } = entry;
+    if (!changesConfiguration(shownType))
+      return { ...(yield* this.#written(entry, sequence - 1)), previous: null };
+    const previous = yield* this.#previous(sequence);
+    return { ...(yield* this.#written(entry, previous ?? -1)), previous };
   }
 
   /**
@@ -86,13 +90,12 @@ export class LogReader {
    */
   linkIfPlain(entry: ConfigEntry): Written['previous'] | undefined {
     const { entry_type, sequence } = entry;
-    if (!changesConfiguration(entry_type)) return this.#isPlain(entry, null) ? null : undefined;
+    if (!changesConfiguration(entry_type)) return this.#isPlain(entry, sequence - 1) ? null : undefined;
     const at = this.#configurationBefore(sequence);
     if (at !== this.#lastLink && this.#options.rights?.readsEntry !== undefined) return undefined;
-    const previous = at < 0 ? null : entrySeq(at);
-    if (!this.#isPlain(entry, previous)) return undefined;
+    if (!this.#isPlain(entry, at)) return undefined;
     this.#lastLink = sequence;
-    return previous;
+    return at < 0 ? null : entrySeq(at);
   }
 
   /**
@@ -110,9 +113,7 @@ export class LogReader {
       staged.openBetween(sequence - 1, sequence).some((record) => staged.reachesAllKeys(record));
     if (!isPossible) return false;
     yield* entries.prepare(sequence);
-    return !isEmpty(
-      yield* this.#written(entries.get(sequence), sequence === 0 ? null : entrySeq(sequence - 1)),
-    );
+    return !isEmpty(yield* this.#written(entries.get(sequence), sequence - 1));
   }
 
   /** Returns the entries of wider scopes that have written into a scope, in ascending order. */
@@ -124,9 +125,9 @@ export class LogReader {
     return sequences.filter((at) => !entries.isOfScope(at, layer.number) && this.#isWanted(scope, at));
   }
 
-  *#written(entry: ConfigEntry, previous: EntrySeq | null): Steps<Written> {
+  /** `since`: the oldest entry that the reader can have applied last. */
+  *#written(entry: ConfigEntry, since: number): Steps<Omit<Written, 'previous'>> {
     const { sequence } = entry;
-    const since = sinceOf(entry, previous);
     const isWanted = (scope: LayerScope): boolean => this.#isWanted(scope, sequence);
     yield* this.#indexes.moves.read(sequence);
     const declared = yield* declarationsOf(this.#tables, this.#indexes.keptEnds, entry, memoized(isWanted));
@@ -146,15 +147,15 @@ export class LogReader {
     const staged = yield* this.#indexes.staged.changedBy(cause, (Node) => isWanted({ Node }));
     const unseen = yield* this.#unseen(groups, arrived, sequence);
     const values = [...declared.values, ...unseen, ...staged];
-    return { groups, moves: this.#wantedMoves(moves, sequence), previous, values };
+    return { groups, moves: this.#wantedMoves(moves, sequence), values };
   }
 
-  #isPlain(entry: ConfigEntry, previous: EntrySeq | null): boolean {
+  #isPlain(entry: ConfigEntry, since: number): boolean {
     const { assignment, change, entry_type, group, scope, sequence, state_delta } = entry;
     const { keptEnds, moves, staged } = this.#indexes;
-    const since = sinceOf(entry, previous);
     if ((assignment ?? change ?? group) !== undefined || restoresVersions(entry)) return false;
     if (!moves.knows(sequence) || moves.between(since, sequence).length > 0) return false;
+    if (this.#options.rights && !nodesIn(scope).every((id) => this.#readsNode(id, sequence))) return false;
     const declares = state_delta !== null && changesConfiguration(entry_type);
     const keys: readonly ConfigKey[] = declares ? keysIn(this.#tables, state_delta) : [];
     const isWide = scope === 'Global' || 'VCluster' in scope;
@@ -170,8 +171,7 @@ export class LogReader {
 
   // -- the chain ------------------------------------------------------------------------------------------------
 
-  *#previous({ entry_type, sequence }: ConfigEntry): Steps<EntrySeq | null> {
-    if (!changesConfiguration(entry_type)) return null;
+  *#previous(sequence: number): Steps<EntrySeq | null> {
     let at = this.#configurationBefore(sequence);
     for (let count = 1; at >= 0 && at !== this.#lastLink && !(yield* this.#isLink(at)); count += 1) {
       at = this.#configurationBefore(at);
@@ -378,12 +378,8 @@ export class LogReader {
   }
 }
 
-export const isEmpty = ({ groups, moves, values }: Written): boolean =>
+export const isEmpty = ({ groups, moves, values }: Omit<Written, 'previous'>): boolean =>
   groups.length + moves.length + values.length === 0;
-
-/** Returns the oldest entry that a reader can have applied last. */
-const sinceOf = ({ entry_type, sequence }: ConfigEntry, previous: number | null): number =>
-  changesConfiguration(entry_type) ? (previous ?? -1) : sequence - 1;
 
 /** Returns false for a request, and for the steps of a rollout before its commit. */
 const isCommitted = ({ entry_type, rollout }: ConfigEntry): boolean =>

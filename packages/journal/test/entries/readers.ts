@@ -1,0 +1,97 @@
+/** Calls the real ConfigService with the real table of roles, through its encoded messages. */
+import { Access, type Caller } from '@pact-journal/journal-auth/internal/access';
+import { config, entryScopeFromWire, journal, stateDeltaFromWire } from '@pact-journal/journal-proto';
+import { emptyDelta, type JournalState, type Written } from '@pact-journal/journal-state';
+import type { LogCopy } from '../../../../tests/support/log-copy.ts';
+import { configService } from '../../src/entries/config-service.ts';
+import type { JournalMember } from '../../src/member/member.ts';
+import { PAUSE } from '../../src/rpc/pages.ts';
+
+const user = (role: string): Caller => ({
+  kind: 'user',
+  principal: role,
+  principalType: 'Human',
+  roles: [role],
+  expiresAtMs: Infinity,
+});
+export const ADMIN = user('pact-platform-admin');
+export const TENANT = user('pact-viewer-lab');
+
+const { AUTO_CONVERGE, BOOT_CONFIG, COMMIT, ROLLBACK } = config.EntryType;
+export const isConfiguration = ({ entryType }: config.ConfigEntry) =>
+  [AUTO_CONVERGE, BOOT_CONFIG, COMMIT, ROLLBACK].some((type) => type === entryType);
+
+/** gRPC's default limit. */
+const MESSAGE_BYTES_MAX = 4 * 1024 * 1024;
+
+export function readerOf(state: JournalState, caller: Caller) {
+  const never = () => false;
+  const access = new Access({
+    enforced: true,
+    view: () => state,
+    isRevoked: never,
+    isRevokedUser: never,
+    onRefusal: never,
+  });
+  const opened = (
+    method: { path: string; responseSerialize(response: unknown): Buffer },
+    handler: unknown,
+  ) => ({ method, handler });
+  const rpc = { unary: opened, stream: opened, write: opened };
+  const service = configService({ access, journal: () => state, rpc } as unknown as JournalMember);
+  const open = (name: 'getEntry' | 'listEntries', request: object) => {
+    const { handler, method } = service[name] as unknown as ReturnType<typeof opened>;
+    access.authorize(caller, method.path, request, { address: undefined });
+    const received = (response: unknown) => {
+      const bytes = method.responseSerialize(response);
+      if (bytes.length > MESSAGE_BYTES_MAX) throw new Error(`a message has ${bytes.length} bytes`);
+      return config.ConfigEntry.decode(bytes);
+    };
+    return { received, handler: handler as (request: object, caller: object) => unknown };
+  };
+  return {
+    list(given: Partial<journal.ListEntriesRequest> = {}): config.ConfigEntry[] {
+      const request = journal.ListEntriesRequest.fromPartial(given);
+      const { handler, received } = open('listEntries', request);
+      return [...(handler(request, caller) as Iterable<unknown>)]
+        .filter((each) => each !== PAUSE)
+        .map(received);
+    },
+    async get(sequence: number): Promise<config.ConfigEntry> {
+      const { handler, received } = open('getEntry', { sequence });
+      return received(await (handler({ sequence }, { caller }) as Promise<unknown>));
+    },
+  };
+}
+
+export function valuesFromWire({
+  group,
+  replaces,
+  scope,
+  staged,
+  stateDelta,
+}: Partial<config.WrittenValues>): Written['values'][number] {
+  return {
+    scope: group === undefined ? entryScopeFromWire(scope) : { Group: group },
+    state_delta: stateDelta === undefined ? emptyDelta() : stateDeltaFromWire(stateDelta),
+    ...(replaces && { replaces }),
+    ...(staged && { staged }),
+  };
+}
+
+export function applyMessage(copy: LogCopy, entry: config.ConfigEntry): void {
+  const { groups = [], moves = [], values = isConfiguration(entry) ? [entry] : [] } = entry.written ?? {};
+  copy.apply({
+    groups: [],
+    moves: moves.map(({ nodeIds, toVclusterId }) => ({
+      from: null,
+      nodes: nodeIds,
+      to: toVclusterId ?? null,
+    })),
+    values: values.map(valuesFromWire),
+  });
+  for (const { appends, name, nodeIds, order } of groups) {
+    const earlier = appends ? (copy.groups.get(name)?.nodes ?? []) : [];
+    copy.groups.set(name, { name, nodes: earlier.concat(nodeIds), order });
+  }
+}
