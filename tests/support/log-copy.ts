@@ -1,5 +1,5 @@
 /** A reader's copy of the configuration. It follows the rule in docs/guides/reading-the-log.md, and runs no code of the product. */
-import type { DeltaItem, EffectiveConfig, Written } from '../../packages/journal-state/src/index.ts';
+import type { DeltaItem, EffectiveConfig, EntryWrites } from '../../packages/journal-state/src/index.ts';
 
 type Declared = Pick<DeltaItem, 'spec' | 'value'> | null;
 
@@ -18,7 +18,7 @@ function inherited(own: string, wider: string): string {
     .join(' ');
 }
 
-function placesOf({ scope, staged }: Written['values'][number]): readonly string[] {
+function placesOf({ scope, staged }: EntryWrites['values'][number]): readonly string[] {
   if (scope === 'Global') return ['global'];
   if ('VCluster' in scope) return [`vcluster ${scope.VCluster}`];
   if ('Group' in scope) return [`group ${scope.Group}`];
@@ -31,9 +31,9 @@ export class LogCopy {
   /** By place, and then by kind and key. */
   readonly declared = new Map<string, Map<string, Declared>>();
   readonly vclusters = new Map<string, string | null>();
-  readonly groups = new Map<string, Written['groups'][number]>();
+  readonly groups = new Map<string, EntryWrites['groups'][number]>();
 
-  apply({ groups, moves, values }: Omit<Written, 'previous'>): void {
+  apply({ groups, moves, values }: Omit<EntryWrites, 'previous'>): void {
     for (const { nodes, to } of moves) for (const id of nodes) this.vclusters.set(id, to);
     for (const group of groups) this.groups.set(group.name, group);
     for (const each of values)

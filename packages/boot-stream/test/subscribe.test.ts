@@ -3,7 +3,7 @@ import type { ClientReadableStream, ServiceError } from '@grpc/grpc-js';
 import fc from 'fast-check';
 import { afterEach, describe, expect, it } from 'vitest';
 import { stream } from '@pact-journal/journal-proto';
-import type { ConfigEntry, EntryScope, EntrySeq, Written } from '@pact-journal/journal-state';
+import type { ConfigEntry, EntryScope, EntrySeq, EntryWrites } from '@pact-journal/journal-state';
 import {
   aCommit,
   aDelta,
@@ -106,7 +106,7 @@ describe('SubscribeConfigUpdates', () => {
     await expect.poll(() => follower.sequences.at(-1)).toBe(8);
     const copy = new LogCopy();
     const seen = follower.updates.map((update) => {
-      copy.apply((payload(update) as { written: Written }).written);
+      copy.apply((payload(update) as { written: EntryWrites }).written);
       return Object.values(copy.valuesOf('n1'))
         .map((item) => item?.value)
         .join('');

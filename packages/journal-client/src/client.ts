@@ -30,7 +30,7 @@ import type {
   Scope,
   StateDelta,
   VClusterId,
-  Written,
+  EntryWrites,
 } from '@pact-journal/journal-state';
 import { operationsIn, type ArchiveListener } from './operation-pages.ts';
 import { Appender } from './append/appender.ts';
@@ -276,7 +276,7 @@ export class JournalClient extends PolicyCalls {
       written,
       ...options
     }: CallOptions & { readonly follows?: string | undefined; readonly written?: boolean } = {},
-  ): AsyncGenerator<ConfigEntry & { readonly written?: Written }, void> {
+  ): AsyncGenerator<ConfigEntry & { readonly written?: EntryWrites }, void> {
     const request = {
       withWritten: written === true ? true : undefined,
       scope: optionalScope(filter.scope),

@@ -9,7 +9,7 @@ import type {
   StateDelta,
   Timestamp,
   VClusterPolicy,
-  Written,
+  EntryWrites,
 } from '@pact-journal/journal-state';
 import { backoffMs, pause } from '@pact-journal/utilities/internal/timing';
 import type { Calls } from './calls.ts';
@@ -21,7 +21,7 @@ export interface WatchedChange {
   readonly sequence: EntrySeq;
   readonly timestamp: Timestamp;
   /** For a rollback, `state_delta` contains the new values. It is null if they are too large for a message. A watch without a node also gets `written`. */
-  readonly entry?: ConfigEntry & { readonly written?: Written };
+  readonly entry?: ConfigEntry & { readonly written?: EntryWrites };
   /** The new policy of the virtual cluster. */
   readonly policy?: VClusterPolicy;
   /** The new patterns of the drift blacklist. */

@@ -6,16 +6,16 @@ import {
   stateDeltaFromWire,
   type config,
 } from '@pact-journal/journal-proto';
-import { emptyDelta, type ConfigEntry, type Scope, type Written } from '@pact-journal/journal-state';
+import { emptyDelta, type ConfigEntry, type Scope, type EntryWrites } from '@pact-journal/journal-state';
 import type { Calls } from './calls.ts';
 import type { CallOptions } from './options.ts';
 
 /** An entry with what it has written. Servers up to version 0.20.0 send no `written`. */
-export type WrittenEntry = ConfigEntry & { readonly written?: Written };
+export type WrittenEntry = ConfigEntry & { readonly written?: EntryWrites };
 
 const { listEntries } = journal.ConfigServiceDefinition;
 
-/** Yields the entries of a list, and reads the pieces of each `written` that is incomplete. `scope`: that of the list. */
+/** Yields the entries of a list, and reads the pieces of each `written` that is incomplete. `scope`: the scope of the list. */
 export async function* completed<Entry extends WrittenEntry>(
   entries: AsyncIterable<Entry>,
   calls: Calls,
@@ -54,8 +54,8 @@ function piecesIn({ scope, stateDelta, written }: config.ConfigEntry): readonly 
   return [written ?? { groups: [], moves: [], values, incomplete: false }];
 }
 
-function joined(pieces: readonly config.Written[], previous: Written['previous']): Written {
-  const groups = new Map<string, Written['groups'][number]>();
+function joined(pieces: readonly config.Written[], previous: EntryWrites['previous']): EntryWrites {
+  const groups = new Map<string, EntryWrites['groups'][number]>();
   for (const { appends, name, nodeIds, order } of pieces.flatMap((piece) => piece.groups)) {
     const earlier = appends ? (groups.get(name)?.nodes ?? []) : [];
     groups.set(name, { name, nodes: earlier.concat(nodeIds), order });

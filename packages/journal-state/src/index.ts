@@ -1,6 +1,6 @@
 export * from './types.ts';
 export type * from './view.ts';
-export type { Written } from './written-types.ts';
+export type { EntryWrites } from './written-types.ts';
 export { JournalState } from './journal-state.ts';
 export type { JournalStateOptions } from './journal-state.ts';
 export type { ApplyOutcome, StateChanges } from './apply/outcome.ts';

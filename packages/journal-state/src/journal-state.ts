@@ -33,7 +33,7 @@ import { ReviewQueries } from './query/review-queries.ts';
 import { SearchQueries } from './query/search-queries.ts';
 import { SecretQueries } from './query/secrets.ts';
 import { evaluate, type Evaluation, type EvaluationRequest } from './query/evaluate.ts';
-import { LogReader, type LogReaderOptions } from './query/written/log-reader.ts';
+import { LogReader } from './query/written/log-reader.ts';
 import { RolloutQueries } from './rollouts/queries.ts';
 import { captureSnapshot, type JournalSnapshot } from './snapshot/capture.ts';
 import { withoutPauses, toEnd } from './steps.ts';
@@ -71,7 +71,7 @@ import type {
   StoredOverlay,
 } from './view.ts';
 import type { WithNumbers } from './with-numbers.ts';
-import type { Written } from './written-types.ts';
+import type { LogReaderOptions, EntryWrites } from './written-types.ts';
 import type { Assignment } from './view.ts';
 import { pauseAfterRestore } from './apply/rollout.ts';
 import { UnfinishedChanges } from './query/unfinished.ts';
@@ -320,7 +320,7 @@ export class JournalState implements JournalView {
    * Returns what an entry has written, as a server shows it to an administrator. Applying the results of all entries gives the
    * configuration of each node. @throws JournalStateError `unknownSequence`
    */
-  written(sequence: number): Written {
+  written(sequence: number): EntryWrites {
     checkSequence(this.#tables, sequence);
     return toEnd(this.logReader().written(this.#tables.entries.get(sequence)));
   }

@@ -1,5 +1,5 @@
 /** Read access to the state of the journal, for overlays, boots and services. */
-import type { LogReader, LogReaderOptions } from './query/written/log-reader.ts';
+import type { Steps } from './steps.ts';
 import type {
   AdminOperation,
   Change,
@@ -18,6 +18,7 @@ import type {
   VClusterId,
   VClusterPolicy,
 } from './types.ts';
+import type { LogReaderOptions, EntryWrites } from './written-types.ts';
 
 /** The present value of a key, and the entry that set it. */
 export interface EffectiveItem {
@@ -171,7 +172,7 @@ export interface JournalView {
   /** Searches in the entries and the audit records. @internal */
   readonly search?: { changesFrom(from: number): Iterable<ConfigEntry> };
   /** Derives what entries have written. @internal */
-  logReader?(options?: LogReaderOptions): LogReader;
+  logReader?(options?: LogReaderOptions): { written(entry: ConfigEntry): Steps<EntryWrites> };
   /** The number of entries, which is also the next sequence. */
   readonly entryCount: number;
   /** The hash of the newest entry (`sha256:<hex>`), or the hash of nothing. */

@@ -1,8 +1,18 @@
 /** The view of an entry from which a reader can replay the log. docs/guides/reading-the-log.md has the rule. */
-import type { ComputeNodeId, EntryScope, EntrySeq, GroupScope, NodeMove, StateDelta } from './types.ts';
+import type {
+  ComputeNodeId,
+  ConfigEntry,
+  Scope,
+  VClusterId,
+  EntryScope,
+  EntrySeq,
+  GroupScope,
+  NodeMove,
+  StateDelta,
+} from './types.ts';
 
 /** What an entry has written. The journal derives it when the entry is read, so no hash covers it. */
-export interface Written {
+export interface EntryWrites {
   /** The groups that have these nodes now. A group without nodes no longer exists. */
   readonly groups: readonly {
     /** The name of the group. */
@@ -31,6 +41,24 @@ export interface Written {
   }[];
 }
 
-export type WrittenValues = Written['values'][number];
-export type WrittenMove = Written['moves'][number];
-export type WrittenGroup = Written['groups'][number];
+export type WrittenValues = EntryWrites['values'][number];
+export type WrittenMove = EntryWrites['moves'][number];
+export type WrittenGroup = EntryWrites['groups'][number];
+
+/** What a reader may see who cannot see everything. The global scope is always readable. @internal */
+export interface LogRights {
+  readsVCluster(id: VClusterId): boolean;
+  /** Returns true for a node that the reader can read now. */
+  readsNode(id: ComputeNodeId): boolean;
+  /** Returns true if the reader gets the stored entry, or a part of it. Without it, the chain has all configuration entries. */
+  readonly readsEntry?: (entry: ConfigEntry) => boolean;
+}
+
+/** @internal */
+export interface LogReaderOptions {
+  readonly rights?: LogRights | undefined;
+  /** Leaves out what was written into other scopes. */
+  readonly only?: Scope | undefined;
+  /** With `only`: leaves out only what was written into other nodes. */
+  readonly withWider?: boolean | undefined;
+}

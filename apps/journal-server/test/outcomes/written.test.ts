@@ -2,7 +2,7 @@
 import { hash } from 'node:crypto';
 import { Client, credentials, Metadata, status, type MethodDefinition } from '@grpc/grpc-js';
 import { journal as wire } from '@pact-journal/journal-proto';
-import { canonicalJson, entrySeq, type ConfigEntry, type Written } from '@pact-journal/journal-state';
+import { canonicalJson, entrySeq, type ConfigEntry, type EntryWrites } from '@pact-journal/journal-state';
 import { anOperation } from '@pact-journal/journal-state/testing';
 import { beforeEach, describe, expect, onTestFinished, test } from 'vitest';
 import { LogCopy } from '../../../../tests/support/log-copy.ts';
@@ -16,7 +16,7 @@ const logged = async (flags = '') =>
   (await journal.run(`log --json ${flags}`)).stdout
     .split('\n')
     .filter(Boolean)
-    .map((line) => JSON.parse(line) as ConfigEntry & { written?: Written });
+    .map((line) => JSON.parse(line) as ConfigEntry & { written?: EntryWrites });
 
 /** The two rollbacks and the last commit write more than their deltas show. */
 async function writeHistory() {
@@ -29,7 +29,7 @@ async function writeHistory() {
   await pact('set kernel vm.g 3 --global --now');
 }
 
-test('log --json has the effect beside the stored entry, whose hash still holds', async () => {
+test('log --json has the effect next to the stored entry, whose hash still holds', async () => {
   await writeHistory();
   const copy = new LogCopy();
   let before = `sha256:${hash('sha256', '')}`;

@@ -4,7 +4,7 @@ import {
   type ConfigEntry,
   type EntrySeq,
   type JournalView,
-  type Written,
+  type EntryWrites,
 } from '@pact-journal/journal-state';
 import type { Steps } from '@pact-journal/journal-state/internal/config';
 import { HistoryReadError } from '@pact-journal/journal-state/internal/history';
@@ -56,7 +56,7 @@ interface Subscriber {
   /** The size of the updates since `liveFrom` that the subscriber has not got, in bytes. */
   lagBytes: number;
   /** The work on the next message of a watcher. A member that replaces its state gets a new view. */
-  unfinished?: { readonly view: JournalView; readonly steps: Steps<Written | undefined> } | undefined;
+  unfinished?: { readonly view: JournalView; readonly steps: Steps<EntryWrites | undefined> } | undefined;
 }
 
 /** How many entries a subscriber gets in one turn. */

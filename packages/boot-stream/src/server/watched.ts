@@ -3,7 +3,7 @@ import {
   changesConfiguration,
   type ConfigEntry,
   type JournalView,
-  type Written,
+  type EntryWrites,
 } from '@pact-journal/journal-state';
 import type { Steps } from '@pact-journal/journal-state/internal/config';
 import { isEmpty } from '@pact-journal/journal-state/internal/history';
@@ -13,7 +13,7 @@ export function* writtenFor(
   vclusterId: string,
   entry: ConfigEntry,
   view: JournalView,
-): Steps<Written | undefined> {
+): Steps<EntryWrites | undefined> {
   const rights = { readsVCluster: (id: string) => id === vclusterId, readsNode: () => false };
   const reader = view.logReader?.(vclusterId === '' ? {} : { rights });
   const written = reader && (yield* reader.written(entry));

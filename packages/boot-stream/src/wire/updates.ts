@@ -7,7 +7,13 @@ import {
 } from '@pact-journal/journal-state';
 import { inherits } from '@pact-journal/journal-state/internal/config';
 import { stepIn } from '@pact-journal/journal-state/internal/rollouts';
-import type { ConfigEntry, EntryScope, JournalView, StateDelta, Written } from '@pact-journal/journal-state';
+import type {
+  ConfigEntry,
+  EntryScope,
+  JournalView,
+  StateDelta,
+  EntryWrites,
+} from '@pact-journal/journal-state';
 import { stream, timestampToWire } from '@pact-journal/journal-proto';
 import { framed } from '@pact-journal/rpc-server';
 import { blacklistAt, blacklistedVCluster } from './blacklist.ts';
@@ -65,7 +71,7 @@ function effectOf({ scope, sequence }: ConfigEntry, view: JournalView): StateDel
 }
 
 /** Returns the update for an entry whose delta is its effect already. It omits a delta or a change that exceeds the size of a message. */
-export function effectFrame(entry: ConfigEntry, written?: Written): Buffer {
+export function effectFrame(entry: ConfigEntry, written?: EntryWrites): Buffer {
   const { change, ...rest } = entry;
   const delta = entry.state_delta && withMountTexts(entry.state_delta);
   const fits = Buffer.byteLength(JSON.stringify(change ?? delta)) <= ENTRY_SIZE_BYTES_MAX;
@@ -88,7 +94,11 @@ export function updateFrame(
 }
 
 /** Returns the message for a subscriber without a node. */
-export function watcherFrame(entry: ConfigEntry, view: JournalView, written: Written | undefined): Buffer {
+export function watcherFrame(
+  entry: ConfigEntry,
+  view: JournalView,
+  written: EntryWrites | undefined,
+): Buffer {
   // The configuration before and after a move belongs to two virtual clusters, so only the node gets it.
   if (nodesIn(entry.scope).length > 0) return frameOf(entry, 'node_change', entry, written);
   const shown = entry.scope === 'Global' ? stepIn(entry, 'Global') : entry;
@@ -97,10 +107,10 @@ export function watcherFrame(entry: ConfigEntry, view: JournalView, written: Wri
 }
 
 /** Adds `written` to the JSON of an entry. Its lists are left out if they exceed the size of a message. */
-function withWritten(entry: object, written: Written): Buffer {
+function withWritten(entry: object, written: EntryWrites): Buffer {
   const whole = Buffer.from(JSON.stringify({ ...entry, written }));
   if (whole.length <= ENTRY_SIZE_BYTES_MAX) return whole;
-  const incomplete: Written = {
+  const incomplete: EntryWrites = {
     groups: [],
     incomplete: true,
     moves: [],
@@ -110,7 +120,7 @@ function withWritten(entry: object, written: Written): Buffer {
   return Buffer.from(JSON.stringify({ ...entry, written: incomplete }));
 }
 
-function frameOf(entry: ConfigEntry, kind: UpdateKind, payload: object, written?: Written): Buffer {
+function frameOf(entry: ConfigEntry, kind: UpdateKind, payload: object, written?: EntryWrites): Buffer {
   const isEntry = kind === 'node_change' || kind === 'vcluster_change';
   const value =
     isEntry && written !== undefined ? withWritten(payload, written) : Buffer.from(JSON.stringify(payload));

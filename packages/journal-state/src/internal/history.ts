@@ -9,9 +9,5 @@ export { timelineOf, type TimelineRow } from '../query/timeline.ts';
 export type { ValueChange, ValueInEffect, ValueSearch } from '../query/value-history.ts';
 export { hasKind, mentions } from '../query/search.ts';
 export { restoresVersions } from '../query/written/declarations.ts';
-export {
-  isEmpty,
-  type LogReader,
-  type LogReaderOptions,
-  type LogRights,
-} from '../query/written/log-reader.ts';
+export { isEmpty, type LogReader } from '../query/written/log-reader.ts';
+export type { LogReaderOptions, LogRights } from '../written-types.ts';

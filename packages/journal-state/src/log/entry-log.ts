@@ -259,7 +259,7 @@ export class EntryLog {
       : number === scope;
   }
 
-  /** Returns the number of the entry's scope. No scope has the number of an entry that `isShared`. */
+  /** Returns the number of the entry's scope. No scope has the number of an entry with several scopes. @internal */
   scopeNumberOf(sequence: number): number {
     return this.#field(sequence, SCOPE);
   }

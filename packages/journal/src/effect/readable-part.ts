@@ -54,7 +54,7 @@ export function isForeignNote(
   return first !== undefined && readablePart(first, caller, context) === undefined;
 }
 
-/** The message of `group set` lists all nodes of the group, also those of other virtual clusters. */
+/** The message of `group set` lists all nodes of the group, even if they belong to other virtual clusters. */
 export function withoutGroupNodes(entry: ConfigEntry): ConfigEntry {
   const [group] = entry.change?.groups ?? [];
   if (group === undefined) return entry;

@@ -14,7 +14,7 @@ import {
   type JournalState,
   type Scope,
   type StateDelta,
-  type Written,
+  type EntryWrites,
 } from '@pact-journal/journal-state';
 import { isEmpty, restoresVersions, type LogReader } from '@pact-journal/journal-state/internal/history';
 import { pausing, type Pause } from '../rpc/pages.ts';
@@ -116,7 +116,7 @@ export function* entryMessages(
 function withRealDelta(
   given: ConfigEntry,
   stored: ConfigEntry,
-  written: Written,
+  written: EntryWrites,
   listed: Scope | undefined,
 ): ConfigEntry {
   if (!changesConfiguration(given.entry_type)) return given;
@@ -131,7 +131,7 @@ function withRealDelta(
   return differs ? { ...given, state_delta: deltaFor(given.scope) } : given;
 }
 
-type Values = Written['values'][number];
+type Values = EntryWrites['values'][number];
 
 const isCommitted = ({ replaces, staged }: Values): boolean => (replaces ?? staged) === undefined;
 
@@ -139,7 +139,7 @@ const isPlace = ({ scope }: Values, other: EntryScope): boolean =>
   (scope === 'Global' || !('Group' in scope)) && sameScope(scope, other);
 
 /** Returns true if the scope and the delta of an entry show all that it has written. */
-function saysAll({ entry_type, scope, state_delta }: ConfigEntry, written: Written): boolean {
+function saysAll({ entry_type, scope, state_delta }: ConfigEntry, written: EntryWrites): boolean {
   const size = state_delta !== null && changesConfiguration(entry_type) ? deltaSize(state_delta) : 0;
   const [only, ...others] = written.values;
   if (only === undefined) return size === 0 && isEmpty(written);

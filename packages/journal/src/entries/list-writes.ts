@@ -1,7 +1,7 @@
 /** ChangeService.ListWrites: the committed declarations of each entry, with one message per scope. */
 import { stateDeltaToWire, type journal } from '@pact-journal/journal-proto';
 import { changesConfiguration, ENTRY_TYPES, entrySeq, nodesIn } from '@pact-journal/journal-state';
-import type { JournalState, Written } from '@pact-journal/journal-state';
+import type { JournalState, EntryWrites } from '@pact-journal/journal-state';
 import { PAUSE, pausing, withPauses, type Pause } from '../rpc/pages.ts';
 import { deltaRuns, placeToWire } from './written-pieces.ts';
 
@@ -32,7 +32,7 @@ export function* writesIn(
   }
 }
 
-function* writesOf({ values }: Written): Generator<Write> {
+function* writesOf({ values }: EntryWrites): Generator<Write> {
   for (const { scope, staged, state_delta } of values) {
     if (staged === true) continue;
     const deltas = Array.from(deltaRuns(state_delta), ({ part }) => stateDeltaToWire(part));

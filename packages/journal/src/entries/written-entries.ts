@@ -6,7 +6,7 @@ import {
   type ConfigEntry,
   type EntryFilterWithMoves,
   type JournalState,
-  type Written,
+  type EntryWrites,
 } from '@pact-journal/journal-state';
 import type { Steps } from '@pact-journal/journal-state/internal/config';
 import {
@@ -65,7 +65,7 @@ export function* withWritten(shown: ConfigEntry, reader: LogReader, state: Journ
   const all = yield* reader.written(storedEntry(state, shown.sequence), shown.entry_type);
   if (!changesConfiguration(shown.entry_type) && isEmpty(all)) return shown;
   const { previous } = all;
-  const written: Written = fitsInto(all, JSON_BYTES_MAX)
+  const written: EntryWrites = fitsInto(all, JSON_BYTES_MAX)
     ? all
     : { groups: [], incomplete: true, moves: [], previous, values: [] };
   return Object.assign({ written }, shown);

@@ -7,11 +7,11 @@ import {
   scopeOfNodes,
   type DeltaItem,
   type StateDelta,
-  type Written,
+  type EntryWrites,
 } from '@pact-journal/journal-state';
 import { mapKinds } from '@pact-journal/journal-state/internal/config';
 
-type Values = Written['values'][number];
+type Values = EntryWrites['values'][number];
 
 /** A part has at most this size for its nodes, and again for its items, unless a single item is larger. */
 const PART_BYTES_MAX = 512 * 1024;
@@ -31,7 +31,10 @@ const itemBytes = ({ key, previous, previous_spec, spec, value }: DeltaItem): nu
   ((spec ?? previous_spec) === undefined ? 0 : Buffer.byteLength(JSON.stringify([spec, previous_spec])));
 
 /** Returns true if these parts have at most so many bytes in a message. It stops counting there. */
-export function fitsInto({ groups, moves, values }: Omit<Written, 'previous'>, bytesMax: number): boolean {
+export function fitsInto(
+  { groups, moves, values }: Omit<EntryWrites, 'previous'>,
+  bytesMax: number,
+): boolean {
   let left = bytesMax;
   const takes = (bytes: number): boolean => (left -= bytes) >= 0;
   const takesNodes = (nodes: readonly string[]): boolean =>
@@ -87,7 +90,7 @@ export const placeToWire = (scope: Values['scope']): Pick<config.WrittenValues, 
 
 type Part = Partial<Omit<config.Written, 'incomplete'>>;
 
-function* partsOf({ groups, moves, values }: Written): Generator<Sized<Part>> {
+function* partsOf({ groups, moves, values }: EntryWrites): Generator<Sized<Part>> {
   for (const { from, nodes, removed = false, to } of moves)
     for (const { part: nodeIds, bytes } of runsOf(nodes, nameBytes)) {
       const move = { nodeIds, fromVclusterId: from ?? undefined, toVclusterId: to ?? undefined, removed };
@@ -126,7 +129,7 @@ export const emptyPiece = (incomplete: boolean): config.Written => ({
 
 /** Yields at least one piece. Each has about `bytesMax` bytes at most, and all but the last one are `incomplete`. */
 export function* piecesOf(
-  written: Written,
+  written: EntryWrites,
   bytesMax = PIECE_BYTES,
 ): Generator<config.Written, void, undefined> {
   let piece = emptyPiece(true);

@@ -1,7 +1,7 @@
 /** Calls the real ConfigService with the real table of roles, through its encoded messages. */
 import { Access, type Caller } from '@pact-journal/journal-auth/internal/access';
 import { config, entryScopeFromWire, journal, stateDeltaFromWire } from '@pact-journal/journal-proto';
-import { emptyDelta, type JournalState, type Written } from '@pact-journal/journal-state';
+import { emptyDelta, type JournalState, type EntryWrites } from '@pact-journal/journal-state';
 import type { LogCopy } from '../../../../tests/support/log-copy.ts';
 import { configService } from '../../src/entries/config-service.ts';
 import type { JournalMember } from '../../src/member/member.ts';
@@ -59,7 +59,7 @@ export function readerOf(state: JournalState, caller: Caller) {
     },
     async get(sequence: number): Promise<config.ConfigEntry> {
       const { handler, received } = open('getEntry', { sequence });
-      return received(await (handler({ sequence }, { caller }) as Promise<unknown>));
+      return received(await handler({ sequence }, { caller }));
     },
   };
 }
@@ -70,7 +70,7 @@ export function valuesFromWire({
   scope,
   staged,
   stateDelta,
-}: Partial<config.WrittenValues>): Written['values'][number] {
+}: Partial<config.WrittenValues>): EntryWrites['values'][number] {
   return {
     scope: group === undefined ? entryScopeFromWire(scope) : { Group: group },
     state_delta: stateDelta === undefined ? emptyDelta() : stateDeltaFromWire(stateDelta),

@@ -97,7 +97,7 @@ describe.each(SEEDS)('the history of seed %i', (seed) => {
     }
   });
 
-  it('shows a tenant no value of the other one, unless one of its own nodes has it', () => {
+  it('shows a tenant no value of the other one, unless one of its nodes has it', () => {
     const { answers, journal } = historyOf(seed);
     const own = [...answers].flatMap(([at, values]) =>
       NODES.flatMap((id) => (vclusterAt(journal, id, at) === 'other' ? [] : [values[id]])),

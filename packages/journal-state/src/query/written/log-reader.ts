@@ -15,28 +15,17 @@ import { lowerBound } from '../../past/sorted.ts';
 import type { Steps } from '../../steps.ts';
 import type { Tables } from '../../tables/tables.ts';
 import type { ComputeNodeId, ConfigEntry, EntrySeq, Scope, VClusterId } from '../../types.ts';
-import type { Written, WrittenGroup, WrittenMove, WrittenValues } from '../../written-types.ts';
+import type {
+  LogReaderOptions,
+  EntryWrites,
+  WrittenGroup,
+  WrittenMove,
+  WrittenValues,
+} from '../../written-types.ts';
 import { declarationsOf, keysIn, restoresVersions, ValueList, wholeDelta } from './declarations.ts';
 import { KeptEnds } from './kept-ends.ts';
 import { StagedValues } from './staged-values.ts';
 import { UnloggedMoves } from './unlogged-moves.ts';
-
-/** What a reader may see who cannot see everything. The global scope is always readable. */
-export interface LogRights {
-  readsVCluster(id: VClusterId): boolean;
-  /** Returns true for a node that the reader can read now. */
-  readsNode(id: ComputeNodeId): boolean;
-  /** Returns true if the reader gets the stored entry, or a part of it. Without it, the chain has all configuration entries. */
-  readonly readsEntry?: (entry: ConfigEntry) => boolean;
-}
-
-export interface LogReaderOptions {
-  readonly rights?: LogRights | undefined;
-  /** Leaves out what was written into other scopes. */
-  readonly only?: Scope | undefined;
-  /** With `only`: leaves out only what was written into other nodes. */
-  readonly withWider?: boolean | undefined;
-}
 
 const CONFIGURATION_TYPES = ENTRY_TYPES.filter(changesConfiguration);
 /** After so many entries of other types, a search in the index of types is faster. */
@@ -76,7 +65,7 @@ export class LogReader {
   }
 
   /** Returns what a stored entry has written. `shownType`: the type with which the reader gets it, which decides if it is a link. */
-  *written(entry: ConfigEntry, shownType = entry.entry_type): Steps<Written> {
+  *written(entry: ConfigEntry, shownType = entry.entry_type): Steps<EntryWrites> {
     const { sequence } = entry;
     if (!changesConfiguration(shownType))
       return { ...(yield* this.#written(entry, sequence - 1)), previous: null };
@@ -88,7 +77,7 @@ export class LogReader {
    * Returns the link of an entry that has written only its own delta into its own scope, or that is no configuration entry and
    * has written nothing. It takes little time, and returns undefined if only `written` can tell.
    */
-  linkIfPlain(entry: ConfigEntry): Written['previous'] | undefined {
+  linkIfPlain(entry: ConfigEntry): EntryWrites['previous'] | undefined {
     const { entry_type, sequence } = entry;
     if (!changesConfiguration(entry_type)) return this.#isPlain(entry, sequence - 1) ? null : undefined;
     const at = this.#configurationBefore(sequence);
@@ -126,7 +115,7 @@ export class LogReader {
   }
 
   /** `since`: the oldest entry that the reader can have applied last. */
-  *#written(entry: ConfigEntry, since: number): Steps<Omit<Written, 'previous'>> {
+  *#written(entry: ConfigEntry, since: number): Steps<Omit<EntryWrites, 'previous'>> {
     const { sequence } = entry;
     const isWanted = (scope: LayerScope): boolean => this.#isWanted(scope, sequence);
     yield* this.#indexes.moves.read(sequence);
@@ -378,7 +367,7 @@ export class LogReader {
   }
 }
 
-export const isEmpty = ({ groups, moves, values }: Omit<Written, 'previous'>): boolean =>
+export const isEmpty = ({ groups, moves, values }: Omit<EntryWrites, 'previous'>): boolean =>
   groups.length + moves.length + values.length === 0;
 
 /** Returns false for a request, and for the steps of a rollout before its commit. */
