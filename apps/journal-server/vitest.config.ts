@@ -37,7 +37,7 @@ export const suites: SuiteRules = {
   'system-auth': ['auth/*', 'server/secrets/*'],
   'system-backup': ['{backup,rust-journal}/*', 'server/{data-protection,history}/*'],
   'system-boots': ['node/*', 'server/{boots,fleet,rollouts}/*', 'server/manual-changes'],
-  'system-cli': ['{cli,dev,intent}/*', 'server/effect/*'],
+  'system-cli': ['{cli,dev,intent,replay}/*', 'server/effect/*'],
   'system-console': ['console/*'],
   'system-deploy': ['deploy/*'],
   'system-monitoring': ['{loki,telemetry}/*', 'server/alarms/*'],

@@ -1,10 +1,13 @@
 /** External programs that some tests need. If one is missing, the test is skipped and shows how to install it. */
 import { accessSync, constants } from 'node:fs';
-import { delimiter, join } from 'node:path';
+import { delimiter, resolve } from 'node:path';
 import type { TestContext } from 'vitest';
 
-/** The Debian package of each program. */
+/** The Debian package of each program. A library has the absolute path of its directory. */
 export const PACKAGES = {
+  '/usr/include/google/protobuf': 'libprotobuf-dev',
+  '/usr/lib/python3/dist-packages/google/protobuf': 'python3-protobuf',
+  '/usr/lib/python3/dist-packages/grpc': 'python3-grpcio',
   'ansible-inventory': 'ansible-core',
   chromium: 'chromium',
   'cloud-init': 'cloud-init',
@@ -14,6 +17,7 @@ export const PACKAGES = {
   faketime: 'faketime',
   findmnt: 'util-linux',
   go: 'golang-go',
+  grpc_python_plugin: 'protobuf-compiler-grpc',
   haproxy: 'haproxy',
   needrestart: 'needrestart',
   nginx: 'nginx-light',
@@ -25,6 +29,7 @@ export const PACKAGES = {
   prlimit: 'util-linux',
   prometheus: 'prometheus',
   promtool: 'prometheus',
+  protoc: 'protobuf-compiler',
   python3: 'python3',
   swtpm: 'swtpm',
   systemctl: 'systemd',
@@ -48,7 +53,7 @@ const isFromConda = (program: Program): program is keyof typeof CONDA_PACKAGES =
 export function isInstalled(program: Program): boolean {
   return (process.env['PATH'] ?? '').split(delimiter).some((folder) => {
     try {
-      accessSync(join(folder, program), constants.X_OK);
+      accessSync(resolve(folder, program), constants.X_OK);
       return true;
     } catch {
       return false;

@@ -1,6 +1,7 @@
 /** A journal in this process with the real services. The test controls its clock, and ends its rollouts. */
 import { hash } from 'node:crypto';
 import { credentials } from '@grpc/grpc-js';
+import type { Security } from '@pact-journal/journal-auth/internal/tls';
 import { journal } from '@pact-journal/journal-proto';
 import {
   canonicalJson,
@@ -56,10 +57,14 @@ export interface MemoryJournal {
 const ignore = (): undefined => undefined;
 const noNodes = (): Promise<Map<never, never>> => Promise.resolve(new Map<never, never>());
 
-/** `running`: the nodes that count as running pact-node. A test can change the list. */
+/**
+ * `running`: the nodes that count as running pact-node. A test can change the list. With `security`, the port has TLS, and
+ * callers need credentials.
+ */
 export async function memoryJournal(
   running: readonly string[] = [],
   hasSubmit = true,
+  security?: Security,
 ): Promise<MemoryJournal> {
   const contact = { agoMs: 0, follows: true, hasLeft: false, lacksRendering: false, problems: [] };
   const contacts = () => new Map(running.map((nodeId) => [nodeId, { contact: { ...contact, nodeId } }]));
@@ -88,7 +93,8 @@ export async function memoryJournal(
     },
     ...{ isStopping: () => false, refusal: ignore, rendererFor: ignore, observer: ignore, onOverlay: ignore },
     log: { debug: ignore, info: ignore, warn: ignore, error: console.error, isLevelEnabled: () => false },
-    security: {
+    hasProvider: security !== undefined,
+    security: security ?? {
       enforced: false,
       memberChannel: () => ({ credentials: credentials.createInsecure(), options: {}, trusted: false }),
       refused: ignore,
@@ -124,7 +130,19 @@ export async function memoryJournal(
     () => Promise.resolve(undefined),
   );
   const served = Object.entries(methods).filter(([path]) => hasSubmit || !path.endsWith('/SubmitChange'));
+  const enrolled = {
+    registry: () => machine.state.registry,
+    find: () => Promise.resolve(),
+    catchUp: () => member.lag.catchUp(),
+  };
+  const admit = security?.admit(
+    () => [],
+    enrolled,
+    () => false,
+  );
   const server = new RpcServer({
+    ...security?.clientTls(),
+    ...(admit && { admit }),
     statusOf: member.rpc.failure,
     methods: {
       ...Object.fromEntries(served),

@@ -1,4 +1,4 @@
-/** A client that knows only the proto files and docs/guides/embedding.md. It imports nothing from this project. */
+/** A client that knows only the proto files, and follows `ListWrites`. It imports nothing from this project. */
 import { join } from 'node:path';
 import { Client, credentials } from '@grpc/grpc-js';
 import { loadSync, type ServiceDefinition } from '@grpc/proto-loader';

@@ -3,18 +3,23 @@ import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { zstdDecompressSync } from 'node:zlib';
+import { credentials } from '@grpc/grpc-js';
 import { BootClient } from '@pact-journal/boot-stream';
 import { JournalClient, openSpool } from '@pact-journal/journal-client';
+import { changesConfiguration } from '@pact-journal/journal-state';
 import { pino } from 'pino';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { freePlaces, groupFlags, type NodePlace } from '../../../../tests/launcher/flags.ts';
 import { startHere } from '../../../../tests/launcher/in-process.ts';
 import type { RunningServer } from '../../src/server/server.ts';
 import { runHere } from '../cli/run-cli.ts';
-import { contentsOf, type Contents } from './contents.ts';
+import { effective, usePythonClient } from '../replay/python-client.ts';
+import { clientOf } from '../support/raw-call.ts';
+import { all, contentsOf, type Contents } from './contents.ts';
 import { JOB, SPOOLED } from './story.ts';
 
 const RELEASES = join(import.meta.dirname, 'releases');
+const pythonClient = usePythonClient();
 
 /** Runs a single member in this process, because new processes would take most of the time. */
 async function serve(place: NodePlace): Promise<RunningServer> {
@@ -97,6 +102,28 @@ describe.each(readdirSync(RELEASES))('what %s has stored', (release) => {
   test('ends its TTL and its approval', async () => {
     await expect.poll(() => done('blame --vcluster debug')).not.toContain('a = 1');
     await expect.poll(() => client.approvals()).toEqual([]);
+  });
+
+  test("is replayed by the manual's client, from all entries and from their chain", async (context) => {
+    const python = await pythonClient(context);
+    const nodes = (await all(client.nodes())).map(({ node_id }) => node_id);
+    expect(nodes).toContain('n1');
+    const entries = await all(client.entries());
+    const links = entries.filter(({ entry_type }) => changesConfiguration(entry_type));
+    const raw = clientOf(endpoint, credentials.createInsecure());
+    onTestFinished(() => raw.close());
+    const chain = await python.readChain(`chain ${release}`, links.at(-1)?.sequence ?? 0, nodes, {
+      client: raw,
+    });
+    expect(chain.map(({ sequence }) => sequence)).toEqual(links.map(({ sequence }) => sequence));
+    const steps = await python.read(release, { address: endpoint }, nodes);
+    expect(steps.length).toBeGreaterThanOrEqual(entries.length);
+    for (const { sequence, values } of steps) {
+      const wanted = nodes.map(async (node) => [node, await effective(client, node, sequence)] as const);
+      expect(values, `after entry ${sequence}`).toEqual(Object.fromEntries(await Promise.all(wanted)));
+    }
+    for (const { sequence, values } of chain)
+      expect(values, `after link ${sequence}`).toEqual(steps[sequence]?.values);
   });
 
   test('gives a repeated request its first answer', async () => {
