@@ -1,4 +1,6 @@
 /** Runs the clients of a real release against the present server, and the reverse. */
+import { cpSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { JournalClient } from '@pact-journal/journal-client';
 import {
@@ -10,6 +12,7 @@ import {
 } from '@pact-journal/journal-state/testing';
 import { anOperation, aPolicy, aRollback, seq, vcluster } from '@pact-journal/journal-state/testing';
 import { expect, onTestFinished, test } from 'vitest';
+import { LocalCluster } from '../backup/local-cluster.ts';
 import { all } from '../stored/contents.ts';
 import { TestCluster } from '../support/test-cluster.ts';
 import { loadRelease, present, type Program } from './support/programs.ts';
@@ -143,6 +146,50 @@ test('the release lists and verifies what the present server stores as ranges', 
   );
   expect(await release.run(['verify'], { env })).toMatchObject({ code: 0 });
 });
+
+test.runIf(release.level >= 5)(
+  'the release reads and watches rollbacks, the end of a TTL, and groups',
+  async () => {
+    // This data has a group with values, and a TTL in `debug` that ends at the start.
+    const dataDir = mkdtempSync(join(tmpdir(), 'pact-released-'));
+    onTestFinished(() => rmSync(dataDir, { recursive: true }));
+    cpSync(join(import.meta.dirname, '../stored/releases/2c8e2907/data'), dataDir, { recursive: true });
+    const cluster = await LocalCluster.start(1, '', { 'data-dir': dataDir });
+    const env = { PACT_ENDPOINT: cluster.address(1) };
+    const stored = () => all(cluster.journal.entries());
+    await expect.poll(async () => (await stored()).some(({ expires }) => expires !== undefined)).toBe(true);
+    for (const line of [
+      'group set rack2 n[1-2] --order 1 --create',
+      'set kernel vm.a 1 --group rack2',
+      'node assign n1 debug',
+      'set kernel vm.b 1 --vcluster debug',
+      'rollback --to 1 --node n1',
+      'rollback --to 1 --vcluster debug',
+    ])
+      expect(await present.run([...line.split(' '), '--now'], { env }), line).toMatchObject({ code: 0 });
+    const client = new release.client.JournalClient({ endpoints: [env.PACT_ENDPOINT] });
+    onTestFinished(() => client.close());
+    const entries = await stored();
+    expect((await all(client.entries())).slice(0, entries.length)).toEqual(entries);
+    const last = entries.findLast(({ entry_type }) => entry_type === 'Rollback')?.sequence;
+    for (const target of [{ vcluster: 'debug' }, { node: 'n1' }]) {
+      const rollbacks: number[] = [];
+      const options = {
+        from: 0,
+        onInterruption: (error: Error) => expect.fail(error.message),
+        signal: AbortSignal.timeout(15_000),
+      };
+      for await (const { entry, sequence } of client.watch(target, options)) {
+        if (entry?.entry_type === 'Rollback') rollbacks.push(sequence);
+        if (sequence === last) break;
+      }
+      expect(rollbacks, JSON.stringify(target)).toContain(last);
+      expect(rollbacks.length).toBeGreaterThanOrEqual(2);
+    }
+    for (const command of ['log', 'verify'])
+      expect(await release.run([command], { env })).toMatchObject({ code: 0 });
+  },
+);
 
 test('the present command line changes what the release has stored, and loses no field of it', async () => {
   const { endpoint } = await serve(release);
