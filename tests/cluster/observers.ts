@@ -142,10 +142,10 @@ export const OBSERVERS: Checks = {
         onController('/etc/systemd/system/slurmctld.service.d/cold.conf', dropIn),
       ])
         assert.match(await applyBad(cluster, edit), /would drop all of its jobs/u);
-      // The check of slurm.conf cannot see a file that the node writes later.
+      // The check of slurm.conf also sees a file that the node would write later.
       const edit = `${onController('/etc/slurm/work.conf', 'PartitionName=batch Nodes=ALL Default=YES')} &&
         sed -i 's,PartitionName=cpu.*,{% if node.name == "ctl1" %}Include work.conf{% else %}&{% endif %},' site/files/slurm.liquid`;
-      assert.match(await applyBad(cluster, edit), /the hook restart .*would drop 1 of its jobs/u);
+      assert.match(await applyBad(cluster, edit), /slurm\.conf: failed: .*would drop 1 of its jobs/u);
     });
   },
 };
