@@ -120,6 +120,15 @@ describe('the saved packages', () => {
     expect(statSync(node.disk.at(files[0] ?? '')).mtimeMs).toBeGreaterThan(3_000);
   });
 
+  it('keep the files that the revert needs, even if these exceed the limit', async () => {
+    const node = new AptNode(OLD, MIRROR);
+    const files = ['xml_1_all.deb', 'dev_1_all.deb', 'tools_1_all.deb'].map((name) => `${SAVED}/${name}`);
+    node.disk.add({ [SAVED]: directory(), ...Object.fromEntries(files.map((path) => [path, text('')])) });
+    for (const path of files) truncateSync(node.disk.at(path), 920 * 1024 ** 2);
+    await node.apply([MAY]);
+    expect(files.map((path) => existsSync(node.disk.at(path)))).toEqual([true, true, true]);
+  });
+
   it.each([
     ['/var/cache/apt/archives/xml_1_all.deb', OLD],
     ['/var/cache/apt/archives/partial/xml_1_all.deb', OLD],

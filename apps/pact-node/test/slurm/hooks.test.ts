@@ -6,7 +6,7 @@ import { SlurmClient } from '../../src/slurm/client.ts';
 import { CheckResults } from '../../src/slurm/observe/results.ts';
 import { hasRoom } from '../../src/slurm/observe/test-job.ts';
 import { compareJobs, compareNode, takeView } from '../../src/slurm/observe/view.ts';
-import { ReplayedNode, VERSIONS } from './replay.ts';
+import { ReplayedNode, VERSIONS, type Printed } from './replay.ts';
 
 const [BEFORE, DRAIN, WATCH] = ['before', 'drain', 'watch'].map((PACT_PHASE) => ({ PACT_PHASE }));
 
@@ -35,6 +35,25 @@ describe.each(VERSIONS)('with Slurm %s', (version) => {
     const node = new ReplayedNode(version);
     node.scene = 'noController';
     expect(await node.hook(name)).toMatch(/^1 cannot ask Slurm/u);
+  });
+
+  it('a drain outlasts an outage of the controller, because the jobs still run', async () => {
+    const node = new ReplayedNode(version);
+    const outage: Printed = [
+      1,
+      '',
+      'slurm_load_jobs error: Unable to contact slurm controller (connect failure)',
+    ];
+    const answers = ['busy', 'outage', 'outage', 'busy', 'drained'];
+    node.afterUpdate('drained');
+    const { respond } = node;
+    node.respond = (line) => {
+      if (node.scene !== 'drained' || !/^squeue .*--nodelist=/u.test(line)) return respond(line);
+      const answer = answers.shift();
+      return answer === 'outage' ? outage : node.recorded(answer === 'busy' ? 'busy' : 'drained', line);
+    };
+    expect(await node.hook('idle', DRAIN)).toBe('0');
+    expect(answers).toEqual([]);
   });
 
   it('a node drains, and resumes even if the change turns the support off', async () => {
