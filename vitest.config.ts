@@ -1,7 +1,8 @@
 /** Has the tests of all packages. scripts/test.mjs selects a tier or a suite with `--mode`. */
 import { defineConfig } from 'vitest/config';
+import { shareOf } from './scripts/testing/slow-files.ts';
 import { filesOfWorkspace } from './scripts/testing/suite-files.ts';
-import { changedTests, currentTurn, shareOf } from './tests/support/scheduled.ts';
+import { changedTests, currentTurn } from './tests/support/scheduled.ts';
 import { testConfig } from './vitest.base.ts';
 
 export default defineConfig(async ({ mode }) => {

@@ -57,6 +57,8 @@ const INPUTS: Readonly<Record<string, Inputs>> = {
     packages: [...PROGRAMS, 'bench'],
     files: [/^(?:surface\/|packages\/(?:raft-core|journal-state)\/test\/)/u],
   },
+  // A test builds the benchmark's load generator.
+  'system-boots': { ...running('system-boots'), files: [/^apps\/bench\/src\/power-cut\/generator\//u] },
   'system-console': { ...WITH_CONSOLE, tests: ['system-console'] },
   'system-deploy': { ...WITH_CONSOLE, tests: ['system-deploy'] },
   'slow-deploy': { ...WITH_CONSOLE, tests: ['system-deploy'] },

@@ -16,7 +16,19 @@ export interface Landing {
   readonly turn: number;
 }
 
-export const lastLanding = (): Landing => JSON.parse(readFileSync(join(root, RECORD), 'utf8')) as Landing;
+/** Returns undefined if the text is no record, as after a conflict in a merge. */
+export function parseLanding(text: string): Landing | undefined {
+  const [, commit, turn] = /^\{\s*"commit":\s*"([\da-f]{40})",\s*"turn":\s*(\d+)\s*\}\s*$/u.exec(text) ?? [];
+  return commit === undefined || Number(turn) >= TURNS ? undefined : { commit, turn: Number(turn) };
+}
+
+/** Exits with an error if the record is damaged. */
+export const lastLanding = (): Landing =>
+  parseLanding(readFileSync(join(root, RECORD), 'utf8')) ??
+  fail(
+    `${RECORD} must have a whole commit hash and a turn below ${TURNS}: restore it with git checkout origin/main -- ${RECORD}`,
+    2,
+  );
 
 /** Recording the same commit again keeps the turn, so that no share is left out. */
 export const landingAfter = (previous: Landing, commit: string): Landing =>

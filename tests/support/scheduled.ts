@@ -36,8 +36,3 @@ export function skipUnlessScheduled(context: TestContext, turn = turnOf(context.
     `scheduled: PACT_TEST_TURN=${turn} or PACT_TEST_SLOW=1 runs it`,
   );
 }
-
-/** Returns the files of a turn, and those that have changed. If there are fewer files than turns, some files get several turns. */
-export function shareOf(files: readonly string[], turn: number, changed: readonly string[]): string[] {
-  return files.filter((file, at) => at % TURNS === turn % files.length || changed.includes(file));
-}

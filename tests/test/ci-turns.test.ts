@@ -1,10 +1,12 @@
 import { join } from 'node:path';
-import { expect, it, vi, type TestContext } from 'vitest';
+import { describe, expect, it, vi, type TestContext } from 'vitest';
 import { root } from '../../scripts/lib/workspace.mjs';
-import { landingAfter, lastLanding } from '../ci/landing.ts';
+import { shareOf } from '../../scripts/testing/slow-files.ts';
+import { filesOfWorkspace } from '../../scripts/testing/suite-files.ts';
+import { landingAfter, lastLanding, parseLanding } from '../ci/landing.ts';
 import { ALL, whyNotByDefault } from '../ci/selection.ts';
 import { SUITES } from '../ci/suites.ts';
-import { shareOf, skipUnlessScheduled, TEST_FILE, TURNS } from '../support/scheduled.ts';
+import { skipUnlessScheduled, TEST_FILE, TURNS } from '../support/scheduled.ts';
 
 function schedule(turn: number, ...changed: string[]): void {
   vi.stubEnv('PACT_TEST_TURN', String(turn));
@@ -26,21 +28,33 @@ it('the record names a whole commit and a turn', () => {
   expect(Array.from({ length: TURNS }, (_, each) => each)).toContain(turn);
 });
 
-it.each([1, TURNS - 1, TURNS, 2 * TURNS + 1])(
-  'each of %i slow files gets a turn, and no turn is empty',
-  (length) => {
-    const files = Array.from({ length }, (_, at) => String(at));
-    const shares = Array.from({ length: TURNS }, (_, turn) => shareOf(files, turn, []));
-    expect(new Set(shares.flat())).toEqual(new Set(files));
-    expect(shares.filter((share) => share.length === 0 || share.length > Math.ceil(length / TURNS))).toEqual(
-      [],
-    );
-  },
-);
+describe('the files of system-slow', async () => {
+  const files = [...(await filesOfWorkspace())].flatMap(([file, suite]) =>
+    suite === 'system-slow' ? file : [],
+  );
+  const sharesOf = (all: readonly string[], changed: readonly string[] = []) =>
+    Array.from({ length: TURNS }, (_, turn) => shareOf(all, turn, changed));
 
-it('a changed slow file joins the share', () => {
-  expect(shareOf(['a', 'b', 'c'], 0, ['c', 'quick'])).toEqual(['a', 'c']);
+  it('each get a turn, and no turn is empty', () => {
+    expect(new Set(sharesOf(files).flat())).toEqual(new Set(files));
+    expect(sharesOf(files).filter((share) => share.length === 0)).toEqual([]);
+  });
+
+  it('keep their turns if a file is added, which joins each share until it has landed', () => {
+    const added = 'apps/a/test/new.test.ts';
+    expect(sharesOf([added, ...files], [added])).toEqual(sharesOf(files).map((share) => [added, ...share]));
+    expect(sharesOf([added, ...files]).filter((share) => share.includes(added))).toHaveLength(1);
+  });
 });
+
+it.each([
+  '',
+  '<<<<<<< HEAD',
+  '{}',
+  'null',
+  '{ "commit": "a", "turn": 3 }',
+  `{ "commit": "${'a'.repeat(40)}", "turn": "3" }`,
+])('the damaged record %j is not used', (text) => expect(parseLanding(text)).toBeUndefined());
 
 it.each([
   [3, 'apps/b.test.ts', false],
