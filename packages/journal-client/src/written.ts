@@ -8,6 +8,7 @@ import {
 } from '@pact-journal/journal-proto';
 import { emptyDelta, type ConfigEntry, type Scope, type EntryWrites } from '@pact-journal/journal-state';
 import type { Calls } from './calls.ts';
+import { JournalClientError } from './errors.ts';
 import type { CallOptions } from './options.ts';
 
 /** An entry with what it has written. Servers up to version 0.20.0 send no `written`. */
@@ -28,25 +29,39 @@ export async function* completed<Entry extends WrittenEntry>(
       yield entry;
       continue;
     }
-    const request = {
-      scope: scope && scopeToWire(scope),
-      fromSequence: sequence,
-      toSequence: sequence,
-      inPieces: true,
-    };
     const checkHistory = calls.position.pinHistory();
-    const pieces: config.Written[] = [];
-    for await (const piece of calls.list(
-      `reading entry ${String(sequence)}`,
-      listEntries,
-      request,
-      options,
-      piecesIn,
-    ))
-      pieces.push(piece);
+    // The list of a virtual cluster has no moves here.
+    const ofScope = scope === undefined ? [] : await piecesOf(sequence, calls, scope, options);
+    const pieces = ofScope.length > 0 ? ofScope : await piecesOf(sequence, calls, undefined, options);
     checkHistory();
+    if (pieces.length === 0)
+      throw new JournalClientError('refused', `reading entry ${String(sequence)}: you can no longer read it`);
     yield { ...entry, written: joined(pieces, written.previous) };
   }
+}
+
+async function piecesOf(
+  sequence: number,
+  calls: Calls,
+  scope: Scope | undefined,
+  options: CallOptions,
+): Promise<readonly config.Written[]> {
+  const request = {
+    scope: scope && scopeToWire(scope),
+    fromSequence: sequence,
+    toSequence: sequence,
+    inPieces: true,
+  };
+  const pieces: config.Written[] = [];
+  for await (const piece of calls.list(
+    `reading entry ${String(sequence)}`,
+    listEntries,
+    request,
+    options,
+    piecesIn,
+  ))
+    pieces.push(piece);
+  return pieces;
 }
 
 function piecesIn({ scope, stateDelta, written }: config.ConfigEntry): readonly config.Written[] {

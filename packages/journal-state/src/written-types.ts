@@ -50,6 +50,8 @@ export interface LogRights {
   readsVCluster(id: VClusterId): boolean;
   /** Returns true for a node that the reader can read now. */
   readsNode(id: ComputeNodeId): boolean;
+  /** The reader does not learn of the other nodes in its virtual cluster. */
+  readonly isOneNode?: boolean;
   /** Returns true if the reader gets the stored entry, or a part of it. Without it, the chain has all configuration entries. */
   readonly readsEntry?: (entry: ConfigEntry) => boolean;
 }

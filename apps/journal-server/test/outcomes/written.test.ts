@@ -69,6 +69,12 @@ test('log --json also has an effect that is too large for the JSON of a message'
   }
 });
 
+test("log --json has a large move in a virtual cluster's log", async () => {
+  const nodes = Array.from({ length: 800 }, (_, at) => String(at).padStart(200, 'n')).sort();
+  await client.assignNodes(nodes, 'b');
+  expect((await logged('-n 1 --vcluster b'))[0]?.written?.moves).toEqual([{ from: null, nodes, to: 'b' }]);
+});
+
 describe('a call that continues a list', () => {
   const { listJournalEntries, searchEntries, searchOperations } = wire.JournalQueryServiceDefinition;
   const ofEntries = (at: number) => journal.state.entry(at)?.hash ?? '';

@@ -12,6 +12,11 @@ export class GroupQueries {
     this.#tables = tables;
   }
 
+  /** Returns the nodes that a group had right after an entry. */
+  nodesAt(group: string, sequence: number): readonly ComputeNodeId[] {
+    return this.#tables.groups.at(group, sequence).nodes;
+  }
+
   /** Returns the nodes of a group, or none. */
   nodesOf(group: string): readonly ComputeNodeId[] {
     return this.#tables.groups.get(group) ?? [];

@@ -28,7 +28,7 @@ export function readablePart(
   if (canRead(entry)) return entry.rollout?.step === 'acknowledge' ? stepIn(entry, 'Global') : entry;
   if (caller.kind !== 'user') return undefined;
   if (entry.change !== undefined) {
-    const change = partOfChange(entry.change, canRead, context);
+    const change = partOfChange(entry.change, entry.sequence, canRead, context);
     return change && { ...withoutGroupNodes(entry), change };
   }
   const nodes = nodesIn(entry.scope).filter((Node) => canRead({ scope: { Node } }));
@@ -82,7 +82,12 @@ export function readableEntryAt(
 }
 
 /** The values of a group need permission for all its nodes. With permission for some, the entry is listed, and its effect shows what they got. */
-function partOfChange(change: Change, canRead: CanRead, { journal }: Context): Change | undefined {
+function partOfChange(
+  change: Change,
+  sequence: number,
+  canRead: CanRead,
+  { journal }: Context,
+): Change | undefined {
   const readsNode = (Node: string): boolean => canRead({ scope: { Node } });
   const readsMove = ({ from, to }: NodeMove): boolean =>
     [from, to].some((VCluster) => VCluster !== null && canRead({ scope: { VCluster } }));
@@ -105,12 +110,16 @@ function partOfChange(change: Change, canRead: CanRead, { journal }: Context): C
     .filter(({ nodes }) => nodes.length > 0);
   const policies =
     change.policies?.filter(({ vcluster_id }) => canRead({ scope: { VCluster: vcluster_id } })) ?? [];
+  // A node that has joined the group later does not make its earlier entries readable.
+  const hasReached = (group: string): boolean => {
+    const { nodeGroups } = journal();
+    return [nodeGroups.nodesOf(group), nodeGroups.nodesAt(group, sequence)].every((nodes) =>
+      nodes.some(readsNode),
+    );
+  };
   const isConcerned =
     policies.length + values.length + moves.length + groups.length > 0 ||
-    change.values.some(
-      ({ scope }) =>
-        scope !== 'Global' && 'Group' in scope && journal().nodeGroups.nodesOf(scope.Group).some(readsNode),
-    );
+    change.values.some(({ scope }) => scope !== 'Global' && 'Group' in scope && hasReached(scope.Group));
   return isConcerned
     ? {
         groups,

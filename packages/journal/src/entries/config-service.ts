@@ -20,7 +20,7 @@ import { readableBy } from '../services/readable.ts';
 import type { ServiceMethods } from '../rpc/rpc.ts';
 import { withLimits } from '../rpc/request-limits.ts';
 import { entryMessages, plainMessage, type EntryView } from './entry-messages.ts';
-import { anonymous, entriesForReplay, logReaderFor } from './written-entries.ts';
+import { anonymous, entriesForReplay, isShared, logReaderFor } from './written-entries.ts';
 
 export const methods: typeof journal.ConfigServiceDefinition = withLimits(journal.ConfigServiceDefinition, {
   appendEntry: { size: 'largest', hasManyItems: true },
@@ -88,7 +88,8 @@ const viewFor = (caller: Caller, context: JournalMember, scope?: Scope): EntryVi
 function* messageAt(sequence: number, caller: Caller, context: JournalMember): Steps<config.ConfigEntry> {
   const view = viewFor(caller, context);
   const stored = view.state.entry(sequence);
-  const isHidden = stored?.change !== undefined && readablePart(stored, caller, context) === undefined;
+  const isHidden =
+    stored !== undefined && isShared(stored) && readablePart(stored, caller, context) === undefined;
   const entry =
     isHidden && (yield* view.reader.isConcernedBy(sequence))
       ? anonymous(stored)

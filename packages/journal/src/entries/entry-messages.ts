@@ -19,7 +19,7 @@ import {
 import { isEmpty, restoresVersions, type LogReader } from '@pact-journal/journal-state/internal/history';
 import { pausing, type Pause } from '../rpc/pages.ts';
 import type { Readable } from '../services/readable.ts';
-import { storedEntry } from './written-entries.ts';
+import { isAnonymous, storedEntry } from './written-entries.ts';
 import { emptyPiece, fitsInto, piecesOf } from './written-pieces.ts';
 
 /** A longer list of nodes can make a message too large. */
@@ -72,6 +72,8 @@ function messageOf(
 /** Returns the message of an entry whose scope and delta say all, without pauses. Otherwise returns undefined. */
 export function plainMessage(shown: ConfigEntry, view: EntryView): config.ConfigEntry | undefined {
   const { reader, scope, state } = view;
+  // An anonymous entry has lost its scope and its delta.
+  if (isAnonymous(shown)) return undefined;
   if (isNodeList(shown.scope) && shown.scope.Nodes.length > SHORT_LIST_MAX) return undefined;
   const previous = reader.linkIfPlain(
     scope === undefined && view.isReadable === undefined ? shown : storedEntry(state, shown.sequence),

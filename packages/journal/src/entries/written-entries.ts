@@ -2,9 +2,11 @@
 import {
   changesConfiguration,
   entrySeq,
+  isNodeList,
   SYSTEM_IDENTITY,
   type ConfigEntry,
   type EntryFilterWithMoves,
+  type EntrySeq,
   type JournalState,
   type EntryWrites,
 } from '@pact-journal/journal-state';
@@ -18,12 +20,13 @@ import {
 import type { Caller } from '@pact-journal/journal-auth/internal/access';
 import { readablePart } from '../effect/readable-part.ts';
 import type { JournalMember } from '../member/member.ts';
-import { PAUSE, pausing, type Pause } from '../rpc/pages.ts';
-import { readableEntries } from '../services/readable.ts';
+import { PAUSE, pausing, take, type Pause } from '../rpc/pages.ts';
+import { newest, readableEntries } from '../services/readable.ts';
 import { fitsInto } from './written-pieces.ts';
 
 type Context = Pick<JournalMember, 'access' | 'journal'>;
 
+const ANONYMOUS = { ...SYSTEM_IDENTITY };
 const HIDDEN_PER_STEP = 1_024;
 /** The largest entry and this addition together fit into a message of journal-client. */
 const JSON_BYTES_MAX = 128 * 1024;
@@ -56,6 +59,7 @@ function rightsOf(caller: Caller, context: Context): LogRights | undefined {
       const present = context.journal().assignment(id);
       return present !== undefined && readsVCluster(present);
     },
+    isOneNode: caller.kind === 'node',
     readsEntry: (entry) => readablePart(entry, caller, context) !== undefined,
   };
 }
@@ -84,27 +88,54 @@ export function* entriesForReplay(
   caller: Caller,
   context: Context,
 ): Generator<ConfigEntry | Pause> {
-  const { scope, from_sequence = 0, to_sequence = Infinity, ...conditions } = filter;
+  const { scope, limit, ...conditions } = filter;
   if (scope !== undefined) {
     yield* readableEntries(filter, caller, context, yield* pausing(reader.widerEntries(scope)));
-    return;
-  }
-  if (followsEverything(caller, context) || Object.keys(conditions).length > 0) {
+  } else if (followsEverything(caller, context)) {
     yield* readableEntries(filter, caller, context);
-    return;
+  } else if (limit === undefined) {
+    yield* withHidden(conditions, reader, caller, context);
+  } else {
+    // Hidden entries can only displace some of the newest readable ones.
+    const sequences: EntrySeq[] = [];
+    for (const entry of readableEntries(filter, caller, context))
+      if (entry === PAUSE) yield PAUSE;
+      else sequences.push(entry.sequence);
+    const [first] = sequences;
+    const rest =
+      first !== undefined && sequences.length === limit
+        ? { ...conditions, from_sequence: first }
+        : conditions;
+    if (limit > 0) yield* newest(withHidden(rest, reader, caller, context), limit, () => true);
   }
+}
+
+/** Adds the entries that concern a limited caller, although they belong to other scopes. */
+function* withHidden(
+  filter: EntryFilterWithMoves,
+  reader: LogReader,
+  caller: Caller,
+  context: Context,
+): Generator<ConfigEntry | Pause> {
+  const { author, entry_types, from_sequence = entrySeq(0), since, to_sequence = Infinity } = filter;
   const state = context.journal();
   const end = Math.min(state.entryCount, to_sequence + 1);
-  if (end <= from_sequence) return;
-  let next: number = from_sequence;
+  const [oldest] = state.entries({ from_sequence, ...(since !== undefined && { since }) });
+  if (oldest === undefined || oldest.sequence >= end) return;
+  const isMatch = (entry: ConfigEntry): boolean =>
+    entry_types?.includes(entry.entry_type) !== false &&
+    entry.author.principal === (author ?? entry.author.principal);
+  let next: number = oldest.sequence;
+  const hiddenBefore = (sequence: number): Iterable<ConfigEntry | Pause> =>
+    take(hiddenBetween(next, sequence, reader, caller, context), Infinity, isMatch);
   for (const entry of readableEntries({ ...filter, to_sequence: entrySeq(end - 1) }, caller, context)) {
     if (entry !== PAUSE) {
-      if (entry.sequence > next) yield* hiddenBetween(next, entry.sequence, reader, caller, context);
+      if (entry.sequence > next) yield* hiddenBefore(entry.sequence);
       next = entry.sequence + 1;
     }
     yield entry;
   }
-  yield* hiddenBetween(next, end, reader, caller, context);
+  yield* hiddenBefore(end);
 }
 
 /** Like `entriesForReplay`, and `withWritten` for each entry. */
@@ -141,14 +172,15 @@ function* hiddenBetween(
 }
 
 /**
- * Returns an entry without its author, message and content. A change of several scopes stays a link of the chain. Any other entry
+ * Returns an entry without its author, message and content. An entry with several scopes stays a link of the chain. Any other entry
  * becomes a note, and the next link repeats what it has written.
  */
-export function anonymous({ change, entry_type, hash, sequence, timestamp }: ConfigEntry): ConfigEntry {
+export function anonymous(entry: ConfigEntry): ConfigEntry {
+  const { entry_type, hash, sequence, timestamp } = entry;
   return {
-    author: SYSTEM_IDENTITY,
+    author: ANONYMOUS,
     emergency_reason: null,
-    entry_type: change !== undefined && changesConfiguration(entry_type) ? entry_type : 'PolicyUpdate',
+    entry_type: isShared(entry) && changesConfiguration(entry_type) ? entry_type : 'PolicyUpdate',
     hash,
     parent: null,
     policy_ref: null,
@@ -159,3 +191,9 @@ export function anonymous({ change, entry_type, hash, sequence, timestamp }: Con
     ttl_seconds: null,
   };
 }
+
+export const isShared = ({ change, scope }: ConfigEntry): boolean =>
+  change !== undefined || isNodeList(scope);
+
+/** A stored entry is parsed from JSON, so it never has this very object as its author. */
+export const isAnonymous = ({ author }: ConfigEntry): boolean => author === ANONYMOUS;

@@ -16,6 +16,7 @@ const user = (role: string): Caller => ({
 });
 export const ADMIN = user('pact-platform-admin');
 export const TENANT = user('pact-viewer-lab');
+export const NODE: Caller = { kind: 'node', nodeId: 'n2', expiresAtMs: Infinity };
 
 const { AUTO_CONVERGE, BOOT_CONFIG, COMMIT, ROLLBACK } = config.EntryType;
 export const isConfiguration = ({ entryType }: config.ConfigEntry) =>

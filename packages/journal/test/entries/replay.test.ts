@@ -1,11 +1,12 @@
 /** A reader who applies the entries of ConfigService has the values that the journal has answered at that time. */
 import { scopeToWire, type config } from '@pact-journal/journal-proto';
 import { changesConfiguration, type JournalState, type Scope } from '@pact-journal/journal-state';
-import { restoreFrom } from '@pact-journal/journal-state/testing';
+import { parseChange } from '@pact-journal/journal-state/internal/commands';
+import { aDelta, anIdentity, restoreFrom } from '@pact-journal/journal-state/testing';
 import { describe, expect, it } from 'vitest';
 import { LogCopy } from '../../../../tests/support/log-copy.ts';
 import { History, NODES } from './history.ts';
-import { ADMIN, applyMessage, isConfiguration, readerOf, TENANT, valuesFromWire } from './readers.ts';
+import { ADMIN, applyMessage, isConfiguration, NODE, readerOf, TENANT, valuesFromWire } from './readers.ts';
 
 const FIRST_SEED = Number(process.env['PACT_TEST_SEED'] ?? 1);
 const SEEDS = Array.from({ length: Number(process.env['PACT_TEST_SEEDS'] ?? 6) }, (_, at) => FIRST_SEED + at);
@@ -23,11 +24,13 @@ function historyOf(seed: number): History {
 const vclusterAt = (state: JournalState, id: string, sequence: number) =>
   state.assignments(id).findLast(({ at }) => at <= sequence)?.vcluster_id ?? null;
 
-/** A tenant can ask only about its present nodes, for the times when it had them. */
-const nodesOf = (caller: typeof ADMIN, state: JournalState, sequence: number) =>
-  NODES.filter(
-    (id) => caller === ADMIN || (state.assignment(id) === 'lab' && vclusterAt(state, id, sequence) === 'lab'),
-  );
+/** A tenant can ask only about its present nodes, for the times when it had them. The same goes for a node. */
+function nodesOf(caller: typeof ADMIN, state: JournalState, sequence: number) {
+  const isIn = (id: string, vcluster?: string) =>
+    state.assignment(id) === vcluster && vclusterAt(state, id, sequence) === vcluster;
+  if (caller === NODE) return isIn('n2', state.assignment('n2')) ? ['n2'] : [];
+  return NODES.filter((id) => caller === ADMIN || isIn(id, 'lab'));
+}
 
 function expectValues(copy: LogCopy, history: History, caller: typeof ADMIN, sequence: number) {
   const answers = history.answers.get(sequence);
@@ -39,6 +42,7 @@ describe.each(SEEDS)('the history of seed %i', (seed) => {
   describe.each([
     ['an administrator', ADMIN],
     ['a tenant', TENANT],
+    ['a node', NODE],
   ])('read by %s', (_, caller) => {
     it('gives each node its values after each entry, also from a snapshot', () => {
       const history = historyOf(seed);
@@ -68,12 +72,27 @@ describe.each(SEEDS)('the history of seed %i', (seed) => {
       }
     });
 
+    it('has the same newest entries with a limit', () => {
+      const reader = readerOf(historyOf(seed).journal, caller);
+      const all = reader.list();
+      for (let count = 3; count < all.length; count += 11)
+        expect(reader.list({ toSequence: all[count]?.sequence, limit: 3 })).toEqual(
+          all.slice(count - 2, count + 1),
+        );
+    });
+
     it('stays right for a reader who continues now and then', () => {
       const history = new History(seed);
-      const copy = new LogCopy();
+      let copy = new LogCopy();
       let fromSequence = 0;
       for (let count = 0; count < COMMANDS; count += 1) {
+        const before = history.journal.assignment('n2');
         history.next();
+        // A node has other rights after its move.
+        if (caller === NODE && history.journal.assignment('n2') !== before) {
+          copy = new LogCopy();
+          fromSequence = 0;
+        }
         if (count % 7 > 1) continue;
         for (const entry of readerOf(history.journal, caller).list({ fromSequence })) {
           applyMessage(copy, entry);
@@ -95,6 +114,13 @@ describe.each(SEEDS)('the history of seed %i', (seed) => {
       expect(written.previous).toBe(changesConfiguration(entry_type) ? previous : null);
       if (changesConfiguration(entry_type)) previous = sequence;
     }
+  });
+
+  it('shows a node no other node', () => {
+    const listed = readerOf(historyOf(seed).journal, NODE).list();
+    expect(
+      new Set(JSON.stringify(listed.map(({ written }) => written)).match(/"(?:n\d|hidden1)"/gu)),
+    ).toEqual(new Set(['"n2"']));
   });
 
   it('shows a tenant no value of the other one, unless one of its nodes has it', () => {
@@ -159,4 +185,19 @@ it('the histories have each way to write', () => {
   const types = ['Commit', 'Rollback', 'BootConfig', 'AutoConverge', 'wave', 'complete', 'undo'];
   const others = ['approved', 'expiry', 'group', 'removal', 'restores', 'undoes', 'unlogged', 'kept value'];
   expect([...types, ...others].filter((name) => !seen.has(name))).toEqual([]);
+});
+
+it("a group's earlier entries stay hidden from a tenant whose node joins it", () => {
+  const history = new History(1);
+  const change = (parts: object, message: string) =>
+    history.try({ type: 'CommitChange', author: anIdentity(), change: parseChange(parts), message });
+  change({ groups: [{ name: 'g', nodes: ['hidden1'] }] }, 'hidden');
+  change({ values: [{ scope: { Group: 'g' }, state_delta: aDelta({ kernel: { 'vm.a': '7' } }) }] }, 'hidden');
+  change({ groups: [{ name: 'g', nodes: ['hidden1', 'n1'] }] }, 'joined');
+  const listed = readerOf(history.journal, TENANT).list();
+  expect(JSON.stringify(listed)).not.toContain('hidden');
+  expect(listed.at(-1)).toMatchObject({
+    policyRef: 'joined',
+    written: { values: [{ group: 'g', replaces: true }] },
+  });
 });

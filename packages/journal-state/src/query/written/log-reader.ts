@@ -97,7 +97,7 @@ export class LogReader {
     if (!moves.knows(sequence)) yield* moves.read(sequence);
     const isPossible =
       entries.scopeNumberOf(sequence) === scopes.global.number ||
-      entries.isChange(sequence) ||
+      entries.isShared(sequence) ||
       moves.between(sequence - 1, sequence).length > 0 ||
       staged.openBetween(sequence - 1, sequence).some((record) => staged.reachesAllKeys(record));
     if (!isPossible) return false;
@@ -183,7 +183,7 @@ export class LogReader {
     return Math.max(...newest);
   }
 
-  /** A change of several scopes is also a link if it has only changed a former group of the reader's nodes. */
+  /** An entry with several scopes is a link if it concerns the reader, even if the reader does not get its stored form. */
   *#isLink(sequence: number): Steps<boolean> {
     const { entries, nodes, scopes } = this.#tables;
     const { rights } = this.#options;
@@ -201,7 +201,7 @@ export class LogReader {
     yield* entries.prepare(sequence);
     if (rights.readsEntry(entries.get(sequence))) return true;
     return (
-      entries.isChange(sequence) && (yield* new LogReader(this.#tables, { rights }).isConcernedBy(sequence))
+      entries.isShared(sequence) && (yield* new LogReader(this.#tables, { rights }).isConcernedBy(sequence))
     );
   }
 
@@ -231,7 +231,7 @@ export class LogReader {
   }
 
   #wantedMoves(moves: readonly WrittenMove[], sequence: number): readonly WrittenMove[] {
-    const { only } = this.#options;
+    const { only, rights } = this.#options;
     return moves.flatMap((move) => {
       const { from, to } = move;
       if (
@@ -239,7 +239,7 @@ export class LogReader {
         (only !== undefined && 'VCluster' in only && ![from, to].includes(only.VCluster))
       )
         return [];
-      const isOwn = this.#readsVCluster(from) || this.#readsVCluster(to);
+      const isOwn = rights?.isOneNode !== true && (this.#readsVCluster(from) || this.#readsVCluster(to));
       const nodes = move.nodes.filter(
         (id) =>
           (only === undefined || !('Node' in only) || id === only.Node) &&
