@@ -2,7 +2,7 @@
  * The record of the last landing, which decides what slow tests a run takes. It is a tracked file, because Git does not
  * show where a landing has ended, and a fresh clone knows no earlier run. No other commit changes the share.
  */
-import { readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { command, fail, root } from '../../scripts/lib/workspace.mjs';
 import { TURNS } from '../support/scheduled.ts';
@@ -24,9 +24,9 @@ export function parseLanding(text: string): Landing | undefined {
 
 /** Exits with an error if the record is damaged. */
 export const lastLanding = (): Landing =>
-  parseLanding(readFileSync(join(root, RECORD), 'utf8')) ??
+  parseLanding(existsSync(join(root, RECORD)) ? readFileSync(join(root, RECORD), 'utf8') : '') ??
   fail(
-    `${RECORD} must have a whole commit hash and a turn below ${TURNS}: restore it with git checkout origin/main -- ${RECORD}`,
+    `${RECORD} is missing, or not as --landed has written it: restore it with git checkout origin/main -- ${RECORD}`,
     2,
   );
 

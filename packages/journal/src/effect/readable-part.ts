@@ -110,12 +110,17 @@ function partOfChange(
     .filter(({ nodes }) => nodes.length > 0);
   const policies =
     change.policies?.filter(({ vcluster_id }) => canRead({ scope: { VCluster: vcluster_id } })) ?? [];
-  // A node that has joined the group later does not make its earlier entries readable.
+  const wasOwn = (id: string): boolean => {
+    const VCluster =
+      journal()
+        .assignments(id)
+        .findLast(({ at }) => at <= sequence)?.vcluster_id ?? null;
+    return readsNode(id) && (VCluster === null || canRead({ scope: { VCluster } }));
+  };
+  // A node that has joined the group or the caller's virtual cluster later does not make the group's earlier entries readable.
   const hasReached = (group: string): boolean => {
     const { nodeGroups } = journal();
-    return [nodeGroups.nodesOf(group), nodeGroups.nodesAt(group, sequence)].every((nodes) =>
-      nodes.some(readsNode),
-    );
+    return nodeGroups.nodesOf(group).some(readsNode) && nodeGroups.nodesAt(group, sequence).some(wasOwn);
   };
   const isConcerned =
     policies.length + values.length + moves.length + groups.length > 0 ||

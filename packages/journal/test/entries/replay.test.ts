@@ -187,17 +187,17 @@ it('the histories have each way to write', () => {
   expect([...types, ...others].filter((name) => !seen.has(name))).toEqual([]);
 });
 
-it("a group's earlier entries stay hidden from a tenant whose node joins it", () => {
+it.each([
+  ['joins it', ['hidden1'], { groups: [{ name: 'g', nodes: ['hidden1', 'n1'] }] }],
+  ['is one of its nodes', ['hidden1', 'n3'], { moves: [{ from: 'other', nodes: ['n3'], to: 'lab' }] }],
+])("a group's earlier entries stay hidden from a tenant whose new node %s", (_, nodes, joining) => {
   const history = new History(1);
   const change = (parts: object, message: string) =>
     history.try({ type: 'CommitChange', author: anIdentity(), change: parseChange(parts), message });
-  change({ groups: [{ name: 'g', nodes: ['hidden1'] }] }, 'hidden');
+  change({ groups: [{ name: 'g', nodes }] }, 'created');
   change({ values: [{ scope: { Group: 'g' }, state_delta: aDelta({ kernel: { 'vm.a': '7' } }) }] }, 'hidden');
-  change({ groups: [{ name: 'g', nodes: ['hidden1', 'n1'] }] }, 'joined');
+  change(joining, 'joined');
   const listed = readerOf(history.journal, TENANT).list();
   expect(JSON.stringify(listed)).not.toContain('hidden');
-  expect(listed.at(-1)).toMatchObject({
-    policyRef: 'joined',
-    written: { values: [{ group: 'g', replaces: true }] },
-  });
+  expect(listed.at(-1)?.written?.values[0]).toMatchObject({ group: 'g', replaces: true });
 });
