@@ -77,17 +77,19 @@ export async function run(args: readonly string[]): Promise<BenchReport> {
   try {
     const long = await start(PROGRAM, entries);
     const other = await start(PROGRAM, short);
-    const comparisons: Record<string, Comparison> = {
-      plain_long_to_short: { ours: long, other, pageOf: () => FIRST_PLAIN },
-      old_rollbacks_long_to_short: { ours: long, other, pageOf: () => FIRST_ROLLBACKS },
-      new_rollbacks_long_to_short: { ours: long, other, pageOf: (reader) => reader.entries - PAGE_ENTRIES },
-    };
+    const comparisons: Record<string, Comparison> = {};
+    // This comparison gets a new member of each kind, so that both are equally warm.
     if (peer !== '')
       comparisons['plain_to_peer'] = {
-        ours: long,
+        ours: await start(PROGRAM, entries),
         other: await start(peer, entries),
         pageOf: (_, share) => FIRST_PLAIN + Math.floor(share * (entries - ENTRIES_MIN)),
       };
+    Object.assign(comparisons, {
+      plain_long_to_short: { ours: long, other, pageOf: () => FIRST_PLAIN },
+      old_rollbacks_long_to_short: { ours: long, other, pageOf: () => FIRST_ROLLBACKS },
+      new_rollbacks_long_to_short: { ours: long, other, pageOf: (reader) => reader.entries - PAGE_ENTRIES },
+    } satisfies Record<string, Comparison>);
     return await compare(comparisons, rounds);
   } finally {
     for (const { client, member } of readers) {
