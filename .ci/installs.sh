@@ -42,9 +42,11 @@ END
 esac
 
 PATH=$project/node_modules/.bin:$PATH
-export PACT_ENDPOINT=127.0.0.1:9543
-pact-journal serve --data-dir data --listen-grpc "$PACT_ENDPOINT" --listen-raft 127.0.0.1:9544 \
-  --listen-metrics 127.0.0.1:9591 >server.log 2>&1 &
+# Both sources can be tested at the same time, in the network of one host.
+if [ "$1" = git ]; then port=9543; else port=9643; fi
+export PACT_ENDPOINT=127.0.0.1:$port
+pact-journal serve --data-dir data --listen-grpc "$PACT_ENDPOINT" --listen-raft "127.0.0.1:$((port + 1))" \
+  --listen-metrics "127.0.0.1:$((port + 48))" >server.log 2>&1 &
 server=$!
 until pact-journal status >/dev/null 2>&1; do
   kill -0 "$server" || { server= && cat server.log && exit 1; }
