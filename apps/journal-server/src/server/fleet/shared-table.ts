@@ -9,6 +9,8 @@ import type { MethodDefinition } from '@grpc/grpc-js';
 import { ignoreMissing, reasonOf, replaceFileDurably } from '@pact-journal/utilities/internal/system';
 import type { ServerMember } from '../member.ts';
 
+type Receiver = ReturnType<ServerMember['facts']>['members'][number];
+
 interface SharingOptions {
   /** `revision` grows when the file is outdated. */
   readonly table: { readonly nodes: readonly string[]; readonly revision: number };
@@ -34,6 +36,10 @@ const REST_FACTOR = 20;
 /** After a power cut, all members send their whole tables at the same time. */
 const STEP_REST_MS = 25;
 const SEND_TIMEOUT_MS = 2_000;
+/** A node waits this long for a member that does not answer. */
+const DIRECT_TIMEOUT_MS = 1_000;
+/** Per round of background sending. A message for each node of a booting cluster would cost too much. */
+const DIRECT_ROWS_MAX = 10;
 
 /** Empties a set, one page at a time. If `work` rejects, its nodes stay. */
 export async function drain(
@@ -58,6 +64,7 @@ export class SharedTable {
   readonly #path: string;
   /** By member. */
   #unsent = new Map<number, Set<string>>();
+  #directRows = 0;
   #savedRevision = 0;
   #saving: Promise<void> = Promise.resolve();
 
@@ -70,6 +77,19 @@ export class SharedTable {
   /** Sends the node's row to the other members soon. */
   share(nodeId: string): void {
     for (const unsent of this.#unsent.values()) unsent.add(nodeId);
+  }
+
+  /**
+   * Like `share`, but resolves when the members that answer have the row, so that the next command can ask any of them. While many
+   * nodes report, it resolves at once. Never rejects.
+   */
+  async shareNow(nodeId: string): Promise<void> {
+    this.share(nodeId);
+    if (this.#directRows >= DIRECT_ROWS_MAX) return;
+    this.#directRows += 1;
+    await Promise.allSettled(
+      this.#receivers().map((member) => this.#sendRows(member, [nodeId], DIRECT_TIMEOUT_MS)),
+    );
   }
 
   /** Reads the file. Then saves, sends and repeats the `jobs` in the background until the signal aborts. Never rejects. */
@@ -120,20 +140,32 @@ export class SharedTable {
 
   /** A member that does not answer gets its rows later. A new one gets all. */
   async #send(): Promise<void> {
-    const { facts, featureLevel, leaderClient } = this.#member;
-    const { level, method, nodesPerStep, pages, table } = this.#options;
-    if (table.nodes.length === 0 || featureLevel() < level) return;
-    const { members, nodeId } = facts();
-    const others = members
-      .filter(({ id }) => id !== nodeId)
-      .map((member) => ({ member, unsent: this.#unsent.get(member.id) ?? new Set(table.nodes) }));
+    const { nodesPerStep, table } = this.#options;
+    this.#directRows = 0;
+    if (table.nodes.length === 0) return;
+    const others = this.#receivers().map((member) => ({
+      member,
+      unsent: this.#unsent.get(member.id) ?? new Set(table.nodes),
+    }));
     this.#unsent = new Map(others.map(({ member, unsent }) => [member.id, unsent]));
     await Promise.allSettled(
       others.map(({ member, unsent }) =>
-        drain(unsent, nodesPerStep, async (nodes) => {
-          for (const page of pages(nodes)) await leaderClient.ask(member, method, { page }, SEND_TIMEOUT_MS);
-        }),
+        drain(unsent, nodesPerStep, (nodes) => this.#sendRows(member, nodes, SEND_TIMEOUT_MS)),
       ),
     );
+  }
+
+  /** Returns the other members, as soon as all of them have the method. */
+  #receivers(): readonly Receiver[] {
+    const { facts, featureLevel } = this.#member;
+    if (featureLevel() < this.#options.level) return [];
+    const { members, nodeId } = facts();
+    return members.filter(({ id }) => id !== nodeId);
+  }
+
+  async #sendRows(receiver: Receiver, nodeIds: readonly string[], timeoutMs: number): Promise<void> {
+    const { method, pages } = this.#options;
+    for (const page of pages(nodeIds))
+      await this.#member.leaderClient.ask(receiver, method, { page }, timeoutMs);
   }
 }

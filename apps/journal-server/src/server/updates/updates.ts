@@ -67,7 +67,7 @@ export function updatesFeature(
     if (!isKnown()) await member.lag.catchUp();
     if (!isKnown()) throw unknownNode(nodeId);
     table.report(nodeId, inventory, clock.now());
-    inventories.share(nodeId);
+    await inventories.shareNow(nodeId);
     return [204, {}, []];
   }
 

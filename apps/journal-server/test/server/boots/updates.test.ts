@@ -56,6 +56,14 @@ it('does not take unknown nodes for patched ones', async () => {
   expect(await pact('updates adopt', 1)).toContain('run "pact-node updates" there');
 });
 
+it('shows a report on every member as soon as the node has its answer', async () => {
+  for (const version of ['7', '8', '9']) {
+    await report('h1', { pending: [{ ...SSL_FIX, version }] });
+    for (const member of [2, 3])
+      expect(await pact('updates --node h1', 0, member)).toContain(`1 -> ${version}`);
+  }
+});
+
 it('accepts a large inventory with new fields, but only from its node', async () => {
   const names = Array.from({ length: 5_000 }, (_, at) => `a-package-with-a-long-name-${String(at)}.x86_64`);
   const [from, version] = ['1:23.02.6-150500.5.15.1', '1:23.02.7-150500.5.15.1'];
