@@ -1,7 +1,7 @@
 /**
  * The direction of imports. Arrows point down only:
  *
- *   journal-server -> journal -> { journal-cli, host-capture, journal-backup, journal-auth, site-config }
+ *   journal-server -> fleet -> journal -> { journal-cli, host-capture, journal-backup, journal-auth, site-config }
  *                  -> { boot-stream, boot-files, raft-grpc, wal-storage, journal-client }
  *                  -> { overlay-builder, raft-core, journal-proto, rpc-server } -> { journal-state, outgoing-http, zstd } -> utilities
  *
@@ -57,6 +57,19 @@ const MAY_IMPORT = {
     'utilities',
     'wal-storage',
   ],
+  fleet: [
+    'boot-files',
+    'boot-stream',
+    'host-capture',
+    'journal',
+    'journal-auth',
+    'journal-proto',
+    'journal-state',
+    'overlay-builder',
+    'raft-core',
+    'rpc-server',
+    'utilities',
+  ],
   'site-config': ['boot-files', 'host-capture', 'journal-state'],
   'journal-cli': [
     'boot-files',
@@ -105,7 +118,7 @@ const layers = Object.entries(LAYERS)
 const SERVER = `${APP}server/`;
 /** The folders and files of the server, from top to bottom. */
 const SERVER_PARTS = [
-  'run server features wiring console loki-export outcomes members nodes updates hardware rollouts fleet audit boots enrollment threads',
+  'run server features wiring console loki-export members boots threads',
   'secrets data-protection member metrics history index raft health traces rpc alarms lifecycle',
 ].flatMap((row) => row.split(' '));
 
@@ -134,6 +147,10 @@ const JOURNAL_PARTS = [
 const journalOrder = inOrder('journal', '^packages/journal/src/', JOURNAL_PARTS, [
   '^packages/journal/src/member/',
 ]);
+
+const FLEET_PARTS =
+  'internal testing create-fleet rollouts reports delivery contacts enrollment requests host data-files timers';
+const fleetOrder = inOrder('fleet', '^packages/fleet/src/', FLEET_PARTS.split(' '));
 
 const NODE = '^apps/pact-node/src/';
 /** The folders and files of pact-node, from top to bottom. */
@@ -225,6 +242,7 @@ export default {
     ...layers,
     ...serverFolders,
     ...journalOrder,
+    ...fleetOrder,
     ...nodeOrder,
     ...pure,
     ...stateOrder,

@@ -144,6 +144,44 @@ export default tseslint.config(
     },
   },
   {
+    // The simulated timers need the real event loop.
+    files: ['packages/fleet/src/**/*.ts'],
+    ignores: ['packages/fleet/src/testing/simulated-timers.ts'],
+    rules: {
+      'no-restricted-globals': [
+        'error',
+        ...['setTimeout', 'setInterval', 'setImmediate', 'performance'].map((name) => ({
+          name,
+          message: 'Use host.timers.',
+        })),
+      ],
+      'no-restricted-properties': [
+        'error',
+        ...['Date.now', 'process.hrtime', 'process.uptime', 'AbortSignal.timeout'].map((name) => {
+          const [object, property] = name.split('.');
+          return { object, property, message: 'Use host.timers.' };
+        }),
+      ],
+      'no-restricted-imports': [
+        'error',
+        'node:timers',
+        'node:timers/promises',
+        { name: 'node:perf_hooks', importNames: ['performance'], message: 'Use host.timers.' },
+        { name: '@pact-journal/raft-core', importNames: ['systemClock'], message: 'Use host.timers.' },
+        {
+          name: '@pact-journal/utilities/internal/timing',
+          allowImportNames: ['doubled'],
+          message: 'Use timers.ts.',
+        },
+      ],
+      'no-restricted-syntax': [
+        'error',
+        { selector: 'TSEnumDeclaration', message: 'Use a union of string literals.' },
+        { selector: 'NewExpression[callee.name="Date"][arguments.length=0]', message: 'Use host.timers.' },
+      ],
+    },
+  },
+  {
     // Only `require` loads one of two modules at once in a bundle.
     files: ['packages/raft/src/bundlers/node-cron.ts'],
     rules: { '@typescript-eslint/no-require-imports': 'off' },

@@ -317,9 +317,15 @@ importers:
       '@grpc/grpc-js':
         specifier: 'catalog:'
         version: 1.14.7
+      '@pact-journal/boot-files':
+        specifier: workspace:*
+        version: link:../../packages/boot-files
       '@pact-journal/boot-stream':
         specifier: workspace:*
         version: link:../../packages/boot-stream
+      '@pact-journal/fleet':
+        specifier: workspace:*
+        version: link:../../packages/fleet
       '@pact-journal/journal-auth':
         specifier: workspace:*
         version: link:../../packages/journal-auth
@@ -445,6 +451,9 @@ importers:
       '@pact-journal/boot-stream':
         specifier: workspace:*
         version: link:../../packages/boot-stream
+      '@pact-journal/fleet':
+        specifier: workspace:*
+        version: link:../../packages/fleet
       '@pact-journal/host-capture':
         specifier: workspace:*
         version: link:../../packages/host-capture
@@ -636,6 +645,51 @@ importers:
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
+
+  packages/fleet:
+    dependencies:
+      '@grpc/grpc-js':
+        specifier: 'catalog:'
+        version: 1.14.7
+      '@pact-journal/boot-files':
+        specifier: workspace:*
+        version: link:../boot-files
+      '@pact-journal/boot-stream':
+        specifier: workspace:*
+        version: link:../boot-stream
+      '@pact-journal/host-capture':
+        specifier: workspace:*
+        version: link:../host-capture
+      '@pact-journal/journal':
+        specifier: workspace:*
+        version: link:../journal
+      '@pact-journal/journal-auth':
+        specifier: workspace:*
+        version: link:../journal-auth
+      '@pact-journal/journal-proto':
+        specifier: workspace:*
+        version: link:../journal-proto
+      '@pact-journal/journal-state':
+        specifier: workspace:*
+        version: link:../journal-state
+      '@pact-journal/overlay-builder':
+        specifier: workspace:*
+        version: link:../overlay-builder
+      '@pact-journal/raft-core':
+        specifier: workspace:*
+        version: link:../raft-core
+      '@pact-journal/rpc-server':
+        specifier: workspace:*
+        version: link:../rpc-server
+      '@pact-journal/utilities':
+        specifier: workspace:*
+        version: link:../utilities
+      lru-cache:
+        specifier: 'catalog:'
+        version: 11.6.8
+      zod:
+        specifier: 'catalog:'
+        version: 4.6.7
 
   packages/host-capture:
     dependencies:

@@ -32,6 +32,7 @@ import { PUBLISHED, manifestIn, publishPackages, stagePackages } from './stage.m
 const SIZE_KIB_MAX = {
   'boot-files': 460,
   'boot-stream': 150,
+  fleet: 480,
   'host-capture': 115,
   journal: 500,
   'journal-auth': 400,

@@ -5,6 +5,7 @@ import { MANUAL, read, readAll } from './manual.ts';
 
 const [SECOND, MINUTE, DAY, KIB, MIB] = [1_000, 60_000, 86_400_000, 2 ** 10, 2 ** 20];
 const SERVER = 'apps/journal-server/src/server';
+const FLEET = 'packages/fleet/src';
 const STATE = 'packages/journal-state/src';
 const BACKUP = 'packages/journal-backup/src';
 
@@ -28,14 +29,14 @@ const NUMBERS: Readonly<Record<string, readonly (readonly [string, string, numbe
   [`${BACKUP}/store/object-store.ts`]: [['`timeout`, which is # seconds', 'REQUEST_TIMEOUT_MS', SECOND]],
   [`${SERVER}/alarms/conditions.ts`]: [['expired) within # days', 'CERTIFICATE_DAYS_MIN']],
   [`${SERVER}/alarms/space-guard.ts`]: [['free, but at most # MiB', 'RESERVE_BYTES_MAX', MIB]],
-  [`${SERVER}/boots/answer-pace.ts`]: [['pauses while # answers', 'ANSWERS_MAX']],
-  [`${SERVER}/boots/change-waits.ts`]: [
+  [`${FLEET}/contacts/answer-pace.ts`]: [['pauses while # answers', 'ANSWERS_MAX']],
+  [`${FLEET}/contacts/change-waits.ts`]: [
     ['small request every # seconds', 'WAIT_MS.least', SECOND],
     ['204 after # seconds', 'WAIT_MS.least', SECOND],
     ['for # ms per open wait', 'WAIT_MS.perNode'],
     ['than usual, and lasts at most # seconds', 'WAIT_MS.most', SECOND],
   ],
-  [`${SERVER}/nodes/http-commits.ts`]: [['The request can have # MiB', 'BODY_BYTES_MAX', MIB]],
+  [`${FLEET}/reports/nodes/http-commits.ts`]: [['The request can have # MiB', 'BODY_BYTES_MAX', MIB]],
   [`${SERVER}/data-protection/backup-export.ts`]: [
     ['its export for # seconds', 'LAG_ALARM_SECONDS'],
     ['for this, and at least # seconds', 'FINISH_MS_MIN', SECOND],
@@ -54,9 +55,9 @@ const NUMBERS: Readonly<Record<string, readonly (readonly [string, string, numbe
     ['span more than # MiB', 'COMPARED_BYTES_MAX', MIB],
     ['a diff of more than # KiB', 'SHOWN_BYTES_MAX', KIB],
   ],
-  [`${SERVER}/enrollment/issued-certificates.ts`]: [['up to # such records', 'WAITING_RECORDS_MAX']],
-  [`${SERVER}/enrollment/own-authority.ts`]: [['# days without a majority', 'REPLACED_BEFORE_END_MS', DAY]],
-  [`${SERVER}/fleet/fleet.ts`]: [['therefore be up to # seconds old', 'SHARED_MS_MAX', SECOND]],
+  [`${FLEET}/enrollment/issued-certificates.ts`]: [['up to # such records', 'WAITING_RECORDS_MAX']],
+  [`${FLEET}/enrollment/own-authority.ts`]: [['# days without a majority', 'REPLACED_BEFORE_END_MS', DAY]],
+  [`${FLEET}/contacts/fleet.ts`]: [['therefore be up to # seconds old', 'SHARED_MS_MAX', SECOND]],
   [`${SERVER}/history/snapshot-pace.ts`]: [
     ['it would free # MiB', 'EVICTABLE_BYTES', MIB],
     ['the last one has # MiB', 'REPLAY_BYTES', MIB],

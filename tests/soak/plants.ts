@@ -6,6 +6,7 @@ import { root } from '../../scripts/lib/workspace.mjs';
 type Edit = readonly [path: string, fixed: string, broken: string];
 
 const SERVER = 'apps/journal-server/src/server';
+const FLEET = 'packages/fleet/src';
 
 export const PLANTS: Readonly<Record<string, readonly Edit[]>> = {
   // A new content makes a secret file public.
@@ -37,7 +38,7 @@ export const PLANTS: Readonly<Record<string, readonly Edit[]>> = {
   // The entry of a failed rollout has the output of the nodes.
   'rollout-output': [
     [
-      `${SERVER}/secrets/failure-outputs.ts`,
+      `${FLEET}/rollouts/failure-outputs.ts`,
       'failures.every(({ output }) => summaryOf(output) === output)',
       'true',
     ],
@@ -45,7 +46,7 @@ export const PLANTS: Readonly<Record<string, readonly Edit[]>> = {
   // After a revocation, sound snapshots count as damaged.
   'revoked-verify': [['packages/journal-state/src/snapshot/replay.ts', 'names|revoked|usage', 'names|usage']],
   // After a restore, a node keeps a lost entry if a new one gets its number.
-  'reused-number': [[`${SERVER}/boots/node-view.ts`, "hash('sha256', groupId)", "hash('sha256', '')"]],
+  'reused-number': [[`${FLEET}/delivery/node-view.ts`, "hash('sha256', groupId)", "hash('sha256', '')"]],
   // Only a revert or an expiry keeps a removal of access open.
   'forgotten-removal': [
     [
@@ -56,7 +57,7 @@ export const PLANTS: Readonly<Record<string, readonly Edit[]>> = {
   ],
   // A lagging member confirms a report and drops it.
   'dropped-report': [
-    [`${SERVER}/nodes/report-queue.ts`, 'await lag.catchUp().catch(() => this.#hold());', ''],
+    [`${FLEET}/reports/nodes/report-queue.ts`, 'await lag.catchUp().catch(() => this.#hold());', ''],
   ],
 };
 

@@ -19,11 +19,11 @@ interface Problem {
 }
 
 export class RepeatLog {
-  readonly #log: SecurityLog;
+  readonly #log: Pick<SecurityLog, 'warn'>;
   readonly #intervalMs: number;
   readonly #problems = new Map<string, Problem>();
 
-  constructor(log: SecurityLog, { intervalMs = INTERVAL_MS }: RepeatLogOptions = {}) {
+  constructor(log: Pick<SecurityLog, 'warn'>, { intervalMs = INTERVAL_MS }: RepeatLogOptions = {}) {
     this.#log = log;
     this.#intervalMs = intervalMs;
   }

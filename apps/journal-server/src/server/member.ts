@@ -1,8 +1,7 @@
 /** What every feature of the server gets, and what it returns. `features.ts` lists them. */
-import type { Caller } from '@pact-journal/journal-auth/internal/access';
+import type { FleetFeature, FleetHost } from '@pact-journal/fleet/internal/server';
 import type { Security } from '@pact-journal/journal-auth/internal/tls';
-import type { GetRequest } from '@pact-journal/rpc-server';
-import type { JournalFeature, MemberHost, MemberParts } from '@pact-journal/journal/internal/member';
+import type { MemberHost, MemberParts } from '@pact-journal/journal/internal/member';
 import type { ServerConfig } from '../config/index.ts';
 import type { Alarm, Alarms } from './alarms/alarms.ts';
 import type { DiskUsage } from './alarms/disk-usage.ts';
@@ -41,19 +40,12 @@ export interface ServerHost extends MemberHost {
   readonly fatal: () => string | undefined;
 }
 
-export interface ServerMember extends ServerHost, MemberParts {}
+export interface ServerMember extends ServerHost, MemberParts, Pick<FleetHost, 'askMember'> {}
 
-/** Answers a request below `/boot/`, or returns false if it is for another route. */
-export type BootRoute = (request: GetRequest<Caller>) => boolean;
-
-export interface Feature extends JournalFeature {
-  /** HEAD counts as GET. */
-  readonly routes?: { readonly GET?: BootRoute; readonly POST?: BootRoute };
+export interface Feature extends Omit<FleetFeature, 'alarms'> {
   readonly alarms?: () => readonly Alarm[];
   /** Returns why this member must neither boot compute nodes nor lead, or undefined. */
   readonly refusal?: () => string | undefined;
-  /** Runs before the ports open. */
-  readonly start?: () => unknown;
   /** Runs after the ports have closed, and should end within this time. */
   readonly close?: (timeoutMs: number) => unknown;
 }

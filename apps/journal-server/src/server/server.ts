@@ -11,6 +11,7 @@ import {
   JournalMachine,
   runLeaderJobs,
 } from '@pact-journal/journal/internal/member';
+import { BootFailureLog } from '@pact-journal/fleet/internal/server';
 import { formatAddress, type Address, type ServerConfig } from '../config/index.ts';
 import { Alarms } from './alarms/alarms.ts';
 import { localPaths } from './health/endpoints.ts';
@@ -28,7 +29,6 @@ import type { Logger } from './lifecycle/log.ts';
 import type { ReadyLine } from './lifecycle/ready-line.ts';
 import { OwnMembership } from './raft/own-membership.ts';
 import { DiskUsage } from './alarms/disk-usage.ts';
-import { BootFailureLog } from './boots/boot-failures.ts';
 import { createFeatures, type Features } from './features.ts';
 import type { ServerHost, ServerMember } from './member.ts';
 import { ServerMetrics } from './metrics/metrics.ts';
@@ -254,6 +254,7 @@ export class RunningServer {
     const member: ServerMember = createMember({
       ...host,
       ...capacityChecks(host, () => member.leaderClient),
+      askMember: ((...call) => member.leaderClient.ask(...call)) satisfies ServerMember['askMember'],
     });
     security.onRenewal(() => member.leaderClient.renew());
     return member;

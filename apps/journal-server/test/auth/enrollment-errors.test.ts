@@ -3,7 +3,7 @@ import { Metadata, credentials } from '@grpc/grpc-js';
 import { journal, policy, policyToWire, type enrollment } from '@pact-journal/journal-proto';
 import { defaultPolicy } from '@pact-journal/journal-state';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { ATTEMPTS_PER_ADDRESS_MAX } from '../../src/server/enrollment/failed-attempts.ts';
+import { ATTEMPTS_PER_ADDRESS_MAX } from '@pact-journal/fleet/internal/server';
 import { all } from '../support/calls.ts';
 import { EnrollmentClient, hardware, newKeyRequest } from '../support/enrolling.ts';
 import { SecuredCluster } from '../support/secured-cluster.ts';

@@ -7,7 +7,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
-import { WaveFiles } from '../../src/server/boots/wave-files.ts';
+import { WaveFiles } from '@pact-journal/fleet/internal/server';
 import { memoryJournal, type MemoryJournal } from './memory-journal.ts';
 
 let journal: MemoryJournal;
@@ -275,7 +275,7 @@ test.each([
     await journal.step(id, 'complete');
   }
   const newest = String(later.at(-1));
-  const files = new WaveFiles(() => journal.state);
+  const files = new WaveFiles({ journal: () => journal.state, rendererFor: () => undefined });
   const stamp = files.of('n2').stamp('n2');
   expect(values()).toBe(`${newest},2`);
   await journal.pass(60);

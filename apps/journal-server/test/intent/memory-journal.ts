@@ -1,33 +1,24 @@
-/** A journal in this process with the real services. The test controls its clock, and ends its rollouts. */
+/** A member in this process with the real services on a port. The test controls its clock, and takes the steps of its rollouts. */
 import { hash } from 'node:crypto';
-import { credentials } from '@grpc/grpc-js';
+import {
+  MemoryGroup,
+  MemoryNode,
+  SimulatedTimers,
+  type MemoryMember,
+  type OpenWait,
+} from '@pact-journal/fleet/internal/testing';
 import type { Security } from '@pact-journal/journal-auth/internal/tls';
 import { journal } from '@pact-journal/journal-proto';
 import {
   canonicalJson,
-  encodeCommand,
   RULES_NEWEST,
   SYSTEM_IDENTITY,
-  type Change,
   type JournalCommand,
   type JournalState,
 } from '@pact-journal/journal-state';
-import {
-  byPath,
-  createMember,
-  GroupLevel,
-  JournalClock,
-  journalFeature,
-  JournalGroup,
-  JournalMachine,
-  statusMethods,
-} from '@pact-journal/journal/internal/member';
-import { RaftNode, systemClock, toNodeId } from '@pact-journal/raft-core';
-import { MemoryLogStore, MemoryNetwork, MemorySnapshotStore } from '@pact-journal/raft-core/testing';
+import { byPath, statusMethods } from '@pact-journal/journal/internal/member';
 import { RpcServer } from '@pact-journal/rpc-server';
-import { expect, vi } from 'vitest';
-import type { ServerMember } from '../../src/server/member.ts';
-import { rolloutService, type RolloutServiceOptions } from '../../src/server/rollouts/rollout-service.ts';
+import { expect } from 'vitest';
 import { runHere, type CliResult } from '../cli/run-cli.ts';
 
 /** A merge builds parts of entries. If their keys are out of order, `verify` rejects the journal for good. */
@@ -43,6 +34,8 @@ export interface MemoryJournal {
   readonly state: JournalState;
   readonly endpoint: string;
   readonly run: (line: string, terminal?: boolean) => Promise<CliResult>;
+  /** Resolves when the running nodes have the newest entry. */
+  readonly settle: () => Promise<void>;
   /** Advances the clock, and ends the TTLs and requests that are due. */
   readonly pass: (minutes: number) => Promise<void>;
   readonly step: (
@@ -50,144 +43,112 @@ export interface MemoryJournal {
     step: 'enlist' | 'invite' | 'wave' | 'pass' | 'complete' | 'undo',
     nodes?: readonly string[],
   ) => Promise<unknown>;
+  /** Starts `pact-node` on these nodes, and stops it on all others. Half a minute passes if one stops. */
+  readonly setRunning: (nodes: readonly string[]) => Promise<void>;
   readonly submit: (command: JournalCommand) => Promise<unknown>;
   readonly stop: () => Promise<void>;
 }
 
-const ignore = (): undefined => undefined;
-const noNodes = (): Promise<Map<never, never>> => Promise.resolve(new Map<never, never>());
-
-/**
- * `running`: the nodes that count as running pact-node. A test can change the list. With `security`, the port has TLS, and
- * callers need credentials.
- */
-export async function memoryJournal(
-  running: readonly string[] = [],
-  hasSubmit = true,
-  security?: Security,
-): Promise<MemoryJournal> {
-  const contact = { agoMs: 0, follows: true, hasLeft: false, lacksRendering: false, problems: [] };
-  const contacts = () => new Map(running.map((nodeId) => [nodeId, { contact: { ...contact, nodeId } }]));
-  const [id, machine] = [toNodeId(1), new JournalMachine()];
-  const node = await RaftNode.start({
-    id,
-    bootstrap: { members: [{ id, address: '1', attributes: {} }] },
-    stateMachine: machine,
-    tickIntervalMs: 10,
-    electionTicks: 2,
-    transport: new MemoryNetwork({ clock: systemClock }).transport(id),
-    logStore: new MemoryLogStore(),
-    snapshotStore: new MemorySnapshotStore(),
-  });
-  const level = new GroupLevel({ id, version: '', holds: false }, machine, () => 'named');
-  level.attach(node, () => ({ id, version: '', level: RULES_NEWEST, holds: false, isConnected: true }));
-  let nowMs = Date.now();
-  const clock = new JournalClock({ wallMs: () => nowMs, elapsedMs: () => nowMs });
-  const member = createMember({
-    ...{
-      group: new JournalGroup(node, level, ''),
-      machine,
-      clock,
-      maxMessageBytes: 2 ** 24,
-      rebuildDelayMs: 5,
-    },
-    ...{ isStopping: () => false, refusal: ignore, rendererFor: ignore, observer: ignore, onOverlay: ignore },
-    log: { debug: ignore, info: ignore, warn: ignore, error: console.error, isLevelEnabled: () => false },
-    hasProvider: security !== undefined,
-    security: security ?? {
-      enforced: false,
-      memberChannel: () => ({ credentials: credentials.createInsecure(), options: {}, trusted: false }),
-      refused: ignore,
-    },
-    keys: { get: ignore, encrypt: () => Promise.reject(new Error('this journal has no keys')) },
-  });
-  const details = { alarms: [], certificates: [], disk: undefined, insecure: true };
-  const allNodes = () =>
-    Array.from(machine.state.nodes(), (summary) => ({
-      summary,
-      version: -1,
-      ...contacts().get(summary.node_id),
-    }));
-  const withoutNodes = {
-    slurm: { all: [] },
-    driver: {
-      jobsEndOf: ignore,
-      verdictOf: ({ change }: { change: Change }) => ({
-        nodes: new Map(
-          machine.state.review.nodesSeeing(change).map((name) => [name, { state: 'pending', output: '' }]),
-        ),
-        waitsFor: 'the test',
-      }),
-    },
-    fleet: { byName: noNodes, all: () => Promise.resolve({ nodes: allNodes(), silentMembers: [] }) },
-    outputs: { readerOf: () => String },
-    undos: { statusOf: ignore },
+/** Keeps these nodes waiting for their changes, as soon as they have a virtual cluster. They take each bundle, and check nothing. */
+function following(member: MemoryMember, first: readonly string[]) {
+  const waits = new Map<string, OpenWait>();
+  let wanted = first;
+  const follow = (name: string): void => {
+    waits.delete(name);
+    if (!wanted.includes(name) || member.state.assignment(name) === undefined || !member.isRunning) return;
+    const node = new MemoryNode(name, () => member);
+    const { sequence: applied, stamp } = node.fetch().header;
+    const progress = { stamp, applied, problems: [], level: RULES_NEWEST, boot: 'b1' };
+    waits.set(
+      name,
+      node.wait(progress, () => follow(name)),
+    );
   };
-  const { methods } = journalFeature(
-    member,
-    () => Promise.resolve(contacts()),
-    undefined,
-    () => Promise.resolve(undefined),
-  );
+  const connect = (): void => wanted.filter((name) => !waits.has(name)).forEach(follow);
+  member.host.machine.onChanges(connect);
+  /** Returns true if a node has stopped. */
+  return (names: readonly string[]): boolean => {
+    const stopped = [...waits].filter(([name]) => !names.includes(name));
+    wanted = names;
+    for (const [name, wait] of stopped) {
+      wait.close();
+      waits.delete(name);
+    }
+    connect();
+    return stopped.length > 0;
+  };
+}
+
+function serverOf({ host, methods }: MemoryMember, hasSubmit: boolean, security: Security | undefined) {
+  const details = { alarms: [], certificates: [], disk: undefined, insecure: true };
   const served = Object.entries(methods).filter(([path]) => hasSubmit || !path.endsWith('/SubmitChange'));
   const enrolled = {
-    registry: () => machine.state.registry,
+    registry: () => host.journal().registry,
     find: () => Promise.resolve(),
-    catchUp: () => member.lag.catchUp(),
+    catchUp: () => host.lag.catchUp(),
   };
   const admit = security?.admit(
     () => [],
     enrolled,
     () => false,
   );
-  const server = new RpcServer({
+  const cluster = statusMethods(host, {
+    details: () => Promise.resolve(details),
+    hasBackup: () => false,
+    startedMs: 0,
+  });
+  return new RpcServer({
     ...security?.clientTls(),
     ...(admit && { admit }),
-    statusOf: member.rpc.failure,
-    methods: {
-      ...Object.fromEntries(served),
-      ...byPath(
-        journal.ClusterServiceDefinition,
-        statusMethods(member, {
-          details: () => Promise.resolve(details),
-          hasBackup: () => false,
-          startedMs: 0,
-        }),
-      ),
-      ...byPath(
-        journal.RolloutServiceDefinition,
-        rolloutService(member as unknown as ServerMember, withoutNodes as unknown as RolloutServiceOptions),
-      ),
-    },
+    statusOf: host.rpc.failure,
+    methods: { ...Object.fromEntries(served), ...byPath(journal.ClusterServiceDefinition, cluster) },
   });
+}
+
+/** `running`: the nodes that run pact-node. With `security`, the port has TLS, and callers need credentials. */
+export async function memoryJournal(
+  running: readonly string[] = [],
+  hasSubmit = true,
+  security?: Security,
+): Promise<MemoryJournal> {
+  const timers = new SimulatedTimers(Date.now());
+  const group = await MemoryGroup.start({
+    timers,
+    security: { enforced: security !== undefined },
+    waitMs: Infinity,
+    isManual: true,
+  });
+  const member = group.leader;
+  const { host, state } = member;
+  const setRunning = following(member, running);
+  const server = serverOf(member, hasSubmit, security);
   const endpoint = `127.0.0.1:${String((await server.listen('127.0.0.1', 0)).port)}`;
-  await vi.waitUntil(member.leads, { interval: 1, timeout: 30_000 });
-  await node.propose(
-    encodeCommand({ command: { type: 'RaiseFeatureLevel' }, rules: RULES_NEWEST, time: clock.timestamp() }),
-  );
   return {
-    state: machine.state,
+    state,
     endpoint,
-    run: (line, terminal = false) =>
-      runHere(line.trim().split(/ +/u), { env: { PACT_ENDPOINT: endpoint }, terminal }),
+    async run(line, terminal = false) {
+      await timers.settle();
+      return runHere(line.trim().split(/ +/u), { env: { PACT_ENDPOINT: endpoint }, terminal });
+    },
+    settle: () => timers.settle(),
     async pass(minutes) {
-      nowMs += minutes * 60_000;
-      for (const command of machine.state.dueExpirations(clock.timestamp()))
-        await member.writer.submitOwn(command);
+      await timers.advance(minutes * 60_000);
+      for (const command of state.dueExpirations(host.clock.timestamp()))
+        await host.writer.submitOwn(command);
     },
     step: (rollout, step, nodes) =>
-      member.writer.submitOwn({
+      host.writer.submitOwn({
         type: 'StepRollout',
         author: SYSTEM_IDENTITY,
         rollout: { id: rollout, step },
         ...(nodes && { nodes }),
       }),
-    submit: (command) => member.writer.submitOwn(command),
+    setRunning: async (nodes) => void (await timers.advance(setRunning(nodes) ? 30_000 : 0)),
+    submit: (command) => host.writer.submitOwn(command),
     async stop() {
       await server.close();
-      await member.close();
-      await node.stop();
-      expectSoundHashes(machine.state);
+      await group.stop();
+      expectSoundHashes(state);
     },
   };
 }

@@ -11,7 +11,6 @@ import {
   newest,
   open,
   pact,
-  running,
   startJournal,
 } from './requests.ts';
 
@@ -37,7 +36,7 @@ describe('a program', () => {
     });
     expect(await send('3')).toMatchObject(first);
     await pact('rollout abort');
-    running.length = 0;
+    await journal.setRunning([]);
     expect(await send('3')).toMatchObject(first);
     expect(committed()).toBe('1');
     await expect(send('4')).rejects.toMatchObject({ validationCode: 'requestIdReused' });
@@ -70,9 +69,9 @@ describe('an approval', () => {
       ['rollback --change 3', '0', '0'],
       ['node assign n1 b', '9', '9'],
     ])('%s', async (line, value, later) => {
-      if (isRunning) running.length = 0;
+      if (isRunning) await journal.setRunning([]);
       expect(await pact(`${line} --healthy-for 7s`)).not.toContain('at once');
-      running.splice(0, 2, ...(isRunning ? ['n1'] : []));
+      await journal.setRunning(isRunning ? ['n1'] : []);
       expect(await pact(`policy approve ${newest()} --author bob`)).toMatch(
         isRunning ? /will be a rollout.*healthy for 7 s.*started rollout-7/su : /takes effect at once/u,
       );
@@ -111,9 +110,9 @@ describe('an approval', () => {
   });
 
   test('is refused if the change now needs a reboot', async () => {
-    running.length = 0;
+    await journal.setRunning([]);
     await pact('set network eth0 ip=10.0.0.1/24 --node n1');
-    running.push('n1');
+    await journal.setRunning(['n1']);
     expect(await pact('policy approve 6 --author bob', 4)).toMatch(/send it again.*--reboot/u);
   });
 

@@ -7,11 +7,10 @@ import { memoryJournal, type MemoryJournal } from './memory-journal.ts';
 
 export let journal: MemoryJournal;
 export let client: JournalClient;
-export let running: string[];
 
 /** Call this before each test. It leaves 5 entries, and `vm.a` is 1. */
 export async function startJournal(hasSubmit = true): Promise<void> {
-  journal = await memoryJournal((running = ['n1', 'n2']), hasSubmit);
+  journal = await memoryJournal(['n1', 'n2'], hasSubmit);
   client = new JournalClient({ endpoints: [journal.endpoint] });
   onTestFinished(async () => {
     client.close();

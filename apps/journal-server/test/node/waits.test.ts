@@ -5,10 +5,10 @@ import { connect, type ClientHttp2Session, type IncomingHttpHeaders } from 'node
 import { buffer } from 'node:stream/consumers';
 import { gunzipSync } from 'node:zlib';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
+import { NodeView } from '@pact-journal/fleet/internal/server';
 import { readBundle, storedEnvelope, type Download } from '../../../pact-node/src/bundle/read.ts';
 import { bundleWishes, download } from '../../../pact-node/src/journal/download.ts';
 import { Security } from '../../../../packages/journal-auth/src/security.ts';
-import { NodeView } from '../../src/server/boots/node-view.ts';
 import { SecuredCluster } from '../support/secured-cluster.ts';
 import { admin, Image } from './image.ts';
 

@@ -1,6 +1,6 @@
 /** The answer of `status` to "is my site in effect?". */
 import { beforeEach, describe, expect, test } from 'vitest';
-import { client, journal, newest, pact, running, startJournal } from '../intent/requests.ts';
+import { client, journal, newest, pact, startJournal } from '../intent/requests.ts';
 import { answer, apply, finish } from './site.ts';
 
 const KEYS = '/etc/ssh/authorized_keys/root';
@@ -24,7 +24,7 @@ test('follows a good revision, and names the nodes that are off', async () => {
   expect(await answer()).toBe('0/2, n[1-2] waiting, alert: paused');
   await pact('rollout resume');
   await finish('complete');
-  running.pop();
+  await journal.setRunning(['n1']);
   expect(await answer()).toBe('1/2, n2 off');
   const before = newest();
   await apply(SECOND);

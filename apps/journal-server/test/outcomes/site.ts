@@ -24,6 +24,7 @@ export async function finish(step: 'complete' | 'undo'): Promise<number> {
 
 /** Returns the overview in a few words. It also checks that a member which has just started finds the same troubles. */
 export async function answer(): Promise<string> {
+  await journal.settle();
   const { changes, sites } = await client.changes.rollouts.overview();
   const facts = {
     nodes: new Map(),

@@ -1,15 +1,6 @@
 /** A value that the journal or a person has turned down returns only in a rollout, or if someone asks for it. */
 import { beforeEach, describe, expect, test } from 'vitest';
-import {
-  committed,
-  completeAll,
-  journal,
-  newest,
-  open,
-  pact,
-  running,
-  startJournal,
-} from '../intent/requests.ts';
+import { committed, completeAll, journal, newest, open, pact, startJournal } from '../intent/requests.ts';
 import { answer, apply, finish } from './site.ts';
 
 const site = (epilog: string, carol = '', more = '') =>
@@ -61,7 +52,7 @@ describe.each([
 
   test('is committed only with --repeat', async () => {
     expect(await apply(site(BAD), '--now', 's', 4)).toContain('--repeat 6');
-    running.length = 0;
+    await journal.setRunning([]);
     expect(await apply(site(BAD), '', 's', 4)).toContain('without a rollout');
     await apply(site(BAD), '--now --repeat 6');
     expect(await epilog()).toContain('no-such-program');

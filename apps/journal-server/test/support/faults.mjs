@@ -54,7 +54,7 @@ if (isMainThread) {
 
 /** `no-fleet`: a bug that throws when the conditions of the compute nodes are collected. */
 if (isMainThread) {
-  const { Fleet } = await import('../../src/server/fleet/fleet.ts');
+  const { Fleet } = await import('@pact-journal/fleet/internal/server');
   const { all } = Fleet.prototype;
   Fleet.prototype.all = function () {
     return happens('no-fleet') ? Promise.reject(new TypeError('nodes is not iterable')) : all.call(this);

@@ -1,21 +1,9 @@
 /** Package inventories, as nodes report them. */
 import { once } from 'node:events';
 import { connect, type IncomingHttpHeaders } from 'node:http2';
-import type { PackageInventory, PendingUpdate } from '@pact-journal/boot-files/internal/protocol';
 import type { SecuredCluster } from './secured-cluster.ts';
 
-export const SSL_FIX: PendingUpdate = { name: 'ssl', from: '1', version: '2', security: 'fix' };
-
-export const anInventory = (fields: Partial<PackageInventory> = {}): PackageInventory => ({
-  system: 'debian-12-x64',
-  installed: 'passwd 1\nslurmd 1\nssl 1\n',
-  pending: [],
-  marksSecurity: true,
-  awaitsRestart: [],
-  awaitsReboot: [],
-  broken: [],
-  ...fields,
-});
+export { anInventory, SSL_FIX } from '../../../../packages/fleet/test/inventories.ts';
 
 /** Sends a request with the certificate of a node to the first member, and returns the HTTP status. */
 export async function postAs(

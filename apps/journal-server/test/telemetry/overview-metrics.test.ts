@@ -1,3 +1,4 @@
+import { SimulatedTimers } from '@pact-journal/fleet/internal/testing';
 import { journal } from '@pact-journal/journal-proto';
 import {
   deltaOf,
@@ -13,14 +14,18 @@ import { JournalMachine } from '@pact-journal/journal/internal/member';
 import type { Entry } from '@pact-journal/raft-core';
 import { Registry } from 'prom-client';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { Fleet, type FleetOptions } from '../../src/server/fleet/fleet.ts';
-import type { ServerMember } from '../../src/server/member.ts';
-import { registerEntryCounts } from '../../src/server/outcomes/entry-counts.ts';
-import { countOverview, type OverviewCounts } from '../../src/server/outcomes/overview-counts.ts';
-import { OverviewMetrics } from '../../src/server/outcomes/overview-metrics.ts';
-import { InventoryTable } from '../../src/server/updates/inventory-table.ts';
-import { parseInventory } from '../../src/server/updates/inventory.ts';
-import { securityBacklog } from '../../src/server/updates/security-backlog.ts';
+import {
+  Fleet,
+  type FleetHost,
+  type FleetOptions,
+  countOverview,
+  type OverviewCounts,
+  InventoryTable,
+  parseInventory,
+  securityBacklog,
+} from '@pact-journal/fleet/internal/server';
+import { registerEntryCounts } from '../../src/server/metrics/entry-counts.ts';
+import { OverviewMetrics } from '../../src/server/metrics/overview-metrics.ts';
 import { anInventory, SSL_FIX } from '../support/inventories.ts';
 
 const DAY_MS = 86_400_000;
@@ -72,11 +77,12 @@ function aSite(size: number) {
   const member = {
     journal: () => machine.state,
     clock: Date,
+    timers: new SimulatedTimers(),
     facts: () => ({ members: [] }),
     contacts: { list: () => ({ contacts }) },
   };
   const count = (): Promise<OverviewCounts> =>
-    countOverview(member as unknown as ServerMember, {
+    countOverview(member as unknown as FleetHost, {
       driver: { verdictOf: () => undefined },
       fleet: new Fleet(member as unknown as FleetOptions),
       updates: {

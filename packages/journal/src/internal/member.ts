@@ -18,6 +18,7 @@ export { checkpointOf, MARK_INTERVAL, type DigestMark } from '../machine/checkpo
 export { JournalMachine } from '../machine/journal-machine.ts';
 export { methodsOf, runLeaderJobs, type JournalFeature, type LeaderJob } from '../member/feature.ts';
 export type { JournalMember, MemberHost, MemberParts } from '../member/member.ts';
+export type { MemberLog } from '../observers.ts';
 export { approvalRequired, invalid, notFound, notPossible, requiredId, unknownNode } from '../rpc/errors.ts';
 export { checkFollows } from '../rpc/follows.ts';
 export { statusOf, validationError } from '../rpc/grpc-status.ts';

@@ -7,14 +7,17 @@ import { respondStatus, RpcError, type HttpExchange } from '@pact-journal/rpc-se
 import { listenWithoutTls } from '@pact-journal/rpc-server/internal/plain';
 import type { WorkerOptions } from '@pact-journal/rpc-server/internal/network';
 import { BOOT_PATHS } from '@pact-journal/journal-auth/internal/wire';
+import {
+  inNetworks,
+  type AddressIndex,
+  holdRequest,
+  PART_PATHS,
+  type HttpBoots,
+} from '@pact-journal/fleet/internal/server';
 import type { Address } from '../../config/index.ts';
-import { inNetworks } from '../rpc/networks.ts';
 import { REQUEST_HEADERS_BYTES_MAX, REQUEST_TIMEOUT_MS, type HttpEndpoint } from '../health/http.ts';
 import type { ServerMember } from '../member.ts';
 import { limitsOf, plainPlaces, plainWaitingPlaces } from '../rpc/port-limits.ts';
-import type { AddressIndex } from './address-index.ts';
-import { holdRequest } from './boot-hold.ts';
-import { PART_PATHS, type HttpBoots } from './http-boots.ts';
 
 export interface PlainPortOptions {
   readonly member: ServerMember;

@@ -14,7 +14,7 @@ import type {
 import type { ChangeSummary, Effect } from '@pact-journal/journal-state/internal/effect';
 import type { TimelineRow } from '@pact-journal/journal-state/internal/history';
 import type { RolloutStatus } from '@pact-journal/journal-state/internal/rollouts';
-import type { Condition } from '../fleet/condition.ts';
+import type { Condition } from '@pact-journal/fleet/internal/server';
 
 export type { Condition, UpdateGroup };
 export type {

@@ -1,5 +1,5 @@
 import type { StateSummary } from '@pact-journal/journal-state';
-import type { Fleet } from '../fleet/fleet.ts';
+import type { Fleet } from '@pact-journal/fleet/internal/server';
 import type { ServerMember } from '../member.ts';
 
 /** What the console reads besides the services. */

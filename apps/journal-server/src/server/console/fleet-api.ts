@@ -4,9 +4,16 @@ import type { JournalState } from '@pact-journal/journal-state';
 import { rolloutName } from '@pact-journal/journal-state/internal/rollouts';
 import { isSiteConfigError, nodesNamed, parseHostList } from '@pact-journal/site-config/internal/host-list';
 import { invalid, notFound, readableBy, runWithPauses } from '@pact-journal/journal/internal/member';
-import { conditionOf, CONDITIONS, WITHIN_MS, type NodeFacts } from '../fleet/condition.ts';
-import { NODES_PER_STEP, nodesAfter } from '../fleet/fleet.ts';
-import { outputFilter, type OutputFilter } from '../secrets/node-output.ts';
+import {
+  conditionOf,
+  CONDITIONS,
+  WITHIN_MS,
+  type NodeFacts,
+  NODES_PER_STEP,
+  nodesAfter,
+  outputFilter,
+  type OutputFilter,
+} from '@pact-journal/fleet/internal/server';
 import type * as answers from './answers.ts';
 import type { ApiSources } from './api-sources.ts';
 import type { ServiceCalls } from './calls.ts';

@@ -1,8 +1,12 @@
 /** Arranges compute nodes in blocks for the map. A node costs about one byte. */
 import type { JournalState } from '@pact-journal/journal-state';
-import { conditionOf, type Condition, type NodeFacts } from '../fleet/condition.ts';
-import { NODES_PER_STEP } from '../fleet/fleet.ts';
-import { naturalOrder } from '../fleet/natural-order.ts';
+import {
+  conditionOf,
+  type Condition,
+  type NodeFacts,
+  NODES_PER_STEP,
+  naturalOrder,
+} from '@pact-journal/fleet/internal/server';
 import type { FleetAnswer, FleetBlock, NameRun } from './answers.ts';
 
 type Groups = ReturnType<JournalState['groups']>;

@@ -5,8 +5,8 @@ import type { Socket } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { ConnectionAcceptor, peerName } from '@pact-journal/rpc-server';
 import type { PortCertificate } from '@pact-journal/journal-auth/internal/tls';
+import { inNetworks } from '@pact-journal/fleet/internal/server';
 import { isLoopback, type Address } from '../../config/index.ts';
-import { inNetworks } from '../rpc/networks.ts';
 import { limitsOf } from '../rpc/port-limits.ts';
 
 export interface HttpAnswer {

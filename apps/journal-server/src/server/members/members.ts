@@ -1,8 +1,7 @@
 /** The members of the cluster: their status, their changes, and what they keep outside the log. */
 import { journal } from '@pact-journal/journal-proto';
 import { byPath } from '@pact-journal/journal/internal/member';
-import type { SharedTable } from '../fleet/shared-table.ts';
-import type { Hardware } from '../hardware/hardware.ts';
+import type { SharedTable, Hardware } from '@pact-journal/fleet/internal/server';
 import type { Feature, ServerMember } from '../member.ts';
 import { LeaderWatch } from '../raft/leader-watch.ts';
 import { SilentMembers } from '../raft/silent-members.ts';

@@ -28,8 +28,9 @@ function checkedKey(key: Uint8Array): string {
 export function secretsFeature(
   member: ServerMember,
   backup: BackupExport,
+  outputs: Secrets['outputs'],
 ): Feature & { readonly secrets: Secrets } {
-  const secrets = new Secrets(member, backup);
+  const secrets = new Secrets(member, backup, outputs);
   return {
     secrets,
     methods: byPath(methods, secretService(member, secrets, backup)),

@@ -6,9 +6,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { journal } from '@pact-journal/journal-proto';
 import { decodeBase64With, type SecretCommand } from '@pact-journal/journal-state/internal/commands';
 import { reasonOf } from '@pact-journal/utilities/internal/system';
+import { otherMembers, type FailureOutputs } from '@pact-journal/fleet/internal/server';
 import type { BackupExport } from '../data-protection/backup-export.ts';
-import { otherMembers } from '../rpc/other-members.ts';
-import { FailureOutputs } from './failure-outputs.ts';
 import { DiskPurge } from './disk-purge.ts';
 import { keyIdOf, type KeyRing } from './key-ring.ts';
 import { nativeBase64 } from './native-base64.ts';
@@ -32,12 +31,12 @@ export class Secrets {
   #removals = 0;
 
   /** Its work in the background ends with the signal of the member. */
-  constructor(member: ServerMember, backup: BackupExport) {
+  constructor(member: ServerMember, backup: BackupExport, outputs: FailureOutputs) {
     const { config, group, machine } = member;
     this.#member = member;
     this.#backup = backup;
     this.keys = member.keys;
-    this.outputs = new FailureOutputs(member);
+    this.outputs = outputs;
     this.purge = new DiskPurge({
       dataDir: config.node.dataDir,
       group,

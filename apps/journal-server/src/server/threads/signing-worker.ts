@@ -1,18 +1,13 @@
-/** The thread that checks requests for certificates, and signs them. Bytes are in base64, because a buffer would bring its whole pool. */
+/** The thread that checks requests for certificates, and signs them. Bytes are in base64. */
+import type { SigningJob } from '@pact-journal/fleet/internal/server';
 import {
   issueNodeCertificate,
   openIssuer,
   requestedKey,
   type NodeIssuer,
-  type NodeSubject,
 } from '@pact-journal/journal-auth/internal/node-certificates';
 import { serveThread } from '@pact-journal/utilities/internal/threads';
 import { lowerThreadPriority } from './side-thread.ts';
-
-interface SigningJob extends Omit<NodeSubject, 'publicKey'> {
-  readonly issuer: NodeIssuer['pems'];
-  readonly publicKey: string;
-}
 
 // Node creates several errors while it reads a key. One frame still locates a bug.
 Error.stackTraceLimit = 1;

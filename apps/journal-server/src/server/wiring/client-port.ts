@@ -9,18 +9,15 @@ import {
   type Admission,
   type Admit,
   type CallHead,
-  type GetOptions,
   type RpcServerOptions,
 } from '@pact-journal/rpc-server';
 import { methodsOf } from '@pact-journal/journal/internal/member';
+import { routerOf, type EnrollmentParts, inNetworks } from '@pact-journal/fleet/internal/server';
 import type { ServerConfig } from '../../config/index.ts';
-import { holdRequest } from '../boots/boot-hold.ts';
 import { Workers } from '../boots/workers.ts';
-import type { EnrollmentParts } from '../enrollment/enrollment-service.ts';
 import { AUTH_DISCOVERY_PATH, authDiscovery } from '../health/endpoints.ts';
 import { healthAndReflection, type HealthService } from '../health/health.ts';
 import type { Feature, ServerMember } from '../member.ts';
-import { inNetworks } from '../rpc/networks.ts';
 import { clientPlaces, limitPerAddress } from '../rpc/port-limits.ts';
 
 export interface ClientPort {
@@ -54,7 +51,7 @@ export function createClientPort(
     get: {
       prefix: BOOT_PATHS,
       maxDurationMs: bootServer.limits.bootDurationMsMax,
-      handle: router(member, features),
+      handle: routerOf(member, features),
     },
     publicPages: new Map([[AUTH_DISCOVERY_PATH, () => authDiscovery(config)]]),
     ...tls,
@@ -100,22 +97,6 @@ function admission(
   return (call) => {
     const decision = admitted(call);
     return decision instanceof Promise ? decision.then((it) => noted(call, it)) : noted(call, decision);
-  };
-}
-
-/** The first feature that knows the path answers. */
-function router(member: ServerMember, features: readonly Feature[]): GetOptions<Caller>['handle'] {
-  const gets = features.flatMap(({ routes }) => routes?.GET ?? []);
-  const posts = features.flatMap(({ routes }) => routes?.POST ?? []);
-  return (request) => {
-    const { address, identity, method } = request;
-    const call = { method: 'StreamBootConfig', vclusterId: '', identity, address } as const;
-    const isAllowed = (nodeId: string): boolean =>
-      member.access.ifAllowed((quiet) => quiet.authorizeBoot({ ...call, nodeId })) !== undefined;
-    const ownNode = identity?.kind === 'node' ? identity.nodeId : undefined;
-    holdRequest(member, request, ownNode, isAllowed, () =>
-      (method === 'POST' ? posts : gets).some((route) => route(request)),
-    );
   };
 }
 

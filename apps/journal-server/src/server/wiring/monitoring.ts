@@ -2,6 +2,7 @@
 import { readiness } from '@pact-journal/raft-core/internal/health';
 import type { BootServer } from '@pact-journal/boot-stream';
 import { timestampToMs } from '@pact-journal/journal-state';
+import type { OverviewCounts } from '@pact-journal/fleet/internal/server';
 import type { LokiShipper } from '../../loki/index.ts';
 import { logAlarms } from '../alarms/alarm-log.ts';
 import type { Alarm } from '../alarms/alarms.ts';
@@ -18,10 +19,9 @@ import { QuotaWatch } from '../alarms/quota-watch.ts';
 import { endpointRoutes } from '../health/endpoints.ts';
 import type { HttpRoute } from '../health/http.ts';
 import type { Feature, ServerMember } from '../member.ts';
-import { registerEntryCounts } from '../outcomes/entry-counts.ts';
+import { registerEntryCounts } from '../metrics/entry-counts.ts';
 import { watched } from '../metrics/metric-kinds.ts';
-import { countOverview, type CountSources } from '../outcomes/overview-counts.ts';
-import { OverviewMetrics } from '../outcomes/overview-metrics.ts';
+import { OverviewMetrics } from '../metrics/overview-metrics.ts';
 import type { ClientPort } from './client-port.ts';
 
 /** `endpoints` are the routes of the metrics port. */
@@ -30,7 +30,7 @@ export function monitoring(
   bootServer: BootServer,
   clientPort: ClientPort,
   loki: LokiShipper | undefined,
-  counted: CountSources,
+  countOverview: () => Promise<OverviewCounts>,
 ): Feature & { readonly endpoints: ReadonlyMap<string, HttpRoute> } {
   const { allAlarms, clock, config, group, journal, metrics } = member;
   metrics.scrape({
@@ -50,7 +50,7 @@ export function monitoring(
     alarms: allAlarms,
     pendingSizeBytesMax: config.raft.maxPendingSize,
   });
-  const overview = new OverviewMetrics(() => countOverview(member, counted), member.log);
+  const overview = new OverviewMetrics(countOverview, member.log);
   metrics.add((registry) => {
     overview.register(registry);
     registerEntryCounts(registry, member.machine);

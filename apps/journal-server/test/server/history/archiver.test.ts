@@ -5,7 +5,7 @@ import { JournalState } from '@pact-journal/journal-state';
 import { anOperation, at } from '@pact-journal/journal-state/testing';
 import { pino } from 'pino';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
-import { Archiver, type ArchiverOptions } from '../../../src/server/audit/archiver.ts';
+import { Archiver, type ArchiverOptions } from '../../../src/server/data-protection/archiver.ts';
 import { S3_ENVIRONMENT, S3Server, type Fault } from '../../support/s3-server.ts';
 
 vi.mock('../../../../../packages/journal-state/src/limits.ts', async (original) => ({

@@ -28,7 +28,7 @@ import {
 } from '../../../config/index.ts';
 import { saveFormerMembers } from '../../../server/raft/founding/former-members.ts';
 import { founders } from '../../../server/raft/members.ts';
-import { leaveRestoreNotes } from '../../../server/outcomes/restored-access.ts';
+import { leaveRestoreNotes } from '../../../server/data-protection/restored-access.ts';
 import { restoreKeys } from '../../backup/restore-keys.ts';
 import { withOrigin, type RestoreOrigin } from '../../backup/restore-origins.ts';
 import { takenBack } from '../../backup/taken-back.ts';

@@ -1,0 +1,77 @@
+/** Connects the journal with everything that concerns compute nodes. Begin here. */
+import { journalFeature, methodsOf } from '@pact-journal/journal/internal/member';
+import { fleetFeature } from './contacts/fleet-service.ts';
+import type { Fleet } from './contacts/fleet.ts';
+import { boots, type BootParts } from './delivery/boots.ts';
+import { followers } from './delivery/followers.ts';
+import type { EnrollmentParts } from './enrollment/enrollment-service.ts';
+import { enrollment } from './enrollment/enrollment.ts';
+import type { FleetFeature, FleetHost } from './host.ts';
+import { hardwareFeature } from './reports/hardware/hardware-service.ts';
+import type { Hardware } from './reports/hardware/hardware.ts';
+import { HttpRecords } from './reports/http-records.ts';
+import { checkReports } from './reports/nodes/abandoned-versions.ts';
+import { nodeRequests } from './reports/nodes/node-requests.ts';
+import type { SharedTable } from './reports/shared-table.ts';
+import { updatesFeature, type UpdateFacts } from './reports/updates/updates.ts';
+import { FailureOutputs } from './rollouts/failure-outputs.ts';
+import { forecast } from './rollouts/forecast.ts';
+import type { RolloutDriver } from './rollouts/rollout-driver.ts';
+import { rollouts } from './rollouts/rollouts.ts';
+import { slurmWatch } from './rollouts/slurm/watch.ts';
+
+export interface FleetParts {
+  /** Includes the methods of the journal, because its planner asks for the nodes. A route goes before those of later features. */
+  readonly features: readonly FleetFeature[];
+  readonly journal: ReturnType<typeof journalFeature>;
+  readonly fleet: Fleet;
+  readonly boots: BootParts;
+  readonly enrollment: EnrollmentParts;
+  readonly hardware: Hardware;
+  readonly inventories: SharedTable;
+  readonly updates: UpdateFacts;
+  readonly driver: RolloutDriver;
+  readonly outputs: FailureOutputs;
+}
+
+/** Each feature is a function of the host, and of the features above it that it needs. The caller starts and stops them. */
+export function createFleet(host: FleetHost): FleetParts {
+  const features: FleetFeature[] = [];
+  const add = <Added extends FleetFeature>(feature: Added): Added => (features.push(feature), feature);
+
+  const nodes = add(followers(host));
+  const { slurm } = add(slurmWatch(host));
+  const { fleet } = add(
+    fleetFeature(host, nodes.contacts, (nodeId, filter) => slurm.describe(nodeId, filter)),
+  );
+  const journal = add(
+    journalFeature(
+      host,
+      () => fleet.contacts(),
+      (command) => checkReports({ ...host, fleet, view: nodes.view }, command),
+      (...planned) => forecast({ ...host, ...nodes, fleet, hardwareFacts: hardware.table }, ...planned),
+    ),
+  );
+  const enrolled = add(enrollment(host, (nodeId) => nodes.files.addressesWithPrefixes(nodeId)));
+  const booting = add(boots(host, nodes, enrolled.sessions));
+  const { hardware } = add(hardwareFeature(host, enrolled.unknown));
+  const { inventories, updates } = add(updatesFeature(host));
+  const outputs = new FailureOutputs(host);
+  const { driver } = add(rollouts(host, nodes, fleet, outputs, hardware.table, slurm));
+  const records = new HttpRecords(host, enrolled.writer);
+  add({ routes: { POST: (request) => records.serve(request) } });
+  // It answers each POST that the features above do not know.
+  add(nodeRequests(host, nodes, fleet, hardware, methodsOf(features)));
+  return {
+    features,
+    journal,
+    fleet,
+    boots: booting,
+    enrollment: enrolled,
+    hardware,
+    inventories,
+    updates,
+    driver,
+    outputs,
+  };
+}

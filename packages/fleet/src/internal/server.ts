@@ -1,0 +1,28 @@
+/** What the server needs of this package. These names can change in any release. */
+export { ChangeWaits } from '../contacts/change-waits.ts';
+export { conditionOf, CONDITIONS, WITHIN_MS, type Condition, type NodeFacts } from '../contacts/condition.ts';
+export { Fleet, NODES_PER_STEP, nodesAfter, type FleetOptions } from '../contacts/fleet.ts';
+export { naturalOrder } from '../contacts/natural-order.ts';
+export { createFleet, type FleetParts } from '../create-fleet.ts';
+export { filesIn } from '../data-files.ts';
+export type { AddressIndex } from '../delivery/address-index.ts';
+export { BootFailureLog } from '../delivery/boot-failures.ts';
+export { holdRequest, routerOf } from '../requests/router.ts';
+export type { BootParts } from '../delivery/boots.ts';
+export { PART_PATHS, type HttpBoots } from '../delivery/http-boots.ts';
+export { appliedBy, NodeView } from '../delivery/node-view.ts';
+export { WaveFiles } from '../delivery/wave-files.ts';
+export type { EnrollmentParts } from '../enrollment/enrollment-service.ts';
+export { ATTEMPTS_PER_ADDRESS_MAX } from '../enrollment/failed-attempts.ts';
+export type { CertificateSigner, FleetFeature, FleetHost, SigningJob } from '../host.ts';
+export type { Hardware } from '../reports/hardware/hardware.ts';
+export type { SharedTable } from '../reports/shared-table.ts';
+export { InventoryTable } from '../reports/updates/inventory-table.ts';
+export { parseInventory } from '../reports/updates/inventory.ts';
+export { securityBacklog } from '../reports/updates/security-backlog.ts';
+export { inNetworks } from '../requests/networks.ts';
+export { outputFilter, type OutputFilter } from '../requests/node-output.ts';
+export { otherMembers } from '../requests/other-members.ts';
+export type { FailureOutputs } from '../rollouts/failure-outputs.ts';
+export { countOverview, type LabelCounts, type OverviewCounts } from '../rollouts/overview-counts.ts';
+export type { Timers } from '../timers.ts';

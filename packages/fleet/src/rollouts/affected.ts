@@ -1,0 +1,201 @@
+/** Finds the nodes that a rollout changes, and what the change means for each of them. */
+import { UPDATES_PATH } from '@pact-journal/boot-files/internal/protocol';
+import { factsIn } from '@pact-journal/host-capture/internal/readers';
+import { DELTA_KINDS, deltaSize, type JournalState, type StateDelta } from '@pact-journal/journal-state';
+import { policyAfter } from '@pact-journal/journal-state/internal/commands';
+import {
+  asksFor,
+  orderNodes,
+  RolloutTrials,
+  type ActiveRollout,
+  type RolloutFacts,
+  type SpecChange,
+} from '@pact-journal/journal-state/internal/rollouts';
+import type { Fleet } from '../contacts/fleet.ts';
+import { usesSlurm } from '../delivery/slurm-support.ts';
+import type { WaveFiles } from '../delivery/wave-files.ts';
+import { Slices, type Timers } from '../timers.ts';
+import { isTemplateInput, itemsIn } from './own-items.ts';
+import { markServers, type RoleKind } from './servers.ts';
+import { JobItems, slurmFieldsOf, type PlannedContents } from './slurm/items.ts';
+
+export type Affected = Pick<
+  RolloutFacts,
+  'affected' | 'followers' | 'installsPackages' | 'installsUpdates' | 'isTogether' | 'kinds' | 'trials'
+> & { readonly canBreakJobs?: boolean };
+
+export interface AffectedOptions {
+  readonly journal: () => JournalState;
+  readonly files: Pick<WaveFiles, 'changedNames' | 'changesOutputs'>;
+  readonly fleet: Pick<Fleet, 'byName'>;
+  readonly hardwareFacts: { get(nodeId: string): { readonly text: string } | undefined };
+  readonly timers: Timers;
+  readonly planned?: PlannedContents | undefined;
+}
+
+type Template = SpecChange & { readonly key: string };
+
+/** Groups the nodes of a rollout. See `RolloutFacts.kinds`. */
+class Kinds {
+  readonly ofNodes = new Map<string, RoleKind>();
+  readonly jobItems: JobItems;
+  isTogether = false;
+  readonly #options: AffectedOptions;
+  readonly #rollout: ActiveRollout;
+  readonly #byName: Kinds['ofNodes'] = new Map();
+  readonly #roleSizes = new Map<string, number>();
+  readonly #models = new Map<string, string>();
+
+  constructor(options: AffectedOptions, rollout: ActiveRollout) {
+    this.#rollout = rollout;
+    this.#options = options;
+    this.jobItems = new JobItems(options.journal(), rollout.change.values, options.planned);
+  }
+
+  /** `templates`: the files that only get another output. */
+  add(nodeId: string, effect: StateDelta, templates: readonly Template[], manages: boolean): void {
+    const journal = this.#options.journal();
+    const vcluster = journal.assignment(nodeId);
+    const drains =
+      templates.some((item) => asksFor('drain', item)) ||
+      journal.rollouts.disturbs(this.#rollout, nodeId, effect, manages);
+    this.isTogether ||= [...effect.files, ...templates].some((item) => asksFor('together', item));
+    const services = Array.from(
+      journal.inventory.items(nodeId, 'services'),
+      ([key, { value }]) => [key, value] as const,
+    );
+    const role = JSON.stringify([vcluster, services]);
+    const slurm = slurmFieldsOf(
+      this.jobItems.changedOn(nodeId, effect, templates),
+      services,
+      this.#modelOf(nodeId),
+    );
+    const name = JSON.stringify([
+      role,
+      this.#modelOf(nodeId),
+      drains,
+      slurm,
+      DELTA_KINDS.map((kind) => effect[kind].map(({ key }) => key)),
+    ]);
+    const isLeaving =
+      drains &&
+      effect.services.some(({ value }) => value === null || value === 'disabled' || value === 'masked');
+    const known = this.#byName.get(name) ?? {
+      drains,
+      isLeaving,
+      isServer: false,
+      itemCount: deltaSize(effect),
+      role,
+      services,
+      ...slurm,
+      effect,
+    };
+    this.#byName.set(name, known);
+    this.#roleSizes.set(role, (this.#roleSizes.get(role) ?? 0) + 1);
+    this.ofNodes.set(nodeId, known);
+  }
+
+  /** Call this after the last `add`. */
+  markServers(): void {
+    markServers([...this.#byName.values()], this.#roleSizes);
+  }
+
+  /** Counts and sizes are left out, so a node that has lost a memory module is not a separate kind. */
+  #modelOf(nodeId: string): string {
+    const text = this.#options.hardwareFacts.get(nodeId)?.text ?? '';
+    if (!this.#models.has(text)) {
+      const facts = factsIn(text);
+      this.#models.set(text, [facts?.cpu_model, facts?.gpu_models].join());
+    }
+    return this.#models.get(text) ?? '';
+  }
+}
+
+/** Returns the files of a node that can break jobs, or ask for a drain or to arrive together, and whose output the rollout changes. */
+async function demandingTemplates(
+  { files, journal }: AffectedOptions,
+  rollout: ActiveRollout,
+  nodeId: string,
+  jobItems: JobItems,
+): Promise<readonly Template[]> {
+  const affectsJobs = usesSlurm(journal(), nodeId) ? jobItems.testFor(nodeId) : () => false;
+  const demanding = [...journal().inventory.items(nodeId, 'files')].filter(
+    ([key, item]) =>
+      item.spec !== undefined &&
+      'template' in item.spec &&
+      (asksFor('drain', item) || asksFor('together', item) || affectsJobs({ ...item, key })),
+  );
+  const names = demanding.length === 0 ? [] : await files.changedNames(rollout, nodeId);
+  return demanding.flatMap(([key, item]) =>
+    names?.includes(`files ${key}`) === false ? [] : { ...item, key },
+  );
+}
+
+async function followersIn({ fleet }: AffectedOptions): Promise<ReadonlySet<string>> {
+  const followers = new Set<string>();
+  for (const [nodeId, { contact }] of await fleet.byName())
+    if (contact?.lastPoll !== undefined) followers.add(nodeId);
+  return followers;
+}
+
+/** Lists the nodes in the order of their waves. Works in short turns. */
+export async function affectedBy(options: AffectedOptions, rollout: ActiveRollout): Promise<Affected> {
+  if (rollout.isResting === true) return { affected: [] };
+  let [installsPackages, installsUpdates] = [false, false];
+  const trials = new RolloutTrials(rollout.change);
+  const kinds = new Kinds(options, rollout);
+  const journal = options.journal();
+  const { inventory, rollouts } = journal;
+  const reachesTemplates = rollouts.reachesTemplates(rollout);
+  const { groups, moves, values } = rollout.change;
+  // `reachesTemplates` covers only Liquid. A simple template reads the values of its own node.
+  const changesInputs =
+    reachesTemplates ||
+    groups.length + moves.length > 0 ||
+    [...itemsIn(values.map(({ state_delta }) => state_delta))].some(isTemplateInput);
+  const leaving = new Set(rollout.change.moves.flatMap(({ nodes, to }) => (to === null ? nodes : [])));
+  const byVCluster = new Map<string | undefined, string[]>();
+  const slices = new Slices(options.timers);
+  for (const nodeId of inventory.nodes()) {
+    if (slices.isUsedUp) await slices.next();
+    // A node without a configuration, before or after the change, cannot try it.
+    const [state, vcluster] = [journal.registry.get(nodeId)?.state, journal.assignment(nodeId)];
+    if (state === 'Revoked' || (state === undefined && (vcluster === undefined || leaving.has(nodeId))))
+      continue;
+    const effect = rollouts.changeFor(rollout, nodeId);
+    const manages =
+      effect.packages.length > 0 &&
+      policyAfter(journal.policy(vcluster ?? ''), rollout.change).manage_packages === true;
+    installsPackages ||= manages;
+    // A move can bring the file too, but its versions have had their own rollout.
+    installsUpdates ||=
+      moves.length === 0 && effect.files.some(({ key, value }) => key === UPDATES_PATH && value !== null);
+    if (
+      deltaSize(effect) === 0 &&
+      !rollouts.replacesOn(rollout, nodeId) &&
+      !(reachesTemplates && (await options.files.changesOutputs(rollout, nodeId)))
+    )
+      continue;
+    trials.add(nodeId, vcluster, effect);
+    kinds.add(
+      nodeId,
+      effect,
+      changesInputs ? await demandingTemplates(options, rollout, nodeId, kinds.jobItems) : [],
+      manages,
+    );
+    const alike = byVCluster.get(vcluster) ?? [];
+    alike.push(nodeId);
+    byVCluster.set(vcluster, alike);
+  }
+  kinds.markServers();
+  return {
+    affected: orderNodes(byVCluster.values(), kinds.ofNodes),
+    trials,
+    installsPackages,
+    installsUpdates,
+    kinds: kinds.ofNodes,
+    canBreakJobs: [...kinds.ofNodes.values()].some(({ jobProof }) => jobProof !== undefined),
+    isTogether: kinds.isTogether,
+    followers: await followersIn(options),
+  };
+}

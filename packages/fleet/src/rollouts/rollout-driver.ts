@@ -1,0 +1,266 @@
+/** Lets rollouts continue, on the leader only. The journal has their state, so the next leader continues where this one ends. */
+import { entrySeq, msToTimestamp, type JournalCommand, type JournalState } from '@pact-journal/journal-state';
+import {
+  decisionSteps,
+  rolloutName,
+  wayBackSteps,
+  type ActiveRollout,
+  type RolloutFacts,
+  type RolloutVerdict,
+  type Sighting,
+} from '@pact-journal/journal-state/internal/rollouts';
+import { acceptedLossesIn } from '@pact-journal/journal-state/internal/signs';
+import { runWithPauses, type MemberLog } from '@pact-journal/journal/internal/member';
+import { affectedBy, type Affected, type AffectedOptions } from './affected.ts';
+import type { FailureOutputs } from './failure-outputs.ts';
+import { permittedStep } from './permitted-step.ts';
+import { updateSightings, type SightingsOptions } from './sightings.ts';
+import type { SlurmReports } from './slurm/reports.ts';
+
+export interface RolloutDriverOptions extends SightingsOptions, AffectedOptions {
+  readonly outputs: Pick<FailureOutputs, 'submit'>;
+  /** The time of the journal. Nothing is decided while it is in doubt. */
+  readonly clock: { now(): number; readonly isDecided: boolean };
+  readonly slurm: Pick<SlurmReports, 'isOutOfService'>;
+  readonly hasSilentMembers: () => boolean;
+  readonly log: MemberLog;
+}
+
+/** What this leader has learned about a rollout. */
+interface Watched
+  extends Affected, Pick<RolloutFacts, 'acceptedLosses' | 'blocker' | 'isReplaced' | 'watchedSinceMs'> {
+  /** The number of entries that this knowledge covers. */
+  entryCount: number;
+  /** It is not computed again before this time of `timers.now`, unless the rollout is about to be committed. */
+  readonly keptUntilMs: number;
+  verdict?: RolloutVerdict | undefined;
+}
+
+/** What one leadership knows. */
+interface Memory {
+  readonly watched: WeakMap<ActiveRollout, Watched>;
+  readonly sightings: Map<string, Sighting>;
+  /** When a member was last down, as a time of `timers.now`. */
+  memberLostMs: number;
+  /** Since when this leader has seen all nodes without a break. */
+  sinceMs?: number | undefined;
+  /** When the resting catch-ups are due, as a time of `timers.now`. */
+  restingUntilMs?: number;
+  cancelTimer?: () => void;
+}
+
+const REST_MS_MIN = 500;
+/** A large site takes longer, and must leave the leader time for everything else. */
+const REST_MS_MAX = 2_000;
+/** Work that nothing urgent depends on gets one part in this many of the leader's time. */
+const BACKGROUND_FACTOR = 20;
+/** One round can set nodes aside, record those that have passed, start a wave, and invite the next nodes. */
+const STEPS_PER_ROUND = 4;
+/** A request names at most this many nodes, and otherwise asks for all. */
+const NAMED_MAX = 500;
+
+function hasCommitSince(state: JournalState, sequence: number): boolean {
+  for (const { rollout } of state.entries({
+    from_sequence: entrySeq(sequence),
+    entry_types: ['Commit', 'Rollback', 'PolicyUpdate'],
+  }))
+    if (rollout === undefined || ['complete', 'undo', 'replace', 'settle'].includes(rollout.step))
+      return true;
+  return false;
+}
+
+export class RolloutDriver {
+  readonly #options: RolloutDriverOptions;
+  #memory: Memory | undefined;
+
+  constructor(options: RolloutDriverOptions) {
+    this.#options = options;
+  }
+
+  /** Call it when this member becomes the leader. Idempotent. */
+  start(): void {
+    if (this.#memory !== undefined) return;
+    this.#memory = { watched: new WeakMap(), sightings: new Map(), memberLostMs: -Infinity };
+    // The earlier leader may have failed just now.
+    this.#noteLostMember(this.#memory);
+    void this.#run(this.#memory);
+  }
+
+  /** Call it when this member is no longer the leader. Idempotent. */
+  stop(): void {
+    this.#memory?.cancelTimer?.();
+    this.#memory = undefined;
+  }
+
+  /** Returns undefined until this leader has looked at the rollout. */
+  verdictOf(rollout: ActiveRollout): RolloutVerdict | undefined {
+    return this.#memory?.watched.get(rollout)?.verdict;
+  }
+
+  /** Returns when the last job on these waiting nodes ends, or undefined if none of them has reported a job. */
+  jobsEndOf(nodeIds: readonly string[]): string | undefined {
+    let latest = 0;
+    for (const nodeId of nodeIds) {
+      const { state, endsAt = Infinity } = this.#memory?.sightings.get(nodeId)?.turn ?? {};
+      if (state === 'busy') latest = Math.max(latest, endsAt);
+    }
+    if (latest === 0) return undefined;
+    return latest === Infinity ? 'unknown' : msToTimestamp(latest * 1000);
+  }
+
+  /** The members of a new cluster start one after the other, but have no nodes to forget. */
+  #noteLostMember(memory: Memory): void {
+    if (this.#options.journal().entryCount > 0) memory.memberLostMs = this.#options.timers.now();
+  }
+
+  async #run(memory: Memory): Promise<void> {
+    const startedMs = this.#options.timers.now();
+    await this.#round(memory).catch((error: unknown) => {
+      this.#options.log.warn({ err: error }, 'cannot look at the nodes of a rollout; trying again');
+    });
+    const restMs = Math.min(Math.max(REST_MS_MIN, this.#options.timers.now() - startedMs), REST_MS_MAX);
+    if (memory === this.#memory)
+      memory.cancelTimer = this.#options.timers.setTimer(restMs, () => void this.#run(memory));
+  }
+
+  async #round(memory: Memory): Promise<void> {
+    const { clock, journal } = this.#options;
+    const { sightings, watched } = memory;
+    const { active, catchingUp, returning } = journal().rollouts;
+    const [open, startedMs] = [[...catchingUp, ...active], this.#options.timers.now()];
+    if (this.#options.hasSilentMembers()) this.#noteLostMember(memory);
+    // Some node is nearly always broken, so a catch-up that waits only for such nodes must cost little.
+    const isResting = returning.length === 0 && open.every((each) => each.isResting);
+    if (isResting || !clock.isDecided) memory.sinceMs = undefined;
+    if (open.length + returning.length === 0 || !clock.isDecided) return sightings.clear();
+    if (isResting && startedMs < (memory.restingUntilMs ?? 0)) return;
+    for (const rollout of open) await this.#learn(memory, rollout);
+    const late = new Set(
+      isResting
+        ? open.flatMap(({ reached, waiting }) => [...reached.keys(), ...(waiting?.keys() ?? [])])
+        : [],
+    );
+    const policyOf: RolloutFacts['policyOf'] = (nodeId) => journal().review.policyOfNode(nodeId);
+    for (const observer of [...late].flatMap((nodeId) => policyOf(nodeId)?.observers ?? []))
+      late.add(observer);
+    const only =
+      isResting && late.size <= NAMED_MAX
+        ? { nodeIds: [...late], unseenSeconds: 0, ageSeconds: 0, check: '' }
+        : undefined;
+    for (const nodeId of only ? sightings.keys() : []) if (!late.has(nodeId)) sightings.delete(nodeId);
+    const withBoots = [...open, ...returning].some(
+      (rollout) =>
+        rollout.plan.reboot !== undefined ||
+        watched.get(rollout)?.installsPackages === true ||
+        watched.get(rollout)?.canBreakJobs === true,
+    );
+    const { haveAllAnswered, ...heard } = await updateSightings(sightings, this.#options, () => clock.now(), {
+      withBoots,
+      only,
+    });
+    if (!haveAllAnswered) this.#noteLostMember(memory);
+    const state = journal();
+    const isInEmergency = (nodeId: string): boolean => state.nodeState(nodeId) === 'Emergency';
+    const isGone = (nodeId: string): boolean =>
+      state.nodeState(nodeId) === undefined || state.registry.get(nodeId)?.state === 'Revoked';
+    const knownAbout = (rollout: ActiveRollout): Watched | undefined => watched.get(rollout);
+    const isOutOfService = (nodeId: string): boolean => this.#options.slurm.isOutOfService(nodeId);
+    const facts = {
+      nowMs: clock.now(),
+      sightings,
+      ...heard,
+      policyOf,
+      isInEmergency,
+      isGone,
+      isOutOfService,
+      knownAbout,
+    };
+    if (only === undefined)
+      memory.restingUntilMs = isResting
+        ? startedMs + BACKGROUND_FACTOR * (this.#options.timers.now() - startedMs)
+        : 0;
+    for (const rollout of open) await this.#advance(memory, rollout, facts);
+    const watchedSinceMs = isResting ? facts.nowMs : (memory.sinceMs ??= facts.nowMs);
+    for (const rollout of returning.filter(({ isPaused }) => !isPaused)) {
+      const current = {
+        ...facts,
+        ...state.rollouts.facts,
+        isReplaced: state.rollouts.isReplaced(rollout),
+        watchedSinceMs,
+      };
+      await this.#submit(memory, await runWithPauses(wayBackSteps(rollout, current)));
+    }
+  }
+
+  /** Other commits can change which nodes a rollout affects. Returns true if the knowledge was computed again. */
+  async #learn({ watched }: Memory, rollout: ActiveRollout, isUrgent = false): Promise<boolean> {
+    const { clock, journal } = this.#options;
+    const [known, state, startedMs] = [watched.get(rollout), journal(), this.#options.timers.now()];
+    const { entryCount, rollouts } = state;
+    const blocker =
+      known === undefined || known.blocker !== undefined ? rollouts.blockerOf(rollout) : undefined;
+    if (known !== undefined && known.blocker === blocker) {
+      if (startedMs < known.keptUntilMs && !isUrgent) return false;
+      if (!hasCommitSince(state, known.entryCount)) {
+        known.entryCount = entryCount;
+        return false;
+      }
+    }
+    const affected = await affectedBy(this.#options, rollout);
+    watched.set(rollout, {
+      ...affected,
+      acceptedLosses: acceptedLossesIn(state.entry(rollout.id)?.message),
+      blocker,
+      entryCount,
+      isReplaced: rollout.end !== undefined && rollouts.isReplaced(rollout),
+      keptUntilMs: startedMs + BACKGROUND_FACTOR * (this.#options.timers.now() - startedMs),
+      verdict: known?.verdict,
+      watchedSinceMs: known !== undefined && known.blocker === undefined ? known.watchedSinceMs : clock.now(),
+    });
+    return true;
+  }
+
+  async #advance(
+    memory: Memory,
+    rollout: ActiveRollout,
+    seen: Omit<RolloutFacts, 'affected' | 'watchedSinceMs'>,
+  ): Promise<void> {
+    const memberLostAgoMs = this.#options.timers.now() - memory.memberLostMs;
+    let isCurrent = false;
+    for (let left = rollout.plan.rolling ? STEPS_PER_ROUND : 1; left > 0; left -= 1) {
+      const [known, { rollouts }] = [memory.watched.get(rollout), this.#options.journal()];
+      if (known === undefined || memory !== this.#memory || !rollouts.facts.open.includes(rollout)) return;
+      const facts: RolloutFacts = { ...seen, ...known, ...rollouts.facts, memberLostAgoMs };
+      known.verdict = await runWithPauses(decisionSteps(rollout, facts));
+      const command = permittedStep(this.#options.journal(), rollout, known.verdict.command, seen.nowMs);
+      const completes = command?.type === 'StepRollout' && command.rollout.step === 'complete';
+      if (completes && !isCurrent && (isCurrent = await this.#learn(memory, rollout, true))) continue;
+      if (!(await this.#submit(memory, command))) return;
+    }
+  }
+
+  /** Returns true if the step is committed. */
+  async #submit(memory: Memory, command: JournalCommand | undefined): Promise<boolean> {
+    const { log, outputs } = this.#options;
+    if (command?.type !== 'StepRollout' || memory !== this.#memory) return false;
+    const fields = { rollout: rolloutName(command.rollout.id), step: command.rollout.step };
+    return outputs.submit(command).then(
+      ({ sequence }) => {
+        if (fields.step === 'undo') log.warn({ ...fields, sequence }, 'a rollout has failed and was undone');
+        else if (fields.step === 'pause')
+          log.warn(
+            { ...fields, sequence },
+            command.rollout.unknown
+              ? 'a rollout was paused, because a check is unknown'
+              : 'a committed rollout has failed and was stopped',
+          );
+        else log.info({ ...fields, sequence }, 'a rollout continues');
+        return true;
+      },
+      (error: unknown) => {
+        log.warn({ ...fields, err: error }, 'a rollout cannot continue yet; trying again');
+        return false;
+      },
+    );
+  }
+}

@@ -1,0 +1,266 @@
+/** RolloutService: starts, steers and shows staged rollouts. */
+import { status as grpcStatus } from '@grpc/grpc-js';
+import { changeIn } from '@pact-journal/journal-auth/internal/roles';
+import { fromJson, identityFromWire, journal, toJson } from '@pact-journal/journal-proto';
+import {
+  appendChecked,
+  entrySeq,
+  foldNames,
+  parseNewEntry,
+  type Change,
+  type Identity,
+  type JournalCommand,
+  type JournalState,
+} from '@pact-journal/journal-state';
+import { RULES_FOR_LONG_HISTORIES } from '@pact-journal/journal-state/internal/commands';
+import {
+  CANNOT_TAKE_PART,
+  parseRolloutPlan,
+  rolloutName,
+  type ActiveRollout,
+  type ListedRollout,
+} from '@pact-journal/journal-state/internal/rollouts';
+import {
+  invalid,
+  notFound,
+  readableBy,
+  runWithPauses,
+  stagedStart,
+  validationError,
+  withLimits,
+  type ServiceMethods,
+} from '@pact-journal/journal/internal/member';
+import { RpcError } from '@pact-journal/rpc-server';
+import type { ChangeWaits } from '../contacts/change-waits.ts';
+import type { NodeFacts } from '../contacts/condition.ts';
+import type { Contacts } from '../contacts/contacts.ts';
+import type { Fleet } from '../contacts/fleet.ts';
+import type { FleetHost } from '../host.ts';
+import { outputFilter } from '../requests/node-output.ts';
+import type { FailureOutputs } from './failure-outputs.ts';
+import type { Observations } from './observations.ts';
+import { OlderNodes } from './older-nodes.ts';
+import { overview } from './overview.ts';
+import type { RolloutDriver } from './rollout-driver.ts';
+import { ownFollowers } from './sightings.ts';
+import { outOfServiceAfter } from './slurm/out-of-service.ts';
+import type { SlurmReports } from './slurm/reports.ts';
+import type { UndoWatch } from './undo-watch.ts';
+
+const methods = withLimits(journal.RolloutServiceDefinition, {
+  previewRollout: { size: 'largest' },
+  startRollout: { size: 'largest' },
+  steerRollout: { size: 'largest' },
+});
+const ENDED_MAX = 100;
+const STEPS: ReadonlyMap<string, 'pause' | 'resume' | 'undo' | 'acknowledge'> = new Map([
+  ['pause', 'pause'],
+  ['resume', 'resume'],
+  ['abort', 'undo'],
+  ['acknowledge', 'acknowledge'],
+] as const);
+
+export interface RolloutServiceOptions {
+  readonly driver: Pick<RolloutDriver, 'jobsEndOf' | 'verdictOf'>;
+  readonly waits: Pick<ChangeWaits, 'contacts'>;
+  readonly contacts: Pick<Contacts, 'subscribers'>;
+  readonly fleet: Pick<Fleet, 'all' | 'byName'>;
+  readonly observations: Pick<Observations, 'list'>;
+  readonly outputs: FailureOutputs;
+  readonly slurm: SlurmReports;
+  readonly undos: Pick<UndoWatch, 'statusOf'>;
+}
+
+export function rolloutService(
+  context: FleetHost,
+  { driver, waits, contacts, fleet, observations, outputs, slurm, undos }: RolloutServiceOptions,
+): ServiceMethods<typeof methods> {
+  const { rpc, writer, journal: state } = context;
+  const submit = async (
+    command: JournalCommand,
+    id: string | undefined,
+  ): Promise<journal.StartRolloutResponse> => {
+    const { sequence = 0, pendingApproval, index, term } = await writer.submit(command, id);
+    return { receipt: { index, term }, sequence, pendingApproval };
+  };
+  const olderNodes = new OlderNodes(fleet, context.timers);
+  const withoutSigns = async (id: number, active: ActiveRollout | undefined): Promise<readonly string[]> => {
+    const [newest = id] = state().rollouts.newestIds();
+    const older = await olderNodes.list(newest);
+    if (older.size === 0) return [];
+    const affected = (active && driver.verdictOf(active)?.nodes) ?? state().rollouts.places(id);
+    return [...older].filter((nodeId) => affected.has(nodeId)).sort();
+  };
+  return {
+    startRollout: rpc.write(methods.startRollout, async (request, { requestId, author }) =>
+      submit(await stagedStart(state, startOf(request, author)), requestId),
+    ),
+    previewRollout: rpc.unary(methods.previewRollout, async ({ start }) => {
+      if (start === undefined) throw invalid('start: is missing');
+      const command = await stagedStart(state, startOf(start, undefined));
+      await context.checkLevel(command);
+      const result = state().check(command);
+      if (result?.type === 'ValidationError') return { refusal: result.reason, wantsApproval: false };
+      const wantsApproval =
+        command.type === 'AppendEntry'
+          ? state().wantsApproval(command.entry)
+          : state().review.wantsApproval(command.change);
+      return { refusal: '', wantsApproval };
+    }),
+    steerRollout: rpc.write(methods.steerRollout, async (request, { requestId, author: proven, caller }) => {
+      const { action, message, revision, sequence: id } = request;
+      const step = STEPS.get(action);
+      if (step === undefined) throw invalid('action: must be pause, resume, abort or acknowledge');
+      const author = proven ?? identityFromWire(request.author);
+      const site = step === 'acknowledge' ? request.wanted : undefined;
+      // A follower can lack the newest revisions of the site.
+      const elsewhere = site === undefined ? undefined : context.whoLeads();
+      if (elsewhere !== undefined) throw elsewhere;
+      // The caller's roles were checked against this entry. If it is not applied yet, it could be in any scope.
+      if (id >= state().entryCount) {
+        const reason = `${rolloutName(id)} does not exist`;
+        throw validationError({ type: 'ValidationError', code: 'rolloutChanged', reason });
+      }
+      // The response would otherwise confirm a guess about another scope.
+      const authorize = (change: Change): void => {
+        if (readableBy(caller, context)?.({ change, scope: 'Global' }) === false)
+          throw new RpcError(
+            grpcStatus.PERMISSION_DENIED,
+            'the site has scopes that you are not allowed to read',
+          );
+      };
+      const wanted =
+        site === undefined
+          ? undefined
+          : await runWithPauses(state().review.changes.recordOf(id, author.role, site, authorize));
+      if (site !== undefined && wanted === undefined) return { receipt: undefined, sequence: id };
+      const hasNames = caller.kind === 'user' && context.featureLevel() >= RULES_FOR_LONG_HISTORIES;
+      const reason = `aborted by ${(hasNames ? caller.name : undefined) ?? author.principal}${message ? `: ${message}` : ''}`;
+      const words = step === 'acknowledge' && {
+        ...(message && { reason: message }),
+        ...(revision !== undefined && { revision }),
+      };
+      const rollout =
+        step === 'undo'
+          ? { id, reason, step }
+          : { id, ...words, step, ...(wanted !== undefined && { wanted }) };
+      return submit({ author, rollout, type: 'StepRollout' }, requestId);
+    }),
+    listRollouts: rpc.leader(methods.listRollouts, async ({ sequence, ended }, { caller }) => {
+      const elsewhere = context.whoLeads();
+      if (elsewhere !== undefined) throw elsewhere;
+      const { rollouts } = state();
+      const isReadable = readableBy(caller, context);
+      const found: ListedRollout[] = [];
+      let endedLeft = sequence === undefined ? Math.min(ended, ENDED_MAX) : 1;
+      for (const id of candidates(state(), sequence, () => endedLeft > 0)) {
+        const active = [...rollouts.active, ...rollouts.catchingUp].find((rollout) => rollout.id === id);
+        const returning = rollouts.returning.find((rollout) => rollout.id === id);
+        const isOver = active === undefined && returning === undefined;
+        const start = isOver && endedLeft === 0 ? undefined : state().entry(entrySeq(id));
+        if (start === undefined || isReadable?.(start) === false) continue;
+        const isShown = (Node: string): boolean => isReadable?.({ scope: { Node } }) !== false;
+        const filter = outputFilter(caller, context);
+        const outputOf = await outputs.readerOf(id, filter);
+        let status = await runWithPauses(
+          rollouts.statusSteps(id, active && driver.verdictOf(active), isShown, outputOf),
+        );
+        if (status?.state === 'complete' && status.nodes.some((each) => each.state === 'off')) {
+          const explain = explainOff(await fleet.byName(), rollouts.places(id));
+          status = await runWithPauses(
+            rollouts.statusSteps(id, active && driver.verdictOf(active), isShown, (nodeId, output) =>
+              explain(nodeId, outputOf(nodeId, output)),
+            ),
+          );
+        }
+        const undo = status?.state === 'undone' ? await undos.statusOf(id, isShown, filter) : undefined;
+        const older = status?.state === 'undone' ? [] : (await withoutSigns(id, active)).filter(isShown);
+        const jobsEnd = returning?.waiting && driver.jobsEndOf([...returning.waiting.keys()].filter(isShown));
+        const notes = {
+          ...(undo && { undo }),
+          ...outOfServiceAfter(state(), slurm, id, { filter, isShown }),
+          ...(jobsEnd !== undefined && { jobs_end_by: jobsEnd }),
+          ...(older.length > 0 && { without_signs: foldNames(older) }),
+        };
+        if (status !== undefined) found.push({ ...status, ...notes, ...revisionFacts(state(), status) });
+        if (status?.ended_by !== undefined && endedLeft > 0) endedLeft -= 1;
+      }
+      if (sequence !== undefined && found.length === 0)
+        throw notFound(`there is no ${rolloutName(sequence)}`);
+      return { rollouts: found.map(toJson) };
+    }),
+    getOverview: rpc.leader(methods.getOverview, async (_request, { caller }) => {
+      const elsewhere = context.whoLeads();
+      if (elsewhere !== undefined) throw elsewhere;
+      return { overview: toJson(await overview(context, { driver, fleet }, caller)) };
+    }),
+    listFollowers: rpc.unary(methods.listFollowers, (request) => ({
+      ...ownFollowers({ waits, contacts, observations }, request),
+      ...(request.withSlurm === true && { slurmReports: { texts: slurm.own } }),
+    })),
+  };
+}
+
+/** Yields the named rollout, or else all of them, the newest first. It skips the ended ones as soon as no more are wanted. */
+function* candidates(
+  { rollouts }: JournalState,
+  named: number | undefined,
+  wantsEnded: () => boolean,
+): Generator<number, void, undefined> {
+  if (named !== undefined) return yield* rollouts.isListed(named) ? [named] : [];
+  for (const id of rollouts.newestIds()) {
+    if (!wantsEnded()) return yield* rollouts.openIds.filter((each) => each <= id);
+    yield id;
+  }
+}
+
+/** If a newer change has ended the rollout, that command has already reported the access that it gives back. */
+function revisionFacts(
+  state: JournalState,
+  { ended_by, sequence }: ListedRollout,
+): Pick<ListedRollout, 'restores_access' | 'revised_by'> {
+  const { change, sequence: revised_by } = state.review.revisionOf(sequence);
+  const end = ended_by === undefined ? undefined : state.entry(entrySeq(ended_by))?.rollout;
+  const restores_access =
+    change && end?.step === 'undo' && end.by === undefined
+      ? state.review.accessChangeBy(change, { at: ended_by }).removed
+      : [];
+  return {
+    ...(revised_by !== sequence && { revised_by }),
+    ...(restores_access.length > 0 && { restores_access }),
+  };
+}
+
+/** The journal lists a subscriber as off. The returned function marks those that have not booted since their wave. */
+function explainOff(
+  nodes: ReadonlyMap<string, NodeFacts>,
+  places: ActiveRollout['reached'],
+): (nodeId: string, output: string) => string {
+  return (nodeId, output) => {
+    const [place, contact] = [places.get(nodeId), nodes.get(nodeId)?.contact];
+    const lacksChange = place?.wasOff === true && (contact?.entryCount ?? 0) <= place.wave;
+    return lacksChange && contact?.subscribes === true ? CANNOT_TAKE_PART : output;
+  };
+}
+
+function startOf(
+  request: journal.StartRolloutRequest,
+  proven: Identity | undefined,
+): Extract<JournalCommand, { readonly type: 'AppendEntry' | 'CommitChange' }> {
+  const { change, entry, message, plan, policyRef, replace } = request;
+  if (change.length > 0 === entry.length > 0) throw invalid('change, entry: set exactly one of them');
+  const author = proven ?? identityFromWire(request.author);
+  const rollout = parseRolloutPlan(fromJson(plan, 'plan'), 'plan');
+  if (entry.length > 0) {
+    const command = appendChecked(parseNewEntry({ ...fromJson<object>(entry, 'entry'), author }, 'entry'));
+    return { ...command, ...(replace && { replace }), rollout };
+  }
+  return {
+    author,
+    change: changeIn(request),
+    ...(message === undefined ? {} : { message }),
+    ...(policyRef === undefined ? {} : { policy_ref: policyRef }),
+    rollout,
+    type: 'CommitChange',
+  };
+}

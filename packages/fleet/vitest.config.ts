@@ -1,0 +1,3 @@
+import { packageConfig } from '../../vitest.base.ts';
+
+export default packageConfig(import.meta.dirname);
