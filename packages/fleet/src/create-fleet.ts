@@ -40,7 +40,7 @@ export function createFleet(host: FleetHost): FleetParts {
   const add = <Added extends FleetFeature>(feature: Added): Added => (features.push(feature), feature);
 
   const nodes = add(followers(host));
-  const { slurm } = add(slurmWatch(host));
+  const { slurm } = add(slurmWatch(host, nodes.news.announce));
   const { fleet } = add(
     fleetFeature(host, nodes.contacts, (nodeId, filter) => slurm.describe(nodeId, filter)),
   );

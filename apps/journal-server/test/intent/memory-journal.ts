@@ -18,7 +18,7 @@ import {
 } from '@pact-journal/journal-state';
 import { byPath, statusMethods } from '@pact-journal/journal/internal/member';
 import { RpcServer } from '@pact-journal/rpc-server';
-import { expect } from 'vitest';
+import { expect, vi } from 'vitest';
 import { runHere, type CliResult } from '../cli/run-cli.ts';
 
 /** A merge builds parts of entries. If their keys are out of order, `verify` rejects the journal for good. */
@@ -120,6 +120,11 @@ export async function memoryJournal(
   });
   const member = group.leader;
   const { host, state } = member;
+  // A command waits for the driver's first look at its rollout, and no driver runs here.
+  vi.spyOn(member.parts.driver, 'verdictOf').mockImplementation(({ change }) => ({
+    nodes: new Map(state.review.nodesSeeing(change).map((name) => [name, { state: 'pending', output: '' }])),
+    waitsFor: 'the test',
+  }));
   const setRunning = following(member, running);
   const server = serverOf(member, hasSubmit, security);
   const endpoint = `127.0.0.1:${String((await server.listen('127.0.0.1', 0)).port)}`;

@@ -19,6 +19,8 @@ interface Stamps {
 export interface ChangeWaitsOptions {
   readonly view: Stamps;
   readonly timers: Timers;
+  /** Called when a node reports something else, stays away or returns. A node that only repeats its request is no news. */
+  readonly onNews: () => void;
   /** Returns why this member must not serve nodes, or undefined. */
   readonly refusal: () => string | undefined;
   readonly waitsMax: number;
@@ -85,6 +87,9 @@ interface Waiting extends Follower {
   /** Ends the wait after a change. Undefined after the response. */
   tell: (() => void) | undefined;
   connectedUntilMs: number;
+  /** No request has followed this one at once. */
+  isAbsent: boolean;
+  cancelAbsence: (() => void) | undefined;
 }
 
 /** How long a request stays open without a change. `pact-node` gives up after 55 s without an answer or a ping. */
@@ -92,6 +97,8 @@ const WAIT_MS = { least: 45_000, perNode: 10, most: 240_000 };
 /** How long a node counts as connected after a response. It needs longer if it has fetched a bundle to apply. */
 const SILENT_MS_MAX = 15_000;
 const APPLYING_MS_MAX = 180_000;
+/** The leader gets whole seconds, so a shorter pause between two requests makes no difference. */
+const ABSENT_MS = 1_000;
 const TURN_MS = 5;
 const COMPARISONS_AT_ONCE = 32;
 const REST_MS_MAX = 1_000;
@@ -107,6 +114,16 @@ const withoutEntries = (progress: ReceivedProgress): ReceivedProgress => ({
   turn: undefined,
   problems: progress.problems.map(({ text }) => ({ since: -1, text })),
 });
+
+/** Returns true if a request has directly followed the response to an equal one. */
+const repeats = (earlier: Waiting | undefined, { boot, check, level, turn }: ReceivedProgress): boolean =>
+  earlier !== undefined &&
+  earlier.exchange === undefined &&
+  !earlier.isAbsent &&
+  earlier.boot === boot &&
+  earlier.check === check &&
+  earlier.level === level &&
+  earlier.turn === turn;
 
 /** Repeated requests would keep a crowded member busy, so each stays open longer, if the node allows it. */
 export const waitMsOf = (open: number, allowedSeconds = 0): number =>
@@ -137,17 +154,8 @@ export class ChangeWaits {
   async serve(exchange: HttpExchange, nodeId: string, { sendBundle, getsPings }: WaitWishes): Promise<void> {
     const { view, waitsMax } = this.#options;
     const sent = decodeProgress(exchange);
-    const {
-      stamp,
-      check,
-      boot,
-      turn,
-      applied = -1,
-      problems,
-      booted,
-      level,
-      waitSeconds,
-    } = view.isOfThisHistory(sent.stamp) ? sent : withoutEntries(sent);
+    const progress = view.isOfThisHistory(sent.stamp) ? sent : withoutEntries(sent);
+    const { stamp, check, boot, turn, applied = -1, problems, booted, level, waitSeconds } = progress;
     const earlier = this.#nodes.get(nodeId);
     const refusal = this.#refusal();
     if (refusal !== undefined) return respondStatus(exchange, refusal);
@@ -156,6 +164,7 @@ export class ChangeWaits {
       return respondStatus(exchange, { code: status.RESOURCE_EXHAUSTED, message });
     }
     if (exchange.closed) return;
+    const isNews = !repeats(earlier, progress);
     // The node has rebooted, and its old connection is dead.
     if (earlier?.exchange !== undefined)
       respondStatus(earlier.exchange, { code: status.ABORTED, message: 'the node has sent a newer request' });
@@ -181,13 +190,17 @@ export class ChangeWaits {
         sendBundle();
       },
       connectedUntilMs: Infinity,
+      isAbsent: false,
+      cancelAbsence: undefined,
     };
+    earlier?.cancelAbsence?.();
     if (earlier?.stamp === waiting.stamp)
       Object.assign(waiting, { compared: earlier.compared, current: earlier.current });
     this.#nodes.delete(nodeId);
     this.#nodes.set(nodeId, waiting);
     this.#forgetSilent();
     this.#open += 1;
+    if (isNews) this.#options.onNews();
     const waitMs = this.#options.waitMs ?? waitMsOf(this.#open, getsPings ? waitSeconds : 0);
     const cancelTimer = this.#timers.setTimer(waitMs, () => exchange.respond(204, {}, []));
     const end = (): void => {
@@ -201,6 +214,7 @@ export class ChangeWaits {
         seenMs,
         connectedUntilMs: seenMs + SILENT_MS_MAX,
       });
+      this.#expectRequest(waiting);
     };
     exchange.onceClosed(end);
     await this.#compare(nodeId, waiting);
@@ -216,6 +230,9 @@ export class ChangeWaits {
     if (waiting === undefined || waiting.exchange !== undefined) return;
     waiting.seenMs = this.#timers.now();
     waiting.connectedUntilMs = waiting.seenMs + APPLYING_MS_MAX;
+    if (waiting.isAbsent) this.#options.onNews();
+    waiting.isAbsent = false;
+    this.#expectRequest(waiting);
   }
 
   /** Call this when the configuration, the policy or the emergency of any node can have changed. */
@@ -265,10 +282,11 @@ export class ChangeWaits {
     for (const nodeId of only) {
       const waiting = this.#nodes.get(nodeId);
       if (waiting === undefined || waiting.connectedUntilMs < nowMs) continue;
-      const { askedMs, boot, check, exchange, level, seenMs, turn } = waiting;
+      const { askedMs, boot, check, exchange, isAbsent, level, seenMs, turn } = waiting;
       yield {
         nodeId,
-        unseenMs: exchange ? 0 : nowMs - seenMs,
+        // A timer can fire a moment early, and the leader must not take an absent node for a connected one.
+        unseenMs: exchange ? 0 : Math.max(nowMs - seenMs, isAbsent ? ABSENT_MS : 0),
         ageMs: nowMs - askedMs,
         check,
         boot,
@@ -290,6 +308,14 @@ export class ChangeWaits {
     this.#isClosed = true;
     this.#endRefusalWatch();
     this.endRefused();
+  }
+
+  #expectRequest(waiting: Waiting): void {
+    waiting.cancelAbsence?.();
+    waiting.cancelAbsence = this.#timers.setTimer(ABSENT_MS, () => {
+      waiting.isAbsent = true;
+      this.#options.onNews();
+    });
   }
 
   #refusal(): RpcError | undefined {

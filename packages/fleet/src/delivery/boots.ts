@@ -23,7 +23,7 @@ const EVERYTHING = [{ kind: 'everything' }] as const;
 
 export function boots(
   member: FleetHost,
-  { contacts, files, view, waits }: Followers,
+  { contacts, files, news, view, waits }: Followers,
   sessions: Sessions,
 ): FleetFeature & BootParts {
   const { access, journal, settings, timers } = member;
@@ -53,6 +53,8 @@ export function boots(
         if (nodeId === '' || (identity !== undefined && identity.kind !== 'node')) return;
         response.onceClosed(sessions.open(nodeId));
         response.onceClosed(contacts.subscribed(nodeId));
+        news.announce();
+        response.onceClosed(news.announce);
       },
       onCallEnd: onEnd,
     },
@@ -85,7 +87,7 @@ export function boots(
   });
   const takeover = takeoverWatch(member, report);
   return {
-    ...{ ...overGrpc, contacts, files, httpBoots, view, waits },
+    ...{ ...overGrpc, contacts, files, httpBoots, news, view, waits },
     routes: { GET },
     addresses: new AddressIndex(journal, files, timers),
     load: report,

@@ -6,19 +6,26 @@ import type { FleetFeature, FleetHost } from '../host.ts';
 import { EarlyRendering } from './early-rendering.ts';
 import { NodeView } from './node-view.ts';
 import { WaveFiles } from './wave-files.ts';
+import { News } from '../contacts/news.ts';
 
 export interface Followers {
   readonly files: WaveFiles;
   readonly view: NodeView;
   readonly waits: ChangeWaits;
   readonly contacts: Contacts;
+  readonly news: News;
 }
 
 export function followers(host: FleetHost): FleetFeature & Followers {
   const { catchUp, group, journal, log, machine, refusal, settings, timers } = host;
   const files = new WaveFiles(host);
   const view = new NodeView({ files, journal, catchUp, timers, groupId: () => group.node.status().groupId });
+  const news = new News(timers);
+  machine.onChanges(news.announce);
+  machine.onReplaced(news.announce);
+  group.node.on('membershipChange', news.announce);
   const waits = new ChangeWaits({
+    onNews: news.announce,
     view,
     refusal,
     timers,
@@ -40,7 +47,7 @@ export function followers(host: FleetHost): FleetFeature & Followers {
     waits.close();
     early.close();
   };
-  return { files, view, waits, contacts: new Contacts(journal, waits, timers), stop };
+  return { files, news, view, waits, contacts: new Contacts(journal, waits, timers), stop };
 }
 
 /** More nodes are compared in short turns, and get their responses at a steady pace. */

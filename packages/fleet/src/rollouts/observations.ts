@@ -4,7 +4,7 @@ import { journal } from '@pact-journal/journal-proto';
 import { findingsIn, type ObserverOrder } from '@pact-journal/journal-state/internal/rollouts';
 import { invalid } from '@pact-journal/journal/internal/member';
 import { RpcError } from '@pact-journal/rpc-server';
-import type { NodeView } from '../delivery/node-view.ts';
+import type { Followers } from '../delivery/followers.ts';
 import type { FleetHost, NodeRequest } from '../host.ts';
 import { answerAs, type HttpResponse } from '../requests/http-response.ts';
 import { nodeOf } from '../requests/node-paths.ts';
@@ -13,12 +13,14 @@ const BODY_BYTES_MAX = 512 * 1024;
 
 export class Observations {
   readonly #member: FleetHost;
-  readonly #view: Pick<NodeView, 'isOfThisHistory' | 'sequence'>;
+  readonly #view: Followers['view'];
+  readonly #news: Followers['news'];
   readonly #byEntry = new Map<number, { readonly observer: string; readonly json: string }>();
 
-  constructor(member: FleetHost, view: NodeView) {
+  constructor(member: FleetHost, { news, view }: Followers) {
     this.#member = member;
     this.#view = view;
+    this.#news = news;
   }
 
   /** Returns the JSON of `[ENTRY, FINDINGS]` for each open order with a report. */
@@ -58,11 +60,12 @@ export class Observations {
     if (stamp === undefined) throw invalid('the first line must be ENTRY STAMP');
     if (Number(entry) > this.#view.sequence) await this.#member.lag.catchUp();
     const order = this.#view.isOfThisHistory(stamp) ? this.#orderFor(nodeId, Number(entry)) : undefined;
-    if (order !== undefined)
-      this.#byEntry.set(order.entry, {
-        observer: nodeId,
-        json: JSON.stringify([order.entry, findingsIn(body, order.nodes)]),
-      });
+    if (order !== undefined) {
+      const json = JSON.stringify([order.entry, findingsIn(body, order.nodes)]);
+      // The observer repeats its report until the order is closed.
+      if (this.#byEntry.get(order.entry)?.json !== json) this.#news.announce();
+      this.#byEntry.set(order.entry, { observer: nodeId, json });
+    }
     return [
       200,
       { 'content-type': 'text/plain' },

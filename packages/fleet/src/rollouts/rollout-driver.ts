@@ -2,25 +2,25 @@
 import { entrySeq, msToTimestamp, type JournalCommand, type JournalState } from '@pact-journal/journal-state';
 import {
   decisionSteps,
+  decodedReports,
   rolloutName,
   wayBackSteps,
   type ActiveRollout,
   type RolloutFacts,
   type RolloutVerdict,
-  type Sighting,
+  type RoundFacts,
 } from '@pact-journal/journal-state/internal/rollouts';
 import { acceptedLossesIn } from '@pact-journal/journal-state/internal/signs';
 import { runWithPauses, type MemberLog } from '@pact-journal/journal/internal/member';
 import { affectedBy, type Affected, type AffectedOptions } from './affected.ts';
 import type { FailureOutputs } from './failure-outputs.ts';
 import { permittedStep } from './permitted-step.ts';
-import { updateSightings, type SightingsOptions } from './sightings.ts';
+import { RoundSchedule, type RoundScheduleOptions } from './round-schedule.ts';
+import { named, Sightings, type SightingsOptions } from './sightings.ts';
 import type { SlurmReports } from './slurm/reports.ts';
 
-export interface RolloutDriverOptions extends SightingsOptions, AffectedOptions {
+export interface RolloutDriverOptions extends RoundScheduleOptions, Omit<SightingsOptions, 'clock' | 'news'>, AffectedOptions {
   readonly outputs: Pick<FailureOutputs, 'submit'>;
-  /** The time of the journal. Nothing is decided while it is in doubt. */
-  readonly clock: { now(): number; readonly isDecided: boolean };
   readonly slurm: Pick<SlurmReports, 'isOutOfService'>;
   readonly hasSilentMembers: () => boolean;
   readonly log: MemberLog;
@@ -39,19 +39,20 @@ interface Watched
 /** What one leadership knows. */
 interface Memory {
   readonly watched: WeakMap<ActiveRollout, Watched>;
-  readonly sightings: Map<string, Sighting>;
+  readonly sightings: Sightings;
+  readonly schedule: RoundSchedule;
+  readonly ended: AbortController;
   /** When a member was last down, as a time of `timers.now`. */
   memberLostMs: number;
   /** Since when this leader has seen all nodes without a break. */
   sinceMs?: number | undefined;
   /** When the resting catch-ups are due, as a time of `timers.now`. */
-  restingUntilMs?: number;
-  cancelTimer?: () => void;
+  restingUntilMs: number;
 }
 
-const REST_MS_MIN = 500;
-/** A large site takes longer, and must leave the leader time for everything else. */
-const REST_MS_MAX = 2_000;
+/** The facts of one round. */
+type Seen = Omit<RolloutFacts, 'affected' | 'watchedSinceMs'> & Required<Pick<RolloutFacts, 'isGone'> & RoundFacts>;
+
 /** Work that nothing urgent depends on gets one part in this many of the leader's time. */
 const BACKGROUND_FACTOR = 20;
 /** One round can set nodes aside, record those that have passed, start a wave, and invite the next nodes. */
@@ -69,6 +70,13 @@ function hasCommitSince(state: JournalState, sequence: number): boolean {
   return false;
 }
 
+/** Returns the nodes that resting catch-ups wait for, with their observers, or undefined if a request cannot name them all. */
+function lateNodes({ review }: JournalState, resting: readonly ActiveRollout[]): ReadonlySet<string> | undefined {
+  const late = resting.flatMap(({ reached, waiting }) => [...reached.keys(), ...(waiting?.keys() ?? [])]);
+  const nodes = new Set([...late, ...late.flatMap((nodeId) => review.policyOfNode(nodeId)?.observers ?? [])]);
+  return nodes.size <= NAMED_MAX ? nodes : undefined;
+}
+
 export class RolloutDriver {
   readonly #options: RolloutDriverOptions;
   #memory: Memory | undefined;
@@ -80,7 +88,8 @@ export class RolloutDriver {
   /** Call it when this member becomes the leader. Idempotent. */
   start(): void {
     if (this.#memory !== undefined) return;
-    this.#memory = { watched: new WeakMap(), sightings: new Map(), memberLostMs: -Infinity };
+    this.#memory = {
+ watched: new WeakMap(), sightings: new Sightings(this.#options), schedule: new RoundSchedule(this.#options), ended: new AbortController(), memberLostMs: -Infinity, restingUntilMs: 0 };
     // The earlier leader may have failed just now.
     this.#noteLostMember(this.#memory);
     void this.#run(this.#memory);
@@ -88,7 +97,7 @@ export class RolloutDriver {
 
   /** Call it when this member is no longer the leader. Idempotent. */
   stop(): void {
-    this.#memory?.cancelTimer?.();
+    this.#memory?.ended.abort();
     this.#memory = undefined;
   }
 
@@ -101,7 +110,7 @@ export class RolloutDriver {
   jobsEndOf(nodeIds: readonly string[]): string | undefined {
     let latest = 0;
     for (const nodeId of nodeIds) {
-      const { state, endsAt = Infinity } = this.#memory?.sightings.get(nodeId)?.turn ?? {};
+      const { state, endsAt = Infinity } = this.#memory?.sightings.known.get(nodeId)?.turn ?? {};
       if (state === 'busy') latest = Math.max(latest, endsAt);
     }
     if (latest === 0) return undefined;
@@ -114,93 +123,85 @@ export class RolloutDriver {
   }
 
   async #run(memory: Memory): Promise<void> {
-    const startedMs = this.#options.timers.now();
-    await this.#round(memory).catch((error: unknown) => {
-      this.#options.log.warn({ err: error }, 'cannot look at the nodes of a rollout; trying again');
-    });
-    const restMs = Math.min(Math.max(REST_MS_MIN, this.#options.timers.now() - startedMs), REST_MS_MAX);
-    if (memory === this.#memory)
-      memory.cancelTimer = this.#options.timers.setTimer(restMs, () => void this.#run(memory));
+    const { ended, schedule } = memory;
+    while (!ended.signal.aborted) {
+      if (this.#options.hasSilentMembers()) this.#noteLostMember(memory);
+      if (await schedule.begin())
+        await this.#round(memory).catch((error: unknown) => {
+          schedule.repeat();
+          this.#options.log.warn({ err: error }, 'cannot look at the nodes of a rollout; trying again');
+        });
+      await schedule.rest(ended.signal);
+    }
   }
 
   async #round(memory: Memory): Promise<void> {
-    const { clock, journal } = this.#options;
-    const { sightings, watched } = memory;
+    const { clock, journal, timers } = this.#options;
+    const { schedule, sightings } = memory;
     const { active, catchingUp, returning } = journal().rollouts;
-    const [open, startedMs] = [[...catchingUp, ...active], this.#options.timers.now()];
-    if (this.#options.hasSilentMembers()) this.#noteLostMember(memory);
+    const open = [...catchingUp, ...active];
+    const startedMs = timers.now();
     // Some node is nearly always broken, so a catch-up that waits only for such nodes must cost little.
     const isResting = returning.length === 0 && open.every((each) => each.isResting);
     if (isResting || !clock.isDecided) memory.sinceMs = undefined;
-    if (open.length + returning.length === 0 || !clock.isDecided) return sightings.clear();
-    if (isResting && startedMs < (memory.restingUntilMs ?? 0)) return;
+    if (!clock.isDecided) schedule.repeat();
+    if (open.length + returning.length === 0 || !clock.isDecided) return sightings.known.clear();
+    if (isResting && startedMs < memory.restingUntilMs) return schedule.repeat();
     for (const rollout of open) await this.#learn(memory, rollout);
-    const late = new Set(
-      isResting
-        ? open.flatMap(({ reached, waiting }) => [...reached.keys(), ...(waiting?.keys() ?? [])])
-        : [],
-    );
-    const policyOf: RolloutFacts['policyOf'] = (nodeId) => journal().review.policyOfNode(nodeId);
-    for (const observer of [...late].flatMap((nodeId) => policyOf(nodeId)?.observers ?? []))
-      late.add(observer);
-    const only =
-      isResting && late.size <= NAMED_MAX
-        ? { nodeIds: [...late], unseenSeconds: 0, ageSeconds: 0, check: '' }
-        : undefined;
-    for (const nodeId of only ? sightings.keys() : []) if (!late.has(nodeId)) sightings.delete(nodeId);
-    const withBoots = [...open, ...returning].some(
+    const only = isResting ? lateNodes(journal(), open) : undefined;
+    if (only !== undefined) sightings.keepOnly(only);
+    const facts = await this.#look(memory, [...open, ...returning], only);
+    if (only === undefined)
+      memory.restingUntilMs = isResting ? startedMs + BACKGROUND_FACTOR * (timers.now() - startedMs) : 0;
+    for (const rollout of open) await this.#advance(memory, rollout, facts);
+    const watchedSinceMs = isResting ? facts.nowMs : (memory.sinceMs ??= facts.nowMs);
+    for (const rollout of returning.filter(({ isPaused }) => !isPaused)) {
+      const { rollouts } = journal();
+      const current = { ...facts, ...rollouts.facts, isReplaced: rollouts.isReplaced(rollout), watchedSinceMs };
+      await this.#submit(memory, await runWithPauses(wayBackSteps(rollout, current)));
+    }
+  }
+
+  /** Asks all members about all nodes, or `only` about these. */
+  async #look(memory: Memory, rollouts: readonly ActiveRollout[], only: ReadonlySet<string> | undefined): Promise<Seen> {
+    const { journal, slurm } = this.#options;
+    const { schedule, sightings, watched } = memory;
+    const withBoots = rollouts.some(
       (rollout) =>
         rollout.plan.reboot !== undefined ||
         watched.get(rollout)?.installsPackages === true ||
         watched.get(rollout)?.canBreakJobs === true,
     );
-    const { haveAllAnswered, ...heard } = await updateSightings(sightings, this.#options, () => clock.now(), {
-      withBoots,
-      only,
-    });
+    const request = { withBoots, only: only && named([...only]) };
+    const { haveAllAnswered, revisions, ...heard } = await sightings.update(request, schedule.quietMs);
     if (!haveAllAnswered) this.#noteLostMember(memory);
+    schedule.watch(revisions);
     const state = journal();
-    const isInEmergency = (nodeId: string): boolean => state.nodeState(nodeId) === 'Emergency';
-    const isGone = (nodeId: string): boolean =>
-      state.nodeState(nodeId) === undefined || state.registry.get(nodeId)?.state === 'Revoked';
-    const knownAbout = (rollout: ActiveRollout): Watched | undefined => watched.get(rollout);
-    const isOutOfService = (nodeId: string): boolean => this.#options.slurm.isOutOfService(nodeId);
-    const facts = {
-      nowMs: clock.now(),
-      sightings,
+    return {
       ...heard,
-      policyOf,
-      isInEmergency,
-      isGone,
-      isOutOfService,
-      knownAbout,
+      sightings: sightings.known,
+      reportOf: decodedReports(sightings.known),
+      onDeadline: schedule.addDeadline,
+      policyOf: (nodeId) => journal().review.policyOfNode(nodeId),
+      isInEmergency: (nodeId) => state.nodeState(nodeId) === 'Emergency',
+      isGone: (nodeId) => state.nodeState(nodeId) === undefined || state.registry.get(nodeId)?.state === 'Revoked',
+      isOutOfService: (nodeId) => slurm.isOutOfService(nodeId),
+      knownAbout: (rollout) => watched.get(rollout),
     };
-    if (only === undefined)
-      memory.restingUntilMs = isResting
-        ? startedMs + BACKGROUND_FACTOR * (this.#options.timers.now() - startedMs)
-        : 0;
-    for (const rollout of open) await this.#advance(memory, rollout, facts);
-    const watchedSinceMs = isResting ? facts.nowMs : (memory.sinceMs ??= facts.nowMs);
-    for (const rollout of returning.filter(({ isPaused }) => !isPaused)) {
-      const current = {
-        ...facts,
-        ...state.rollouts.facts,
-        isReplaced: state.rollouts.isReplaced(rollout),
-        watchedSinceMs,
-      };
-      await this.#submit(memory, await runWithPauses(wayBackSteps(rollout, current)));
-    }
   }
 
   /** Other commits can change which nodes a rollout affects. Returns true if the knowledge was computed again. */
-  async #learn({ watched }: Memory, rollout: ActiveRollout, isUrgent = false): Promise<boolean> {
+  async #learn({ schedule, watched }: Memory, rollout: ActiveRollout, isUrgent = false): Promise<boolean> {
     const { clock, journal } = this.#options;
     const [known, state, startedMs] = [watched.get(rollout), journal(), this.#options.timers.now()];
     const { entryCount, rollouts } = state;
     const blocker =
       known === undefined || known.blocker !== undefined ? rollouts.blockerOf(rollout) : undefined;
     if (known !== undefined && known.blocker === blocker) {
-      if (startedMs < known.keptUntilMs && !isUrgent) return false;
+      if (startedMs < known.keptUntilMs && !isUrgent) {
+        if (known.entryCount < entryCount) schedule.repeat();
+        return false;
+      }
       if (!hasCommitSince(state, known.entryCount)) {
         known.entryCount = entryCount;
         return false;
@@ -223,7 +224,7 @@ export class RolloutDriver {
   async #advance(
     memory: Memory,
     rollout: ActiveRollout,
-    seen: Omit<RolloutFacts, 'affected' | 'watchedSinceMs'>,
+    seen: Seen,
   ): Promise<void> {
     const memberLostAgoMs = this.#options.timers.now() - memory.memberLostMs;
     let isCurrent = false;
@@ -237,6 +238,8 @@ export class RolloutDriver {
       if (completes && !isCurrent && (isCurrent = await this.#learn(memory, rollout, true))) continue;
       if (!(await this.#submit(memory, command))) return;
     }
+    // The last decision can have been dropped to look again.
+    memory.schedule.repeat();
   }
 
   /** Returns true if the step is committed. */
@@ -258,6 +261,7 @@ export class RolloutDriver {
         return true;
       },
       (error: unknown) => {
+        memory.schedule.repeat();
         log.warn({ ...fields, err: error }, 'a rollout cannot continue yet; trying again');
         return false;
       },

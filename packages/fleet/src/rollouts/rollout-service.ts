@@ -35,6 +35,7 @@ import type { ChangeWaits } from '../contacts/change-waits.ts';
 import type { NodeFacts } from '../contacts/condition.ts';
 import type { Contacts } from '../contacts/contacts.ts';
 import type { Fleet } from '../contacts/fleet.ts';
+import type { News } from '../contacts/news.ts';
 import type { FleetHost } from '../host.ts';
 import { outputFilter } from '../requests/node-output.ts';
 import type { FailureOutputs } from './failure-outputs.ts';
@@ -64,6 +65,7 @@ export interface RolloutServiceOptions {
   readonly driver: Pick<RolloutDriver, 'jobsEndOf' | 'verdictOf'>;
   readonly waits: Pick<ChangeWaits, 'contacts'>;
   readonly contacts: Pick<Contacts, 'subscribers'>;
+  readonly news: Pick<News, 'revision'>;
   readonly fleet: Pick<Fleet, 'all' | 'byName'>;
   readonly observations: Pick<Observations, 'list'>;
   readonly outputs: FailureOutputs;
@@ -73,7 +75,7 @@ export interface RolloutServiceOptions {
 
 export function rolloutService(
   context: FleetHost,
-  { driver, waits, contacts, fleet, observations, outputs, slurm, undos }: RolloutServiceOptions,
+  { driver, waits, contacts, fleet, news, observations, outputs, slurm, undos }: RolloutServiceOptions,
 ): ServiceMethods<typeof methods> {
   const { rpc, writer, journal: state } = context;
   const submit = async (
@@ -195,7 +197,7 @@ export function rolloutService(
       return { overview: toJson(await overview(context, { driver, fleet }, caller)) };
     }),
     listFollowers: rpc.unary(methods.listFollowers, (request) => ({
-      ...ownFollowers({ waits, contacts, observations }, request),
+      ...ownFollowers({ waits, contacts, news, observations }, request),
       ...(request.withSlurm === true && { slurmReports: { texts: slurm.own } }),
     })),
   };

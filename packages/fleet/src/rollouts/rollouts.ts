@@ -20,7 +20,7 @@ export function rollouts(
   hardwareFacts: AffectedOptions['hardwareFacts'],
   slurm: SlurmReports,
 ): FleetFeature & { readonly driver: RolloutDriver } {
-  const observations = new Observations(member, nodes.view);
+  const observations = new Observations(member, nodes);
   const driver = new RolloutDriver({
     ...member,
     ...nodes,

@@ -16,6 +16,7 @@ import {
 } from '@pact-journal/journal-state/internal/rollouts';
 import type { ChangeWaits } from '../contacts/change-waits.ts';
 import type { Contacts } from '../contacts/contacts.ts';
+import type { News } from '../contacts/news.ts';
 import { usesSlurm } from '../delivery/slurm-support.ts';
 import { otherMembers, type OtherMembersOptions } from '../requests/other-members.ts';
 import type { Observations } from './observations.ts';
@@ -24,14 +25,24 @@ export interface SightingsOptions extends OtherMembersOptions {
   readonly journal: () => JournalState;
   readonly waits: Pick<ChangeWaits, 'contacts'>;
   readonly contacts: Pick<Contacts, 'subscribers'>;
+  readonly news: Pick<News, 'revision'>;
   readonly observations: Pick<Observations, 'list'>;
+  /** The time of the journal. */
+  readonly clock: { now(): number };
 }
+
+const { listFollowers } = journal.RolloutServiceDefinition;
+
+/** Returns a group that has only names. */
+export const named = (nodeIds: string[]): journal.Followers => ({ nodeIds, unseenSeconds: 0, ageSeconds: 0, check: '' });
 
 /** Returns the answer of this member to `ListFollowers`. */
 export function ownFollowers(
-  { waits, contacts, observations }: Pick<SightingsOptions, 'waits' | 'contacts' | 'observations'>,
-  { withBoots, only }: journal.ListFollowersRequest,
+  { waits, contacts, news, observations }: Pick<SightingsOptions, 'waits' | 'contacts' | 'news' | 'observations'>,
+  { withBoots, only, onlyRevision }: journal.ListFollowersRequest,
 ): journal.ListFollowersResponse {
+  const { revision } = news;
+  if (onlyRevision === true) return { groups: [], revision };
   const wanted = only?.nodeIds;
   const groups = new Map<string, journal.Followers>();
   for (const { nodeId, unseenMs, ageMs, check, boot, turn, level } of waits.contacts(wanted)) {
@@ -42,56 +53,85 @@ export function ownFollowers(
     if (withBoots === true) group.boots = `${group.boots ?? ''}${boot},`;
     groups.set(key, group);
   }
-  const subscribers = { nodeIds: contacts.subscribers(), unseenSeconds: 0, ageSeconds: 0, check: '' };
-  return { groups: [...groups.values()], subscribers, observations: { texts: observations.list() } };
+  const subscribers = named(contacts.subscribers());
+  return { groups: [...groups.values()], subscribers, observations: { texts: observations.list() }, revision };
 }
 
-interface Heard extends Required<Pick<RolloutFacts, 'observations' | 'subscribers'>> {
-  readonly haveAllAnswered: boolean;
-}
-
-/** Adds the present contacts of all members to `known`, and returns their other facts. A member that does not answer adds none. */
-export async function updateSightings(
-  known: Map<string, Sighting>,
-  options: SightingsOptions,
-  nowMs: () => number,
-  request: journal.ListFollowersRequest,
-): Promise<Heard> {
-  const { listFollowers } = journal.RolloutServiceDefinition;
+/** Returns the `revision` of each other member, with an empty string for one that does not answer. */
+export async function otherRevisions(options: OtherMembersOptions): Promise<readonly string[]> {
+  // An older member ignores `onlyRevision`.
+  const request = { onlyRevision: true, only: named([]) };
   const answers = await Promise.all(otherMembers(options).map((ask) => ask(listFollowers, request)));
-  answers.push(ownFollowers(options, request));
-  const groups = answers.flatMap((answer) => answer?.groups ?? []);
-  const [atMs, { rollouts }] = [nowMs(), options.journal()];
-  // A node that has moved to another member is still known to the first one, so the newest request comes last.
-  for (const { nodeIds, unseenSeconds, check: header, boots: text, turn: reported, level = 0 } of groups.sort(
-    (a, b) => b.ageSeconds - a.ageSeconds,
-  )) {
-    const said = decodeCheck(header);
+  return answers.map((answer) => answer?.revision ?? '');
+}
+
+interface Heard extends Required<Pick<RolloutFacts, 'nowMs' | 'observations' | 'subscribers'>> {
+  readonly haveAllAnswered: boolean;
+  /** As `otherRevisions` returns them. */
+  readonly revisions: readonly string[];
+}
+
+/** What one leadership has seen of the nodes. */
+export class Sightings {
+  readonly known = new Map<string, Sighting>();
+  readonly #options: SightingsOptions;
+  /** The nodes that had an open request at the last update, and the time of that update. */
+  #connected: { readonly groups: readonly journal.Followers[]; readonly atMs: number } | undefined;
+
+  constructor(options: SightingsOptions) {
+    this.#options = options;
+  }
+
+  /** Forgets all other nodes. */
+  keepOnly(nodeIds: ReadonlySet<string>): void {
+    for (const nodeId of this.known.keys()) if (!nodeIds.has(nodeId)) this.known.delete(nodeId);
+  }
+
+  /**
+   * Adds the present contacts of all members, and returns their other facts. A member that does not answer adds none.
+   *
+   * `quietMs`: no member had news until this time, so the connected nodes were seen until then. Otherwise, the nodes of a member
+   * that has just failed would seem silent for as long as the leader has slept.
+   */
+  async update(request: journal.ListFollowersRequest, quietMs: number): Promise<Heard> {
+    const options = this.#options;
+    const others = await Promise.all(otherMembers(options).map((ask) => ask(listFollowers, request)));
+    const answers = [...others, ownFollowers(options, request)];
+    const nowMs = options.clock.now();
+    // A node that has moved to another member is still known to the first one, so the newest request comes last.
+    const groups = answers.flatMap((answer) => answer?.groups ?? []).sort((a, b) => b.ageSeconds - a.ageSeconds);
+    if (this.#connected !== undefined && quietMs > this.#connected.atMs)
+      for (const group of this.#connected.groups) this.#add(group, quietMs, (nodeId) => this.known.has(nodeId));
+    for (const group of groups) this.#add(group, nowMs);
+    this.#connected = { groups: groups.filter(({ unseenSeconds }) => unseenSeconds === 0), atMs: nowMs };
+    const subscribers = answers.flatMap((answer) => answer?.subscribers?.nodeIds ?? []);
+    const reports = answers.flatMap((answer) => answer?.observations?.texts ?? []);
+    return {
+      nowMs,
+      haveAllAnswered: !others.includes(undefined),
+      revisions: others.map((answer) => answer?.revision ?? ''),
+      subscribers: new Set(subscribers.filter((nodeId) => !this.known.has(nodeId))),
+      observations: new Map(reports.map((json) => JSON.parse(json) as [number, ObserverFinding[]])),
+    };
+  }
+
+  #add(group: journal.Followers, atMs: number, isWanted?: (nodeId: string) => boolean): void {
+    const state = this.#options.journal();
+    const { level = 0 } = group;
+    const said = decodeCheck(group.check);
     const check = said && { ...said, output: said.output.slice(0, OUTPUT_LENGTH_MAX) };
-    const boots = text?.split(',');
-    const [seenMs, turn, isOlder] = [
-      atMs - unseenSeconds * 1000,
-      decodeTurn(reported),
-      level < RULES_FOR_BUSY_CLUSTERS,
-    ];
-    const [canObserve, lacksSlurm] = [level >= RULES_FOR_OBSERVERS, level < RULES_FOR_SLURM];
-    for (const [at, nodeId] of nodeIds.entries()) {
-      const isRecorded = (rollout: number): boolean => hasRecorded(rollouts.dutyOf(nodeId), rollout);
+    const turn = decodeTurn(group.turn);
+    const boots = group.boots?.split(',');
+    const seenMs = atMs - group.unseenSeconds * 1000;
+    const isOlder = level < RULES_FOR_BUSY_CLUSTERS;
+    const canObserve = level >= RULES_FOR_OBSERVERS;
+    const lacksSlurm = level < RULES_FOR_SLURM;
+    for (const [at, nodeId] of group.nodeIds.entries()) {
+      if (isWanted?.(nodeId) === false) continue;
+      const isRecorded = (rollout: number): boolean => hasRecorded(state.rollouts.dutyOf(nodeId), rollout);
       const report = { seenMs, check, boot: boots?.[at], turn, isOlder, canObserve, lacksSlurm };
-      const isMisleading = lacksSlurm && usesSlurm(options.journal(), nodeId);
-      known.set(
-        nodeId,
-        nextSighting(known.get(nodeId), isMisleading ? withoutSlurm(report) : report, isRecorded),
-      );
+      const isMisleading = lacksSlurm && usesSlurm(state, nodeId);
+      this.known.set(nodeId, nextSighting(this.known.get(nodeId), isMisleading ? withoutSlurm(report) : report, isRecorded));
     }
   }
-  const subscribers = new Set(
-    answers.flatMap((answer) => answer?.subscribers?.nodeIds ?? []).filter((id) => !known.has(id)),
-  );
-  const reports = answers.flatMap((answer) => answer?.observations?.texts ?? []);
-  return {
-    haveAllAnswered: !answers.includes(undefined),
-    subscribers,
-    observations: new Map(reports.map((json) => JSON.parse(json) as [number, ObserverFinding[]])),
-  };
 }

@@ -2,6 +2,7 @@ export { OUTPUT_LENGTH_MAX, parseRolloutPlan } from '../parse/rollout.ts';
 export { isNodeStep, rolloutName, stepIn } from '../parse/step-in.ts';
 export type { RollingPlan, RolloutPlan, RolloutStatus, RolloutStep } from '../rollout-types.ts';
 export * from '../rollouts/decide.ts';
+export { decodedReports } from '../rollouts/decoded-report.ts';
 export * from '../rollouts/facts.ts';
 export * from '../policy/disruptions.ts';
 export { fieldsOfDuty, hasRecorded, type Duty } from '../rollouts/duty.ts';

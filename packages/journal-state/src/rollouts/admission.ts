@@ -10,8 +10,9 @@ import { rearranges } from '../policy/reach.ts';
 import type { Steps } from '../steps.ts';
 import { timestampToMs } from '../timestamp.ts';
 import type { ComputeNodeId } from '../types.ts';
-import { cannotReboot, kindOf, mustDrain, type Census } from './census.ts';
+import { kindOf, mustDrain, type Census } from './census.ts';
 import { candidatesOf, withinPlaces } from './candidates.ts';
+import { hasCome, isUnseenFor } from './deadlines.ts';
 import { isReservedFor } from './drains.ts';
 import { countedPasses, witnessesIn } from './in-service.ts';
 import { limitPerKind } from './order.ts';
@@ -73,10 +74,10 @@ export function* admit(census: Census): Steps<NextNodes> {
 /** Returns a node that would lose its place as the canary only because its request or the list of its jobs is a moment late. */
 function lateCanary(census: Census): ComputeNodeId | undefined {
   const { by, facts, phases, remaining } = census;
-  const isRecent = (atMs = -Infinity): boolean => facts.nowMs - atMs < BUSY_MS_MAX;
+  const isRecent = (atMs = -Infinity): boolean => !hasCome(facts, atMs + BUSY_MS_MAX);
   const precedes = (nodeId: ComputeNodeId, [other = '']: Nodes): boolean =>
     remaining.indexOf(nodeId) < remaining.indexOf(other);
-  const unseen = by.unsure.find((nodeId) => isRecent(facts.sightings.get(nodeId)?.seenMs));
+  const unseen = by.unsure.find((nodeId) => !isUnseenFor(facts, facts.reportOf(nodeId), BUSY_MS_MAX));
   if (unseen !== undefined && precedes(unseen, by.ready) && !mustDrain(census, unseen)) return unseen;
   const asked = by.soon.find((nodeId) => phases.get(nodeId)?.name === 'asked');
   const isOpen = by.ready.length + by.arriving.length === 0 && isRecent(timestampToMs(census.rollout.since));
@@ -249,12 +250,12 @@ function afterTheOthers(census: Census): NextNodes {
   const canReturn = (nodeId: ComputeNodeId): boolean =>
     mustDrain(census, nodeId) &&
     facts.subscribers?.has(nodeId) !== true &&
-    (facts.sightings.has(nodeId) || facts.followers?.has(nodeId) === true);
+    (facts.reportOf(nodeId).isKnown || facts.followers?.has(nodeId) === true);
   const absent = rearranges(change) ? [] : [...by.off, ...by.unsure].filter(canReturn);
   const uninvited = [...draining, ...absent].filter((nodeId) => !isInvited(nodeId));
   if (uninvited.length > 0) return { step: 'invite', nodes: uninvited };
   const keepsTurn = (nodeId: ComputeNodeId): boolean =>
-    mustDrain(census, nodeId) && (rebootOf(plan, nodeId) ? !cannotReboot(facts, nodeId) : isInvited(nodeId));
+    mustDrain(census, nodeId) && (rebootOf(plan, nodeId) ? !facts.reportOf(nodeId).lacksReboots : isInvited(nodeId));
   const off = census.remaining.filter((nodeId) => !keepsTurn(nodeId));
   return off.length > 0 ? { step: 'wave', nodes: [], off } : { step: 'complete' };
 }

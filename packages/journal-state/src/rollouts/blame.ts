@@ -18,7 +18,7 @@ export function excuseOutage({ facts, failed, nodes, passed, phases, remaining, 
   const isOnTrial = (nodeId: ComputeNodeId): boolean =>
     rollout.reached.has(nodeId) && rollout.reached.get(nodeId)?.result === undefined;
   const isJustLost = (nodeId: ComputeNodeId): boolean => {
-    const agoMs = facts.nowMs - (facts.sightings.get(nodeId)?.seenMs ?? -Infinity);
+    const agoMs = facts.nowMs - facts.reportOf(nodeId).seenMs;
     return (
       agoMs >= silentMs / 3 && agoMs < 2 * silentMs && (!isOccupied(phases.get(nodeId)) || isOnTrial(nodeId))
     );

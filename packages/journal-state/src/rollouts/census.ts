@@ -2,11 +2,12 @@
 import type { Steps } from '../steps.ts';
 import type { ActiveRollout } from '../tables/rollouts.ts';
 import type { ComputeNodeId } from '../types.ts';
+import { isConnected } from './deadlines.ts';
+import { decodedReports } from './decoded-report.ts';
 import { Drains } from './drains.ts';
 import {
-  CONNECTED_MS,
   NODES_PER_STEP,
-  type SharedFacts,
+  type DecisionFacts,
   type NodeKind,
   type NodeVerdict,
   type RolloutFacts,
@@ -18,7 +19,7 @@ import { rebootOf, settingsOf, type RolloutSettings } from './settings.ts';
 
 export interface Census {
   readonly rollout: ActiveRollout;
-  readonly facts: RolloutFacts & SharedFacts;
+  readonly facts: DecisionFacts;
   readonly settings: RolloutSettings;
   readonly drains: Drains;
   readonly nodes: Map<ComputeNodeId, NodeVerdict>;
@@ -53,11 +54,6 @@ export const kindOf = ({ facts }: Census, nodeId: ComputeNodeId): NodeKind =>
 export const mustDrain = ({ rollout }: Census, nodeId: ComputeNodeId): boolean =>
   rollout.waiting?.get(nodeId)?.task === 'drain';
 
-export const cannotReboot = ({ sightings }: RolloutFacts, nodeId: ComputeNodeId): boolean => {
-  const boot = sightings.get(nodeId)?.boot;
-  return boot === '' || boot === '0';
-};
-
 /** Returns true if the change would disturb the jobs of a node in a rolling plan. */
 export function isDisturbed(census: Census, nodeId: ComputeNodeId): boolean {
   const { rolling } = census.rollout.plan;
@@ -70,14 +66,14 @@ export function isDisturbed(census: Census, nodeId: ComputeNodeId): boolean {
 /** Such a node counts as off in any phase. An older pact-node cannot switch together with the others, because it would drain first. */
 export const cannotTakePart = ({ facts, rollout, settings }: Census, nodeId: ComputeNodeId): boolean =>
   facts.subscribers?.has(nodeId) === true ||
-  (rebootOf(rollout.plan, nodeId) !== undefined && cannotReboot(facts, nodeId)) ||
-  (settings.isTogether && facts.sightings.get(nodeId)?.isOlder === true);
+  (rebootOf(rollout.plan, nodeId) !== undefined && facts.reportOf(nodeId).lacksReboots) ||
+  (settings.isTogether && facts.reportOf(nodeId).isOlder);
 
 /** Returns true if the node must drain or prepare before its wave. */
 export const needsTurn = (census: Census, nodeId: ComputeNodeId): boolean =>
   census.settings.tracksNodes &&
   (census.settings.isTogether ||
-    census.facts.sightings.get(nodeId)?.isOlder === true ||
+    census.facts.reportOf(nodeId).isOlder ||
     isDisturbed(census, nodeId));
 
 /** The job on such a node can be the observer's own, and a drain would spoil that test. A wait in the queue can take hours, so it does not count. */
@@ -92,8 +88,8 @@ function readinessIn(census: Census, nodeId: ComputeNodeId, { name }: NodePhase)
   const [{ drain, live }, task] = [PHASES[name], rollout.waiting?.get(nodeId)?.task];
   if (task === undefined || live !== 'ready') return live;
   if (task === 'prepare') {
-    if (name === 'blocked' && facts.sightings.get(nodeId)?.turn === undefined) return 'off';
-    return name === 'prepared' && facts.sightings.get(nodeId)?.turn?.entry === rollout.id ? 'ready' : 'soon';
+    if (name === 'blocked' && facts.reportOf(nodeId).turn === undefined) return 'off';
+    return name === 'prepared' && facts.reportOf(nodeId).turn?.entry === rollout.id ? 'ready' : 'soon';
   }
   if ((name === 'busy' || name === 'idle') && isBeingTested(census, nodeId)) return 'soon';
   return CAN_GO.includes(drain) && drains.mustYield(rollout, nodeId) ? 'elsewhere' : drain;
@@ -105,8 +101,8 @@ function readinessOf(census: Census, nodeId: ComputeNodeId, phase: NodePhase): k
   if (rollout.waiting?.has(nodeId) !== true && needsTurn(census, nodeId)) return 'unlisted';
   const readiness = readinessIn(census, nodeId, phase);
   if (readiness !== 'ready') return readiness;
-  const { boot, seenMs = -Infinity } = facts.sightings.get(nodeId) ?? {};
-  return facts.nowMs - seenMs <= CONNECTED_MS && (!rebootOf(rollout.plan, nodeId) || boot)
+  const report = facts.reportOf(nodeId);
+  return isConnected(facts, report) && (!rebootOf(rollout.plan, nodeId) || report.boot)
     ? 'ready'
     : 'unsure';
 }
@@ -120,7 +116,7 @@ function pendingVerdict(
   if (facts.subscribers?.has(nodeId) === true) return SUBSCRIBER;
   if (!settings.tracksNodes) return PENDING;
   if (readiness !== 'busy') return VERDICTS[readiness] ?? PENDING;
-  const { endsAt, output = '' } = facts.sightings.get(nodeId)?.turn ?? {};
+  const { endsAt, output = '' } = facts.reportOf(nodeId).turn ?? {};
   return name === 'blocked'
     ? { state: 'pending', output: `${CANNOT_DRAIN}\n${output}`.trimEnd() }
     : { state: 'waiting', output: WAITS_FOR_JOBS.output, endsAt };
@@ -129,6 +125,7 @@ function pendingVerdict(
 function emptyCensus(rollout: ActiveRollout, given: RolloutFacts): Census {
   const { knownAbout, open = [rollout], returning = [] } = given;
   const facts = {
+    reportOf: decodedReports(given.sightings),
     ...given,
     open,
     returning,

@@ -1,5 +1,5 @@
 /**
- * Decides how far the nodes of a rollout are, and what its next step is. The leader calls this about twice a second.
+ * Decides how far the nodes of a rollout are, and what its next step is. The leader calls this after news, and at the deadlines that it reports.
  * docs/internals/rollouts.md describes the design.
  */
 import { FAILURES_MAX } from '../parse/rollout.ts';
@@ -12,7 +12,6 @@ import type { ComputeNodeId } from '../types.ts';
 import { admit, type NextNodes } from './admission.ts';
 import { excuseOutage, reasonToStop } from './blame.ts';
 import {
-  cannotReboot,
   cannotTakePart,
   isDisturbed,
   kindOf,
@@ -21,9 +20,9 @@ import {
   takeCensus,
   type Census,
 } from './census.ts';
+import { hasCome, hasPassed, isSilentFor } from './deadlines.ts';
 import {
   commandOf,
-  unseenMs,
   type RolloutDecision,
   type RolloutFacts,
   type RolloutVerdict,
@@ -96,7 +95,7 @@ function releaseNeedless(census: Census): RolloutDecision | undefined {
   const { facts, rollout } = census;
   if (facts.sharesDrains !== true || rollout.end !== undefined) return undefined;
   const nodes = [...(rollout.waiting?.keys() ?? [])].filter(
-    (nodeId) => !census.nodes.has(nodeId) || (facts.sightings.has(nodeId) && !needsTurn(census, nodeId)),
+    (nodeId) => !census.nodes.has(nodeId) || (facts.reportOf(nodeId).isKnown && !needsTurn(census, nodeId)),
   );
   return nodes.length > 0 ? { nodes, step: 'release' } : undefined;
 }
@@ -134,14 +133,13 @@ function recordPasses(census: Census): RolloutDecision | undefined {
     return (
       checking.length === 0 ||
       drains === true ||
-      facts.nowMs - sinceMs > (healthy_seconds + silent_seconds) * 1000
+      hasPassed(facts, sinceMs + (healthy_seconds + silent_seconds) * 1000)
     );
   };
   return nodes.some(isDue) ? { ...warningsOf(census, nodes), nodes, step: 'pass' } : undefined;
 }
 
-const msSinceLastStep = ({ facts, rollout }: Census): number =>
-  facts.nowMs - (timestampToMs(rollout.since) ?? 0);
+const lastStepMs = ({ rollout }: Census): number => timestampToMs(rollout.since) ?? 0;
 
 function endOfCatchUp(census: Census): RolloutDecision | undefined {
   const { checking, facts, nodes, rollout } = census;
@@ -151,8 +149,8 @@ function endOfCatchUp(census: Census): RolloutDecision | undefined {
   );
   if (late.length === 0) return { step: 'settle' };
   if (facts.isReplaced === true) return { reason: 'later commits have replaced its change', step: 'settle' };
-  const isOverdue = msSinceLastStep(census) > CATCH_UP_DAYS * 86_400_000 && !rollout.isPaused;
-  return isOverdue && late.every(([nodeId]) => unseenMs(facts, nodeId) >= rollout.plan.silent_seconds * 1000)
+  const isOverdue = !rollout.isPaused && hasPassed(facts, lastStepMs(census) + CATCH_UP_DAYS * 86_400_000);
+  return isOverdue && late.every(([nodeId]) => isSilentFor(facts, nodeId, rollout.plan.silent_seconds * 1000))
     ? { reason: `its last nodes have been off for ${String(CATCH_UP_DAYS)} days`, step: 'settle' }
     : undefined;
 }
@@ -166,13 +164,13 @@ function refusalOf(census: Census): RolloutDecision | undefined {
   if (settings.isTogether && remaining.some((nodeId) => isDisturbed(census, nodeId)))
     return { reason: TOGETHER_WITH_DRAIN, step: 'undo' };
   const onlyWrites = (nodeId: string): boolean =>
-    facts.installsUpdates === true && facts.sightings.get(nodeId)?.canObserve === false;
+    facts.installsUpdates === true && facts.reportOf(nodeId).lacksUpdates;
   const old = remaining.filter(
     (nodeId) =>
       onlyWrites(nodeId) ||
       (rebootOf(rollout.plan, nodeId)
-        ? cannotReboot(facts, nodeId)
-        : facts.installsPackages === true && facts.sightings.get(nodeId)?.boot === ''),
+        ? facts.reportOf(nodeId).lacksReboots
+        : facts.installsPackages === true && facts.reportOf(nodeId).lacksPackages),
   );
   const unprotected = remaining.filter((nodeId) => endangersJobs(census, nodeId));
   return (
@@ -183,9 +181,10 @@ function refusalOf(census: Census): RolloutDecision | undefined {
 
 /** Returns true if the node lacks the Slurm support that this change needs: its restart guard, or a drain within its wave. */
 function endangersJobs(census: Census, nodeId: ComputeNodeId): boolean {
-  const [{ slurm }, sighting] = [kindOf(census, nodeId), census.facts.sightings.get(nodeId)];
-  if (slurm === undefined || sighting?.lacksSlurm !== true) return false;
-  return slurm === 'changed' || sighting.isOlder === true || !census.settings.tracksNodes;
+  const { slurm } = kindOf(census, nodeId);
+  const { isOlder, lacksSlurm } = census.facts.reportOf(nodeId);
+  if (slurm === undefined || !lacksSlurm) return false;
+  return slurm === 'changed' || isOlder || !census.settings.tracksNodes;
 }
 
 function refusalFor(old: readonly ComputeNodeId[], task: string): RolloutDecision | undefined {
@@ -209,7 +208,7 @@ function isHopeless(census: Census): boolean {
     const { name = 'off', sinceMs = 0 } = phases.get(nodeId) ?? {};
     if (cannotTakePart(census, nodeId) || (rank < RANKS.ordinary && rankOf(kindOf(census, nodeId)) > rank))
       return true;
-    return PHASES[name].isStuck === true && facts.nowMs - sinceMs >= settings.limits.checkMs;
+    return PHASES[name].isStuck === true && hasCome(facts, sinceMs + settings.limits.checkMs);
   });
 }
 
@@ -218,8 +217,8 @@ function timeoutOf(census: Census, next: NextNodes): RolloutDecision | undefined
   const { checkMs } = settings.limits;
   // A rollout can have waited for an older one.
   const isNewlyWatched =
-    (settings.tracksNodes || rollout.waves.length === 0) && facts.nowMs - facts.watchedSinceMs < checkMs;
-  if (isNewlyWatched || msSinceLastStep(census) < checkMs) return undefined;
+    (settings.tracksNodes || rollout.waves.length === 0) && !hasCome(facts, facts.watchedSinceMs + checkMs);
+  if (isNewlyWatched || !hasCome(facts, lastStepMs(census) + checkMs)) return undefined;
   if (settings.tracksNodes && (next.step !== 'wait' || !isHopeless(census))) return undefined;
   return {
     failures: byOutput(census, checking).map(({ nodes, output }) => ({ nodes, output: output || TOO_SLOW })),
@@ -244,7 +243,7 @@ function stepFor(census: Census, next: NextNodes): RolloutDecision {
   );
   if (reservation !== undefined) return reservation;
   const bootOf = (nodeId: ComputeNodeId): string =>
-    (rebootOf(rollout.plan, nodeId) && facts.sightings.get(nodeId)?.boot) ?? '';
+    (rebootOf(rollout.plan, nodeId) && facts.reportOf(nodeId).boot) ?? '';
   const boots = rollout.plan.reboot && [...nodes].sort().map(bootOf);
   return {
     ...(boots && { boots }),

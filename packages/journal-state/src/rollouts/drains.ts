@@ -11,7 +11,7 @@ import type { ComputeNodeId } from '../types.ts';
 import type { SharedFacts, RolloutDecision } from './facts.ts';
 import { requiredOfObserver } from './observers/policy.ts';
 import { owesReboot, phaseOf } from './phases.ts';
-import { codeOf, warnsOfOutage } from './reports.ts';
+import { warnsOfOutage } from './reports.ts';
 import { rebootOf, settingsOf } from './settings.ts';
 
 type Nodes = readonly ComputeNodeId[];
@@ -98,11 +98,11 @@ export class Drains {
 
   /** Returns the undos and the proven changes that wait for the node's drain, in the order in which it takes them. */
   readonly queueOf: (nodeId: ComputeNodeId) => readonly ActiveRollout[] = remembered((nodeId) => {
-    const { open, returning, sightings } = this.#facts;
+    const { open, reportOf, returning } = this.#facts;
     const undos = returning.filter(
       (each) =>
         !each.isPaused &&
-        (each.waiting?.get(nodeId)?.invited !== undefined || owesReboot(each, nodeId, sightings.get(nodeId))),
+        (each.waiting?.get(nodeId)?.invited !== undefined || owesReboot(each, nodeId, reportOf(nodeId))),
     );
     const changes = open.filter((each) => this.#isDue(each, nodeId));
     const rankOf = (each: ActiveRollout): number =>
@@ -155,9 +155,9 @@ export class Drains {
   }
 
   canReserve(nodeId: ComputeNodeId): boolean {
-    const { open, returning, sharesDrains, sightings } = this.#facts;
+    const { open, reportOf, returning, sharesDrains } = this.#facts;
     return (
-      sharesDrains === true && open.length + returning.length > 1 && sightings.get(nodeId)?.isOlder !== true
+      sharesDrains === true && open.length + returning.length > 1 && !reportOf(nodeId).isOlder
     );
   }
 
@@ -199,7 +199,7 @@ export class Drains {
   reservationDuringCheck(rollout: ActiveRollout, checked: Nodes): RolloutDecision | undefined {
     const nodeId = checked.find(
       (each) =>
-        this.#facts.sightings.get(each)?.turn?.state === 'drained' &&
+        this.#facts.reportOf(each).turn?.state === 'drained' &&
         this.queueOf(each)[0] === rollout &&
         this.canStay(each) &&
         !this.isHidden(rollout, each) &&
@@ -228,12 +228,12 @@ export class Drains {
 
   /** Returns what the rollouts are checking. A server reboots alone, because the checks of all other nodes can depend on it. */
   get activity(): 'server' | 'nodes' | 'none' {
-    const { knownAbout, open, sightings } = this.#facts;
+    const { knownAbout, open, reportOf } = this.#facts;
     const trials = open.flatMap((rollout) =>
       this.progressOf(rollout)
         .trying.filter(
           (nodeId) =>
-            codeOf(sightings.get(nodeId)?.check) !== 'draining' ||
+            reportOf(nodeId).code !== 'draining' ||
             knownAbout(rollout)?.kinds?.get(nodeId)?.isServer,
         )
         .map(

@@ -3,6 +3,7 @@ import type { RolloutNodeState, RolloutStep } from '../rollout-types.ts';
 import type { ActiveRollout } from '../tables/rollouts.ts';
 import type { ComputeNodeId, JournalCommand, VClusterPolicy } from '../types.ts';
 import type { ObserverFinding } from './observers/findings.ts';
+import type { ReportCode } from './reports.ts';
 import type { RolloutTrials } from './trials.ts';
 import { SYSTEM_IDENTITY } from '../policy/system.ts';
 
@@ -52,6 +53,30 @@ export interface Sighting {
   readonly drainingMs?: number | undefined;
   /** The rollout whose change it has last begun to apply. */
   readonly accepted?: { readonly rollout: number; readonly wasUnhealthy: boolean } | undefined;
+}
+
+/** What the decisions know about a node in one round. `Sighting` explains the fields that it has too. A time is 0 if it is unknown. */
+export interface DecodedReport extends Pick<Sighting, 'accepted' | 'boot' | 'check' | 'turn'> {
+  /** False if this leader has never seen the node. `seenMs` is then `-Infinity`. */
+  readonly isKnown: boolean;
+  readonly seenMs: number;
+  /** The meaning of the output of its check. */
+  readonly code: ReportCode | undefined;
+  readonly turnSinceMs: number;
+  /** The first failure in its latest series of attempts to drain. */
+  readonly blockedSinceMs: number;
+  readonly drainingMs: number;
+  /** Its turn warns that the scheduler has it out of service. */
+  readonly isOutOfService: boolean;
+  /** It is a directory, so it neither boots nor runs jobs. */
+  readonly isImage: boolean;
+  readonly isOlder: boolean;
+  readonly canObserve: boolean;
+  /** These four are true only if its report shows that it lacks the ability. */
+  readonly lacksSlurm: boolean;
+  readonly lacksReboots: boolean;
+  readonly lacksPackages: boolean;
+  readonly lacksUpdates: boolean;
 }
 
 /** What a rolling plan needs to know about a node. Nodes that are alike share one object. */
@@ -130,12 +155,24 @@ export interface RolloutFacts {
   readonly observations?: ReadonlyMap<number, readonly ObserverFinding[]>;
 }
 
+/** What a leader can add to its facts. */
+export interface RoundFacts {
+  /** The result of `decodedReports`. Without it, each decision decodes the sightings again. */
+  readonly reportOf: (nodeId: ComputeNodeId) => DecodedReport;
+  /** Receives each later time at which the same facts can give another decision. */
+  readonly onDeadline?: (atMs: number) => void;
+}
+
 /** The facts that are the same for all rollouts. */
 export type SharedFacts = Pick<
   RolloutFacts,
-  'isInEmergency' | 'nowMs' | 'occupationOf' | 'policyOf' | 'sharesDrains' | 'sightings' | 'watchedSinceMs'
+  'isInEmergency' | 'nowMs' | 'occupationOf' | 'policyOf' | 'sharesDrains' | 'watchedSinceMs'
 > &
+  RoundFacts &
   Required<Pick<RolloutFacts, 'knownAbout' | 'open' | 'returning'>>;
+
+/** The facts of one decision. They lack the sightings, so that it reads only the decoded reports. */
+export type DecisionFacts = Omit<RolloutFacts, 'sightings'> & SharedFacts;
 
 /** `of`: another rollout must take this step first. */
 type PlannedStep = Omit<RolloutStep, 'id'> & {
@@ -197,7 +234,3 @@ export const NODES_PER_STEP = 2_000;
 /** The output of a subscriber. */
 export const CANNOT_TAKE_PART = 'cannot take part without pact-node: needs reboot';
 export const NOT_REBOOTED = 'was not rebooted';
-
-/** Returns how long the leader has not seen a node, in ms. */
-export const unseenMs = ({ nowMs, sightings, watchedSinceMs }: RolloutFacts, nodeId: ComputeNodeId): number =>
-  nowMs - Math.max(watchedSinceMs, sightings.get(nodeId)?.seenMs ?? -Infinity);

@@ -21,7 +21,7 @@ const byRank: Grouping = (kind) => rankOf(kind) === RANKS.server;
 function isOutOfService({ facts, nodes, rollout }: Census, nodeId: ComputeNodeId): boolean {
   const verdict = nodes.get(nodeId);
   if (rollout.reached.has(nodeId)) return warnsOfOutage(verdict?.output);
-  return warnsOfOutage(facts.sightings.get(nodeId)?.turn?.output) || facts.isOutOfService?.(nodeId) === true;
+  return facts.reportOf(nodeId).isOutOfService || facts.isOutOfService?.(nodeId) === true;
 }
 
 /** Returns a test whether a node is out of service, while a working node of its group has passed or still can. */

@@ -3,13 +3,12 @@ import { textOf } from '../reasons.ts';
 import { checkedAs, type Place } from '../tables/rollout-nodes.ts';
 import type { ActiveRollout } from '../tables/rollouts.ts';
 import type { ComputeNodeId } from '../types.ts';
+import { isSilentFor, isUnseenFor } from './deadlines.ts';
 import {
   CANNOT_TAKE_PART,
   NOT_REBOOTED,
-  unseenMs,
-  type SharedFacts,
+  type DecisionFacts,
   type NodeVerdict,
-  type RolloutFacts,
 } from './facts.ts';
 import { rebootOf, type RolloutSettings, type TimeLimits } from './settings.ts';
 import { isOccupied, isOverdue, type NodePhase } from './phases.ts';
@@ -30,14 +29,14 @@ const excused = (output: string): NodeVerdict => ({ state: 'failed', output, isE
 /** Returns what the reports of a node show. */
 function observe(
   { id, plan }: ActiveRollout,
-  facts: RolloutFacts,
+  facts: DecisionFacts,
   nodeId: ComputeNodeId,
   place: Place,
   { bootMs, silentMs: usualMs }: TimeLimits,
 ): NodeVerdict {
   const { wasOff, result } = place;
-  const sighting = facts.sightings.get(nodeId);
-  const check = sighting?.check?.rollout === checkedAs(id, place) ? sighting.check : undefined;
+  const report = facts.reportOf(nodeId);
+  const check = report.check?.rollout === checkedAs(id, place) ? report.check : undefined;
   if (check?.state === 'failed') return { state: 'failed', output: check.output };
   if (facts.isInEmergency(nodeId))
     return { state: wasOff ? 'off' : 'checking', output: 'the node has an emergency' };
@@ -45,11 +44,11 @@ function observe(
   const reboot = rebootOf(plan, nodeId);
   if (wasOff && reboot) return SKIPPED;
   const silentMs = reboot && result === undefined && check?.state !== 'passed' ? bootMs : usualMs;
-  const unseen = unseenMs(facts, nodeId);
-  if (wasOff && check === undefined && (sighting === undefined || unseen >= silentMs)) return OFF;
-  if (unseen >= silentMs) return { state: 'silent', output: `silent for ${String(silentMs / 1000)} s` };
+  const isSilent = isSilentFor(facts, nodeId, silentMs);
+  if (wasOff && check === undefined && (!report.isKnown || isSilent)) return OFF;
+  if (isSilent) return { state: 'silent', output: `silent for ${String(silentMs / 1000)} s` };
   // An earlier success does not count while the node may be about to go silent.
-  if (sighting === undefined || facts.nowMs - sighting.seenMs >= silentMs / 2)
+  if (isUnseenFor(facts, report, silentMs / 2))
     return { state: 'checking', output: 'not connected' };
   return check ?? { state: 'checking', output: 'applies the change' };
 }
@@ -57,22 +56,22 @@ function observe(
 /** Returns true if this leader knows that the node has not begun to apply the change. */
 function lacksChange(
   id: number,
-  facts: RolloutFacts,
+  facts: DecisionFacts,
   nodeId: ComputeNodeId,
   { sinceMs = 0 }: Place,
 ): boolean {
-  const { accepted, check, isOlder, seenMs = 0 } = facts.sightings.get(nodeId) ?? {};
+  const { accepted, check, code, isOlder, seenMs } = facts.reportOf(nodeId);
   if (accepted?.rollout === id) return false;
-  const wasDraining = check?.rollout === id && codeOf(check) === 'draining';
+  const wasDraining = check?.rollout === id && code === 'draining';
   // An older node confirms nothing. The change can have ended it right after its last report.
-  if (isOlder === true) return false;
+  if (isOlder) return false;
   return wasDraining || (seenMs > 0 && facts.watchedSinceMs <= sinceMs);
 }
 
 /** Returns `failed` or `silent` only for a failure that the journal has not recorded yet. */
 export function judge(
   rollout: ActiveRollout,
-  facts: RolloutFacts & SharedFacts,
+  facts: DecisionFacts,
   { limits, tracksNodes }: RolloutSettings,
   nodeId: ComputeNodeId,
   place: Place,
@@ -91,7 +90,7 @@ export function judge(
       codeOf(place) === 'observedLoss' && (rollout.forgivenMs ?? 0) <= (place.failedMs ?? 0);
     return seen.state === 'passed' && !needsPerson ? seen : { state: 'aside', output };
   }
-  const { accepted, check, drainingMs = 0, isOlder } = facts.sightings.get(nodeId) ?? {};
+  const { accepted, check, drainingMs, isOlder } = facts.reportOf(nodeId);
   const hasFailed = seen.state === 'failed' || seen.state === 'silent';
   if (result === 'passed') {
     const isWatched = hasFailed && rollout.isResting !== true && !isOccupied(phase);
@@ -103,7 +102,7 @@ export function judge(
       accepted.rollout !== rollout.id &&
       accepted.rollout !== place.lead &&
       check?.state !== 'passed';
-    return { ...seen, isExcused: isOthers && isOlder !== true };
+    return { ...seen, isExcused: isOthers && !isOlder };
   }
   const [id, code] = [checkedAs(rollout.id, place), codeOf(seen)];
   const own = accepted?.rollout === id ? accepted : undefined;
@@ -112,9 +111,9 @@ export function judge(
       return excused(textOf({ code: 'wasUnhealthy' }));
     return code === 'idleFails' ? excused(seen.output) : seen;
   }
-  if (wasOff && isOlder === true && drains !== true) return UNCHECKED;
+  if (wasOff && isOlder && drains !== true) return UNCHECKED;
   if (wasOff) return code === 'draining' ? WAITS_FOR_JOBS : seen;
-  if (unseenMs(facts, nodeId) >= limits.silentMs && lacksChange(id, facts, nodeId, place))
+  if (isSilentFor(facts, nodeId, limits.silentMs) && lacksChange(id, facts, nodeId, place))
     return excused('never got the change');
   if (seen.state !== 'checking') return seen;
   if (facts.isInEmergency(nodeId)) return excused(seen.output);

@@ -2,8 +2,8 @@
 import { checkedAs, type NodeTurn, type Place } from '../tables/rollout-nodes.ts';
 import type { ActiveRollout } from '../tables/rollouts.ts';
 import type { ComputeNodeId } from '../types.ts';
-import { CONNECTED_MS, type SharedFacts, type Sighting } from './facts.ts';
-import { codeOf } from './reports.ts';
+import { hasCome, isConnected, isSilentFor } from './deadlines.ts';
+import type { DecodedReport, SharedFacts } from './facts.ts';
 import { rebootOf, type TimeLimits } from './settings.ts';
 
 export type PhaseName =
@@ -90,13 +90,13 @@ export const isOccupied = (phase: NodePhase | undefined): boolean =>
 
 /** Returns true if a phase that began at this time has passed its limit. */
 export function isOverdue(
-  { nowMs }: SharedFacts,
+  facts: SharedFacts,
   limits: TimeLimits,
   name: PhaseName,
   sinceMs: number,
 ): boolean {
   const { limit } = PHASES[name];
-  return limit !== undefined && nowMs - sinceMs >= limits[limit];
+  return limit !== undefined && hasCome(facts, sinceMs + limits[limit]);
 }
 
 function phaseSince(
@@ -115,19 +115,19 @@ function phaseSince(
 export function owesReboot(
   { end, plan, reached, waiting }: ActiveRollout,
   nodeId: ComputeNodeId,
-  sighting: Sighting | undefined,
+  report: DecodedReport,
 ): boolean {
   const place = reached.get(nodeId);
   if (place?.boot === undefined || !rebootOf(plan, nodeId) || waiting?.has(nodeId) === true) return false;
-  const { boot = place.bootBack, check } = sighting ?? {};
+  const { boot = place.bootBack, check } = report;
   // Broken hardware stays unhealthy after its reboot, and must not keep the other nodes on the bad change.
   if (place.result === 'aside' && place.bootBack !== undefined && boot !== place.bootBack) return false;
   return check?.rollout !== end || check?.state !== 'passed';
 }
 
 /** A node that has joined a wave while it was away is occupied only once it reports that check. */
-const isOnTrial = (id: number, { result, wasOff }: Place, sighting: Sighting | undefined): boolean =>
-  result === undefined && (!wasOff || sighting?.check?.rollout === id);
+const isOnTrial = (id: number, { result, wasOff }: Place, report: DecodedReport): boolean =>
+  result === undefined && (!wasOff || report.check?.rollout === id);
 
 /** What the rollouts have recorded about one node. */
 interface Orders {
@@ -146,8 +146,8 @@ function addTurn(orders: Orders, { isPaused }: ActiveRollout, turn: NodeTurn | u
 }
 
 /** Returns the phase of a connected node that is in no wave. */
-function reportedPhase({ isAsked, invited, reservedMs }: Orders, { isOlder, turn }: Sighting): PhaseName {
-  if (!isAsked || isOlder === true) return 'serving';
+function reportedPhase({ isAsked, invited, reservedMs }: Orders, { isOlder, turn }: DecodedReport): PhaseName {
+  if (!isAsked || isOlder) return 'serving';
   // A node that is drained without an invitation is about to resume.
   if (turn === undefined || (turn.state === 'drained' && invited === undefined)) return 'asked';
   if (turn.state === 'failed') return 'blocked';
@@ -162,28 +162,28 @@ function phaseOutsideWaves(
   facts: SharedFacts,
   limits: TimeLimits,
   orders: Orders,
-  sighting: Sighting | undefined,
+  report: DecodedReport,
 ): NodePhase {
-  const name = sighting === undefined ? 'unreachable' : reportedPhase(orders, sighting);
-  const { blocked, seenMs = -Infinity, turnSinceMs = 0 } = sighting ?? {};
+  const name = report.isKnown ? reportedPhase(orders, report) : 'unreachable';
+  const { blockedSinceMs, seenMs, turnSinceMs } = report;
   const isReserved = orders.reservedMs !== undefined;
   // A node that runs its hooks has no open request.
   const isWorking = PHASES[name].drain === 'busy' || PHASES[name].drain === 'arriving';
-  if (facts.nowMs - seenMs > CONNECTED_MS && !isWorking)
+  if (!isWorking && !isConnected(facts, report))
     return phaseSince(facts, limits, 'unreachable', seenMs, isReserved);
   const orderedMs = name === 'busy' ? 0 : Math.max(orders.invited?.atMs ?? 0, orders.reservedMs ?? 0);
   return phaseSince(
     facts,
     limits,
     name,
-    name === 'blocked' ? (blocked?.sinceMs ?? 0) : Math.max(turnSinceMs, orderedMs),
+    name === 'blocked' ? blockedSinceMs : Math.max(turnSinceMs, orderedMs),
     isReserved,
   );
 }
 
 /** A node resumes as soon as its own check has passed, and frees its place even if an observer still tests it. */
 function updating(facts: SharedFacts, id: number, place: Place, nodeId: ComputeNodeId): NodePhase {
-  const check = facts.sightings.get(nodeId)?.check;
+  const { check } = facts.reportOf(nodeId);
   const hasResumed =
     check?.rollout === checkedAs(id, place) &&
     check.state === 'passed' &&
@@ -199,8 +199,8 @@ function updating(facts: SharedFacts, id: number, place: Place, nodeId: ComputeN
 
 /** `limits` come from the plan of the rollout that asks. */
 export function phaseOf(facts: SharedFacts, limits: TimeLimits, nodeId: ComputeNodeId): NodePhase {
-  const sighting = facts.sightings.get(nodeId);
-  const seenMs = Math.max(sighting?.seenMs ?? -Infinity, facts.watchedSinceMs);
+  const report = facts.reportOf(nodeId);
+  const seenMs = Math.max(report.seenMs, facts.watchedSinceMs);
   const given = facts.occupationOf?.(nodeId);
   if (given !== undefined)
     return {
@@ -213,22 +213,22 @@ export function phaseOf(facts: SharedFacts, limits: TimeLimits, nodeId: ComputeN
   for (const rollout of facts.open) {
     const place = rollout.reached.get(nodeId);
     if (place === undefined) addTurn(orders, rollout, rollout.waiting?.get(nodeId));
-    else if (!isOnTrial(rollout.id, place, sighting)) continue;
+    else if (!isOnTrial(rollout.id, place, report)) continue;
     else if (place.drains === false) checkedMs = place.sinceMs;
     else return updating(facts, rollout.id, place, nodeId);
   }
   for (const rollout of facts.returning) {
     const turn = rollout.waiting?.get(nodeId);
     if (turn?.invited !== undefined) addTurn(orders, rollout, turn);
-    if (!owesReboot(rollout, nodeId, sighting)) continue;
+    if (!owesReboot(rollout, nodeId, report)) continue;
     const isInService =
-      rollout.reached.get(nodeId)?.bootBack === undefined && codeOf(sighting?.check) === 'awaitsReboot';
+      rollout.reached.get(nodeId)?.bootBack === undefined && report.code === 'awaitsReboot';
     if (!isInService) return phaseSince(facts, limits, 'reverting', seenMs);
   }
-  if (facts.isInEmergency(nodeId)) return phaseSince(facts, limits, 'emergency', sighting?.turnSinceMs ?? 0);
+  if (facts.isInEmergency(nodeId)) return phaseSince(facts, limits, 'emergency', report.turnSinceMs);
   if (checkedMs !== undefined)
     return phaseSince(facts, limits, 'checking', checkedMs, orders.reservedMs !== undefined);
-  return isOverdue(facts, limits, 'unreachable', seenMs)
+  return isSilentFor(facts, nodeId, limits.silentMs)
     ? phaseSince(facts, limits, 'off', seenMs)
-    : phaseOutsideWaves(facts, limits, orders, sighting);
+    : phaseOutsideWaves(facts, limits, orders, report);
 }

@@ -3,7 +3,6 @@
  * knows those words, and decisions use its codes.
  */
 import { isLockout, SERVICE_CHECKS, summaryOf, textOf, uncheckedIn, uncheckedLine } from '../reasons.ts';
-import type { NodeVerdict } from './facts.ts';
 
 const BEGINNINGS = [
   ['draining', textOf({ code: 'draining' })],
@@ -44,7 +43,7 @@ export const hasNotReturned = ({ output = '' }: Report = {}): boolean => output.
 export const warnsOfOutage = (output = ''): boolean => WARNINGS.some((words) => output.includes(words));
 
 /** Moves that warning to the first line, because the journal records only the beginning of an output. */
-export function withOutageFirst(verdict: NodeVerdict): NodeVerdict {
+export function withOutageFirst<Verdict extends Required<Report> & { readonly state: string }>(verdict: Verdict): Verdict {
   if (verdict.state !== 'passed' || !warnsOfOutage(verdict.output)) return verdict;
   const lines = verdict.output.split('\n');
   const sorted = lines.toSorted((a, b) => Number(warnsOfOutage(b)) - Number(warnsOfOutage(a)));

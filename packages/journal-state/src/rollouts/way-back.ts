@@ -2,17 +2,17 @@
 import type { Steps } from '../steps.ts';
 import type { ActiveRollout } from '../tables/rollouts.ts';
 import type { ComputeNodeId, JournalCommand } from '../types.ts';
+import { isConnected, isSilentFor, isUnseenFor } from './deadlines.ts';
+import { decodedReports } from './decoded-report.ts';
 import { Drains } from './drains.ts';
 import {
   commandOf,
-  CONNECTED_MS,
   NODES_PER_STEP,
   type SharedFacts,
   type RolloutDecision,
   type RolloutFacts,
 } from './facts.ts';
 import { owesReboot, phaseOf, PHASES, type NodePhase } from './phases.ts';
-import { codeOf } from './reports.ts';
 import { rebootOf, settingsOf } from './settings.ts';
 import { checkedAs, wasDrained } from '../tables/rollout-nodes.ts';
 
@@ -25,7 +25,7 @@ interface WayBackFacts extends Pick<RolloutFacts, 'nowMs' | 'sightings' | 'isInE
   readonly isReplaced?: boolean;
 }
 
-type Facts = WayBackFacts & SharedFacts;
+type Facts = Omit<WayBackFacts, 'sightings'> & SharedFacts;
 
 /** The nodes that no longer have the change. */
 interface Reverted {
@@ -39,7 +39,7 @@ interface Reverted {
 
 /** A node counts as down unless the leader has seen otherwise, so a new leader keeps the limit. */
 function* revertedNodes(rollout: ActiveRollout, facts: Facts): Steps<Reverted> {
-  const [{ end, plan, reached, waiting }, { nowMs, sightings, watchedSinceMs }] = [rollout, facts];
+  const { end, plan, reached, waiting } = rollout;
   const { bootMs, silentMs } = settingsOf(plan).limits;
   const found: Reverted = { drained: [], working: [], back: [], counts: { open: 0, rebooting: 0, down: 0 } };
   const { counts } = found;
@@ -47,18 +47,17 @@ function* revertedNodes(rollout: ActiveRollout, facts: Facts): Steps<Reverted> {
   for (const [nodeId, { wasOff, bootBack }] of reached) {
     if ((count += 1) % NODES_PER_STEP === 0) yield;
     if (wasOff || facts.isGone(nodeId) || waiting?.has(nodeId) === true) continue;
-    const { boot, check, seenMs = -Infinity, turn } = sightings.get(nodeId) ?? {};
+    const report = facts.reportOf(nodeId);
+    const { boot, check, turn } = report;
     if (rebootOf(plan, nodeId) === undefined) {
       // The node replaces this report once it has reverted and resumed.
-      if (turn?.state === 'drained' && nowMs - seenMs < silentMs) counts.down += 1;
+      if (turn?.state === 'drained' && !isUnseenFor(facts, report, silentMs)) counts.down += 1;
       continue;
     }
-    if (plan.rolling && nowMs - Math.max(seenMs, watchedSinceMs) >= bootMs) continue;
-    const [isSilent, code] = [
-      nowMs - seenMs >= silentMs / 2,
-      check?.rollout === end ? codeOf(check) : undefined,
-    ];
-    if (!owesReboot(rollout, nodeId, sightings.get(nodeId))) {
+    if (plan.rolling && isSilentFor(facts, nodeId, bootMs)) continue;
+    const isSilent = isUnseenFor(facts, report, silentMs / 2);
+    const code = check?.rollout === end ? report.code : undefined;
+    if (!owesReboot(rollout, nodeId, report)) {
       if (check?.state !== 'passed') continue;
       found.back.push(nodeId);
       counts.down += Number(isSilent);
@@ -67,7 +66,7 @@ function* revertedNodes(rollout: ActiveRollout, facts: Facts): Steps<Reverted> {
     counts.open += 1;
     if (isSilent || bootBack !== undefined || code !== 'awaitsReboot') counts.down += 1;
     if (bootBack !== undefined) counts.rebooting += 1;
-    else if (!boot || nowMs - seenMs > CONNECTED_MS || facts.isInEmergency(nodeId)) continue;
+    else if (!boot || !isConnected(facts, report) || facts.isInEmergency(nodeId)) continue;
     else if (code === 'awaitsReboot') found.working.push(nodeId);
     else if (code === 'drained') found.drained.push(nodeId);
   }
@@ -82,10 +81,11 @@ function awaitsSuccessor({ successor }: ActiveRollout, { open }: Facts, nodeId: 
 
 function hasJustPassed(
   { id, partOf = id, reached }: ActiveRollout,
-  { sightings }: Facts,
+  { reportOf }: Facts,
   nodeId: ComputeNodeId,
 ): boolean {
-  const [place, check] = [reached.get(nodeId), sightings.get(nodeId)?.check];
+  const place = reached.get(nodeId);
+  const { check } = reportOf(nodeId);
   return (
     place !== undefined &&
     place.result === undefined &&
@@ -102,17 +102,17 @@ function mustRevertNow(
   { name }: NodePhase,
 ): boolean {
   const { id, partOf = id, plan, reached } = rollout;
-  const { check, isOlder } = facts.sightings.get(nodeId) ?? {};
-  const hasReported = facts.sightings.has(nodeId) || name === 'off';
+  const { check, code, isKnown, isOlder } = facts.reportOf(nodeId);
+  const hasReported = isKnown || name === 'off';
   if ((check?.rollout === partOf && check.state === 'failed') || facts.isGone(nodeId)) return true;
   // Without a result, it is still drained or lacks the change. The check of a replaced part continues with the rest of its rollout.
   const isBeingChecked =
-    facts.open.some((rest) => rest.id === partOf) && name !== 'off' && codeOf(check) !== 'draining';
+    facts.open.some((rest) => rest.id === partOf) && name !== 'off' && code !== 'draining';
   if (reached.get(nodeId)?.result === undefined && hasReported && !isBeingChecked) return true;
   if (awaitsSuccessor(rollout, facts, nodeId)) return false;
   const isHarmless =
     !wasDrained(reached.get(nodeId)) || (facts.isReplaced === true && !rebootOf(plan, nodeId));
-  return isHarmless || name === 'blocked' || name === 'off' || isOlder === true;
+  return isHarmless || name === 'blocked' || name === 'off' || isOlder;
 }
 
 /** Gives the free places to the drained nodes that still have the change, and then invites idle ones. */
@@ -185,7 +185,7 @@ function* decide(rollout: ActiveRollout, facts: Facts): Steps<RolloutDecision | 
   const room = (used: number): number => Math.max(0, settingsOf(plan).maxDown - used);
   // A drained node is down already, so a dead one does not hold it up.
   const nodes = [...drained.slice(0, room(counts.rebooting)), ...working.slice(0, room(counts.down))].sort();
-  const boots = nodes.map((nodeId) => facts.sightings.get(nodeId)?.boot ?? '');
+  const boots = nodes.map((nodeId) => facts.reportOf(nodeId).boot ?? '');
   return nodes.length > 0
     ? { boots, nodes, step: 'reboot' }
     : yield* nextReverts(rollout, facts, new Drains(facts), room(counts.down));
@@ -198,6 +198,6 @@ export function* wayBackSteps(
 ): Steps<JournalCommand | undefined> {
   const { last } = rollout;
   const alone = { open: [], returning: [rollout], knownAbout: () => undefined, watchedSinceMs: facts.nowMs };
-  const decision = yield* decide(rollout, { ...alone, ...facts });
+  const decision = yield* decide(rollout, { ...alone, reportOf: decodedReports(facts.sightings), ...facts });
   return typeof decision === 'object' ? commandOf(rollout.id, last, decision) : undefined;
 }

@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import type { ActiveRollout, Sighting } from '../../src/internal/rollouts.ts';
+import { decodedReports } from '../../src/rollouts/decoded-report.ts';
 import { isOccupied, phaseOf, PHASES, type PhaseName } from '../../src/rollouts/phases.ts';
 
 const START = 1e9;
@@ -31,7 +32,7 @@ function phase(rollouts: ActiveRollout[], report: object | undefined, seconds: n
   const facts = {
     nowMs,
     watchedSinceMs: report ? 0 : START,
-    sightings,
+    reportOf: decodedReports(sightings),
     open,
     returning,
     isInEmergency: () => false,

@@ -11,6 +11,7 @@ import { answerAs, type HttpResponse } from '../../requests/http-response.ts';
 import type { OutputFilter } from '../../requests/node-output.ts';
 import { nodeOf } from '../../requests/node-paths.ts';
 import { otherMembers } from '../../requests/other-members.ts';
+import { named } from '../sightings.ts';
 
 export interface DatedReport extends SlurmReport {
   readonly observer: string;
@@ -23,7 +24,8 @@ type IndexedReport = DatedReport & { readonly byName: ReadonlyMap<string, SlurmO
 const BODY_BYTES_MAX = 3 * 1024 * 1024;
 /** An observer reports every minute. */
 const CURRENT_MS = 180_000;
-const NO_FOLLOWERS = { nodeIds: [], unseenSeconds: 0, ageSeconds: 0, check: '' };
+/** A timer and the clock of the journal round differently. */
+const TIMER_SLACK_MS = 100;
 
 const printable = (text: string): string => text.replaceAll(/[^ -~]/gu, '?');
 
@@ -51,12 +53,15 @@ function reportIn(body: string): SlurmReport {
 
 export class SlurmReports {
   readonly #member: FleetHost;
+  readonly #onNews: () => void;
   /** Those that this member has received itself, as JSON. */
   readonly #own = new Map<string, string>();
   readonly #all = new Map<string, IndexedReport>();
 
-  constructor(member: FleetHost) {
+  /** `onNews` is called when a report arrives or becomes outdated. */
+  constructor(member: FleetHost, onNews: () => void) {
     this.#member = member;
+    this.#onNews = onNews;
   }
 
   get own(): string[] {
@@ -83,7 +88,7 @@ export class SlurmReports {
     if (slurmWatchers(this.#member.journal()).size === 0) return;
     const { listFollowers } = journal.RolloutServiceDefinition;
     const answers = await Promise.all(
-      otherMembers(this.#member).map((ask) => ask(listFollowers, { only: NO_FOLLOWERS, withSlurm: true })),
+      otherMembers(this.#member).map((ask) => ask(listFollowers, { only: named([]), withSlurm: true })),
     );
     for (const json of answers.flatMap((answer) => answer?.slurmReports?.texts ?? []))
       this.#add(JSON.parse(json) as DatedReport);
@@ -133,7 +138,13 @@ export class SlurmReports {
   }
 
   #add(report: DatedReport): void {
-    if (report.atMs < (this.#all.get(report.observer)?.atMs ?? 0)) return;
+    const knownMs = this.#all.get(report.observer)?.atMs ?? 0;
+    if (report.atMs < knownMs) return;
+    if (report.atMs > knownMs) {
+      const { clock, timers } = this.#member;
+      this.#onNews();
+      timers.setTimer(report.atMs + CURRENT_MS - clock.now() + TIMER_SLACK_MS, this.#onNews);
+    }
     this.#all.set(report.observer, {
       ...report,
       byName: new Map(report.outages.map((each) => [each.name, each])),

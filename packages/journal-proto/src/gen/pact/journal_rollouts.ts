@@ -129,7 +129,11 @@ export interface ListFollowersRequest {
     | Followers
     | undefined;
   /** Also lists the reports about Slurm. */
-  withSlurm?: boolean | undefined;
+  withSlurm?:
+    | boolean
+    | undefined;
+  /** Asks for `revision` alone. */
+  onlyRevision?: boolean | undefined;
 }
 
 /** The compute nodes that wait for this member, or did so a short time ago. */
@@ -145,7 +149,11 @@ export interface ListFollowersResponse {
     | TextList
     | undefined;
   /** What each observer has last reported to this member about Slurm's nodes, as JSON. */
-  slurmReports?: TextList | undefined;
+  slurmReports?:
+    | TextList
+    | undefined;
+  /** Changes whenever this member learns something that can concern a rollout. Missing on members before 0.21.0. */
+  revision?: string | undefined;
 }
 
 /** Compute nodes with the same report. */
@@ -831,7 +839,7 @@ export const ListRolloutsResponse: MessageFns<ListRolloutsResponse> = {
 };
 
 function createBaseListFollowersRequest(): ListFollowersRequest {
-  return { withBoots: undefined, only: undefined, withSlurm: undefined };
+  return { withBoots: undefined, only: undefined, withSlurm: undefined, onlyRevision: undefined };
 }
 
 export const ListFollowersRequest: MessageFns<ListFollowersRequest> = {
@@ -844,6 +852,9 @@ export const ListFollowersRequest: MessageFns<ListFollowersRequest> = {
     }
     if (message.withSlurm !== undefined) {
       writer.uint32(24).bool(message.withSlurm);
+    }
+    if (message.onlyRevision !== undefined) {
+      writer.uint32(32).bool(message.onlyRevision);
     }
     return writer;
   },
@@ -885,6 +896,14 @@ export const ListFollowersRequest: MessageFns<ListFollowersRequest> = {
             message.withSlurm = reader.bool();
             continue;
           }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.onlyRevision = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -905,12 +924,13 @@ export const ListFollowersRequest: MessageFns<ListFollowersRequest> = {
     message.withBoots = object.withBoots ?? undefined;
     message.only = (object.only !== undefined && object.only !== null) ? Followers.fromPartial(object.only) : undefined;
     message.withSlurm = object.withSlurm ?? undefined;
+    message.onlyRevision = object.onlyRevision ?? undefined;
     return message;
   },
 };
 
 function createBaseListFollowersResponse(): ListFollowersResponse {
-  return { groups: [], subscribers: undefined, observations: undefined, slurmReports: undefined };
+  return { groups: [], subscribers: undefined, observations: undefined, slurmReports: undefined, revision: undefined };
 }
 
 export const ListFollowersResponse: MessageFns<ListFollowersResponse> = {
@@ -926,6 +946,9 @@ export const ListFollowersResponse: MessageFns<ListFollowersResponse> = {
     }
     if (message.slurmReports !== undefined) {
       TextList.encode(message.slurmReports, writer.uint32(34).fork()).join();
+    }
+    if (message.revision !== undefined) {
+      writer.uint32(42).string(message.revision);
     }
     return writer;
   },
@@ -975,6 +998,14 @@ export const ListFollowersResponse: MessageFns<ListFollowersResponse> = {
             message.slurmReports = TextList.decode(reader, reader.uint32());
             continue;
           }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.revision = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1002,6 +1033,7 @@ export const ListFollowersResponse: MessageFns<ListFollowersResponse> = {
     message.slurmReports = (object.slurmReports !== undefined && object.slurmReports !== null)
       ? TextList.fromPartial(object.slurmReports)
       : undefined;
+    message.revision = object.revision ?? undefined;
     return message;
   },
 };

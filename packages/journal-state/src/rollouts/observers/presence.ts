@@ -1,7 +1,7 @@
 /** Finds an observer that can take an order, and decides how long a rollout waits for it. */
 import type { ComputeNodeId } from '../../types.ts';
 import type { Census } from '../census.ts';
-import { unseenMs } from '../facts.ts';
+import { hasCome, isSilentFor, isUnseenFor } from '../deadlines.ts';
 
 /** A running observer has found a member within this time. */
 const RECONNECT_MS = 20_000;
@@ -13,23 +13,24 @@ export const observersOf = ({ facts }: Census, nodeId: ComputeNodeId): readonly 
 
 /** Returns undefined if the observer can take an order. */
 export function whyAbsent({ facts, rollout }: Census, observer: ComputeNodeId): string | undefined {
-  const sighting = facts.sightings.get(observer);
-  if (sighting === undefined || facts.nowMs - sighting.seenMs >= rollout.plan.silent_seconds * 1000)
+  const report = facts.reportOf(observer);
+  if (isUnseenFor(facts, report, rollout.plan.silent_seconds * 1000))
     return `${observer} is not connected`;
   if (facts.isInEmergency(observer)) return `${observer} has an emergency`;
-  return sighting.canObserve === true ? undefined : `${observer} needs a newer pact-node`;
+  return report.canObserve ? undefined : `${observer} needs a newer pact-node`;
 }
 
 /** Returns true if this leader has watched too briefly to tell whether the observer is dead. */
 export function mayReconnect({ facts, rollout }: Census, observer: ComputeNodeId): boolean {
-  if (facts.sightings.has(observer)) return false;
-  const [{ plan, survey }, waitedMs] = [rollout, unseenMs(facts, observer)];
+  if (facts.reportOf(observer).isKnown) return false;
+  const { plan, survey } = rollout;
   const silentMs = plan.silent_seconds * 1000;
   const isAtWork =
     survey?.observer === observer && (survey.phase !== 'wave' || survey.baseline !== undefined);
+  const memberLostMs = facts.nowMs - (facts.memberLostAgoMs ?? Infinity);
   // Only the lost member may have known the observer, which needs most of a minute to notice a power cut there.
-  if (isAtWork || (facts.memberLostAgoMs ?? Infinity) < silentMs) return waitedMs < silentMs;
-  return facts.followers?.has(observer) === true && waitedMs < RECONNECT_MS;
+  if (isAtWork || !hasCome(facts, memberLostMs + silentMs)) return !isSilentFor(facts, observer, silentMs);
+  return facts.followers?.has(observer) === true && !isSilentFor(facts, observer, RECONNECT_MS);
 }
 
 /** Returns why the present survey will get no report, or undefined if it still can. */
@@ -38,6 +39,6 @@ export function whyNoReport(census: Census): string | undefined {
   if (rollout.survey === undefined || mayReconnect(census, rollout.survey.observer)) return undefined;
   const { atMs, awaits_job, observer, phase } = rollout.survey;
   const isOverdue =
-    !awaits_job && phase !== 'wave' && facts.nowMs - Math.max(atMs, facts.watchedSinceMs) >= REPORT_MS_MAX;
+    !awaits_job && phase !== 'wave' && hasCome(facts, Math.max(atMs, facts.watchedSinceMs) + REPORT_MS_MAX);
   return isOverdue ? `${observer} did not report in time` : whyAbsent(census, observer);
 }

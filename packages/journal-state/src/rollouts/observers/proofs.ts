@@ -44,7 +44,7 @@ export function whyNoProof(
 
 /** A node in a directory runs no jobs. */
 const canProve = ({ facts, rollout }: Census, nodeId: ComputeNodeId): boolean =>
-  facts.sightings.get(nodeId)?.boot !== '0' && whyNoProof(rollout, facts, nodeId) === undefined;
+  !facts.reportOf(nodeId).isImage && whyNoProof(rollout, facts, nodeId) === undefined;
 
 /** Returns the nodes that must wait for a proof. */
 export function unprovenAmong(census: Census, nodes: readonly ComputeNodeId[]): readonly ComputeNodeId[] {
@@ -64,7 +64,7 @@ export function proofCandidates(
 ): readonly ComputeNodeId[] {
   const [{ by, facts }, kind] = [census, kindOf(census, first)];
   // An older observer would test all of them.
-  if (mustDrain(census, first) || facts.sightings.get(observer)?.lacksSlurm === true) return [first];
+  if (mustDrain(census, first) || facts.reportOf(observer).lacksSlurm) return [first];
   const alike = by.ready.filter((nodeId) => {
     const other = kindOf(census, nodeId);
     return (

@@ -29,7 +29,7 @@ function firstUnknown(
   const { unobserved = [] } = nodes.get(nodeId) ?? {};
   // An older pact-node does not report what it could not check.
   const own =
-    facts.sightings.get(nodeId)?.isOlder === true
+    facts.reportOf(nodeId).isOlder
       ? required
       : unknownChecksOf(nodes.get(nodeId))
           .filter((check) => !OUTAGES.includes(check))

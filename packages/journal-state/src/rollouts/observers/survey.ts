@@ -10,6 +10,7 @@ import type { Survey } from '../../rollout-types.ts';
 import type { ComputeNodeId } from '../../types.ts';
 import { newKindTest, type NextNodes } from '../admission.ts';
 import { kindOf, mustDrain, type Census } from '../census.ts';
+import { hasCome } from '../deadlines.ts';
 import type { NodeKind, RolloutDecision } from '../facts.ts';
 import { baselineOf, openSample, type ObserverFinding } from './findings.ts';
 import { mayReconnect, observersOf, whyAbsent, whyNoReport } from './presence.ts';
@@ -207,7 +208,7 @@ function keepDrained(census: Census, sample: Nodes): RolloutDecision {
   if (exposed.length > 0) return { nodes: exposed, step: 'reserve' };
   const nodes = sample.filter(
     (nodeId) =>
-      facts.nowMs - (rollout.waiting?.get(nodeId)?.invited?.atMs ?? Infinity) >= INVITATION_MS &&
+      hasCome(facts, (rollout.waiting?.get(nodeId)?.invited?.atMs ?? Infinity) + INVITATION_MS) &&
       by.ready.includes(nodeId),
   );
   if (nodes.length > 0) return { nodes, step: 'invite' };
@@ -218,7 +219,7 @@ function keepDrained(census: Census, sample: Nodes): RolloutDecision {
 function preparedSample(census: Census): Nodes {
   const { facts, rollout } = census;
   const { survey } = rollout;
-  if (survey?.phase !== 'wave' || facts.nowMs - survey.atMs >= BASELINE_MS_MAX) return [];
+  if (survey?.phase !== 'wave' || hasCome(facts, survey.atMs + BASELINE_MS_MAX)) return [];
   const canDoBetter = (nodeId: ComputeNodeId): boolean =>
     requiredOfObserver(census, nodeId) !== undefined ||
     observersOf(census, nodeId).some(

@@ -1,0 +1,44 @@
+/** Turns what the leader has seen of a node into the one record that decisions read. Only this file knows how older agents report. */
+import type { ComputeNodeId } from '../types.ts';
+import type { DecodedReport, Sighting } from './facts.ts';
+import { codeOf, warnsOfOutage } from './reports.ts';
+
+function decode(sighting: Sighting | undefined): DecodedReport {
+  const { accepted, blocked, boot, canObserve, check, turn } = sighting ?? {};
+  const isImage = boot === '0';
+  return {
+    isKnown: sighting !== undefined,
+    seenMs: sighting?.seenMs ?? -Infinity,
+    check,
+    code: check && codeOf(check),
+    turn,
+    turnSinceMs: sighting?.turnSinceMs ?? 0,
+    blockedSinceMs: blocked?.sinceMs ?? 0,
+    drainingMs: sighting?.drainingMs ?? 0,
+    accepted,
+    boot,
+    isOutOfService: turn !== undefined && warnsOfOutage(turn.output),
+    isImage,
+    isOlder: sighting?.isOlder === true,
+    canObserve: canObserve === true,
+    lacksSlurm: sighting?.lacksSlurm === true,
+    lacksReboots: boot === '' || isImage,
+    lacksPackages: boot === '',
+    lacksUpdates: canObserve === false,
+  };
+}
+
+const NEVER_SEEN = decode(undefined);
+
+/** Returns a function that decodes each node once. All decisions of a round can share it, as long as `sightings` stays the same. */
+export function decodedReports(sightings: ReadonlyMap<ComputeNodeId, Sighting>): (nodeId: ComputeNodeId) => DecodedReport {
+  const reports = new Map<ComputeNodeId, DecodedReport>();
+  return (nodeId) => {
+    const known = reports.get(nodeId);
+    if (known !== undefined) return known;
+    const sighting = sightings.get(nodeId);
+    const report = sighting === undefined ? NEVER_SEEN : decode(sighting);
+    reports.set(nodeId, report);
+    return report;
+  };
+}
