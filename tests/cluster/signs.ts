@@ -229,11 +229,12 @@ export const RETIREMENT: Checks = {
     const { admin } = cluster;
     await admin.run(String.raw`sed -i 's/001-003/002-003/; s/\[1-3\]/[2-3]/' site/site.toml`);
     const job = await startJob(cluster, NODE);
-    await admin.run('pact-journal apply site --prune');
+    // An earlier check can have changed the node's interface with a reboot, which its removal does not need.
+    await admin.run('pact-journal apply site --prune --no-inherit');
     await awaitOn(cluster, ['ctl1'], 'sinfo -h -t drng -o %N', NODE);
     assert.match(await admin.run('pact-journal rollout status'), /ctl1: pending/u);
     await assertOn(cluster, ['ctl1'], `squeue -h -j ${job} -o %T && scancel ${job}`, 'RUNNING');
-    await admin.run('pact-journal apply site --prune --wait');
+    await admin.run('pact-journal apply site --prune --no-inherit --wait');
     await assertOn(cluster, ['ctl1', NODE], `cat /etc/hosts 2>/dev/null | grep -c ${NODE} || :`, '0');
   },
 };
