@@ -1,33 +1,31 @@
 /** Runs the real decisions of pact-node on a simulated machine, and carries out their actions. */
+import type { BundleContent, MemoryNode, OpenWait } from '@pact-journal/fleet/internal/testing';
+import { RULES_NEWEST } from '@pact-journal/journal-state';
 import { decide, firstState } from '../../../pact-node/src/follow/decide/decide.ts';
 import type {
   FollowAction,
   FollowEvent,
-  FollowState,
   IdleCause,
   Surroundings,
 } from '../../../pact-node/src/follow/decide/model.ts';
 import { Machine, type MachineEvent } from './machine.ts';
+import type { Site } from './site.ts';
 import type { SimulatedTime } from './timeline.ts';
 import { DRAIN_FIELDS, isSick, type MachineValues } from './values.ts';
-import { HOUR, type Jobs, type Draw } from './workload.ts';
+import { HOUR, type Jobs, type Draw, type Outage } from './workload.ts';
 
-export interface SimulatedBundle {
-  readonly header: NonNullable<FollowState['header']>;
+interface SimulatedBundle {
+  readonly header: BundleContent['header'];
   readonly values: MachineValues;
 }
-
-export type WaitRequest = FollowAction<'wait'>['progress'];
 
 export interface World {
   readonly time: SimulatedTime;
   readonly jobs: Jobs;
+  readonly site: Site;
   /** Leaves out more of the rounds that cannot bring news. That shifts events by seconds. */
   readonly skipsRounds: boolean;
   record(agent: Agent, event: MachineEvent): void;
-  bundleOf(name: string): SimulatedBundle;
-  /** Receives the request with which a node waits. */
-  hear(agent: Agent, progress: WaitRequest): void;
 }
 
 export interface Traits {
@@ -60,8 +58,7 @@ export class Agent {
   readonly changedAt = { file: Infinity, kernel: Infinity };
   /** Its hardware fails the health check, whatever its configuration is. */
   isFaulty = false;
-  /** Until when a member sees the node. */
-  seenUntil = -Infinity;
+  readonly #node: MemoryNode;
   readonly #world: World;
   readonly #traits: Traits;
   readonly #random: Draw;
@@ -71,12 +68,15 @@ export class Agent {
   #idle: IdleCause | undefined;
   #fetched: SimulatedBundle | undefined;
   #wait: { readonly action: FollowAction<'wait'>; readonly since: number } | undefined;
+  /** Its open request. It stays open through the rounds that would only repeat it. */
+  #request: { readonly text: string; readonly wait: OpenWait } | undefined;
   #lastReport = '';
   /** Counts the steps of the process, so that an outdated timer does nothing. */
   #step = 0;
 
-  constructor(name: string, world: World, traits: Traits, random: Draw) {
-    this.name = name;
+  constructor(node: MemoryNode, world: World, traits: Traits, random: Draw) {
+    this.name = node.name;
+    this.#node = node;
     this.type = traits.type;
     this.#world = world;
     this.#traits = traits;
@@ -99,13 +99,10 @@ export class Agent {
     return isSick(this, this.#traits.isOddType);
   }
 
-  /** Call this if the node's bundle can have changed. */
-  compare(): void {
-    if (
-      this.#wait !== undefined &&
-      this.#wait.action.progress.stamp !== this.#world.bundleOf(this.name).header.stamp
-    )
-      this.#continueAfter(1, { type: 'wait', hasChanged: true });
+  /** The machine begins with the committed values, also if it is broken at first. */
+  start(outages: readonly Outage[]): void {
+    this.values = this.#fetch().values;
+    this.machine.start(outages);
   }
 
   /** Call this if the machine has changed. A node whose rounds only repeat is not simulated until then, which saves most of the work. */
@@ -122,17 +119,17 @@ export class Agent {
 
   #stop(): void {
     this.#step += 1;
-    this.seenUntil = Math.min(
-      this.seenUntil,
-      this.#world.time.now + (this.machine.isBroken && this.#wait ? LINGER_SECONDS : 0),
-    );
+    const request = this.#request;
+    this.#request = undefined;
+    if (this.machine.isBroken) this.#world.time.after(LINGER_SECONDS, () => request?.wait.close());
+    else request?.wait.close();
     this.#wait = undefined;
     this.#world.record(this, this.machine.isBroken ? 'break' : 'reboot');
   }
 
   #boot(): void {
     const [{ time }, { machine }, { hasDisk, isOddType }] = [this.#world, this, this.#traits];
-    const { header, values } = this.#world.bundleOf(this.name);
+    const { header, values } = this.#fetch();
     this.booted = hasDisk ? this.values : values;
     if (this.runningKernel !== 'old') this.changedAt.kernel = Math.min(this.changedAt.kernel, time.now);
     this.#disk = hasDisk ? this.#disk : {};
@@ -151,6 +148,11 @@ export class Agent {
         machine.repair();
       });
     this.#continueAfter(1, { type: 'start' });
+  }
+
+  #fetch(): SimulatedBundle {
+    const content = this.#node.fetch(this.#state.header);
+    return { header: content.header, values: this.#world.site.valuesIn(content) };
   }
 
   /** Returns how long that takes. */
@@ -211,6 +213,29 @@ export class Agent {
         event = result && Object.assign(result, { type: action.type });
       }
     }
+    if (this.#wait === undefined) this.#endRequest();
+  }
+
+  #endRequest(): void {
+    this.#request?.wait.close();
+    this.#request = undefined;
+  }
+
+  #send(progress: FollowAction<'wait'>['progress']): void {
+    const text = JSON.stringify(progress);
+    if (text === this.#request?.text) return;
+    this.#endRequest();
+    const onResponse = (status: number): void => {
+      if (this.#request?.text !== text) return;
+      this.#request = undefined;
+      if (status === 412) return this.#run({ type: 'wait', hasChanged: true });
+      // The member restarts. This replaces the node's own timer.
+      this.#step += 1;
+      this.#wait = undefined;
+      this.#continueAfter(1, { type: 'wait', hasChanged: false });
+    };
+    const wait = this.#node.wait({ ...progress, boot: String(this.machine.boots), level: RULES_NEWEST }, onResponse);
+    this.#request = { text, wait };
   }
 
   /** Returns the result, or undefined if the action takes time. */
@@ -218,7 +243,7 @@ export class Agent {
     const { machine } = this;
     switch (action.type) {
       case 'fetch':
-        this.#fetched = this.#world.bundleOf(this.name);
+        this.#fetched = this.#fetch();
         return { header: this.#fetched.header };
       case 'apply': {
         const seconds =
@@ -286,8 +311,7 @@ export class Agent {
     const report = JSON.stringify([action.progress, action.seconds]);
     const isRepeated = report === this.#lastReport;
     this.#wait = { action, since: this.#world.time.now };
-    this.seenUntil = Infinity;
-    if (!isRepeated) this.#world.hear(this, action.progress);
+    this.#send(action.progress);
     const observed = this.#world.skipsRounds ? this.#restOfObservation(action) : 0;
     if (observed > 0) this.#continueAfter(observed, { type: 'wait', hasChanged: false });
     // A short wait belongs to a check, which ends without any event.
@@ -298,6 +322,5 @@ export class Agent {
     )
       this.notice();
     this.#lastReport = report;
-    this.compare();
   }
 }

@@ -1,25 +1,18 @@
-/** A simulated cluster with the real journal, and the real decisions of its leader. */
-import {
-  JournalState,
-  msToTimestamp,
-  type CommandResult,
-  type JournalCommand,
-} from '@pact-journal/journal-state';
-import { toEnd } from '@pact-journal/journal-state/internal/config';
-import {
-  RULES_FOR_SLURM,
-  type ActiveRollout,
-  type RolloutPlan,
-  type RolloutStatus,
-} from '@pact-journal/journal-state/internal/rollouts';
-import { nativeSha256 as sha256 } from '@pact-journal/journal-state/node';
-import { aCommit, anIdentity, restoreFrom, vcluster } from '@pact-journal/journal-state/testing';
-import { Agent, type WaitRequest, type World } from './agent.ts';
-import { Bundles, type Offer, type ReadValues } from './bundles.ts';
-import { SimulatedLeader, type AffectedNodes, type Led } from './leader.ts';
+/** Simulated machines around a real member in memory. Changes take the same path as in the server, from the request to each bundle. */
+import { aUser, MemoryGroup, MemoryNode, type MemoryMember } from '@pact-journal/fleet/internal/testing';
+import type { User } from '@pact-journal/journal-auth';
+import { fromJson, journal, toJson } from '@pact-journal/journal-proto';
+import type { JournalCommand, JournalState, VClusterPolicy } from '@pact-journal/journal-state';
+import type { ChangeOutcome, DeliveryOptions } from '@pact-journal/journal-state/internal/effect';
+import { SLURM_PATH } from '@pact-journal/journal-state/internal/items';
+import type { RolloutStatus } from '@pact-journal/journal-state/internal/rollouts';
+import { aCommit, anIdentity, aPolicy, vcluster } from '@pact-journal/journal-state/testing';
+import { Agent, type World } from './agent.ts';
 import { HANDOVER_SECONDS, type MachineEvent } from './machine.ts';
-import { clockMs, SimulatedTime } from './timeline.ts';
-import type { SimulatedItem, Value } from './values.ts';
+import { OBSERVER, SimulatedObserver, type Observed } from './observer.ts';
+import { COMPUTE, Site } from './site.ts';
+import { SimulatedTime } from './timeline.ts';
+import type { FieldValues } from './values.ts';
 import { outagesOf, seeded, type Faults, type Jobs } from './workload.ts';
 
 export interface ClusterOptions {
@@ -31,200 +24,201 @@ export interface ClusterOptions {
   readonly hidesTypes?: boolean;
   /** The policy names an observer, as in the example site. */
   readonly isObserved?: boolean;
-  /** Each change can break jobs, so it needs a test job. */
+  /** The site has no policy `rollout`, so a change with waves gets a strict plan. */
+  readonly isStrict?: boolean;
+  /** The nodes have Slurm support, and the files belong to Slurm. So each change of one needs a test job. */
   readonly changesSlurm?: boolean;
 }
 
-/** Replaces the default configuration, which has one file and one kernel, and whose changes affect all nodes. */
+/** Replaces the default configuration, which has one file and one kernel. */
 export interface Scenario extends Pick<World, 'record' | 'skipsRounds'> {
-  /** The version of the journal's rules. */
-  readonly rules: number;
+  readonly first: FieldValues;
   /** All hardware is repaired at this time, and no more fails. */
   readonly faultsUntil: number;
-  readonly read: ReadValues;
-  /** Commits the first values. */
-  setUp(cluster: Cluster): void;
-  affectedBy(cluster: Cluster, rollout: ActiveRollout): AffectedNodes;
   /** Receives a step of the leader that the journal has refused. */
   onRefusal(reason: string): void;
 }
 
+/** The policy of the example site. */
+export const WAVES = '1,10%,100%';
+export const PLATFORM_ADMIN = aUser('root@example.org');
 const TYPES = 10;
-/** These cover the timeouts of an invitation or of silence, and the timeout of a boot. */
-const [SHORT_TIMEOUT_SECONDS, BOOT_TIMEOUT_SECONDS] = [150, 1_000];
+const FIRST_VALUES: FieldValues = { file: 'old', kernel: 'old' };
 
-const readItems: ReadValues = (view, Node) => {
-  const valueOf = (item: SimulatedItem): string =>
-    view.effectiveItem({ Node }, 'kernel', `vm.${item}`)?.value ?? '';
-  return { file: valueOf('file'), kernel: valueOf('kernel') };
-};
+const factsOf = (type: number): string =>
+  `cpus=64 sockets=2 cores_per_socket=32 threads_per_core=1 memory_mib=262144 gpus=0 cpu_model=model${String(type)} gpu_models=none interfaces=eth0 kernel=6.1 image=none`;
 
-export class Cluster implements World, Led {
-  readonly time = new SimulatedTime();
+export class Cluster implements World, Observed {
+  readonly time: SimulatedTime;
   readonly jobs: Jobs;
+  readonly site: Site;
   readonly agents: readonly Agent[];
   readonly byName: ReadonlyMap<string, Agent>;
   readonly skipsRounds: boolean;
-  journal = new JournalState({ sha256 });
-  frozen: ReadonlySet<string> = new Set();
   /** The most working machines that were drained and without a job at one time, apart from short handovers. A scenario counts its own. */
   mostDown = 0;
-  readonly #names: readonly string[];
-  readonly #kinds: NonNullable<AffectedNodes['kinds']>;
-  readonly #affected = new Map<ActiveRollout, AffectedNodes>();
-  readonly #bundles: Bundles;
-  readonly #leader: SimulatedLeader;
-  readonly #rules: number | undefined;
+  readonly #options: ClusterOptions;
   readonly #scenario: Scenario | undefined;
+  readonly #group: MemoryGroup;
+  #member: MemoryMember;
+  /** The time stands still until this work has ended. */
+  readonly #pending: (() => Promise<unknown>)[] = [];
 
-  constructor(
-    {
-      seed,
-      nodeCount,
-      jobs,
-      faults,
-      hidesTypes = false,
-      isObserved = false,
-      changesSlurm = false,
-    }: ClusterOptions,
-    scenario?: Scenario,
-  ) {
+  private constructor(options: ClusterOptions, scenario: Scenario | undefined, time: SimulatedTime, group: MemoryGroup) {
+    const { nodeCount, seed } = options;
+    this.#options = options;
     this.#scenario = scenario;
-    this.#rules = scenario?.rules ?? (changesSlurm ? RULES_FOR_SLURM : undefined);
+    this.#group = group;
+    this.#member = group.leader;
+    this.time = time;
+    this.jobs = options.jobs;
     this.skipsRounds = scenario?.skipsRounds ?? false;
-    this.#bundles = new Bundles(scenario?.read ?? readItems);
-    this.#leader = new SimulatedLeader(this, isObserved);
-    const random = seeded(seed);
+    this.site = new Site(Object.keys(scenario?.first ?? FIRST_VALUES), options.changesSlurm ? '/etc/slurm' : '/etc/site');
+    const random = seeded(seed, 'hardware');
     const oddType = Math.floor(random() * TYPES);
-    const outages = outagesOf(faults, nodeCount, random, scenario?.faultsUntil);
-    const typeAt = (at: number): number => Math.floor((at * TYPES) / nodeCount);
-    const kinds = Array.from({ length: TYPES }, () => ({
-      drains: false,
-      isServer: false,
-      ...(changesSlurm && { jobProof: 'slurm.conf' }),
-    }));
-    this.jobs = jobs;
-    this.#names = outages.map((_, at) => `n${String(at).padStart(5, '0')}`);
-    this.#kinds = new Map(
-      kinds.flatMap((kind, type) =>
-        this.#names.filter((_, at) => (hidesTypes ? 0 : typeAt(at)) === type).map((name) => [name, kind]),
-      ),
-    );
-    this.agents = this.#names.map(
-      (name, at) =>
-        new Agent(
-          name,
-          this,
-          { type: typeAt(at), hasDisk: random() < 0.5, isOddType: typeAt(at) === oddType },
-          seeded(seed, name),
-        ),
-    );
-    this.byName = new Map(this.agents.map((agent) => [agent.name, agent]));
-    this.apply({ type: 'AssignNodes', author: anIdentity(), node_ids: this.#names, vcluster_id: 'compute' });
-    if (scenario) scenario.setUp(this);
-    else for (const item of ['file', 'kernel'] as const) this.change(item, 'old');
-    for (const agent of this.agents) agent.values = this.bundleOf(agent.name).values;
-    this.#bundles.forget();
-    for (const [at, { machine }] of this.agents.entries()) machine.start(outages[at] ?? []);
-  }
-
-  get work(): SimulatedLeader['work'] {
-    return this.#leader.work;
-  }
-
-  /** Starts a rollout, or commits without a plan. Returns the entry. */
-  change(item: SimulatedItem, value: Value, rollout?: RolloutPlan): number {
-    const entry = aCommit(vcluster('compute'), { kernel: { [`vm.${item}`]: value } });
-    this.apply({ type: 'AppendEntry', entry, ...(rollout && { rollout }) });
-    return this.journal.entryCount - 1;
-  }
-
-  /** Throws if the journal refuses the command. */
-  apply(command: JournalCommand): void {
-    const result = this.submit(command);
-    if (result.type === 'ValidationError')
-      throw new Error(`the journal has refused a command: ${JSON.stringify(result)}`);
-  }
-
-  /** Applies a step of the leader. */
-  step(command: JournalCommand): void {
-    if (this.#scenario === undefined) return this.apply(command);
-    const result = this.submit(command);
-    if (result.type === 'ValidationError') this.#scenario.onRefusal(result.reason);
-  }
-
-  /** Applies a command, and notifies the leader and the nodes. */
-  submit(command: JournalCommand): CommandResult {
-    const [{ entryCount }, time] = [this.journal, msToTimestamp(clockMs(this.time.now))];
-    const { result } = this.journal.apply({
-      command,
-      time,
-      ...(this.#rules !== undefined && { rules: this.#rules }),
+    this.agents = Array.from({ length: nodeCount }, (_, at) => {
+      const name = `n${String(at).padStart(5, '0')}`;
+      const type = Math.floor((at * TYPES) / nodeCount);
+      const traits = { type, hasDisk: random() < 0.5, isOddType: type === oddType };
+      return new Agent(this.#connect(name), this, traits, seeded(seed, name));
     });
-    if (this.journal.entryCount === entryCount) return result;
-    const { nodes, rollout } = command.type === 'StepRollout' ? command : {};
-    if (rollout === undefined)
-      this.frozen = new Set(this.#names.filter((name) => this.journal.nodeState(name) === 'Emergency'));
-    if (rollout === undefined || ['complete', 'settle', 'undo'].includes(rollout.step))
-      this.#affected.clear();
-    this.#leader.wake(rollout === undefined || rollout.step === 'invite' ? SHORT_TIMEOUT_SECONDS : 0);
-    this.#refresh(nodes);
-    return result;
+    this.byName = new Map(this.agents.map((agent) => [agent.name, agent]));
   }
 
-  /** Builds the bundles of these nodes again, or of all. A step can also change the duty of other nodes that are out of service. */
-  #refresh(nodes: readonly string[] | undefined): void {
-    const unused = this.#scenario ? this.agents.filter(({ machine }) => machine.unusedSince < Infinity) : [];
-    const names = nodes && [...nodes, ...unused.map(({ name }) => name)];
-    this.#bundles.forget(names);
-    for (const name of names ?? this.#names) this.byName.get(name)?.compare();
+  /** Resolves when the working machines follow the journal. */
+  static async start(options: ClusterOptions, scenario?: Scenario): Promise<Cluster> {
+    const time = new SimulatedTime();
+    const onWarning = (message: string, fields: object): void => {
+      if ('err' in fields) cluster.#refused(`${message}: ${String(fields.err)}`);
+    };
+    // Repeated requests are no news, and would be most of the work.
+    const group = await MemoryGroup.start({ timers: time.timers, waitMs: Infinity, onWarning });
+    const cluster = new Cluster(options, scenario, time, group);
+    await cluster.#setUp();
+    return cluster;
   }
 
-  status(id: number): RolloutStatus | undefined {
-    return toEnd(this.journal.rollouts.statusSteps(id, this.#leader.verdicts.get(id)));
+  get journal(): JournalState {
+    return this.#member.state;
   }
 
-  /** The new leader starts from a snapshot. */
-  changeLeader(): void {
-    this.journal = restoreFrom(this.journal.snapshot(), { sha256 });
-    this.#bundles.forget();
-    this.#leader.restart();
-    if (this.skipsRounds) this.#leader.wake(BOOT_TIMEOUT_SECONDS);
+  get member(): MemoryMember {
+    return this.#member;
   }
 
-  /** Runs for at most this long, and calls `isDone` after each round of the leader. Returns false if it has not become true. */
-  run(seconds: number, isDone: () => boolean = () => false): boolean {
-    const { time } = this;
-    for (const end = time.now + seconds; time.now < end;) {
-      time.advance();
-      if (!this.#leader.isDue) continue;
-      if (this.#scenario === undefined) this.#countDown();
-      this.#leader.round();
-      if (isDone()) return true;
+  /** Requests a change as a client does. Rejects with the `RpcError` of a refusal. */
+  async submit(values: FieldValues, options: DeliveryOptions, user: User = PLATFORM_ADMIN): Promise<ChangeOutcome> {
+    const { contents, entry } = this.site.declare(this.journal, values);
+    for (const text of contents) await this.#store(text, user);
+    const subject = { $case: 'entry', value: toJson(entry) } as const;
+    const request = journal.SubmitChangeRequest.create({ subject, options: toJson(options) });
+    const { result } = await this.#member.call(user, journal.ChangeServiceDefinition.submitChange, request);
+    return fromJson<ChangeOutcome>(result, 'result');
+  }
+
+  async steer(sequence: number, action: 'pause' | 'resume' | 'abort'): Promise<void> {
+    const request = journal.SteerRolloutRequest.create({ sequence, action });
+    await this.#member.call(PLATFORM_ADMIN, journal.RolloutServiceDefinition.steerRollout, request);
+  }
+
+  async status(sequence: number): Promise<RolloutStatus> {
+    const { listRollouts } = journal.RolloutServiceDefinition;
+    const { rollouts } = await this.#member.call(PLATFORM_ADMIN, listRollouts, { sequence, ended: 1 });
+    return fromJson<RolloutStatus>(rollouts[0] ?? new Uint8Array(), 'rollout');
+  }
+
+  /** Commits a command that only sets the scene, without a plan or a check of rights. */
+  commit(command: JournalCommand): ReturnType<MemoryMember['host']['writer']['submitOwn']> {
+    return this.#member.host.writer.submitOwn(command);
+  }
+
+  /** Returns the policy of the compute nodes, with these fields. */
+  policyWith(fields: Partial<VClusterPolicy> = {}): VClusterPolicy {
+    const { isObserved, isStrict } = this.#options;
+    return aPolicy(COMPUTE, { ...(!isStrict && { rollout: WAVES }), ...(isObserved && { observers: [OBSERVER] }), ...fields });
+  }
+
+  /** The member restarts from its disk. So the new leader knows no earlier contact, and the nodes send their requests again. */
+  async changeLeader(): Promise<void> {
+    this.#member = await this.#group.restart(1);
+    await this.#group.awaitLeader();
+    this.#reportHardware();
+  }
+
+  /** Runs `work` after this time. It takes no simulated time, and its error ends the run. */
+  later(seconds: number, work: () => Promise<unknown>): void {
+    this.time.after(seconds, () => this.#pending.push(work));
+  }
+
+  /** Runs for at most this long, and calls `isDone` whenever something has happened. Returns false if it has not become true. */
+  async run(seconds: number, isDone: () => boolean = () => false): Promise<boolean> {
+    const { timers } = this.time;
+    const endMs = timers.now() + Math.ceil(seconds) * 1000;
+    while (await timers.advance(endMs - timers.now(), () => this.#pending.length > 0 || isDone())) {
+      if (this.#pending.length === 0) return true;
+      for (const work of this.#pending.splice(0)) await work();
     }
     return false;
   }
 
-  affectedBy(rollout: ActiveRollout): AffectedNodes {
-    if (this.#scenario === undefined) return { affected: this.#names, kinds: this.#kinds };
-    const known = this.#affected.get(rollout) ?? this.#scenario.affectedBy(this, rollout);
-    this.#affected.set(rollout, known);
-    return known;
+  stop(): Promise<void> {
+    return this.#group.stop();
   }
 
-  bundleOf(name: string): Offer {
-    return this.#bundles.of(this.journal, name);
+  isUp(name: string): boolean {
+    return this.byName.get(name)?.machine.isUp === true;
   }
 
-  hear(agent: Agent, progress: WaitRequest): void {
-    this.#leader.hear(agent, progress);
+  freeAt(name: string): number {
+    return this.byName.get(name)?.machine.job?.ends ?? this.time.now;
   }
 
   record(agent: Agent, event: MachineEvent): void {
-    if (this.skipsRounds && event === 'break') this.#leader.wake(BOOT_TIMEOUT_SECONDS);
-    this.#scenario?.record(agent, event);
+    if (this.#scenario !== undefined) this.#scenario.record(agent, event);
+    else if (event === 'resume') this.#countDown();
   }
 
+  #connect(name: string): MemoryNode {
+    return new MemoryNode(name, () => this.#member);
+  }
+
+  #refused(reason: string): void {
+    if (this.#scenario !== undefined) this.#scenario.onRefusal(reason);
+    else this.#pending.push(() => Promise.reject(new Error(reason)));
+  }
+
+  async #setUp(): Promise<void> {
+    const { changesSlurm, faults, isObserved, nodeCount, seed } = this.#options;
+    const author = anIdentity();
+    await this.commit({ type: 'AssignNodes', author, node_ids: [...this.byName.keys()], vcluster_id: COMPUTE });
+    await this.commit({ type: 'AssignNode', author, node_id: OBSERVER, vcluster_id: 'login' });
+    await this.commit({ type: 'SetPolicy', author, vcluster_id: COMPUTE, policy: this.policyWith() });
+    if (changesSlurm) {
+      const files = { [SLURM_PATH]: await this.#store('# The defaults\n', PLATFORM_ADMIN) };
+      await this.commit({ type: 'AppendEntry', entry: aCommit(vcluster(COMPUTE), { files, services: { 'slurmd.service': 'enabled' } }) });
+    }
+    for (const [field, value] of Object.entries(this.#scenario?.first ?? FIRST_VALUES))
+      await this.submit({ [field]: value }, { now: true });
+    this.#reportHardware();
+    const outages = outagesOf(faults, nodeCount, seeded(seed, 'outages'), this.#scenario?.faultsUntil);
+    for (const [at, agent] of this.agents.entries()) agent.start(outages[at] ?? []);
+    if (isObserved) new SimulatedObserver(this.#connect(OBSERVER), this).follow();
+    await this.run(2);
+  }
+
+  /** Returns the hash of the content. */
+  async #store(text: string, user: User): Promise<string> {
+    const request = journal.StoreContentRequest.create({ content: Buffer.from(text), targetsChecked: true });
+    return (await this.#member.call(user, journal.FileServiceDefinition.storeContent, request)).hash;
+  }
+
+  #reportHardware(): void {
+    for (const { name, type } of this.agents)
+      if (!this.#member.parts.hardware.report(name, factsOf(this.#options.hidesTypes ? 0 : type)))
+        throw new Error('assertion failed: the member accepts the simulated hardware');
+  }
+
+  /** Call this before a machine resumes, because the number only grows until then. */
   #countDown(): void {
     const { now } = this.time;
     let down = 0;

@@ -10,7 +10,7 @@ import { readOptions } from '../options.ts';
 import { median, percentile, print, round, type BenchReport } from '../report.ts';
 import type { ClusterOptions } from './cluster.ts';
 import { simulateMonths } from './month/month.ts';
-import { rollingPlan, rollOut, strictPlan, type TrialResult } from './trial.ts';
+import { rollOut, type TrialResult } from './trial.ts';
 import type { SimulatedItem, Value } from './values.ts';
 import { generateFaults, HOUR, loadFaults, loadJobs } from './workload.ts';
 
@@ -21,24 +21,26 @@ const DOWN_SHARE = 0.04;
 /** A strict rollout takes weeks of simulated time. */
 const PEER_SEEDS_MAX = 10;
 
-const attempt = (
-  cluster: ClusterOptions,
-  item: SimulatedItem,
-  value: Value,
-  planOf = rollingPlan,
-): TrialResult =>
+const attempt = (cluster: ClusterOptions, item: SimulatedItem, value: Value): Promise<TrialResult> =>
   rollOut(
-    { ...cluster, isObserved: planOf === rollingPlan },
+    { ...cluster, isObserved: cluster.isStrict !== true },
     item,
     value,
-    planOf(cluster.nodeCount, item === 'kernel' ? Math.ceil(cluster.nodeCount * DOWN_SHARE) : undefined),
+    item === 'kernel' ? Math.ceil(cluster.nodeCount * DOWN_SHARE) : undefined,
   );
+
+/** Simulations must not overlap, because each one waits for an idle event loop. */
+async function oneByOne<Item, Result>(items: readonly Item[], work: (item: Item) => Promise<Result>): Promise<Result[]> {
+  const results: Result[] = [];
+  for (const item of items) results.push(await work(item));
+  return results;
+}
 
 const sum = (numbers: readonly number[]): number => numbers.reduce((total, each) => total + each, 0);
 
-function goodChanges(clusters: readonly ClusterOptions[], planOf: typeof rollingPlan): Figures {
-  const files = clusters.map((cluster) => attempt(cluster, 'file', 'good', planOf));
-  const kernels = clusters.map((cluster) => attempt(cluster, 'kernel', 'good', planOf));
+async function goodChanges(clusters: readonly ClusterOptions[]): Promise<Figures> {
+  const files = await oneByOne(clusters, (cluster) => attempt(cluster, 'file', 'good'));
+  const kernels = await oneByOne(clusters, (cluster) => attempt(cluster, 'kernel', 'good'));
   const [doneFiles, doneKernels] = [
     files.filter((each) => each.isComplete),
     kernels.filter((each) => each.isComplete),
@@ -62,12 +64,11 @@ function goodChanges(clusters: readonly ClusterOptions[], planOf: typeof rolling
 }
 
 /** Every node always has a job, so the test job must wait in the queue. */
-function slurmChanges(clusters: readonly ClusterOptions[]): Figures {
-  const minutes = clusters
-    .map((cluster) =>
-      attempt({ ...cluster, changesSlurm: true, jobs: { ...cluster.jobs, busyShare: 1 } }, 'file', 'good'),
-    )
-    .flatMap(({ isComplete, seconds }) => (isComplete ? seconds / 60 : []));
+async function slurmChanges(clusters: readonly ClusterOptions[]): Promise<Figures> {
+  const results = await oneByOne(clusters, (cluster) =>
+    attempt({ ...cluster, changesSlurm: true, jobs: { ...cluster.jobs, busyShare: 1 } }, 'file', 'good'),
+  );
+  const minutes = results.flatMap(({ isComplete, seconds }) => (isComplete ? seconds / 60 : []));
   return {
     slurm_complete: minutes.length,
     ...(minutes.length > 0 && {
@@ -78,18 +79,18 @@ function slurmChanges(clusters: readonly ClusterOptions[]): Figures {
 }
 
 /** A seed counts only if every variant of the change is stopped. */
-function badChanges(clusters: readonly ClusterOptions[]): Figures {
-  const bad = clusters.map((cluster) => [
-    attempt(cluster, 'file', 'sickens'),
-    attempt(cluster, 'file', 'cuts-off'),
-    attempt(cluster, 'kernel', 'sickens'),
+async function badChanges(clusters: readonly ClusterOptions[]): Promise<Figures> {
+  const bad = await oneByOne(clusters, async (cluster) => [
+    await attempt(cluster, 'file', 'sickens'),
+    await attempt(cluster, 'file', 'cuts-off'),
+    await attempt(cluster, 'kernel', 'sickens'),
   ]);
-  const subtle = clusters.map((cluster) => {
+  const subtle = await oneByOne(clusters, async (cluster) => {
     const value = cluster.seed % 2 === 0 ? 'sickens-one-type' : 'hangs-one-type';
     return {
-      one_type: attempt(cluster, 'kernel', value),
-      hidden_type: attempt({ ...cluster, hidesTypes: true }, 'kernel', value),
-      crashes: attempt(cluster, 'kernel', 'crashes-later'),
+      one_type: await attempt(cluster, 'kernel', value),
+      hidden_type: await attempt({ ...cluster, hidesTypes: true }, 'kernel', value),
+      crashes: await attempt(cluster, 'kernel', 'crashes-later'),
     };
   });
   const reach = (['one_type', 'hidden_type', 'crashes'] as const).flatMap(
@@ -109,15 +110,15 @@ function badChanges(clusters: readonly ClusterOptions[]): Figures {
 }
 
 /** If the costs grow linearly, these figures per node stay the same. */
-function costs(cluster: ClusterOptions): Figures {
+async function costs(cluster: ClusterOptions): Promise<Figures> {
   const { nodeCount } = cluster;
-  const [file, kernel] = [attempt(cluster, 'file', 'good'), attempt(cluster, 'kernel', 'good')];
+  const file = await attempt(cluster, 'file', 'good');
+  const kernel = await attempt(cluster, 'kernel', 'good');
   return {
     nodes: nodeCount,
     complete: Number(file.isComplete) + Number(kernel.isComplete),
     file_entries: file.entries,
     kernel_entries_per_node: round(kernel.entries / nodeCount),
-    decision_us_per_node: round((1000 * kernel.work.ms) / kernel.work.decisions / nodeCount),
   };
 }
 
@@ -128,7 +129,7 @@ function printed(title: string, figures: Figures): Figures {
   return figures;
 }
 
-export function run(args: readonly string[]): Promise<BenchReport> {
+export async function run(args: readonly string[]): Promise<BenchReport> {
   const options = readOptions(args, {
     seeds: args.includes('--month') ? 20 : 100,
     seed: 1,
@@ -149,29 +150,30 @@ export function run(args: readonly string[]): Promise<BenchReport> {
   const clusters = Array.from({ length: options.seeds }, (_, at) => ({ ...first, seed: first.seed + at }));
   if (options.month) {
     if (options.days < 1) throw new Error('--days must be at least 1');
-    const figures = simulateMonths(clusters, {
+    const figures = await simulateMonths(clusters, {
       days: options.days,
       maxDown: Math.ceil(options.nodes * DOWN_SHARE),
       skipsRounds: !options['every-round'],
       log: options.verbose ? print : undefined,
     });
-    return Promise.resolve({ ours: printed('overlapping changes', figures), peer: null, ratios: {} });
+    return { ours: printed('overlapping changes', figures), peer: null, ratios: {} };
   }
-  const slurm = printed('a change to Slurm on a full cluster', slurmChanges(clusters));
-  if (options['only-slurm']) return Promise.resolve({ ours: slurm, peer: null, ratios: {} });
-  const good = printed('good changes (times are medians)', goodChanges(clusters, rollingPlan));
-  const bad = printed('bad changes', badChanges(clusters));
-  const sizes = (options.large > 0 ? [options.nodes, options.large] : []).map((nodeCount) =>
-    printed("the leader's costs", costs({ ...first, nodeCount })),
+  const slurm = printed('a change to Slurm on a full cluster', await slurmChanges(clusters));
+  if (options['only-slurm']) return { ours: slurm, peer: null, ratios: {} };
+  const good = printed('good changes (times are medians)', await goodChanges(clusters));
+  const bad = printed('bad changes', await badChanges(clusters));
+  const sizes = await oneByOne(options.large > 0 ? [options.nodes, options.large] : [], async (nodeCount) =>
+    printed("the leader's costs", await costs({ ...first, nodeCount })),
   );
+  const strict = clusters.slice(0, PEER_SEEDS_MAX).map((cluster) => ({ ...cluster, isStrict: true }));
   const peer = options['skip-peers']
     ? null
-    : printed('strict rollouts', goodChanges(clusters.slice(0, PEER_SEEDS_MAX), strictPlan));
+    : printed('strict rollouts', await goodChanges(strict));
   const ratios = ['file_minutes', 'kernel_hours'].flatMap((name): readonly [string, number][] => {
     const [ours = 0, theirs = 0] = [good[name], peer?.[name]];
     return ours > 0 && theirs > 0 ? [[name, round(theirs / ours)]] : [];
   });
-  return Promise.resolve({
+  return ({
     ours: { ...good, ...slurm, ...bad, sizes },
     peer,
     ratios: Object.fromEntries(ratios),

@@ -1,35 +1,10 @@
 /** Rolls one change out on a simulated cluster, and reads the result from its machines. */
-import { countOf, ROLLING_DEFAULTS, type RolloutPlan } from '@pact-journal/journal-state/internal/rollouts';
-import { Cluster, type ClusterOptions } from './cluster.ts';
+import { Cluster, WAVES, type ClusterOptions } from './cluster.ts';
 import { BOOT_SECONDS } from './machine.ts';
 import type { SimulatedItem, Value } from './values.ts';
 import { DAY } from './workload.ts';
 
-/** The policy of the example site. */
-export const WAVES = '1,10%,100%';
-
 const DAYS_MAX = 30;
-
-/** Returns the plan of `apply` under that policy. `maxDown` adds `--reboot --max-down`. */
-export function rollingPlan(nodeCount: number, maxDown?: number): RolloutPlan {
-  const { boot_seconds, max_down, max_failed, ...times } = ROLLING_DEFAULTS;
-  const rolling = {
-    max_down: maxDown ?? countOf(max_down, nodeCount),
-    max_failed: countOf(max_failed, nodeCount),
-  };
-  return {
-    ...times,
-    waves: WAVES,
-    rolling,
-    ...(maxDown !== undefined && { reboot: { boot_seconds, max_down: maxDown } }),
-  };
-}
-
-/** Returns the plan of `--rollout` without the policy, and with a timeout that allows for long jobs. */
-export function strictPlan(nodeCount: number, maxDown?: number): RolloutPlan {
-  const { rolling: _rolling, ...plan } = rollingPlan(nodeCount, maxDown);
-  return { ...plan, timeout_seconds: 7 * DAY };
-}
 
 export interface TrialResult {
   /** The change is committed, and in effect on each machine that has not broken. None of these is drained. */
@@ -45,32 +20,39 @@ export interface TrialResult {
   readonly lostJobs: number;
   readonly mostDown: number;
   readonly entries: number;
-  readonly work: Cluster['work'];
 }
 
-export function rollOut(
+/** `maxDown` adds `--reboot --max-down`. A strict rollout gets a timeout that allows for long jobs. */
+export async function rollOut(
   options: ClusterOptions,
   item: SimulatedItem,
   value: Value,
-  plan: RolloutPlan,
-): TrialResult {
-  const cluster = new Cluster(options);
+  maxDown?: number,
+): Promise<TrialResult> {
+  const cluster = await Cluster.start(options);
   const { agents, journal, time } = cluster;
   const firstJobs = new Map(agents.map((agent) => [agent, agent.machine.job?.ends ?? 0]));
-  const id = cluster.change(item, value, plan);
+  const { sequence: id = -1 } = await cluster.submit(
+    { [item]: value },
+    {
+      ...(maxDown !== undefined && { reboot: true, max_down: String(maxDown) }),
+      ...(options.isStrict === true && { waves: WAVES, timeout_seconds: 7 * DAY }),
+    },
+  );
   let isUndone: boolean | undefined;
   const isStopped = (): boolean =>
-    (isUndone ??= cluster.status(id)?.state === 'undone') ||
+    (isUndone ??= journal.rollouts.status(id)?.state === 'undone') ||
     journal.rollouts.catchingUp.some(({ isPaused }) => isPaused);
   const isEverywhere = (): boolean =>
     agents.every(
       ({ changedAt, machine }) =>
         machine.brokeAt < Infinity || (changedAt[item] < Infinity && !machine.isDrained),
     );
-  const hasEnded = cluster.run(
+  const hasEnded = await cluster.run(
     DAYS_MAX * DAY,
     () => journal.rollouts.endOf(id) !== undefined && (isStopped() || isEverywhere()),
   );
+  await cluster.stop();
   const working = agents.filter(({ changedAt, machine }) => changedAt[item] < machine.brokeAt);
   const limit = Math.max(...working.map((agent) => firstJobs.get(agent) ?? 0)) + BOOT_SECONDS;
   return {
@@ -83,6 +65,5 @@ export function rollOut(
     lostJobs: agents.reduce((sum, { machine }) => sum + machine.lostJobs, 0),
     mostDown: cluster.mostDown,
     entries: journal.entryCount - id,
-    work: cluster.work,
   };
 }

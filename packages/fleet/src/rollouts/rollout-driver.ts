@@ -145,7 +145,7 @@ export class RolloutDriver {
     const isResting = returning.length === 0 && open.every((each) => each.isResting);
     if (isResting || !clock.isDecided) memory.sinceMs = undefined;
     if (!clock.isDecided) schedule.repeat();
-    if (open.length + returning.length === 0 || !clock.isDecided) return sightings.known.clear();
+    if (open.length + returning.length === 0 || !clock.isDecided) return sightings.keepOnly(new Set());
     if (isResting && startedMs < memory.restingUntilMs) return schedule.repeat();
     for (const rollout of open) await this.#learn(memory, rollout);
     const only = isResting ? lateNodes(journal(), open) : undefined;

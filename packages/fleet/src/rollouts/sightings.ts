@@ -47,7 +47,7 @@ export function ownFollowers(
   const groups = new Map<string, journal.Followers>();
   for (const { nodeId, unseenMs, ageMs, check, boot, turn, level } of waits.contacts(wanted)) {
     const [unseenSeconds, ageSeconds] = [Math.floor(unseenMs / 1000), Math.floor(ageMs / 1000)];
-    const key = [unseenSeconds, ageSeconds, check, turn, level].join();
+    const key = `${String(unseenSeconds)} ${String(ageSeconds)} ${String(level)} ${turn ?? ''} ${check}`;
     const group = groups.get(key) ?? { nodeIds: [], unseenSeconds, ageSeconds, check, turn, level };
     group.nodeIds.push(nodeId);
     if (withBoots === true) group.boots = `${group.boots ?? ''}${boot},`;
@@ -71,12 +71,36 @@ interface Heard extends Required<Pick<RolloutFacts, 'nowMs' | 'observations' | '
   readonly revisions: readonly string[];
 }
 
+/** What a group of nodes has sent, apart from their boots. */
+interface GroupReport extends Omit<Sighting, 'boot'> {
+  /** Equal for equal reports. Undefined unless the nodes have an open request. */
+  readonly key: string | undefined;
+}
+
+interface SeenRequest {
+  readonly report: GroupReport;
+  readonly boot: string | undefined;
+}
+
+function reportOf({ check: header, level = 0, turn, unseenSeconds }: journal.Followers, nowMs: number): GroupReport {
+  const check = decodeCheck(header);
+  return {
+    key: unseenSeconds === 0 ? [header, turn, level].join('\n') : undefined,
+    seenMs: nowMs - unseenSeconds * 1000,
+    check: check && { ...check, output: check.output.slice(0, OUTPUT_LENGTH_MAX) },
+    turn: decodeTurn(turn),
+    isOlder: level < RULES_FOR_BUSY_CLUSTERS,
+    canObserve: level >= RULES_FOR_OBSERVERS,
+    lacksSlurm: level < RULES_FOR_SLURM,
+  };
+}
+
 /** What one leadership has seen of the nodes. */
 export class Sightings {
   readonly known = new Map<string, Sighting>();
   readonly #options: SightingsOptions;
-  /** The nodes that had an open request at the last update, and the time of that update. */
-  #connected: { readonly groups: readonly journal.Followers[]; readonly atMs: number } | undefined;
+  /** The requests that were open at the last update. */
+  readonly #open = new Map<string, SeenRequest>();
 
   constructor(options: SightingsOptions) {
     this.#options = options;
@@ -84,7 +108,11 @@ export class Sightings {
 
   /** Forgets all other nodes. */
   keepOnly(nodeIds: ReadonlySet<string>): void {
-    for (const nodeId of this.known.keys()) if (!nodeIds.has(nodeId)) this.known.delete(nodeId);
+    for (const nodeId of this.known.keys()) {
+      if (nodeIds.has(nodeId)) continue;
+      this.known.delete(nodeId);
+      this.#open.delete(nodeId);
+    }
   }
 
   /**
@@ -100,10 +128,12 @@ export class Sightings {
     const nowMs = options.clock.now();
     // A node that has moved to another member is still known to the first one, so the newest request comes last.
     const groups = answers.flatMap((answer) => answer?.groups ?? []).sort((a, b) => b.ageSeconds - a.ageSeconds);
-    if (this.#connected !== undefined && quietMs > this.#connected.atMs)
-      for (const group of this.#connected.groups) this.#add(group, quietMs, (nodeId) => this.known.has(nodeId));
-    for (const group of groups) this.#add(group, nowMs);
-    this.#connected = { groups: groups.filter(({ unseenSeconds }) => unseenSeconds === 0), atMs: nowMs };
+    for (const group of groups) {
+      const report = reportOf(group, nowMs);
+      const boots = group.boots?.split(',');
+      for (const [at, nodeId] of group.nodeIds.entries()) this.#replace(nodeId, { report, boot: boots?.[at] }, quietMs);
+    }
+    for (const [nodeId, { report }] of this.#open) if (report.seenMs < nowMs) this.#close(nodeId, quietMs);
     const subscribers = answers.flatMap((answer) => answer?.subscribers?.nodeIds ?? []);
     const reports = answers.flatMap((answer) => answer?.observations?.texts ?? []);
     return {
@@ -115,23 +145,27 @@ export class Sightings {
     };
   }
 
-  #add(group: journal.Followers, atMs: number, isWanted?: (nodeId: string) => boolean): void {
+  #replace(nodeId: string, request: SeenRequest, quietMs: number): void {
+    const earlier = this.#open.get(nodeId);
+    const { boot, report } = request;
+    if (earlier !== undefined && (earlier.report.key !== report.key || earlier.boot !== boot)) this.#close(nodeId, quietMs);
+    this.#add(nodeId, request, report.seenMs);
+    if (report.key !== undefined) this.#open.set(nodeId, request);
+  }
+
+  /** Records that the node's earlier request has stayed open while the leader slept. */
+  #close(nodeId: string, quietMs: number): void {
+    const request = this.#open.get(nodeId);
+    this.#open.delete(nodeId);
+    if (request !== undefined && request.report.seenMs < quietMs) this.#add(nodeId, request, quietMs);
+  }
+
+  #add(nodeId: string, { boot, report }: SeenRequest, seenMs: number): void {
     const state = this.#options.journal();
-    const { level = 0 } = group;
-    const said = decodeCheck(group.check);
-    const check = said && { ...said, output: said.output.slice(0, OUTPUT_LENGTH_MAX) };
-    const turn = decodeTurn(group.turn);
-    const boots = group.boots?.split(',');
-    const seenMs = atMs - group.unseenSeconds * 1000;
-    const isOlder = level < RULES_FOR_BUSY_CLUSTERS;
-    const canObserve = level >= RULES_FOR_OBSERVERS;
-    const lacksSlurm = level < RULES_FOR_SLURM;
-    for (const [at, nodeId] of group.nodeIds.entries()) {
-      if (isWanted?.(nodeId) === false) continue;
-      const isRecorded = (rollout: number): boolean => hasRecorded(state.rollouts.dutyOf(nodeId), rollout);
-      const report = { seenMs, check, boot: boots?.[at], turn, isOlder, canObserve, lacksSlurm };
-      const isMisleading = lacksSlurm && usesSlurm(state, nodeId);
-      this.known.set(nodeId, nextSighting(this.known.get(nodeId), isMisleading ? withoutSlurm(report) : report, isRecorded));
-    }
+    const { canObserve, check, isOlder, lacksSlurm, turn } = report;
+    const seen = { seenMs, check, boot, turn, isOlder, canObserve, lacksSlurm };
+    const isMisleading = lacksSlurm === true && usesSlurm(state, nodeId);
+    const isRecorded = (rollout: number): boolean => hasRecorded(state.rollouts.dutyOf(nodeId), rollout);
+    this.known.set(nodeId, nextSighting(this.known.get(nodeId), isMisleading ? withoutSlurm(seen) : seen, isRecorded));
   }
 }

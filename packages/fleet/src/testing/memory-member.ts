@@ -14,7 +14,7 @@ import {
   type MemberLog,
 } from '@pact-journal/journal/internal/member';
 import { RaftNode, type NodeId, type RaftNodeOptions } from '@pact-journal/raft-core';
-import { IncomingCall, type RpcMethods } from '@pact-journal/rpc-server';
+import { IncomingCall, RpcError, type RpcMethods } from '@pact-journal/rpc-server';
 import { createFleet, type FleetParts } from '../create-fleet.ts';
 import type { DataFiles } from '../data-files.ts';
 import type { FleetHost, NodeRequest } from '../host.ts';
@@ -177,7 +177,8 @@ export class MemoryMember {
         Buffer.from(await found.handle(method.requestSerialize(request), call)),
       );
     } catch (error) {
-      throw this.host.rpc.failure(error, path);
+      const { code, message, trailers } = this.host.rpc.failure(error, path);
+      throw new RpcError(code, message, trailers, { cause: error });
     }
   }
 

@@ -1,32 +1,35 @@
-/** Carries out the agenda, reads the journal, and reports both to the oracle. */
-import {
-  entrySeq,
-  type CommandResult,
-  type ConfigEntry,
-  type Identity,
-  type JournalCommand,
-} from '@pact-journal/journal-state';
-import {
-  anApproval,
-  anEmergencyEnd,
-  anEmergencyStart,
-  anIdentity,
-  aPolicy,
-} from '@pact-journal/journal-state/testing';
+/** Carries out the agenda through the methods of the member, reads the journal, and reports both to the oracle. */
+import { aUser } from '@pact-journal/fleet/internal/testing';
+import type { User } from '@pact-journal/journal-auth';
+import { fromJson, journal, policy } from '@pact-journal/journal-proto';
+import { entrySeq, type ConfigEntry } from '@pact-journal/journal-state';
+import type { ChangeOutcome, DeliveryOptions } from '@pact-journal/journal-state/internal/effect';
+import { certifiedPrincipal } from '@pact-journal/journal-state/internal/names';
+import { anApproval, anEmergencyEnd, anEmergencyStart, anIdentity } from '@pact-journal/journal-state/testing';
+import { isRpcError } from '@pact-journal/rpc-server';
 import type { Agent } from '../agent.ts';
-import type { Cluster } from '../cluster.ts';
-import type { FieldValues } from '../values.ts';
+import { PLATFORM_ADMIN, type Cluster } from '../cluster.ts';
+import { COMPUTE } from '../site.ts';
+import { BOOT_FIELDS, type FieldValues } from '../values.ts';
 import { HOUR } from '../workload.ts';
 import { ADMINISTRATORS, type Planned } from './agenda.ts';
 import { ModelChange } from './model.ts';
 import type { Oracle } from './oracle.ts';
-import { entryFor, planFor } from './site.ts';
 
 /** An administrator repeats a refused lock this often, and gives up any other refused change. */
 const RETRY_SECONDS = 60;
 
-const identityOf = (author: number): Identity =>
-  anIdentity({ principal: `admin${String(author % ADMINISTRATORS)}@example.org` });
+const operator = (principal: string): User => aUser(principal, `pact-ops-${COMPUTE}`);
+const administrator = (number: number): User => operator(`admin${String(number % ADMINISTRATORS)}@example.org`);
+/** Returns the name in the contractor's certificate. */
+const contractorOf = ({ at }: Planned): string => `contractor${String(at)}`;
+
+/** Resolves with the message of a refusal. */
+const orRefusal = <Result>(call: Promise<Result>): Promise<Result | string> =>
+  call.catch((error: unknown) => {
+    if (isRpcError(error)) return error.message;
+    throw error;
+  });
 
 function namesIn({ scope }: ConfigEntry): readonly string[] {
   if (scope === 'Global' || 'VCluster' in scope) return [];
@@ -49,22 +52,25 @@ export class Administrators {
   }
 
   /** Skips the revert of a change that the journal has never accepted. */
-  make(planned: Planned): void {
+  async make(planned: Planned): Promise<void> {
     const values = planned.reverts ? this.#previous.get(planned.reverts) : planned.values;
     if (values === undefined) return;
     const change = new ModelChange(values);
     this.#oracle.request(change, planned.isUrgent);
-    this.#request(planned, change);
+    await this.#request(planned, change);
+    if (planned.revokedSeconds !== undefined)
+      this.#cluster.later(planned.revokedSeconds, () => this.#revoke(planned, change));
   }
 
   /** Does nothing if the node already has an emergency. */
-  startEmergency(agent: Agent, seconds: number): void {
+  async startEmergency(agent: Agent, seconds: number): Promise<void> {
+    const cluster = this.#cluster;
     const scope = { Node: agent.name };
-    if (this.#submit({ type: 'AppendEntry', entry: anEmergencyStart(scope) }).type !== 'EntryAppended')
-      return;
+    if (cluster.journal.nodeState(agent.name) === 'Emergency') return;
+    await cluster.commit({ type: 'AppendEntry', entry: anEmergencyStart(scope) });
     this.#oracle.setEmergency(agent, true);
-    this.#cluster.time.after(seconds, () => {
-      this.#submit({ type: 'AppendEntry', entry: anEmergencyEnd(scope) });
+    cluster.later(seconds, async () => {
+      await cluster.commit({ type: 'AppendEntry', entry: anEmergencyEnd(scope) });
       this.#oracle.setEmergency(agent, false);
     });
   }
@@ -78,58 +84,93 @@ export class Administrators {
     }
   }
 
-  /** Every command of an administrator goes through here. */
-  #submit(command: JournalCommand): CommandResult {
-    const isChange = command.type === 'AppendEntry' || command.type === 'DecideApproval';
-    return this.#cluster.submit(isChange ? { ...command, supersedes: true } : command);
+  /** The administrator passes `--reboot` or `--drain` for kernel settings. The planner must find the drain for a mount itself. */
+  #optionsFor({ isUrgent }: Planned, { values }: ModelChange): DeliveryOptions {
+    if (isUrgent === true) return { now: true };
+    return {
+      max_down: String(this.#maxDown),
+      ...('fabric' in values && { drain: true }),
+      ...(BOOT_FIELDS.some((field) => field in values) && { reboot: true }),
+    };
   }
 
-  #request(planned: Planned, change: ModelChange): void {
-    const [cluster, { approvalSeconds, author, isUrgent = false }] = [this.#cluster, planned];
-    if (approvalSeconds !== undefined) this.#requireApproval(true);
-    const entry = entryFor(cluster, change.values, { author: identityOf(author) });
-    const rollout = planFor(change.values, cluster.agents.length, this.#maxDown);
-    const result = this.#submit({ type: 'AppendEntry', entry, ...(!isUrgent && { rollout }) });
-    if (approvalSeconds !== undefined) this.#requireApproval(false);
-    if (result.type === 'EntryAppended' && result.pending)
-      cluster.time.after(approvalSeconds ?? 0, () => this.#approve(planned, change, result.sequence));
-    else this.#conclude(planned, change, result);
+  /** Declines an earlier reboot of the same items if the journal asks, because it was for another field. */
+  async #submit(planned: Planned, change: ModelChange): Promise<ChangeOutcome | string> {
+    const user = planned.revokedSeconds === undefined ? administrator(planned.author) : operator(certifiedPrincipal(contractorOf(planned)));
+    const options = this.#optionsFor(planned, change);
+    const outcome = await orRefusal(this.#cluster.submit(change.values, options, user));
+    if (typeof outcome !== 'string' || !outcome.includes('--no-inherit')) return outcome;
+    return orRefusal(this.#cluster.submit(change.values, { ...options, no_inherit: true }, user));
+  }
+
+  async #request(planned: Planned, change: ModelChange): Promise<void> {
+    const { approvalSeconds } = planned;
+    if (approvalSeconds !== undefined) await this.#requireApproval(true);
+    const result = await this.#submit(planned, change);
+    if (approvalSeconds !== undefined) await this.#requireApproval(false);
+    if (typeof result === 'string' || result.outcome !== 'approval') this.#conclude(planned, change, result);
+    else this.#cluster.later(approvalSeconds ?? 0, () => this.#approve(planned, change, result.sequence ?? -1));
   }
 
   /** The policy applies only while one request is made, so that one cluster has changes with and without approval. */
-  #requireApproval(two_person_approval: boolean): void {
-    const policy = aPolicy('compute', { two_person_approval });
-    const result = this.#submit({ type: 'SetPolicy', author: identityOf(0), vcluster_id: 'compute', policy });
-    if (result.type === 'EntryAppended' && result.pending) this.#submit(anApproval(result.sequence));
+  async #requireApproval(two_person_approval: boolean): Promise<void> {
+    const cluster = this.#cluster;
+    const { pendingApproval, sequence = -1 } = await cluster.commit({
+      type: 'SetPolicy',
+      author: anIdentity(),
+      vcluster_id: COMPUTE,
+      policy: cluster.policyWith({ two_person_approval }),
+    });
+    if (pendingApproval) await cluster.commit(anApproval(sequence));
   }
 
-  /** A request is stale if a newer change has set one of its fields, so the approver rejects it. */
-  #approve(planned: Planned, change: ModelChange, pending: number): void {
-    const approver = identityOf(planned.author + 1);
+  /** A request is stale if a newer change has set one of its fields, so the approver rejects it. The approver knows of no revocation. */
+  async #approve(planned: Planned, change: ModelChange, pending: number, approver = planned.author + 1): Promise<void> {
     const isStale = Object.keys(change.values).some(
       (field) => (this.#oracle.model.ownerOf(field)?.id ?? 0) > pending,
     );
-    const result = this.#submit(
-      anApproval(pending, { approver, decision: isStale ? 'rejected' : 'approved' }),
-    );
-    if (isStale) change.state = 'replaced';
+    const request = policy.DecideApprovalRequest.create({ approvalId: String(pending), decision: isStale ? 'rejected' : 'approved' });
+    const { decideApproval } = policy.PolicyServiceDefinition;
+    const response = await orRefusal(this.#cluster.member.call(administrator(approver), decideApproval, request));
+    if (isStale) return void (change.state = 'replaced');
+    if (typeof response === 'string') return this.#conclude(planned, change, response);
+    if (response.result === undefined) return this.#conclude(planned, change, response.error ?? 'no result');
+    const result = fromJson<ChangeOutcome>(response.result, 'result');
+    // The request of a certificate needs two approvers.
+    if (result.outcome === 'approval') await this.#approve(planned, change, result.sequence ?? -1, approver + 1);
     else this.#conclude(planned, change, result);
   }
 
-  #conclude(planned: Planned, change: ModelChange, result: CommandResult): void {
-    const [{ journal, time }, { model }] = [this.#cluster, this.#oracle];
-    if (result.type === 'ValidationError') {
-      this.#oracle.refuse(change, `${result.code}: ${result.reason}`);
-      if (planned.isUrgent === true) time.after(RETRY_SECONDS, () => this.#request(planned, change));
+  /** Every second revocation stops after its commit, as if the member had failed then. The leader must finish it. */
+  async #revoke(planned: Planned, change: ModelChange): Promise<void> {
+    const cluster = this.#cluster;
+    const name = contractorOf(planned);
+    this.readJournal();
+    this.#oracle.revoke(change);
+    if (planned.at % 2 === 0) await cluster.commit({ type: 'RevokeUser', author: anIdentity(), name });
+    else await cluster.member.call(PLATFORM_ADMIN, journal.UserServiceDefinition.revokeUser, journal.RevokeUserRequest.create({ name }));
+    if (typeof (await this.#submit(planned, change)) !== 'string')
+      this.#oracle.tally.add('revoked_in_effect', `${name} could send ${change.name} again`);
+  }
+
+  #conclude(planned: Planned, change: ModelChange, result: ChangeOutcome | string): void {
+    const cluster = this.#cluster;
+    const { model } = this.#oracle;
+    if (typeof result === 'string') {
+      if (change.revokedIn === undefined) this.#oracle.refuse(change, result);
+      if (planned.isUrgent === true) cluster.later(RETRY_SECONDS, () => this.#request(planned, change));
       return;
     }
-    if (result.type !== 'EntryAppended') throw new Error(`the journal has no entry for ${change.name}`);
+    const { outcome, sequence } = result;
+    if (sequence === undefined) throw new Error(`the journal has no entry for ${change.name}`);
+    // An open rollout already has these values.
+    if (outcome === 'contained') return void (change.state = 'replaced');
     this.#previous.set(
       planned,
       Object.fromEntries(Object.keys(change.values).map((field) => [field, model.expected(field)])),
     );
-    model.accept(change, result.sequence);
-    if (journal.rollouts.ids.includes(result.sequence)) this.#byRollout.set(result.sequence, change);
+    model.accept(change, sequence);
+    if (outcome === 'rollout') this.#byRollout.set(sequence, change);
     else model.end(change, 'committed');
     this.readJournal();
   }
@@ -137,7 +178,8 @@ export class Administrators {
   #follow(entry: ConfigEntry): void {
     if (entry.rollout === undefined || entry.rollout.step === 'start') return;
     const { failures = [], id, reason = '', step } = entry.rollout;
-    const [change, { byName, time }] = [this.#byRollout.get(id), this.#cluster];
+    const change = this.#byRollout.get(id);
+    const { byName } = this.#cluster;
     if (change === undefined) return;
     const agentsOf = (names: readonly string[]): readonly Agent[] =>
       names.flatMap((name) => byName.get(name) ?? []);
@@ -154,8 +196,6 @@ export class Administrators {
       );
     }
     if (step === 'pause' && !change.isBad)
-      time.after(HOUR, () =>
-        this.#submit({ type: 'StepRollout', author: identityOf(0), rollout: { id, step: 'resume' } }),
-      );
+      this.#cluster.later(HOUR, () => orRefusal(this.#cluster.steer(id, 'resume')));
   }
 }

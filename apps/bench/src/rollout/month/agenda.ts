@@ -13,6 +13,8 @@ export interface Planned {
   readonly isUrgent?: boolean;
   /** A second administrator approves it after this long. */
   readonly approvalSeconds?: number;
+  /** Its author is a contractor, who is revoked after this long, and then tries the change again. */
+  readonly revokedSeconds?: number;
 }
 
 export const ADMINISTRATORS = 3;
@@ -20,6 +22,7 @@ export const LIVE_FIELDS: readonly string[] = ['file', 'motd', 'hosts', 'limits'
 const WITHOUT_REBOOT = DRAIN_FIELDS.filter((field) => !BOOT_FIELDS.includes(field));
 const CHANGES_PER_DAY = 5;
 const APPROVED_SHARE = 0.15;
+const LEAVERS_APPROVED_SHARE = 0.3;
 /** A request expires after 30 minutes. */
 const APPROVAL_SECONDS = 1_500;
 
@@ -64,6 +67,13 @@ class Story {
     return this.#add({ values: { [field]: this.#unique(this.any(['sickens', 'sickens-one-type'])) } });
   }
 
+  /** The revocation can come before the approval, during the rollout, or after its commit. */
+  byLeaver(field: string, seconds: number): this {
+    const values = { [field]: this.#unique('good') };
+    const approval = this.#random() < LEAVERS_APPROVED_SHARE && { approvalSeconds: Math.ceil(seconds * this.#random()) % APPROVAL_SECONDS };
+    return this.#add({ values, ...approval, revokedSeconds: Math.ceil(seconds * this.#random()) });
+  }
+
   revert(): this {
     const reverts = this.changes.at(-1);
     return reverts ? this.#add({ values: {}, reverts }) : this;
@@ -106,6 +116,8 @@ const STORIES: readonly (readonly [number, (story: Story) => Story])[] = [
   ],
   [6, (story) => story.spoil(story.any(LIVE_FIELDS))],
   [2, (story) => story.set('chrony', 'profile').within(LIVE_SECONDS).spoil('chrony')],
+  [3, (story) => story.byLeaver(story.any(LIVE_FIELDS), 2 * LIVE_SECONDS)],
+  [1, (story) => story.byLeaver(story.any(DRAIN_FIELDS), 2 * DRAIN_SECONDS)],
   [5, (story) => story.lock()],
   [4, (story) => story.set(story.shell).within(LIVE_SECONDS).lock()],
   [1, (story) => story.set(story.shell, story.any(WITHOUT_REBOOT)).within(DRAIN_SECONDS).lock()],

@@ -1,11 +1,13 @@
 /** The part of the oracle that follows each drain, and finds the drains and reboots that were avoidable. */
 import { HANDOVER_SECONDS, type MachineEvent } from '../machine.ts';
 import { BOOT_FIELDS, DRAIN_FIELDS, inEffect, type MachineValues } from '../values.ts';
+import { HOUR } from '../workload.ts';
 import type { ModelChange, Model } from './model.ts';
 import { DELIVERY_SECONDS, type MonthTally, type Watched } from './tally.ts';
 
 interface Drain {
   readonly node: Watched;
+  readonly since: number;
   readonly before: MachineValues;
   hasChanged: boolean;
   /** A fault or an emergency has kept the machine out of service. */
@@ -26,9 +28,11 @@ export class DrainWatch {
   readonly #model: Model;
   readonly #tally: MonthTally;
   readonly #drains = new Map<Watched, Drain>();
+  readonly #maxDown: number;
   #mostDown = 0;
 
-  constructor(model: Model, tally: MonthTally) {
+  constructor(model: Model, tally: MonthTally, maxDown: number) {
+    this.#maxDown = maxDown;
     this.#model = model;
     this.#tally = tally;
   }
@@ -37,6 +41,7 @@ export class DrainWatch {
     if (event === 'drain')
       this.#drains.set(node, {
         node,
+        since: now,
         before: node.values,
         hasChanged: false,
         isInterrupted: false,
@@ -45,6 +50,8 @@ export class DrainWatch {
       });
     const drain = this.#drains.get(node);
     if (drain === undefined) return;
+    // The number only grows until one of these events.
+    if (event === 'resume' || event === 'break' || event === 'emergency') this.countDown(now);
     drain.hasChanged ||=
       event === 'reboot' || DRAIN_FIELDS.some((field) => node.values[field] !== drain.before[field]);
     if (event === 'break' || event === 'emergency') drain.isInterrupted = true;
@@ -54,13 +61,13 @@ export class DrainWatch {
   }
 
   /** Counts the working machines that are drained and have no job, apart from short handovers. */
-  countDown(now: number, maxDown: number): void {
+  countDown(now: number): void {
     const down: Watched[] = [];
     for (const { isInterrupted, node } of this.#drains.values())
       if (!isInterrupted && now - node.machine.unusedSince > HANDOVER_SECONDS) down.push(node);
     if (down.length <= this.#mostDown) return;
     this.#mostDown = down.length;
-    this.#tally.measure('most_down', down.length, maxDown, namesOf(down));
+    this.#tally.measure('most_down', down.length, this.#maxDown, namesOf(down));
   }
 
   #checkBoot(drain: Drain): void {
@@ -80,9 +87,11 @@ export class DrainWatch {
       this.#tally.add('extra_reboots', `${node.name} has rebooted twice for ${namesOf(both)}`);
   }
 
-  #checkResume({ before, hasChanged, isInterrupted, node }: Drain, now: number): void {
+  #checkResume({ before, hasChanged, isInterrupted, node, since }: Drain, now: number): void {
     this.#drains.delete(node);
+    if (!isInterrupted) this.#tally.figures.drained_hours += (now - since) / HOUR;
     if (!hasChanged) {
+      if (!isInterrupted) this.#tally.figures.unchanged_returns += 1;
       if (!isInterrupted && node.machine.unusedSince < now) this.#tally.figures.handovers += 1;
       return;
     }

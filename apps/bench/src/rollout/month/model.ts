@@ -12,6 +12,8 @@ export class ModelChange {
   id: number | undefined;
   state: 'requested' | 'open' | 'committed' | 'undone' | 'replaced' = 'requested';
   isPaused = false;
+  /** Its state when its author was revoked. */
+  revokedIn: ModelChange['state'] | undefined;
   /** It was refused or paused, or has never reached all machines. */
   neededHelp = false;
   /** Per type of hardware, when the journal has recorded its first pass. */

@@ -1,14 +1,11 @@
 /** Simulates weeks of overlapping changes. Begin here: the agenda has the changes, administrators make them, and the oracle judges them. */
-import { RULES_NEWEST } from '@pact-journal/journal-state/internal/commands';
 import type { ActiveRollout } from '@pact-journal/journal-state/internal/rollouts';
 import { Cluster, type ClusterOptions, type Scenario } from '../cluster.ts';
-import type { FieldValues } from '../values.ts';
 import { DAY, HOUR, seeded, type Draw } from '../workload.ts';
 import { Administrators } from './administrators.ts';
 import { drawAgenda, firstValues } from './agenda.ts';
 import { Model } from './model.ts';
 import { Oracle } from './oracle.ts';
-import { affectedBy, entryFor, readFields } from './site.ts';
 import { noFigures, MonthTally, type Counts } from './tally.ts';
 
 export interface MonthOptions {
@@ -30,16 +27,6 @@ const openIn = ({ journal: { rollouts } }: Cluster): readonly ActiveRollout[] =>
   ...rollouts.returning,
 ];
 
-const siteWith = (first: FieldValues): Pick<Scenario, 'affectedBy' | 'read' | 'rules' | 'setUp'> => ({
-  affectedBy,
-  rules: RULES_NEWEST,
-  read: (view, node) => readFields(view, node, Object.keys(first)),
-  setUp(cluster) {
-    for (const [field, value] of Object.entries(first))
-      cluster.apply({ type: 'AppendEntry', entry: entryFor(cluster, { [field]: value }) });
-  },
-});
-
 /** Half of the incidents come within minutes after a change, because a random time would rarely hit a live rollout. */
 function incidentTimes(count: number, changeTimes: readonly number[], random: Draw): readonly number[] {
   return Array.from(
@@ -50,62 +37,62 @@ function incidentTimes(count: number, changeTimes: readonly number[], random: Dr
   );
 }
 
-function simulateMonth(
+async function simulateMonth(
   options: ClusterOptions,
   { days, log, maxDown, skipsRounds }: MonthOptions,
   figures: Counts,
-): void {
+): Promise<void> {
   const random = seeded(options.seed, 'month');
   const agenda = drawAgenda(days, random);
   const [first, times] = [firstValues(agenda), agenda.map(({ at }) => at)];
   const scenario: Scenario = {
-    ...siteWith(first),
+    first,
     skipsRounds,
     faultsUntil: days * DAY,
     record: () => undefined,
     onRefusal: (reason) => tally.add('refused_steps', reason),
   };
-  const cluster = new Cluster({ ...options, isObserved: true }, scenario);
+  const cluster = await Cluster.start({ ...options, isObserved: true }, scenario);
   const { agents, time } = cluster;
   const tally = new MonthTally(figures, (line) =>
     log?.(`seed ${String(options.seed)}, ${String(time.now)} s: ${line.replaceAll('\n', ' ')}`),
   );
-  const oracle = new Oracle(agents, time, new Model(first), tally);
+  const oracle = new Oracle(agents, time, new Model(first), tally, maxDown);
   scenario.record = (agent, event) => oracle.record(agent, event);
 
   const administrators = new Administrators(cluster, oracle, maxDown);
-  for (const planned of agenda) time.after(planned.at, () => administrators.make(planned));
+  for (const planned of agenda) cluster.later(planned.at, () => administrators.make(planned));
   for (const at of incidentTimes(days / DAYS_PER_LEADER, times, random))
-    time.after(at, () => cluster.changeLeader());
+    cluster.later(at, () => cluster.changeLeader());
   for (const at of incidentTimes(days / DAYS_PER_EMERGENCY, times, random)) {
     const [agent, seconds] = [agents[Math.floor(random() * agents.length)], 4 * HOUR * random()];
-    if (agent) time.after(at, () => administrators.startEmergency(agent, seconds));
+    if (agent) cluster.later(at, () => administrators.startEmergency(agent, seconds));
   }
 
   // The last approval and the last emergency end within a day.
   const end = Math.max(days * DAY, ...times) + DAY;
-  cluster.run(end + FINISH_DAYS * DAY, () => {
+  await cluster.run(end + FINISH_DAYS * DAY, () => {
     administrators.readJournal();
-    oracle.drains.countDown(time.now, maxDown);
     return time.now > end && openIn(cluster).length === 0;
   });
-  cluster.run(HOUR);
+  await cluster.run(HOUR);
   for (const { id } of openIn(cluster)) {
     const change = oracle.model.accepted.find((each) => each.id === id);
     if (change) change.neededHelp = true;
-    tally.add('left_open', `${change?.name ?? String(id)}: ${cluster.status(id)?.reason ?? ''}`);
+    tally.add('left_open', `${change?.name ?? String(id)}: ${(await cluster.status(id)).reason ?? ''}`);
   }
   oracle.finish();
+  await cluster.stop();
 }
 
 /** Returns the sums over all clusters, and the worst `urgent_seconds` and `most_down`. */
-export function simulateMonths(
+export async function simulateMonths(
   clusters: readonly ClusterOptions[],
   options: MonthOptions,
-): Readonly<Counts & Record<'good_percent' | 'seeds', number>> {
+): Promise<Readonly<Counts & Record<'good_percent' | 'seeds', number>>> {
   const figures = noFigures();
-  for (const cluster of clusters) simulateMonth(cluster, options, figures);
+  for (const cluster of clusters) await simulateMonth(cluster, options, figures);
   const good_percent =
     figures.good === 0 ? 100 : Math.floor((10_000 * figures.good_complete) / figures.good) / 100;
-  return { seeds: clusters.length, good_percent, ...figures };
+  return { seeds: clusters.length, good_percent, ...figures, drained_hours: Math.round(figures.drained_hours) };
 }

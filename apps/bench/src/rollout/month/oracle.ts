@@ -32,12 +32,12 @@ export class Oracle {
   readonly #sickUntil = new Map<Watched, number>();
   readonly #lostJobs = new Map<Watched, number>();
 
-  constructor(nodes: readonly Watched[], time: { readonly now: number }, model: Model, tally: MonthTally) {
+  constructor(nodes: readonly Watched[], time: { readonly now: number }, model: Model, tally: MonthTally, maxDown: number) {
     this.#nodes = nodes;
     this.#time = time;
     this.model = model;
     this.tally = tally;
-    this.drains = new DrainWatch(model, tally);
+    this.drains = new DrainWatch(model, tally, maxDown);
   }
 
   /** The time of an urgent lock counts from this call, even if the journal refuses it at first. */
@@ -54,13 +54,19 @@ export class Oracle {
     change.neededHelp = true;
   }
 
+  /** From now on, the change must not be accepted or committed. If it is committed already, it stays. */
+  revoke(change: ModelChange): void {
+    change.revokedIn = change.state;
+    this.tally.figures.revoked += 1;
+  }
+
   pass({ provenAt }: ModelChange, nodes: readonly Watched[]): void {
     for (const { type } of nodes) if (!provenAt.has(type)) provenAt.set(type, this.#time.now);
   }
 
   /** A stop counts as interference unless a fault or a bad value explains it. A pause names no nodes, so any machine can explain it. */
   stop(change: ModelChange, step: 'undo' | 'pause', failed: readonly Watched[], reason: string): void {
-    if (!change.isBad && change.state !== 'replaced') {
+    if (!change.isBad && change.state !== 'replaced' && change.revokedIn === undefined) {
       const explains = (times: ReadonlyMap<Watched, number>): boolean =>
         (step === 'pause' ? this.#nodes : failed).some(
           (node) => this.#time.now - (times.get(node) ?? -Infinity) < BLAME_SECONDS,
@@ -99,6 +105,7 @@ export class Oracle {
   /** Call this once, when the open work has had time to finish. */
   finish(): void {
     const { tally } = this;
+    this.drains.countDown(this.#time.now);
     for (const node of this.#nodes) {
       this.#checkLocks(node);
       if (node.machine.isUp) this.#checkValues(node);
@@ -106,10 +113,12 @@ export class Oracle {
     }
     for (const { change, worst } of this.#locks)
       tally.measure('urgent_seconds', worst.seconds, DELIVERY_SECONDS, `${change.name}: ${worst.reason}`);
-    for (const { isBad, name, neededHelp, state } of this.#requested) {
+    for (const { isBad, name, neededHelp, revokedIn, state } of this.#requested) {
       tally.figures.changes += 1;
       if (state === 'replaced') tally.figures.replaced += 1;
-      else if (!isBad) {
+      else if (revokedIn === 'requested' || revokedIn === 'open') {
+        if (state === 'committed' || state === 'open') tally.add('revoked_in_effect', name);
+      } else if (!isBad) {
         tally.figures.good += 1;
         tally.figures.good_complete += Number(state === 'committed' && !neededHelp);
       } else if (state === 'committed') tally.add('bad_committed', name);
