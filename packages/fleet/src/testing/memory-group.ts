@@ -21,6 +21,7 @@ interface Disk {
 
 const TICK_MS = 250;
 const ELECTION_MS_MAX = 60_000;
+const CALL_MS_MAX = 10_000;
 
 export class MemoryGroup {
   readonly timers: SimulatedTimers;
@@ -51,13 +52,28 @@ export class MemoryGroup {
     const group = new MemoryGroup(options);
     for (const id of group.#disks.keys()) await group.restart(id);
     await group.awaitLeader();
-    await group.leader.parts.journal.raiser.raise();
+    await group.run(group.leader.parts.journal.raiser.raise());
     return group;
   }
 
   /** The members that run. */
   get members(): readonly MemoryMember[] {
     return [...this.#members.values()].filter(({ isRunning }) => isRunning);
+  }
+
+  /** Returns the newest run of a member, even if it has stopped. */
+  member(id: number): MemoryMember {
+    const member = this.#members.get(id);
+    if (member === undefined) throw new RangeError(`the group has no member ${String(id)}`);
+    return member;
+  }
+
+  /** Advances the time only as far as a call needs it, for example for the replication of its commit. */
+  async run<Result>(call: Promise<Result>): Promise<Result> {
+    let isSettled = false;
+    void Promise.allSettled([call]).then(() => (isSettled = true));
+    if (this.#raftTimers === this.timers) await this.timers.advance(CALL_MS_MAX, () => isSettled);
+    return call;
   }
 
   /** Throws during an election. */

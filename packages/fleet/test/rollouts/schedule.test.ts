@@ -1,0 +1,142 @@
+/** The leader sleeps between news and deadlines, and misses neither. */
+import { describe, expect, test, vi } from 'vitest';
+import { aSite, checks, SYSCTL, type Site } from '../site.ts';
+
+const HOURS_2 = { timeout_seconds: 7_200 };
+
+/** The canary n1 is checking, and follows a member that does not lead. A single member has no other choice. */
+async function duringCheck(members: number) {
+  const site = await aSite({ members });
+  const memberId = followerOf(site);
+  site.node('n1').follow(checks('checking'), memberId);
+  const id = await site.submit(SYSCTL, HOURS_2);
+  await site.secondsUntil(id, 'wave');
+  await site.pass(5);
+  return { id, memberId, site };
+}
+
+const followerOf = ({ group }: Site): number =>
+  (group.members.findLast(({ host }) => !host.leads()) ?? group.leader).host.group.node.id;
+
+/** Each round reads the contacts of each member once. */
+const roundsOf = ({ group }: Site) => vi.spyOn(group.leader.parts.boots.waits, 'contacts').mock.calls;
+
+describe.each([1, 3])('with %i members', (members) => {
+  test('no round runs while the nodes only repeat their requests, and the next report wakes the leader', async () => {
+    const { id, site } = await duringCheck(members);
+    const rounds = roundsOf(site);
+    await site.pass(100);
+    expect(rounds).toEqual([]);
+    site.node('n1').follow(checks('passed'));
+    expect(await site.secondsUntil(id, 'pass')).toBeLessThan(0.6);
+  });
+
+  test('a canary that goes silent fails after its limit', async () => {
+    const { id, site } = await duringCheck(members);
+    await site.pass(100);
+    site.node('n1').switchOff();
+    const seconds = await site.secondsUntil(id, 'undo');
+    expect([seconds >= 60, seconds < 62]).toEqual([true, true]);
+  });
+
+  test('a canary that returns in time with the same report does not fail', async () => {
+    const { id, site } = await duringCheck(members);
+    site.node('n1').switchOff();
+    await site.pass(5);
+    site.node('n1').follow();
+    expect(await site.secondsUntil(id, 'undo', 100)).toBe(Infinity);
+  });
+});
+
+test('a check that never ends fails at its deadline, with one round in between at most', async () => {
+  const { id, site } = await duringCheck(1);
+  const rounds = roundsOf(site);
+  expect(await site.secondsUntil(id, 'undo', 8_000)).toBe(7_195);
+  expect(rounds.length).toBeLessThanOrEqual(2);
+});
+
+test('a node that goes silent after it has fetched a bundle fails after its limit from then on', async () => {
+  const { id, site } = await duringCheck(1);
+  site.node('n1').switchOff();
+  await site.pass(10);
+  site.node('n1').requests.fetch();
+  expect(await site.secondsUntil(id, 'undo')).toBeCloseTo(60.5, 0);
+});
+
+test('the nodes of a member that fails have their whole limit to find another one, however long the leader has slept', async () => {
+  const { id, memberId, site } = await duringCheck(3);
+  await site.pass(100);
+  await site.group.member(memberId).stop();
+  expect(await site.secondsUntil(id, 'undo', 55)).toBe(Infinity);
+  site.node('n1').follow(checks('passed'), site.group.leader.host.group.node.id);
+  expect(await site.secondsUntil(id, 'pass n1')).toBeLessThan(0.6);
+});
+
+test('a member that tells no revision, as older ones do, is asked in every round', async () => {
+  const { id, memberId, site } = await duringCheck(3);
+  vi.spyOn(site.group.member(memberId).parts.boots.news, 'revision', 'get').mockReturnValue(undefined as never);
+  await site.pass(5);
+  site.node('n1').follow(checks('passed'));
+  expect(await site.secondsUntil(id, 'pass')).toBeLessThan(0.6);
+});
+
+test('a new leader continues the rollout', async () => {
+  const { id, site } = await duringCheck(3);
+  await site.group.leader.stop();
+  const { host } = await site.group.awaitLeader();
+  for (const name of ['n1', 'n2', 'n3']) site.node(name).follow(checks('passed'), host.group.node.id);
+  await site.secondsUntil(id, 'complete');
+  expect(site.steps(id)).toEqual(['wave n1', 'pass n1', 'wave n2 n3', 'pass n2 n3', 'complete']);
+});
+
+describe('an observer that is not connected', () => {
+  const POLICY = { observers: ['login'], required_checks: ['observer:job'] };
+
+  async function withAbsentObserver() {
+    const site = await aSite({ members: 3, policy: POLICY });
+    await site.assign('login', 'login');
+    for (const name of ['n1', 'n2', 'n3']) site.node(name).follow(undefined, site.group.leader.host.group.node.id);
+    const secondsUntilPause = async () => site.secondsUntil(await site.submit(SYSCTL, { silent_seconds: 15 }), 'pause');
+    return { secondsUntilPause, site };
+  }
+
+  test('pauses the rollout at once if no member can have forgotten it', async () => {
+    const { secondsUntilPause, site } = await withAbsentObserver();
+    expect(await secondsUntilPause()).toBeLessThan(1);
+    expect(site.warnings).toEqual(['a rollout was paused, because a check is unknown']);
+  });
+
+  test('gets time to connect while a member is down', async () => {
+    const { secondsUntilPause, site } = await withAbsentObserver();
+    await site.group.member(followerOf(site)).stop();
+    expect(await secondsUntilPause()).toBeGreaterThanOrEqual(15);
+  });
+
+  test('gets the rest of that time if a member has just restarted', async () => {
+    const { secondsUntilPause, site } = await withAbsentObserver();
+    const memberId = followerOf(site);
+    await site.group.member(memberId).stop();
+    await site.pass(1);
+    await site.group.restart(memberId);
+    await site.pass(5);
+    expect(await secondsUntilPause()).toBeCloseTo(10, -0.5);
+  });
+
+  test('gets that time under a new leader', async () => {
+    const { secondsUntilPause, site } = await withAbsentObserver();
+    const { driver } = site.group.leader.parts;
+    driver.stop();
+    driver.start();
+    expect(await secondsUntilPause()).toBeCloseTo(15, -0.5);
+  });
+});
+
+test("an observer's report wakes the leader", async () => {
+  const site = await aSite({ policy: { observers: ['login'] } });
+  const observer = (await site.assign('login', 'login')).follow();
+  const id = await site.submit();
+  await site.pass(100);
+  const { observe: [order] = [], stamp } = observer.header ?? {};
+  await observer.requests.post('observed', `${order?.entry} ${stamp}\nworks login n1`);
+  expect(await site.secondsUntil(id, 'wave')).toBeLessThan(0.6);
+});
