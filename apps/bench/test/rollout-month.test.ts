@@ -21,7 +21,7 @@ function aScene() {
   const [time, figures, model] = [{ now: 0 }, noFigures(), new Model(FIRST)];
   const machine = { isUp: true, isDrained: false, lostJobs: 0, unusedSince: 0 };
   const node = { name: 'n1', type: 0, isSick: false, values: FIRST, booted: FIRST, machine };
-  const oracle = new Oracle([node], time, model, new MonthTally(figures, () => undefined));
+  const oracle = new Oracle([node], time, model, new MonthTally(figures, () => undefined), 0);
   const start = (values: FieldValues, isUrgent = false) => {
     const change = new ModelChange(values);
     oracle.request(change, isUrgent);
@@ -121,18 +121,51 @@ test.each([
   },
 );
 
+test('a drain counts with its hours, and as unchanged unless the machine has got a new value', () => {
+  const { figures, play, time } = aScene();
+  play('drain');
+  time.now = 3_600;
+  play('resume', 'drain', { home: 'good' });
+  time.now = 9_000;
+  play('resume');
+  expect(figures).toMatchObject({ unchanged_returns: 1, drained_hours: 2.5 });
+});
+
+test.each([
+  ['undone', 0],
+  ['committed', 1],
+] as const)('the open change of a revoked author must not be committed: %s', (end, revoked_in_effect) => {
+  const { figures, model, oracle, play, start } = aScene();
+  const change = start({ file: 'good' });
+  oracle.revoke(change);
+  if (end === 'undone') oracle.stop(change, 'undo', [], '');
+  else {
+    model.end(change, end);
+    play(change.values);
+  }
+  oracle.finish();
+  expect(figures).toMatchObject({ revoked_in_effect, good: 0, interfered: 0, wrong_values: 0 });
+});
+
 test('lost jobs and machines that stay out of service are counted', () => {
-  const { figures, node, oracle, play } = aScene();
+  const { figures, node, oracle, play, time } = aScene();
   Object.assign(node.machine, { lostJobs: 1, isDrained: true });
   play('drain', 'reboot');
-  oracle.drains.countDown(60, 0);
+  time.now = 60;
   oracle.finish();
   expect(figures).toMatchObject({ lost_jobs: 1, most_down: 1, left_drained: 1 });
 });
 
-test('a few days with the real decisions end with the values of the model', () => {
+test('a few days with the real member end with the values of the model', async () => {
   const cluster = { seed: 1, nodeCount: 20, jobs: loadJobs(), faults: { servers: [[]], seconds: 0 } };
-  const figures = simulateMonths([cluster], { days: 3, maxDown: 2, skipsRounds: true });
-  expect(figures).toMatchObject({ wrong_values: 0, lost_jobs: 0, left_open: 0, refused_steps: 0 });
+  const figures = await simulateMonths([cluster], { days: 3, maxDown: 2, skipsRounds: true });
+  expect(figures).toMatchObject({
+    wrong_values: 0,
+    lost_jobs: 0,
+    left_open: 0,
+    refused_steps: 0,
+    revoked_in_effect: 0,
+  });
+  expect(figures.revoked).toBeGreaterThan(0);
   expect(figures.good_complete).toBeGreaterThan(7);
 });

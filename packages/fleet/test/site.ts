@@ -1,12 +1,18 @@
 /** A group in memory with scripted compute nodes in the virtual cluster `lab`. Time passes only in `site.pass`. */
 import type { WaitProgress } from '@pact-journal/boot-files/internal/protocol';
 import { fromJson, journal, toJson } from '@pact-journal/journal-proto';
-import { nodesIn, RULES_NEWEST, type JournalCommand, type VClusterPolicy } from '@pact-journal/journal-state';
+import { nodesIn, RULES_NEWEST, type JournalCommand } from '@pact-journal/journal-state';
 import type { ChangeOutcome, DeliveryOptions } from '@pact-journal/journal-state/internal/effect';
 import type { ListedRollout } from '@pact-journal/journal-state/internal/rollouts';
 import { aCommit, anIdentity, aPolicy } from '@pact-journal/journal-state/testing';
 import { onTestFinished } from 'vitest';
-import { aUser, MemoryGroup, MemoryNode, type BundleContent, type OpenWait } from '../src/internal/testing.ts';
+import {
+  aUser,
+  MemoryGroup,
+  MemoryNode,
+  type BundleContent,
+  type OpenWait,
+} from '../src/internal/testing.ts';
 
 type Header = BundleContent['header'];
 type Script = (header: Header) => Partial<WaitProgress>;
@@ -41,7 +47,13 @@ export class ScriptedNode {
     this.#memberId = memberId;
     const { header } = this.requests.fetch(this.header);
     this.header = header;
-    const progress = { stamp: header.stamp, applied: header.sequence, problems: [], level: RULES_NEWEST, boot: 'a1' };
+    const progress = {
+      stamp: header.stamp,
+      applied: header.sequence,
+      problems: [],
+      level: RULES_NEWEST,
+      boot: 'a1',
+    };
     this.#wait = this.requests.wait({ ...progress, ...script(header) }, (status) => {
       if (status === 412 || status === 204) this.follow();
     });
@@ -56,7 +68,7 @@ export class ScriptedNode {
 interface SiteOptions {
   readonly members?: number;
   readonly nodes?: readonly string[];
-  readonly policy?: Partial<VClusterPolicy>;
+  readonly policy?: object;
 }
 
 export async function aSite({ members = 1, nodes: names = ['n1', 'n2', 'n3'], policy }: SiteOptions = {}) {
@@ -80,8 +92,13 @@ export async function aSite({ members = 1, nodes: names = ['n1', 'n2', 'n3'], po
       const { sequence = -1 } = await group.run(group.leader.host.writer.submitOwn(command));
       return sequence;
     },
-    setPolicy: (fields?: Partial<VClusterPolicy>) =>
-      site.commit({ type: 'SetPolicy', author, vcluster_id: 'lab', policy: aPolicy('lab', { rollout: '1,100%', ...fields }) }),
+    setPolicy: (fields?: object) =>
+      site.commit({
+        type: 'SetPolicy',
+        author,
+        vcluster_id: 'lab',
+        policy: aPolicy('lab', { rollout: '1,100%', ...fields }),
+      }),
     /** Adds a node that is switched off. */
     async assign(name: string, vcluster_id = 'lab') {
       await site.commit({ type: 'AssignNode', author, node_id: name, vcluster_id });
@@ -94,8 +111,12 @@ export async function aSite({ members = 1, nodes: names = ['n1', 'n2', 'n3'], po
       return node;
     },
     async store(text: string) {
-      const request = journal.StoreContentRequest.create({ content: Buffer.from(text), targetsChecked: true });
-      return (await group.run(group.leader.call(ADMIN, journal.FileServiceDefinition.storeContent, request))).hash;
+      const request = journal.StoreContentRequest.create({
+        content: Buffer.from(text),
+        targetsChecked: true,
+      });
+      return (await group.run(group.leader.call(ADMIN, journal.FileServiceDefinition.storeContent, request)))
+        .hash;
     },
     async request(fields: Partial<journal.SubmitChangeRequest>, options: DeliveryOptions = {}, user = ADMIN) {
       const request = { ...journal.SubmitChangeRequest.create({ options: toJson(options) }), ...fields };
@@ -104,12 +125,20 @@ export async function aSite({ members = 1, nodes: names = ['n1', 'n2', 'n3'], po
     /** Returns the number of the rollout, or of the commit. */
     async submit(items = SYSCTL, options: DeliveryOptions = {}, user = ADMIN, message?: string) {
       const entry = aCommit({ VCluster: 'lab' }, items, message === undefined ? {} : { message });
-      const { result } = await site.request({ subject: { $case: 'entry', value: toJson(entry) } }, options, user);
+      const { result } = await site.request(
+        { subject: { $case: 'entry', value: toJson(entry) } },
+        options,
+        user,
+      );
       return fromJson<ChangeOutcome>(result, 'result').sequence ?? -1;
     },
     steer: (sequence: number, action: string) =>
       group.run(
-        group.leader.call(ADMIN, journal.RolloutServiceDefinition.steerRollout, journal.SteerRolloutRequest.create({ sequence, action })),
+        group.leader.call(
+          ADMIN,
+          journal.RolloutServiceDefinition.steerRollout,
+          journal.SteerRolloutRequest.create({ sequence, action }),
+        ),
       ),
     async status(sequence: number) {
       const { listRollouts } = journal.RolloutServiceDefinition;
@@ -120,13 +149,20 @@ export async function aSite({ members = 1, nodes: names = ['n1', 'n2', 'n3'], po
     steps: (id: number) =>
       [...site.state.entries({})].flatMap(({ rollout, scope }) =>
         rollout !== undefined && rollout.step !== 'start' && rollout.id === id
-          ? [rollout.step, ...(['complete', 'rest', 'settle', 'pause', 'resume'].includes(rollout.step) ? [] : nodesIn(scope))].join(' ')
+          ? [
+              rollout.step,
+              ...(['complete', 'rest', 'settle', 'pause', 'resume'].includes(rollout.step)
+                ? []
+                : nodesIn(scope)),
+            ].join(' ')
           : [],
       ),
     /** Lets time pass until the rollout has taken this step, and returns the seconds. */
     async secondsUntil(id: number, step: string, most = 7_200) {
       const startMs = timers.now();
-      const isTaken = await timers.advance(most * 1000, () => site.steps(id).some((each) => each.startsWith(step)));
+      const isTaken = await timers.advance(most * 1000, () =>
+        site.steps(id).some((each) => each.startsWith(step)),
+      );
       return isTaken ? (timers.now() - startMs) / 1000 : Infinity;
     },
   };

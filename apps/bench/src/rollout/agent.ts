@@ -234,7 +234,10 @@ export class Agent {
       this.#wait = undefined;
       this.#continueAfter(1, { type: 'wait', hasChanged: false });
     };
-    const wait = this.#node.wait({ ...progress, boot: String(this.machine.boots), level: RULES_NEWEST }, onResponse);
+    const wait = this.#node.wait(
+      { ...progress, boot: String(this.machine.boots), level: RULES_NEWEST },
+      onResponse,
+    );
     this.#request = { text, wait };
   }
 

@@ -64,7 +64,12 @@ export class Cluster implements World, Observed {
   /** The time stands still until this work has ended. */
   readonly #pending: (() => Promise<unknown>)[] = [];
 
-  private constructor(options: ClusterOptions, scenario: Scenario | undefined, time: SimulatedTime, group: MemoryGroup) {
+  private constructor(
+    options: ClusterOptions,
+    scenario: Scenario | undefined,
+    time: SimulatedTime,
+    group: MemoryGroup,
+  ) {
     const { nodeCount, seed } = options;
     this.#options = options;
     this.#scenario = scenario;
@@ -73,7 +78,10 @@ export class Cluster implements World, Observed {
     this.time = time;
     this.jobs = options.jobs;
     this.skipsRounds = scenario?.skipsRounds ?? false;
-    this.site = new Site(Object.keys(scenario?.first ?? FIRST_VALUES), options.changesSlurm ? '/etc/slurm' : '/etc/site');
+    this.site = new Site(
+      Object.keys(scenario?.first ?? FIRST_VALUES),
+      options.changesSlurm ? '/etc/slurm' : '/etc/site',
+    );
     const random = seeded(seed, 'hardware');
     const oddType = Math.floor(random() * TYPES);
     this.agents = Array.from({ length: nodeCount }, (_, at) => {
@@ -107,7 +115,11 @@ export class Cluster implements World, Observed {
   }
 
   /** Requests a change as a client does. Rejects with the `RpcError` of a refusal. */
-  async submit(values: FieldValues, options: DeliveryOptions, user: User = PLATFORM_ADMIN): Promise<ChangeOutcome> {
+  async submit(
+    values: FieldValues,
+    options: DeliveryOptions,
+    user: User = PLATFORM_ADMIN,
+  ): Promise<ChangeOutcome> {
     const { contents, entry } = this.site.declare(this.journal, values);
     for (const text of contents) await this.#store(text, user);
     const subject = { $case: 'entry', value: toJson(entry) } as const;
@@ -135,7 +147,11 @@ export class Cluster implements World, Observed {
   /** Returns the policy of the compute nodes, with these fields. */
   policyWith(fields: Partial<VClusterPolicy> = {}): VClusterPolicy {
     const { isObserved, isStrict } = this.#options;
-    return aPolicy(COMPUTE, { ...(!isStrict && { rollout: WAVES }), ...(isObserved && { observers: [OBSERVER] }), ...fields });
+    return aPolicy(COMPUTE, {
+      ...(!isStrict && { rollout: WAVES }),
+      ...(isObserved && { observers: [OBSERVER] }),
+      ...fields,
+    });
   }
 
   /** The member restarts from its disk. So the new leader knows no earlier contact, and the nodes send their requests again. */
@@ -190,12 +206,20 @@ export class Cluster implements World, Observed {
   async #setUp(): Promise<void> {
     const { changesSlurm, faults, isObserved, nodeCount, seed } = this.#options;
     const author = anIdentity();
-    await this.commit({ type: 'AssignNodes', author, node_ids: [...this.byName.keys()], vcluster_id: COMPUTE });
+    await this.commit({
+      type: 'AssignNodes',
+      author,
+      node_ids: [...this.byName.keys()],
+      vcluster_id: COMPUTE,
+    });
     await this.commit({ type: 'AssignNode', author, node_id: OBSERVER, vcluster_id: 'login' });
     await this.commit({ type: 'SetPolicy', author, vcluster_id: COMPUTE, policy: this.policyWith() });
     if (changesSlurm) {
       const files = { [SLURM_PATH]: await this.#store('# The defaults\n', PLATFORM_ADMIN) };
-      await this.commit({ type: 'AppendEntry', entry: aCommit(vcluster(COMPUTE), { files, services: { 'slurmd.service': 'enabled' } }) });
+      await this.commit({
+        type: 'AppendEntry',
+        entry: aCommit(vcluster(COMPUTE), { files, services: { 'slurmd.service': 'enabled' } }),
+      });
     }
     for (const [field, value] of Object.entries(this.#scenario?.first ?? FIRST_VALUES))
       await this.submit({ [field]: value }, { now: true });

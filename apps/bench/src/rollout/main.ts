@@ -30,7 +30,10 @@ const attempt = (cluster: ClusterOptions, item: SimulatedItem, value: Value): Pr
   );
 
 /** Simulations must not overlap, because each one waits for an idle event loop. */
-async function oneByOne<Item, Result>(items: readonly Item[], work: (item: Item) => Promise<Result>): Promise<Result[]> {
+async function oneByOne<Item, Result>(
+  items: readonly Item[],
+  work: (item: Item) => Promise<Result>,
+): Promise<Result[]> {
   const results: Result[] = [];
   for (const item of items) results.push(await work(item));
   return results;
@@ -166,16 +169,14 @@ export async function run(args: readonly string[]): Promise<BenchReport> {
     printed("the leader's costs", await costs({ ...first, nodeCount })),
   );
   const strict = clusters.slice(0, PEER_SEEDS_MAX).map((cluster) => ({ ...cluster, isStrict: true }));
-  const peer = options['skip-peers']
-    ? null
-    : printed('strict rollouts', await goodChanges(strict));
+  const peer = options['skip-peers'] ? null : printed('strict rollouts', await goodChanges(strict));
   const ratios = ['file_minutes', 'kernel_hours'].flatMap((name): readonly [string, number][] => {
     const [ours = 0, theirs = 0] = [good[name], peer?.[name]];
     return ours > 0 && theirs > 0 ? [[name, round(theirs / ours)]] : [];
   });
-  return ({
+  return {
     ours: { ...good, ...slurm, ...bad, sizes },
     peer,
     ratios: Object.fromEntries(ratios),
-  });
+  };
 }

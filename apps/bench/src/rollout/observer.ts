@@ -35,7 +35,13 @@ export class SimulatedObserver {
   follow(): void {
     const { header } = this.#node.fetch(this.#header);
     this.#header = header;
-    const progress = { stamp: header.stamp, applied: header.sequence, problems: [], level: RULES_NEWEST, boot: '1' };
+    const progress = {
+      stamp: header.stamp,
+      applied: header.sequence,
+      problems: [],
+      level: RULES_NEWEST,
+      boot: '1',
+    };
     this.#node.wait(progress, () => this.#cluster.time.after(1, () => this.follow()));
     this.#work();
   }

@@ -83,7 +83,9 @@ export class Site {
   }
 
   #pathOf(field: string): string {
-    return field.includes('.') ? `/etc/pact/users/${field.slice(0, field.indexOf('.'))}` : `${this.#directory}/${field}`;
+    return field.includes('.')
+      ? `/etc/pact/users/${field.slice(0, field.indexOf('.'))}`
+      : `${this.#directory}/${field}`;
   }
 
   #parse(files: ReturnType<BundleContent['files']['files']>): MachineValues {
@@ -92,13 +94,16 @@ export class Site {
     );
     const all = [...texts.values()].join('\n');
     const valueOf = (field: string): string | undefined => {
-      if (MOUNT_FIELDS.includes(field)) return new RegExp(`^Where=/${field}$[^]*?comment=([\\w.-]+)`, 'mu').exec(all)?.[1];
+      if (MOUNT_FIELDS.includes(field))
+        return new RegExp(`^Where=/${field}$[^]*?comment=([\\w.-]+)`, 'mu').exec(all)?.[1];
       if (DRAIN_FIELDS.includes(field)) return new RegExp(`^-vm\\.${field} = (.*)$`, 'mu').exec(all)?.[1];
       const text = texts.get(this.#pathOf(field));
       if (field.endsWith('.locked')) return String(accountIn(text).locked === true);
       return field.endsWith('.shell') ? accountIn(text).shell?.slice(SHELLS.length) : text;
     };
-    const values = Object.fromEntries(this.#fields.map((field) => [field, valueOf(field) ?? ''])) as MachineValues;
+    const values = Object.fromEntries(
+      this.#fields.map((field) => [field, valueOf(field) ?? '']),
+    ) as MachineValues;
     const text = JSON.stringify(values);
     if (!this.#byText.has(text)) this.#byText.set(text, values);
     return this.#byText.get(text) ?? values;

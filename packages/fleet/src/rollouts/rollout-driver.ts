@@ -19,7 +19,8 @@ import { RoundSchedule, type RoundScheduleOptions } from './round-schedule.ts';
 import { named, Sightings, type SightingsOptions } from './sightings.ts';
 import type { SlurmReports } from './slurm/reports.ts';
 
-export interface RolloutDriverOptions extends RoundScheduleOptions, Omit<SightingsOptions, 'clock' | 'news'>, AffectedOptions {
+export interface RolloutDriverOptions
+  extends RoundScheduleOptions, Omit<SightingsOptions, 'clock' | 'news'>, AffectedOptions {
   readonly outputs: Pick<FailureOutputs, 'submit'>;
   readonly slurm: Pick<SlurmReports, 'isOutOfService'>;
   readonly hasSilentMembers: () => boolean;
@@ -51,7 +52,8 @@ interface Memory {
 }
 
 /** The facts of one round. */
-type Seen = Omit<RolloutFacts, 'affected' | 'watchedSinceMs'> & Required<Pick<RolloutFacts, 'isGone'> & RoundFacts>;
+type Seen = Omit<RolloutFacts, 'affected' | 'watchedSinceMs'> &
+  Required<Pick<RolloutFacts, 'isGone'> & RoundFacts>;
 
 /** Work that nothing urgent depends on gets one part in this many of the leader's time. */
 const BACKGROUND_FACTOR = 20;
@@ -71,7 +73,10 @@ function hasCommitSince(state: JournalState, sequence: number): boolean {
 }
 
 /** Returns the nodes that resting catch-ups wait for, with their observers, or undefined if a request cannot name them all. */
-function lateNodes({ review }: JournalState, resting: readonly ActiveRollout[]): ReadonlySet<string> | undefined {
+function lateNodes(
+  { review }: JournalState,
+  resting: readonly ActiveRollout[],
+): ReadonlySet<string> | undefined {
   const late = resting.flatMap(({ reached, waiting }) => [...reached.keys(), ...(waiting?.keys() ?? [])]);
   const nodes = new Set([...late, ...late.flatMap((nodeId) => review.policyOfNode(nodeId)?.observers ?? [])]);
   return nodes.size <= NAMED_MAX ? nodes : undefined;
@@ -89,7 +94,13 @@ export class RolloutDriver {
   start(): void {
     if (this.#memory !== undefined) return;
     this.#memory = {
- watched: new WeakMap(), sightings: new Sightings(this.#options), schedule: new RoundSchedule(this.#options), ended: new AbortController(), memberLostMs: -Infinity, restingUntilMs: 0 };
+      watched: new WeakMap(),
+      sightings: new Sightings(this.#options),
+      schedule: new RoundSchedule(this.#options),
+      ended: new AbortController(),
+      memberLostMs: -Infinity,
+      restingUntilMs: 0,
+    };
     // The earlier leader may have failed just now.
     this.#noteLostMember(this.#memory);
     void this.#run(this.#memory);
@@ -157,13 +168,22 @@ export class RolloutDriver {
     const watchedSinceMs = isResting ? facts.nowMs : (memory.sinceMs ??= facts.nowMs);
     for (const rollout of returning.filter(({ isPaused }) => !isPaused)) {
       const { rollouts } = journal();
-      const current = { ...facts, ...rollouts.facts, isReplaced: rollouts.isReplaced(rollout), watchedSinceMs };
+      const current = {
+        ...facts,
+        ...rollouts.facts,
+        isReplaced: rollouts.isReplaced(rollout),
+        watchedSinceMs,
+      };
       await this.#submit(memory, await runWithPauses(wayBackSteps(rollout, current)));
     }
   }
 
   /** Asks all members about all nodes, or `only` about these. */
-  async #look(memory: Memory, rollouts: readonly ActiveRollout[], only: ReadonlySet<string> | undefined): Promise<Seen> {
+  async #look(
+    memory: Memory,
+    rollouts: readonly ActiveRollout[],
+    only: ReadonlySet<string> | undefined,
+  ): Promise<Seen> {
     const { journal, slurm } = this.#options;
     const { schedule, sightings, watched } = memory;
     const withBoots = rollouts.some(
@@ -184,7 +204,8 @@ export class RolloutDriver {
       onDeadline: schedule.addDeadline,
       policyOf: (nodeId) => journal().review.policyOfNode(nodeId),
       isInEmergency: (nodeId) => state.nodeState(nodeId) === 'Emergency',
-      isGone: (nodeId) => state.nodeState(nodeId) === undefined || state.registry.get(nodeId)?.state === 'Revoked',
+      isGone: (nodeId) =>
+        state.nodeState(nodeId) === undefined || state.registry.get(nodeId)?.state === 'Revoked',
       isOutOfService: (nodeId) => slurm.isOutOfService(nodeId),
       knownAbout: (rollout) => watched.get(rollout),
     };
@@ -221,11 +242,7 @@ export class RolloutDriver {
     return true;
   }
 
-  async #advance(
-    memory: Memory,
-    rollout: ActiveRollout,
-    seen: Seen,
-  ): Promise<void> {
+  async #advance(memory: Memory, rollout: ActiveRollout, seen: Seen): Promise<void> {
     const memberLostAgoMs = this.#options.timers.now() - memory.memberLostMs;
     let isCurrent = false;
     for (let left = rollout.plan.rolling ? STEPS_PER_ROUND : 1; left > 0; left -= 1) {

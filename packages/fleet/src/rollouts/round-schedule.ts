@@ -73,9 +73,10 @@ export class RoundSchedule {
     if (signal.aborted || this.#isDueHere() || otherMembers(this.#options).length > 0) return;
     const restedMs = timers.now();
     await this.#sleepUntilDue(signal);
-    this.quietMs = clock.now() - ((timers.now() - restedMs) % REST_MS_MIN);
+    const sinceSkippedMs = (timers.now() - restedMs) % REST_MS_MIN;
+    this.quietMs = clock.now() - (sinceSkippedMs || REST_MS_MIN);
     // The rest of this half second lets one round see the news of many nodes.
-    await sleep(timers, REST_MS_MIN - ((timers.now() - restedMs) % REST_MS_MIN), signal);
+    await sleep(timers, REST_MS_MIN - sinceSkippedMs, signal);
   }
 
   #isDueHere(): boolean {

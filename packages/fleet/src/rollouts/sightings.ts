@@ -34,11 +34,21 @@ export interface SightingsOptions extends OtherMembersOptions {
 const { listFollowers } = journal.RolloutServiceDefinition;
 
 /** Returns a group that has only names. */
-export const named = (nodeIds: string[]): journal.Followers => ({ nodeIds, unseenSeconds: 0, ageSeconds: 0, check: '' });
+export const named = (nodeIds: string[]): journal.Followers => ({
+  nodeIds,
+  unseenSeconds: 0,
+  ageSeconds: 0,
+  check: '',
+});
 
 /** Returns the answer of this member to `ListFollowers`. */
 export function ownFollowers(
-  { waits, contacts, news, observations }: Pick<SightingsOptions, 'waits' | 'contacts' | 'news' | 'observations'>,
+  {
+    waits,
+    contacts,
+    news,
+    observations,
+  }: Pick<SightingsOptions, 'waits' | 'contacts' | 'news' | 'observations'>,
   { withBoots, only, onlyRevision }: journal.ListFollowersRequest,
 ): journal.ListFollowersResponse {
   const { revision } = news;
@@ -54,7 +64,12 @@ export function ownFollowers(
     groups.set(key, group);
   }
   const subscribers = named(contacts.subscribers());
-  return { groups: [...groups.values()], subscribers, observations: { texts: observations.list() }, revision };
+  return {
+    groups: [...groups.values()],
+    subscribers,
+    observations: { texts: observations.list() },
+    revision,
+  };
 }
 
 /** Returns the `revision` of each other member, with an empty string for one that does not answer. */
@@ -82,7 +97,10 @@ interface SeenRequest {
   readonly boot: string | undefined;
 }
 
-function reportOf({ check: header, level = 0, turn, unseenSeconds }: journal.Followers, nowMs: number): GroupReport {
+function reportOf(
+  { check: header, level = 0, turn, unseenSeconds }: journal.Followers,
+  nowMs: number,
+): GroupReport {
   const check = decodeCheck(header);
   return {
     key: unseenSeconds === 0 ? [header, turn, level].join('\n') : undefined,
@@ -127,11 +145,14 @@ export class Sightings {
     const answers = [...others, ownFollowers(options, request)];
     const nowMs = options.clock.now();
     // A node that has moved to another member is still known to the first one, so the newest request comes last.
-    const groups = answers.flatMap((answer) => answer?.groups ?? []).sort((a, b) => b.ageSeconds - a.ageSeconds);
+    const groups = answers
+      .flatMap((answer) => answer?.groups ?? [])
+      .sort((a, b) => b.ageSeconds - a.ageSeconds);
     for (const group of groups) {
       const report = reportOf(group, nowMs);
       const boots = group.boots?.split(',');
-      for (const [at, nodeId] of group.nodeIds.entries()) this.#replace(nodeId, { report, boot: boots?.[at] }, quietMs);
+      for (const [at, nodeId] of group.nodeIds.entries())
+        this.#replace(nodeId, { report, boot: boots?.[at] }, quietMs);
     }
     for (const [nodeId, { report }] of this.#open) if (report.seenMs < nowMs) this.#close(nodeId, quietMs);
     const subscribers = answers.flatMap((answer) => answer?.subscribers?.nodeIds ?? []);
@@ -148,7 +169,8 @@ export class Sightings {
   #replace(nodeId: string, request: SeenRequest, quietMs: number): void {
     const earlier = this.#open.get(nodeId);
     const { boot, report } = request;
-    if (earlier !== undefined && (earlier.report.key !== report.key || earlier.boot !== boot)) this.#close(nodeId, quietMs);
+    if (earlier !== undefined && (earlier.report.key !== report.key || earlier.boot !== boot))
+      this.#close(nodeId, quietMs);
     this.#add(nodeId, request, report.seenMs);
     if (report.key !== undefined) this.#open.set(nodeId, request);
   }
@@ -166,6 +188,9 @@ export class Sightings {
     const seen = { seenMs, check, boot, turn, isOlder, canObserve, lacksSlurm };
     const isMisleading = lacksSlurm === true && usesSlurm(state, nodeId);
     const isRecorded = (rollout: number): boolean => hasRecorded(state.rollouts.dutyOf(nodeId), rollout);
-    this.known.set(nodeId, nextSighting(this.known.get(nodeId), isMisleading ? withoutSlurm(seen) : seen, isRecorded));
+    this.known.set(
+      nodeId,
+      nextSighting(this.known.get(nodeId), isMisleading ? withoutSlurm(seen) : seen, isRecorded),
+    );
   }
 }

@@ -92,7 +92,7 @@ export class MemoryGroup {
   async restart(id: number): Promise<MemoryMember> {
     const disk = this.#disks.get(id);
     if (disk === undefined) throw new RangeError(`the group has no member ${String(id)}`);
-    await this.#members.get(id)?.stop();
+    if (this.#members.has(id)) await this.stopMember(id);
     const { dataFiles, ...stores } = disk;
     const members = Array.from(this.#disks.keys(), (each) => ({
       id: toNodeId(each),
@@ -119,8 +119,13 @@ export class MemoryGroup {
     return member;
   }
 
+  /** A leader hands over first. */
+  stopMember(id: number): Promise<void> {
+    return this.run(this.member(id).stop());
+  }
+
   async stop(): Promise<void> {
-    for (const member of this.members) await member.stop();
+    for (const id of this.#members.keys()) await this.stopMember(id);
   }
 
   #askFrom(memberId: number): FleetHost['askMember'] {

@@ -15,7 +15,13 @@ it('a commit reaches all nodes with few answers under way, also if some nodes re
     stamp: () => stamp,
     confirm: () => {},
   };
-  const waits = new ChangeWaits({ view: view as never, refusal: () => undefined, timers, onNews: () => {}, waitsMax: NODES });
+  const waits = new ChangeWaits({
+    view: view as never,
+    refusal: () => undefined,
+    timers,
+    onNews: () => {},
+    waitsMax: NODES,
+  });
   onTestFinished(() => waits.close());
   const begun: (() => void)[] = [];
   for (let at = 0; at < NODES; at += 1) {

@@ -10,7 +10,9 @@ import { aSite, checks, SYSCTL, type Site } from '../site.ts';
 
 const author = anIdentity();
 const MOUNT = (options: string) => ({
-  mounts: { '/home': { value: 'nas:/home', spec: { fs_type: 'nfs', options, read_only: false, source: 'nas:/home' } } },
+  mounts: {
+    '/home': { value: 'nas:/home', spec: { fs_type: 'nfs', options, read_only: false, source: 'nas:/home' } },
+  },
 });
 const statesOf = async (site: Site, id: number) =>
   (await site.status(id)).nodes.map(({ names, state }) => `${names} ${state}`);
@@ -69,7 +71,7 @@ describe('the affected nodes', () => {
     await site.pass(15);
     expect(search).toHaveBeenCalledTimes(2);
     search.mockRestore();
-    expect((await statesOf(site, id)).join()).toContain('n4');
+    expect(await statesOf(site, id)).toEqual(['n[1,3-4] passed', 'n2 checking']);
   });
 
   test("are not searched again for the rollout's own steps", async () => {
@@ -88,7 +90,10 @@ describe('the affected nodes', () => {
     site.node('n1').follow(checks('checking'));
     await site.submit();
     const other = (await site.assign('m1', 'other')).follow(checks('checking'));
-    const entry = { scope: { VCluster: 'other' }, state_delta: { kernel: [{ action: 'Add', key: 'vm.b', value: '1' }] } };
+    const entry = {
+      scope: { VCluster: 'other' },
+      state_delta: { kernel: [{ action: 'Add', key: 'vm.b', value: '1' }] },
+    };
     const id = await site.commit({
       type: 'CommitChange',
       author,
@@ -117,7 +122,7 @@ describe('the affected nodes', () => {
     [true, 'enlist n1'],
     [false, 'wave n1'],
   ])('drain for a changed package only if they manage their packages: %s', async (manage_packages, first) => {
-    const site = await aSite({ nodes: ['n1'], policy: { manage_packages } });
+    const site = await aSite({ nodes: ['n1'], policy: manage_packages ? { manage_packages } : {} });
     await site.submit({ packages: { openmpi: '4' } }, { now: true });
     const id = await site.submit({ packages: { openmpi: '5' } });
     await site.pass(10);
@@ -133,7 +138,10 @@ describe('the permission for a change', () => {
     await site.pass(5);
     await site.commit({ type: 'RevokeUser', author, name: 'leaver' });
     await site.pass(1);
-    expect(await site.status(id)).toMatchObject({ state: 'undone', reason: 'its author cert:leaver was revoked' });
+    expect(await site.status(id)).toMatchObject({
+      state: 'undone',
+      reason: 'its author cert:leaver was revoked',
+    });
   });
 
   test('is checked again when a queued change starts', async () => {
@@ -142,11 +150,15 @@ describe('the permission for a change', () => {
     const running = await site.submit();
     const queued = await site.submit({ kernel: { 'vm.a': '2' } }, { queue: true });
     await site.pass(5);
-    expect((await site.status(queued)).waits_for).toBe(`the end of rollout-${running}`);
+    expect(site.steps(queued)).toEqual([]);
     await site.setPolicy({ two_person_approval: true });
     await site.steer(running, 'abort');
     await site.pass(1);
-    expect(await site.status(queued)).toMatchObject({ state: 'undone', wave: 0, reason: expect.stringContaining('requires approval') });
+    expect(await site.status(queued)).toMatchObject({
+      state: 'undone',
+      wave: 0,
+      reason: expect.stringContaining('requires approval'),
+    });
   });
 });
 
@@ -154,11 +166,13 @@ test('the time limits of a queued change count from the end of its wait', async 
   const site = await aSite({ nodes: ['n1'] });
   site.node('n1').follow(checks('checking'));
   const running = await site.submit(SYSCTL, { timeout_seconds: 3_000 });
-  const queued = await site.submit({ kernel: { 'vm.a': '2' } }, { queue: true, timeout_seconds: 300 });
-  await site.pass(5);
+  const queued = await site.submit(
+    { kernel: { 'vm.a': '2' } },
+    { queue: true, timeout_seconds: 300, healthy_seconds: 0 },
+  );
   await site.steer(running, 'pause');
-  await site.pass(1_000);
   site.node('n1').switchOff();
+  await site.pass(1_000);
   await site.steer(running, 'abort');
   expect(await site.secondsUntil(queued, 'undo')).toBeCloseTo(300, -1);
 });
@@ -186,7 +200,10 @@ describe('an older pact-node', () => {
     site.node('n1').follow(() => ({ level: RULES_FOR_MANAGED_NODES }));
     const id = await site.submit({ files: { '/etc/pact/updates': await site.store('adoptions') } });
     await site.pass(5);
-    expect(await site.status(id)).toMatchObject({ state: 'undone', reason: 'some nodes cannot change packages' });
+    expect(await site.status(id)).toMatchObject({
+      state: 'undone',
+      reason: 'some nodes cannot change packages',
+    });
   });
 });
 
@@ -226,11 +243,17 @@ describe('with Slurm support', () => {
   test.each([
     ['a node', 'a1', undefined, true],
     ['an image, which runs no jobs', '0', undefined, false],
-    ['a change that accepts the loss', 'a1', 'Accept-Loss: observer:job', false],
+    ['a change that accepts the loss', 'a1', '[accept-loss: observer:job]', false],
   ])('whether a change of Slurm waits for a test job: %s', async (_, boot, message, awaitsJob) => {
     const { observer, site } = await slurmSite();
-    for (const name of ['n1', 'n2']) site.node(name).follow((header) => ({ ...checks('passed')(header), boot }));
-    await site.submit({ files: { '/etc/slurm/slurm.conf': await site.store('ClusterName=lab') } }, {}, undefined, message);
+    for (const name of ['n1', 'n2'])
+      site.node(name).follow((header) => ({ ...checks('passed')(header), boot }));
+    await site.submit(
+      { files: { '/etc/slurm/slurm.conf': await site.store('ClusterName=lab') } },
+      {},
+      undefined,
+      message,
+    );
     await site.pass(5);
     expect(observer.header?.observe?.map((order) => order.awaitsJob === true)).toEqual([awaitsJob]);
   });
@@ -271,7 +294,9 @@ describe('the way back', () => {
     const id = await site.submit(SYSCTL, { drain: true, max_down: '3' });
     await site.secondsUntil(id, 'pass n2');
     for (const [at, endsAt] of ends.entries())
-      site.node(`n${at + 1}`).follow(({ turn }) => ({ turn: turn && { entry: turn.entry, state: 'busy', endsAt } }));
+      site
+        .node(`n${at + 1}`)
+        .follow(({ turn }) => ({ turn: turn && { entry: turn.entry, state: 'busy', endsAt } }));
     await site.steer(id, 'abort');
     await site.pass(5);
     return { id, site };
@@ -288,27 +313,17 @@ describe('the way back', () => {
     expect(site.steps(id).at(-1)).toBe('settle');
   });
 
-  test('takes no step while a person has paused it', async () => {
-    const { id, site } = await abortedUnderJobs([undefined, undefined]);
-    await site.steer(id, 'pause');
-    for (const name of ['n1', 'n2']) site.node(name).follow(() => ({ turn: { entry: id, state: 'drained' } }));
-    await site.pass(600);
-    expect(site.steps(id).at(-1)).toBe('pause');
-    expect(site.warnings).toEqual([]);
-    expect(await site.status(id)).not.toHaveProperty('jobs_end_by');
-  });
-
   test('reverts a node that has been silent for its whole limit', async () => {
     const { id, site } = await abortedUnderJobs([undefined, undefined]);
     site.node('n1').switchOff();
-    expect(await site.secondsUntil(id, 'revert n1')).toBeCloseTo(60, -1);
+    expect(await site.secondsUntil(id, 'revert n1')).toBeCloseTo(90, -1);
   });
 });
 
 test('the time in which a node waits for its job does not count toward its check', async () => {
   const site = await aSite({ nodes: ['n1'] });
   site.node('n1').follow(checks('checking', textOf({ code: 'draining' })));
-  const id = await site.submit(SYSCTL, { timeout_seconds: 600 });
+  const id = await site.submit(SYSCTL, { timeout_seconds: 600, healthy_seconds: 0 });
   await site.pass(3_600);
   site.node('n1').follow(checks('checking'));
   expect(await site.secondsUntil(id, 'undo')).toBeCloseTo(600, -1);

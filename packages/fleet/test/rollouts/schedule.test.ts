@@ -2,14 +2,14 @@
 import { describe, expect, test, vi } from 'vitest';
 import { aSite, checks, SYSCTL, type Site } from '../site.ts';
 
-const HOURS_2 = { timeout_seconds: 7_200 };
+const LIMITS = { timeout_seconds: 7_200, healthy_seconds: 0, silent_seconds: 60 };
 
 /** The canary n1 is checking, and follows a member that does not lead. A single member has no other choice. */
 async function duringCheck(members: number) {
   const site = await aSite({ members });
   const memberId = followerOf(site);
   site.node('n1').follow(checks('checking'), memberId);
-  const id = await site.submit(SYSCTL, HOURS_2);
+  const id = await site.submit(SYSCTL, LIMITS);
   await site.secondsUntil(id, 'wave');
   await site.pass(5);
   return { id, memberId, site };
@@ -66,7 +66,7 @@ test('a node that goes silent after it has fetched a bundle fails after its limi
 test('the nodes of a member that fails have their whole limit to find another one, however long the leader has slept', async () => {
   const { id, memberId, site } = await duringCheck(3);
   await site.pass(100);
-  await site.group.member(memberId).stop();
+  await site.group.stopMember(memberId);
   expect(await site.secondsUntil(id, 'undo', 55)).toBe(Infinity);
   site.node('n1').follow(checks('passed'), site.group.leader.host.group.node.id);
   expect(await site.secondsUntil(id, 'pass n1')).toBeLessThan(0.6);
@@ -74,7 +74,9 @@ test('the nodes of a member that fails have their whole limit to find another on
 
 test('a member that tells no revision, as older ones do, is asked in every round', async () => {
   const { id, memberId, site } = await duringCheck(3);
-  vi.spyOn(site.group.member(memberId).parts.boots.news, 'revision', 'get').mockReturnValue(undefined as never);
+  vi.spyOn(site.group.member(memberId).parts.boots.news, 'revision', 'get').mockReturnValue(
+    undefined as never,
+  );
   await site.pass(5);
   site.node('n1').follow(checks('passed'));
   expect(await site.secondsUntil(id, 'pass')).toBeLessThan(0.6);
@@ -82,7 +84,7 @@ test('a member that tells no revision, as older ones do, is asked in every round
 
 test('a new leader continues the rollout', async () => {
   const { id, site } = await duringCheck(3);
-  await site.group.leader.stop();
+  await site.group.stopMember(site.group.leader.host.group.node.id);
   const { host } = await site.group.awaitLeader();
   for (const name of ['n1', 'n2', 'n3']) site.node(name).follow(checks('passed'), host.group.node.id);
   await site.secondsUntil(id, 'complete');
@@ -95,8 +97,10 @@ describe('an observer that is not connected', () => {
   async function withAbsentObserver() {
     const site = await aSite({ members: 3, policy: POLICY });
     await site.assign('login', 'login');
-    for (const name of ['n1', 'n2', 'n3']) site.node(name).follow(undefined, site.group.leader.host.group.node.id);
-    const secondsUntilPause = async () => site.secondsUntil(await site.submit(SYSCTL, { silent_seconds: 15 }), 'pause');
+    for (const name of ['n1', 'n2', 'n3'])
+      site.node(name).follow(undefined, site.group.leader.host.group.node.id);
+    const secondsUntilPause = async () =>
+      site.secondsUntil(await site.submit(SYSCTL, { silent_seconds: 15 }), 'pause');
     return { secondsUntilPause, site };
   }
 
@@ -108,14 +112,14 @@ describe('an observer that is not connected', () => {
 
   test('gets time to connect while a member is down', async () => {
     const { secondsUntilPause, site } = await withAbsentObserver();
-    await site.group.member(followerOf(site)).stop();
+    await site.group.stopMember(followerOf(site));
     expect(await secondsUntilPause()).toBeGreaterThanOrEqual(15);
   });
 
   test('gets the rest of that time if a member has just restarted', async () => {
     const { secondsUntilPause, site } = await withAbsentObserver();
     const memberId = followerOf(site);
-    await site.group.member(memberId).stop();
+    await site.group.stopMember(memberId);
     await site.pass(1);
     await site.group.restart(memberId);
     await site.pass(5);

@@ -5,7 +5,12 @@ import { fromJson, journal, policy } from '@pact-journal/journal-proto';
 import { entrySeq, type ConfigEntry } from '@pact-journal/journal-state';
 import type { ChangeOutcome, DeliveryOptions } from '@pact-journal/journal-state/internal/effect';
 import { certifiedPrincipal } from '@pact-journal/journal-state/internal/names';
-import { anApproval, anEmergencyEnd, anEmergencyStart, anIdentity } from '@pact-journal/journal-state/testing';
+import {
+  anApproval,
+  anEmergencyEnd,
+  anEmergencyStart,
+  anIdentity,
+} from '@pact-journal/journal-state/testing';
 import { isRpcError } from '@pact-journal/rpc-server';
 import type { Agent } from '../agent.ts';
 import { PLATFORM_ADMIN, type Cluster } from '../cluster.ts';
@@ -20,7 +25,8 @@ import type { Oracle } from './oracle.ts';
 const RETRY_SECONDS = 60;
 
 const operator = (principal: string): User => aUser(principal, `pact-ops-${COMPUTE}`);
-const administrator = (number: number): User => operator(`admin${String(number % ADMINISTRATORS)}@example.org`);
+const administrator = (number: number): User =>
+  operator(`admin${String(number % ADMINISTRATORS)}@example.org`);
 /** Returns the name in the contractor's certificate. */
 const contractorOf = ({ at }: Planned): string => `contractor${String(at)}`;
 
@@ -96,7 +102,10 @@ export class Administrators {
 
   /** Declines an earlier reboot of the same items if the journal asks, because it was for another field. */
   async #submit(planned: Planned, change: ModelChange): Promise<ChangeOutcome | string> {
-    const user = planned.revokedSeconds === undefined ? administrator(planned.author) : operator(certifiedPrincipal(contractorOf(planned)));
+    const user =
+      planned.revokedSeconds === undefined
+        ? administrator(planned.author)
+        : operator(certifiedPrincipal(contractorOf(planned)));
     const options = this.#optionsFor(planned, change);
     const outcome = await orRefusal(this.#cluster.submit(change.values, options, user));
     if (typeof outcome !== 'string' || !outcome.includes('--no-inherit')) return outcome;
@@ -109,7 +118,8 @@ export class Administrators {
     const result = await this.#submit(planned, change);
     if (approvalSeconds !== undefined) await this.#requireApproval(false);
     if (typeof result === 'string' || result.outcome !== 'approval') this.#conclude(planned, change, result);
-    else this.#cluster.later(approvalSeconds ?? 0, () => this.#approve(planned, change, result.sequence ?? -1));
+    else
+      this.#cluster.later(approvalSeconds ?? 0, () => this.#approve(planned, change, result.sequence ?? -1));
   }
 
   /** The policy applies only while one request is made, so that one cluster has changes with and without approval. */
@@ -125,19 +135,30 @@ export class Administrators {
   }
 
   /** A request is stale if a newer change has set one of its fields, so the approver rejects it. The approver knows of no revocation. */
-  async #approve(planned: Planned, change: ModelChange, pending: number, approver = planned.author + 1): Promise<void> {
+  async #approve(
+    planned: Planned,
+    change: ModelChange,
+    pending: number,
+    approver = planned.author + 1,
+  ): Promise<void> {
     const isStale = Object.keys(change.values).some(
       (field) => (this.#oracle.model.ownerOf(field)?.id ?? 0) > pending,
     );
-    const request = policy.DecideApprovalRequest.create({ approvalId: String(pending), decision: isStale ? 'rejected' : 'approved' });
+    const request = policy.DecideApprovalRequest.create({
+      approvalId: String(pending),
+      decision: isStale ? 'rejected' : 'approved',
+    });
     const { decideApproval } = policy.PolicyServiceDefinition;
-    const response = await orRefusal(this.#cluster.member.call(administrator(approver), decideApproval, request));
+    const response = await orRefusal(
+      this.#cluster.member.call(administrator(approver), decideApproval, request),
+    );
     if (isStale) return void (change.state = 'replaced');
     if (typeof response === 'string') return this.#conclude(planned, change, response);
     if (response.result === undefined) return this.#conclude(planned, change, response.error ?? 'no result');
     const result = fromJson<ChangeOutcome>(response.result, 'result');
     // The request of a certificate needs two approvers.
-    if (result.outcome === 'approval') await this.#approve(planned, change, result.sequence ?? -1, approver + 1);
+    if (result.outcome === 'approval')
+      await this.#approve(planned, change, result.sequence ?? -1, approver + 1);
     else this.#conclude(planned, change, result);
   }
 
@@ -148,7 +169,12 @@ export class Administrators {
     this.readJournal();
     this.#oracle.revoke(change);
     if (planned.at % 2 === 0) await cluster.commit({ type: 'RevokeUser', author: anIdentity(), name });
-    else await cluster.member.call(PLATFORM_ADMIN, journal.UserServiceDefinition.revokeUser, journal.RevokeUserRequest.create({ name }));
+    else
+      await cluster.member.call(
+        PLATFORM_ADMIN,
+        journal.UserServiceDefinition.revokeUser,
+        journal.RevokeUserRequest.create({ name }),
+      );
     if (typeof (await this.#submit(planned, change)) !== 'string')
       this.#oracle.tally.add('revoked_in_effect', `${name} could send ${change.name} again`);
   }

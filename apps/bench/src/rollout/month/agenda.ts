@@ -70,7 +70,9 @@ class Story {
   /** The revocation can come before the approval, during the rollout, or after its commit. */
   byLeaver(field: string, seconds: number): this {
     const values = { [field]: this.#unique('good') };
-    const approval = this.#random() < LEAVERS_APPROVED_SHARE && { approvalSeconds: Math.ceil(seconds * this.#random()) % APPROVAL_SECONDS };
+    const approval = this.#random() < LEAVERS_APPROVED_SHARE && {
+      approvalSeconds: Math.ceil(seconds * this.#random()) % APPROVAL_SECONDS,
+    };
     return this.#add({ values, ...approval, revokedSeconds: Math.ceil(seconds * this.#random()) });
   }
 

@@ -94,5 +94,10 @@ export async function simulateMonths(
   for (const cluster of clusters) await simulateMonth(cluster, options, figures);
   const good_percent =
     figures.good === 0 ? 100 : Math.floor((10_000 * figures.good_complete) / figures.good) / 100;
-  return { seeds: clusters.length, good_percent, ...figures, drained_hours: Math.round(figures.drained_hours) };
+  return {
+    seeds: clusters.length,
+    good_percent,
+    ...figures,
+    drained_hours: Math.round(figures.drained_hours),
+  };
 }

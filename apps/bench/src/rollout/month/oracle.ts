@@ -32,7 +32,13 @@ export class Oracle {
   readonly #sickUntil = new Map<Watched, number>();
   readonly #lostJobs = new Map<Watched, number>();
 
-  constructor(nodes: readonly Watched[], time: { readonly now: number }, model: Model, tally: MonthTally, maxDown: number) {
+  constructor(
+    nodes: readonly Watched[],
+    time: { readonly now: number },
+    model: Model,
+    tally: MonthTally,
+    maxDown: number,
+  ) {
     this.#nodes = nodes;
     this.#time = time;
     this.model = model;

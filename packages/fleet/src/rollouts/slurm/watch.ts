@@ -47,7 +47,10 @@ async function alarmOf(
   return { code: 'drainedAfterChange', message: parts.join('; '), since: new Date(1_000 * began) };
 }
 
-export function slurmWatch(member: FleetHost, onNews: () => void): FleetFeature & { readonly slurm: SlurmReports } {
+export function slurmWatch(
+  member: FleetHost,
+  onNews: () => void,
+): FleetFeature & { readonly slurm: SlurmReports } {
   const slurm = new SlurmReports(member, onNews);
   let blamed: readonly Blame[] = [];
   let alarms: readonly FleetAlarm[] = [];
