@@ -317,9 +317,6 @@ importers:
       '@grpc/grpc-js':
         specifier: 'catalog:'
         version: 1.14.7
-      '@pact-journal/boot-files':
-        specifier: workspace:*
-        version: link:../../packages/boot-files
       '@pact-journal/boot-stream':
         specifier: workspace:*
         version: link:../../packages/boot-stream
@@ -454,9 +451,6 @@ importers:
       '@pact-journal/fleet':
         specifier: workspace:*
         version: link:../../packages/fleet
-      '@pact-journal/host-capture':
-        specifier: workspace:*
-        version: link:../../packages/host-capture
       '@pact-journal/journal':
         specifier: workspace:*
         version: link:../../packages/journal
@@ -536,6 +530,9 @@ importers:
         specifier: 'catalog:'
         version: 4.6.7
     devDependencies:
+      '@pact-journal/host-capture':
+        specifier: workspace:*
+        version: link:../../packages/host-capture
       '@pact-journal/journal-client':
         specifier: workspace:*
         version: link:../../packages/journal-client

@@ -12,7 +12,7 @@ import type { Hardware } from './reports/hardware/hardware.ts';
 import { HttpRecords } from './reports/http-records.ts';
 import { checkReports } from './reports/nodes/abandoned-versions.ts';
 import { nodeRequests } from './reports/nodes/node-requests.ts';
-import type { SharedTable } from './reports/shared-table.ts';
+import type { SharedTable } from './reports/table-sharing.ts';
 import { updatesFeature, type UpdateFacts } from './reports/updates/updates.ts';
 import { FailureOutputs } from './rollouts/failure-outputs.ts';
 import { forecast } from './rollouts/forecast.ts';
@@ -21,7 +21,7 @@ import { rollouts } from './rollouts/rollouts.ts';
 import { slurmWatch } from './rollouts/slurm/watch.ts';
 
 export interface FleetParts {
-  /** Includes the methods of the journal, because its planner asks for the nodes. A route goes before those of later features. */
+  /** Includes the methods of the journal, because its planner asks for the nodes. The first route that knows a path answers. */
   readonly features: readonly FleetFeature[];
   readonly journal: ReturnType<typeof journalFeature>;
   readonly fleet: Fleet;

@@ -9,7 +9,7 @@ import type {
   Surroundings,
 } from '../../../pact-node/src/follow/decide/model.ts';
 import { Machine, type MachineEvent } from './machine.ts';
-import type { Site } from './site.ts';
+import type { SiteFields } from './site.ts';
 import type { SimulatedTime } from './timeline.ts';
 import { DRAIN_FIELDS, isSick, type MachineValues } from './values.ts';
 import { HOUR, type Jobs, type Draw, type Outage } from './workload.ts';
@@ -22,7 +22,7 @@ interface SimulatedBundle {
 export interface World {
   readonly time: SimulatedTime;
   readonly jobs: Jobs;
-  readonly site: Site;
+  readonly site: SiteFields;
   /** Leaves out more of the rounds that cannot bring news. That shifts events by seconds. */
   readonly skipsRounds: boolean;
   record(agent: Agent, event: MachineEvent): void;

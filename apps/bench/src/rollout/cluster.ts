@@ -10,7 +10,7 @@ import { aCommit, anIdentity, aPolicy, vcluster } from '@pact-journal/journal-st
 import { Agent, type World } from './agent.ts';
 import { HANDOVER_SECONDS, type MachineEvent } from './machine.ts';
 import { OBSERVER, SimulatedObserver, type Observed } from './observer.ts';
-import { COMPUTE, Site } from './site.ts';
+import { COMPUTE, SiteFields } from './site.ts';
 import { SimulatedTime } from './timeline.ts';
 import type { FieldValues } from './values.ts';
 import { outagesOf, seeded, type Faults, type Jobs } from './workload.ts';
@@ -51,7 +51,7 @@ const factsOf = (type: number): string =>
 export class Cluster implements World, Observed {
   readonly time: SimulatedTime;
   readonly jobs: Jobs;
-  readonly site: Site;
+  readonly site: SiteFields;
   readonly agents: readonly Agent[];
   readonly byName: ReadonlyMap<string, Agent>;
   readonly skipsRounds: boolean;
@@ -78,7 +78,7 @@ export class Cluster implements World, Observed {
     this.time = time;
     this.jobs = options.jobs;
     this.skipsRounds = scenario?.skipsRounds ?? false;
-    this.site = new Site(
+    this.site = new SiteFields(
       Object.keys(scenario?.first ?? FIRST_VALUES),
       options.changesSlurm ? '/etc/slurm' : '/etc/site',
     );

@@ -16,7 +16,7 @@ interface Account {
   readonly locked?: boolean;
 }
 
-export interface Declaration {
+export interface EntryWithContents {
   readonly entry: NewConfigEntry;
   /** The texts of its files, which must be stored first. */
   readonly contents: readonly string[];
@@ -24,7 +24,7 @@ export interface Declaration {
 
 const accountIn = (text: string | undefined): Account => JSON.parse(text || '{}') as Account;
 
-export class Site {
+export class SiteFields {
   readonly #fields: readonly string[];
   readonly #directory: string;
   /** By the stamps of their files. All values are in one virtual cluster, so most nodes share them. */
@@ -39,7 +39,7 @@ export class Site {
   }
 
   /** Returns the entry of a client that has just read the committed configuration. */
-  declare(committed: JournalState, values: FieldValues): Declaration {
+  declare(committed: JournalState, values: FieldValues): EntryWithContents {
     const items: Record<'files' | 'kernel' | 'mounts', Record<string, string | Partial<DeltaItem>>> = {
       files: {},
       kernel: {},

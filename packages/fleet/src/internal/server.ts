@@ -16,7 +16,7 @@ export type { EnrollmentParts } from '../enrollment/enrollment-service.ts';
 export { ATTEMPTS_PER_ADDRESS_MAX } from '../enrollment/failed-attempts.ts';
 export type { CertificateSigner, FleetFeature, FleetHost, SigningJob } from '../host.ts';
 export type { Hardware } from '../reports/hardware/hardware.ts';
-export type { SharedTable } from '../reports/shared-table.ts';
+export type { SharedTable } from '../reports/table-sharing.ts';
 export { InventoryTable } from '../reports/updates/inventory-table.ts';
 export { parseInventory } from '../reports/updates/inventory.ts';
 export { securityBacklog } from '../reports/updates/security-backlog.ts';

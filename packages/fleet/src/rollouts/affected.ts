@@ -15,7 +15,7 @@ import type { Fleet } from '../contacts/fleet.ts';
 import { usesSlurm } from '../delivery/slurm-support.ts';
 import type { WaveFiles } from '../delivery/wave-files.ts';
 import { Slices, type Timers } from '../timers.ts';
-import { isTemplateInput, itemsIn } from './own-items.ts';
+import { isTemplateInput, itemsIn } from '../delivery/own-items.ts';
 import { markServers, type RoleKind } from './servers.ts';
 import { JobItems, slurmFieldsOf, type PlannedContents } from './slurm/items.ts';
 

@@ -13,7 +13,7 @@ import type { journal } from '@pact-journal/journal-proto';
 import { entrySeq, timestampToMs, type ConfigEntry, type JournalState } from '@pact-journal/journal-state';
 import type { ActiveRollout } from '@pact-journal/journal-state/internal/rollouts';
 import type { NodeFacts } from '../contacts/condition.ts';
-import { isTemplate, itemsIn } from './own-items.ts';
+import { isTemplate, itemsIn } from '../delivery/own-items.ts';
 
 /** Why a node has not confirmed an undo. */
 export interface Doubt {

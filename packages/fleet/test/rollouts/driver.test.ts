@@ -1,7 +1,7 @@
 /** The leader's loop, from a request to the entries of its rollout. */
 import { textOf } from '@pact-journal/boot-files/internal/protocol';
-import { parseChange } from '@pact-journal/journal-state';
-import { RULES_FOR_MANAGED_NODES } from '@pact-journal/journal-state/internal/commands';
+
+import { parseChange, RULES_FOR_MANAGED_NODES } from '@pact-journal/journal-state/internal/commands';
 import { aCommit, anEmergencyStart, anIdentity } from '@pact-journal/journal-state/testing';
 import { describe, expect, test, vi } from 'vitest';
 import { aUser } from '../../src/internal/testing.ts';

@@ -255,7 +255,8 @@ function afterTheOthers(census: Census): NextNodes {
   const uninvited = [...draining, ...absent].filter((nodeId) => !isInvited(nodeId));
   if (uninvited.length > 0) return { step: 'invite', nodes: uninvited };
   const keepsTurn = (nodeId: ComputeNodeId): boolean =>
-    mustDrain(census, nodeId) && (rebootOf(plan, nodeId) ? !facts.reportOf(nodeId).lacksReboots : isInvited(nodeId));
+    mustDrain(census, nodeId) &&
+    (rebootOf(plan, nodeId) ? !facts.reportOf(nodeId).lacksReboots : isInvited(nodeId));
   const off = census.remaining.filter((nodeId) => !keepsTurn(nodeId));
   return off.length > 0 ? { step: 'wave', nodes: [], off } : { step: 'complete' };
 }

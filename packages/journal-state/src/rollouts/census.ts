@@ -72,9 +72,7 @@ export const cannotTakePart = ({ facts, rollout, settings }: Census, nodeId: Com
 /** Returns true if the node must drain or prepare before its wave. */
 export const needsTurn = (census: Census, nodeId: ComputeNodeId): boolean =>
   census.settings.tracksNodes &&
-  (census.settings.isTogether ||
-    census.facts.reportOf(nodeId).isOlder ||
-    isDisturbed(census, nodeId));
+  (census.settings.isTogether || census.facts.reportOf(nodeId).isOlder || isDisturbed(census, nodeId));
 
 /** The job on such a node can be the observer's own, and a drain would spoil that test. A wait in the queue can take hours, so it does not count. */
 const isBeingTested = ({ facts, rollout }: Census, nodeId: ComputeNodeId): boolean =>
@@ -102,9 +100,7 @@ function readinessOf(census: Census, nodeId: ComputeNodeId, phase: NodePhase): k
   const readiness = readinessIn(census, nodeId, phase);
   if (readiness !== 'ready') return readiness;
   const report = facts.reportOf(nodeId);
-  return isConnected(facts, report) && (!rebootOf(rollout.plan, nodeId) || report.boot)
-    ? 'ready'
-    : 'unsure';
+  return isConnected(facts, report) && (!rebootOf(rollout.plan, nodeId) || report.boot) ? 'ready' : 'unsure';
 }
 
 function pendingVerdict(

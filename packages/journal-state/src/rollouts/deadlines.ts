@@ -21,12 +21,18 @@ export const hasPassed = (facts: Clocked, atMs: number): boolean => hasCome(fact
  * Returns true if the node has not been seen for this long. The time before `fromMs` does not count. A node with an open request has
  * no deadline, because the end of that request is news.
  */
-export function isUnseenFor(facts: Clocked, { seenMs }: DecodedReport, limitMs: number, fromMs = -Infinity): boolean {
+export function isUnseenFor(
+  facts: Clocked,
+  { seenMs }: DecodedReport,
+  limitMs: number,
+  fromMs = -Infinity,
+): boolean {
   const atMs = Math.max(seenMs, fromMs) + limitMs;
   return seenMs < facts.nowMs ? hasCome(facts, atMs) : facts.nowMs >= atMs;
 }
 
-export const isConnected = (facts: Clocked, report: DecodedReport): boolean => !isUnseenFor(facts, report, CONNECTED_MS + 1);
+export const isConnected = (facts: Clocked, report: DecodedReport): boolean =>
+  !isUnseenFor(facts, report, CONNECTED_MS + 1);
 
 /** Like `isUnseenFor`, but only counts the time for which this leader has watched. It cannot know about earlier contacts. */
 export const isSilentFor = (facts: SharedFacts, nodeId: ComputeNodeId, limitMs: number): boolean =>

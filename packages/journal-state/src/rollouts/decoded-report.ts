@@ -31,7 +31,9 @@ function decode(sighting: Sighting | undefined): DecodedReport {
 const NEVER_SEEN = decode(undefined);
 
 /** Returns a function that decodes each node once. All decisions of a round can share it, as long as `sightings` stays the same. */
-export function decodedReports(sightings: ReadonlyMap<ComputeNodeId, Sighting>): (nodeId: ComputeNodeId) => DecodedReport {
+export function decodedReports(
+  sightings: ReadonlyMap<ComputeNodeId, Sighting>,
+): (nodeId: ComputeNodeId) => DecodedReport {
   const reports = new Map<ComputeNodeId, DecodedReport>();
   return (nodeId) => {
     const known = reports.get(nodeId);

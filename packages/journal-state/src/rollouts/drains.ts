@@ -156,9 +156,7 @@ export class Drains {
 
   canReserve(nodeId: ComputeNodeId): boolean {
     const { open, reportOf, returning, sharesDrains } = this.#facts;
-    return (
-      sharesDrains === true && open.length + returning.length > 1 && !reportOf(nodeId).isOlder
-    );
+    return sharesDrains === true && open.length + returning.length > 1 && !reportOf(nodeId).isOlder;
   }
 
   /** Returns the step that another rollout must take before these drained nodes take this one. */
@@ -233,8 +231,7 @@ export class Drains {
       this.progressOf(rollout)
         .trying.filter(
           (nodeId) =>
-            reportOf(nodeId).code !== 'draining' ||
-            knownAbout(rollout)?.kinds?.get(nodeId)?.isServer,
+            reportOf(nodeId).code !== 'draining' || knownAbout(rollout)?.kinds?.get(nodeId)?.isServer,
         )
         .map(
           (nodeId) =>

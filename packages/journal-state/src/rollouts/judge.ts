@@ -4,12 +4,7 @@ import { checkedAs, type Place } from '../tables/rollout-nodes.ts';
 import type { ActiveRollout } from '../tables/rollouts.ts';
 import type { ComputeNodeId } from '../types.ts';
 import { isSilentFor, isUnseenFor } from './deadlines.ts';
-import {
-  CANNOT_TAKE_PART,
-  NOT_REBOOTED,
-  type DecisionFacts,
-  type NodeVerdict,
-} from './facts.ts';
+import { CANNOT_TAKE_PART, NOT_REBOOTED, type DecisionFacts, type NodeVerdict } from './facts.ts';
 import { rebootOf, type RolloutSettings, type TimeLimits } from './settings.ts';
 import { isOccupied, isOverdue, type NodePhase } from './phases.ts';
 import { codeOf, recordedCodeOf } from './reports.ts';
@@ -48,8 +43,7 @@ function observe(
   if (wasOff && check === undefined && (!report.isKnown || isSilent)) return OFF;
   if (isSilent) return { state: 'silent', output: `silent for ${String(silentMs / 1000)} s` };
   // An earlier success does not count while the node may be about to go silent.
-  if (isUnseenFor(facts, report, silentMs / 2))
-    return { state: 'checking', output: 'not connected' };
+  if (isUnseenFor(facts, report, silentMs / 2)) return { state: 'checking', output: 'not connected' };
   return check ?? { state: 'checking', output: 'applies the change' };
 }
 

@@ -89,12 +89,7 @@ export const isOccupied = (phase: NodePhase | undefined): boolean =>
   phase?.name === 'checking' || phase?.name === 'updating' || phase?.name === 'reverting';
 
 /** Returns true if a phase that began at this time has passed its limit. */
-export function isOverdue(
-  facts: SharedFacts,
-  limits: TimeLimits,
-  name: PhaseName,
-  sinceMs: number,
-): boolean {
+export function isOverdue(facts: SharedFacts, limits: TimeLimits, name: PhaseName, sinceMs: number): boolean {
   const { limit } = PHASES[name];
   return limit !== undefined && hasCome(facts, sinceMs + limits[limit]);
 }
@@ -146,7 +141,10 @@ function addTurn(orders: Orders, { isPaused }: ActiveRollout, turn: NodeTurn | u
 }
 
 /** Returns the phase of a connected node that is in no wave. */
-function reportedPhase({ isAsked, invited, reservedMs }: Orders, { isOlder, turn }: DecodedReport): PhaseName {
+function reportedPhase(
+  { isAsked, invited, reservedMs }: Orders,
+  { isOlder, turn }: DecodedReport,
+): PhaseName {
   if (!isAsked || isOlder) return 'serving';
   // A node that is drained without an invitation is about to resume.
   if (turn === undefined || (turn.state === 'drained' && invited === undefined)) return 'asked';
@@ -221,8 +219,7 @@ export function phaseOf(facts: SharedFacts, limits: TimeLimits, nodeId: ComputeN
     const turn = rollout.waiting?.get(nodeId);
     if (turn?.invited !== undefined) addTurn(orders, rollout, turn);
     if (!owesReboot(rollout, nodeId, report)) continue;
-    const isInService =
-      rollout.reached.get(nodeId)?.bootBack === undefined && report.code === 'awaitsReboot';
+    const isInService = rollout.reached.get(nodeId)?.bootBack === undefined && report.code === 'awaitsReboot';
     if (!isInService) return phaseSince(facts, limits, 'reverting', seenMs);
   }
   if (facts.isInEmergency(nodeId)) return phaseSince(facts, limits, 'emergency', report.turnSinceMs);

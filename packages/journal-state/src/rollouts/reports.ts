@@ -43,7 +43,9 @@ export const hasNotReturned = ({ output = '' }: Report = {}): boolean => output.
 export const warnsOfOutage = (output = ''): boolean => WARNINGS.some((words) => output.includes(words));
 
 /** Moves that warning to the first line, because the journal records only the beginning of an output. */
-export function withOutageFirst<Verdict extends Required<Report> & { readonly state: string }>(verdict: Verdict): Verdict {
+export function withOutageFirst<Verdict extends Required<Report> & { readonly state: string }>(
+  verdict: Verdict,
+): Verdict {
   if (verdict.state !== 'passed' || !warnsOfOutage(verdict.output)) return verdict;
   const lines = verdict.output.split('\n');
   const sorted = lines.toSorted((a, b) => Number(warnsOfOutage(b)) - Number(warnsOfOutage(a)));

@@ -134,7 +134,7 @@ export class Administrators {
     if (pendingApproval) await cluster.commit(anApproval(sequence));
   }
 
-  /** A request is stale if a newer change has set one of its fields, so the approver rejects it. The approver knows of no revocation. */
+  /** A request is stale if a newer change has set one of its fields, so the approver rejects it. The approver ignores revocations. */
   async #approve(
     planned: Planned,
     change: ModelChange,

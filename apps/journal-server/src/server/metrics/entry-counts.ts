@@ -1,11 +1,11 @@
 /** Counts the applied entries by type, and the steps of rollouts among them. */
 import { entrySeq, type EntryType } from '@pact-journal/journal-state';
+import type { JournalMachine } from '@pact-journal/journal/internal/member';
 import type { Registry } from 'prom-client';
 import { stepOf } from '../../loki/index.ts';
-import type { ServerMember } from '../member.ts';
 import { counted } from './metric-kinds.ts';
 
-export function registerEntryCounts(registry: Registry, machine: ServerMember['machine']): void {
+export function registerEntryCounts(registry: Registry, machine: JournalMachine): void {
   const byType = new Map<EntryType, { entries: number; steps: number }>();
   let next = machine.state.entryCount;
   machine.onReplaced(() => (next = machine.state.entryCount));

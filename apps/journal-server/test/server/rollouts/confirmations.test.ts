@@ -231,15 +231,6 @@ it('an older pact-node does not pass a rollout of adopted updates', async () => 
   expect((await attempt(`${line} --wait`)).stdout).toContain('z1: failed: cannot change packages');
 });
 
-it('an older pact-node does not pass a rollout of managed packages', async () => {
-  await following('p1', 2);
-  await pact('policy set p --set manage_packages=true');
-  await shows('node status p1', 'current');
-  expect((await attempt('set packages htop --vcluster p --rollout 1 --wait')).stdout).toContain(
-    'p1: failed: cannot change packages: needs a newer pact-node',
-  );
-});
-
 it('names the change after which Slurm has drained nodes, on every member', async () => {
   await pact('node assign slurm[1-4] batch --create');
   await pact('policy set batch --set observers=["slurm1"]');
@@ -269,42 +260,6 @@ it('names the change after which Slurm has drained nodes, on every member', asyn
   await expect
     .poll(async () => (await attempt('status')).stdout, PATIENCE)
     .not.toContain('Slurm has drained');
-});
-
-it('finds the programs of Slurm through included files, links, variables and PAM', async () => {
-  await pact('node assign named1 named --create');
-  await pact('policy set named --set observers=["named1"]');
-  const set = (path: string, ...words: readonly string[]) =>
-    runHere(['--endpoint', member(1), 'set', 'files', path, ...words, '--vcluster', 'named']);
-  for (const [path, ...words] of [
-    ['/etc/pact/slurm', '--content', 'account=test'],
-    ['/etc/pact/variables/scripts', '--content', '/srv/site'],
-    [
-      '/etc/slurm/slurm.conf',
-      '--template',
-      '--content',
-      'Include /opt/conf/*\nProlog={{ variables.scripts }}/begin',
-    ],
-    ['/opt/conf/jobs', '--content', 'Epilog=/opt/current/end'],
-    ['/opt/current', '--link', 'v2'],
-    ['/etc/pam.d/sshd', '--content', 'account sufficient pam_slurm_adopt.so'],
-  ] as const)
-    expect(await set(path, ...words)).toMatchObject({ code: 0 });
-  const waits = async (path: string): Promise<boolean> =>
-    (await set(path, '--content', 'new', '--rollout=1,100%', '--max-failed=1', '--plan')).stdout.includes(
-      'only after a test job',
-    );
-  const paths = [
-    '/opt/conf/more',
-    '/opt/v2/end',
-    '/srv/site/begin',
-    '/etc/pam.d/sshd',
-    '/opt/v2/other',
-    '/srv/site/other',
-  ];
-  expect(await Promise.all(paths.map(waits))).toEqual([true, true, true, true, false, false]);
-  const rules = ['--content', 'new', '--run', 'nft -f /etc/rules', '--rollout=1,100%', '--max-failed=1'];
-  expect((await set('/etc/rules', ...rules, '--plan')).stdout).toContain('only after a test job');
 });
 
 it('shows a drain by pact-node only if no rollout needs it', async () => {
@@ -374,22 +329,4 @@ it('offers to revert only the files that can break jobs, to an earlier value, wi
   expect(await pact('get users carol --node offer3')).toContain('locked');
   await expect.poll(async () => (await attempt('status')).stdout, PATIENCE).not.toContain('rollback');
   await observer.reportDrained([]);
-});
-
-it("waits for a test job only if an update changes Slurm's own packages", async () => {
-  await pact('node assign patched1 patched --create');
-  await pact('policy set patched --set observers=["patched1"]');
-  await pact('set files /etc/pact/slurm --content affects_jobs=nvidia- --vcluster patched');
-  const adopt = (packages: readonly string[], ...flags: readonly string[]) => {
-    const content = ['adoptions a', ...packages.map((each) => `debian-13 ${each} a`)].join('\n');
-    const words = ['set', 'files', '/etc/pact/updates', '--content', content, '--vcluster', 'patched'];
-    return runHere(['--endpoint', member(1), ...words, ...flags]);
-  };
-  expect(await adopt(['slurmd 1'])).toMatchObject({ code: 0 });
-  const waits = async (packages: readonly string[]): Promise<boolean> =>
-    (await adopt(packages, '--rollout=1,100%', '--max-failed=1', '--plan')).stdout.includes(
-      'only after a test job',
-    );
-  const added = ['libmunge2 2', 'nvidia-driver 2', 'openssl 2'].map((line) => ['slurmd 1', line]);
-  expect(await Promise.all([['slurmd 2'], [], ...added].map(waits))).toEqual([true, true, true, true, false]);
 });

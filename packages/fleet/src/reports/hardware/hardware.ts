@@ -6,7 +6,7 @@ import { nodesIn } from '@pact-journal/journal-state';
 import { RULES_FOR_MANAGED_NODES } from '@pact-journal/journal-state/internal/commands';
 import { runWithPauses } from '@pact-journal/journal/internal/member';
 import type { FleetHost } from '../../host.ts';
-import { drain, SharedTable } from '../shared-table.ts';
+import { drain, SharedTable } from '../table-sharing.ts';
 import { capabilityChanges } from './capability-changes.ts';
 import { FactTable, NODES_PER_PAGE, type FactRow } from './fact-table.ts';
 

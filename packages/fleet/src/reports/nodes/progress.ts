@@ -22,7 +22,7 @@ import type { Fleet } from '../../contacts/fleet.ts';
 import type { Followers } from '../../delivery/followers.ts';
 import type { FleetHost } from '../../host.ts';
 import { outputFilter } from '../../requests/node-output.ts';
-import { isTemplate, isTemplateInput, itemsIn } from '../../rollouts/own-items.ts';
+import { isTemplate, isTemplateInput, itemsIn } from '../../delivery/own-items.ts';
 import { unreportedIn } from './unreported.ts';
 
 const { NodeProgress } = journal;

@@ -18,7 +18,7 @@ import { reasonOf } from '@pact-journal/utilities/internal/system';
 import type { FleetFeature, FleetHost, NodeRequest } from '../../host.ts';
 import { answerAs, type HttpResponse } from '../../requests/http-response.ts';
 import { nodeOf } from '../../requests/node-paths.ts';
-import { SharedTable } from '../shared-table.ts';
+import { SharedTable } from '../table-sharing.ts';
 import { InventoryTable } from './inventory-table.ts';
 import { INVENTORY_BYTES_MAX, isDigest, parseInventory, recentInventory } from './inventory.ts';
 import { securityBacklog, type SecurityBacklog } from './security-backlog.ts';

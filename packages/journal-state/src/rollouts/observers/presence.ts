@@ -14,8 +14,7 @@ export const observersOf = ({ facts }: Census, nodeId: ComputeNodeId): readonly 
 /** Returns undefined if the observer can take an order. */
 export function whyAbsent({ facts, rollout }: Census, observer: ComputeNodeId): string | undefined {
   const report = facts.reportOf(observer);
-  if (isUnseenFor(facts, report, rollout.plan.silent_seconds * 1000))
-    return `${observer} is not connected`;
+  if (isUnseenFor(facts, report, rollout.plan.silent_seconds * 1000)) return `${observer} is not connected`;
   if (facts.isInEmergency(observer)) return `${observer} has an emergency`;
   return report.canObserve ? undefined : `${observer} needs a newer pact-node`;
 }
