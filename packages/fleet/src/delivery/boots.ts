@@ -1,8 +1,8 @@
 /** Boots over gRPC and HTTP, and the long polls of `pact-node`. */
-import { status } from '@grpc/grpc-js';
 import type { BootCallEnd } from '@pact-journal/boot-stream';
 import type { journal } from '@pact-journal/journal-proto';
 import { bootFeature } from '@pact-journal/journal/internal/member';
+import { OK } from '@pact-journal/rpc-server';
 import type { Sessions } from '../enrollment/sessions.ts';
 import type { FleetFeature, FleetHost, BootRoute, NodeRequest } from '../host.ts';
 import { AddressIndex } from './address-index.ts';
@@ -31,7 +31,7 @@ export function boots(
   const load: BootLoad = new BootLoad(() => bootServer.stats().bootsActive, timers);
   const onEnd = (end: BootCallEnd, isUpdate = false): void => {
     const { method, statusCode, durationMs } = end;
-    if (method === 'StreamBootConfig' && !isUpdate) load.ended(durationMs, statusCode !== status.OK);
+    if (method === 'StreamBootConfig' && !isUpdate) load.ended(durationMs, statusCode !== OK.code);
     member.onBootCallEnd(end);
     failures.call(end);
   };

@@ -60,7 +60,7 @@ it('a member that begins to refuse nodes ends its long waits as early as the usu
     stamp: () => '',
     confirm: vi.fn(),
   };
-  const waits = new ChangeWaits({ view: view as never, refusal, timers, onNews: () => {}, waitsMax: 10_000 });
+  const waits = new ChangeWaits({ view, refusal, timers, onNews: () => {}, waitsMax: 10_000 });
   const statuses = new Map<number, number>();
   for (let at = 0; at < 6_000; at += 1) {
     let onClosed: () => void;

@@ -276,7 +276,7 @@ describe('after the commit', () => {
     site.node('n3').follow();
     await site.pass(5);
     expect(site.steps(id).slice(-2)).toEqual(['pass n3', 'settle']);
-    expect(new Set(asked.mock.calls.map(([only]) => String(only)))).toEqual(new Set(['n3']));
+    expect(new Set(asked.mock.calls.map(([only]) => [...(only ?? ['all'])].join()))).toEqual(new Set(['n3']));
   });
 
   test('the catch-up ends if later commits have replaced its change', async () => {
