@@ -5,7 +5,7 @@ import { nodesIn, RULES_NEWEST, type JournalCommand } from '@pact-journal/journa
 import type { ChangeOutcome, DeliveryOptions } from '@pact-journal/journal-state/internal/effect';
 import type { ListedRollout } from '@pact-journal/journal-state/internal/rollouts';
 import { aCommit, anIdentity, aPolicy } from '@pact-journal/journal-state/testing';
-import { onTestFinished } from 'vitest';
+import { onTestFinished, vi } from 'vitest';
 import {
   aUser,
   MemoryGroup,
@@ -28,6 +28,9 @@ export const checks =
     check: rollout && { rollout: rollout.id, state, output },
     turn: turn && { entry: turn.entry, state: turn.task === 'drain' ? 'drained' : 'idle' },
   });
+
+/** The node has a job without an end. */
+export const hasJob: Script = ({ turn }) => ({ turn: turn && { entry: turn.entry, state: 'busy' } });
 
 /** It takes each bundle at once, and reports what its script returns. After an error, it stays away. */
 export class ScriptedNode {
@@ -87,6 +90,12 @@ export async function aSite({ members = 1, nodes: names = ['n1', 'n2', 'n3'], po
       return group.leader.state;
     },
     pass: (seconds: number) => timers.advance(seconds * 1000),
+    /** Corrects the leader's time of the journal, as NTP can. */
+    setClockBack(ms: number) {
+      const { clock } = group.leader.host;
+      const now = clock.now.bind(clock);
+      vi.spyOn(clock, 'now').mockImplementation(() => now() - ms);
+    },
     /** The followers apply the command a moment later. */
     async commit(command: JournalCommand) {
       const { sequence = -1 } = await group.run(group.leader.host.writer.submitOwn(command));

@@ -193,9 +193,13 @@ export class RolloutDriver {
         watched.get(rollout)?.canBreakJobs === true,
     );
     const request = { withBoots, only: only && named([...only]) };
-    const { haveAllAnswered, revisions, ...heard } = await sightings.update(request, schedule.quietMs);
+    const { hasMovedNodes, haveAllAnswered, revisions, ...heard } = await sightings.update(
+      request,
+      schedule.quietMs,
+    );
     if (!haveAllAnswered) this.#noteLostMember(memory);
     schedule.watch(revisions);
+    if (hasMovedNodes) schedule.repeat();
     const state = journal();
     return {
       ...heard,

@@ -19,6 +19,8 @@ const REST_MS_MIN = 500;
 const REST_MS_MAX = 2_000;
 /** The time of the journal can jump, for example after the machine has slept. */
 const SLEEP_MS_MAX = 60_000;
+/** A change that causes no news must not hold up a rollout for good. */
+const UNWATCHED_MS_MAX = 600_000;
 
 export class RoundSchedule {
   /** Until this time of the journal, no member had news for the last round. */
@@ -48,6 +50,7 @@ export class RoundSchedule {
   /** Asks for a round when another member has news. One without a revision is down or older, and can have news at any time. */
   watch(revisions: readonly string[]): void {
     this.#otherRevisions = revisions;
+    this.addDeadline(this.#options.clock.now() + UNWATCHED_MS_MAX);
     if (revisions.includes('')) this.repeat();
   }
 

@@ -82,6 +82,8 @@ export async function otherRevisions(options: OtherMembersOptions): Promise<read
 
 interface Heard extends Required<Pick<RolloutFacts, 'nowMs' | 'observations' | 'subscribers'>> {
   readonly haveAllAnswered: boolean;
+  /** A node has contacts with several members. Their order can change, and the end of one is no news. */
+  readonly hasMovedNodes: boolean;
   /** As `otherRevisions` returns them. */
   readonly revisions: readonly string[];
 }
@@ -155,11 +157,13 @@ export class Sightings {
         this.#replace(nodeId, { report, boot: boots?.[at] }, quietMs);
     }
     for (const [nodeId, { report }] of this.#open) if (report.seenMs < nowMs) this.#close(nodeId, quietMs);
+    const nodeIds = groups.flatMap((group) => group.nodeIds);
     const subscribers = answers.flatMap((answer) => answer?.subscribers?.nodeIds ?? []);
     const reports = answers.flatMap((answer) => answer?.observations?.texts ?? []);
     return {
       nowMs,
       haveAllAnswered: !others.includes(undefined),
+      hasMovedNodes: new Set(nodeIds).size < nodeIds.length,
       revisions: others.map((answer) => answer?.revision ?? ''),
       subscribers: new Set(subscribers.filter((nodeId) => !this.known.has(nodeId))),
       observations: new Map(reports.map((json) => JSON.parse(json) as [number, ObserverFinding[]])),

@@ -236,6 +236,7 @@ describe('with Slurm support', () => {
     await site.pass(5);
     const outputs = async () => (await site.status(id)).nodes.map(({ output }) => output).join();
     expect(await outputs()).toContain('is out of service');
+    site.setClockBack(2_000);
     await site.pass(180);
     expect(await outputs()).not.toContain('is out of service');
   });

@@ -1,6 +1,6 @@
 /** The leader sleeps between news and deadlines, and misses neither. */
 import { describe, expect, test, vi } from 'vitest';
-import { aSite, checks, SYSCTL, type Site } from '../site.ts';
+import { aSite, checks, hasJob, SYSCTL, type Site } from '../site.ts';
 
 const LIMITS = { timeout_seconds: 7_200, healthy_seconds: 0, silent_seconds: 60 };
 
@@ -24,6 +24,8 @@ const roundsOf = ({ group }: Site) => vi.spyOn(group.leader.parts.boots.waits, '
 describe.each([1, 3])('with %i members', (members) => {
   test('no round runs while the nodes only repeat their requests, and the next report wakes the leader', async () => {
     const { id, site } = await duringCheck(members);
+    // The canary's contact with its first member ends.
+    await site.pass(15);
     const rounds = roundsOf(site);
     await site.pass(100);
     expect(rounds).toEqual([]);
@@ -48,11 +50,11 @@ describe.each([1, 3])('with %i members', (members) => {
   });
 });
 
-test('a check that never ends fails at its deadline, with one round in between at most', async () => {
+test('a check that never ends fails at its deadline, with one round per ten minutes in between', async () => {
   const { id, site } = await duringCheck(1);
   const rounds = roundsOf(site);
   expect(await site.secondsUntil(id, 'undo', 8_000)).toBe(7_195);
-  expect(rounds.length).toBeLessThanOrEqual(2);
+  expect(rounds.length).toBe(12);
 });
 
 test('a node that goes silent after it has fetched a bundle fails after its limit from then on', async () => {
@@ -80,6 +82,33 @@ test('a member that tells no revision, as older ones do, is asked in every round
   await site.pass(5);
   site.node('n1').follow(checks('passed'));
   expect(await site.secondsUntil(id, 'pass')).toBeLessThan(0.6);
+});
+
+test.each([0, 200, 400])(
+  'the newer report counts if a node changes its member within a second, at %i ms',
+  async (offsetMs) => {
+    const site = await aSite({ members: 3, nodes: ['n1'] });
+    const node = site.node('n1').follow(hasJob, site.group.leader.host.group.node.id);
+    const id = await site.submit(SYSCTL, { drain: true });
+    await site.timers.advance(30_000 + offsetMs);
+    node.follow();
+    await site.timers.advance(50);
+    node.follow(checks('passed'), followerOf(site));
+    expect(await site.secondsUntil(id, 'complete', 60)).toBeLessThan(30);
+  },
+);
+
+test('a node that dies just after the clock was set back still has its deadline', async () => {
+  const site = await aSite();
+  site.node('n3').follow(checks('checking'));
+  const id = await site.submit(SYSCTL, { drain: true, max_down: '3' });
+  await site.secondsUntil(id, 'pass n2');
+  site.node('n1').follow(hasJob);
+  await site.steer(id, 'abort');
+  await site.pass(1);
+  site.setClockBack(5_000);
+  site.node('n1').switchOff();
+  expect(await site.secondsUntil(id, 'revert n1')).toBeLessThan(100);
 });
 
 test('a new leader continues the rollout', async () => {

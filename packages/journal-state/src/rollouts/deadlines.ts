@@ -28,7 +28,8 @@ export function isUnseenFor(
   fromMs = -Infinity,
 ): boolean {
   const atMs = Math.max(seenMs, fromMs) + limitMs;
-  return seenMs < facts.nowMs ? hasCome(facts, atMs) : facts.nowMs >= atMs;
+  // The last contact can also be later than now, because the clock follows small corrections.
+  return seenMs === facts.nowMs ? facts.nowMs >= atMs : hasCome(facts, atMs);
 }
 
 export const isConnected = (facts: Clocked, report: DecodedReport): boolean =>

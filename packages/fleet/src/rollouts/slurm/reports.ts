@@ -137,14 +137,18 @@ export class SlurmReports {
       .sort((a, b) => Number(this.#isCurrent(b)) - Number(this.#isCurrent(a)) || b.atMs - a.atMs)[0];
   }
 
+  /** Announces news now, and again when the journal's clock reaches this time. That clock can be corrected meanwhile. */
+  #announceUntil(endMs: number): void {
+    const { clock, timers } = this.#member;
+    this.#onNews();
+    const leftMs = endMs - clock.now();
+    if (leftMs > 0) timers.setTimer(leftMs + TIMER_SLACK_MS, () => this.#announceUntil(endMs));
+  }
+
   #add(report: DatedReport): void {
     const knownMs = this.#all.get(report.observer)?.atMs ?? 0;
     if (report.atMs < knownMs) return;
-    if (report.atMs > knownMs) {
-      const { clock, timers } = this.#member;
-      this.#onNews();
-      timers.setTimer(report.atMs + CURRENT_MS - clock.now() + TIMER_SLACK_MS, this.#onNews);
-    }
+    if (report.atMs > knownMs) this.#announceUntil(report.atMs + CURRENT_MS);
     this.#all.set(report.observer, {
       ...report,
       byName: new Map(report.outages.map((each) => [each.name, each])),
