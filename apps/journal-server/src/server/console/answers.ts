@@ -14,9 +14,8 @@ import type {
 import type { ChangeSummary, Effect } from '@pact-journal/journal-state/internal/effect';
 import type { TimelineRow } from '@pact-journal/journal-state/internal/history';
 import type { RolloutStatus } from '@pact-journal/journal-state/internal/rollouts';
-import type { Condition } from '@pact-journal/fleet/internal/server';
 
-export type { Condition, UpdateGroup };
+export type { UpdateGroup };
 export type {
   ConfigEntry,
   ConfigState,
@@ -28,6 +27,12 @@ export type {
   StateSummary,
 } from '@pact-journal/journal-state';
 export type { RolloutStatus } from '@pact-journal/journal-state/internal/rollouts';
+
+/**
+ * How a node is doing. It is not imported from fleet, because the page would then check the whole
+ * server against a browser's types. The compiler still compares the two where an answer is built.
+ */
+export type Condition = 'current' | 'outdated' | 'drifted' | 'failed' | 'silent';
 
 export interface MemberAnswer {
   readonly id: number;
