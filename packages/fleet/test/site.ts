@@ -5,7 +5,7 @@ import { nodesIn, RULES_NEWEST, type JournalCommand } from '@pact-journal/journa
 import type { ChangeOutcome, DeliveryOptions } from '@pact-journal/journal-state/internal/effect';
 import type { ListedRollout } from '@pact-journal/journal-state/internal/rollouts';
 import { aCommit, anIdentity, aPolicy } from '@pact-journal/journal-state/testing';
-import { onTestFinished, vi } from 'vitest';
+import { expect, onTestFinished, vi } from 'vitest';
 import {
   aUser,
   MemoryGroup,
@@ -166,12 +166,13 @@ export async function aSite({ members = 1, nodes: names = ['n1', 'n2', 'n3'], po
             ].join(' ')
           : [],
       ),
-    /** Lets time pass until the rollout has taken this step, and returns the seconds. */
-    async secondsUntil(id: number, step: string, most = 7_200) {
+    /** Lets time pass until the rollout has taken this step, and returns the seconds. Returns Infinity after `most`, or else fails after three hours. */
+    async secondsUntil(id: number, step: string, most?: number) {
       const startMs = timers.now();
-      const isTaken = await timers.advance(most * 1000, () =>
+      const isTaken = await timers.advance((most ?? 10_800) * 1000, () =>
         site.steps(id).some((each) => each.startsWith(step)),
       );
+      if (most === undefined) expect(isTaken, `${step} follows ${site.steps(id).join()}`).toBe(true);
       return isTaken ? (timers.now() - startMs) / 1000 : Infinity;
     },
   };

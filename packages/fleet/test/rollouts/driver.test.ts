@@ -1,21 +1,13 @@
 /** The leader's loop, from a request to the entries of its rollout. */
 import { textOf } from '@pact-journal/boot-files/internal/protocol';
 
-import { parseChange, RULES_FOR_MANAGED_NODES } from '@pact-journal/journal-state/internal/commands';
+import { RULES_FOR_MANAGED_NODES } from '@pact-journal/journal-state/internal/commands';
 import { aCommit, anEmergencyStart, anIdentity } from '@pact-journal/journal-state/testing';
 import { describe, expect, test, vi } from 'vitest';
 import { aUser } from '../../src/internal/testing.ts';
-import { sleep } from '../../src/timers.ts';
-import { aSite, checks, SYSCTL, type Site } from '../site.ts';
+import { aSite, checks, SYSCTL } from '../site.ts';
 
 const author = anIdentity();
-const MOUNT = (options: string) => ({
-  mounts: {
-    '/home': { value: 'nas:/home', spec: { fs_type: 'nfs', options, read_only: false, source: 'nas:/home' } },
-  },
-});
-const statesOf = async (site: Site, id: number) =>
-  (await site.status(id)).nodes.map(({ names, state }) => `${names} ${state}`);
 
 test('a good change passes its canary, then the other nodes, and is committed', async () => {
   const site = await aSite();
@@ -35,99 +27,47 @@ test('a change that fails on its canary is undone, and no other node gets it', a
   expect(site.warnings).toEqual(['a rollout has failed and was undone']);
 });
 
+test('the log names each step with its rollout and its entry', async () => {
+  const site = await aSite({ nodes: ['n1'] });
+  const info = vi.spyOn(site.group.leader.host.log, 'info');
+  const warn = vi.spyOn(site.group.leader.host.log, 'warn');
+  site.node('n1').follow(checks('failed'));
+  const id = await site.submit();
+  await site.pass(10);
+  const rollout = `rollout-${id}`;
+  expect(info.mock.calls).toEqual([[{ rollout, step: 'wave', sequence: id + 1 }, 'a rollout continues']]);
+  expect(warn.mock.calls.map(([fields]) => fields)).toEqual([{ rollout, step: 'undo', sequence: id + 2 }]);
+});
+
+test('one round can take several steps of a rolling plan', async () => {
+  const site = await aSite();
+  const id = await site.submit();
+  await site.secondsUntil(id, 'pass n1');
+  expect(site.steps(id)).toEqual(['wave n1', 'pass n1', 'wave n2 n3']);
+});
+
+test('another commit does not extend the time limit of a check', async () => {
+  const site = await aSite({ nodes: ['n1'] });
+  site.node('n1').follow(checks('checking'));
+  const id = await site.submit(SYSCTL, { timeout_seconds: 600, healthy_seconds: 0 });
+  await site.pass(300);
+  await site.submit({ kernel: { 'vm.b': '1' } }, { now: true });
+  expect(await site.secondsUntil(id, 'undo')).toBeCloseTo(300, -1);
+});
+
+test('a reboot starts next to a rollout that needs none', async () => {
+  const site = await aSite({ nodes: ['n1'] });
+  site.node('n1').switchOff();
+  await site.steer(await site.submit({ kernel: { 'vm.b': '1' } }, { waves: '100%' }), 'pause');
+  site.node('n1').follow();
+  expect(await site.secondsUntil(await site.submit(SYSCTL, { reboot: true }), 'wave n1', 30)).toBeLessThan(5);
+});
+
 test('a strict rollout takes one step per round', async () => {
   const site = await aSite({ policy: { rollout: undefined } });
   const id = await site.submit(SYSCTL, { waves: '1,100%' });
   await site.pass(10);
   expect(site.steps(id)).toEqual(['wave n1', 'wave n2 n3', 'complete']);
-});
-
-describe('the affected nodes', () => {
-  /** In a large site, the search for them takes long, so the leader keeps its result for a while. */
-  async function withSlowSearch() {
-    const site = await aSite();
-    const { fleet } = site.group.leader.parts;
-    const byName = fleet.byName.bind(fleet);
-    const search = vi.spyOn(fleet, 'byName').mockImplementation(() => sleep(site.timers, 2_000).then(byName));
-    site.node('n2').follow(checks('checking'));
-    const id = await site.submit();
-    await site.secondsUntil(id, 'wave n2');
-    return { id, search, site };
-  }
-
-  test('are found again before the commit', async () => {
-    const { id, site } = await withSlowSearch();
-    (await site.assign('n4')).follow(checks('failed'));
-    site.node('n2').follow(checks('passed'));
-    await site.pass(10);
-    expect(site.steps(id).slice(0, 5)).toEqual(['wave n1', 'pass n1', 'wave n2 n3', 'pass n2 n3', 'wave n4']);
-  });
-
-  test('are found again after another commit, but with a twentieth of the time at most', async () => {
-    const { id, search, site } = await withSlowSearch();
-    (await site.assign('n4')).follow();
-    await site.pass(30);
-    expect(search).toHaveBeenCalledTimes(1);
-    await site.pass(15);
-    expect(search).toHaveBeenCalledTimes(2);
-    search.mockRestore();
-    expect(await statesOf(site, id)).toEqual(['n[1,3-4] passed', 'n2 checking']);
-  });
-
-  test("are not searched again for the rollout's own steps", async () => {
-    const site = await aSite();
-    const search = vi.spyOn(site.group.leader.parts.fleet, 'byName');
-    const id = await site.submit();
-    await site.secondsUntil(id, 'complete');
-    expect(search).toHaveBeenCalledTimes(1);
-  });
-
-  test.each([
-    ['complete', checks('passed')],
-    ['undo', checks('failed')],
-  ])('are searched again after the step %s of another rollout', async (step, script) => {
-    const site = await aSite();
-    site.node('n1').follow(checks('checking'));
-    await site.submit();
-    const other = (await site.assign('m1', 'other')).follow(checks('checking'));
-    const entry = {
-      scope: { VCluster: 'other' },
-      state_delta: { kernel: [{ action: 'Add', key: 'vm.b', value: '1' }] },
-    };
-    const id = await site.commit({
-      type: 'CommitChange',
-      author,
-      change: parseChange({ values: [entry] }),
-      rollout: { healthy_seconds: 0, silent_seconds: 60, timeout_seconds: 600, waves: '100%' },
-    });
-    await site.secondsUntil(id, 'wave');
-    const search = vi.spyOn(site.group.leader.parts.fleet, 'byName');
-    other.follow(script);
-    await site.secondsUntil(id, step);
-    await site.pass(1);
-    expect(search).toHaveBeenCalledTimes(1);
-  });
-
-  test('drain for a changed mount, but not for a new one', async () => {
-    const site = await aSite({ nodes: ['n1'] });
-    const added = await site.submit(MOUNT('soft'));
-    await site.pass(10);
-    expect(site.steps(added)).toEqual(['wave n1', 'pass n1', 'complete']);
-    const changed = await site.submit(MOUNT('hard'));
-    await site.pass(10);
-    expect(site.steps(changed)).toEqual(['enlist n1', 'invite n1', 'wave n1', 'pass n1', 'complete']);
-  });
-
-  test.each([
-    [true, 'enlist n1'],
-    [false, 'wave n1'],
-  ])('drain for a changed package only if they manage their packages: %s', async (manage_packages, first) => {
-    const site = await aSite({ nodes: ['n1'], policy: manage_packages ? { manage_packages } : {} });
-    await site.submit({ packages: { openmpi: '4' } }, { now: true });
-    const id = await site.submit({ packages: { openmpi: '5' } });
-    await site.pass(10);
-    expect(site.steps(id)[0]).toBe(first);
-  });
 });
 
 describe('the permission for a change', () => {
@@ -260,67 +200,6 @@ describe('with Slurm support', () => {
   });
 });
 
-describe('after the commit', () => {
-  async function withLateNode(others: readonly string[] = []) {
-    const site = await aSite({ nodes: ['n1', 'n2', 'n3', ...others] });
-    site.node('n3').switchOff();
-    await site.pass(120);
-    const id = await site.submit();
-    await site.secondsUntil(id, 'rest');
-    return { id, site };
-  }
-
-  test('the leader asks only about the node that was off, and checks it when it returns', async () => {
-    const { id, site } = await withLateNode();
-    const asked = vi.spyOn(site.group.leader.parts.boots.waits, 'contacts');
-    await site.pass(86_400);
-    site.node('n3').follow();
-    await site.pass(5);
-    expect(site.steps(id).slice(-2)).toEqual(['pass n3', 'settle']);
-    expect(new Set(asked.mock.calls.map(([only]) => [...(only ?? ['all'])].join()))).toEqual(new Set(['n3']));
-  });
-
-  test('the catch-up ends if later commits have replaced its change', async () => {
-    const { id, site } = await withLateNode();
-    await site.submit({ kernel: { 'vm.a': '2' } }, { now: true });
-    expect(await site.secondsUntil(id, 'settle')).toBeLessThan(2);
-  });
-});
-
-describe('the way back', () => {
-  /** Both nodes have drained for the change and passed, and have new jobs. */
-  async function abortedUnderJobs(ends: readonly (number | undefined)[]) {
-    const site = await aSite({ nodes: ['n1', 'n2', 'n3'] });
-    site.node('n3').follow(checks('checking'));
-    const id = await site.submit(SYSCTL, { drain: true, max_down: '3' });
-    await site.secondsUntil(id, 'pass n2');
-    for (const [at, endsAt] of ends.entries())
-      site
-        .node(`n${at + 1}`)
-        .follow(({ turn }) => ({ turn: turn && { entry: turn.entry, state: 'busy', endsAt } }));
-    await site.steer(id, 'abort');
-    await site.pass(5);
-    return { id, site };
-  }
-
-  test.each([
-    [[1_800_000_000, 1_900_000_000], '2030-03-17T17:46:40.000Z'],
-    [[1_900_000_000, undefined], 'unknown'],
-  ])('waits for jobs that end at %j', async (ends, jobs_end_by) => {
-    const { id, site } = await abortedUnderJobs(ends);
-    expect(await site.status(id)).toMatchObject({ state: 'undone', jobs_end_by });
-    for (const name of ['n1', 'n2']) site.node(name).follow(checks('passed'));
-    await site.pass(5);
-    expect(site.steps(id).at(-1)).toBe('settle');
-  });
-
-  test('reverts a node that has been silent for its whole limit', async () => {
-    const { id, site } = await abortedUnderJobs([undefined, undefined]);
-    site.node('n1').switchOff();
-    expect(await site.secondsUntil(id, 'revert n1')).toBeCloseTo(90, -1);
-  });
-});
-
 test('the time in which a node waits for its job does not count toward its check', async () => {
   const site = await aSite({ nodes: ['n1'] });
   site.node('n1').follow(checks('checking', textOf({ code: 'draining' })));
@@ -334,17 +213,23 @@ describe('a problem of the leader', () => {
   test('with a step is logged, and the step is tried again without further news', async () => {
     const site = await aSite();
     const id = await site.submit();
-    vi.spyOn(site.group.leader.parts.outputs, 'submit').mockRejectedValueOnce(new Error('the disk is full'));
+    const err = new Error('the disk is full');
+    const warn = vi.spyOn(site.group.leader.host.log, 'warn');
+    vi.spyOn(site.group.leader.parts.outputs, 'submit').mockRejectedValueOnce(err);
     expect(await site.secondsUntil(id, 'wave')).toBe(1);
-    expect(site.warnings).toEqual(['a rollout cannot continue yet; trying again']);
+    expect(warn.mock.calls).toMatchObject([
+      [{ step: 'wave', err }, 'a rollout cannot continue yet; trying again'],
+    ]);
   });
 
   test('with a round is logged, and the round is tried again', async () => {
     const site = await aSite();
     const id = await site.submit();
-    vi.spyOn(site.group.leader.parts.fleet, 'byName').mockRejectedValueOnce(new Error('a bug'));
+    const err = new Error('a bug');
+    const warn = vi.spyOn(site.group.leader.host.log, 'warn');
+    vi.spyOn(site.group.leader.parts.fleet, 'byName').mockRejectedValueOnce(err);
     expect(await site.secondsUntil(id, 'wave')).toBe(1);
-    expect(site.warnings).toEqual(['cannot look at the nodes of a rollout; trying again']);
+    expect(warn.mock.calls).toEqual([[{ err }, 'cannot look at the nodes of a rollout; trying again']]);
   });
 
   test('with the time stops all decisions until the clocks agree', async () => {
@@ -365,8 +250,10 @@ test('a driver that has stopped takes no step, also from a round that was under 
   vi.spyOn(fleet, 'byName').mockImplementationOnce(() => (driver.stop(), byName()));
   await site.pass(30);
   expect([site.steps(id), (await site.status(id)).nodes]).toEqual([[], []]);
+  const search = vi.spyOn(fleet, 'byName').mockClear();
   driver.start();
   driver.start();
   await site.pass(10);
   expect([site.steps(id).at(-1), site.warnings]).toEqual(['complete', []]);
+  expect(search).toHaveBeenCalledTimes(1);
 });

@@ -57,6 +57,13 @@ test('a check that never ends fails at its deadline, with one round per ten minu
   expect(rounds.length).toBe(12);
 });
 
+test('a single member wakes only once a minute while it waits', async () => {
+  const site = await aSite({ nodes: [] });
+  const timers = vi.spyOn(site.timers, 'setTimer');
+  await site.pass(600);
+  expect(timers.mock.calls.length).toBeLessThan(60);
+});
+
 test('a node that goes silent after it has fetched a bundle fails after its limit from then on', async () => {
   const { id, site } = await duringCheck(1);
   site.node('n1').switchOff();
@@ -79,7 +86,7 @@ test('a member that tells no revision, as older ones do, is asked in every round
   vi.spyOn(site.group.member(memberId).parts.boots.news, 'revision', 'get').mockReturnValue(
     undefined as never,
   );
-  await site.pass(5);
+  await site.pass(20);
   site.node('n1').follow(checks('passed'));
   expect(await site.secondsUntil(id, 'pass')).toBeLessThan(0.6);
 });
@@ -153,6 +160,12 @@ describe('an observer that is not connected', () => {
     await site.group.restart(memberId);
     await site.pass(5);
     expect(await secondsUntilPause()).toBeCloseTo(10, -0.5);
+  });
+
+  test('gets time to connect if a member takes part in Raft, but does not answer', async () => {
+    const { secondsUntilPause, site } = await withAbsentObserver();
+    vi.spyOn(site.group.member(followerOf(site)), 'call').mockRejectedValue(new Error('no answer'));
+    expect(await secondsUntilPause()).toBeGreaterThanOrEqual(15);
   });
 
   test('gets that time under a new leader', async () => {
