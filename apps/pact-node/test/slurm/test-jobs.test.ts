@@ -1,0 +1,267 @@
+/** How an observer judges its test jobs, and which failures drain a node. */
+import { describe, expect, it } from 'vitest';
+import { ACCOUNT, Cluster, OK, OUTAGE } from './cluster.ts';
+import { across, LOGIN, observe, problemsIn, resultsOf, STEP } from './observing.ts';
+import type { Printed } from './replay.ts';
+
+const DRAINED = 'NodeName=n1 State=DRAIN Reason=pact-test: the test job failed';
+const PLACEHOLDER = 'pact-test-placeholder';
+
+describe('a test job', () => {
+  const FAULTS: [string, (cluster: Cluster) => unknown, RegExp][] = [
+    [
+      'its step fails',
+      (cluster) => cluster.on(STEP, [1, '', 'no route']),
+      /no route; job \d+ on n1 is RUNNING None$/u,
+    ],
+    [
+      'the scheduler ignores it',
+      (cluster) => (cluster.obstacle = () => 'None'),
+      /the scheduler ignores job \d+$/u,
+    ],
+    [
+      'it can never start',
+      (cluster) => (cluster.obstacle = () => 'BadConstraints'),
+      /cannot start: BadConstraints$/u,
+    ],
+    [
+      'it fails',
+      (cluster) => (cluster.epilog = (job) => (job.state = 'FAILED')),
+      /job \d+ on n1 is FAILED None$/u,
+    ],
+    [
+      'its epilog hangs',
+      (cluster) => (cluster.epilog = (job) => (job.state = 'COMPLETING')),
+      /is COMPLETING None$/u,
+    ],
+    ['it ignores its signal', (cluster) => cluster.on(/--signal/u, OK), /is RUNNING None$/u],
+    ['Slurm forgets it', (cluster) => cluster.on(/--jobs=/u, OK), /Slurm has forgotten job \d+$/u],
+  ];
+
+  it.each(FAULTS)('is broken and drains its node if %s after the change', async (_, fault, reason) => {
+    const cluster = new Cluster(['n1']);
+    const lines = await across(cluster, ['n1'], () => fault(cluster));
+    expect(problemsIn(lines)).toEqual([
+      expect.stringMatching(new RegExp(`^broken job n1 .*${reason.source}`, 'u')),
+      'unknown scheduler n1 n1 drained pact-test: the test job failed',
+    ]);
+    expect([cluster.nodeUpdates, cluster.leftovers]).toEqual([[DRAINED], []]);
+  });
+
+  it('drains no node before the change, nor after it if it has failed before', async () => {
+    const cluster = new Cluster(['n1']).on(STEP, [1, '', 'no route']);
+    expect(resultsOf('job', await across(cluster, ['n1'], () => undefined))).toEqual([
+      expect.stringMatching(/^broken /u),
+    ]);
+    expect(cluster.nodeUpdates).toEqual([]);
+  });
+
+  it('drains only the nodes on which it has worked, if it has failed on another one before', async () => {
+    const cluster = new Cluster(['n1', 'n2']);
+    cluster.obstacle = ({ options }) => (options.includes('--nodelist=n2') ? 'InvalidQOS' : undefined);
+    await across(cluster, ['n1', 'n2'], () => cluster.on(STEP, OUTAGE));
+    expect(cluster.nodeUpdates).toEqual([DRAINED]);
+  });
+
+  it('drains a node that was full before, even if another check was broken then', async () => {
+    const cluster = new Cluster(['n1']).on(/^bash /u, [1, '', 'refused']);
+    const job = cluster.addJob('n1');
+    await across(cluster, ['n1'], () => {
+      job.state = 'COMPLETED';
+      cluster.on(STEP, OUTAGE);
+    });
+    expect(cluster.nodeUpdates).toEqual([DRAINED]);
+  });
+
+  it('spares the nodes for which the check is turned off', async () => {
+    const cluster = new Cluster(['n1', 'n2', 'n3']).on(STEP, OUTAGE);
+    await observe(cluster, 'after', ['n1', 'n2', 'n3'], { PACT_SPARED: 'n2 n3' });
+    expect(cluster.nodeUpdates).toEqual([DRAINED]);
+  });
+
+  it.each<[Printed, string]>([
+    [[1, '', 'Invalid account'], 'Invalid account'],
+    [[0, 'quota of 5 jobs'], 'sbatch has printed no job ID: quota of 5 jobs'],
+  ])('drains no node if sbatch prints %j', async (printed, reason) => {
+    const cluster = new Cluster(['n1']);
+    expect(
+      problemsIn(await across(cluster, ['n1'], () => cluster.on(/ sbatch --parsable/u, printed))),
+    ).toEqual([`broken job n1 ${reason}`, `broken submit * ${reason}`]);
+    expect(cluster.nodeUpdates).toEqual([]);
+  });
+
+  it.each([
+    ['pact-rollout', [DRAINED]],
+    ['bad DIMM', []],
+  ])('replaces only the reason of a rollout when it fails: %s', async (reason, updates) => {
+    const cluster = new Cluster(['n1']).on(STEP, () => {
+      cluster.change('n1', { state: 'draining', reason });
+      return OUTAGE;
+    });
+    await observe(cluster, 'after', ['n1']);
+    expect(cluster.nodeUpdates).toEqual(updates);
+  });
+
+  it('reports a drain that fails', async () => {
+    const cluster = new Cluster(['n1']).on(STEP, OUTAGE).on(/update NodeName/u, [1, '', 'Access denied']);
+    expect(resultsOf('job', await observe(cluster, 'after', ['n1']))).toEqual([
+      expect.stringMatching(/^broken job n1 .*; cannot drain n1: Access denied$/u),
+    ]);
+  });
+
+  it('is broken if its epilog drains the node, which keeps that reason', async () => {
+    const cluster = new Cluster(['n1']);
+    cluster.epilog = () => cluster.change('n1', { state: 'drained', reason: 'Epilog error' });
+    expect(resultsOf('job', await observe(cluster, 'after', ['n1']))).toEqual([
+      'broken job n1 after job 101: n1 drained Epilog error',
+    ]);
+    expect(cluster.nodeUpdates).toEqual([]);
+  });
+
+  it('is broken if the node leaves service while it waits', async () => {
+    const cluster = new Cluster(['n1']);
+    cluster.obstacle = () => void cluster.change('n1', { state: 'drained', reason: 'Prolog error' });
+    expect(resultsOf('job', await observe(cluster, 'before', ['n1']))).toEqual([
+      'broken job n1 while job 101 waited: n1 drained Prolog error',
+    ]);
+  });
+
+  it('outlasts a slow epilog, and the drain of another node', async () => {
+    const cluster = new Cluster(['n1', { name: 'n2', state: 'drained', reason: 'fan' }]);
+    cluster.epilog = (job) => Object.assign(job, { state: 'COMPLETING', endsAt: cluster.now + 10 });
+    expect(resultsOf('job', await observe(cluster, 'before', ['n1']))).toEqual(['works job n1']);
+  });
+
+  it.each([
+    ['None', 100, 'RUNNING', 'alice', 'works'],
+    ['Priority', 10, 'RUNNING', 'alice', 'works'],
+    ['Priority', 25, 'RUNNING', 'alice', 'unknown'],
+    ['Resources', 5, 'RUNNING', 'alice', 'unknown'],
+    ['Resources', 5, 'SUSPENDED', 'alice', 'unknown'],
+    ['Resources', 35, 'RUNNING', ACCOUNT, 'works'],
+    ['Resources', 35, 'COMPLETING', 'alice', 'works'],
+    ['Resources', 70, 'RUNNING', ACCOUNT, 'unknown'],
+    ['PartitionDown', 5, 'RUNNING', ACCOUNT, 'broken'],
+    ['ReqNodeInvalid', 5, 'RUNNING', ACCOUNT, 'works'],
+  ])(
+    'that waits with %s for %d s next to a %s job of %s gives %s',
+    async (reason, seconds, state, user, result) => {
+      const cluster = new Cluster([{ name: 'n1', cpus: 2 }]);
+      cluster.addJob('n1', { state, user });
+      cluster.obstacle = () => (cluster.now < seconds ? reason : undefined);
+      const [line] = resultsOf('job', await observe(cluster, 'before', ['n1']));
+      expect(line?.split(' ')[0]).toBe(result);
+      expect(cluster.leftovers).toEqual([]);
+    },
+  );
+
+  it.each([
+    [5, 'works job n1'],
+    [25, 'unknown job n1 the test job found no free CPU: Resources'],
+  ])("waits only briefly for the epilog of a user's job on a shared node: %d s", async (endsAt, line) => {
+    const cluster = new Cluster([{ name: 'n1', cpus: 2, state: 'mixed' }]);
+    cluster.addJob('n1');
+    cluster.addJob('n1', { state: 'COMPLETING', endsAt });
+    expect(resultsOf('job', await observe(cluster, 'before', ['n1']))).toEqual([line]);
+  });
+
+  it('that has found no CPU leaves the queue before the logins begin', async () => {
+    const cluster = new Cluster([{ name: 'n1', state: 'mixed' }]);
+    const atLogins: (readonly string[])[] = [];
+    cluster.addJob('n1');
+    cluster.on(LOGIN, () => void atLogins.push(cluster.leftovers));
+    await observe(cluster, 'before', ['n1']);
+    expect(atLogins).toEqual([[]]);
+  });
+
+  it('blames the epilog if an earlier test job never ends', async () => {
+    const cluster = new Cluster(['n1']);
+    cluster.addJob('n1', { state: 'COMPLETING', user: ACCOUNT });
+    expect(resultsOf('job', await observe(cluster, 'before', ['n1']))).toEqual([
+      'broken job n1 the epilog hangs: job 101 on n1 is still COMPLETING',
+    ]);
+  });
+
+  it.each([
+    ['mixed-', 'OFF', 'works job n1'],
+    ['planned', 'OFF', 'works job n1'],
+    ['idle', 'REQUEUE', 'works job n1'],
+    ['mixed', 'REQUEUE', 'unknown job n1 the node is mixed'],
+    ['mixed*', 'OFF', 'unknown job n1 the node is mixed*: none'],
+    ['drained', 'OFF', 'unknown job n1 the node is drained: fan'],
+  ])('on a node that is %s, with PreemptMode=%s, gives: %s', async (state, mode, line) => {
+    const cluster = new Cluster([{ name: 'n1', state, reason: 'fan' }]);
+    cluster.config = `PreemptMode             = ${mode}\n`;
+    expect(resultsOf('job', await observe(cluster, 'before', ['n1']))).toEqual([line]);
+  });
+
+  it('does not wait for a full or a draining node because of other test jobs', async () => {
+    const cluster = new Cluster(['n1', { name: 'n2', state: 'draining', reason: 'fan' }]);
+    cluster.addJob('n1');
+    cluster.addJob('n1', { user: ACCOUNT, state: 'COMPLETED' });
+    cluster.addJob('n2', { user: ACCOUNT });
+    expect(resultsOf('job', await observe(cluster, 'before', ['n1', 'n2']))).toEqual([
+      'unknown job n1 the node is allocated',
+      'unknown job n2 the node is draining: fan',
+    ]);
+  });
+
+  it.each([
+    [2, 'OFF', ['COMPLETED', 'COMPLETED']],
+    [1, 'OFF', ['COMPLETED']],
+    [2, 'REQUEUE', ['COMPLETED']],
+  ])('gets a neighbor only if that displaces nobody: %d CPUs, PreemptMode=%s', async (cpus, mode, states) => {
+    const cluster = new Cluster([{ name: 'n1', cpus }]);
+    cluster.config = `PreemptMode = ${mode}\n`;
+    cluster.obstacle = ({ options }) =>
+      options.includes('--wrap=true') && cluster.now < 2 ? 'Priority' : undefined;
+    await observe(cluster, 'before', ['n1']);
+    expect(cluster.submitted.flatMap(({ isFirst, state }) => (isFirst ? state : []))).toEqual(states);
+  });
+});
+
+describe("a placeholder's CPU", () => {
+  it.each([
+    ['before', '1', [`${PLACEHOLDER} RUNNING n1`]],
+    ['after', '', [`${PLACEHOLDER} RUNNING n1`]],
+    ['after', '1', []],
+  ])(
+    'goes to the test job, and back until the proof ends: %s, %j',
+    async (phase, PACT_AWAITS_JOB, leftovers) => {
+      const cluster = new Cluster(['n1', 'n2']);
+      cluster.addPlaceholder('n1');
+      cluster.addJob('n2');
+      expect(resultsOf('job', await observe(cluster, phase, ['n1'], { PACT_AWAITS_JOB }))).toEqual([
+        'works job n1',
+      ]);
+      expect(cluster.leftovers).toEqual(leftovers);
+    },
+  );
+
+  it("is worth a longer wait next to a user's job, until the next placeholder has really started", async () => {
+    const cluster = new Cluster([{ name: 'n1', cpus: 2 }]);
+    cluster.addJob('n1');
+    cluster.addPlaceholder('n1');
+    cluster.obstacle = ({ options }) =>
+      cluster.now < (options.includes(`--job-name=${PLACEHOLDER}`) ? 60 : 25) ? 'Resources' : undefined;
+    expect(problemsIn(await observe(cluster, 'before', ['n1']))).toEqual([]);
+    expect(cluster.leftovers).toEqual([`${PLACEHOLDER} RUNNING n1`]);
+    expect(cluster.calls.findLast((line) => STEP.test(line))).toContain(
+      `--jobid=${String(cluster.jobs.at(-1)?.id)} `,
+    );
+  });
+
+  it('is not claimed again on a node whose test job has failed', async () => {
+    const cluster = new Cluster(['n1']).on(STEP, OUTAGE);
+    cluster.addPlaceholder('n1');
+    await observe(cluster, 'before', ['n1']);
+    expect(cluster.leftovers).toEqual([]);
+  });
+
+  it('stays taken on the nodes that the test does not use', async () => {
+    const cluster = new Cluster(['n1', 'n2', 'n3']);
+    const jobs = ['n1', 'n2', 'n3'].map((name) => cluster.addPlaceholder(name));
+    await observe(cluster, 'before', ['n1', 'n2']);
+    expect(jobs.map(({ state }) => state)).toEqual(['CANCELLED', 'CANCELLED', 'RUNNING']);
+  });
+});
