@@ -63,6 +63,10 @@ it('a trial gets the new files, links to the unknown ones, and none that the cha
     '/etc/slurm/job_submit.lua': '',
     '/etc/slurm/mpi.conf': '',
   });
+  machine.write(
+    `${machine.host.run.slice(machine.host.root.length)}/slurm-candidate/gres.conf`,
+    'left by a crash',
+  );
   const seen = new Map<string, string>();
   const stagingOf = (): string => machine.host.root + String(machine.trials.at(-1)?.args[1]);
   machine.on(/^unshare/u, () => {
@@ -105,6 +109,17 @@ it('a loss is refused unless the change accepts it', async () => {
   );
 });
 
+it('slurmd must find its steps with the new slurm.conf', async () => {
+  const machine = new GuardedMachine();
+  machine.on(/listpids/u, () => {
+    const path = machine.host.root + String(machine.runs.at(-1)?.options.env?.['SLURM_CONF']);
+    return readFileSync(path, 'utf8').includes('SlurmdSpoolDir') ? NO : undefined;
+  });
+  expect(await judge(machine, [written(CONFIG, `${LONG}SlurmdSpoolDir=/new\n`)])).toMatch(
+    /^slurmd would lose its running jobs/u,
+  );
+});
+
 it('only slurm.conf concerns the steps of slurmd', async () => {
   const machine = new GuardedMachine().on(/listpids/u, NO);
   expect(await judge(machine, [written(GRES, 'new')])).toBeUndefined();
@@ -113,7 +128,7 @@ it('only slurm.conf concerns the steps of slurmd', async () => {
 
 describe('SlurmUser', () => {
   const [UID, SETTINGS] = [64_030, 'SlurmUser=slurm\n'];
-  const PRIVATE = { mode: 0o600, uid: 0, gid: 0 };
+  const PRIVATE = { mode: 0o600, uid: 5, gid: 0 };
 
   const refusalOf = (path: string): string =>
     `the controller runs as slurm, and could not read ${path}: correct its owner or mode, or pass --accept-loss unit:slurmctld.service`;
@@ -212,7 +227,12 @@ describe('SlurmUser', () => {
       written(CONFIG, `${SETTINGS}Include /secret\n\n`),
       undefined,
     ],
-    ['no file whose access the change leaves open', SETTINGS, written(GRES, ''), undefined],
+    [
+      'no file whose access the change leaves open',
+      `${SETTINGS}Include /secret\n`,
+      written('/secret', '\n'),
+      undefined,
+    ],
     ['no file that is removed', SETTINGS, written(GRES, undefined, PRIVATE), undefined],
   ])('is tested with %s', async (_, settings, change, expected) => {
     expect(await judgeAccess(controller(settings, '/secret'), [change])).toBe(expected);

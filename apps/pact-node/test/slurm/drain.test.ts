@@ -220,6 +220,26 @@ describe('the hook `resume`', () => {
     expect([await node.hook('resume'), node.updates]).toEqual(['0', updates]);
   });
 
+  it('does not blame a person for a drain by NHC, although root has written it', async () => {
+    const node = (await drained()).enter('IDLE+DRAIN', 'NHC: check_fs_mount', { author: 'root' });
+    expect(await node.hook('resume')).toMatch(/^1 n1 is IDLE\+DRAIN/u);
+  });
+
+  it('leaves a recent drain by Slurm on a node that has never drained for a rollout', async () => {
+    const node = new ComputeNode().enter('IDLE+DRAIN', 'Low RealMemory');
+    expect([await node.hook('recover'), node.updates]).toEqual(['0', []]);
+  });
+
+  it('recognizes its reason without an author and a time', async () => {
+    const node = new ComputeNode();
+    node.on(/show node/u, () =>
+      node.updates.length > 0
+        ? undefined
+        : [0, 'NodeName=n1 NodeHostName=n1 State=IDLE+DRAIN Reason=pact-rollout\n'],
+    );
+    expect([await node.hook('resume'), node.updates]).toEqual(['0', [RESUMES]]);
+  });
+
   it('ends a drain for a rollout even without a record', async () => {
     const node = new ComputeNode().enter('IDLE+DRAIN', 'pact-rollout');
     node.resumesAs = { flags: 'DOWN', reason: 'Not responding' };
@@ -260,7 +280,7 @@ describe('the hook `resume`', () => {
     expect(await node.hook('resume')).toBe(expected);
   });
 
-  it('waits for a node that somebody else has resumed, but not for one that it has never drained', async () => {
+  it('waits for a node that a person has resumed, but not for one that it has never drained', async () => {
     const node = await drained(twins().enter('DOWN', 'fan', { name: 'n2' }));
     node.enter('IDLE+NOT_RESPONDING', 'pact-rollout').enter('IDLE+NOT_RESPONDING', '', { name: 'n2' });
     expect(await node.hook('resume')).toBe('1 n1 is IDLE+NOT_RESPONDING: it has not returned to service');
@@ -299,6 +319,7 @@ describe('the hook `undone`', () => {
   it.each([
     ['IDLE+DRAIN', 'Prolog error', 'slurm', [RESUMES]],
     ['IDLE+DRAIN+INVALID_REG', 'wrong topology', 'slurm', [RESUMES]],
+    ['DRAIN+INVALID_REG+NOT_RESPONDING', 'wrong topology', 'slurm', [RESUMES]],
     ['IDLE+DRAIN', 'Low RealMemory', 'root', []],
     ['IDLE+FAIL', 'Prolog error', 'root', []],
     ['IDLE+DRAIN', 'Kill task failed', 'slurm', []],
@@ -338,6 +359,18 @@ describe('the hook `undone`', () => {
     expect(await node.hook('undone')).toBe(
       '1 Slurm has drained these nodes since the change: n1 drained Low CPUs',
     );
+  });
+
+  it('does not wait for a healthy node, nor on a controller for the others', async () => {
+    const controller = new ComputeNode(['n2'])
+      .stopSlurmd()
+      .on(/is-enabled/u, NONE)
+      .on(/^pgrep -ax slurmctld$/u, [0, '7 slurmctld']);
+    for (const node of [new ComputeNode(), controller]) {
+      (await changed(node)).enter('IDLE+COMPLETING', '', { name: 'n2' });
+      node.host.clock.sleep = () => expect.fail('the hook waits');
+      expect(await node.hook('undone')).toBe('0');
+    }
   });
 
   it('cancels all placeholders, and does nothing the second time', async () => {

@@ -63,7 +63,7 @@ describe.each<[string, RegExp, Printed, string, boolean]>([
 
 it.each<[string, RegExp, Printed]>([
   [
-    'the controller refuses the job of nobody',
+    'the controller refuses the job of the probe',
     /--test-only/u,
     [1, '', 'srun: x\nallocation failure: Invalid account'],
   ],
@@ -154,6 +154,26 @@ describe('a compute node', () => {
     expect(await node.on(PARTITIONS, OUTAGE).hook('health')).toBe(`1 ${SILENT}`);
   });
 
+  it('is not excused because its other node is FUTURE', async () => {
+    const node = new ComputeNode(['n1', 'n2']);
+    node.hostnames.set('n2', 'n1');
+    node.on(/^pgrep -ax slurmd$/u, [0, '7 slurmd -N n1\n8 slurmd -N n2\n']);
+    await checked(node);
+    node.enter('IDLE+FUTURE', '', { name: 'n2' }).on(/--nodelist=n1 /u, NONE);
+    expect(await node.hook('health')).toMatch(/^1 n1 cannot start a task/u);
+  });
+
+  it('that has passed fails if the controller rejects one of its two nodes', async () => {
+    const node = await checked(
+      new ComputeNode(['n1', 'n2'])
+        .on(/^pgrep -ax slurmd$/u, [0, '7 slurmd -N n1\n8 slurmd -N n2\n'])
+        .on(/--no-allocate/u, OK),
+    );
+    expect(await node.enter('DRAIN+INVALID_REG', 'Low CPUs').hook('health', WATCH)).toBe(
+      '1 the Slurm controller rejects n1 inval Low CPUs',
+    );
+  });
+
   it('is not excused because Slurm does not respond', async () => {
     const node = (await checked()).on(/show node|--no-allocate/u, NONE);
     expect(await node.hook('health')).toMatch(/^1 n1 cannot start a task/u);
@@ -202,6 +222,14 @@ describe('a controller', () => {
       .stopSlurmd()
       .on(/is-enabled/u, NONE)
       .on(/^pgrep -ax slurmctld$/u, [0, '7 slurmctld']);
+
+  it('is not excused because its own node is FUTURE', async () => {
+    const node = await checked(
+      new ComputeNode(['n1', 'n2']).on(/^pgrep -ax slurmctld$/u, [0, '7 slurmctld']),
+    );
+    node.enter('FUTURE').enter('DRAIN+INVALID_REG', 'Low CPUs', { name: 'n2' });
+    expect(await node.hook('health')).toBe('1 the Slurm controller rejects n2 inval Low CPUs');
+  });
 
   it('fails if it rejects a node since the change, but not later in the rollout', async () => {
     const node = await checked(controller());

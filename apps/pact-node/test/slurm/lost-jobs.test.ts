@@ -105,6 +105,11 @@ describe('a controller that does not respond', () => {
     ]).toEqual([expected, expected]);
   });
 
+  it('does not lose a job that was pending anyway', async () => {
+    const machine = stopped().on(/^unshare/u, [0, JOB.replace('RUNNING', 'PENDING')]);
+    expect(await machine.propose(LONG, STOPPED)).toBe('0');
+  });
+
   it('accepts any file if it has saved no job', async () => {
     const machine = stopped({ [CONFIG]: '' });
     expect(await machine.propose('Include gone\n', STOPPED)).toBe('0');
@@ -214,7 +219,7 @@ describe('a restart of the controller', () => {
     );
   });
 
-  it('needs a trial only if slurm.conf includes files, which anybody can have changed', async () => {
+  it('needs a trial only if slurm.conf includes files, which a person can have changed', async () => {
     const machine = new GuardedMachine({ '/etc/slurm/part': '' });
     expect([await restart(machine), machine.trials]).toEqual(['0', []]);
     machine.write(CONFIG, 'Include part\n');
@@ -273,6 +278,7 @@ describe('slurmd', () => {
   it.each<[string, Printed, string, string]>([
     ['', STALE, '/var/spool/slurmd', '0'],
     ['', NO, '/var/spool/slurmd', LOSES],
+    ['', STALE, '/spool', LOSES],
     ['SlurmdSpoolDir=/s/%h/%n', STALE, '/s/n1/gpu7', '0'],
     ['SlurmdSpoolDir=/s', STALE, '/spool', LOSES],
   ])('with %j and %j, judges a live socket in %s', async (setting, printed, folder, expected) => {

@@ -117,7 +117,7 @@ it.each<[Partial<ClusterNode>, boolean, boolean, string | undefined, readonly st
   [ROLLOUT, false, true, undefined, []],
   [DOWN, true, true, undefined, []],
 ])(
-  'nobody waits for a node that is %j (before: %s, queue: %s)',
+  'the observer does not wait for a node that is %j (before: %s, queue: %s)',
   async (status, isBefore, hasQueue, node, leftovers) => {
     const cluster = new Cluster([{ name: 'n1', ...status }]);
     if (hasQueue) cluster.addJob('', { state: 'PENDING' });

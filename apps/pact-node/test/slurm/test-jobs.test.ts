@@ -210,7 +210,7 @@ describe('a test job', () => {
     [2, 'OFF', ['COMPLETED', 'COMPLETED']],
     [1, 'OFF', ['COMPLETED']],
     [2, 'REQUEUE', ['COMPLETED']],
-  ])('gets a neighbor only if that displaces nobody: %d CPUs, PreemptMode=%s', async (cpus, mode, states) => {
+  ])('gets a neighbor only if that displaces no job: %d CPUs, PreemptMode=%s', async (cpus, mode, states) => {
     const cluster = new Cluster([{ name: 'n1', cpus }]);
     cluster.config = `PreemptMode = ${mode}\n`;
     cluster.obstacle = ({ options }) =>

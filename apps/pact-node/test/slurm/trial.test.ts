@@ -1,7 +1,8 @@
 /** What a trial controller gets. It must judge the real configuration, but reach nothing outside its namespaces. */
 import { readdirSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { cannotTell, GuardedMachine, LONG } from './guarded-machine.ts';
+import { expandFile } from '../../src/slurm/guard/config.ts';
+import { cannotTell, GuardedMachine, JOB, LONG } from './guarded-machine.ts';
 
 async function trialOf(
   text: string,
@@ -74,6 +75,15 @@ describe('the configuration of a trial', () => {
   });
 });
 
+it('a configuration with endless includes is refused', async () => {
+  const levels = Array.from(
+    { length: 20 },
+    (_, at) => [`/etc/slurm/${String(at)}`, `Include ${String(at + 1)}\n`.repeat(2)] as const,
+  );
+  const files = new Map<string, string>(levels);
+  expect(expandFile((path) => files.get(path) ?? '', '/etc/slurm', '/etc/slurm/0').missing).toBeDefined();
+});
+
 describe('a trial that fails', () => {
   const ACCOUNTING = 'AccountingStorageType=accounting_storage/slurmdbd\nPriorityType=priority/multifactor\n';
   const NEEDS_SLURMDBD = 'fatal: slurmdbd and/or database must be up at slurmctld start time';
@@ -84,6 +94,11 @@ describe('a trial that fails', () => {
       /Accounting|Priority/u.test(machine.trials.at(-1)?.input ?? '') ? [1, '', NEEDS_SLURMDBD] : undefined,
     );
     expect([await machine.propose(LONG + ACCOUNTING), machine.trials.length]).toEqual(['0', 2]);
+  });
+
+  it('is not assumed because of a warning about slurmdbd', async () => {
+    const machine = new GuardedMachine().on(/^unshare/u, [0, JOB, NEEDS_SLURMDBD]);
+    expect([await machine.propose(LONG + ACCOUNTING), machine.trials.length]).toEqual(['0', 1]);
   });
 
   it.each([
@@ -106,6 +121,7 @@ describe('the name services of a trial', () => {
     ['  hosts : ldap dns\npasswd: files', {}, 'passwd: files', false],
     ['passwd: nis [NOTFOUND=return] nisplus hesiod', {}, 'passwd: files files files', true],
     ['passwd:compat ldap', {}, 'passwd:files files', true],
+    ['passwd: compat\nhosts: ldap', {}, 'passwd: files', true],
     ['passwd: ldap', { '/run/nslcd/socket': '' }, 'passwd: ldap', false],
     ['myhosts: files', {}, 'myhosts: files', false],
   ])('need no network with %j', async (text, files, sources, needsCopy) => {
