@@ -174,6 +174,20 @@ describe('a test job', () => {
     expect(atLogins).toEqual([[]]);
   });
 
+  it('that works never waits for a time limit', async () => {
+    const cluster = new Cluster([{ name: 'n1', cpus: 2 }]);
+    cluster.settings = 'step_seconds = 999';
+    cluster.on(/^squeue/u, () => (cluster.now > 100 ? OUTAGE : undefined));
+    expect(problemsIn(await observe(cluster, 'before', ['n1']))).toEqual([]);
+  });
+
+  it('leaves a placeholder alone that has started since the test began', async () => {
+    const cluster = new Cluster([{ name: 'n1', cpus: 2 }]);
+    cluster.on(/ sbatch .*--hold/u, () => void cluster.addPlaceholder('n1'));
+    await observe(cluster, 'before', ['n1']);
+    expect(cluster.leftovers).toEqual([`${PLACEHOLDER} RUNNING n1`]);
+  });
+
   it('blames the epilog if an earlier test job never ends', async () => {
     const cluster = new Cluster(['n1']);
     cluster.addJob('n1', { state: 'COMPLETING', user: ACCOUNT });
