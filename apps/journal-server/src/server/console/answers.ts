@@ -32,7 +32,7 @@ export type { RolloutStatus } from '@pact-journal/journal-state/internal/rollout
  * How a node is doing. It is not imported from fleet, because the page would then check the whole
  * server against a browser's types. The compiler still compares the two where an answer is built.
  */
-export type Condition = 'current' | 'outdated' | 'drifted' | 'failed' | 'silent';
+export type ConditionAnswer = 'current' | 'outdated' | 'drifted' | 'failed' | 'silent';
 
 export interface MemberAnswer {
   readonly id: number;
@@ -124,7 +124,7 @@ export interface VClustersAnswer {
 }
 
 export interface NodeRow extends NodeSummary {
-  readonly condition: Condition;
+  readonly condition: ConditionAnswer;
   readonly reason: string;
   /** 0 while it is connected. Undefined if no running member has heard from it. */
   readonly heard_ago_ms?: number | undefined;
@@ -174,7 +174,7 @@ export interface FleetAnswer {
   readonly by: string;
   readonly arrangements: readonly string[];
   /** A node counts once, even if it is in several blocks. */
-  readonly counts: Readonly<Record<Condition, number>>;
+  readonly counts: Readonly<Record<ConditionAnswer, number>>;
   readonly blocks: readonly FleetBlock[];
   /** The members that did not answer. Their nodes can seem silent. */
   readonly silent_members: readonly number[];
