@@ -100,7 +100,7 @@ export class MemoryNode {
   #send(route: string, rest: Omit<Sent, 'identity' | 'path'>): MemoryRequest {
     const request = new MemoryRequest({
       ...rest,
-      path: `${BOOT_PATHS}self/${route}`,
+      path: `${BOOT_PATHS}${encodeURIComponent(this.name)}/${route}`,
       identity: this.#identity,
     });
     this.#member().serve(request);

@@ -5,6 +5,15 @@ const START_MS = Date.UTC(2026, 0, 1);
 
 const nextRealTurn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
+/** All callers share one wait, because two of them would each take the other for unfinished work. */
+let settling: Promise<void> | undefined;
+
+async function runUntilIdle(): Promise<void> {
+  do await nextRealTurn();
+  while (process.getActiveResourcesInfo().includes('Immediate'));
+  settling = undefined;
+}
+
 /**
  * Deferred work and timers without a delay run on the real event loop, and take no time. The journal pauses its long work there too, so the time stands still
  * until that loop has nothing left to do. A slow host therefore gets the same result as a fast one.
@@ -47,9 +56,8 @@ export class SimulatedTimers implements Timers {
   }
 
   /** Resolves when only timers can cause further work. */
-  async settle(): Promise<void> {
-    do await nextRealTurn();
-    while (process.getActiveResourcesInfo().includes('Immediate'));
+  settle(): Promise<void> {
+    return (settling ??= runUntilIdle());
   }
 
   /** Runs the timers of this period, unless `isDone` returns true after one of them. Returns true in that case. Calls must not overlap. */
