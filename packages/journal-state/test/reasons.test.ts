@@ -49,6 +49,8 @@ it.each([
   ['files /a', ': swordfish: the policy does not manage packages'],
   ['files /a: left out', ': swordfish'],
   ['services a.service: failed: the unit does not run', ': swordfish'],
+  ['services a.service: failed: the unit did not reload', ': swordfish'],
+  ['services pact-node.service: failed: the change has cut the node off, so it has gone back', ': swordfish'],
   ['packages a: is not installed: the policy does not manage packages', ''],
   ['the hook health has ended with status 1', '\nswordfish'],
   ['cannot reboot', '\nswordfish'],

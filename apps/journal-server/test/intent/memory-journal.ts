@@ -31,9 +31,12 @@ function expectSoundHashes(state: JournalState): void {
 }
 
 export interface MemoryJournal {
+  readonly member: MemoryMember;
   readonly state: JournalState;
   readonly endpoint: string;
   readonly run: (line: string, terminal?: boolean) => Promise<CliResult>;
+  /** Sends a report of a node, and resolves with the HTTP status. */
+  readonly post: (node: string, route: string, body: object | string) => Promise<number>;
   /** Resolves when the running nodes have the newest entry. */
   readonly settle: () => Promise<void>;
   /** Advances the clock, and ends the TTLs and requests that are due. */
@@ -129,11 +132,19 @@ export async function memoryJournal(
   const server = serverOf(member, hasSubmit, security);
   const endpoint = `127.0.0.1:${String((await server.listen('127.0.0.1', 0)).port)}`;
   return {
+    member,
     state,
     endpoint,
     async run(line, terminal = false) {
       await timers.settle();
       return runHere(line.trim().split(/ +/u), { env: { PACT_ENDPOINT: endpoint }, terminal });
+    },
+    async post(node, route, body) {
+      const text = typeof body === 'string' ? body : JSON.stringify(body);
+      const response = new MemoryNode(node, () => member).post(route, text);
+      // The member collects reports for a moment.
+      await timers.advance(1_000);
+      return response;
     },
     settle: () => timers.settle(),
     async pass(minutes) {

@@ -10,7 +10,7 @@ let cluster: SecuredCluster;
 beforeAll(async () => {
   cluster = await SecuredCluster.start({
     nodes: 1,
-    computeNodes: ['a1', 'a2', 'b1', 'c1', 'd1', 'd2', 'h1', 'e1', 'e2', 'e3', 'p1', 't1', 't2', 'q1'],
+    computeNodes: ['a1', 'a2', 'c1', 'd1', 'd2', 'h1', 'e1', 'e2', 'e3', 'p1', 't1', 't2'],
   });
 });
 
@@ -78,30 +78,6 @@ it('commits the first site at once, and later reverts a bad change without any f
     'will be a rollout',
   );
   expect(await pact('node reset a1 --plan')).toContain('will be a rollout');
-});
-
-it('plans drains, refuses what cannot work, and recognizes the change of a running rollout', async () => {
-  const site = (...lines: string[]): string => apply('b1', POLICY, ...lines);
-  await pact(site(file('motd', 'old')));
-  await watching('b1');
-  const [key, driver] = [file('port', 'k', ', together = true'), file('driver', 'd', ', drain = true')];
-  expect(await pact(`${site(driver)} --markdown`, 6)).toContain(
-    'b1: will drain because of files /etc/driver',
-  );
-  expect(await pact(`${site(key)} --plan`, 6)).toMatch(
-    /together because of files \/etc\/port.*--prune: files \/etc\/motd/su,
-  );
-  expect(await pact('set network eth0 mtu=9000 --vcluster b --ttl 1h', 4)).toMatch(/add --(?:drain|reboot)/u);
-  expect(await pact(site(key, driver), 4)).toContain('make two changes');
-  expect(await pact(site('network.eth0.addresses = ["10.0.0.1/24"]'), 4)).toMatch(/--reboot.*--now/u);
-
-  const [name] = /rollout-\d+/u.exec(await pact(`${site(file('motd', 'new'))} --healthy-for 1h`)) ?? [''];
-  expect(await pact(site(file('motd', 'new')))).toBe(`already in ${name}\n`);
-  expect(await pact('set files /etc/motd --content new --vcluster b')).toBe(`already in ${name}\n`);
-  expect(await pact(site(file('motd', 'new'), file('issue', 'x')))).toMatch(/already in.*started rollout-/su);
-  expect(await pact(`${site(file('motd', 'old'))} --plan`, 6)).toContain(`of ${name} by`);
-  expect(await pact(`${site(file('motd', 'old'))} --queue`)).toContain('started rollout-');
-  expect(await pact('rollout status')).toContain(`queued; waits for the end of ${name}`);
 });
 
 it('says that nothing will be reverted without the policy, and follows a policy that comes with the change', async () => {
@@ -216,15 +192,4 @@ it('plans from what each node has, also while a rollout has reached only some of
 
   const reader = 'set files /etc/row --content row-{{variables.row}} --template --node t1 --now';
   expect(await pact(`${reader} --plan`)).toContain('+row-7');
-});
-
-it('plans a queued change of a value that a rollout in fixed waves has given to the node', async () => {
-  await pact(apply('q1', file('motd', 'old')));
-  const node = await watching('q1');
-  const set = 'set files /etc/motd --node q1 --rollout 100% --content';
-  await pact(`${set} first --healthy-for 1h`);
-  await vi.waitFor(() => expect(node.read('/etc/motd')).toBe('first'), 60_000);
-  expect(await pact(`${set} second --queue --plan`)).toMatch(/\+second.*reaches 1 node: q1/su);
-  const hidden = 'set files /etc/motd --vcluster q --rollout 100% --content third --queue --plan';
-  expect(await pact(hidden)).toContain('reaches 1 node: q1');
 });

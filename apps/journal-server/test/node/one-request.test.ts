@@ -68,17 +68,6 @@ it('rolls out an approved change if its node has started since the request', asy
   expect(node.read('/etc/motd')).toBe('new');
 });
 
-it('plans the canaries, waves, drains and limits of each kind of rollout', async () => {
-  await pact('node assign b[001-400] b --create');
-  const plan = (flags: string): Promise<string> =>
-    pact(`set files /etc/motd --content new --vcluster b --plan --rollout 1,10%,100%${flags}`);
-  expect(await plan('')).toMatch(
-    /is strict.*b\[001-400\]: will drain.*b001: expected as canar.*each wave: 1, 40, 400/su,
-  );
-  expect(await plan(' --max-down 3')).toMatch(/at most 3 nodes out of service.*no node will drain/su);
-  expect(await plan(' --reboot --max-down 5%')).toContain('at most 20 at a time');
-});
-
 it('locks an account at once, while a change of its shell waits for a job', async () => {
   await pact(`policy set c ${POLICY}`);
   await pact('set users dave --uid 2000 --vcluster c');

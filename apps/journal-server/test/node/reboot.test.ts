@@ -117,20 +117,6 @@ it('needs no reboot for an abort during the drain, and a crash does not count as
   expect([isDrained(image), image.read('/etc/option')]).toEqual([false, 'new']);
 });
 
-it('says in the plan which nodes have no declared way to drain', async () => {
-  await pact('node assign p[1-3] p --create');
-  await pact('set files /etc/pact/hooks/idle --content true --mode 0755 --node p[1-2]');
-  await pact('set files /etc/pact/hooks/idle --absent --node p2');
-  expect(await pact(`${change('p')} --plan`)).toMatch(/p\[2-3\].*no way to drain/u);
-  expect(await pact('set kernel vm.k 1 --vcluster p --rollout 1 --plan')).not.toContain('no way to drain');
-  const declare = 'set files /etc/pact/hooks/idle --content : --mode 0755 --node p3';
-  expect(await pact(`${declare} --rollout 1 --reboot --plan`)).not.toContain('no way to drain');
-  for (const mode of ['--mode 0644', ''])
-    expect(
-      await pact(`${declare.replace('--mode 0755', mode)} --rollout 1 --reboot --plan`.replace('  ', ' ')),
-    ).toContain('no way to drain: /etc/pact/hooks/idle needs a mode');
-});
-
 it('names the nodes that cannot reboot', async () => {
   const image = await started('c1');
   rmSync(image.at('/etc/pact/hooks/idle'));

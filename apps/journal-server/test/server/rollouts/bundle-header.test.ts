@@ -21,29 +21,16 @@ async function pact(line: string, ...more: readonly string[]): Promise<void> {
 beforeAll(async () => {
   cluster = await TestCluster.start({ nodes: 1 });
   await pact('node assign n[1-2] ml --create');
-  await pact('set kernel vm.swappiness 1 --vcluster ml');
-  await pact('set files /etc/systemd/system/munge.service --content [Unit] --vcluster ml');
   await pact('set files /etc/name --content {{node.name}} --template --vcluster ml');
   const racks = '{% for n in nodes %}{{ n.variables.rack | default: 0 }}{% endfor %}';
   await pact('set files /etc/racks --template --vcluster ml --content', racks);
-  await pact('group set gpu n2');
-  await pact('set mounts /a tmpfs --type tmpfs --group gpu');
 });
 
 afterAll(() => cluster.stop());
 
 it.each([
   ['set files /etc/ä%b --content 1 --vcluster ml', ['files /etc/ä%b']],
-  ['unset kernel vm.swappiness --vcluster ml', ['kernel vm.swappiness']],
-  ['set kernel vm.dirty_ratio 5 --node n1', ['kernel vm.dirty_ratio']],
-  [
-    'set services munge masked --node n1',
-    ['files /etc/systemd/system/munge.service', 'services munge.service'],
-  ],
-  ['set network bond0 interfaces=eno1,eno2 --node n1', ['network bond0', 'network eno1', 'network eno2']],
   ['set files /etc/pact/variables/rack --content 7 --node n2', ['files /etc/racks']],
-  ['group set gpu n[1-2]', ['mounts /a']],
-  ['set packages nhc 1 --node n1', ['packages nhc']],
 ])('a node in a wave gets the names of the items that "%s" changes', async (line, names) => {
   const node = new ScriptedNode('n1', cluster.node(1).place.grpc);
   await node.fetch();

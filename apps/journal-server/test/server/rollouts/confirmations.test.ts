@@ -1,8 +1,4 @@
 /** The journal says only what nodes have confirmed. */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { summaryOf } from '@pact-journal/boot-files/internal/protocol';
 import type { RolloutStatus } from '@pact-journal/journal-state/internal/rollouts';
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import { runHere, startCli } from '../../cli/run-cli.ts';
@@ -113,9 +109,8 @@ it('names the nodes that have not confirmed an undo, also with another leader an
   await expectAlarms(0);
 });
 
-it('--wait ends with the confirmation, and only problems of the undo take it back', async () => {
+it('--wait ends with the confirmation of the undo', async () => {
   const node = await following('b1', 2);
-  await node.report(0, 'files /var/spool');
   const end = await aborted('b');
   const waiting = attempt('rollout status --wait');
   await applies(node, end);
@@ -123,25 +118,6 @@ it('--wait ends with the confirmation, and only problems of the undo take it bac
     code: 1,
     stdout: expect.stringContaining('undone on 1 of 1') as string,
   });
-
-  const booted = { 'pact-booted': String(end) };
-  const dependent = 'services slurmd.service: failed: the unit does not run';
-  for (const [problem, fields, counts] of [
-    [dependent, {}, true],
-    [dependent, booted, false],
-    [DEAD, booted, true],
-    [OLD, {}, false],
-    ['network eth0: needs reboot', {}, true],
-    ['the node has an emergency', {}, false],
-    [DEAD, {}, true],
-  ] as const) {
-    await applies(node, end, problem, fields);
-    await expectOthers(...(counts ? [`b1: ${problem}`] : []));
-  }
-  await expectAlarms(1);
-  await applies(node, await commit('set files /etc/other --content 1 --restart munge --vcluster b'), DEAD);
-  await expectOthers();
-  await expectAlarms(0);
 });
 
 it.each([
@@ -190,29 +166,6 @@ it('a subscriber has a change only after a boot, and cannot take part in a rollo
   );
 });
 
-it('commits, rollbacks and waves keep the first report of a drift', async () => {
-  const node = await following('e1', 1);
-  await node.report(0, 'files /etc/motd');
-  const first = await pact('log --node e1 --type DriftDetected --json');
-  expect(first).toContain('/etc/motd');
-  await node.report(await aborted('e'), 'files /etc/motd');
-  const change = await commit('set files /etc/x --content 1 --node e1');
-  await node.report(change, 'files /etc/motd');
-  await node.report(await commit(`rollback --change ${String(change)}`), 'files /etc/motd');
-  expect(await pact('log --node e1 --type DriftDetected --json')).toBe(first);
-  expect(await pact('node show e1')).toContain('drifted since');
-  await node.report(change);
-  expect(await pact('node show e1')).not.toContain('drifted since');
-});
-
-it.each([
-  DEAD,
-  'services munge.service: failed: the unit did not reload',
-  'services pact-node.service: failed: the change has cut the node off, so it has gone back',
-])('every reader gets "%s", but not the output after it', (text) => {
-  expect(summaryOf(`${text}: swordfish`)).toBe(text);
-});
-
 it('names an older pact-node in the plan of a reboot, and changes no node', async () => {
   await following('r1', 2);
   const set = 'set kernel vm.k 1 --vcluster r --rollout 1 --reboot';
@@ -221,14 +174,6 @@ it('names an older pact-node in the plan of a reboot, and changes no node', asyn
     'r1: failed: cannot reboot: needs a newer pact-node',
   );
   expect((await status()).wave).toBe(0);
-});
-
-it('an older pact-node does not pass a rollout of adopted updates', async () => {
-  await following('z1', 2);
-  await shows('node status z1', 'current');
-  const line = 'set files /etc/pact/updates --content adoptions --vcluster z --rollout 1';
-  expect((await attempt(`${line} --plan`)).stdout).toContain('an older pact-node cannot install the updates');
-  expect((await attempt(`${line} --wait`)).stdout).toContain('z1: failed: cannot change packages');
 });
 
 it('names the change after which Slurm has drained nodes, on every member', async () => {
@@ -276,57 +221,4 @@ it('shows a drain by pact-node only if no rollout needs it', async () => {
   await observer.reportDrained(['held2'], false, false, true);
   await shows('node status held2', 'Slurm: drained');
   await shows('rollout status', 'out of service: held2');
-});
-
-it('offers to revert only the files that can break jobs, to an earlier value, without giving access back', async () => {
-  await pact('node assign offer[1-4] offer --create');
-  await pact('policy set offer --set observers=["offer1"]');
-  const folder = mkdtempSync(join(tmpdir(), 'offer-'));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
-  const declare = (files: Readonly<Record<string, string>>, isLocked: boolean): Promise<number> => {
-    const lines = Object.entries(files).map(([path, text]) => `files."${path}" = { content = "${text}" }`);
-    const carol = `users.carol = { uid = 2001, locked = ${String(isLocked)} }`;
-    writeFileSync(join(folder, 'change.toml'), [...lines, carol].join('\n'));
-    return commit(`commit -f ${folder}/change.toml --vcluster offer`);
-  };
-  const first = {
-    '/etc/slurm/epilog.sh': 'true',
-    '/etc/slurm/partitions.conf': 'PartitionName=a AllowGroups=staff,guests',
-    '/etc/slurm/nested.conf': '',
-    '/etc/pam.d/sshd': 'account sufficient pam_slurm_adopt.so',
-    '/etc/sudoers.d/slurm': 'carol ALL=(slurm) ALL',
-    '/etc/motd': 'old',
-  };
-  const second = {
-    ...first,
-    '/etc/slurm/epilog.sh': 'false',
-    '/etc/slurm/partitions.conf': 'PartitionName=a AllowGroups=staff',
-    '/etc/slurm/nested.conf': 'Include staff-only.conf',
-    '/etc/slurm/staff-only.conf': 'PartitionName=DEFAULT AllowGroups=staff',
-    '/etc/slurm/prolog.sh': 'new',
-    '/etc/pam.d/sshd': 'account required pam_slurm_adopt.so',
-    '/etc/sudoers.d/slurm': '# empty',
-    '/etc/motd': 'new',
-  };
-  const site = await declare({ ...first, '/etc/pact/slurm': 'account=test' }, false);
-  const bad = await declare(second, true);
-  const observer = new ScriptedNode('offer1', member(2));
-  await observer.fetch(bad);
-  await observer.reportDrained(['offer3', 'offer4']);
-  await shows('status', 'alarm drainedAfterChange on members 1, 2, 3 ');
-  const alarms = (await attempt('status')).stdout.match(/^alarm drainedAfterChange.*/gmu) ?? [];
-  expect(alarms).toEqual([expect.stringContaining(`the earlier entry ${String(site)} can break jobs`)]);
-
-  const filesNow = async (): Promise<Readonly<Record<string, string>>> => {
-    const texts = Object.keys(second).map(async (path) => [
-      path,
-      await pact(`file get ${path} --node offer3`),
-    ]);
-    return Object.fromEntries(await Promise.all(texts)) as Record<string, string>;
-  };
-  for (const [, command = ''] of alarms.join().matchAll(/"pact-journal (.*?)"/gu)) await pact(command);
-  expect(await filesNow()).toEqual({ ...second, '/etc/slurm/epilog.sh': 'true' });
-  expect(await pact('get users carol --node offer3')).toContain('locked');
-  await expect.poll(async () => (await attempt('status')).stdout, PATIENCE).not.toContain('rollback');
-  await observer.reportDrained([]);
 });

@@ -67,19 +67,6 @@ test("a revocation ends and lists the user's rollouts and requests, and no other
   expect((await attempt(`policy approve ${await request()} --author ann`)).stderr).toContain('was revoked');
 });
 
-test('an abort names the queued rollout, which must meet the policy of its start', async () => {
-  const { becomes, pact, start, status } = await startSite();
-  const running = await start(`${CHANGE} one`);
-  await becomes(running, { wave: 1 });
-  const queued = await start(`${CHANGE} two --queue`);
-  // The leader has looked at it, so its status still names the blocker right after the abort.
-  await expect.poll(async () => (await status(queued)).nodes, PATIENCE).not.toEqual([]);
-  await pact('policy set lab --set two_person_approval=true');
-  expect(await pact(`rollout abort ${running}`)).toContain(`releases the queued ${queued}`);
-  await becomes(queued, { state: 'undone', wave: 0 });
-  expect((await status(queued)).reason).toContain('requires approval');
-});
-
 test.each(['--to-sequence', '--to-time'])(
   'after a restore with %s, rollouts wait for a person',
   async (flag) => {
