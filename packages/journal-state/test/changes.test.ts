@@ -185,7 +185,7 @@ test('an interface inherits the attributes that it does not name, also later one
   const wanted = 'mtu=9000 gateway=10.0.0.253 ip=10.0.0.1/24 ip=10.1.0.1/24';
   expect(plain(journal.effectiveConfig({ Node: 'n1' }).network)).toEqual({ eth0: wanted });
   expect(journal.nodeDelta('n1').delta.network[0]?.value).toBe(wanted);
-  expect(journal.effectiveConfigAt({ Node: 'n1' }, 2 as EntrySeq).network.get('eth0')?.value).toBe(
+  expect(journal.effectiveConfigAt({ Node: 'n1' }, 2).network.get('eth0')?.value).toBe(
     wanted.replace('253', '254'),
   );
   expect(journal.effectiveItem({ Node: 'n2' }, 'network', 'eth0')?.value).toBe('ip=10.0.0.2/24');
@@ -203,7 +203,7 @@ test('a rollback of a node keeps the old inherited attributes, until a wider sco
   expect([eth0(), eth0(restored(journal))]).toEqual(Array(2).fill('gateway=10.0.0.254 ip=10.0.0.1/24'));
   set({ VCluster: 'open' }, 'gateway=10.0.0.252');
   expect([eth0(), eth0(restored(journal))]).toEqual(Array(2).fill('gateway=10.0.0.252 ip=10.0.0.1/24'));
-  const at = (sequence: number) => journal.effectiveConfigAt({ Node: 'n1' }, sequence as EntrySeq).network;
+  const at = (sequence: number) => journal.effectiveConfigAt({ Node: 'n1' }, sequence).network;
   expect(plain(at(4))).toEqual({ eth0: 'gateway=10.0.0.254 ip=10.0.0.1/24' });
 
   const network = [{ action: 'Modify', key: 'eth0', value: 'mtu=1', previous: 'ip=10.0.0.1/24 inherit=yes' }];

@@ -220,9 +220,7 @@ export class Group {
       this.output.write(`log is empty: first index=${first}, last index=${last}`);
       return;
     }
-    this.output.write(
-      describeEntries(node.storage.entries(first, (last + 1) as LogIndex, Number.MAX_SAFE_INTEGER)),
-    );
+    this.output.write(describeEntries(node.storage.entries(first, last + 1, Number.MAX_SAFE_INTEGER)));
   }
 
   sendSnapshot(from: GroupNode, to: GroupNode): void {

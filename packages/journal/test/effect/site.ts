@@ -1,7 +1,6 @@
 /** A journal in memory, and the effects of its changes. */
 import { toEnd, type Proposed, type Steps } from '@pact-journal/journal-state/internal/config';
 import { createHash } from 'node:crypto';
-import type { EntrySeq } from '@pact-journal/journal-state';
 import type { Effect } from '@pact-journal/journal-state/internal/effect';
 import { anIdentity, JournalFixture } from '@pact-journal/journal-state/testing';
 import { proposedEffect, storedEffect, type Reader } from '../../src/effect/describe.ts';
@@ -35,7 +34,7 @@ export class Site extends JournalFixture {
   }
 
   stored(sequence: number): Effect {
-    const entry = this.journal.entry(sequence as EntrySeq);
+    const entry = this.journal.entry(sequence);
     if (entry === undefined) throw new Error(`there is no entry ${String(sequence)}`);
     return toEnd(storedEffect(this.reader, entry));
   }

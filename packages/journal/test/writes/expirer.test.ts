@@ -4,7 +4,6 @@ import {
   defaultPolicy,
   encodeCommand,
   type CommandResult,
-  type EntrySeq,
 } from '@pact-journal/journal-state';
 import { toLogIndex, toTerm, type Entry } from '@pact-journal/raft-core';
 import { expect, test } from 'vitest';
@@ -64,7 +63,7 @@ test('the leader rolls back a change once after its TTL, with an entry of system
 
   expirer.start();
   await expect.poll(value).toBe('kept');
-  expect(machine.state.entry(2 as EntrySeq)).toMatchObject({
+  expect(machine.state.entry(2)).toMatchObject({
     entry_type: 'Rollback',
     expires: 1,
     author: { principal: 'system:journal', principal_type: 'Service' },
@@ -107,7 +106,7 @@ test(
     await clock.advance(1_000);
     expect(machine.state.approvals(now())).toEqual([]);
     expirer.stop();
-    expect(machine.state.entry(2 as EntrySeq)).toMatchObject({
+    expect(machine.state.entry(2)).toMatchObject({
       entry_type: 'PendingApproval',
       decision: { outcome: 'expired', pending: 1, by: { principal: 'system:journal' } },
     });
