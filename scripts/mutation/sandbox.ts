@@ -40,6 +40,8 @@ export async function runInSandbox(
   const env = workspaceEnv({
     ...variables,
     TMPDIR: '/tmp',
+    // vitest writes a token there at its first start.
+    XDG_DATA_HOME: '/tmp',
     // Each new process would otherwise compile the sources and parse these certificates.
     NODE_COMPILE_CACHE: '/tmp/compiled',
     NODE_EXTRA_CA_CERTS: undefined,
