@@ -67,6 +67,8 @@ export class Agent {
   #memory: Stored = {};
   #idle: IdleCause | undefined;
   #fetched: SimulatedBundle | undefined;
+  /** The header of the last bundle that it has applied. */
+  #stored: SimulatedBundle['header'] | undefined;
   #wait: { readonly action: FollowAction<'wait'>; readonly since: number } | undefined;
   /** Its open request. It stays open through the rounds that would only repeat it. */
   #request: { readonly text: string; readonly wait: OpenWait } | undefined;
@@ -161,6 +163,7 @@ export class Agent {
     const disturbs = hasChanged && DRAIN_FIELDS.some((field) => values[field] !== this.values[field]);
     if (disturbs && this.machine.bootedAt < this.#world.time.now) this.machine.disturb();
     this.values = values;
+    this.#stored = header;
     this.#disk.appliedRollout = header.rollout?.id;
     if (values.file !== 'old') this.changedAt.file = Math.min(this.changedAt.file, this.#world.time.now);
     if (!hasChanged) return 0;
@@ -247,7 +250,7 @@ export class Agent {
     switch (action.type) {
       case 'fetch':
         this.#fetched = this.#fetch();
-        return { header: this.#fetched.header };
+        return { header: this.#fetched.header, stored: this.#stored };
       case 'apply': {
         const seconds =
           this.#fetched && this.#fetched.header.mode !== 'emergency' ? this.#take(this.#fetched) : 0;

@@ -106,7 +106,7 @@ export class Driver implements Handlers<Exclude<ActionType, BootAction>> {
     const download =
       current ?? (await patiently(this.host.clock, patience, () => journal.fetchBundle(stored)));
     this.fetched = { download, stored };
-    return { header: download.bundle.header, applied: stored?.bundle.header.sequence };
+    return { header: download.bundle.header, stored: stored?.bundle.header };
   }
 
   async checkWayBack(): Done<'checkWayBack'> {

@@ -45,7 +45,6 @@ test('a boot from the bundle in an image counts as the reboot, because the next 
     decide(firstState('watch'), {
       type: 'fetch',
       header,
-      applied: 1,
       facts: { ...machine.facts, bootsWithChanges },
     }).actions.some(({ type }) => type === 'noteRebootDue');
   expect([isDue(false), isDue(true)]).toEqual([false, true]);

@@ -230,7 +230,7 @@ export class MachineModel {
       fetch: () => {
         this.failedResumes = 0;
         this.#fetched = this.isConnected ? this.journal.bundle : undefined;
-        return { header: this.#fetched?.header, applied: this.disk.stored?.header.sequence };
+        return { header: this.#fetched?.header, stored: this.disk.stored?.header };
       },
       checkWayBack: () => ({ refusal: this.#isFinal() ? 'no way back' : undefined }),
       apply: () => {

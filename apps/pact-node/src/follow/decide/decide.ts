@@ -39,7 +39,7 @@ import {
   settle,
 } from './rescue.ts';
 import { askBeforeTurn, noteJobs, takeTurn, withTurnReport } from './turn.ts';
-import { afterUnits, applyWhenIdle, checkWave, judgeWave, recallDrain } from './wave.ts';
+import { afterUnits, applyWhenIdle, checkWave, judgeWave, noticeChange, recallDrain } from './wave.ts';
 
 export interface FollowDecision {
   readonly state: FollowState;
@@ -125,7 +125,7 @@ function actionsAfter(turn: Turn, event: FollowEvent): FollowActions {
 const beginRound = (turn: Turn): FollowActions =>
   turn.state.isFrozen === true ? proceed(turn, 'fetch') : settle(turn, 'fetch', turn.state.outcome);
 
-function afterFetch(turn: Turn, { header, applied }: ResultOf<'fetch'>): FollowActions {
+function afterFetch(turn: Turn, { header, stored }: ResultOf<'fetch'>): FollowActions {
   if (header === undefined) return beginRound(turn);
   const { state, facts } = turn;
   // A commit can also arrive between two waits.
@@ -137,8 +137,9 @@ function afterFetch(turn: Turn, { header, applied }: ResultOf<'fetch'>): FollowA
     if (header.turn?.task !== 'prepare') delete state.baseline;
   }
   state.header = header;
-  state.applied = applied;
+  state.applied = stored?.sequence;
   if (state.task !== 'watch') return [{ type: 'apply', task: 'correct' }];
+  noticeChange(turn, stored);
   const { idle } = facts;
   const cause =
     idle?.isForReboot === true ? (hasEmergency(turn) ? undefined : header.reboot) : header.rollout;

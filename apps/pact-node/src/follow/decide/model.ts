@@ -116,7 +116,7 @@ export interface FollowState {
   };
   /** The output of the hook `undone`, as long as it fails. */
   readonly undoFailure?: string | undefined;
-  /** The rollout for which the node has become idle. */
+  /** The rollout that needs no further drain, because the node has become idle for it or already has its change. */
   readonly idleFor?: number | undefined;
   /** Until then, a contact does not end the trial of a change. */
   readonly trialEnds: number;
@@ -130,8 +130,8 @@ export interface FollowState {
 
 /** For each action, its arguments and its result. */
 interface Signatures {
-  /** Tries for these seconds. The result has no header if no member has answered. */
-  fetch: [{ patience: number }, { header?: BundleHeader | undefined; applied?: number | undefined }];
+  /** Tries for these seconds. The result has no `header` if no member has answered. `stored` is the header of the stored bundle. */
+  fetch: [{ patience: number }, { header?: BundleHeader | undefined; stored?: BundleHeader | undefined }];
   /** Returns why an undo of the fetched bundle could not restore the node. */
   checkWayBack: [object, { refusal: string | undefined }];
   /** Stores and applies the fetched bundle, and begins its trial. */

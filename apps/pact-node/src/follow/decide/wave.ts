@@ -1,5 +1,5 @@
 /** Drains the node for its wave of a rollout, and judges it afterward. Only problems of the change count. */
-import { isLockout, textOf } from '@pact-journal/boot-files/internal/protocol';
+import { historyIn, isLockout, textOf, type BundleHeader } from '@pact-journal/boot-files/internal/protocol';
 import type { Difference } from '../../apply/outcome.ts';
 import {
   hasEmergency,
@@ -35,6 +35,26 @@ export function recallDrain({ state, facts }: Turn): FollowActions {
         noted,
       ]
     : [noted];
+}
+
+/** The first two parts of a stamp cover the node's items and the outputs of its templates. The others are orders. */
+const configurationOf = ({ isPartial, stamp }: BundleHeader): string =>
+  JSON.stringify([stamp.split('.', 2), historyIn(stamp), isPartial]);
+
+/**
+ * Skips the drain if the node already has the change, because it would apply no commit until its job ends. For example, a node that was
+ * off boots with the changes of two rollouts, and can have a job by its second check.
+ */
+export function noticeChange({ state, facts }: Turn, stored: BundleHeader | undefined): void {
+  const header = known(state.header);
+  const { rollout } = header;
+  if (rollout?.phase === undefined || rollout.isLive === true) return;
+  // A bundle with an emergency is stored, but not applied.
+  const isApplied =
+    stored !== undefined &&
+    stored.mode !== 'emergency' &&
+    configurationOf(stored) === configurationOf(header);
+  if (isApplied || facts.appliedRollout === rollout.id) state.idleFor = rollout.id;
 }
 
 /** Applies the fetched bundle, unless it begins a wave and the node has no way back or is not idle yet. */
