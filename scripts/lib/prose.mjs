@@ -3,7 +3,7 @@ import ts from 'typescript';
 
 export const SENTENCE_WORDS_MAX = 40;
 export const SUBJECT_LENGTH_MAX = 72;
-const MANUAL_PAGES_MAX = 53;
+const MANUAL_PAGES_MAX = 55;
 const UPGRADING = 'docs/operations/upgrading.md';
 
 /** Our own versions begin with 0, unlike the versions of all programs that the manual names. */

@@ -95,6 +95,8 @@ export class Host {
   isFull = false;
   /** The next step of this kind takes `SLOW_MS`. */
   slowStep: SlowStep | undefined;
+  /** While it is true, no call of `apply` returns. */
+  hangs = false;
   readonly #world: Environment;
   readonly #bootstrap: RaftNodeOptions<number>['bootstrap'];
   #snapshots: MemorySnapshotStore;
@@ -294,6 +296,7 @@ export class Host {
     return {
       snapshot: () => machine.snapshot(),
       apply: (entries) => {
+        if (this.hangs) return new Promise(() => undefined);
         const [results, delayMs] = [machine.apply(entries), this.#delayMs('apply')];
         return delayMs === 0 ? results : clock.sleep(delayMs).then(() => results);
       },

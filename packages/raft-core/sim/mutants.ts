@@ -231,11 +231,17 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'stuck-snapshot',
-    bug: 'a lost snapshot is never sent again',
+    bug: 'a lost snapshot is sent again only after the long timeout',
     file: 'runtime/leadership/catch-up.ts',
-    find: 'if (!isOverdue && !isReadyAgain) return;',
-    replace: 'if (!isReadyAgain) return;',
-    firstSeed: 30,
+    find: 'if (mayBeLost && peers.responds(peer)) this.#repeat(offer);',
+    replace: '',
+  },
+  {
+    name: 'hanging-leader',
+    bug: 'a leader whose apply hangs stays the leader',
+    file: 'runtime/leadership/handover.ts',
+    find: 'hasStalledDisk || monitor.isUnable',
+    replace: 'hasStalledDisk',
   },
   {
     name: 'snapshot-deadline',

@@ -4,8 +4,10 @@ import type { Member } from '../src/runtime/interfaces.ts';
 import { Client } from './clients.ts';
 import type { ClientView } from './clients.ts';
 import { FaultCounts, SLOW_STEPS } from './faults.ts';
+import { checkHangingMembers } from './hanging-members.ts';
 import { Host } from './host.ts';
 import type { HostHooks } from './host.ts';
+import { checkLossyCatchUp } from './lossy-catch-up.ts';
 import { Nemesis } from './nemesis.ts';
 import { Oracle, Violation } from './oracle.ts';
 import { SimClock } from './sim-clock.ts';
@@ -29,8 +31,17 @@ export interface RunResult {
 const MAX_HOSTS = 11;
 /** After the last fault, the cluster must work again within this time. */
 const RECOVERY_MS = 15_000;
-/** Only these seeds have slow steps, which leave less time for other faults. The mutants' first seeds depend on the choice. */
-const SLOW_SEEDS = { first: 2, every: 6 } as const;
+/**
+ * What follows the recovery, by the seed's remainder. The seeds with a slow member also have slow steps before, which leave less time for
+ * other faults. The mutants' first seeds depend on this order.
+ */
+const SCENARIOS = [undefined, 'lossyCatchUp', 'slowMember', undefined, 'lossyCatchUp', 'hanging'] as const;
+/** Longer than a simulation, so that only the quicker retries can repair a loss. */
+const NO_TIMEOUT_MS = 60_000;
+/** The longest fault is the reinstallation of a machine. */
+const SETTLE_MS = 1_500;
+
+type Run = (durationMs: number) => Promise<void>;
 
 /** One simulation: hosts, a network, clients, and a nemesis that causes faults. */
 export class World {
@@ -56,7 +67,11 @@ export class World {
   constructor(seed: number) {
     this.#seed = seed;
     this.random = new SeededRandom(seed);
-    this.#plan = planWorld(this.random);
+    const plan = planWorld(this.random);
+    this.#plan =
+      this.#scenario === 'lossyCatchUp'
+        ? { ...plan, tuning: { ...plan.tuning, snapshotTimeoutMs: NO_TIMEOUT_MS } }
+        : plan;
     this.#oracle = new Oracle(() => [...this.hosts].map(([id, host]) => [id, host.disk] as const));
     this.network = new SimNetwork(this.clock, this.random, this.faults);
     this.network.quality = this.#plan.network;
@@ -98,8 +113,10 @@ export class World {
       const waiting = [...this.hosts.values()].filter(({ hasAllData }) => !hasAllData).map(({ id }) => id);
       if (!done() && !this.#oracle.cannotCommitWithout(new Set([...this.#lost, ...waiting]))) {
         this.#reportViolation(new Violation('liveness', this.#describeHosts()));
-      } else if (this.#hasSlowSteps && done() && !broken()) {
-        await this.#addSlowMember((durationMs) => this.clock.run(durationMs, observe, broken));
+      } else if (done() && !broken()) {
+        await this.#runScenario((durationMs) => this.clock.run(durationMs, observe, broken)).catch(
+          (error: unknown) => this.#reportViolation(error),
+        );
       }
     }
     return {
@@ -150,26 +167,52 @@ export class World {
     return this.clock.now < this.#quietUntil;
   }
 
-  get #hasSlowSteps(): boolean {
-    return this.#seed % SLOW_SEEDS.every === SLOW_SEEDS.first;
+  get #scenario(): (typeof SCENARIOS)[number] {
+    return SCENARIOS[this.#seed % SCENARIOS.length];
   }
 
   #slowDown(host: Host | undefined): void {
     if (host !== undefined) host.slowStep = SLOW_STEPS[this.random.nextInt(SLOW_STEPS.length)];
   }
 
-  async #addSlowMember(run: (durationMs: number) => Promise<void>): Promise<void> {
+  async #runScenario(run: Run): Promise<void> {
+    if (this.#scenario === undefined) return;
     for (const host of this.hosts.values()) host.clearFaults();
+    if (this.#scenario === 'hanging') return await this.#hangSome(run);
     const [leader, joiner] = [this.leader(), this.addHost()];
     if (leader?.node === undefined || joiner === undefined) return;
+    const { node } = leader;
+    const scene = { leader: node, isLeaderUp: () => leader.node === node, joiner, run };
+    if (this.#scenario === 'lossyCatchUp')
+      return this.faults.count(
+        'loss_in_catch_up',
+        await checkLossyCatchUp({ ...scene, network: this.network }),
+      );
     this.#slowDown(joiner);
     const { logRetentionMaxEntries = 0 } = this.#plan.tuning;
     const write = (): void => void this.#clients[0]?.write(leader);
-    const { node } = leader;
-    const isLeaderUp = (): boolean => leader.node === node;
-    await checkSlowMember({ leader: node, isLeaderUp, joiner, logRetentionMaxEntries, write, run }).catch(
-      (error: unknown) => this.#reportViolation(error),
-    );
+    await checkSlowMember({ ...scene, logRetentionMaxEntries, write });
+  }
+
+  async #hangSome(run: Run): Promise<void> {
+    // The faults that are still scheduled must end first.
+    await run(SETTLE_MS);
+    const status = this.leader()?.node?.status();
+    const [client] = this.#clients;
+    if (status === undefined || client === undefined) return;
+    const voters = status.confState.voters
+      .flatMap((id) => this.hosts.get(id) ?? [])
+      .filter(({ hasAllData, node }) => hasAllData && node !== undefined);
+    if (2 * voters.length <= status.confState.voters.length) return;
+    const hanging = await checkHangingMembers({
+      random: this.random,
+      voters,
+      leader: () => this.leader(),
+      canLoseOne: 2 * (voters.length - 1) > status.confState.voters.length,
+      write: (leader) => client.write(leader),
+      run,
+    });
+    this.faults.count('hanging_apply', hanging);
   }
 
   #bootstrap(): void {
@@ -200,7 +243,7 @@ export class World {
     const nextFault = (): void => {
       if (!this.#chaos) return;
       this.#guard(() => nemesis.injectFault());
-      if (this.#hasSlowSteps && !this.isQuiet() && this.random.nextInt(8) === 0)
+      if (this.#scenario === 'slowMember' && !this.isQuiet() && this.random.nextInt(8) === 0)
         this.#slowDown([...this.hosts.values()][this.random.nextInt(this.hosts.size)]);
       this.clock.schedule(1 + this.random.nextInt(2 * faultEveryMs), nextFault);
     };

@@ -30,7 +30,7 @@ import { PeerLink } from './outbound/peer-link.ts';
 import { directAddress, PeerRoute } from './outbound/peer-route.ts';
 import { fetchSnapshot } from './outbound/snapshot-client.ts';
 import type { CallerRefusalCounts, GrpcPeerStats, RefusalCounts } from './stats.ts';
-import { hasEnded, isDirect } from './outbound/end-probe.ts';
+import { hasEnded, isDirect, LAST_MESSAGES_MS_MAX } from './outbound/end-probe.ts';
 
 /** The size that raft-core counts for the smallest entry. */
 const ENTRY_SIZE_BYTES_MIN = 4;
@@ -313,9 +313,10 @@ export class GrpcTransport implements Transport {
 
   /** As long as a stream from the peer is open, either it runs, or its last messages have not been read. */
   async #reportIfEnded(peer: NodeId, listener: string | undefined): Promise<void> {
+    if (listener === undefined) return;
+    await this.#callers.untilGone(peer, LAST_MESSAGES_MS_MAX);
     const isSilent = (): boolean => this.#server !== undefined && !this.#callers.has(peer);
-    if (listener !== undefined && (await hasEnded(listener, isSilent)))
-      this.#handler?.unreachable(peer, 'ended');
+    if (await hasEnded(listener, isSilent)) this.#handler?.unreachable(peer, 'ended');
   }
 
   #hello(to: NodeId, lane: Hello['lane']): Hello {

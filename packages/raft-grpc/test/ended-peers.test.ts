@@ -21,6 +21,23 @@ it('reports a peer that has ended, but not one whose proxy has', async () => {
   await expect.poll(ended, PATIENT).toEqual([[3, 'ended']]);
 });
 
+it('reports the end of a peer after its last message, however late that arrives', async () => {
+  const [own, peer] = [await startNode(1), await startNode(2)];
+  const reports = vi.spyOn(own.recorder, 'unreachable');
+  const ended = () => reports.mock.calls.filter((call) => call.length > 1);
+  // It stands for the kernel of the ended process, which still sends on the connections of that process.
+  const kernel = await startNode(2, { advertise: peer.address });
+  kernel.transport.setPeers([{ id: toNodeId(1), address: own.address, attributes: {} }]);
+  own.transport.setPeers([{ id: toNodeId(2), address: peer.address, attributes: {} }]);
+  const isConnected = () => [own.transport.stats(toNodeId(2)), kernel.transport.stats(toNodeId(1))];
+  await expect.poll(() => isConnected().every((each) => each?.connected), PATIENT).toBe(true);
+  await peer.transport.stop();
+  await expect.poll(() => own.recorder.unreachablePeers.length, PATIENT).toBeGreaterThan(8);
+  expect(ended()).toEqual([]);
+  await kernel.transport.stop();
+  await expect.poll(ended, PATIENT).toEqual([[2, 'ended']]);
+});
+
 it('a peer has not ended while it listens or still sends', async () => {
   const [{ address }, unused] = [await startNode(1), await freeAddress()];
   const results = [

@@ -116,8 +116,6 @@ export async function startMember<Result>(
     whyExcluded: () => refusedJoin,
     askLeader: async (leader, timeoutMs) => (await askForReport(transport, leader, timeoutMs)).redundancy,
     isStopping: () => isStopping,
-    // A leader that applies nothing cannot add or remove a replica. On a follower, the transfer just fails.
-    onStall: () => void (replicas && node.transferLeadership().catch(() => undefined)),
   });
   problems.add((status) =>
     refusals

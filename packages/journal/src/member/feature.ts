@@ -28,12 +28,12 @@ export function runLeaderJobs(member: JournalMember, features: readonly JournalF
   const { clock, group, journal, log, refusal } = member;
   const jobs = features.flatMap((feature) => feature.jobs ?? []);
   const stop = (): void => jobs.forEach((job) => job.stop?.());
-  const end = group.node.whileLeading(async ({ signal }) => {
+  const end = group.node.whileLeading(({ signal }) => {
     signal.addEventListener('abort', stop);
     clock.continueFrom(timestampToMs(journal().clock) ?? 0);
     if (refusal() !== undefined) return;
-    // A rejection would stop the other jobs too.
-    await Promise.all(jobs.map(async (job) => await job.start())).catch((err: unknown) =>
+    // A rejection would stop the other jobs too, and one slow job would delay them all in the next leadership.
+    Promise.all(jobs.map(async (job) => await job.start())).catch((err: unknown) =>
       log.debug({ err }, 'leadership ended before its tasks started'),
     );
   });

@@ -33,6 +33,8 @@ import type { MemberHandshake } from './handshake/member-handshake.ts';
 import { readCommitted } from './storage/committed-entries.ts';
 import type { CommittedEntries, StoredSnapshot, TransportHandler } from './interfaces.ts';
 import { CatchUp } from './leadership/catch-up.ts';
+import { Fitness } from './leadership/fitness.ts';
+import { Handover } from './leadership/handover.ts';
 import { HealthMonitor } from './health/health-monitor.ts';
 import { LeaderJobs } from './leadership/leader-jobs.ts';
 import { LeaderTasks } from './leadership/leader-tasks.ts';
@@ -83,6 +85,8 @@ export class NodeLoop<Result> implements TransportHandler, NodeParts<Result> {
   readonly comparison: StateComparison<Result>;
   readonly monitor: HealthMonitor<Result>;
   readonly jobs: LeaderJobs = new LeaderJobs(this);
+  readonly fitness: Fitness = new Fitness(this);
+  readonly handover: Handover = new Handover(this);
   readonly succession: Succession = new Succession(this);
   readonly outbox: Outbox;
   /** Empty if this node belongs to no group. */
@@ -91,7 +95,7 @@ export class NodeLoop<Result> implements TransportHandler, NodeParts<Result> {
   readonly #slowEntries: SlowEntries;
   #ticker: Ticker | undefined;
   #durable: Message[] = [];
-  /** An offer from before this node participated. The leader would repeat it only after `snapshotTimeoutMs`. */
+  /** An offer from before this node participated. An older leader would repeat it only after `snapshotTimeoutMs`. */
   #earlySnapshot: Message | undefined;
   #calls: (() => void)[] = [];
   readonly #whenHalted = new Set<(error: RaftError) => void>();
@@ -114,7 +118,7 @@ export class NodeLoop<Result> implements TransportHandler, NodeParts<Result> {
     const random = new SeededRandom(mixSeeds(options.randomSeed, options.id, Math.round(clock.now() * 1000)));
     this.core = createCore(options, recovered, random, {
       appliedIndex: () => this.applyWorker.appliedIndex,
-      onUnserved: () => this.leaderTasks.noteUnserved(),
+      onUnserved: () => this.handover.noteUnserved(),
     });
     this.repair = new StoreRepair(this);
     this.#slowEntries = new SlowEntries(clock, stateMachine);
@@ -347,7 +351,7 @@ export class NodeLoop<Result> implements TransportHandler, NodeParts<Result> {
   readSnapshot(sha256: string, offset: number, maxBytes: number): Promise<Uint8Array> {
     this.catchUp.noteRead(sha256, offset);
     return this.options.snapshotStore.read(sha256, offset, maxBytes).catch((error: unknown) => {
-      if (this.outbox.withdrawSnapshots(sha256)) this.leaderTasks.noteUnserved();
+      if (this.outbox.withdrawSnapshots(sha256)) this.handover.noteUnserved();
       throw error;
     });
   }
@@ -422,6 +426,7 @@ export class NodeLoop<Result> implements TransportHandler, NodeParts<Result> {
     this.warnings.tick();
     this.repair.tick();
     this.monitor.tick();
+    this.fitness.tick();
   }
 
   /**
@@ -440,6 +445,7 @@ export class NodeLoop<Result> implements TransportHandler, NodeParts<Result> {
     for (const message of durable) this.#step(message);
     for (const message of this.inbox.take()) {
       if (this.comparison.receive(message)) continue;
+      this.fitness.observe(message);
       const isSnapshot = message.type === 'MsgSnap';
       if (!this.handshake.admit(message)) {
         if (isSnapshot && !this.handshake.participates) this.#earlySnapshot = message;
@@ -518,7 +524,7 @@ export class NodeLoop<Result> implements TransportHandler, NodeParts<Result> {
     // same term again, and write different entries at the same indexes.
     const held = ready.messages.filter(({ type }) => type === 'MsgVote');
     const sent = held.length === 0 ? ready.messages : ready.messages.filter((each) => !held.includes(each));
-    this.outbox.send(sent.map(this.succession.marked));
+    this.outbox.send(sent.map((message) => this.fitness.marked(this.succession.marked(message))));
     const replicates = ready.messages.some(({ type, entries }) => type === 'MsgApp' && entries.length > 0);
     for (const message of ready.messages) {
       if (message.type === 'MsgStorageAppend') {

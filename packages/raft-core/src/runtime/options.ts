@@ -133,7 +133,7 @@ export interface RaftNodeOptions<Result, Machine = StateMachine<Result>> {
 
   /** The largest lag in committed entries at which a learner may be promoted. Default 100. */
   readonly promotionMaxLagEntries?: number;
-  /** How long a write to the log may take before a leader transfers its leadership. Default 10 ticks; 0 disables it. */
+  /** How long a write to the log may take before a leader transfers its leadership to a faster voter. Default 10 ticks; 0 disables it. */
   readonly diskStallMs?: number;
   /** How long a proposal may take before it fails with `outcomeUnknown`. Default 30,000; 0 disables it. */
   readonly proposalTimeoutMs?: number;

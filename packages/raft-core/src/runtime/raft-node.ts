@@ -183,8 +183,8 @@ export class RaftNode<Result> {
    * Calls `job` in each term in which this node leads, including the present one. The job starts when the state machine contains
    * everything that earlier leaders have acknowledged. Returns a function that aborts the job and ends these calls.
    *
-   * If the job throws or rejects, its signal aborts, `health` names the error, and it runs again after a second. The node never waits
-   * for an aborted job, neither in `stop` nor before the next run.
+   * If the job throws or rejects, its signal aborts, `health` names the error, and it runs again after a second. After three failures
+   * in a row, the node hands its leadership over. The next run waits up to ten seconds for an aborted one, but `stop` does not.
    */
   whileLeading(
     job: (leadership: {
@@ -246,8 +246,8 @@ export class RaftNode<Result> {
   }
 
   /**
-   * Transfers the leadership to a voter (thesis 3.10) and resolves when it is leader. Default: the responding voter
-   * with the longest log. Proposals are rejected meanwhile. It tries for `deadlineMs` milliseconds (default: an
+   * Transfers the leadership to a voter (thesis 3.10) and resolves when it is leader. Default: the healthiest voter
+   * with the longest log. A voter that cannot lead is refused, for example if its `apply` hangs. Proposals are rejected meanwhile. It tries for `deadlineMs` milliseconds (default: an
    * election timeout), and then fails with `transferTimeout`. A slow transferee can still take over after that.
    */
   async transferLeadership(to?: number, deadlineMs?: number): Promise<void> {
@@ -259,7 +259,7 @@ export class RaftNode<Result> {
       );
     }
     await this.#asLeader('transferring leadership', () => {
-      const target = this.#loop.leaderTasks.startTransfer(to as NodeId | undefined);
+      const target = this.#loop.handover.start(to as NodeId | undefined);
       return this.#loop.transfer.start(target, clock.now() + (deadlineMs ?? electionTicks * tickIntervalMs));
     });
   }
@@ -269,8 +269,7 @@ export class RaftNode<Result> {
    * leader. It still votes, accepts a leadership transfer, and campaigns if no other node can win. Not persisted.
    */
   setCampaignPriority(priority: CampaignPriority): void {
-    this.#loop.core.setCampaignPriority(priority);
-    this.#loop.succession.priority = priority;
+    this.#loop.fitness.setPriority(priority);
   }
 
   /** @deprecated Use `setCampaignPriority`. True is `low`. */
@@ -379,7 +378,7 @@ export class RaftNode<Result> {
     while (this.#loop.leadership.role === 'leader' && this.#loop.running && clock.now() < deadline) {
       if (!this.#loop.hasSuccessor()) return;
       await this.#loop
-        .runInTurn(() => this.#loop.transfer.start(this.#loop.leaderTasks.startTransfer(undefined), deadline))
+        .runInTurn(() => this.#loop.transfer.start(this.#loop.handover.start(undefined), deadline))
         .catch(() => this.#pause(tickIntervalMs));
     }
     // The outcome arrives from the new leader.

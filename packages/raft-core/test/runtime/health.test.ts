@@ -151,12 +151,15 @@ it('names a full disk until a snapshot succeeds', async () => {
 });
 
 it('an outvoted member runs no job, and gives its leadership away', async () => {
-  const { cluster, clock, leader } = await start({ stateMachine: counters([1, 1, 2]) });
-  await clock.resolve(leader.propose('+'));
-  await clock.advance(130_000);
+  const { cluster, clock, leader, warnings } = await start({ stateMachine: counters([1, 1, 2]) });
+  if (leader.id !== 3) await clock.resolve(leader.transferLeadership(3));
+  await clock.advance(2_000);
+  await clock.resolve(cluster.node(3).propose('+'));
+  const isOutvoted = () => warnings.get(3)?.some((text) => text.includes('a majority agrees')) === true;
+  await clock.until(isOutvoted, 130_000);
   const runs: number[] = [];
   cluster.node(3).whileLeading(({ term }) => runs.push(term));
-  await clock.resolve((await cluster.leader()).transferLeadership(3));
+  expect(cluster.node(3).status().role).toBe('leader');
   await clock.advance(5_000);
   expect([runs, (await cluster.leader()).id === 3]).toEqual([[], false]);
 });

@@ -6,10 +6,12 @@ import { expect, it } from 'vitest';
 
 const packageRoot = join(import.meta.dirname, '..', '..');
 
-const readme = readFileSync(join(packageRoot, 'README.md'), 'utf8');
-const [small = '', stateMachine = '', simulation = '', coreLoop = ''] = [
-  ...readme.matchAll(/```ts\n(import[\s\S]*?)\n```/g),
-].map(([, example]) => example);
+const examplesIn = (page: string) =>
+  [...readFileSync(join(packageRoot, page), 'utf8').matchAll(/```ts\n(import[\s\S]*?)\n```/g)].map(
+    ([, example]) => example,
+  );
+const [small = '', coreLoop = ''] = examplesIn('README.md');
+const [stateMachine = '', simulation = ''] = examplesIn('../../docs/guides/state-machines.md');
 
 async function outputOf(program: string): Promise<string> {
   const { stdout } = await promisify(execFile)(
@@ -25,7 +27,7 @@ it("the README's small machine counts", async () => {
   expect(await outputOf(small + use)).toBe('1,1,2\n');
 });
 
-it("the README's state machine refuses invalid commands, and passes the conformance suite", async () => {
+it("the guide's state machine refuses invalid commands, and passes the conformance suite", async () => {
   const use = `
     import { testStateMachine } from '@pact-journal/raft-core/testing';
     const commands = ['a 2', 'a 3', 'no JSON'].map((text) => new TextEncoder().encode(text));
@@ -40,7 +42,7 @@ it("the README's state machine refuses invalid commands, and passes the conforma
   ]);
 });
 
-it("the README's simulation is short, and passes", async () => {
+it("the guide's simulation is short, and passes", async () => {
   expect(simulation.split('\n').length).toBeLessThanOrEqual(20);
   expect(await outputOf(simulation)).toContain('pass 1');
 });

@@ -5,6 +5,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { SendResponse } from '../gen/raft/v1/raft.ts';
 import { splitAddress } from './peer-route.ts';
 
+/** The kernel of an ended process still sends what that process has written. On a slow link, that takes seconds. */
+export const LAST_MESSAGES_MS_MAX = 30_000;
 /** The pauses before the attempts. The kernel can close the listener of a process a little later than its connections. */
 const PAUSES_MS = [0, 5, 20, 75];
 const CONNECT_TIMEOUT_MS = 500;

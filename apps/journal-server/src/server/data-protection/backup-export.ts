@@ -125,7 +125,8 @@ export class BackupExport {
       signal.addEventListener('abort', () => {
         if (this.#leading) void this.#end(options.config.limits.drainTimeout);
       });
-      return this.#begin(term);
+      // It replaces an earlier term itself, so the next run need not wait for a store that hangs.
+      void this.#begin(term);
     });
     this.#lagTimer = setInterval(() => this.#watchLag(), LAG_CHECK_MS).unref();
   }

@@ -16,7 +16,7 @@ export interface DataProtection extends Feature {
 }
 
 export function dataProtection(member: ServerMember): DataProtection {
-  const { config, group, log } = member;
+  const { config, log } = member;
   const check: ReplicaCheck = new ReplicaCheck(member, (memberIds) => backup.configuredOn(memberIds));
   const refusal = (): string | undefined => check.refusal;
   const backup = new BackupExport({
@@ -24,9 +24,6 @@ export function dataProtection(member: ServerMember): DataProtection {
     peerChunks: member.history.peerChunks,
     moveCursor: (cursor) => member.writer.submit({ type: 'MoveCursor', cursor }, undefined),
     refusal,
-  });
-  group.node.on('roleChange', ({ role }) => {
-    if (role === 'leader') check.handOn();
   });
   member.metrics.add((registry) => registerDataProtection(registry, backup, check));
   return {

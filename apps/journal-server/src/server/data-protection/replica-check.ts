@@ -31,7 +31,6 @@ export class ReplicaCheck {
   readonly #stopListening: () => void;
   #timer: NodeJS.Timeout | undefined;
   #refusal: string | undefined;
-  #soundPeers: readonly number[] = [];
   /** Members that refuse to send their digest. Each is logged once. */
   readonly #refusing = new Set<number>();
   #differing: readonly number[] = [];
@@ -43,6 +42,9 @@ export class ReplicaCheck {
     this.#member = member;
     this.#onBackups = onBackups;
     this.#stopListening = member.machine.onReplaced(() => this.#begin());
+    member.group.node.problems.add(() =>
+      this.#refusal === undefined ? [] : [{ message: this.#refusal, preventsLeading: true }],
+    );
     this.#schedule();
   }
 
@@ -59,19 +61,6 @@ export class ReplicaCheck {
   /** The highest index at which this member's digest was equal to another one. */
   get comparedIndex(): number {
     return this.#comparedIndex;
-  }
-
-  /** Call it when this member becomes the leader. If its state is wrong, it transfers leadership. */
-  handOn(): void {
-    const { log, group, facts } = this.#member;
-    const [to] = this.#soundPeers.filter((id) =>
-      facts().members.some((member) => member.id === id && member.role !== 'learner'),
-    );
-    if (this.#refusal === undefined || to === undefined || facts().role !== 'leader') return;
-    log.warn({ to }, 'transferring leadership, because the state of this member is wrong');
-    group.transferLeadership(to).catch((error: unknown) => {
-      log.warn({ err: error, to }, 'cannot transfer leadership: trying again');
-    });
   }
 
   stop(): void {
@@ -92,7 +81,7 @@ export class ReplicaCheck {
   #begin(): void {
     this.#known.clear();
     this.#refusal = undefined;
-    this.#member.group.node.setCampaignPriority('normal');
+    this.#member.group.node.problems.report();
     this.#differing = [];
     this.#member.alarms.clear(SELF);
     this.#member.alarms.clear(OTHERS);
@@ -124,7 +113,6 @@ export class ReplicaCheck {
       this.#note(nodeId, { index: answer.appliedIndex, digest: mine });
     }
     this.#judge(nodeId, members.length);
-    this.handOn();
     this.#forget();
   }
 
@@ -204,13 +192,12 @@ export class ReplicaCheck {
   #conclude(nodeId: number, index: number, sound: readonly number[], diverged: readonly number[]): void {
     const { alarms } = this.#member;
     const self = diverged.includes(nodeId);
-    this.#soundPeers = sound.filter((id) => id !== nodeId);
     this.#differing = diverged.filter((id) => id !== nodeId);
     const nodes = (ids: readonly number[]): string => ids.map((id) => `member ${String(id)}`).join(', ');
     if (self) {
       const message = `the state of member ${String(nodeId)} differs from ${nodes(sound)} at log index ${String(index)}, so it boots no compute nodes and cannot be the leader: rebuild it with "pact-journal member rebuild ${String(nodeId)}"`;
       this.#refusal = message;
-      this.#member.group.node.setCampaignPriority('low');
+      this.#member.group.node.problems.report();
       alarms.raise(SELF, message);
     } else if (this.#refusal !== undefined && diverged.length === 0) {
       // Only a new state fixes this one, even if the digests are equal later.

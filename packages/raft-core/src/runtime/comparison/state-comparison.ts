@@ -79,7 +79,7 @@ export class StateComparison<Result> {
     }));
     if (!isCertain || !this.#isOutvotedBy(this.#opposing)) return differences;
     const message = `member ${id} is not ready, because a majority agrees on another state: stop it, ${repair}`;
-    return [...differences, { message, effect: 'unready' }];
+    return [...differences, { message, effect: 'unready', preventsLeading: true }];
   }
 
   #isOutvotedBy(members: readonly NodeId[]): boolean {

@@ -1,5 +1,5 @@
 /**
- * The one list of a member's current problems. Warnings, `health()` and the errors of calls all come from it.
+ * The one list of a member's current problems. Warnings, `health()`, the errors of calls and the choice of a leader all come from it.
  *
  * The list is computed from the present state for each use, so a problem ends with its cause. Durations count only the time in which
  * the node ticks, so that a paused process blames no other one.
@@ -10,6 +10,7 @@ import type { StateComparison } from '../comparison/state-comparison.ts';
 import type { LeaderJobs } from '../leadership/leader-jobs.ts';
 import type { NodeParts } from '../node-parts.ts';
 import type { RaftStatus } from '../status.ts';
+import { ApplyDelay } from './apply-delay.ts';
 import { Durations } from './durations.ts';
 import {
   REMOVED,
@@ -22,7 +23,6 @@ import type { NodeHealth, Problem, ProblemHost, ProblemList, ProblemSource } fro
 import { readiness } from './readiness.ts';
 import { redundancyOf, type Redundancy } from './redundancy.ts';
 import { STALLED_MS, storageProblems } from './storage-problems.ts';
-import { isRaftError } from '../errors.ts';
 
 interface MonitoredNode<Result> extends NodeParts<Result> {
   readonly comparison: StateComparison<Result>;
@@ -54,8 +54,10 @@ export class HealthMonitor<Result> implements ProblemList {
   #nowMs = 0;
   #checkedMs = 0;
   #hadLeaderMs = 0;
-  /** When the state machine was last idle or made progress, and when `onStall` is due. */
-  #progress = { index: 0, atMs: 0, dueMs: STALLED_MS };
+  /** When the state machine was last idle or made progress. */
+  #progress = { index: 0, atMs: 0 };
+  readonly #applyDelay = new ApplyDelay();
+  #isUnable = false;
 
   constructor(loop: MonitoredNode<Result>) {
     this.#loop = loop;
@@ -67,10 +69,7 @@ export class HealthMonitor<Result> implements ProblemList {
           ? [missingLeader(status, this.#lostVoters(status), this.#host)]
           : joiningProblems(status);
       },
-      () => {
-        const message = this.stall();
-        return message === undefined ? [] : [{ message, effect: 'unready' }];
-      },
+      () => this.#machineProblems(),
       (status) => participationProblems(status, this.#host),
       () => loop.comparison.problems(this.#host.hasExactSnapshots === true),
       () => loop.warnings.problems(),
@@ -103,6 +102,16 @@ export class HealthMonitor<Result> implements ProblemList {
       .some(({ effect }) => effect === 'unready');
   }
 
+  /** True if a problem keeps this member from a leader's work. It is at most a second old. */
+  get isUnable(): boolean {
+    return this.#isUnable;
+  }
+
+  /** How long the oldest committed entry has waited for the state machine. */
+  get applyDelayMs(): number {
+    return this.#applyDelay.ms;
+  }
+
   configure(host: Partial<ProblemHost>): void {
     this.#host = { ...this.#host, ...host };
   }
@@ -112,17 +121,18 @@ export class HealthMonitor<Result> implements ProblemList {
   }
 
   tick(): void {
-    const { options, leadership, core } = this.#loop;
+    const { applyWorker, options, leadership, core } = this.#loop;
     const now = options.clock.now();
     this.#nowMs += Math.min(now - this.#tickedAt, Math.max(CHECK_MS, options.tickIntervalMs));
     this.#tickedAt = now;
     if (leadership.leaderId !== 0) this.#hadLeaderMs = this.#nowMs;
+    const { committed } = core.basicStatus();
+    this.#applyDelay.update(committed, applyWorker.appliedIndex, this.#nowMs);
     if (this.#nowMs - this.#checkedMs < CHECK_MS) return;
     this.#checkedMs = this.#nowMs;
-    if (this.#commits.push(core.basicStatus().committed) > STALLED_MS / CHECK_MS) this.#commits.shift();
+    if (this.#commits.push(committed) > STALLED_MS / CHECK_MS) this.#commits.shift();
     this.#watchProgress();
     this.#wasMember ||= this.#loop.directory.list().some(({ id }) => id === options.id);
-    if (leadership.role === 'leader' && this.isOutvoted) this.#handOver();
     void this.#askLeader();
     this.report();
   }
@@ -130,8 +140,10 @@ export class HealthMonitor<Result> implements ProblemList {
   /** Warns once of each problem that has lasted long enough. A warning waits for the first listener. */
   report(): void {
     const { events, jobs } = this.#loop;
-    // Only a failed job is reported without a listener.
-    const problems = events.has('warning') ? this.#list() : jobs.problems();
+    const all = this.#list();
+    this.#isUnable = all.some(({ preventsLeading }) => preventsLeading === true);
+    // Only the problems of jobs are reported without a listener.
+    const problems = events.has('warning') ? all : jobs.problems();
     const sinceMs = this.#durations.lasting(problems.map(keyOf), this.#nowMs, 0);
     for (const key of this.#warned) if (!sinceMs.has(key)) this.#warned.delete(key);
     const due = problems.filter(
@@ -188,14 +200,13 @@ export class HealthMonitor<Result> implements ProblemList {
     return this.#loop.leadership.role === 'leader' ? this.#redundancy(this.#status()) : undefined;
   }
 
-  /** The results of an outvoted leader's proposals are wrong, and only the leader accepts proposals. */
-  #handOver(): void {
-    try {
-      this.#loop.leaderTasks.startTransfer(undefined);
-    } catch (error) {
-      // No other voter can lead now. The next check tries again.
-      if (!isRaftError(error)) throw error;
-    }
+  #machineProblems(): readonly Problem[] {
+    const stall = this.stall();
+    if (stall !== undefined) return [{ message: stall, effect: 'unready', preventsLeading: true }];
+    if (this.applyDelayMs < STALLED_MS) return [];
+    const message = `the state machine of member ${this.#loop.options.id} is over ${STALLED_MS / 1000} seconds behind its log`;
+    // That is usual after a start with a long log.
+    return [{ message, preventsLeading: true, warnAfterMs: Infinity }];
   }
 
   /** A host with `whyExcluded` has its own words. */
@@ -216,12 +227,8 @@ export class HealthMonitor<Result> implements ProblemList {
 
   #watchProgress(): void {
     const { appliedIndex, queuedBytes } = this.#loop.applyWorker;
-    const dueMs = this.#nowMs + STALLED_MS;
     if (queuedBytes === 0 || appliedIndex !== this.#progress.index)
-      this.#progress = { index: queuedBytes === 0 ? -1 : appliedIndex, atMs: this.#nowMs, dueMs };
-    if (this.#nowMs < this.#progress.dueMs) return;
-    this.#progress.dueMs = dueMs;
-    this.#host.onStall?.();
+      this.#progress = { index: queuedBytes === 0 ? -1 : appliedIndex, atMs: this.#nowMs };
   }
 
   #redundancy(status: RaftStatus): Redundancy | undefined {

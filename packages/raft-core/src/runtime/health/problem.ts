@@ -20,6 +20,8 @@ export interface Problem {
   readonly key?: string;
   /** The errors of calls name a problem with any effect. With `unready`, the member also must get no traffic. */
   readonly effect?: 'delay' | 'unready' | undefined;
+  /** True if the member cannot do a leader's work. It then lets the others go first, and hands its leadership over. */
+  readonly preventsLeading?: boolean;
   /** How long the problem must last before it causes a warning. Default 0. */
   readonly warnAfterMs?: number;
   /** The text of the warning, if the message needs more context there. */
@@ -47,8 +49,6 @@ export interface ProblemHost {
   /** Returns why the group does not accept this member. That replaces all other reasons why it knows no leader. */
   readonly whyExcluded?: () => string | undefined;
   readonly isStopping?: () => boolean;
-  /** Called when the state machine begins to hang, and again at intervals. */
-  readonly onStall?: () => void;
 }
 
 /** The list, as the packages that wrap a node see it. */

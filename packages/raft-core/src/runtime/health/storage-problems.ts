@@ -32,7 +32,11 @@ function diskProblems({ options, snapshotter }: Node, isStalled: boolean): reado
       logStore.shortage === undefined
         ? `a write has taken over ${STALLED_MS / 1000} seconds; check its disk`
         : SHORTAGES[logStore.shortage];
-    problems.push({ message: `member ${id} cannot store new entries: ${reason}`, effect: 'delay' });
+    problems.push({
+      message: `member ${id} cannot store new entries: ${reason}`,
+      effect: 'delay',
+      preventsLeading: options.diskStallMs > 0,
+    });
   }
   if (snapshotter.obstacle !== undefined)
     problems.push({

@@ -1,9 +1,9 @@
 /**
  * The leader's side of catching up. No step has a deadline, because only the follower can tell how long its restore takes.
  *
- * The leader repeats an offer that a follower has requested. That is idempotent: a busy follower continues, a restarted
- * one resumes the transfer, and a finished one acknowledges again. An offer fails if it makes no progress, and the core
- * then offers the newest snapshot.
+ * The leader repeats an offer once per election timeout, because it or its acknowledgement can be lost. That is idempotent: a busy
+ * follower continues, a restarted one resumes the transfer, and a finished one acknowledges again. An offer fails if it makes no
+ * progress for `snapshotTimeoutMs`, and the core then offers the newest snapshot.
  *
  * Requests and reads do not name the follower, so they count for every offer that they fit. A wrong guess is harmless:
  * both outcomes send an offer, and the log stays until the follower has caught up.
@@ -18,7 +18,14 @@ import type { PeerActivity } from '../peers/peer-activity.ts';
 interface CatchUpContext {
   readonly options: Pick<
     ResolvedNodeOptions<unknown>,
-    'id' | 'clock' | 'logStore' | 'snapshotStore' | 'transport' | 'snapshotTimeoutMs'
+    | 'id'
+    | 'clock'
+    | 'logStore'
+    | 'snapshotStore'
+    | 'transport'
+    | 'snapshotTimeoutMs'
+    | 'electionTicks'
+    | 'tickIntervalMs'
   >;
   readonly core: RawNode;
   readonly peers: PeerActivity;
@@ -35,6 +42,7 @@ interface Offer {
   transfer: 'idle' | 'retrying' | 'advancing';
   /** Set by the first tick after the offer was sent. */
   period?: { readonly sinceMs: number; readonly match: LogIndex } | undefined;
+  sentMs: number;
   wasDisconnected: boolean;
 }
 
@@ -57,6 +65,7 @@ export class CatchUp {
       offsets: new Map(),
       isRequested: false,
       transfer: 'idle',
+      sentMs: this.#node.options.clock.now(),
       wasDisconnected: false,
     });
   }
@@ -123,13 +132,23 @@ export class CatchUp {
     const isOverdue = nowMs - offer.period.sinceMs >= options.snapshotTimeoutMs;
     // A follower ignores offers until it has acknowledged its previous snapshot.
     const isReadyAgain = match > offer.period.match || (offer.wasDisconnected && peers.responds(peer));
-    if (!isOverdue && !isReadyAgain) return;
+    if (!isOverdue && !isReadyAgain) {
+      const mayBeLost = nowMs - offer.sentMs >= options.electionTicks * options.tickIntervalMs;
+      if (mayBeLost && peers.responds(peer)) this.#repeat(offer);
+      return;
+    }
     const isStalled = !offer.isRequested || (isOverdue && offer.transfer === 'retrying');
     if (isStalled) return core.reportSnapshot(peer, 'failed');
-    options.transport.send(peer, [offer.message]);
+    this.#repeat(offer);
     offer.period = undefined;
     offer.transfer = 'idle';
     offer.wasDisconnected &&= !peers.responds(peer);
+  }
+
+  #repeat(offer: Offer): void {
+    const { clock, transport } = this.#node.options;
+    transport.send(offer.message.to, [offer.message]);
+    offer.sentMs = clock.now();
   }
 
   #hasLogAfter(index: number): boolean {

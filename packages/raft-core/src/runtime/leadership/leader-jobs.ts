@@ -22,12 +22,21 @@ interface Job {
   /** Set from the read before a run until its signal aborts. */
   run?: AbortController | undefined;
   notBeforeMs: number;
-  failure?: { readonly reason: string; readonly atMs: number } | undefined;
+  /** The end of the wait for the last run, until that run has returned. */
+  busy?: { untilMs: number } | undefined;
+  /** The last failure of this leadership, and how many there were in a row. */
+  failure?: { readonly reason: string; readonly atMs: number; readonly count: number } | undefined;
 }
 
 const RETRY_MS = 1_000;
 /** A job that never returns counts as working when it has not failed for this long. */
 const RECOVERED_MS = 60_000;
+/** After this many failures in a row, another member should try the job. */
+const FAILURES_MAX = 3;
+/** For this long after that, the next leader prefers other successors. */
+const AVOIDED_MS = 600_000;
+/** How long the next run waits for an aborted one. */
+const CLEAN_UP_MS = 10_000;
 
 export class LeaderJobs {
   readonly #node: Node;
@@ -36,9 +45,20 @@ export class LeaderJobs {
   /** Undefined unless this node leads. */
   #term: Term | undefined;
   #isClosed = false;
+  #failingAtMs = -Infinity;
 
   constructor(node: Node) {
     this.#node = node;
+  }
+
+  /** True if a job keeps failing in this leadership. */
+  get isFailing(): boolean {
+    return [...this.#jobs].some((job) => this.#failuresOf(job) >= FAILURES_MAX);
+  }
+
+  /** True if a job has kept failing a short time ago, also in an earlier leadership. */
+  get hasFailedRecently(): boolean {
+    return this.#node.options.clock.now() - this.#failingAtMs < AVOIDED_MS;
   }
 
   /** Returns a function that ends the job for good. */
@@ -69,20 +89,31 @@ export class LeaderJobs {
 
   /** Called at the end of each turn. */
   startDue(): void {
-    const { applyWorker, monitor, options } = this.#node;
+    const { applyWorker, monitor } = this.#node;
     if (this.#term !== applyWorker.appliedTerm) return;
     for (const job of this.#jobs)
-      if (job.run === undefined && options.clock.now() >= job.notBeforeMs && !monitor.isOutvoted)
-        void this.#run(job, this.#term);
+      if (job.run === undefined && this.#isDue(job) && !monitor.isOutvoted) void this.#run(job, this.#term);
   }
 
   problems(): readonly Problem[] {
-    const nowMs = this.#node.options.clock.now();
-    return [...this.#jobs].flatMap(({ key, failure }) =>
-      failure === undefined || nowMs - failure.atMs >= RECOVERED_MS
+    return [...this.#jobs].flatMap((job) =>
+      job.failure === undefined || this.#failuresOf(job) === 0
         ? []
-        : { key, message: `a job of whileLeading has failed, and is retried: ${failure.reason}` },
+        : {
+            key: job.key,
+            message: `a job of whileLeading has failed, and is retried: ${job.failure.reason}`,
+          },
     );
+  }
+
+  #failuresOf({ failure }: Job): number {
+    return failure !== undefined && this.#node.options.clock.now() - failure.atMs < RECOVERED_MS
+      ? failure.count
+      : 0;
+  }
+
+  #isDue({ busy, notBeforeMs }: Job): boolean {
+    return this.#node.options.clock.now() >= Math.max(notBeforeMs, busy?.untilMs ?? -Infinity);
   }
 
   async #run(job: Job, term: Term): Promise<void> {
@@ -90,12 +121,19 @@ export class LeaderJobs {
     const isConfirmed = await this.#confirm();
     if (signal.aborted) return;
     if (!isConfirmed) return this.#end(job, this.#node.options.tickIntervalMs);
+    if (job.busy !== undefined)
+      this.#node.events.emitWarning(
+        `a job of whileLeading starts again, although its last run has not ended ${CLEAN_UP_MS / 1000} seconds after its signal aborted: make it return sooner`,
+      );
+    const busy = (job.busy = { untilMs: Infinity });
     try {
       await job.work({ signal, term });
       if (job.run?.signal === signal) job.failure = undefined;
     } catch (error) {
       this.#failed(job, signal, error);
     }
+    if (job.busy === busy) job.busy = undefined;
+    this.#node.wake();
   }
 
   #confirm(): Promise<boolean> {
@@ -116,15 +154,19 @@ export class LeaderJobs {
       return;
     }
     // A leader refuses proposals shortly before each planned handover.
-    if (!isRaftError(error, 'transferInProgress')) job.failure = { reason, atMs: options.clock.now() };
+    if (!isRaftError(error, 'transferInProgress'))
+      job.failure = { reason, atMs: options.clock.now(), count: this.#failuresOf(job) + 1 };
+    if (this.#failuresOf(job) >= FAILURES_MAX) this.#failingAtMs = options.clock.now();
     this.#end(job, RETRY_MS);
     monitor.report();
   }
 
   #end(job: Job, pauseMs: number): void {
-    const { run } = job;
+    const { busy, run } = job;
+    const nowMs = this.#node.options.clock.now();
     job.run = undefined;
-    job.notBeforeMs = this.#node.options.clock.now() + pauseMs;
+    job.notBeforeMs = nowMs + pauseMs;
+    if (busy !== undefined) busy.untilMs = Math.min(busy.untilMs, nowMs + CLEAN_UP_MS);
     run?.abort();
   }
 }

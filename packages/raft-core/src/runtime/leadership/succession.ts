@@ -5,10 +5,11 @@
  * those, so a majority must have it. A false signal can therefore cause at most an election. That is safe unless the leader has a
  * lease, which relies on the timeout. So only a leader that has said that it uses none is replaced early.
  */
-import type { CampaignPriority, LogIndex, Message, NodeId, Term } from '../../core/types.ts';
+import type { LogIndex, Message, NodeId, Term } from '../../core/types.ts';
 import { NO_NODE } from '../../core/types.ts';
 import { reaches } from '../handshake/hello.ts';
 import type { NodeParts } from '../node-parts.ts';
+import type { Fitness } from './fitness.ts';
 
 /** The `rejectHint` of a heartbeat from a leader that uses no lease. Older versions send 0, and ignore the field. */
 const WITHOUT_LEASE = 1 as LogIndex;
@@ -25,11 +26,11 @@ interface Vacancy {
   readonly inReach: Set<NodeId>;
 }
 
-type Parts = Pick<NodeParts<unknown>, 'call' | 'core' | 'directory' | 'handshake' | 'options'>;
+type Parts = Pick<NodeParts<unknown>, 'call' | 'core' | 'directory' | 'handshake' | 'options'> & {
+  readonly fitness: Pick<Fitness, 'campaignPriority'>;
+};
 
 export class Succession {
-  /** With `low`, this node only votes. */
-  priority: CampaignPriority = 'normal';
   readonly #node: Parts;
   /** The newest term whose leader uses no lease. A term has one leading process, so a restart cannot outdate this. */
   #termWithoutLease: Term | undefined;
@@ -66,13 +67,13 @@ export class Succession {
 
   /** Call it in a turn, after the peer's last messages. */
   ended(peer: NodeId): void {
-    const { core, directory, options } = this.#node;
+    const { core, directory, fitness, options } = this.#node;
     const { leader, role, term } = core.basicStatus();
     if (role !== 'follower' || peer !== leader || term !== this.#termWithoutLease || this.#usesLeases) return;
     core.forgetLeader();
     this.stop();
     const voters = directory.confState.voters.filter((id) => id !== peer);
-    if (!voters.includes(options.id) || this.priority === 'low') return;
+    if (!voters.includes(options.id) || fitness.campaignPriority === 'low') return;
     const untilMs = options.clock.now() + (options.electionTicks * options.tickIntervalMs) / 2;
     this.#vacancy = { term, untilMs, hasYielded: false, inReach: new Set(voters) };
     this.#campaignAfter(voters.filter((id) => id < options.id).length * TURN_MS, voters.length * TURN_MS);

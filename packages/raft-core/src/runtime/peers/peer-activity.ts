@@ -1,5 +1,4 @@
 import type { NodeId } from '../../core/types.ts';
-import type { ProgressStatus } from '../../core/tracker/progress.ts';
 import type { Clock } from '../interfaces.ts';
 
 /** Records when each peer was last heard from. */
@@ -36,21 +35,5 @@ export class PeerActivity {
     if (peer === this.#self) return true;
     const at = this.#heardAt.get(peer);
     return at !== undefined && this.#clock.now() - at <= withinMs;
-  }
-
-  /** Returns the responding voter, other than this node, with the longest log. */
-  bestSuccessor(
-    voters: readonly NodeId[],
-    progress: ReadonlyMap<NodeId, ProgressStatus>,
-  ): NodeId | undefined {
-    let best: NodeId | undefined;
-    let bestMatch = -1;
-    for (const id of voters) {
-      const match = progress.get(id)?.match;
-      if (id === this.#self || match === undefined || !this.responds(id) || match <= bestMatch) continue;
-      best = id;
-      bestMatch = match;
-    }
-    return best;
   }
 }
