@@ -11,6 +11,8 @@ export interface ClientView {
   readonly oracle: Oracle;
   readonly hosts: () => readonly Host[];
   readonly leader: () => Host | undefined;
+  /** Whether half of the writes use `forward`. */
+  readonly forwards: boolean;
   /** Runs a check. An error that it throws ends the simulation. */
   readonly guard: (check: () => void) => void;
 }
@@ -46,11 +48,12 @@ export class Client {
   act(): void {
     const { random, hosts, leader } = this.#view;
     const all = hosts();
-    const host = random.nextInt(4) > 0 ? leader() : all[random.nextInt(all.length)];
+    const forward = this.#view.forwards && random.nextInt(2) === 0;
+    const host = !forward && random.nextInt(4) > 0 ? leader() : all[random.nextInt(all.length)];
     if (host?.node === undefined) return;
     if (random.nextInt(5) < 3) {
       const burst = random.nextInt(8) === 0 ? 10 : 1;
-      for (let i = 0; i < burst; i += 1) void this.write(host);
+      for (let i = 0; i < burst; i += 1) void this.write(host, forward);
     } else {
       // Always read from nodes that consider themselves leaders, because an old leader could return old data.
       for (const reader of all) {
@@ -60,13 +63,13 @@ export class Client {
   }
 
   /** Resolves with true if the write was acknowledged. */
-  write(host: Host): Promise<boolean> {
+  write(host: Host, forward = false): Promise<boolean> {
     const { oracle, guard } = this.#view;
     const { node } = host;
     if (node === undefined) return Promise.resolve(false);
     this.#count += 1;
     const text = `${this.#name}-${this.#count}`;
-    return node.propose(encoder.encode(text)).then(
+    return node.propose(encoder.encode(text), { forward }).then(
       ({ index, term }) => {
         guard(() => oracle.acknowledged(text, index, term));
         return true;

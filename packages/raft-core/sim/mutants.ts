@@ -149,7 +149,7 @@ export const MUTANTS: readonly Mutant[] = [
     file: 'core/quorum/joint.ts',
     find: 'return minIndex(incoming, majorityCommittedIndex(config.outgoing, acked));',
     replace: 'return incoming;',
-    firstSeed: 90,
+    firstSeed: 127,
   },
   {
     name: 'learner-refuses-vote',
@@ -262,7 +262,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'reinstalled-votes-at-once',
     bug: 'a reinstalled member votes before it has asked the others which entries it needs',
-    firstSeed: 37_747,
+    firstSeed: 37_772,
     file: 'runtime/handshake/member-handshake.ts',
     find: '    if (newest === undefined) return;\n',
     replace:
@@ -271,10 +271,26 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'old-copy-votes',
     bug: 'a member with an old copy of its data votes for a candidate that lacks committed entries',
-    firstSeed: 37_747,
+    firstSeed: 38_211,
     file: 'core/raft/election.ts',
     find: ' && raft.hasRequired(candidateLast)',
     replace: '',
+  },
+  {
+    name: 'forwarded-twice',
+    bug: 'a leader appends a forwarded batch each time that it arrives',
+    firstSeed: 1_000_001,
+    file: 'runtime/forwarding/forwarded-batches.ts',
+    find: 'number > session.last.number',
+    replace: 'number >= session.last.number',
+  },
+  {
+    name: 'repeated-in-doubt',
+    bug: 'a member sends a command to the next leader, although the previous one may have committed it',
+    firstSeed: 1_000_001,
+    file: 'runtime/forwarding/batch-outcomes.ts',
+    find: 'this.#unplaced?.couldBeCommitted === false',
+    replace: 'this.#unplaced !== undefined',
   },
   {
     name: 'half-is-a-majority',

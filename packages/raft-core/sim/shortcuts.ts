@@ -9,6 +9,9 @@ const ALWAYS_FROM = 1_000_000;
 
 export const hasShortcuts = (seed: number): boolean => seed >= ALWAYS_FROM || seed % 6 === 5;
 
+/** Forwarded writes wait instead of failing, which would hide some bugs too. */
+export const hasForwarding = (seed: number): boolean => seed >= ALWAYS_FROM || seed % 7 === 3;
+
 const repeat: unknown = Reflect.get(ReadTracker.prototype, 'repeat');
 
 /** A node has no option for this. Simulations run one after another, so they can share the class. */

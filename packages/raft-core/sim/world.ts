@@ -16,7 +16,7 @@ import { checkSlowMember } from './slow-member.ts';
 import { TraceHash } from './trace-hash.ts';
 import { planWorld, TICK_MS } from './tuning.ts';
 import type { WorldPlan } from './tuning.ts';
-import { hasShortcuts, setPromptReads } from './shortcuts.ts';
+import { hasForwarding, hasShortcuts, setPromptReads } from './shortcuts.ts';
 
 /** The result of one simulation. */
 export interface RunResult {
@@ -231,6 +231,7 @@ export class World {
       oracle: this.#oracle,
       hosts: () => [...this.hosts.values()],
       leader: () => this.leader(),
+      forwards: hasForwarding(this.#seed),
       guard: (check) => this.#guard(check),
     };
     for (let i = 0; i < clients; i += 1) {

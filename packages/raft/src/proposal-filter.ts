@@ -81,6 +81,8 @@ export class ProposalFilter<Result> implements AsyncStateMachine<Result | undefi
   readonly machineVersion: number;
   readonly stateDigest?: () => string;
   readonly smallMachineHooks?: NonNullable<StateMachine<Result>['smallMachineHooks']>;
+  /** The leader's check of the proposals that other members send. */
+  admitRepeatable?: (entry: Uint8Array) => Uint8Array;
   readonly #machine: AsyncStateMachine<Result>;
   readonly #onApplied: (proposal: ProposalNumber, entry: Entry, result: Result) => void;
   readonly #onRestored: () => void;

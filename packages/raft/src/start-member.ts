@@ -2,7 +2,6 @@ import { isRaftError, RaftError, systemClock } from '@pact-journal/raft-core';
 import type { LogIndex, LogStore, NodeId, RaftNode } from '@pact-journal/raft-core';
 import { writeBackup } from './backup-file.ts';
 import { ProposalQueue } from './calls/proposal-queue.ts';
-import { answerQuietly, PROPOSE_QUIETLY, quietForwarder } from './calls/quiet-forwarding.ts';
 import { SharedReads } from './calls/shared-reads.ts';
 import { describeFailure, TIMEOUT_MS } from './calls/waiting.ts';
 import { GroupMembership } from './group-membership.ts';
@@ -77,6 +76,8 @@ export async function startMember<Result>(
     () => started.queue?.restored(),
     sender,
   );
+  const admit = (entry: Uint8Array): Uint8Array => clients?.admit?.(entry) ?? entry;
+  filter.admitRepeatable = admit;
   reportBlockingApply(filter, warn);
   const { node, transport, log, snapshots, founding } = await startNode(options, checked, {
     stateMachine: filter,
@@ -126,25 +127,27 @@ export async function startMember<Result>(
   problems.add(twoVoters(checked));
   problems.add(outdatedList(checked));
   const { concernsOnlySender = () => false } = clients ?? {};
-  const admit = (entry: Uint8Array): Uint8Array => clients?.admit?.(entry) ?? entry;
   const proposeHere = (batch: readonly Uint8Array[], from = id): Promise<unknown> =>
     node.proposeInOrder(batch.map(admit), batch.every(concernsOnlySender) ? from : undefined);
   const answerMember = (from: NodeId, request: Uint8Array): Promise<Uint8Array> | Uint8Array => {
-    if (request[0] === PROPOSE_QUIETLY) return answerQuietly(node, request, admit);
     if (request[0] === REPORT) return encodeReport(node.status(), isFounder, problems.redundancyAsLeader());
     const relayed = replicas && relayToLeader(node, transport, from, request);
     return relayed ?? answerCall(node, from, request, proposeHere, removed);
   };
   let { leaderId } = node.status();
-  let forwardQuietly = quietForwarder(node, transport, leaderId);
+  const forward = async (batch: readonly Uint8Array[]): Promise<void> => {
+    try {
+      await node.proposeInOrder(batch, batch.every(concernsOnlySender) ? id : undefined, true);
+    } catch (error) {
+      // The node has no session with the leader yet, or the leader's release has none.
+      if (!isRaftError(error, 'notLeader')) throw error;
+      await forwardProposals(transport, leaderId, batch);
+    }
+  };
   const deliver = async (batch: readonly Uint8Array[]): Promise<void> => {
     try {
       if (leaderId === 0) throw new RaftError('notLeader', 'proposing: there is no leader');
-      if (leaderId === id) await proposeHere(batch);
-      else
-        await (batch.every(concernsOnlySender)
-          ? forwardQuietly(batch)
-          : forwardProposals(transport, leaderId, batch));
+      await (leaderId === id ? proposeHere(batch) : forward(batch));
     } catch (error) {
       throw endOf(node) ?? error;
     }
@@ -165,7 +168,6 @@ export async function startMember<Result>(
   const reads = new SharedReads(() => node.linearizableRead(), explain);
   node.on('leaderChange', (change) => {
     leaderId = change.leaderId;
-    forwardQuietly = quietForwarder(node, transport, leaderId);
     if (leaderId !== 0) [hasBeenMember, refusedJoin] = [true, undefined];
     queue.repeat();
   });

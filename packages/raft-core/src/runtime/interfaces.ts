@@ -263,6 +263,8 @@ export interface StateMachine<Result> {
   ): Promise<void>;
   /** Called instead of `apply` for entries up to `appliedIndexOnDisk`, for such a wrapper. @internal */
   skipEntries?(entries: readonly Entry[]): void;
+  /** Returns what the leader appends for a repeatable command of another member, or throws. For such a wrapper. @internal */
+  admitRepeatable?(command: Uint8Array): Uint8Array;
   /** The machine of the program, for such a wrapper. @internal */
   readonly wrappedMachine?: AsyncStateMachine<unknown>;
   /** Connects a machine of `createStateMachine` to its node. @internal */

@@ -27,6 +27,7 @@ import { StateWarnings } from './comparison/state-warnings.ts';
 import { DuplicateGuard } from './handshake/duplicate-guard.ts';
 import { createCore } from './create-core.ts';
 import { applyConfChange, installSnapshot } from './membership/group-changes.ts';
+import { Forwarding } from './forwarding/forwarding.ts';
 import { Inbox } from './peers/inbox.ts';
 import { createHandshake } from './handshake/create-handshake.ts';
 import type { MemberHandshake } from './handshake/member-handshake.ts';
@@ -66,6 +67,7 @@ export class NodeLoop<Result> implements TransportHandler, NodeParts<Result> {
   readonly directory: MemberDirectory;
   readonly peers: PeerActivity;
   readonly proposals: ProposalTracker<Result>;
+  readonly forwarding: Forwarding<Result>;
   readonly reads: ReadTracker;
   readonly membership = new MembershipOperations();
   readonly transfer = new LeadershipTransfer();
@@ -133,6 +135,7 @@ export class NodeLoop<Result> implements TransportHandler, NodeParts<Result> {
         if (this.events.has('proposalApplied')) this.events.emit('proposalApplied', { durationMs });
       },
     );
+    this.forwarding = new Forwarding(this);
     this.reads = new ReadTracker(
       clock,
       { maxPending: options.pendingReadsMax, timeoutMs: options.readTimeoutMs, retryMs: electionMs / 2 },
@@ -145,10 +148,12 @@ export class NodeLoop<Result> implements TransportHandler, NodeParts<Result> {
     this.applyWorker = new ApplyWorker(stateMachine, recovered, {
       onResults: (entries, results) => {
         this.proposals.applied(entries, results);
+        this.forwarding.applied(entries, results);
         this.membership.othersApplied(entries);
       },
       onEmpty: (entry) => {
         this.proposals.appliedOther(entry);
+        this.forwarding.appliedOther(entry);
         this.membership.othersApplied([entry]);
         this.comparison.reached(entry.index);
       },
@@ -199,7 +204,7 @@ export class NodeLoop<Result> implements TransportHandler, NodeParts<Result> {
       },
       onFailure: (error) => this.fail(storageFailed('writing to the log', error)),
     });
-    stateMachine.smallMachineHooks?.copyResultsIf(() => this.proposals.pendingCount > 0);
+    stateMachine.smallMachineHooks?.copyResultsIf(() => this.hasProposals);
     this.duplicates = new DuplicateGuard(this, recovered.duplicateOf);
     this.handshake = createHandshake(this, recovered);
     this.comparison = new StateComparison(this);
@@ -208,6 +213,11 @@ export class NodeLoop<Result> implements TransportHandler, NodeParts<Result> {
 
   get running(): boolean {
     return this.#running;
+  }
+
+  /** True if a caller waits for the outcome of a proposal. */
+  get hasProposals(): boolean {
+    return this.proposals.pendingCount > 0 || this.forwarding.writes.size > 0;
   }
 
   start(): void {
@@ -229,6 +239,7 @@ export class NodeLoop<Result> implements TransportHandler, NodeParts<Result> {
     this.jobs.close();
     this.leadership.resign(this.core.basicStatus().term);
     this.proposals.failAll(error);
+    this.forwarding.stop(error);
     this.reads.failAll(error);
     this.membership.fail(error);
     this.transfer.fail(error);
@@ -342,6 +353,7 @@ export class NodeLoop<Result> implements TransportHandler, NodeParts<Result> {
     this.call(() => {
       this.core.reportUnreachable(peer);
       this.catchUp.noteUnreachable(peer);
+      this.forwarding.noteUnreachable(peer);
       if (this.transfer.targetLost(peer)) this.#directTransfer();
       this.succession.lost(peer);
       if (cause === 'ended') this.succession.ended(peer);
@@ -398,8 +410,10 @@ export class NodeLoop<Result> implements TransportHandler, NodeParts<Result> {
       if (this.leadership.role !== 'leader') this.#tick();
     },
     () => this.#propose(),
+    () => this.forwarding.sendNext(),
     () => this.reads.begin(this.#ask),
     () => this.#processReady(),
+    () => this.forwarding.settle(),
     () => this.jobs.startDue(),
     // A snapshot in transfer will replace the state, so saving the current one is useless.
     () => {
@@ -417,6 +431,7 @@ export class NodeLoop<Result> implements TransportHandler, NodeParts<Result> {
     for (let tick = 0; tick < ticks; tick++) this.core.tick(this.#slowEntries.canBlock);
     const now = this.options.clock.now();
     this.proposals.expire(this.#explain);
+    this.forwarding.tick(this.#explain);
     this.membership.expire(now, this.options.proposalTimeoutMs, this.#explain);
     this.reads.tick(this.#ask, this.#explain);
     if (this.transfer.expire(now) || this.transfer.target !== undefined) this.#directTransfer();
@@ -444,7 +459,7 @@ export class NodeLoop<Result> implements TransportHandler, NodeParts<Result> {
     this.#durable = [];
     for (const message of durable) this.#step(message);
     for (const message of this.inbox.take()) {
-      if (this.comparison.receive(message)) continue;
+      if (this.comparison.receive(message) || this.forwarding.receive(message)) continue;
       this.fitness.observe(message);
       const isSnapshot = message.type === 'MsgSnap';
       if (!this.handshake.admit(message)) {

@@ -1,10 +1,11 @@
-import type { RawNode } from '../core/rawnode.ts';
+import type { ProposalPosition, RawNode } from '../core/rawnode.ts';
 import type { AppendWorker } from './storage/append-worker.ts';
 import type { ApplyWorker } from './storage/apply-worker.ts';
 import type { StateWarnings } from './comparison/state-warnings.ts';
 import type { DuplicateGuard } from './handshake/duplicate-guard.ts';
 import type { RaftError } from './errors.ts';
 import type { RaftEventEmitter } from './events.ts';
+import type { Forwarding } from './forwarding/forwarding.ts';
 import type { MemberHandshake } from './handshake/member-handshake.ts';
 import type { ProblemList } from './health/problem.ts';
 import type { LeaderTasks } from './leadership/leader-tasks.ts';
@@ -28,6 +29,7 @@ export interface NodeParts<Result> {
   readonly directory: MemberDirectory;
   readonly peers: PeerActivity;
   readonly proposals: ProposalTracker<Result>;
+  readonly forwarding: Pick<Forwarding<Result>, 'appliedOther' | 'coveredBySnapshot' | 'removedFromGroup'>;
   readonly reads: ReadTracker;
   readonly membership: MembershipOperations;
   readonly snapshotter: Snapshotter;
@@ -47,6 +49,8 @@ export interface NodeParts<Result> {
   readonly running: boolean;
   /** Stops this instance because of an error. */
   fail(error: RaftError): void;
+  /** Appends entries to the leader's log, and converts the core's refusal to a `RaftError`. */
+  propose(put: () => ProposalPosition | undefined, doing: string): ProposalPosition;
   /** Sets the group of this node. */
   joined(groupId: string): void;
   /** Schedules a turn. */

@@ -97,7 +97,7 @@ export class RaftNode<Result> {
 
   /**
    * Replicates a command and resolves when it is durable on a majority and applied on this node. Only the leader accepts
-   * proposals. The size is at least one byte and at most `proposalMaxBytes`; stores and members may have lower limits.
+   * it, unless you pass `forward`. The size is at least one byte and at most `proposalMaxBytes`; stores and members may have lower limits.
    * A string is encoded as UTF-8. Bytes are copied, so you can reuse their buffer at once.
    *
    * `error.outcome` shows whether a failed proposal can still be committed. The codes are `notLeader`, `overloaded`,
@@ -111,14 +111,25 @@ export class RaftNode<Result> {
     command: Uint8Array | string,
     options?: {
       readonly signal?: AbortSignal;
+      /**
+       * Any member accepts the command, and sends it to the leader. During a change of leader it waits, for up to `proposalTimeoutMs`. It is
+       * never applied twice, and the commands of one member that succeed are applied in the order of their calls. It fails with
+       * `outcomeUnknown` if the leader has crashed just after replicating it, and with `notLeader` if the leader runs an earlier release.
+       */
+      readonly forward?: boolean;
       /** The caller never changes the bytes, so the log keeps them instead of a copy. @internal */
       readonly isImmutable?: boolean;
     },
   ): Promise<Committed<Result>> {
     const data = typeof command === 'string' ? encoder.encode(command) : command;
-    const refusal = this.#refuseProposal(data);
+    const forward = options?.forward === true;
+    const refusal = forward ? this.#refuseCommand(data) : this.#refuseProposal(data);
     if (refusal !== undefined) return Promise.reject(refusal);
     const kept = options?.isImmutable === true ? data : new Uint8Array(data);
+    if (forward) {
+      this.#loop.wake();
+      return this.#loop.forwarding.writes.add(kept, options.signal);
+    }
     const outcome = this.#loop.proposals.submit(kept, options?.signal);
     if (this.#loop.proposals.shouldSendNow) this.#loop.runNow();
     else this.#loop.wake();
@@ -127,13 +138,19 @@ export class RaftNode<Result> {
 
   /**
    * Proposes entries in their order. If one is refused, none of the later ones enters the log. With a `waiter`, all other
-   * members can learn of the commit some milliseconds later. Returns the last entry. @internal
+   * members can learn of the commit some milliseconds later. Returns the last entry.
+   *
+   * With `isRepeatable`, the state machine ignores a command that it has already applied. A follower then sends the batch to the leader,
+   * and fails with `notLeader` only while it has no session there. @internal
    */
   async proposeInOrder(
     batch: readonly Uint8Array[],
     waiter?: NodeId,
+    isRepeatable = false,
   ): Promise<EntryId & { readonly groupId: string }> {
-    const { proposals, outbox } = this.#loop;
+    const { proposals, outbox, forwarding, groupId } = this.#loop;
+    const sent = isRepeatable && this.#loop.running && forwarding.sendRepeatable(batch, waiter === undefined ? 'repeatable' : 'quiet');
+    if (sent) return { ...(await sent), groupId };
     const open = { waiter };
     outbox.commitBatcher.batches.add(open);
     const outcomes: Promise<EntryId>[] = [];
@@ -149,7 +166,10 @@ export class RaftNode<Result> {
     return { index, term, groupId: this.#loop.groupId };
   }
 
-  /** Lets a follower apply an entry that the leader's `proposeInOrder` has returned, without waiting for a message. @internal */
+  /**
+   * Lets a follower apply an entry that the leader's `proposeInOrder` has returned, without waiting for a message.
+   * @deprecated A forwarded batch does this by itself. @internal
+   */
   learnCommit(entry: EntryId & { readonly groupId: string }): void {
     const loop = this.#loop;
     loop.call(() => {
@@ -164,6 +184,7 @@ export class RaftNode<Result> {
    */
   abandonProposals(ageMs: number, why: string): void {
     this.#loop.proposals.abandon(ageMs, why);
+    this.#loop.forwarding.writes.abandon(ageMs, why);
   }
 
   /**
@@ -346,7 +367,7 @@ export class RaftNode<Result> {
   }
 
   /**
-   * Stops the node. A leader first transfers its leadership and waits up to `stopHandoverMs` for its proposals. Pending
+   * Stops the node. A leader first transfers its leadership, and each member waits up to `stopHandoverMs` for its proposals. Pending
    * proposals then fail with `outcomeUnknown`. It waits for a pending `apply`, and starts no other. Idempotent; never rejects.
    *
    * Resolves after `stopTimeoutMs` even if the disk, the transport or `apply` hangs. The current write may still become durable,
@@ -374,7 +395,9 @@ export class RaftNode<Result> {
   async #handOver(): Promise<void> {
     const { clock, stopHandoverMs, tickIntervalMs } = this.#options;
     const deadline = clock.now() + stopHandoverMs;
-    if (this.#loop.leadership.role !== 'leader' || this.#loop.directory.confState.voters.length < 2) return;
+    const { leadership, directory, forwarding } = this.#loop;
+    const leads = leadership.role === 'leader';
+    if (leads ? directory.confState.voters.length < 2 : forwarding.writes.size === 0) return;
     while (this.#loop.leadership.role === 'leader' && this.#loop.running && clock.now() < deadline) {
       if (!this.#loop.hasSuccessor()) return;
       await this.#loop
@@ -382,7 +405,7 @@ export class RaftNode<Result> {
         .catch(() => this.#pause(tickIntervalMs));
     }
     // The outcome arrives from the new leader.
-    while (this.#loop.running && this.#loop.proposals.pendingCount > 0 && clock.now() < deadline) {
+    while (this.#loop.running && this.#loop.hasProposals && clock.now() < deadline) {
       await this.#pause(tickIntervalMs);
     }
   }
@@ -443,6 +466,11 @@ export class RaftNode<Result> {
   }
 
   #refuseProposal(data: Uint8Array): RaftError | undefined {
+    const { leadership } = this.#loop;
+    return this.#refuseCommand(data) ?? (leadership.role === 'leader' ? undefined : this.#loop.notLeader('proposing'));
+  }
+
+  #refuseCommand(data: Uint8Array): RaftError | undefined {
     const unusable = this.#unusable('proposing');
     if (unusable !== undefined) return unusable;
     // Followers would get other bytes than the leader applies. The second check accepts arrays from another realm, but
@@ -454,9 +482,7 @@ export class RaftNode<Result> {
       );
     if (data.length === 0)
       return new RaftError('invalidArgument', 'proposing: the data is empty; give at least one byte');
-    const tooLarge = refuseLargeEntry(data.length, this.#options);
-    if (tooLarge !== undefined) return tooLarge;
-    return this.#loop.leadership.role === 'leader' ? undefined : this.#loop.notLeader('proposing');
+    return refuseLargeEntry(data.length, this.#options);
   }
 
   #unusable(doing: string): RaftError | undefined {

@@ -6,6 +6,7 @@ import type { NodeParts } from '../node-parts.ts';
 
 /** Applies a committed membership change to the core and the member directory. */
 export function applyConfChange<Result>(loop: NodeParts<Result>, entry: Entry): void {
+  const wasMember = loop.directory.get(loop.options.id) !== undefined;
   let confState: ConfState | undefined;
   try {
     const change = decodeConfChange(entry.data);
@@ -16,9 +17,10 @@ export function applyConfChange<Result>(loop: NodeParts<Result>, entry: Entry): 
     if (!isRaftCoreError(error)) throw error;
   }
   loop.proposals.appliedOther(entry);
+  loop.forwarding.appliedOther(entry);
   if (confState !== undefined) {
     loop.snapshotter.noteMembershipChange();
-    membersChanged(loop, entry.index);
+    membersChanged(loop, entry.index, wasMember);
   }
   loop.membership.changeApplied(entry, confState);
 }
@@ -47,17 +49,20 @@ export async function installSnapshot<Result>(
   if (!loop.running) return;
   loop.receiver.noteInstalled(index);
   loop.applyWorker.restored(index, term);
+  const wasMember = loop.directory.get(loop.options.id) !== undefined;
   loop.directory.replace(confState, members);
   loop.proposals.coveredBySnapshot(index);
+  loop.forwarding.coveredBySnapshot(index, term);
   loop.membership.coveredBySnapshot(index);
   loop.joined(groupId ?? UNNAMED_GROUP);
   if (!isOwn) loop.events.emit('snapshotInstalled', { snapshot: stored });
-  membersChanged(loop, index);
+  membersChanged(loop, index, wasMember);
 }
 
-function membersChanged<Result>(loop: NodeParts<Result>, index: LogIndex): void {
+function membersChanged<Result>(loop: NodeParts<Result>, index: LogIndex, wasMember: boolean): void {
   loop.outbox.setMembers(loop.directory.list());
   loop.events.emit('membershipChange', { index, members: loop.directory.roles() });
-  if (loop.directory.get(loop.options.id) === undefined)
-    loop.proposals.removedFromGroup(loop.core.basicStatus().committed);
+  if (loop.directory.get(loop.options.id) !== undefined) return;
+  loop.proposals.removedFromGroup(loop.core.basicStatus().committed);
+  if (wasMember) loop.forwarding.removedFromGroup();
 }

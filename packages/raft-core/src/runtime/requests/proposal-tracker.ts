@@ -238,11 +238,11 @@ function neverCommitted<Result>(proposal: PendingProposal<Result>, entry: Entry)
   );
 }
 
-function unknown(why: string, cause?: unknown): RaftError {
+export function unknown(why: string, cause?: unknown): RaftError {
   return new RaftError('outcomeUnknown', `proposing: ${why}; it is unknown whether it was committed`, cause);
 }
 
-function aborted(signal: AbortSignal): RaftError {
+export function aborted(signal: AbortSignal): RaftError {
   return new RaftError(
     'notCommitted',
     'proposing: the caller gave up before it was in the log',
