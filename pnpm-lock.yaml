@@ -387,9 +387,18 @@ importers:
 
   apps/examples:
     dependencies:
+      '@pact-journal/boot-stream':
+        specifier: workspace:*
+        version: link:../../packages/boot-stream
       '@pact-journal/journal':
         specifier: workspace:*
         version: link:../../packages/journal
+      '@pact-journal/journal-state':
+        specifier: workspace:*
+        version: link:../../packages/journal-state
+      '@pact-journal/overlay-builder':
+        specifier: workspace:*
+        version: link:../../packages/overlay-builder
       '@pact-journal/raft':
         specifier: workspace:*
         version: link:../../packages/raft
@@ -415,9 +424,6 @@ importers:
         specifier: 'catalog:'
         version: 15.1.3
     devDependencies:
-      '@pact-journal/boot-stream':
-        specifier: workspace:*
-        version: link:../../packages/boot-stream
       '@pact-journal/journal-client':
         specifier: workspace:*
         version: link:../../packages/journal-client

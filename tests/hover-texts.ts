@@ -5,7 +5,13 @@ const MEMBER = ts.SymbolFlags.Property | ts.SymbolFlags.Method | ts.SymbolFlags.
 
 /** Checks the exports of the files, and the members of their classes and interfaces. Advice after `@deprecated` counts as text. */
 export function namesWithoutHoverText(entries: readonly string[]): readonly string[] {
-  const program = ts.createProgram(entries, { module: ts.ModuleKind.NodeNext, noLib: true, types: [] });
+  const program = ts.createProgram(entries, {
+    module: ts.ModuleKind.NodeNext,
+    // A member inherits the text of its interface, which can be in another package.
+    customConditions: ['@pact-journal/source'],
+    noLib: true,
+    types: [],
+  });
   const checker = program.getTypeChecker();
   const isCurrent = (symbol: ts.Symbol): boolean =>
     symbol.declarations?.[0]?.getSourceFile().fileName.endsWith('deprecated-internals.ts') !== true &&

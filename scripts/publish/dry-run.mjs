@@ -152,6 +152,12 @@ function checkRuntimes(node, project) {
   }
 }
 
+function checkFiveLibraries(project) {
+  const { code, output } = capture(pinnedNode(), ['five-libraries.ts', 'five-libraries'], { cwd: project, env });
+  const hasBooted = output.includes('n17 boots with vm.swappiness 1 and kernel.panic 5');
+  report(code === 0 && hasBooted, 'a journal from the five libraries commits and boots', output);
+}
+
 /** Checks the files that the registry has received, and returns the tarballs of the libraries. */
 function checkFiles(storage) {
   const libraries = [];
@@ -344,13 +350,14 @@ export async function dryRun({ isEssential }) {
   checkLinks(project);
   await buildTrace(project);
   const examples = writeExamples(project);
-  for (const path of ['src/journal.ts', 'src/journal-replica.ts', 'test/own-journal.ts'])
+  for (const path of ['src/five-libraries.ts', 'src/journal.ts', 'src/journal-replica.ts', 'test/own-journal.ts'])
     cpSync(join(root, 'apps', 'examples', path), join(project, basename(path)));
   writeMachines(join(project, 'machines'));
   // The following programs start servers, and each gets its ports from this variable.
   env.PACT_TEST_FIRST_PORT = String(await freePorts(50));
   check('the examples of the READMEs', pinnedNode(), ['server.mjs', ...examples], { cwd: project });
   check("three members of raft's counter", pinnedNode(), ['counters.ts'], { cwd: project });
+  checkFiveLibraries(project);
   if (isEssential) {
     checkOn(24, pinnedNode(), ['load.mjs'], project);
     return finish(stop);

@@ -32,7 +32,9 @@ export const STATUS_CODES = {
  */
 export type BootStreamErrorCode = keyof typeof STATUS_CODES;
 
+/** The optional fields of a new `BootStreamError`. */
 export interface BootStreamErrorOptions {
+  /** The error that led to this one. */
   readonly cause?: unknown;
   /** When to try again, in ms. Set for `overloaded`, and for `unavailable` if the member stops. */
   readonly retryAfterMs?: number;
@@ -42,9 +44,13 @@ export interface BootStreamErrorOptions {
 
 /** A boot or a subscription has failed, on the server or on the client. */
 export class BootStreamError extends Error {
+  /** The same in every copy of this package. */
   override readonly name = 'BootStreamError';
+  /** The cause, for programs. */
   readonly code: BootStreamErrorCode;
+  /** When to try again, in ms, if the member has named a time. */
   readonly retryAfterMs: number | undefined;
+  /** For a subscription that has ended: the sequence of the first update that was not delivered. */
   readonly resumeFrom: number | undefined;
 
   constructor(code: BootStreamErrorCode, message: string, options: BootStreamErrorOptions = {}) {

@@ -10,6 +10,7 @@ export const RAW_SIZE_BYTES_MAX = 64 * 1024 * 1024;
 /** The size of a compressed overlay, and of a delta, that a client accepts, in bytes. */
 export const DATA_SIZE_BYTES_MAX = 16 * 1024 * 1024;
 
+/** Limits the work that boots and subscriptions can cause on one member. */
 export interface BootLimits {
   /** Boots that are open at the same time. The member refuses more with RESOURCE_EXHAUSTED. */
   readonly bootStreamsMax: number;
@@ -30,6 +31,7 @@ export interface BootLimits {
   readonly subscriberLagBytesMax: number;
 }
 
+/** The limits that a `BootServer` has unless its options replace them. */
 export const DEFAULT_BOOT_LIMITS: BootLimits = {
   bootStreamsMax: 15_000,
   subscribersMax: 20_000,

@@ -11,6 +11,7 @@ import { resolveKey } from './config/resolve.ts';
 import { layersIn } from './config/layers-of.ts';
 import { narrowDifferences, NodeDeltas } from './config/node-delta.ts';
 import { driftedNodes, withAssignment, type DriftedNode } from './deprecated.ts';
+import { verdictOnCommand } from './items/command-verdict.ts';
 import { checkSequence, type Moment } from './moment/moment.ts';
 import type { EvictOptions } from './past/cold-store.ts';
 import { AuditQueries } from './query/audit-queries.ts';
@@ -157,6 +158,15 @@ export class JournalState implements JournalView {
    */
   check(command: JournalCommand, now: Timestamp = this.clock): CommandResult | undefined {
     return this.checkParsed(command, now, undefined);
+  }
+
+  /**
+   * Runs the validator of the server's `submit` on a command, and changes nothing. `mistake` describes the first item that no node can
+   * use, such as the sysctl `vm swappiness`. `warnings` name the items that `pact-node` does not get, and Liquid templates, which
+   * are not checked here. `apply` accepts such items, so call this before you propose a command. `check` predicts the refusals of `apply`.
+   */
+  validate(command: JournalCommand): { readonly mistake?: string; readonly warnings: readonly string[] } {
+    return verdictOnCommand(this, command);
   }
 
   /** Like `check`, but does not parse the command again if `parsed` belongs to it. @internal */

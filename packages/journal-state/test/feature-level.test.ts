@@ -87,18 +87,18 @@ describe('a key that is stored in another spelling', () => {
     ['mounts', '/home/', '/home'],
     ['files', '/etc/motd', '/etc//motd'],
   ] as const)('can be changed, overridden, found and removed: %s %s', (kind, old, key) => {
-    const journal = stored(aCommit(ml, { [kind]: { [old]: 'old' } }));
-    commit(journal, aCommit(ml, { [kind]: { [key]: 'new' } }));
+    const journal = stored(aCommit(ml, { [kind]: { [old]: { key: old, value: 'old' } } }));
+    commit(journal, aCommit(ml, { [kind]: { [key]: { key, value: 'new' } } }));
     expect(values(journal, ml)).toEqual([`${old}=new`]);
-    commit(journal, aCommit('Global', { [kind]: { [key]: 'global' } }));
-    commit(journal, aCommit(node('n1'), { [kind]: { [key]: 'own' } }));
+    commit(journal, aCommit('Global', { [kind]: { [key]: { key, value: 'global' } } }));
+    commit(journal, aCommit(node('n1'), { [kind]: { [key]: { key, value: 'own' } } }));
     expect(values(journal, node('n1'))).toEqual([`${old}=own`]);
-    commit(journal, aCommit(node('n1'), { [kind]: { [key]: { action: 'Unset' } } }));
+    commit(journal, aCommit(node('n1'), { [kind]: { [key]: { key, action: 'Unset' } } }));
     expect(values(journal, node('n1'))).toEqual([`${old}=new`]);
-    commit(journal, aCommit(ml, { [kind]: { [key]: null } }));
+    commit(journal, aCommit(ml, { [kind]: { [key]: { key, action: 'Remove' } } }));
     expect(values(journal, node('n1'))).toEqual([]);
     expect(journal.history(kind, key, ml).map(({ value }) => value)).toEqual(['old', 'new', null]);
-    commit(journal, aRollback(ml, 0, { state_delta: aDelta({ [kind]: { [key]: { action: 'Unset' } } }) }));
+    commit(journal, aRollback(ml, 0, { state_delta: aDelta({ [kind]: { [key]: { key, action: 'Unset' } } }) }));
     expect(values(journal, ml)).toEqual([`${old}=old`]);
   });
 
@@ -107,7 +107,7 @@ describe('a key that is stored in another spelling', () => {
     ['a wider scope', 'Global'],
   ] as const)('leaves one item if a second spelling is stored in %s', (_where, scope) => {
     const both = [
-      aCommit(scope, { services: { sshd: 'a' } }),
+      aCommit(scope, { services: { sshd: { key: 'sshd', value: 'a' } } }),
       aCommit(ml, { services: { 'sshd.service': 'b' } }),
     ];
     const [changed, removed] = [stored(...both), stored(...both)];
@@ -117,7 +117,7 @@ describe('a key that is stored in another spelling', () => {
   });
 
   it('gives way to the normal path of a file, because nodes get no other one', () => {
-    const old = aCommit(ml, { files: { '/etc//key': { value: 'old', spec: { mode: 0o600 } } } });
+    const old = aCommit(ml, { files: { '/etc//key': { key: '/etc//key', value: 'old', spec: { mode: 0o600 } } } });
     const [changed, removed] = [stored(old), stored(old)];
     commit(changed, aCommit(ml, { files: { '/etc/key': { action: 'Modify', value: 'new' } } }));
     commit(removed, aCommit(ml, { files: { '/etc/key': null } }));
@@ -126,7 +126,7 @@ describe('a key that is stored in another spelling', () => {
   });
 
   it('is the one that `previous` is compared with', () => {
-    const journal = stored(aCommit(ml, { services: { sshd: 'enabled' } }));
+    const journal = stored(aCommit(ml, { services: { sshd: { key: 'sshd', value: 'enabled' } } }));
     const entry = aCommit(ml, { services: { 'sshd.service': { value: 'masked', previous: 'disabled' } } });
     const command = { type: 'AppendEntry', entry, check_previous: true } as const;
     expect(journal.check(command)).toMatchObject({ code: 'previousChanged' });
@@ -134,7 +134,7 @@ describe('a key that is stored in another spelling', () => {
   });
 
   it('stays a separate key in the logs of earlier versions', () => {
-    const journal = stored(aCommit(ml, { services: { sshd: 'a' } }));
+    const journal = stored(aCommit(ml, { services: { sshd: { key: 'sshd', value: 'a' } } }));
     apply(journal, 3, append(aCommit(ml, { services: { 'sshd.service': 'b' } })));
     expect(values(journal, ml)).toEqual(['sshd=a', 'sshd.service=b']);
   });

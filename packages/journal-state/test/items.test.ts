@@ -65,6 +65,7 @@ it.each([
   ['/etc/pact/variables/password-of-user-ada', 'plain', {}, 'openssl passwd'],
   ['/etc/pact/variables/list', '[', { syntax: 'json' }, 'expected JSON'],
   ['/etc/pact/variables/deep', '['.repeat(300) + ']'.repeat(300), { syntax: 'json' }, '256 levels'],
+  ['/etc/pact/variables/long', `[${'1,'.repeat(500_000)}1]`, { syntax: 'json' }, 'split it'],
   ['/etc/motd', '{{node.nme}}', { template: true }, 'did you mean {{node.name}}'],
 ] as const)('submit reads the content of %s', (path, text, spec, advice) => {
   const { fixture } = start();
@@ -100,7 +101,7 @@ it('an old invalid item can be removed, unset and restored', () => {
 });
 
 it("each node's own value is validated, unless the change is an undo", () => {
-  const node_values = [{ kind: 'services', key: 'a', values: ['enabled', 'runing'] }] as const;
+  const node_values = [{ kind: 'services', key: 'a.service', values: ['enabled', 'runing'] }] as const;
   const state_delta = aDelta({ services: { a: 'enabled' } });
   const change = {
     groups: [],

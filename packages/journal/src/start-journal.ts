@@ -33,6 +33,7 @@ export interface JournalStateMachine extends StateMachine<CommandResult> {
   readonly state: JournalState;
 }
 
+/** The options of `startJournal`. */
 export interface JournalOptions {
   /** A running node, which can come from `startRaft`. For calls that a follower forwards, each member needs the attribute `grpc` with its client address. */
   readonly node: RaftNode<CommandResult>;
@@ -55,12 +56,14 @@ export interface JournalOptions {
   readonly onWarning?: (message: string, cause: unknown) => void;
 }
 
+/** The result of `startJournal`. */
 export interface RunningJournal {
   /** The options of an `RpcServer` that commits, reads, and serves files and boots. */
   readonly service: Pick<RpcServerOptions<User | ComputeNode>, 'admit' | 'methods' | 'statusOf'>;
   /**
    * Commits a command without a check of rights, and resolves when a majority has stored it. Commands with the same
    * `requestId` take effect once. Rejects with `NotLeaderError` of raft-core on a follower, and with `RpcError` after a refusal.
+   * It accepts items that no node can use: `machine.state.validate` finds them.
    */
   commit(
     command: JournalCommand,
@@ -77,6 +80,7 @@ const DRAIN_TIMEOUT_MS = 10_000;
 
 const started = new WeakSet<JournalMachine>();
 
+/** Returns an empty journal. Pass it to a Raft node as `stateMachine`, and then to `startJournal`. */
 export function createJournalMachine(): JournalStateMachine {
   return new JournalMachine();
 }
@@ -116,8 +120,10 @@ export function startJournal(
       ...(admit !== 'everyone' && { admit: guarded(admit, options.onWarning ?? emitWarning) }),
     },
     commit: async (command, requestId) => {
+      // Parsing copies the command, so the caller can change its object while this call waits.
+      const copy = parsed(command);
       await member.lag.takeover;
-      const { pendingApproval, sequence } = await member.writer.submit(parsed(command), requestId);
+      const { pendingApproval, sequence } = await member.writer.submit(copy, requestId);
       return { pendingApproval, sequence };
     },
     stop: () => (stopped ??= stop()),

@@ -3,7 +3,7 @@ import { status } from '@grpc/grpc-js';
 import { BootClient } from '@pact-journal/boot-stream';
 import type { User } from '@pact-journal/journal-auth';
 import { JournalClient } from '@pact-journal/journal-client';
-import { encodeCommand, RULES_NEWEST, type CommandResult } from '@pact-journal/journal-state';
+import { emptyDelta, encodeCommand, RULES_NEWEST, type CommandResult } from '@pact-journal/journal-state';
 import { anIdentity } from '@pact-journal/journal-state/testing';
 import { isNotLeaderError, RaftNode, systemClock, toNodeId } from '@pact-journal/raft-core';
 import { MemoryLogStore, MemoryNetwork, MemorySnapshotStore } from '@pact-journal/raft-core/testing';
@@ -111,6 +111,20 @@ test('a program commits on the leader, once per request ID', async () => {
     await expect(leader.journal.commit(wrong as never)).rejects.toMatchObject({
       code: status.INVALID_ARGUMENT,
     });
+});
+
+test('each commit stores what it was given, even if the program reuses the object', async () => {
+  const [{ journal, machine }] = await startGroup({ admit: 'everyone' });
+  const item = { action: 'Add' as const, key: 'vm.x', previous: null, value: '' };
+  const entry = { ...commitOf('vm.x', '', 'Global'), state_delta: { ...emptyDelta(), kernel: [item] } };
+  const command = { type: 'AppendEntry', entry } as const;
+  await Promise.all(
+    ['1', '2', '3'].map((value) => {
+      item.value = value;
+      return journal.commit(command);
+    }),
+  );
+  expect(machine.state.history('kernel', 'vm.x').map(({ value }) => value)).toEqual(['1', '2', '3']);
 });
 
 test('the roles of the identities from admit decide, also through a follower', async () => {

@@ -11,9 +11,13 @@ import type {
 
 /** The content of an overlay. `version` is 0 for a virtual cluster without a version. */
 export interface OverlayContent {
+  /** The name of the virtual cluster. */
   readonly vcluster_id: VClusterId;
+  /** The newest entry that the overlay contains. */
   readonly version: number;
+  /** The effective configuration of the virtual cluster. */
   readonly config: EffectiveConfig;
+  /** The policy of the virtual cluster. */
   readonly policy: VClusterPolicy;
   /** The value of a mount is only its source, as at feature level 0. @internal */
   readonly plainMounts?: boolean;

@@ -1,6 +1,7 @@
 import { loadZstd } from '@pact-journal/zstd';
 import { checksumOf } from './checksum.ts';
 
+/** The result of an `OverlayCompressor`. */
 export interface CompressedContent {
   /** A zstd frame that states the size of its content. It is the only data in its ArrayBuffer. */
   readonly data: Uint8Array<ArrayBuffer>;

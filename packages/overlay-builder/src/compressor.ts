@@ -8,6 +8,7 @@ import { OverlayError } from './errors.ts';
 /** `urgent` builds, which boots wait for, run before `background` builds. */
 export type BuildPriority = 'urgent' | 'background';
 
+/** Returns the uncompressed bytes of an overlay, for an `OverlayCompressor`. */
 export type ContentProducer = () => Promise<Uint8Array<ArrayBuffer>>;
 
 /** Compresses the content of overlays outside of the event loop. */

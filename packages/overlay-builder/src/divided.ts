@@ -13,7 +13,9 @@ type Item = Pick<EffectiveItem, 'value' | 'spec'>;
 
 /** A compressed overlay in several pieces of memory. Other nodes share most of them. */
 export interface MergedOverlay {
+  /** The compressed overlay, in pieces that belong one after the other. */
   readonly data: readonly Uint8Array[];
+  /** `sha256:<hex>` of all pieces together. */
   readonly checksum: string;
 }
 
@@ -56,7 +58,7 @@ export class DividedOverlay {
     return this.#content;
   }
 
-  /** @internal */
+  /** Restores an overlay that another thread has sent. @internal */
   static fromPortable(portable: object): DividedOverlay {
     return new DividedOverlay(portable as Content);
   }

@@ -10,7 +10,9 @@ const CODES = ['unknownVCluster', 'tooLarge', 'compressionFailed', 'closed'] as 
 
 /** The error of this package. */
 export class OverlayError extends Error {
+  /** The same in every copy of this package. */
   override readonly name = 'OverlayError';
+  /** The cause, for programs. */
   readonly code: OverlayErrorCode;
 
   constructor(code: OverlayErrorCode, message: string, options?: { readonly cause?: unknown }) {

@@ -7,9 +7,11 @@ import { isOverlayError, OverlayError } from './errors.ts';
 import { OverlayMeter } from './meter.ts';
 import type { BuildReason, OverlayObserver, OverlayStats } from './meter.ts';
 
+/** Connects an `OverlayManager` to the state of a member and to its log. */
 export interface OverlayManagerOptions {
   /** Returns the state of this member. A new object means that the member has replaced its state. */
   readonly view: () => JournalView;
+  /** Usually a `WorkerCompressor`. The manager does not close it. */
   readonly compressor: OverlayCompressor;
   /**
    * Stores an overlay through Raft, with the command `SetOverlay`. Resolves when the command is applied or a newer

@@ -12,6 +12,7 @@ import type { Overlay } from './build.ts';
  */
 export type BuildReason = 'commit' | 'global' | 'leadership' | 'demand' | 'operator';
 
+/** The end of a build, or of an attempt to store an overlay. */
 export type OverlayEvent =
   | {
       readonly type: 'built';
@@ -31,23 +32,30 @@ export type OverlayEvent =
   | { readonly type: 'stored'; readonly vcluster_id: VClusterId; readonly duration_ms: number }
   | { readonly type: 'storeFailed'; readonly vcluster_id: VClusterId; readonly error: unknown };
 
+/** Receives each `OverlayEvent`, for logs and metrics. Must not throw. */
 export type OverlayObserver = (event: OverlayEvent) => void;
 
+/** The counters of an `OverlayManager` since its creation. */
 export interface OverlayTotals {
   /** The number of successful builds per reason. */
   readonly builds: Readonly<Record<BuildReason, number>>;
+  /** The number of failed builds. */
   readonly buildFailures: number;
   /** The duration of all successful builds, including the time in the queue. */
   readonly buildDurationMsTotal: number;
+  /** The number of successful calls of `store`. */
   readonly stores: number;
+  /** The number of failed calls of `store`. */
   readonly storeFailures: number;
 }
 
+/** The totals of an `OverlayManager`, and its present work. */
 export interface OverlayStats extends OverlayTotals {
   /** The number of virtual clusters whose stored overlay is missing or outdated. */
   readonly stale: number;
   /** The number of current builds. */
   readonly building: number;
+  /** The size of the overlays in memory that are not stored yet. */
   readonly cacheSizeBytes: number;
 }
 

@@ -7,8 +7,11 @@ import type { BuildReason } from './meter.ts';
 /** The scope of a change: one virtual cluster or all. */
 export type OverlayChange = 'Global' | { readonly VCluster: VClusterId };
 
+/** The options of an `OverlayRebuilder`. */
 export interface OverlayRebuilderOptions {
+  /** Builds and stores the overlays. */
   readonly manager: OverlayManager;
+  /** Returns the present state of this member. */
   readonly view: () => JournalView;
   /** Limit on concurrent rebuilds. Default 2: one is compressed while another one is stored. */
   readonly concurrencyMax?: number;

@@ -1,6 +1,7 @@
 /** The errors and warnings of this package. */
 import { reasonOf, systemCode } from '@pact-journal/utilities/internal/system';
 
+/** The cause of a `WalStorageError`: damage, a refusal, or an error at run time. */
 export type WalStorageErrorCode =
   // Damage. The member must not continue.
   | 'corrupt' // a wrong checksum, or unreadable content
@@ -31,15 +32,19 @@ export type WalStorageErrorCode =
 
 /** Where the damage is. The first line is 1. */
 export interface DamageLocation {
+  /** The damaged file or directory. */
   readonly path?: string;
+  /** The line in that file. */
   readonly line?: number;
   /** Log index. */
   readonly index?: number;
 }
 
+/** The optional fields of a new `WalStorageError`. */
 export interface WalStorageErrorDetails extends DamageLocation {
   /** How to repair the damage, the best way first. */
   readonly repair?: readonly string[];
+  /** The error that led to this one. */
   readonly cause?: unknown;
 }
 
@@ -50,11 +55,17 @@ const BRAND = Symbol.for('@pact-journal/wal-storage/WalStorageError');
  * copies.
  */
 export class WalStorageError extends Error {
+  /** The same in every copy of this package. */
   override readonly name = 'WalStorageError';
+  /** The cause, for programs. */
   readonly code: WalStorageErrorCode;
+  /** The affected file or directory, if the error has one. */
   readonly path: string | undefined;
+  /** The damaged line of that file, from 1. */
   readonly line: number | undefined;
+  /** The log index of the affected entry. */
   readonly index: number | undefined;
+  /** The ways to repair the damage, the best one first. The message contains them too. */
   readonly repair: readonly string[];
 
   constructor(code: WalStorageErrorCode, message: string, details: WalStorageErrorDetails = {}) {
@@ -132,6 +143,7 @@ export function ioError(error: unknown, doing: string, path: string): WalStorage
 
 /** A problem that the store handled itself, but that an operator should see. */
 export interface StorageWarning {
+  /** The kind of problem, for programs. */
   readonly code:
     | 'tornTailDropped'
     | 'temporaryRemoved'
@@ -148,9 +160,13 @@ export interface StorageWarning {
     // Deprecated: these problems are reported as `removalFailed` and `cleanupFailed`.
     | 'leftoverRemoved'
     | 'notCollected';
+  /** One line for the operator's log. */
   readonly message: string;
+  /** The affected file or directory. */
   readonly path: string;
+  /** The log index, if the problem concerns an entry. */
   readonly index?: number;
 }
 
+/** Receives the problems that a store has handled itself. */
 export type WarningHandler = (warning: StorageWarning) => void;

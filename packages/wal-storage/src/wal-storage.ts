@@ -10,6 +10,7 @@ import { DirectorySnapshotStore } from './snapshot/directory-snapshot-store.ts';
 
 const TAIL_CACHE_SIZE_BYTES = 16 * 1024 * 1024;
 
+/** The options of `openWalStorage`. */
 export interface WalStorageOptions {
   /** All files are in `<dataDir>/raft`, which is created if it does not exist. */
   readonly dataDir: string;
@@ -47,8 +48,11 @@ export interface WalStorageOptions {
   readonly format?: () => number;
 }
 
+/** The two stores of one data directory. */
 export interface WalStorage {
+  /** The `logStore` of a `RaftNode`. */
   readonly log: WalLogStore;
+  /** The `snapshotStore` of a `RaftNode`. */
   readonly snapshots: DirectorySnapshotStore;
 }
 

@@ -2,7 +2,7 @@ import { createServer } from 'node:net';
 import { once } from 'node:events';
 import { existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { LOCK_FILE_NAME, acquireDirectoryLock } from '../src/fs/directory-lock.ts';
 import { matching } from './matching.ts';
 import { temporaryDirectory } from './temporary-directory.ts';
@@ -38,13 +38,27 @@ describe('the lock of a directory', () => {
     await once(other, 'listening');
     await expect(acquireDirectoryLock(directory)).rejects.toMatchObject({
       code: 'locked',
-      message: matching(/process 4242/),
+      message: matching(/another process uses it \(PID 4242\)/),
     });
     other.close();
     await once(other, 'close');
     mkdirSync(join(directory, 'unrelated'));
     const lock = await acquireDirectoryLock(directory);
     await lock.release();
+  });
+
+  it.each([
+    ['names its namespace', 'pid:[1]\n', /another process uses it \(PID \d+ in another PID namespace/],
+    ['is an earlier version', '', /another process uses it \(PID \d+\)/],
+  ])('reports an owner with the same PID in another container that %s', async (_what, rest, message) => {
+    const directory = temporaryDirectory();
+    const other = createServer((socket) => socket.end(`${process.pid}\n${rest}`));
+    await once(other.listen(join(directory, LOCK_FILE_NAME)), 'listening');
+    onTestFinished(() => void other.close());
+    await expect(acquireDirectoryLock(directory)).rejects.toMatchObject({
+      code: 'locked',
+      message: matching(message),
+    });
   });
 
   it('supports paths that are too long for a socket address', async () => {

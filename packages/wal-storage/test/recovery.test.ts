@@ -256,7 +256,7 @@ describe('the log', () => {
       path: wal(file),
       line: 1,
       index: file,
-      repair: [/wal repair/, /copies the data from the other members/].map(
+      repair: [/call repairWal .* "pact-journal wal repair" if/, /copies the data from the other members/].map(
         (text) => expect.stringMatching(text) as unknown,
       ),
     });

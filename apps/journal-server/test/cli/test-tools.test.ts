@@ -39,7 +39,7 @@ it.each([
 ] as const)('a fixture with %o has %i spellings of a unit', (options, count) => {
   const fixture = new JournalFixture(options);
   for (const unit of ['sshd', 'sshd.service'])
-    fixture.append(aCommit('Global', { services: { [unit]: 'enabled' } }));
+    fixture.append(aCommit('Global', { services: { [unit]: { key: unit, value: 'enabled' } } }));
   expect(fixture.journal.effectiveConfig('Global').services.size).toBe(count);
 });
 

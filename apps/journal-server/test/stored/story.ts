@@ -19,11 +19,12 @@ export const SCOPES: readonly Scope[] = [
 export const UNUSUAL = aCommit(
   { VCluster: 'ml' },
   {
-    services: { sshd: 'enabled' },
-    kernel: { 'vm/swappiness': '60' },
-    files: { '/etc//motd': { value: `sha256:${'0'.repeat(64)}`, spec: { mode: 0o644 } } },
+    services: { sshd: { key: 'sshd', value: 'enabled' } },
+    kernel: { 'vm/swappiness': { key: 'vm/swappiness', value: '60' } },
+    files: { '/etc//motd': { key: '/etc//motd', value: `sha256:${'0'.repeat(64)}`, spec: { mode: 0o644 } } },
     mounts: {
       '/home/': {
+        key: '/home/',
         value: 'nas:/home',
         spec: { fs_type: 'nfs4', options: 'hard', read_only: false, source: 'nas:/home' },
       },

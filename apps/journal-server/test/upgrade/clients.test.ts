@@ -196,7 +196,7 @@ test('the present command line changes what the release has stored, and loses no
   const client = new release.client.JournalClient({ endpoints: [endpoint] });
   onTestFinished(() => client.close());
   await client.append(first);
-  await client.append(aCommit(ml, { services: { sshd: 'enabled' } }));
+  await client.append(aCommit(ml, { services: { sshd: { key: 'sshd', value: 'enabled' } } }));
   const run = (command: string): ReturnType<Program['run']> =>
     present.run([...command.split(' '), '--vcluster', 'ml'], { env: { PACT_ENDPOINT: endpoint } });
   expect(await run('set services sshd disabled')).toMatchObject({ code: 0 });

@@ -35,7 +35,6 @@ export {
 export { parseInterface } from '../network/interface.ts';
 export { Preparer } from '../templates/preparer.ts';
 export {
-  excessOfData,
   ignoredWordSteps,
   isFromAnsible,
   problemOfContent,

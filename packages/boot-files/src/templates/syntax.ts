@@ -5,7 +5,7 @@ import { templateProblem, type FileSpec } from '@pact-journal/journal-state';
 import { TemplateError, toEnd, type Steps } from '@pact-journal/journal-state/internal/config';
 import { closest, distance } from 'fastest-levenshtein';
 import { LiquidError, UndefinedVariableError, type Template } from 'liquidjs';
-import { TOO_DEEP, tooDeepAt } from '@pact-journal/journal-state/internal/nesting';
+import { excessOfData } from '@pact-journal/journal-state/internal/items';
 import { Cache, type Sized } from '../cache.ts';
 import { hasAnsibleHeader } from './ansible/rendering.ts';
 import { ignoredWords } from './ignored-words.ts';
@@ -152,19 +152,6 @@ function withJinjaHint(problem: string, text: string): string {
   )
     return problem;
   return `${problem} (this looks like Jinja: ${found?.[1] === undefined ? '' : `write "${found[1]}", or `}run "pact-journal convert FILE")`;
-}
-
-const DATA_VALUES_MAX = 500_000;
-
-/** Returns why a new variable is too large or too deep. */
-export const excessOfData = (content: Uint8Array): string | undefined =>
-  tooDeepAt(content) === undefined ? excessOfValues(content) : `the JSON ${TOO_DEEP}`;
-
-/** The parser for JSON cannot pause. */
-export function excessOfValues(content: Uint8Array): string | undefined {
-  if (countIn(Buffer.from(content).toString('latin1'), /[,[{]/gu, DATA_VALUES_MAX) <= DATA_VALUES_MAX)
-    return undefined;
-  return `the JSON has more than ${String(DATA_VALUES_MAX)} commas and opening brackets: split it into several variables`;
 }
 
 /** Returns undefined if the content is not JSON. The message of the parser could show a part of a secret. */

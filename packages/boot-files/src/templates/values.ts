@@ -8,10 +8,11 @@ import {
 } from '@pact-journal/journal-state/internal/config';
 import type { ComputeNodeId, EffectiveItem, JournalState, VClusterId } from '@pact-journal/journal-state';
 import type { InventoryQueries } from '@pact-journal/journal-state/internal/history';
+import { excessOfValues } from '@pact-journal/journal-state/internal/items';
 import { fileSpecOf, type Item } from '../system-file.ts';
 import { fail } from './ansible/data.ts';
 import { parseExactly } from './ansible/formats.ts';
-import { excessOfValues, parseData, UnreadableContent } from './syntax.ts';
+import { parseData, UnreadableContent } from './syntax.ts';
 
 export type TemplateInventory = Pick<
   InventoryQueries,

@@ -21,6 +21,7 @@ import { delay, fromServiceError, isRetryable } from './failures.ts';
 import { receiveBoot } from './receive.ts';
 import type { ReceivedOverlay } from './receive.ts';
 
+/** The members that a `BootClient` tries, and its time limits. */
 export interface BootClientOptions extends EndpointsOptions {
   /** How long a boot may take with all its attempts, in ms. Default 60,000. */
   readonly deadlineMs?: number;
@@ -37,7 +38,9 @@ export interface BootClientOptions extends EndpointsOptions {
   readonly rawSizeBytesMax?: number;
 }
 
+/** The options of one boot. */
 export interface BootOptions {
+  /** The name of the compute node. */
   readonly nodeId: string;
   /** Default: the virtual cluster to which the node is assigned. */
   readonly vclusterId?: string;
@@ -45,6 +48,7 @@ export interface BootOptions {
   readonly known?: ReceivedOverlay;
   /** The configuration must contain this sequence. */
   readonly minSequence?: number;
+  /** Cancels the boot, with all its attempts. */
   readonly signal?: AbortSignal;
 }
 
@@ -52,30 +56,41 @@ const ATTEMPT_MS_MAX = 20_000;
 
 /** The verified data of a boot. It is still compressed. */
 export interface FetchedBoot {
+  /** The name of the compute node. */
   readonly nodeId: string;
+  /** The name of the virtual cluster. */
   readonly vclusterId: string;
   /** The sequence of the overlay. */
   readonly baseVersion: number;
   /** The newest sequence of the node's own scope. 0 if it has no entries. */
   readonly nodeVersion: number;
+  /** Pass it as `known` to a later boot, so that it is not sent again. */
   readonly overlay: ReceivedOverlay;
   /** False if the known overlay was current. */
   readonly overlaySent: boolean;
+  /** `sha256:<hex>` of the compressed overlay. */
   readonly overlayChecksum: string;
+  /** The size of the compressed overlay, even if it was not sent. */
   readonly overlaySizeBytes: number;
+  /** The node's own values, as JSON. `parseDelta` reads it. */
   readonly delta: Uint8Array;
+  /** The size of the delta as it was sent. */
   readonly deltaSizeBytes: number;
-  /** The member that answered, and the number of attempts, from 1. */
+  /** The member that answered. */
   readonly endpoint: string;
+  /** The number of attempts, from 1. */
   readonly attempts: number;
   /** The time from the call to the end, with all attempts, in ms. */
   readonly durationMs: number;
   /** The time from the start of the successful attempt to its first message, in ms. */
   readonly firstMessageMs: number;
+  /** The time from the start of the successful attempt to the end of the overlay, in ms. */
   readonly overlayMs: number;
 }
 
+/** A boot with the decoded configuration of its node. */
 export interface BootResult extends FetchedBoot {
+  /** The policy of the virtual cluster, from the overlay. */
   readonly policy: VClusterPolicy;
   /** The declared configuration of the node: the overlay with the node's delta. */
   readonly config: NodeConfig;

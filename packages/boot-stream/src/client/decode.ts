@@ -6,7 +6,9 @@ import { BootStreamError } from '../errors.ts';
 
 /** The value of a key in a node's configuration. */
 export interface ConfigValue {
+  /** For a file, the hash of its content. For a mount, its source. */
   readonly value: string | null;
+  /** The attributes of a file or a mount. */
   readonly spec?: DeltaItem['spec'];
 }
 
@@ -17,8 +19,11 @@ type Items = { readonly [Kind in DeltaKind]: readonly DeltaItem[] };
 
 /** The content of an overlay. */
 export interface OverlayDocument extends Items {
+  /** The name of the virtual cluster. */
   readonly vcluster_id: string;
+  /** The newest entry that the overlay contains. */
   readonly version: number;
+  /** The policy of the virtual cluster. */
   readonly policy: VClusterPolicy;
 }
 
@@ -47,6 +52,7 @@ export function decompressBounded(data: Uint8Array, sizeBytesMax: number): Buffe
   }
 }
 
+/** Parses the JSON of a decompressed overlay. Throws a `BootStreamError` with the code `corrupt`. */
 export function parseOverlay(content: Buffer): OverlayDocument {
   const document = parseItems(content, 'the overlay');
   const { vcluster_id: vclusterId, version, policy } = document as Partial<OverlayDocument>;
@@ -56,6 +62,7 @@ export function parseOverlay(content: Buffer): OverlayDocument {
   return document as OverlayDocument;
 }
 
+/** Parses the JSON of a node's delta. Throws a `BootStreamError` with the code `corrupt`. */
 export function parseDelta(content: Uint8Array): Items {
   return parseItems(content, "the node's delta");
 }

@@ -4,11 +4,13 @@ import { stream } from '@pact-journal/journal-proto';
 import { ConnectionPool, type PooledConnection } from '@pact-journal/journal-proto/internal/pool';
 import { BootStreamError } from '../errors.ts';
 
+/** The addresses of the members, and how to connect to them. */
 export interface EndpointsOptions {
   /** The members, as `host:port`. At least one. */
   readonly endpoints: readonly string[];
   /** Default: no TLS. */
   readonly credentials?: ChannelCredentials;
+  /** Options of grpc-js for each connection. */
   readonly channelOptions?: ChannelOptions;
   /** A bearer token for every call. */
   readonly token?: string;

@@ -4,10 +4,13 @@ import { BootStreamError } from '../errors.ts';
 
 /** A received and verified overlay. */
 export interface ReceivedOverlay {
+  /** The name of the virtual cluster. */
   readonly vcluster_id: string;
+  /** The newest entry that the overlay contains. */
   readonly version: number;
   /** The content, compressed with zstd. */
   readonly data: Uint8Array;
+  /** `sha256:<hex>` of `data`. */
   readonly checksum: string;
 }
 

@@ -12,8 +12,11 @@ const { streamBootConfig, subscribeConfigUpdates } = wire.BootConfigServiceDefin
 
 /** A boot or subscription that the server must authorize. */
 export interface BootCall<Identity = unknown> {
+  /** The gRPC method: a boot or a subscription. */
   readonly method: 'StreamBootConfig' | 'SubscribeConfigUpdates';
+  /** The compute node that the request names. */
   readonly nodeId: string;
+  /** The virtual cluster that the request names. It can be empty. */
   readonly vclusterId: string;
   /** The first entry of a new subscription. Undefined for a boot, and for an open subscription. */
   readonly fromSequence?: number;
@@ -25,10 +28,13 @@ export interface BootCall<Identity = unknown> {
 
 /** A boot or subscription that has ended. */
 export interface BootCallEnd extends StreamEnd {
+  /** The gRPC method: a boot or a subscription. */
   readonly method: BootCall['method'];
 }
 
+/** The options of `bootMethods`. */
 export interface BootMethodsOptions<Identity = unknown> {
+  /** Answers the calls. */
   readonly bootServer: BootServer;
   /**
    * Throws a BootStreamError or an RpcError to refuse a boot or subscription. Called again for an open subscription

@@ -15,14 +15,21 @@ import { Subscriptions } from './subscriptions.ts';
 import type { SubscriptionStats, SubscriptionTerms } from './subscriptions.ts';
 import type { BootConditions } from './validate.ts';
 
+/** The options of a `BootServer`. */
 export interface BootServerOptions {
+  /** This member's copy of the journal. */
   readonly source: BootSource;
+  /** Replaces some of `DEFAULT_BOOT_LIMITS`. */
   readonly limits?: Partial<BootLimits>;
 }
 
+/** The counters of a `BootServer`. */
 export interface BootServerStats extends SubscriptionStats {
+  /** The number of boots that are running now. */
   readonly bootsActive: number;
+  /** The number of boots that have started. */
   readonly bootsAdmitted: number;
+  /** The number of boots that the limits have refused. */
   readonly bootsRefused: number;
 }
 
@@ -30,6 +37,7 @@ const DEFAULT_VCLUSTER = 'default';
 
 /** Serves the boots and subscriptions of one member. Use {@link bootMethods} to add them to a server. */
 export class BootServer {
+  /** The limits in effect, including the defaults. */
   readonly limits: BootLimits;
   readonly #source: BootSource;
   readonly #boots: Boots;
@@ -130,6 +138,7 @@ export class BootServer {
     else this.#subscriptions.serve(responseOf(call), request, terms);
   }
 
+  /** Returns the counters of boots and subscriptions, for metrics. */
   stats(): BootServerStats {
     return {
       bootsActive: this.#bootsActive,

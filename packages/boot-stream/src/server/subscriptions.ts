@@ -66,8 +66,11 @@ const SLICE_MS = 5;
 /** How long a subscriber that is too slow may take to read its final status, in ms. */
 const FAREWELL_MS = 10_000;
 
+/** The counters of a member's subscriptions. */
 export interface SubscriptionStats {
+  /** The number of open subscriptions. */
   readonly subscribers: number;
+  /** The number of updates that were sent to all subscribers together. */
   readonly updatesSent: number;
   /** Subscriptions that ended because the subscriber was too slow. */
   readonly cutOff: number;

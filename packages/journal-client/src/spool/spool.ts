@@ -165,8 +165,10 @@ export class Spool {
 
   /** Writes that arrive while the disk is busy share the next write to disk. */
   async #keep(doing: string, write: SpooledWrite): Promise<void> {
+    // The caller can change its object while the write waits in the queue.
+    const copy = JSON.parse(JSON.stringify(write)) as SpooledWrite;
     const kept = new Promise<void>((resolve, reject) => {
-      this.#queue.push({ write, resolve, reject });
+      this.#queue.push({ write: copy, resolve, reject });
     });
     if (!this.#writing) {
       this.#writing = true;

@@ -17,7 +17,7 @@ export {
   problemOfCommandLine,
   wordsIn,
 } from '../items/command-line.ts';
-export { contentRuleOf, fileSpecOf, problemOfPattern } from '../items/files.ts';
+export { contentRuleOf, excessOfData, excessOfValues, fileSpecOf, problemOfPattern } from '../items/files.ts';
 export { CHECK_OPTION, FstabLine } from '../items/fstab-line.ts';
 export { omissionOfSysctl, pathOfSysctl } from '../items/kernel.ts';
 export { missingInMount, omissionOfMount, PASSWORD_IN_MOUNT } from '../items/mounts.ts';

@@ -65,8 +65,25 @@ function problemOfUpdates(content: Uint8Array): string | undefined {
   }
 }
 
+const DATA_VALUES_MAX = 500_000;
+const [COMMA, BRACKET, BRACE] = [0x2c, 0x5b, 0x7b];
+
+/** Returns why a new variable is too large or too deep. */
+export const excessOfData = (content: Uint8Array): string | undefined =>
+  tooDeepAt(content) === undefined ? excessOfValues(content) : `the JSON ${TOO_DEEP}`;
+
+/** The parser for JSON cannot pause. */
+export function excessOfValues(content: Uint8Array): string | undefined {
+  let count = 0;
+  for (let at = 0; at < content.length && count <= DATA_VALUES_MAX; at += 1)
+    if (content[at] === COMMA || content[at] === BRACKET || content[at] === BRACE) count += 1;
+  if (count <= DATA_VALUES_MAX) return undefined;
+  return `the JSON has more than ${String(DATA_VALUES_MAX)} commas and opening brackets: split it into several variables`;
+}
+
 export function problemOfJson(content: Uint8Array): string | undefined {
-  if (tooDeepAt(content) !== undefined) return `the JSON ${TOO_DEEP}`;
+  const excess = excessOfData(content);
+  if (excess !== undefined) return excess;
   try {
     return void JSON.parse(textIn(content).trim());
   } catch {

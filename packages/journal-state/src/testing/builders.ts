@@ -2,13 +2,12 @@
 import { encodeBase64 } from '../base64.ts';
 import { encodeUtf8, formatHash, pureSha256 } from '../canonical.ts';
 import { isJournalStateError } from '../errors.ts';
-import { parseStateDelta } from '../parse/delta.ts';
 import { parseNewEntry } from '../parse/entry.ts';
 import { entrySeq } from '../parse/fields.ts';
+import { deltaOf } from '../parse/new-values.ts';
 import { defaultPolicy } from '../parse/policy.ts';
 import { scopeOfNodes } from '../parse/scope.ts';
 import { msToTimestamp, timestampToMs } from '../timestamp.ts';
-import { DELTA_KINDS } from '../types.ts';
 import type {
   BootOverlay,
   CommandEnvelope,
@@ -51,7 +50,10 @@ export function anIdentity(over: Partial<Identity> = {}): Identity {
   return { principal: 'ada@example.org', principal_type: 'Human', role: 'pact-platform-admin', ...over };
 }
 
-/** Maps keys to strings or whole numbers. `null` removes the key. An object is a complete item. */
+/**
+ * Maps keys to strings or whole numbers. `null` removes the key. An object has the fields of an item, and its `previous: null` requires
+ * that no value is in effect. Each key gets its usual spelling, unless the object has a `key`.
+ */
 export type DeclaredKeys = Readonly<
   Record<
     string,
@@ -64,24 +66,11 @@ export type DeclaredKeys = Readonly<
 >;
 
 /**
- * Returns a delta in its normal form. `aDelta({ kernel: { 'vm.swappiness': '10', 'kernel.sysrq': null } })` sets one
- * sysctl and removes another.
+ * Returns the delta that the client's `commit` sends for these keys. `aDelta({ kernel: { 'vm.swappiness': '10', 'kernel.sysrq': null } })`
+ * sets one sysctl and removes another. It throws the errors of `deltaOf`.
  */
 export function aDelta(declared: { readonly [Kind in DeltaKind]?: DeclaredKeys } = {}): StateDelta {
-  const unknown = Object.keys(declared).find((kind) => !DELTA_KINDS.some((known) => known === kind));
-  if (unknown !== undefined)
-    throw new TypeError(`there is no kind ${JSON.stringify(unknown)}: use ${DELTA_KINDS.join(', ')}`);
-  const json: Partial<Record<DeltaKind, unknown>> = {};
-  for (const kind of DELTA_KINDS) {
-    json[kind] = Object.entries(declared[kind] ?? {}).map(([key, value]) => {
-      if (value === null) return { action: 'Remove', key };
-      if (typeof value === 'number' && Number.isSafeInteger(value))
-        return { action: 'Add', key, value: String(value) };
-      // A value of another type gets the error of the parser.
-      return typeof value === 'object' ? { action: 'Add', key, ...value } : { action: 'Add', key, value };
-    });
-  }
-  return parseStateDelta(json);
+  return deltaOf(declared);
 }
 
 /** Returns a global Commit without changes. An invalid entry stays as it is, to test how a journal refuses it. */

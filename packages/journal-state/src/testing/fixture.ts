@@ -1,18 +1,14 @@
-import { parseCommand } from '../apply/commands.ts';
 import type { ApplyOutcome } from '../apply/outcome.ts';
 import { appendChecked } from '../apply/previous.ts';
 import { encodeBase64 } from '../base64.ts';
 import { decodeUtf8, encodeUtf8, formatHash, pureSha256 } from '../canonical.ts';
-import { isJournalStateError, JournalStateError } from '../errors.ts';
+import { JournalStateError } from '../errors.ts';
 import { fileOfNode } from '../file-of-node.ts';
 import { fileSpecOf } from '../items/files.ts';
 import { omissionOfPath } from '../items/paths.ts';
-import { validationSteps, type ItemVerdict } from '../items/validate.ts';
-import { JournalState } from '../journal-state.ts';
-import type { JournalStateOptions } from '../journal-state.ts';
-import { mistakeInNodeNames } from '../parse/node-names.ts';
+import type { JournalState, JournalStateOptions } from '../journal-state.ts';
+import { canonicalKey } from '../parse/canonical-key.ts';
 import { RULES_NEWEST } from '../parse/rules.ts';
-import { toEnd } from '../steps.ts';
 import { timestampToMs, msToTimestamp } from '../timestamp.ts';
 import type {
   BootOverlay,
@@ -29,6 +25,7 @@ import type {
 import { RestoreBuilder } from '../import/restore-builder.ts';
 import type { JournalSnapshot } from '../snapshot/capture.ts';
 import { TEST_EPOCH, anEnvelope, anIdentity } from './builders.ts';
+import { FixtureState } from './fixture-state.ts';
 
 /**
  * A journal with a clock, for tests. It applies commands one second apart, and throws if one is refused. `log` contains
@@ -54,7 +51,10 @@ export class JournalFixture {
       readonly time?: Timestamp;
       /** The feature level. A current server has `newest`. By default, each command gets the oldest rules that know it. */
       readonly rules?: number | 'newest';
-      /** `submit` and `append` throw instead of warning, so a test fails for an item that nodes do not get. */
+      /**
+       * `submit` and `append` throw instead of warning, so a test fails for an item that nodes do not get. A question about the
+       * configuration or the history of an unknown node or virtual cluster throws too.
+       */
       readonly strict?: boolean;
       /** Receives the warnings about items. By default, the console shows the first ten. */
       readonly onWarning?: (message: string) => void;
@@ -63,7 +63,7 @@ export class JournalFixture {
     this.#isStrict = options.strict === true;
     this.#warn = options.onWarning ?? JournalFixture.printWarning;
     this.#rules = options.rules === 'newest' ? RULES_NEWEST : options.rules;
-    this.journal = new JournalState(options);
+    this.journal = new FixtureState(options, this.#isStrict);
     this.#time = options.time ?? TEST_EPOCH;
   }
 
@@ -91,28 +91,8 @@ export class JournalFixture {
     return outcome;
   }
 
-  #verdictOn(given: JournalCommand): ItemVerdict {
-    const { journal } = this;
-    try {
-      // Tests also pass values that are no commands.
-      const command = parseCommand(given);
-      const mistake = mistakeInNodeNames(command, (name) => journal.nodeState(name) !== undefined);
-      if (mistake !== undefined) return { mistake, warnings: [] };
-      if (command.type === 'CommitChange')
-        return toEnd(validationSteps(command, journal.secrets.contentsFor(command.author)));
-      if (command.type === 'AppendEntry') {
-        const entry = journal.wholeEntry(command.entry);
-        return toEnd(validationSteps({ entry }, journal.secrets.contentsFor(entry.author)));
-      }
-    } catch (error) {
-      // `apply` refuses such a command.
-      if (!isJournalStateError(error)) throw error;
-    }
-    return { warnings: [] };
-  }
-
   #problemsOf(command: JournalCommand): readonly string[] {
-    const { mistake, warnings } = this.#verdictOn(command);
+    const { mistake, warnings } = this.journal.validate(command);
     return mistake === undefined ? warnings : [mistake];
   }
 
@@ -138,7 +118,7 @@ export class JournalFixture {
    */
   submit(entry: NewConfigEntry): EntrySeq {
     const command = appendChecked(entry);
-    const { mistake } = this.#verdictOn(command);
+    const { mistake } = this.journal.validate(command);
     if (mistake !== undefined) throw new JournalStateError('malformed', mistake);
     return this.#sequenceOf(command);
   }
@@ -153,20 +133,22 @@ export class JournalFixture {
   /**
    * Returns the text of a node's file, or undefined if the file is undeclared or absent.
    *
-   * @throws JournalStateError `contentMissing` if the node gets no content, and for a Liquid template
+   * @throws JournalStateError `contentMissing` if the node gets no content, and for a Liquid template. In a strict fixture,
+   * `malformed` for an unknown node
    */
   fileText(nodeId: string, path: string): string | undefined {
     const item = this.journal.effectiveItem({ Node: nodeId }, 'files', path);
     if (item === undefined || fileSpecOf(item).type === 'absent') return undefined;
-    const problem = omissionOfPath(path, fileSpecOf(item));
+    const isStoredSo = this.journal.effectiveConfig({ Node: nodeId }).files.has(path);
+    const problem = omissionOfPath(isStoredSo ? path : canonicalKey('files', path), fileSpecOf(item));
     const file = problem === undefined ? fileOfNode(this.journal, nodeId, item) : { problem };
     if ('content' in file) return decodeUtf8(file.content);
     throw new JournalStateError('contentMissing', `files ${path} of ${nodeId}: ${file.problem}`);
   }
 
-  /** Appends an entry and returns its sequence. Unlike `submit`, it only warns of a malformed item, and ignores `previous`. */
+  /** Appends an entry and returns its sequence. Without `strict`, it only warns of a malformed item, and ignores `previous`. */
   append(entry: NewConfigEntry): EntrySeq {
-    return this.#sequenceOf({ type: 'AppendEntry', entry });
+    return this.#sequenceOf(this.#isStrict ? appendChecked(entry) : { type: 'AppendEntry', entry });
   }
 
   /** Sets the policy of its virtual cluster, and returns the sequence of the entry. */

@@ -2,7 +2,6 @@
 import { endsWithin } from '@pact-journal/utilities/internal/timing';
 import {
   accountAt,
-  excessOfData,
   fileSpecOf,
   hasTakeoverField,
   ignoredWordSteps,
@@ -23,6 +22,7 @@ import {
   RULES_FOR_TAKEOVERS,
 } from '@pact-journal/journal-state/internal/commands';
 import type { Steps } from '@pact-journal/journal-state/internal/config';
+import { excessOfData } from '@pact-journal/journal-state/internal/items';
 import { validationError } from '../rpc/grpc-status.ts';
 import { runWithPauses } from '../rpc/pages.ts';
 

@@ -153,9 +153,9 @@ test.each([
 
 test.each(['slurmctld', 'slurmctld.service'])('a plan restarts %s only where it is not disabled', (unit) => {
   const site = siteOf(3);
-  site.append(aCommit(vcluster('a'), { services: { [unit]: 'disabled' } }));
-  site.append(aCommit({ Node: 'n2' }, { services: { [unit]: 'enabled' } }));
-  site.append(aCommit({ Node: 'n3' }, { services: { [unit]: 'masked' } }));
+  site.append(aCommit(vcluster('a'), { services: { [unit]: { key: unit, value: 'disabled' } } }));
+  site.append(aCommit({ Node: 'n2' }, { services: { [unit]: { key: unit, value: 'enabled' } } }));
+  site.append(aCommit({ Node: 'n3' }, { services: { [unit]: { key: unit, value: 'masked' } } }));
   expect(site.proposed(file(site.store('a\n'), { restart: ['slurmctld.service'] })).actions).toMatchObject([
     { action: 'restart', name: 'slurmctld.service', nodes: 'n2' },
   ]);

@@ -107,7 +107,7 @@ describe('a command at level 0', () => {
 
   function written(command: JournalCommand): unknown {
     const journal = new JournalState();
-    journal.apply({ ...anEnvelope(append(ml, { services: { sshd: 'enabled' } })), rules: 0 });
+    journal.apply({ ...anEnvelope(append(ml, { services: { sshd: { key: 'sshd', value: 'enabled' } } })), rules: 0 });
     return commandAtLevel({ ...anEnvelope(command), caller: 'ada' }, 0, journal, () => members);
   }
 
@@ -125,7 +125,7 @@ describe('a command at level 0', () => {
       check_previous: true,
     });
     expect(written(change('enabled'))).toMatchObject({
-      command: append(ml, { services: { sshd: { value: 'masked', previous: 'enabled' } } }),
+      command: append(ml, { services: { sshd: { key: 'sshd', value: 'masked', previous: 'enabled' } } }),
     });
     expect(() => written(change('disabled'))).toThrow('"sshd" is "enabled"');
   });

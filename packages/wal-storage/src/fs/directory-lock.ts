@@ -2,7 +2,8 @@
  * Locks a directory until the process ends.
  *
  * Node.js has no flock(2), and a PID file remains after a crash. So the owner listens on a Unix socket, which the
- * kernel closes when the process ends. The socket sends the PID of the owner to other processes that connect.
+ * kernel closes when the process ends. The socket sends the PID of the owner and its PID namespace to other
+ * processes that connect.
  *
  * - On Linux, the lock is a socket with an abstract name, which contains the device and the inode of the directory.
  *   Only one process can bind it, and it leaves no file.
@@ -11,7 +12,7 @@
  * - Other systems have only the socket file.
  * - Two machines that share a network file system do not see each other's locks.
  */
-import { closeSync, openSync, rmSync, statSync } from 'node:fs';
+import { closeSync, openSync, readlinkSync, rmSync, statSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
 import type { Server } from 'node:net';
 import { join } from 'node:path';
@@ -33,14 +34,30 @@ const PROBE_TIMEOUT_MS = 1000;
 /** Errors if the disk has no space for the socket file. */
 const FULL: ReadonlySet<string | undefined> = new Set(['ENOSPC', 'EDQUOT']);
 
+/** The process that holds a lock. Processes in different containers can have the same PID. */
+interface Owner {
+  readonly pid: number;
+  /** Empty if the system or the owner's version does not report it. */
+  readonly namespace: string;
+}
+
+function pidNamespace(): string {
+  try {
+    return readlinkSync('/proc/self/ns/pid');
+  } catch {
+    // Only Linux has PID namespaces.
+    return '';
+  }
+}
+
 /**
- * Starts a server that sends the PID of this process to every connection. Returns undefined if the address is in use.
+ * Starts a server that sends the `Owner` to every connection. Returns undefined if the address is in use.
  */
 function listen(address: string): Promise<Server | undefined> {
   return new Promise((resolve, reject) => {
     const server = createServer((socket) => {
       socket.on('error', () => socket.destroy());
-      socket.end(`${process.pid}\n`);
+      socket.end(`${process.pid}\n${pidNamespace()}\n`);
     });
     server.once('error', (error) => {
       if (systemCode(error) === 'EADDRINUSE') resolve(undefined);
@@ -60,9 +77,9 @@ function closeServer(server: Server): Promise<void> {
 }
 
 /**
- * Returns the PID of the process that listens there, 'unknown' if it does not send it in time, or undefined for none.
+ * Returns the process that listens there, 'unknown' if it does not answer in time, or undefined for none.
  */
-function probe(address: string): Promise<number | 'unknown' | undefined> {
+function probe(address: string): Promise<Owner | 'unknown' | undefined> {
   return new Promise((resolve) => {
     const socket = connect({ path: address });
     let answer = '';
@@ -70,7 +87,8 @@ function probe(address: string): Promise<number | 'unknown' | undefined> {
     const finish = (): void => {
       socket.destroy();
       const pid = Number.parseInt(answer, 10);
-      resolve(!connected ? undefined : Number.isSafeInteger(pid) && pid > 0 ? pid : 'unknown');
+      const namespace = answer.split('\n')[1] ?? '';
+      resolve(!connected ? undefined : Number.isSafeInteger(pid) && pid > 0 ? { pid, namespace } : 'unknown');
     };
     socket.setTimeout(PROBE_TIMEOUT_MS, finish);
     socket.on('connect', () => {
@@ -84,14 +102,18 @@ function probe(address: string): Promise<number | 'unknown' | undefined> {
   });
 }
 
-function lockedError(directory: string, owner: number | 'unknown' | undefined): WalStorageError {
-  const who =
-    owner === process.pid
-      ? `this process (PID ${owner}) already uses it`
-      : `${typeof owner === 'number' ? `process ${owner}` : 'another process'} uses it`;
+function describeUse(owner: Owner | 'unknown' | undefined): string {
+  if (typeof owner !== 'object') return 'another process uses it';
+  const { pid, namespace } = owner;
+  if (namespace === pidNamespace())
+    return pid === process.pid ? `this process (PID ${pid}) already uses it` : `process ${pid} uses it`;
+  return `another process uses it (PID ${pid}${namespace === '' ? '' : ' in another PID namespace, such as a container'})`;
+}
+
+function lockedError(directory: string, owner: Owner | 'unknown' | undefined): WalStorageError {
   return new WalStorageError(
     'locked',
-    `locking ${directory}: ${who}; stop that process, or configure a different data directory`,
+    `locking ${directory}: ${describeUse(owner)}; stop that process, or configure a different data directory`,
     { path: directory },
   );
 }

@@ -23,6 +23,7 @@ export interface OpenFile {
   sync(): Promise<void>;
   /** Returns false if the file at `path` was deleted or replaced. */
   isAt(path: string): boolean;
+  /** Closes the file. This does not make its data durable. */
   close(): Promise<void>;
   /** @deprecated Use `truncate(0)`. */
   empty?(): Promise<void>;
@@ -31,18 +32,24 @@ export interface OpenFile {
 /** A file of any file system. Those for the first release have neither `truncate` nor `isAt`. */
 export type AnyOpenFile = Omit<OpenFile, 'truncate' | 'isAt'> & Partial<OpenFile>;
 
+/** One result of `FileSystem.list`. */
 export interface DirectoryItem {
+  /** The name without its directory. */
   readonly name: string;
+  /** `other` is anything else, such as a socket. */
   readonly kind: 'file' | 'directory' | 'other';
 }
 
 /** A lock on a directory. It ends with `release` or with the process. */
 export interface DirectoryLock {
+  /** Lets other processes use the directory. */
   release(): Promise<void>;
 }
 
+/** A lock for `read` creates no file, so it also works on a read-only disk. */
 export type LockPurpose = 'read' | 'write';
 
+/** The system calls of the stores. Data is durable after `sync` of its file, and a name after `syncDirectory`. */
 export interface FileSystem {
   /** Creates the directory and its missing parents. Durable only after `syncDirectory` of each parent. */
   makeDirectory(path: string): Promise<void>;
@@ -62,6 +69,7 @@ export interface FileSystem {
   rename(from: string, to: string): Promise<void>;
   /** Deletes a file. Succeeds if it does not exist. */
   remove(path: string): Promise<void>;
+  /** Makes the new, renamed and deleted names in a directory durable. */
   syncDirectory(path: string): Promise<void>;
   /**
    * Prevents other processes from using the directory. Fails with the `WalStorageError` `locked`. With `read`, it

@@ -12,7 +12,7 @@ import { lineAt } from './scan.ts';
 
 /** How to repair a damaged log file. */
 export const LOG_REPAIR: readonly string[] = [
-  'copy the damaged entries from the healthy members: pact-journal wal repair',
+  'copy the damaged entries from the healthy members: call repairWal of @pact-journal/wal-storage, or run "pact-journal wal repair" if this is a journal server',
   COPY_FROM_MEMBERS,
 ];
 

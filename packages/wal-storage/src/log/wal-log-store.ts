@@ -69,11 +69,15 @@ const SYNC_READ_FILES_MAX = 128;
 const WARM_SIZE_BYTES_MAX = 8 * 1024 * 1024;
 const WARM_READ_SIZE_BYTES = 1024 * 1024;
 
+/** The options of a `WalLogStore`. `openWalStorage` has defaults for most of them. */
 export interface WalLogStoreOptions {
   /** The log is stored in `<dataDir>/raft`. */
   readonly dataDir: string;
+  /** The owner of the directory. `open` refuses the directory of another member. */
   readonly identity: MemberIdentity;
+  /** The real disk, or a `FaultyFileSystem` in a test. */
   readonly fileSystem: FileSystem;
+  /** Receives the problems that the store has handled itself. */
   readonly onWarning: WarningHandler;
   /** Maximum number of entries per file, at least 1. */
   readonly entriesPerFile: number;
@@ -81,6 +85,7 @@ export interface WalLogStoreOptions {
   readonly fileSizeBytes?: number;
   /** Size of the cache of the newest entries. */
   readonly tailCacheSizeBytes: number;
+  /** How the data of an entry is written into its line. */
   readonly payload: PayloadFormat;
   /** Returns the newest usable snapshot. If given, `open` checks that the log and the snapshots fit together. */
   readonly newestSnapshot?: NewestSnapshot;
@@ -91,6 +96,7 @@ export interface WalLogStoreOptions {
 /** An entry can become a record of a snapshot, which must fit into one chunk. */
 const ENTRY_SIZE_BYTES_MAX = 128 * 1024 * 1024;
 
+/** The Raft log in a directory, as a `LogStore` of raft-core. `openWalStorage` creates it together with its snapshot store. */
 export class WalLogStore implements LogStore {
   readonly maxEntryBytes = ENTRY_SIZE_BYTES_MAX;
   readonly #options: WalLogStoreOptions;

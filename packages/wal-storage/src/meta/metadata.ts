@@ -17,8 +17,11 @@ import {
 } from '../layout.ts';
 import { readWholeFile, replaceFile } from './replace-file.ts';
 
+/** The member to which a data directory belongs. */
 export interface MemberIdentity {
+  /** The name of the Raft group. */
   readonly clusterId: string;
+  /** The ID of the member in that group. */
   readonly nodeId: number;
 }
 

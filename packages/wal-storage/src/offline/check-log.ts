@@ -10,10 +10,15 @@ import type { FileReport, IndexRange } from './file-report.ts';
 export interface WalFinding {
   /** `damage`: the member refuses to start. `note`: it starts, and handles the problem itself. */
   readonly severity: 'damage' | 'note';
+  /** The code of the error or the warning that a store has for this problem. */
   readonly code: WalStorageErrorCode | StorageWarning['code'];
+  /** Describes the problem for the operator. */
   readonly message: string;
+  /** The affected file or directory. */
   readonly path?: string;
+  /** The line in that file, from 1. */
   readonly line?: number;
+  /** The log index of the affected entry. */
   readonly index?: number;
 }
 

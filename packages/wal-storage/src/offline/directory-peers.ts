@@ -7,6 +7,7 @@ import type { DirectoryRemains } from './remains.ts';
 import type { PeerEntries, RepairPeers } from './repair.ts';
 import type { OfflineOptions } from './verify.ts';
 
+/** The directories of other members, as the source of `repairWal`. Call `close` afterwards. */
 export interface DirectoryPeers extends RepairPeers {
   fetchSnapshot(): Promise<{ readonly stored: StoredSnapshot; readonly source: SnapshotSource } | undefined>;
   /** Unlocks the directories. */

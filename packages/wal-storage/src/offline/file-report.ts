@@ -30,7 +30,9 @@ export interface FileReport {
 
 /** Includes both `from` and `to`. */
 export interface IndexRange {
+  /** The first log index. */
   readonly from: number;
+  /** The last log index, inclusive. */
   readonly to: number;
 }
 

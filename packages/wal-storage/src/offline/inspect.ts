@@ -8,17 +8,25 @@ import { readBounds, readCommitHint, readIdentity, readVote } from '../meta/meta
 import type { MemberIdentity, Vote } from '../meta/metadata.ts';
 import type { OfflineOptions } from './verify.ts';
 
+/** The metadata of a data directory, and the numbers of its files. */
 export interface WalInspection {
+  /** The inspected directory. */
   readonly path: string;
   /** Undefined if it cannot be read, like the other values. `verifyWal` shows the reason. */
   readonly identity: (MemberIdentity & { readonly format: number }) | undefined;
+  /** The stored term, and the member's vote in it. */
   readonly vote: Vote | undefined;
+  /** The log begins after this index. */
   readonly compactedIndex: number | undefined;
+  /** The term of the entry at `compactedIndex`. */
   readonly compactedTerm: number | undefined;
+  /** The stored commit index. Later entries can be committed too. */
   readonly commitHint: number | undefined;
+  /** The number of log files. */
   readonly logFiles: number;
-  /** First index of the first log file, and of the last one. Undefined if there are no log files. */
+  /** The first index of the first log file. Undefined if there are no log files. */
   readonly firstFile: number | undefined;
+  /** The first index of the last log file. Undefined if there are no log files. */
   readonly lastFile: number | undefined;
   /** Newest first. */
   readonly snapshots: readonly {
@@ -26,6 +34,7 @@ export interface WalInspection {
     readonly index: number;
     readonly sizeBytes: number;
   }[];
+  /** The number of files with the data of snapshots. */
   readonly chunkFiles: number;
 }
 

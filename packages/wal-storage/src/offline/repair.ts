@@ -24,15 +24,19 @@ import type { OfflineOptions, DirectoryReport, WalVerification } from './verify.
 
 /** The response of one peer. */
 export interface PeerEntries {
+  /** The ID of the member that has answered. */
   readonly nodeId: number;
+  /** The name of its Raft group. */
   readonly clusterId: string;
   /** True if a quorum confirmed after the request that `commitIndex` is current. */
   readonly confirmed: boolean;
+  /** The newest index that this member knows to be committed. */
   readonly commitIndex: number;
   /** Its entries in the requested range, possibly not all of them. */
   readonly entries: readonly Entry[];
 }
 
+/** The healthy members from which `repairWal` copies the missing data. */
 export interface RepairPeers {
   /** Gets the entries `from` to `to`, at most 4096, from all healthy peers. Rejects if no peer responds. */
   fetchEntries(from: number, to: number): Promise<readonly PeerEntries[]>;
@@ -42,11 +46,13 @@ export interface RepairPeers {
   fetchSnapshot?(): Promise<{ readonly stored: StoredSnapshot; readonly source: SnapshotSource } | undefined>;
 }
 
+/** The options of `repairWal`. */
 export interface RepairOptions extends OfflineOptions {
   /** Fetches the missing entries, but changes nothing in the directory. */
   readonly dryRun?: boolean;
 }
 
+/** The result of `repairWal`. */
 export interface WalRepair {
   /** The state of the directory before the repair. */
   readonly before: WalVerification;

@@ -18,21 +18,29 @@ import type { WalFinding } from './check-log.ts';
 import { mergeRanges, reportOnFile } from './file-report.ts';
 import type { FileReport, IndexRange } from './file-report.ts';
 
+/** The result of `verifyWal`. */
 export interface WalVerification {
   /** No damage. */
   readonly ok: boolean;
+  /** The problems, including those that are no damage. */
   readonly findings: readonly WalFinding[];
-  /** First and last entry of the log. The last one can be missing or damaged. `last < first` if the log is empty. */
+  /** The first index of the log. It is above `lastIndex` if the log is empty. */
   readonly firstIndex: number;
+  /** The last index of the log. That entry can be missing or damaged. */
   readonly lastIndex: number;
+  /** The number of intact entries. */
   readonly entries: number;
+  /** The number of log files. */
   readonly files: number;
+  /** The total size of the log files. */
   readonly sizeBytes: number;
+  /** The number of usable snapshots. */
   readonly snapshots: number;
   /** Entries that are missing or damaged. */
   readonly missing: readonly IndexRange[];
 }
 
+/** The options of the functions that work on the directory of a stopped member. */
 export interface OfflineOptions {
   /** By default, the local disk. */
   readonly fileSystem?: FileSystem;

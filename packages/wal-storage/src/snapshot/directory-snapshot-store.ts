@@ -44,13 +44,17 @@ import { findSplitRecords } from './split-records.ts';
 const PARALLEL_FETCHES = 4;
 const RECEIVED_SNAPSHOTS_MAX = 2;
 
+/** The options of a `DirectorySnapshotStore`. `openWalStorage` has defaults for most of them. */
 export interface DirectorySnapshotStoreOptions {
   /** The snapshots are stored in `<dataDir>/raft/snapshots`. */
   readonly dataDir: string;
+  /** The name of the Raft group to which the snapshots belong. */
   readonly clusterId: string;
   /** Snapshots of this cluster are accepted too. For a new cluster that starts with the state of another one. */
   readonly sourceClusterId?: string;
+  /** The real disk, or a `FaultyFileSystem` in a test. */
   readonly fileSystem: FileSystem;
+  /** Receives the problems that the store has handled itself. */
   readonly onWarning: WarningHandler;
   /** The format of records in open sections. */
   readonly payload: PayloadFormat;
@@ -63,6 +67,7 @@ export interface DirectorySnapshotStoreOptions {
     ((lines: readonly Uint8Array[], count: number, key: string) => Iterable<Uint8Array>) | undefined;
 }
 
+/** The snapshots in a directory, as a `SnapshotStore` of raft-core. `openWalStorage` creates it together with its log. */
 export class DirectorySnapshotStore implements SnapshotStore {
   readonly #options: DirectorySnapshotStoreOptions;
   /** Clusters whose snapshots are accepted. */

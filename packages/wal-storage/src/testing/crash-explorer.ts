@@ -9,6 +9,7 @@ import type { MemoryDisk } from './memory-disk.ts';
 /** Calls that change nothing on disk. A power failure before them needs no check. */
 const READ_CALLS: ReadonlySet<string> = new Set(['list', 'size', 'read', 'readSync', 'close']);
 
+/** The workload and the check of `exploreCrashes`. */
 export interface CrashExplorationOptions<Promised> extends Partial<CrashImageOptions> {
   /** By default, an empty disk. */
   readonly fileSystem?: FaultyFileSystem;
@@ -31,6 +32,7 @@ export interface CrashExplorationOptions<Promised> extends Partial<CrashImageOpt
   readonly recover?: (fileSystem: FaultyFileSystem) => Promise<void>;
 }
 
+/** The result of `exploreCrashes`. */
 export interface CrashExploration {
   /** Number of simulated power failures. */
   readonly cuts: number;

@@ -1,6 +1,7 @@
 /** Generates the disks that could result from a power failure. */
 import type { Fate, MemoryDisk } from './memory-disk.ts';
 
+/** Limits the number of disks that are tried for one power failure. */
 export interface CrashImageOptions {
   /** Number of bytes at which an unfinished write is torn, including the first and the last one. Infinity for all. */
   readonly cutsPerWrite: number;

@@ -5,6 +5,7 @@ import type { DirectoryItem, DirectoryLock, FileSystem, OpenFile } from '../fs/f
 import { MemoryDisk } from './memory-disk.ts';
 import type { FileNode } from './memory-disk.ts';
 
+/** A call of `FaultyFileSystem` that a test can observe or fail. */
 export type SystemCall =
   | 'makeDirectory'
   | 'list'
@@ -24,6 +25,7 @@ export type SystemCall =
 
 /** An error that a system call returns. */
 export interface InjectedFault {
+  /** The system call that fails. */
   readonly call: SystemCall;
   /** If given, only calls with a matching path fail. */
   readonly path?: RegExp;
@@ -53,10 +55,12 @@ function systemError(code: string, call: SystemCall, path: string): Error {
  * call {@link MemoryDisk.afterPowerCut} of `disk`.
  */
 export class FaultyFileSystem implements FileSystem {
+  /** The files, with their durable and their current contents. */
   readonly disk: MemoryDisk;
   readonly #faults: ActiveFault[] = [];
   readonly #locks = new Set<string>();
   #capacityBytes = Infinity;
+  /** Called before each system call. If it throws, the call fails. */
   observer: SystemCallObserver | undefined;
   /** Number of calls so far. */
   readonly calls = new Map<SystemCall, number>();
@@ -65,6 +69,7 @@ export class FaultyFileSystem implements FileSystem {
     this.disk = disk;
   }
 
+  /** Makes the next matching system calls fail: once, unless the fault has `times`. */
   inject(fault: InjectedFault): void {
     this.#faults.push({ ...fault, left: fault.times ?? 1 });
   }
@@ -109,6 +114,7 @@ export class FaultyFileSystem implements FileSystem {
     this.disk.syncDirectory(this.disk.directory(path.slice(0, path.lastIndexOf('/'))));
   }
 
+  /** Returns the current bytes of a file, including those that are not durable. Throws `ENOENT` for a missing file. */
   content(path: string): Uint8Array {
     return this.disk.file(path).current;
   }

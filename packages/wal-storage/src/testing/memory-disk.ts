@@ -5,17 +5,25 @@
  */
 
 export interface FileNode {
+  /** Distinguishes it from a directory. */
   readonly kind: 'file';
+  /** The bytes that survive a power failure. */
   durable: Uint8Array;
+  /** The bytes that a program reads. */
   current: Uint8Array;
 }
 
+/** A directory of a `MemoryDisk`. */
 export interface DirectoryNode {
+  /** Distinguishes it from a file. */
   readonly kind: 'directory';
+  /** The names that survive a power failure. */
   readonly durable: Map<string, DiskNode>;
+  /** The names that a program sees. */
   readonly current: Map<string, DiskNode>;
 }
 
+/** A file or a directory of a `MemoryDisk`. */
 export type DiskNode = FileNode | DirectoryNode;
 
 /** A change of one name. If `node` is undefined, the name is deleted. */
@@ -55,6 +63,7 @@ function written(content: Uint8Array, position: number, data: Uint8Array): Uint8
   return result;
 }
 
+/** A disk in memory that tracks which changes would survive a power failure. */
 export class MemoryDisk {
   readonly #root: DirectoryNode;
   #pending: Pending[] = [];
@@ -74,6 +83,7 @@ export class MemoryDisk {
     return node;
   }
 
+  /** Returns the file at a path. Throws `ENOENT` or `EISDIR`. */
   file(path: string): FileNode {
     const node = this.#find(path);
     if (node === undefined) throw systemError('ENOENT', path);
@@ -81,6 +91,7 @@ export class MemoryDisk {
     return node;
   }
 
+  /** Returns the directory at a path. Throws `ENOENT` or `ENOTDIR`. */
   directory(path: string): DirectoryNode {
     const node = this.#find(path);
     if (node === undefined) throw systemError('ENOENT', path);
@@ -88,6 +99,7 @@ export class MemoryDisk {
     return node;
   }
 
+  /** Returns true if the path has a file or a directory, durable or not. */
   exists(path: string): boolean {
     return this.#find(path) !== undefined;
   }
@@ -107,6 +119,7 @@ export class MemoryDisk {
     this.#pending.push({ kind: 'names', changes });
   }
 
+  /** Creates a directory and its missing parents. Throws `EEXIST` if one of them is a file. */
   makeDirectory(path: string): void {
     const steps = this.#steps(path);
     for (let length = 1; length <= steps.length; length++) {
@@ -117,6 +130,7 @@ export class MemoryDisk {
     }
   }
 
+  /** Creates an empty file. Throws `EEXIST` if the path exists. */
   create(path: string): FileNode {
     if (this.exists(path)) throw systemError('EEXIST', path);
     const node: FileNode = { kind: 'file', durable: new Uint8Array(), current: new Uint8Array() };
@@ -124,12 +138,14 @@ export class MemoryDisk {
     return node;
   }
 
+  /** Deletes a file. Does nothing if it does not exist. */
   remove(path: string): void {
     if (!this.exists(path)) return;
     this.file(path);
     this.#change([{ ...this.#place(path), node: undefined }]);
   }
 
+  /** Atomically replaces `to`. Throws `ENOENT` if `from` does not exist. */
   rename(from: string, to: string): void {
     const node = this.#find(from);
     if (node === undefined) throw systemError('ENOENT', from);
@@ -139,6 +155,7 @@ export class MemoryDisk {
     ]);
   }
 
+  /** Writes at a byte offset. The data is certain to be durable only after `syncFile`. */
   write(file: FileNode, position: number, data: Uint8Array): void {
     if (data.length === 0) return;
     file.current = written(file.current, position, data);
@@ -147,6 +164,7 @@ export class MemoryDisk {
     if (own.length > PENDING_WRITES_PER_FILE_MAX) this.#settle((item) => item === own[0]);
   }
 
+  /** Sets the size of a file. The size is durable after `syncFile`. */
   truncate(file: FileNode, sizeBytes: number): void {
     if (file.current.length <= sizeBytes) return;
     file.current = file.current.slice(0, sizeBytes);
@@ -158,10 +176,12 @@ export class MemoryDisk {
     this.truncate(file, 0);
   }
 
+  /** Makes the content of a file durable, but not its name. */
   syncFile(file: FileNode): void {
     this.#settle((item) => isContentsOf(item, file));
   }
 
+  /** Makes the names in a directory durable. */
   syncDirectory(directory: DirectoryNode): void {
     this.#settle(
       (item) => item.kind === 'names' && item.changes.some((change) => change.directory === directory),
