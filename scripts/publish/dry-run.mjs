@@ -153,7 +153,10 @@ function checkRuntimes(node, project) {
 }
 
 function checkFiveLibraries(project) {
-  const { code, output } = capture(pinnedNode(), ['five-libraries.ts', 'five-libraries'], { cwd: project, env });
+  const { code, output } = capture(pinnedNode(), ['five-libraries.ts', 'five-libraries'], {
+    cwd: project,
+    env,
+  });
   const hasBooted = output.includes('n17 boots with vm.swappiness 1 and kernel.panic 5');
   report(code === 0 && hasBooted, 'a journal from the five libraries commits and boots', output);
 }
@@ -350,7 +353,12 @@ export async function dryRun({ isEssential }) {
   checkLinks(project);
   await buildTrace(project);
   const examples = writeExamples(project);
-  for (const path of ['src/five-libraries.ts', 'src/journal.ts', 'src/journal-replica.ts', 'test/own-journal.ts'])
+  for (const path of [
+    'src/five-libraries.ts',
+    'src/journal.ts',
+    'src/journal-replica.ts',
+    'test/own-journal.ts',
+  ])
     cpSync(join(root, 'apps', 'examples', path), join(project, basename(path)));
   writeMachines(join(project, 'machines'));
   // The following programs start servers, and each gets its ports from this variable.

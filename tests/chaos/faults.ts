@@ -100,7 +100,8 @@ export const FAULTS = {
     await cluster.until(`member ${added} to vote`, async () => {
       const leader = cluster.client(await cluster.leader());
       const { members, voters } = await leader.view();
-      if (members.includes(added) && !voters.includes(added)) await leader.promote(added);
+      if (!members.includes(added)) await leader.add?.(added, cluster.network.hostOf(added));
+      else if (!voters.includes(added)) await leader.promote(added);
       return voters.includes(added);
     });
     if (random() < 0.5)

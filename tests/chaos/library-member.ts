@@ -6,21 +6,7 @@ import {
   type StartCoordinationOptions,
 } from '../../packages/raft/src/index.ts';
 import { toNodeId } from '../../packages/raft-core/src/index.ts';
-import type { Client } from './target.ts';
-
-type Calls = Required<Omit<Client, 'close'>>;
-
-export interface Question {
-  readonly serial: number;
-  readonly call: keyof Calls;
-  readonly args: readonly unknown[];
-}
-
-export interface Reply {
-  readonly serial: number;
-  readonly result?: unknown;
-  readonly error?: string;
-}
+import { answerCalls, type Calls } from './ipc.ts';
 
 async function start(options: StartCoordinationOptions): Promise<Calls> {
   const shared = await startCoordination(options);
@@ -74,16 +60,4 @@ async function start(options: StartCoordinationOptions): Promise<Calls> {
   };
 }
 
-const ready = start(JSON.parse(process.argv[2] ?? '') as StartCoordinationOptions);
-
-async function answer({ serial, call, args }: Question): Promise<Reply> {
-  const calls = await ready;
-  try {
-    return { serial, result: await (Reflect.apply(calls[call], calls, args) as Promise<unknown>) };
-  } catch (error) {
-    return { serial, error: String(error) };
-  }
-}
-
-process.on('message', (question: Question) => void answer(question).then((reply) => process.send?.(reply)));
-process.on('disconnect', () => process.exit(1));
+answerCalls(start(JSON.parse(process.argv[2] ?? '') as StartCoordinationOptions));

@@ -9,11 +9,12 @@ import { fail, root, scriptArgs } from '../../scripts/lib/workspace.mjs';
 import { buildChecker } from './checker.ts';
 import { Cluster } from './cluster.ts';
 import { library } from './library.ts';
+import { raftCore } from './raft-core.ts';
 import { runChaos } from './run.ts';
 import { server } from './server.ts';
 import type { Target } from './target.ts';
 
-const TARGETS: Readonly<Record<string, Target>> = { library, server };
+const TARGETS: Readonly<Record<string, Target>> = { 'raft-core': raftCore, library, server };
 const USAGE = `usage: pnpm chaos [--target ${Object.keys(TARGETS).join('|')}] [options]
 
   --target       default: all, at the same time

@@ -6,6 +6,7 @@ import type { Checker } from './checker.ts';
 import type { Cluster } from './cluster.ts';
 import { CounterCheck, COUNTERS } from './counters.ts';
 import { FAULTS, isolate, planFaults } from './faults.ts';
+import { HANDOVERS, writeDuringHandovers } from './handovers.ts';
 import { History, nowUs } from './history.ts';
 import { pick, seeded } from './random.ts';
 import { Workload } from './workload.ts';
@@ -26,6 +27,14 @@ export async function runChaos(run: Run): Promise<void> {
   await cluster.add([1, 2, 3]);
   await cluster.whole();
   await checkStaleRead(run);
+  if ('handOver' in cluster.client(1)) {
+    await cluster.whole();
+    const { writes, failures } = await writeDuringHandovers(cluster);
+    report(
+      failures.length === 0,
+      `${HANDOVERS} handovers during ${writes} writes: ${failures[0] ?? 'none has failed'}`,
+    );
+  }
 
   const workload = new Workload(cluster, run.seed, run.hasStaleReads);
   const counters =

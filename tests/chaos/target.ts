@@ -27,6 +27,10 @@ export interface Client {
   /** Returns the new value. Only the library has locks and transactions. */
   increment?(counter: 'lock' | 'transaction'): Promise<number | 'refused' | 'torn'>;
   view(): Promise<View>;
+  /** Only raft-core needs it. The other targets' new members ask to join. */
+  add?(id: number, host: string): Promise<unknown>;
+  /** Moves the leadership to another voter. Only raft-core has this call here. */
+  handOver?(): Promise<void>;
   remove(id: number): Promise<unknown>;
   promote(id: number): Promise<unknown>;
   /** The member removes itself. Only the library can do that. */

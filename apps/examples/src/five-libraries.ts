@@ -5,7 +5,14 @@
  * It has one member. `journal.ts` has three, with forwarding, TTLs and subscriptions.
  */
 import { BootClient, bootMethods, BootServer } from '@pact-journal/boot-stream';
-import { appendChecked, deltaOf, encodeCommand, JournalState, parseNewEntry, RULES_NEWEST } from '@pact-journal/journal-state';
+import {
+  appendChecked,
+  deltaOf,
+  encodeCommand,
+  JournalState,
+  parseNewEntry,
+  RULES_NEWEST,
+} from '@pact-journal/journal-state';
 import type { CommandResult, JournalCommand, NewValues, Scope } from '@pact-journal/journal-state';
 import { restoreJournal } from '@pact-journal/journal-state/node';
 import { OverlayManager, WorkerCompressor } from '@pact-journal/overlay-builder';
@@ -21,7 +28,8 @@ const stateMachine: StateMachine<CommandResult> = {
     entries.map(({ data }) => {
       const { result } = state.applyBytes(data);
       // A newer version accepts this command, so this one must stop instead of diverging.
-      if (result.type === 'ValidationError' && result.code === 'rulesUnsupported') throw new Error(result.reason);
+      if (result.type === 'ValidationError' && result.code === 'rulesUnsupported')
+        throw new Error(result.reason);
       return result;
     }),
   snapshot: () => state.snapshot(),
@@ -52,7 +60,9 @@ async function propose(command: JournalCommand): Promise<void> {
 
 async function commit(scope: Scope, values: NewValues): Promise<void> {
   const author = { principal: 'ada', principal_type: 'Human', role: 'pact-platform-admin' };
-  await propose(appendChecked(parseNewEntry({ entry_type: 'Commit', scope, author, state_delta: deltaOf(values) })));
+  await propose(
+    appendChecked(parseNewEntry({ entry_type: 'Commit', scope, author, state_delta: deltaOf(values) })),
+  );
 }
 
 // overlay-builder compresses the configuration of a virtual cluster, and stores it through Raft.
@@ -62,7 +72,10 @@ const overlays = new OverlayManager({
   view,
   compressor,
   store: (overlay) =>
-    propose({ type: 'SetOverlay', overlay: { ...overlay, data: Buffer.from(overlay.data).toString('base64') } }),
+    propose({
+      type: 'SetOverlay',
+      overlay: { ...overlay, data: Buffer.from(overlay.data).toString('base64') },
+    }),
 });
 
 await propose({ type: 'AssignNode', node_id: 'n17', vcluster_id: 'ml' });

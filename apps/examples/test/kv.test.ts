@@ -56,7 +56,6 @@ it('three processes agree, survive the death of their leader, and remember every
   const members = parts.join(',');
   await Promise.all([1, 2, 3].map((id) => begin(id, directory, members)));
 
-  // `fetch` follows the redirect to the leader.
   const url = (id: number, path: string) => `http://${String(http[id - 1])}/${path}`;
   const put = (id: number, key: string, body: string) =>
     fetch(url(id, key), { method: 'PUT', body }).then(

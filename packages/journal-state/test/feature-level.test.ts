@@ -98,7 +98,10 @@ describe('a key that is stored in another spelling', () => {
     commit(journal, aCommit(ml, { [kind]: { [key]: { key, action: 'Remove' } } }));
     expect(values(journal, node('n1'))).toEqual([]);
     expect(journal.history(kind, key, ml).map(({ value }) => value)).toEqual(['old', 'new', null]);
-    commit(journal, aRollback(ml, 0, { state_delta: aDelta({ [kind]: { [key]: { key, action: 'Unset' } } }) }));
+    commit(
+      journal,
+      aRollback(ml, 0, { state_delta: aDelta({ [kind]: { [key]: { key, action: 'Unset' } } }) }),
+    );
     expect(values(journal, ml)).toEqual([`${old}=old`]);
   });
 
@@ -117,7 +120,9 @@ describe('a key that is stored in another spelling', () => {
   });
 
   it('gives way to the normal path of a file, because nodes get no other one', () => {
-    const old = aCommit(ml, { files: { '/etc//key': { key: '/etc//key', value: 'old', spec: { mode: 0o600 } } } });
+    const old = aCommit(ml, {
+      files: { '/etc//key': { key: '/etc//key', value: 'old', spec: { mode: 0o600 } } },
+    });
     const [changed, removed] = [stored(old), stored(old)];
     commit(changed, aCommit(ml, { files: { '/etc/key': { action: 'Modify', value: 'new' } } }));
     commit(removed, aCommit(ml, { files: { '/etc/key': null } }));

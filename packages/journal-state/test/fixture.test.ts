@@ -20,10 +20,10 @@ it('stores the usual spelling of a key, and finds it under each spelling', () =>
   for (const path of ['/etc/debug', '/etc//debug']) expect(fixture.fileText('n1', path)).toBe('on\n');
 });
 
-it.each(['submit', 'append'] as const)('a strict %s refuses a change whose condition fails', (method) => {
+it('submit refuses a change whose condition fails', () => {
   const fixture = start();
   const entry = aCommit(ml, { kernel: { 'vm.swappiness': { value: '1', previous: null } } });
-  expect(() => fixture[method](entry)).toThrow('is already "10"');
+  expect(() => fixture.submit(entry)).toThrow('is already "10"');
 });
 
 describe.each<[string, (journal: JournalState, scope: Scope) => unknown]>([

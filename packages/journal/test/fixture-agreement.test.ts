@@ -1,7 +1,13 @@
 /** Gives the same declarations to `JournalFixture` and, through the client, to a member. */
 import { JournalClient, type CommitTarget } from '@pact-journal/journal-client';
 import { DELTA_KINDS, deltaOf, type DeltaKind, type Scope } from '@pact-journal/journal-state';
-import { aCommit, anEntry, anIdentity, JournalFixture, type DeclaredKeys } from '@pact-journal/journal-state/testing';
+import {
+  aCommit,
+  anEntry,
+  anIdentity,
+  JournalFixture,
+  type DeclaredKeys,
+} from '@pact-journal/journal-state/testing';
 import { RaftNode, systemClock } from '@pact-journal/raft-core';
 import { MemoryLogStore, MemoryNetwork, MemorySnapshotStore } from '@pact-journal/raft-core/testing';
 import { RpcServer } from '@pact-journal/rpc-server';
@@ -21,7 +27,13 @@ const PLACES: readonly (readonly [CommitTarget, Scope])[] = [
 ];
 /** Several spellings of the same keys, and then a key that is refused. */
 const KEYS: Readonly<Record<DeltaKind, readonly string[]>> = {
-  kernel: ['vm.swappiness', 'vm/swappiness', 'net.ipv4.conf.eth0/5.rp_filter', 'net/ipv4/conf/eth0.5/rp_filter', 'vm swappiness'],
+  kernel: [
+    'vm.swappiness',
+    'vm/swappiness',
+    'net.ipv4.conf.eth0/5.rp_filter',
+    'net/ipv4/conf/eth0.5/rp_filter',
+    'vm swappiness',
+  ],
   services: ['sshd', 'sshd.service', 'sshd.socket', 'getty@tty1', 'getty@tty1.service', 'ssh d'],
   files: ['/etc/motd', '/etc//motd', '/etc/motd/', '/etc/./motd', '/etc/ssh/../motd', '/etc/issue', 'motd'],
   mounts: ['/home', '/home/', '//home', '/scratch/../home', '/scratch', 'home'],
@@ -114,7 +126,10 @@ async function refusalOf(call: () => unknown): Promise<string | undefined> {
     return undefined;
   } catch (error) {
     if (!(error instanceof Error)) throw error;
-    return error.message.replace(/^(?:AppendEntry was refused: \w+|committing|submitting a change|appending a Commit entry): /u, '');
+    return error.message.replace(
+      /^(?:AppendEntry was refused: \w+|committing|submitting a change|appending a Commit entry): /u,
+      '',
+    );
   }
 }
 
@@ -131,38 +146,49 @@ function configOf({ journal }: JournalFixture, scope: Scope): object {
   return Object.fromEntries(DELTA_KINDS.map((kind) => [kind, itemsOf(kind)]));
 }
 
-test.each([1, 2, 3])('the fixture and a member have the same keys, values and refusals (seed %i)', async (seed) => {
-  const random = seeded(seed);
-  const client = await startMember();
-  const author = anIdentity();
-  const warnings: string[] = [];
-  const fixture = new JournalFixture({ rules: 'newest', onWarning: (text) => warnings.push(text) });
-  fixture.move('n1', 'ml');
-  await client.submit({ move: ['n1'], to: 'ml', author }, { delivery: { now: true } });
-  for (const text of CONTENTS) await client.storeContent(Buffer.from(text), author);
-  const values = valuesWith(CONTENTS.map((text) => fixture.storeContent(text)));
-  const outcomes = new Set<string>();
+test.each([1, 2, 3])(
+  'the fixture and a member have the same keys, values and refusals (seed %i)',
+  async (seed) => {
+    const random = seeded(seed);
+    const client = await startMember();
+    const author = anIdentity();
+    const warnings: string[] = [];
+    const fixture = new JournalFixture({ rules: 'newest', onWarning: (text) => warnings.push(text) });
+    fixture.move('n1', 'ml');
+    await client.submit({ move: ['n1'], to: 'ml', author }, { delivery: { now: true } });
+    for (const text of CONTENTS) await client.storeContent(Buffer.from(text), author);
+    const values = valuesWith(CONTENTS.map((text) => fixture.storeContent(text)));
+    const outcomes = new Set<string>();
 
-  for (let step = 0; step < STEPS; step += 1) {
-    const [target, scope] = random.pick(PLACES);
-    const declared = anyDeclaration(random, values);
-    const what = JSON.stringify([step, scope, declared]);
-    const submit = async (): Promise<void> => {
-      const entry = anEntry({ scope, state_delta: deltaOf(declared) });
-      const { notes } = await client.submit({ entry }, { delivery: { now: true } });
-      expect(notes.filter((note) => /^\w+ [^:]+: (?:pact-node does not|not checked|no effect)/u.test(note))).toEqual(warnings);
-    };
-    const commit = (): Promise<unknown> => client.commit(target, declared, { author });
+    for (let step = 0; step < STEPS; step += 1) {
+      const [target, scope] = random.pick(PLACES);
+      const declared = anyDeclaration(random, values);
+      const what = JSON.stringify([step, scope, declared]);
+      const submit = async (): Promise<void> => {
+        const entry = anEntry({ scope, state_delta: deltaOf(declared) });
+        const { notes } = await client.submit({ entry }, { delivery: { now: true } });
+        expect(
+          notes.filter((note) => /^\w+ [^:]+: (?:pact-node does not|not checked|no effect)/u.test(note)),
+        ).toEqual(warnings);
+      };
+      const commit = (): Promise<unknown> => client.commit(target, declared, { author });
 
-    warnings.length = 0;
-    const expected = await refusalOf(() => fixture.submit(aCommit(scope, declared)));
-    // `commit` only warns of what the validator finds.
-    const isValid = warnings.length === 0 && !DELTA_KINDS.some((kind) => expected?.startsWith(`${kind} `));
-    const call = isValid ? random.pick([commit, submit]) : submit;
-    expect(await refusalOf(call), what).toBe(expected);
-    if (expected === undefined)
-      for (const [each, itsScope] of PLACES) expect(await client.config(each), what).toEqual(configOf(fixture, itsScope));
-    outcomes.add(`${call.name} ${expected === undefined ? 'accepts' : 'refuses'}`);
-  }
-  expect([...outcomes].sort()).toEqual(['commit accepts', 'commit refuses', 'submit accepts', 'submit refuses']);
-});
+      warnings.length = 0;
+      const expected = await refusalOf(() => fixture.submit(aCommit(scope, declared)));
+      // `commit` only warns of what the validator finds.
+      const isValid = warnings.length === 0 && !DELTA_KINDS.some((kind) => expected?.startsWith(`${kind} `));
+      const call = isValid ? random.pick([commit, submit]) : submit;
+      expect(await refusalOf(call), what).toBe(expected);
+      if (expected === undefined)
+        for (const [each, itsScope] of PLACES)
+          expect(await client.config(each), what).toEqual(configOf(fixture, itsScope));
+      outcomes.add(`${call.name} ${expected === undefined ? 'accepts' : 'refuses'}`);
+    }
+    expect([...outcomes].sort()).toEqual([
+      'commit accepts',
+      'commit refuses',
+      'submit accepts',
+      'submit refuses',
+    ]);
+  },
+);

@@ -256,9 +256,10 @@ describe('the log', () => {
       path: wal(file),
       line: 1,
       index: file,
-      repair: [/call repairWal .* "pact-journal wal repair" if/, /copies the data from the other members/].map(
-        (text) => expect.stringMatching(text) as unknown,
-      ),
+      repair: [
+        /call repairWal .* "pact-journal wal repair" if/,
+        /copies the data from the other members/,
+      ].map((text) => expect.stringMatching(text) as unknown),
     });
   });
 

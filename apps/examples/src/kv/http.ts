@@ -1,6 +1,6 @@
 import { createServer } from 'node:http';
 import type { IncomingMessage, Server } from 'node:http';
-import { isNotLeaderError, isRaftError } from '@pact-journal/raft-core';
+import { isRaftError } from '@pact-journal/raft-core';
 import type { RaftNode } from '@pact-journal/raft-core';
 import { encodeWrite } from './store.ts';
 import type { KeyValueStore } from './store.ts';
@@ -10,16 +10,15 @@ const VALUE_MAX_BYTES = 1024 * 1024;
 interface Reply {
   readonly status: number;
   readonly body: string;
-  readonly headers?: Record<string, string>;
 }
 
-/** PUT, GET and DELETE of /KEY, and GET /status. Reads are linearizable on every node; writes are redirected to the leader. */
+/** PUT, GET and DELETE of /KEY, and GET /status. Every node accepts writes, and its reads are linearizable. */
 export function serveHttp(node: RaftNode<{ existed: boolean }>, store: KeyValueStore): Server {
   return createServer((request, response) => {
     void answer(node, store, request)
-      .catch((error: unknown) => explain(error, request.url ?? '/'))
-      .then(({ status, body, headers }) => {
-        response.writeHead(status, { 'content-type': 'text/plain; charset=utf-8', ...headers }).end(body);
+      .catch((error: unknown) => explain(error))
+      .then(({ status, body }) => {
+        response.writeHead(status, { 'content-type': 'text/plain; charset=utf-8' }).end(body);
       });
   });
 }
@@ -43,7 +42,7 @@ async function answer(
     case 'PUT':
     case 'DELETE': {
       const value = request.method === 'PUT' ? await readBody(request) : null;
-      const { index, result } = await node.propose(encodeWrite({ key, value }));
+      const { index, result } = await node.propose(encodeWrite({ key, value }), { forward: true });
       return { status: result.existed ? 200 : 201, body: `committed at index ${String(index)}\n` };
     }
     default:
@@ -51,17 +50,8 @@ async function answer(
   }
 }
 
-/** What a client must know after a failure: try elsewhere, try again, or find out. */
-function explain(error: unknown, path: string): Reply {
-  if (isNotLeaderError(error)) {
-    const leader = error.leader?.attributes['http'];
-    if (leader === undefined) return { status: 503, body: 'no leader at the moment; try again\n' };
-    return {
-      status: 307,
-      body: `the leader is ${leader}\n`,
-      headers: { location: `http://${leader}${path}` },
-    };
-  }
+/** What a client must know after a failure: try again, or find out. */
+function explain(error: unknown): Reply {
   if (isRaftError(error)) {
     const status = error.code === 'outcomeUnknown' ? 504 : 503;
     return { status, body: `${error.code}: ${error.message}\n` };

@@ -146,9 +146,9 @@ export class JournalFixture {
     throw new JournalStateError('contentMissing', `files ${path} of ${nodeId}: ${file.problem}`);
   }
 
-  /** Appends an entry and returns its sequence. Without `strict`, it only warns of a malformed item, and ignores `previous`. */
+  /** Appends an entry and returns its sequence. Unlike `submit`, it ignores `previous`. Without `strict`, it only warns of a malformed item. */
   append(entry: NewConfigEntry): EntrySeq {
-    return this.#sequenceOf(this.#isStrict ? appendChecked(entry) : { type: 'AppendEntry', entry });
+    return this.#sequenceOf({ type: 'AppendEntry', entry });
   }
 
   /** Sets the policy of its virtual cluster, and returns the sequence of the entry. */

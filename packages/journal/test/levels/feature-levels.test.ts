@@ -107,7 +107,10 @@ describe('a command at level 0', () => {
 
   function written(command: JournalCommand): unknown {
     const journal = new JournalState();
-    journal.apply({ ...anEnvelope(append(ml, { services: { sshd: { key: 'sshd', value: 'enabled' } } })), rules: 0 });
+    journal.apply({
+      ...anEnvelope(append(ml, { services: { sshd: { key: 'sshd', value: 'enabled' } } })),
+      rules: 0,
+    });
     return commandAtLevel({ ...anEnvelope(command), caller: 'ada' }, 0, journal, () => members);
   }
 

@@ -461,6 +461,7 @@ export class NodeLoop<Result> implements TransportHandler, NodeParts<Result> {
     for (const message of this.inbox.take()) {
       if (this.comparison.receive(message) || this.forwarding.receive(message)) continue;
       this.fitness.observe(message);
+      this.peers.observe(message);
       const isSnapshot = message.type === 'MsgSnap';
       if (!this.handshake.admit(message)) {
         if (isSnapshot && !this.handshake.participates) this.#earlySnapshot = message;

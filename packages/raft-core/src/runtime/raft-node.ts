@@ -149,7 +149,10 @@ export class RaftNode<Result> {
     isRepeatable = false,
   ): Promise<EntryId & { readonly groupId: string }> {
     const { proposals, outbox, forwarding, groupId } = this.#loop;
-    const sent = isRepeatable && this.#loop.running && forwarding.sendRepeatable(batch, waiter === undefined ? 'repeatable' : 'quiet');
+    const sent =
+      isRepeatable &&
+      this.#loop.running &&
+      forwarding.sendRepeatable(batch, waiter === undefined ? 'repeatable' : 'quiet');
     if (sent) return { ...(await sent), groupId };
     const open = { waiter };
     outbox.commitBatcher.batches.add(open);
@@ -467,7 +470,10 @@ export class RaftNode<Result> {
 
   #refuseProposal(data: Uint8Array): RaftError | undefined {
     const { leadership } = this.#loop;
-    return this.#refuseCommand(data) ?? (leadership.role === 'leader' ? undefined : this.#loop.notLeader('proposing'));
+    return (
+      this.#refuseCommand(data) ??
+      (leadership.role === 'leader' ? undefined : this.#loop.notLeader('proposing'))
+    );
   }
 
   #refuseCommand(data: Uint8Array): RaftError | undefined {

@@ -11,7 +11,9 @@ async function start(options: ClusterOptions = {}) {
   const leader = await cluster.leader();
   await cluster.converge();
   const { clock, network } = cluster;
-  const [follower = expect.unreachable(), other = expect.unreachable()] = cluster.nodes.filter((node) => node !== leader);
+  const [follower = expect.unreachable(), other = expect.unreachable()] = cluster.nodes.filter(
+    (node) => node !== leader,
+  );
   // This opens the session.
   await clock.resolve(follower.propose('first', FORWARD));
   const textsOf = (node: RaftNode<number>) => cluster.site(node.id).stateMachine.texts.slice(1);
@@ -19,10 +21,15 @@ async function start(options: ClusterOptions = {}) {
 }
 
 const isNote = ({ type, context }: Message, kind = '') =>
-  type === 'MsgHelloResp' && new RegExp(`^forward .*"kind":"${kind}`, 'u').test(new TextDecoder().decode(context));
+  type === 'MsgHelloResp' &&
+  new RegExp(`^forward .*"kind":"${kind}`, 'u').test(new TextDecoder().decode(context));
 
 /** Keeps two writes of each member on their way, until `work` has ended. Returns the outcomes. */
-async function whileWriting(cluster: Cluster, writers: readonly RaftNode<number>[], work: () => Promise<void>) {
+async function whileWriting(
+  cluster: Cluster,
+  writers: readonly RaftNode<number>[],
+  work: () => Promise<void>,
+) {
   const outcomes: string[] = [];
   let isOver = false;
   const loops = [...writers, ...writers].map(async (node) => {
@@ -49,7 +56,10 @@ it('each member returns the result of its own command, in the order of its calls
 
 it('a follower still refuses a proposal without the option', async () => {
   const { cluster, follower, leader } = await start();
-  expect(await cluster.failure(follower.propose('a'))).toMatchObject({ code: 'notLeader', leaderId: leader.id });
+  expect(await cluster.failure(follower.propose('a'))).toMatchObject({
+    code: 'notLeader',
+    leaderId: leader.id,
+  });
 });
 
 it('a forwarded write waits for no timer', async () => {
@@ -60,7 +70,9 @@ it('a forwarded write waits for no timer', async () => {
 
 it('a write before the first election waits for it', async () => {
   const cluster = await Cluster.start();
-  await cluster.clock.resolve(Promise.all(cluster.nodes.map((node) => node.propose(`from ${node.id}`, FORWARD))));
+  await cluster.clock.resolve(
+    Promise.all(cluster.nodes.map((node) => node.propose(`from ${node.id}`, FORWARD))),
+  );
   await cluster.converge();
   expect(cluster.site(1).stateMachine.texts.toSorted()).toEqual(['from 1', 'from 2', 'from 3']);
 });
@@ -95,7 +107,12 @@ describe('a planned handover fails no write', () => {
 
 it('lost, repeated and late messages apply each command once', async () => {
   const { clock, cluster, follower, leader, network, textsOf } = await start();
-  network.setFaults({ dropProbability: 0.15, duplicateProbability: 0.3, reorderProbability: 0.5, latencyMsMax: 30 });
+  network.setFaults({
+    dropProbability: 0.15,
+    duplicateProbability: 0.3,
+    reorderProbability: 0.5,
+    latencyMsMax: 30,
+  });
   const texts = Array.from({ length: 60 }, (_, at) => `write ${at}`);
   const writes = [];
   for (const text of texts) {
@@ -111,7 +128,10 @@ describe('after a crash of the leader, a write', () => {
   it.each<[string, (message: Message) => boolean]>([
     ['that it has not received succeeds', ({ type }) => type !== 'MsgProp'],
     ['that it has not replicated succeeds', ({ type }) => type !== 'MsgApp'],
-    ['that it has neither replicated nor answered succeeds', (each) => each.type !== 'MsgApp' && !isNote(each)],
+    [
+      'that it has neither replicated nor answered succeeds',
+      (each) => each.type !== 'MsgApp' && !isNote(each),
+    ],
     ['that it has replicated and answered succeeds', ({ type }) => type !== 'MsgAppResp'],
   ])('%s', async (_name, keep) => {
     const { clock, cluster, follower, leader, network, textsOf } = await start();
@@ -148,23 +168,28 @@ it('a late answer finds the result of an entry that is already applied', async (
   expect(textsOf(follower)).toEqual(['a']);
 });
 
-it.each([true, false])('a write that a snapshot covers is unknown, and is not repeated (answered: %s)', async (isAnswered) => {
-  const { clock, cluster, follower, leader, network, other, textsOf } = await start({ options: { logRetentionEntries: 0, logRetentionMaxEntries: 0 } });
-  network.setFilter((message) => message.to !== follower.id || (isAnswered && isNote(message)));
-  const failure = follower.propose('a', FORWARD).catch((error: unknown) => error);
-  await clock.settle();
-  network.isolate(follower.id);
-  await clock.resolve(leader.transferLeadership(other.id));
-  await clock.resolve(other.propose('b'));
-  await clock.resolve(other.snapshot());
-  await clock.advance(300);
-  await cluster.crash(leader.id);
-  network.setFilter(undefined);
-  network.heal();
-  expect(await clock.resolve(failure)).toMatchObject({ code: 'outcomeUnknown' });
-  await clock.resolve(follower.propose('c', FORWARD));
-  expect(textsOf(follower)).toEqual(['a', 'b', 'c']);
-});
+it.each([true, false])(
+  'a write that a snapshot covers is unknown, and is not repeated (answered: %s)',
+  async (isAnswered) => {
+    const { clock, cluster, follower, leader, network, other, textsOf } = await start({
+      options: { logRetentionEntries: 0, logRetentionMaxEntries: 0 },
+    });
+    network.setFilter((message) => message.to !== follower.id || (isAnswered && isNote(message)));
+    const failure = follower.propose('a', FORWARD).catch((error: unknown) => error);
+    await clock.settle();
+    network.isolate(follower.id);
+    await clock.resolve(leader.transferLeadership(other.id));
+    await clock.resolve(other.propose('b'));
+    await clock.resolve(other.snapshot());
+    await clock.advance(300);
+    await cluster.crash(leader.id);
+    network.setFilter(undefined);
+    network.heal();
+    expect(await clock.resolve(failure)).toMatchObject({ code: 'outcomeUnknown' });
+    await clock.resolve(follower.propose('c', FORWARD));
+    expect(textsOf(follower)).toEqual(['a', 'b', 'c']);
+  },
+);
 
 it('a restarted member does not get the answers of its earlier process', async () => {
   const { clock, cluster, follower, leader, textsOf } = await start({ options: { randomSeed: 7 } });
@@ -211,12 +236,16 @@ describe('a write without a majority', () => {
     const { clock, cluster, follower, network, textsOf } = await start();
     network.setFilter(({ type }) => type !== 'MsgProp');
     const abort = new AbortController();
-    const propose = (text: string) => follower.propose(text, { ...FORWARD, signal: abort.signal }).catch((error: unknown) => error);
+    const propose = (text: string) =>
+      follower.propose(text, { ...FORWARD, signal: abort.signal }).catch((error: unknown) => error);
     const sent = propose('a');
     await clock.settle();
     const queued = propose('b');
     abort.abort();
-    expect(await Promise.all([sent, queued])).toMatchObject([{ outcome: 'unknown' }, { outcome: 'notCommitted' }]);
+    expect(await Promise.all([sent, queued])).toMatchObject([
+      { outcome: 'unknown' },
+      { outcome: 'notCommitted' },
+    ]);
     network.setFilter(undefined);
     await cluster.clock.resolve(follower.propose('c', FORWARD));
     expect(textsOf(follower)).not.toContain('b');
@@ -225,7 +254,9 @@ describe('a write without a majority', () => {
   it('counts toward the limit on memory', async () => {
     const { cluster, follower } = await start({ options: { pendingProposalsMaxBytes: 2000 } });
     const first = follower.propose('x'.repeat(1000), FORWARD);
-    expect(await cluster.failure(follower.propose('x'.repeat(1000), FORWARD))).toMatchObject({ code: 'overloaded' });
+    expect(await cluster.failure(follower.propose('x'.repeat(1000), FORWARD))).toMatchObject({
+      code: 'overloaded',
+    });
     await cluster.clock.resolve(first);
   });
 });
@@ -257,12 +288,21 @@ describe('a repeatable batch', () => {
     network.setFilter(({ type }) => types.push(type) > 0);
     await Promise.all([follower.proposeInOrder([bytes('a'), bytes('b')], follower.id, true), clock.settle()]);
     expect(textsOf(follower)).toEqual(['a', 'b']);
-    expect(types.toSorted()).toEqual(['MsgApp', 'MsgApp', 'MsgAppResp', 'MsgAppResp', 'MsgHelloResp', 'MsgProp']);
+    expect(types.toSorted()).toEqual([
+      'MsgApp',
+      'MsgApp',
+      'MsgAppResp',
+      'MsgAppResp',
+      'MsgHelloResp',
+      'MsgProp',
+    ]);
   });
 
   it('fails with notLeader until the member has a session', async () => {
     const { clock, cluster, other, textsOf } = await start();
-    expect(await cluster.failure(other.proposeInOrder([bytes('a')], undefined, true))).toMatchObject({ code: 'notLeader' });
+    expect(await cluster.failure(other.proposeInOrder([bytes('a')], undefined, true))).toMatchObject({
+      code: 'notLeader',
+    });
     await clock.settle();
     await clock.resolve(other.proposeInOrder([bytes('b')], undefined, true));
     await cluster.converge();
@@ -272,13 +312,17 @@ describe('a repeatable batch', () => {
   it('fails as unknown if it gets no answer', async () => {
     const { cluster, follower, network } = await start();
     network.setFilter(({ type }) => type !== 'MsgProp');
-    expect(await cluster.failure(follower.proposeInOrder([bytes('a')], undefined, true))).toMatchObject({ code: 'outcomeUnknown' });
+    expect(await cluster.failure(follower.proposeInOrder([bytes('a')], undefined, true))).toMatchObject({
+      code: 'outcomeUnknown',
+    });
   });
 });
 
 it('learnCommit commits nothing for another term, another group, or an entry that the follower lacks', async () => {
   const { clock, follower, leader, network, textsOf } = await start();
-  network.setFilter(({ type, entries }) => type !== 'MsgHeartbeat' && (type !== 'MsgApp' || entries.length > 0));
+  network.setFilter(
+    ({ type, entries }) => type !== 'MsgHeartbeat' && (type !== 'MsgApp' || entries.length > 0),
+  );
   const committed = await clock.resolve(leader.proposeInOrder([bytes('a')]));
   for (const other of [{ term: committed.term + 1 }, { groupId: 'other' }, { index: committed.index + 1 }])
     follower.learnCommit({ ...committed, ...other } as never);

@@ -73,7 +73,11 @@ export class BatchOutcomes<Write extends { readonly data: Uint8Array }, Result> 
     batch?.writes.forEach((write, at) => {
       const index = (firstIndex + at) as LogIndex;
       if (batch.results.has(index))
-        this.#verdicts.committed(write, { index, term: this.#term, result: batch.results.get(index) as Result });
+        this.#verdicts.committed(write, {
+          index,
+          term: this.#term,
+          result: batch.results.get(index) as Result,
+        });
       else if (index <= batch.blindUpTo) this.#verdicts.unknown(write, COVERED);
       else if (this.#isTermOver) this.#verdicts.returned(write);
       else this.#placed.set(index, write);
@@ -120,7 +124,8 @@ export class BatchOutcomes<Write extends { readonly data: Uint8Array }, Result> 
       this.#placed.delete(index);
       this.#verdicts.unknown(write, COVERED);
     }
-    if (this.#unplaced !== undefined) Object.assign(this.#unplaced, { blindUpTo: upTo, couldBeCommitted: true });
+    if (this.#unplaced !== undefined)
+      Object.assign(this.#unplaced, { blindUpTo: upTo, couldBeCommitted: true });
     this.passed(term);
   }
 

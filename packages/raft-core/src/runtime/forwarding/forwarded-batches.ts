@@ -26,7 +26,10 @@ interface Uncommitted {
   readonly wait: { readonly waiter: NodeId | undefined };
 }
 
-type Node = Pick<NodeParts<unknown>, 'core' | 'directory' | 'groupId' | 'options' | 'outbox' | 'propose' | 'running'>;
+type Node = Pick<
+  NodeParts<unknown>,
+  'core' | 'directory' | 'groupId' | 'options' | 'outbox' | 'propose' | 'running'
+>;
 
 export class ForwardedBatches {
   readonly #node: Node;
@@ -66,7 +69,8 @@ export class ForwardedBatches {
       if ('refusal' in answer) this.#answer(from, session, answer);
       return;
     }
-    if (session.last === undefined || number > session.last.number) session.last = this.#append(from, session, batch);
+    if (session.last === undefined || number > session.last.number)
+      session.last = this.#append(from, session, batch);
     this.#answer(from, session, session.last);
   }
 
@@ -76,7 +80,8 @@ export class ForwardedBatches {
     const { core, outbox } = this.#node;
     if (!this.#leads(this.#openTerm)) {
       for (const { wait } of this.#uncommitted.splice(0)) outbox.commitBatcher.batches.delete(wait);
-      for (const [to, session] of this.#sessions) if (session.term === this.#openTerm) this.#close(to, session);
+      for (const [to, session] of this.#sessions)
+        if (session.term === this.#openTerm) this.#close(to, session);
       this.#openTerm = undefined;
     }
     if (this.#uncommitted.length === 0) return;
@@ -101,8 +106,11 @@ export class ForwardedBatches {
     try {
       for (const command of commands) {
         const tooLarge = refuseLargeEntry(command.length, options);
-        if (tooLarge !== undefined) return { number, refusal: { ...refusalOf(tooLarge), at: admitted.length } };
-        admitted.push(mode === 'once' ? command : (options.stateMachine.admitRepeatable?.(command) ?? command));
+        if (tooLarge !== undefined)
+          return { number, refusal: { ...refusalOf(tooLarge), at: admitted.length } };
+        admitted.push(
+          mode === 'once' ? command : (options.stateMachine.admitRepeatable?.(command) ?? command),
+        );
       }
       const { index } = this.#node.propose(() => core.proposeBatch(admitted), 'proposing');
       // The answer names the commit, so the sender needs no other message for it.

@@ -44,7 +44,8 @@ export class Forwarding<Result> {
     if (content.kind === 'batch') this.#incoming.take(from, content);
     else if (content.kind === 'open') this.#incoming.open(from, content.term, content.run);
     else if (this.#node.handshake.participates)
-      for (const link of this.#links()) if (link.leader === from && link.term === content.term) link.receive(content);
+      for (const link of this.#links())
+        if (link.leader === from && link.term === content.term) link.receive(content);
     return true;
   }
 
@@ -62,14 +63,21 @@ export class Forwarding<Result> {
     const batch = this.writes.takeBatch();
     this.#outcomes.sent(batch, term);
     this.#owing = link;
-    link.send(batch.map(({ data }) => data), 'once', (answer) => this.#answered(link, batch, answer));
+    link.send(
+      batch.map(({ data }) => data),
+      'once',
+      (answer) => this.#answered(link, batch, answer),
+    );
   }
 
   /**
    * Sends commands that the state machine applies once, however often they arrive. Resolves with the last one when they are committed.
    * Returns undefined while the leader has no session with this member.
    */
-  sendRepeatable(commands: readonly Uint8Array[], mode: Exclude<BatchMode, 'once'>): Promise<EntryId> | undefined {
+  sendRepeatable(
+    commands: readonly Uint8Array[],
+    mode: Exclude<BatchMode, 'once'>,
+  ): Promise<EntryId> | undefined {
     const { leader, term } = this.#node.core.basicStatus();
     if (leader === NO_NODE || leader === this.#node.options.id) return undefined;
     const link = this.#linkTo(leader, term);
@@ -77,9 +85,16 @@ export class Forwarding<Result> {
     return new Promise((resolve, reject) =>
       link.send(commands, mode, (answer) => {
         if (answer === undefined) reject(unknown(UNANSWERED));
-        else if ('index' in answer) resolve({ term, index: (answer.index + commands.length - 1) as LogIndex });
+        else if ('index' in answer)
+          resolve({ term, index: (answer.index + commands.length - 1) as LogIndex });
         // A failure of the leader says nothing about this member. Only an invalid command fails everywhere.
-        else reject(new RaftError(answer.refusal.code === 'invalidArgument' ? 'invalidArgument' : 'notCommitted', `member ${leader}: ${answer.refusal.message}`));
+        else
+          reject(
+            new RaftError(
+              answer.refusal.code === 'invalidArgument' ? 'invalidArgument' : 'notCommitted',
+              `member ${leader}: ${answer.refusal.message}`,
+            ),
+          );
       }),
     );
   }
@@ -88,7 +103,8 @@ export class Forwarding<Result> {
   settle(): void {
     this.#incoming.settle();
     const owing = this.#owing;
-    const isHopeless = owing !== undefined && this.#outcomes.isInDoubt && this.#node.peers.isLost(owing.leader);
+    const isHopeless =
+      owing !== undefined && this.#outcomes.isInDoubt && this.#node.peers.isLost(owing.leader);
     // The log can decide a batch without the leader.
     if (isHopeless || !this.#outcomes.awaitsPosition) owing?.giveUp('all');
     this.sendNext();
@@ -132,7 +148,9 @@ export class Forwarding<Result> {
   }
 
   #links(): readonly LeaderLink[] {
-    return [this.#link, this.#owing === this.#link ? undefined : this.#owing].filter((link) => link !== undefined);
+    return [this.#link, this.#owing === this.#link ? undefined : this.#owing].filter(
+      (link) => link !== undefined,
+    );
   }
 
   #linkTo(leader: NodeId, term: Term): LeaderLink {
@@ -146,7 +164,9 @@ export class Forwarding<Result> {
     this.#outcomes.sent(batch, term);
     try {
       const commands = batch.map(({ data }) => data);
-      this.#outcomes.place(this.#node.propose(() => this.#node.core.proposeBatch(commands), 'proposing').index);
+      this.#outcomes.place(
+        this.#node.propose(() => this.#node.core.proposeBatch(commands), 'proposing').index,
+      );
       this.#node.wake();
     } catch (error) {
       if (!isRaftError(error)) throw error;

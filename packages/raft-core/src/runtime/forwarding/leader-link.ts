@@ -55,7 +55,10 @@ export class LeaderLink {
   get isIgnored(): boolean {
     const { options, peers } = this.#node;
     if (this.#session !== undefined || this.#asking === undefined) return false;
-    return options.clock.now() - this.#asking.sinceMs > IGNORED_AFTER * this.#electionMs && peers.responds(this.leader);
+    return (
+      options.clock.now() - this.#asking.sinceMs > IGNORED_AFTER * this.#electionMs &&
+      peers.responds(this.leader)
+    );
   }
 
   /** Returns true if a batch can leave. Otherwise it asks the leader for a session. */
@@ -73,7 +76,14 @@ export class LeaderLink {
   /** Call it after `open` has returned true. In the mode `once`, the previous such batch must have its answer. */
   send(commands: readonly Uint8Array[], mode: BatchMode, onAnswer: OnAnswer): void {
     const number = (this.#lastNumber += 1);
-    const batch: Batch = { kind: 'batch', term: this.term, session: this.#session ?? 0, number, mode, commands };
+    const batch: Batch = {
+      kind: 'batch',
+      term: this.term,
+      session: this.#session ?? 0,
+      number,
+      mode,
+      commands,
+    };
     const waitMs = mode === 'once' ? this.#electionMs / 2 : PATIENCE * this.#electionMs;
     const delivery = { batch, onAnswer, waitMs, dueMs: 0 };
     this.#deliveries.set(number, delivery);

@@ -71,16 +71,30 @@ export function encodeNote({ from, to, groupId }: Route, note: Note): Message {
 }
 
 export function encodeBatch({ from, to, groupId }: Route, { commands, ...header }: Batch): Message {
-  const entryOf = (type: Entry['type'], data: Uint8Array): Entry => ({ term: NO_TERM, index: NO_INDEX, type, data });
+  const entryOf = (type: Entry['type'], data: Uint8Array): Entry => ({
+    term: NO_TERM,
+    index: NO_INDEX,
+    type,
+    data,
+  });
   const first = entryOf('confChangeV2', encoder.encode(prefixOf(groupId) + JSON.stringify(header)));
-  return createMessage({ type: 'MsgProp', from, to, entries: [first, ...commands.map((data) => entryOf('normal', data))] });
+  return createMessage({
+    type: 'MsgProp',
+    from,
+    to,
+    entries: [first, ...commands.map((data) => entryOf('normal', data))],
+  });
 }
 
 /** Returns undefined for any other message. */
-export function decodeForwarded({ type, context, entries }: Message, groupId: string): Note | Batch | undefined {
+export function decodeForwarded(
+  { type, context, entries }: Message,
+  groupId: string,
+): Note | Batch | undefined {
   if (type === 'MsgHelloResp') return parse(context, groupId) as Note | undefined;
   const first = type === 'MsgProp' ? entries[0] : undefined;
-  const header = first?.type === 'confChangeV2' ? (parse(first.data, groupId) as BatchHeader | undefined) : undefined;
+  const header =
+    first?.type === 'confChangeV2' ? (parse(first.data, groupId) as BatchHeader | undefined) : undefined;
   return header && { ...header, commands: entries.slice(1).map(({ data }) => data) };
 }
 

@@ -48,7 +48,14 @@ export class WriteQueue<Result> implements Verdicts<Write<Result>, Result> {
       return Promise.reject(new OverloadedError('proposing', this.#bytes, maxBytes, 'bytes'));
     if (signal?.aborted === true) return Promise.reject(aborted(signal));
     return new Promise((resolve, reject) => {
-      const write: Write<Result> = { data, proposedAt: clock.now(), resolve, reject, isSent: false, unlisten: undefined };
+      const write: Write<Result> = {
+        data,
+        proposedAt: clock.now(),
+        resolve,
+        reject,
+        isSent: false,
+        unlisten: undefined,
+      };
       this.#writes.add(write);
       this.#unsentCount += 1;
       this.#bytes += data.length + PROPOSAL_OVERHEAD_BYTES;
@@ -114,7 +121,12 @@ export class WriteQueue<Result> implements Verdicts<Write<Result>, Result> {
     const deadline = this.#limits.clock.now() - ageMs;
     for (const write of this.#writes) {
       if (write.proposedAt > deadline) break;
-      this.fail(write, write.isSent ? unknown(why) : new RaftError('notCommitted', `proposing: ${why}; no leader has accepted it`));
+      this.fail(
+        write,
+        write.isSent
+          ? unknown(why)
+          : new RaftError('notCommitted', `proposing: ${why}; no leader has accepted it`),
+      );
     }
   }
 

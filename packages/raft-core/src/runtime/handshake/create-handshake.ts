@@ -53,7 +53,7 @@ export function createHandshake<Result>(loop: NodeParts<Result>, recovered: Reco
       learned: (members) => loop.outbox.learned(members, loop.directory.list()),
       hasLeader: () => {
         const { leaderId } = loop.leadership;
-        return leaderId !== NO_NODE && loop.peers.responds(leaderId);
+        return leaderId !== NO_NODE && loop.peers.stillLeads(leaderId, loop.core.basicStatus().term);
       },
       isLeader: () => loop.leadership.role === 'leader',
       reportDataLoss: (term, last, forSure) => loop.core.reportDataLoss(term, last, forSure),

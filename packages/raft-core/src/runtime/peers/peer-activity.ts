@@ -1,4 +1,4 @@
-import type { NodeId } from '../../core/types.ts';
+import type { Message, NodeId, Term } from '../../core/types.ts';
 import type { Clock } from '../interfaces.ts';
 
 /** Records when each peer was last heard from. */
@@ -8,6 +8,8 @@ export class PeerActivity {
   readonly #silentAfterMs: number;
   readonly #heardAt = new Map<NodeId, number>();
   readonly #lost = new Set<NodeId>();
+  /** The term for which each peer has last asked for a pre-vote. */
+  readonly #campaigns = new Map<NodeId, Term>();
 
   constructor(clock: Clock, self: NodeId, silentAfterMs: number) {
     this.#clock = clock;
@@ -23,6 +25,15 @@ export class PeerActivity {
   lost(peer: NodeId): void {
     this.#heardAt.delete(peer);
     this.#lost.add(peer);
+  }
+
+  observe({ from, term, type }: Message): void {
+    if (type === 'MsgPreVote') this.#campaigns.set(from, term);
+  }
+
+  /** Returns true if the leader of `term` still responds as such. A member that cannot campaign keeps it in mind after it has stepped down. */
+  stillLeads(leader: NodeId, term: Term): boolean {
+    return this.responds(leader) && (this.#campaigns.get(leader) ?? 0) <= term;
   }
 
   /** Returns true if the transport has reported a failure since the peer's last message. */
