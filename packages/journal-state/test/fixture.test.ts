@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { JournalState, type Scope } from '../src/index.ts';
-import { aCommit, aDelta, anIdentity, JournalFixture, node, vcluster } from '../src/testing/index.ts';
+import type { aDelta } from '../src/testing/index.ts';
+import { aCommit, anIdentity, JournalFixture, node, vcluster } from '../src/testing/index.ts';
 
 const ml = vcluster('ml');
 

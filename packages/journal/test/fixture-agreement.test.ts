@@ -1,5 +1,5 @@
 /** Gives the same declarations to `JournalFixture` and, through the client, to a member. */
-import { JournalClient, type CommitTarget } from '@pact-journal/journal-client';
+import { JournalClient, type CommitTarget, type ConfigTarget } from '@pact-journal/journal-client';
 import { DELTA_KINDS, deltaOf, type DeltaKind, type Scope } from '@pact-journal/journal-state';
 import {
   aCommit,
@@ -20,7 +20,7 @@ type Declared = Partial<Record<DeltaKind, DeclaredKeys>>;
 
 const STEPS = 150;
 const CONTENTS = ['hello\n', '{{node.name}}\n', '{{node.nme}}\n', '["a"]'];
-const PLACES: readonly (readonly [CommitTarget, Scope])[] = [
+const PLACES: readonly (readonly [ConfigTarget & CommitTarget, Scope])[] = [
   ['global', 'Global'],
   [{ vcluster: 'ml' }, { VCluster: 'ml' }],
   [{ node: 'n1' }, { Node: 'n1' }],
@@ -58,8 +58,8 @@ function valuesWith(hashes: readonly string[]): Readonly<Record<DeltaKind, reado
     ],
     mounts: [
       { value: 'nas:/a', spec: { fs_type: 'nfs4' } },
-      { spec: { fs_type: 'nfs4', source: 'nas:/b', read_only: true } },
-      { action: 'Modify', spec: { options: 'hard' } },
+      { spec: { fs_type: 'nfs4', source: 'nas:/b', read_only: true } } as never,
+      { action: 'Modify', spec: { options: 'hard' } } as never,
       { action: 'Modify', cleared: ['options'] },
       { value: '//nas/a', spec: { fs_type: 'cifs', options: 'password=hunter2' } },
       'nas:/a',
@@ -78,10 +78,10 @@ function anyValue(random: Random, values: readonly NonNullable<Value>[]): Value 
     value,
     value,
     fields,
-    { ...fields, action: 'Modify' } as Value,
-    { ...fields, previous: null } as Value,
-    { ...fields, if_missing: true } as Value,
-    { ...fields, previous: typeof other === 'object' ? 'nas:/a' : String(other) } as Value,
+    { ...fields, action: 'Modify' },
+    { ...fields, previous: null },
+    { ...fields, if_missing: true },
+    { ...fields, previous: typeof other === 'object' ? 'nas:/a' : String(other) },
     random.pick<Value>([null, { action: 'Remove' }, { action: 'Unset' }]),
   ]);
 }

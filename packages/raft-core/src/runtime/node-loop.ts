@@ -35,7 +35,7 @@ import { readCommitted } from './storage/committed-entries.ts';
 import type { CommittedEntries, StoredSnapshot, TransportHandler } from './interfaces.ts';
 import { CatchUp } from './leadership/catch-up.ts';
 import { Fitness } from './leadership/fitness.ts';
-import { Handover } from './leadership/handover.ts';
+import { LeaderHandover } from './leadership/handover.ts';
 import { HealthMonitor } from './health/health-monitor.ts';
 import { LeaderJobs } from './leadership/leader-jobs.ts';
 import { LeaderTasks } from './leadership/leader-tasks.ts';
@@ -88,7 +88,7 @@ export class NodeLoop<Result> implements TransportHandler, NodeParts<Result> {
   readonly monitor: HealthMonitor<Result>;
   readonly jobs: LeaderJobs = new LeaderJobs(this);
   readonly fitness: Fitness = new Fitness(this);
-  readonly handover: Handover = new Handover(this);
+  readonly handover: LeaderHandover = new LeaderHandover(this);
   readonly succession: Succession = new Succession(this);
   readonly outbox: Outbox;
   /** Empty if this node belongs to no group. */

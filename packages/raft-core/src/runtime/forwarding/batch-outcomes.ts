@@ -56,7 +56,7 @@ export class BatchOutcomes<Write extends { readonly data: Uint8Array }, Result> 
     return this.#isTermOver && this.#unplaced !== undefined;
   }
 
-  /** Returns true if the next batch can leave. Those of an earlier term must be decided first, which keeps the commands in order. */
+  /** Returns true if the next batch can leave. The batches of an earlier term must be decided first, which keeps the commands in order. */
   allows(term: Term): boolean {
     return this.#unplaced === undefined && (this.#placed.size === 0 || term === this.#term);
   }

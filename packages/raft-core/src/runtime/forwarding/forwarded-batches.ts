@@ -8,20 +8,26 @@ import type { LogIndex, NodeId, Term } from '../../core/types.ts';
 import { describeError, isRaftError } from '../errors.ts';
 import type { NodeParts } from '../node-parts.ts';
 import { refuseLargeEntry } from '../requests/entry-limit.ts';
-import { encodeNote, type Answer, type Batch, type Note, type Refusal } from './messages.ts';
+import {
+  encodeNote,
+  type BatchAnswer,
+  type ForwardedBatch,
+  type SessionNote,
+  type BatchRefusal,
+} from './messages.ts';
 
 interface Session {
   readonly id: number;
   readonly term: Term;
   readonly run: string;
   /** The answer to the last batch in the mode `once`. Its sender has only one of them on its way. */
-  last: Answer | undefined;
+  last: BatchAnswer | undefined;
 }
 
 interface Uncommitted {
   readonly to: NodeId;
   readonly session: Session;
-  readonly answer: Answer & { readonly commit: LogIndex };
+  readonly answer: BatchAnswer & { readonly commit: LogIndex };
   /** Its item in `CommitIndexBatcher.batches`. */
   readonly wait: { readonly waiter: NodeId | undefined };
 }
@@ -55,7 +61,7 @@ export class ForwardedBatches {
     this.#send(from, { kind: 'opened', term, run, session: session.id });
   }
 
-  take(from: NodeId, batch: Batch): void {
+  take(from: NodeId, batch: ForwardedBatch): void {
     const { term, number, mode } = batch;
     const session = this.#sessions.get(from);
     if (session?.id !== batch.session || session.term !== term) {
@@ -100,7 +106,7 @@ export class ForwardedBatches {
   }
 
   /** Appends all commands, or none. */
-  #append(to: NodeId, session: Session, { number, mode, commands }: Batch): Answer {
+  #append(to: NodeId, session: Session, { number, mode, commands }: ForwardedBatch): BatchAnswer {
     const { core, options, outbox } = this.#node;
     const admitted: Uint8Array[] = [];
     try {
@@ -126,7 +132,7 @@ export class ForwardedBatches {
     }
   }
 
-  #answer(to: NodeId, { id, term }: Session, answer: Answer): void {
+  #answer(to: NodeId, { id, term }: Session, answer: BatchAnswer): void {
     this.#send(to, { kind: 'answer', term, session: id, answer });
   }
 
@@ -134,12 +140,12 @@ export class ForwardedBatches {
     this.#send(to, { kind: 'closed', term, session: id, last });
   }
 
-  #send(to: NodeId, note: Note): void {
+  #send(to: NodeId, note: SessionNote): void {
     const { groupId, options } = this.#node;
     options.transport.send(to, [encodeNote({ from: options.id, to, groupId }, note)]);
   }
 }
 
-function refusalOf(error: unknown): Refusal {
+function refusalOf(error: unknown): BatchRefusal {
   return { code: isRaftError(error) ? error.code : 'notCommitted', message: describeError(error) };
 }

@@ -12,15 +12,15 @@ import { unknown } from '../requests/proposal-tracker.ts';
 import { BatchOutcomes } from './batch-outcomes.ts';
 import { ForwardedBatches } from './forwarded-batches.ts';
 import { LeaderLink } from './leader-link.ts';
-import { decodeForwarded, type Answer, type BatchMode } from './messages.ts';
-import { WriteQueue, type Write } from './write-queue.ts';
+import { decodeForwarded, type BatchAnswer, type BatchMode } from './messages.ts';
+import { WriteQueue, type QueuedWrite } from './write-queue.ts';
 
 const UNANSWERED = 'the leader has not said whether it has accepted the command';
 
 export class Forwarding<Result> {
   readonly writes: WriteQueue<Result>;
   readonly #node: NodeParts<Result>;
-  readonly #outcomes: BatchOutcomes<Write<Result>, Result>;
+  readonly #outcomes: BatchOutcomes<QueuedWrite<Result>, Result>;
   readonly #incoming: ForwardedBatches;
   #link: LeaderLink | undefined;
   /** The link that owes the answer to the last batch of `writes`. It can belong to an earlier term. */
@@ -175,7 +175,7 @@ export class Forwarding<Result> {
     }
   }
 
-  #answered(link: LeaderLink, batch: readonly Write<Result>[], answer: Answer | undefined): void {
+  #answered(link: LeaderLink, batch: readonly QueuedWrite<Result>[], answer: BatchAnswer | undefined): void {
     // The log has decided the batch, and a later leader has the next one.
     if (link !== this.#owing) return;
     this.#owing = undefined;

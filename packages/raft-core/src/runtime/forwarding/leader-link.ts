@@ -2,13 +2,13 @@
 import type { NodeId, Term } from '../../core/types.ts';
 import type { NodeParts } from '../node-parts.ts';
 import { encodeBatch, encodeNote } from './messages.ts';
-import type { Answer, Batch, BatchMode, Note, Route } from './messages.ts';
+import type { BatchAnswer, ForwardedBatch, BatchMode, SessionNote, MessageRoute } from './messages.ts';
 
-/** Without an answer, the batch may or may not be in the leader's log. */
-export type OnAnswer = (answer: Answer | undefined) => void;
+/** Without an answer, it is unknown whether the batch is in the leader's log. */
+export type OnAnswer = (answer: BatchAnswer | undefined) => void;
 
 interface Delivery {
-  readonly batch: Batch;
+  readonly batch: ForwardedBatch;
   readonly onAnswer: OnAnswer;
   waitMs: number;
   dueMs: number;
@@ -76,7 +76,7 @@ export class LeaderLink {
   /** Call it after `open` has returned true. In the mode `once`, the previous such batch must have its answer. */
   send(commands: readonly Uint8Array[], mode: BatchMode, onAnswer: OnAnswer): void {
     const number = (this.#lastNumber += 1);
-    const batch: Batch = {
+    const batch: ForwardedBatch = {
       kind: 'batch',
       term: this.term,
       session: this.#session ?? 0,
@@ -90,7 +90,7 @@ export class LeaderLink {
     this.#transmit(delivery);
   }
 
-  receive(note: Note): void {
+  receive(note: SessionNote): void {
     if (note.kind === 'opened' && note.run === this.#run) return this.#opened(note.session);
     if (note.kind === 'open' || note.kind === 'opened' || note.session !== this.#session) return;
     if (note.kind === 'answer') {
@@ -131,7 +131,7 @@ export class LeaderLink {
       if (which === 'all' || batch.mode !== 'once') this.#finish(number, undefined);
   }
 
-  get #route(): Route {
+  get #route(): MessageRoute {
     return { from: this.#node.options.id, to: this.leader, groupId: this.#node.groupId };
   }
 
@@ -154,7 +154,7 @@ export class LeaderLink {
     transport.send(this.leader, [encodeBatch(this.#route, delivery.batch)]);
   }
 
-  #finish(number: number, answer: Answer | undefined): void {
+  #finish(number: number, answer: BatchAnswer | undefined): void {
     const delivery = this.#deliveries.get(number);
     this.#deliveries.delete(number);
     delivery?.onAnswer(answer);

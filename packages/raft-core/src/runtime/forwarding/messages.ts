@@ -19,7 +19,7 @@ import type { RaftErrorCode } from '../errors.ts';
  */
 export type BatchMode = 'once' | 'repeatable' | 'quiet';
 
-export interface BatchHeader {
+export interface ForwardedHeader {
   readonly kind: 'batch';
   readonly term: Term;
   readonly session: number;
@@ -29,32 +29,32 @@ export interface BatchHeader {
 }
 
 /** Why a batch is not in the log, and never will be. `at` is the position of a command that no leader would accept. */
-export interface Refusal {
+export interface BatchRefusal {
   readonly code: RaftErrorCode;
   readonly message: string;
   readonly at?: number;
 }
 
-/** What has become of a batch. `index` is that of its first command, and `commit` that of its last one, once it is committed. */
-export type Answer = { readonly number: number } & (
-  { readonly index: LogIndex; readonly commit?: LogIndex } | { readonly refusal: Refusal }
+/** What has become of a batch. `index` is the position of its first command. Once it is committed, `commit` is the position of the last one. */
+export type BatchAnswer = { readonly number: number } & (
+  { readonly index: LogIndex; readonly commit?: LogIndex } | { readonly refusal: BatchRefusal }
 );
 
-export type Note = { readonly term: Term } & (
+export type SessionNote = { readonly term: Term } & (
   | { readonly kind: 'open'; readonly run: string }
   | { readonly kind: 'opened'; readonly run: string; readonly session: number }
-  | { readonly kind: 'answer'; readonly session: number; readonly answer: Answer }
+  | { readonly kind: 'answer'; readonly session: number; readonly answer: BatchAnswer }
   /** The term has ended. `last` answers the last batch in the mode `once`, and no later one is in the log. */
-  | { readonly kind: 'closed'; readonly session: number; readonly last?: Answer | undefined }
+  | { readonly kind: 'closed'; readonly session: number; readonly last?: BatchAnswer | undefined }
   /** Another process of the same member has replaced the session. */
   | { readonly kind: 'forgotten'; readonly session: number }
 );
 
-export interface Batch extends BatchHeader {
+export interface ForwardedBatch extends ForwardedHeader {
   readonly commands: readonly Uint8Array[];
 }
 
-export interface Route {
+export interface MessageRoute {
   readonly from: NodeId;
   readonly to: NodeId;
   /** Two groups with the same members have the same terms. */
@@ -65,12 +65,15 @@ const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 const prefixOf = (groupId: string): string => `forward ${groupId} `;
 
-export function encodeNote({ from, to, groupId }: Route, note: Note): Message {
+export function encodeNote({ from, to, groupId }: MessageRoute, note: SessionNote): Message {
   const context = encoder.encode(prefixOf(groupId) + JSON.stringify(note));
   return createMessage({ type: 'MsgHelloResp', from, to, context });
 }
 
-export function encodeBatch({ from, to, groupId }: Route, { commands, ...header }: Batch): Message {
+export function encodeBatch(
+  { from, to, groupId }: MessageRoute,
+  { commands, ...header }: ForwardedBatch,
+): Message {
   const entryOf = (type: Entry['type'], data: Uint8Array): Entry => ({
     term: NO_TERM,
     index: NO_INDEX,
@@ -90,11 +93,11 @@ export function encodeBatch({ from, to, groupId }: Route, { commands, ...header 
 export function decodeForwarded(
   { type, context, entries }: Message,
   groupId: string,
-): Note | Batch | undefined {
-  if (type === 'MsgHelloResp') return parse(context, groupId) as Note | undefined;
+): SessionNote | ForwardedBatch | undefined {
+  if (type === 'MsgHelloResp') return parse(context, groupId) as SessionNote | undefined;
   const first = type === 'MsgProp' ? entries[0] : undefined;
   const header =
-    first?.type === 'confChangeV2' ? (parse(first.data, groupId) as BatchHeader | undefined) : undefined;
+    first?.type === 'confChangeV2' ? (parse(first.data, groupId) as ForwardedHeader | undefined) : undefined;
   return header && { ...header, commands: entries.slice(1).map(({ data }) => data) };
 }
 

@@ -5,7 +5,7 @@ import { aborted, PROPOSAL_OVERHEAD_BYTES, unknown } from '../requests/proposal-
 import type { Committed } from '../requests/proposal-tracker.ts';
 import type { Verdicts } from './batch-outcomes.ts';
 
-export interface Write<Result> {
+export interface QueuedWrite<Result> {
   readonly data: Uint8Array;
   readonly proposedAt: number;
   readonly resolve: (outcome: Committed<Result>) => void;
@@ -23,10 +23,10 @@ type Limits = Pick<
 /** Counted for each command in a batch, so that small ones do not exceed a transport's limit on entries. */
 const FRAMING_BYTES = 64;
 
-export class WriteQueue<Result> implements Verdicts<Write<Result>, Result> {
+export class WriteQueue<Result> implements Verdicts<QueuedWrite<Result>, Result> {
   readonly #limits: Limits;
   /** The oldest one is first. A write keeps its place when it must be sent again. */
-  readonly #writes = new Set<Write<Result>>();
+  readonly #writes = new Set<QueuedWrite<Result>>();
   #unsentCount = 0;
   #bytes = 0;
 
@@ -48,7 +48,7 @@ export class WriteQueue<Result> implements Verdicts<Write<Result>, Result> {
       return Promise.reject(new OverloadedError('proposing', this.#bytes, maxBytes, 'bytes'));
     if (signal?.aborted === true) return Promise.reject(aborted(signal));
     return new Promise((resolve, reject) => {
-      const write: Write<Result> = {
+      const write: QueuedWrite<Result> = {
         data,
         proposedAt: clock.now(),
         resolve,
@@ -68,8 +68,8 @@ export class WriteQueue<Result> implements Verdicts<Write<Result>, Result> {
   }
 
   /** Returns the oldest unsent writes that fit into one message, and counts them as sent. */
-  takeBatch(): readonly Write<Result>[] {
-    const batch: Write<Result>[] = [];
+  takeBatch(): readonly QueuedWrite<Result>[] {
+    const batch: QueuedWrite<Result>[] = [];
     let bytes = 0;
     for (const write of this.#writes) {
       if (write.isSent) continue;
@@ -82,21 +82,21 @@ export class WriteQueue<Result> implements Verdicts<Write<Result>, Result> {
     return batch;
   }
 
-  committed(write: Write<Result>, outcome: Committed<Result>): void {
+  committed(write: QueuedWrite<Result>, outcome: Committed<Result>): void {
     if (this.#remove(write)) write.resolve(outcome);
   }
 
-  returned(write: Write<Result>): void {
+  returned(write: QueuedWrite<Result>): void {
     if (!this.#writes.has(write)) return;
     write.isSent = false;
     this.#unsentCount += 1;
   }
 
-  unknown(write: Write<Result>, why: string): void {
+  unknown(write: QueuedWrite<Result>, why: string): void {
     this.fail(write, unknown(why));
   }
 
-  fail(write: Write<Result>, error: RaftError): void {
+  fail(write: QueuedWrite<Result>, error: RaftError): void {
     if (this.#remove(write)) write.reject(error);
   }
 
@@ -130,7 +130,7 @@ export class WriteQueue<Result> implements Verdicts<Write<Result>, Result> {
     }
   }
 
-  #remove(write: Write<Result>): boolean {
+  #remove(write: QueuedWrite<Result>): boolean {
     if (!this.#writes.delete(write)) return false;
     if (!write.isSent) this.#unsentCount -= 1;
     this.#bytes -= write.data.length + PROPOSAL_OVERHEAD_BYTES;

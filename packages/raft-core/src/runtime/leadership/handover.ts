@@ -32,7 +32,7 @@ const UNSERVED_MS = 5_000;
 /** Followers retry more often than this, so a longer pause means that they were served. */
 const SERVED_AFTER_MS = 15_000;
 
-export class Handover {
+export class LeaderHandover {
   readonly #node: Node;
   /** Since when this leader cannot do its work. */
   #trouble: { readonly term: Term; readonly sinceMs: number; readonly patienceMs: number } | undefined;

@@ -14,7 +14,7 @@ import type { ResolvedNodeOptions } from '../options.ts';
 import type { PeerActivity } from '../peers/peer-activity.ts';
 import type { AppliedSizes } from '../storage/applied-sizes.ts';
 import type { CatchUp } from './catch-up.ts';
-import type { Handover } from './handover.ts';
+import type { LeaderHandover } from './handover.ts';
 
 export interface LeaderContext {
   readonly options: Pick<
@@ -30,7 +30,7 @@ export interface LeaderContext {
   readonly core: RawNode;
   readonly peers: PeerActivity;
   readonly catchUp: CatchUp;
-  readonly handover: Handover;
+  readonly handover: LeaderHandover;
   readonly directory: MemberDirectory;
   readonly membership: MembershipOperations;
   readonly appliedSizes: AppliedSizes;

@@ -34,7 +34,7 @@ it('no single lost message of a catch-up costs more than two election timeouts',
     const { lost, ms } = await catchUpWithout(number);
     if (lost === undefined) break;
     types.add(lost);
-    expect(ms, `message ${number}, a ${lost}`).toBeLessThan(2 * ELECTION_MS);
+    expect(ms, `message ${number}, a ${String(lost)}`).toBeLessThan(2 * ELECTION_MS);
   }
   expect([...types]).toEqual(expect.arrayContaining(['MsgSnap', 'MsgAppResp', 'MsgApp']));
 });
