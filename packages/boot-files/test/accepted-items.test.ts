@@ -126,7 +126,7 @@ it.each(DELTA_KINDS)(
       const { content, key, ...fields } = item;
       const stored = content === undefined ? {} : { value: fixture.storeContent(content) };
       try {
-        fixture.submit(aCommit(scope, { [kind]: { [key]: { ...fields, ...stored } } }));
+        fixture.submit(aCommit(scope, { [kind]: { [key]: { key, ...fields, ...stored } } }));
       } catch (error) {
         if (!isJournalStateError(error)) throw error;
         outcomes.add('refused');

@@ -72,7 +72,7 @@ describe('a Modify changes only the given fields', () => {
   it.each(KINDS)('of %s, relative to the effective value in the scope', (kind) => {
     const fixture = new JournalFixture();
     fixture.assign('n1', 'ml');
-    fixture.append(aCommit('Global', { [kind]: { '1': 'a' } }));
+    fixture.append(aCommit('Global', { [kind]: { '1': { key: '1', value: 'a' } } }));
     for (const scope of ['Global', vcluster('ml'), node('n1')] as const) {
       fixture.append(modify(scope, kind, { key: '1' }));
       expect(valueOf(fixture, scope, kind, '1')).toEqual({ value: 'a' });

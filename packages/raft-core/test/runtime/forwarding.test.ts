@@ -42,7 +42,7 @@ async function whileWriting(
   return outcomes;
 }
 
-it('each member gets its commands' results, in the order of its calls', async () => {
+it('each member gets the results of its commands, in the order of its calls', async () => {
   const { clock, cluster, textsOf } = await start();
   for (const node of cluster.nodes) {
     const texts = ['a', 'b', 'c'].map((text) => text + node.id);
