@@ -5,7 +5,7 @@ import type { StateWarnings } from './comparison/state-warnings.ts';
 import type { DuplicateGuard } from './handshake/duplicate-guard.ts';
 import type { RaftError } from './errors.ts';
 import type { RaftEventEmitter } from './events.ts';
-import type { Forwarding } from './forwarding/forwarding.ts';
+import type { Entry, LogIndex, Term } from '../core/types.ts';
 import type { MemberHandshake } from './handshake/member-handshake.ts';
 import type { ProblemList } from './health/problem.ts';
 import type { LeaderTasks } from './leadership/leader-tasks.ts';
@@ -29,7 +29,11 @@ export interface NodeParts<Result> {
   readonly directory: MemberDirectory;
   readonly peers: PeerActivity;
   readonly proposals: ProposalTracker<Result>;
-  readonly forwarding: Pick<Forwarding<Result>, 'appliedOther' | 'coveredBySnapshot' | 'removedFromGroup'>;
+  readonly forwarding: {
+    appliedOther(entry: Entry): void;
+    coveredBySnapshot(index: LogIndex, term: Term): void;
+    removedFromGroup(): void;
+  };
   readonly reads: ReadTracker;
   readonly membership: MembershipOperations;
   readonly snapshotter: Snapshotter;

@@ -1,13 +1,19 @@
 /** Applies the validator to a command, with the nodes and the contents of a journal. */
-import { parseCommand } from '../apply/commands.ts';
-import { isJournalStateError } from '../errors.ts';
-import type { JournalState } from '../journal-state.ts';
-import { mistakeInNodeNames } from '../parse/node-names.ts';
-import { toEnd } from '../steps.ts';
-import type { JournalCommand } from '../types.ts';
-import { validationSteps, type ItemVerdict } from './validate.ts';
+import { parseCommand } from './apply/commands.ts';
+import { isJournalStateError } from './errors.ts';
+import { validationSteps, type ItemVerdict } from './items/validate.ts';
+import { mistakeInNodeNames } from './parse/node-names.ts';
+import type { SecretQueries } from './query/secrets.ts';
+import { toEnd } from './steps.ts';
+import type { ComputeNodeId, JournalCommand, NewConfigEntry } from './types.ts';
 
-export function verdictOnCommand(journal: JournalState, given: JournalCommand): ItemVerdict {
+interface Journal {
+  readonly secrets: SecretQueries;
+  nodeState(nodeId: ComputeNodeId): unknown;
+  wholeEntry(entry: NewConfigEntry): NewConfigEntry;
+}
+
+export function verdictOnCommand(journal: Journal, given: JournalCommand): ItemVerdict {
   try {
     const command = parseCommand(given);
     const mistake = mistakeInNodeNames(command, (name) => journal.nodeState(name) !== undefined);
