@@ -47,6 +47,14 @@ describe('the affected nodes', () => {
     expect(await statesOf(site, id)).toEqual(['n[1,3-4] passed', 'n2 checking']);
   });
 
+  test('of a queued change are found again as soon as its wait ends', async () => {
+    const { id, site } = await withSlowSearch();
+    const queued = await site.submit({ kernel: { 'vm.a': '2' } }, { queue: true });
+    await site.pass(5);
+    await site.steer(id, 'abort');
+    expect(await site.secondsUntil(queued, 'wave')).toBeLessThan(10);
+  });
+
   test("are not searched again for the rollout's own steps", async () => {
     const site = await aSite();
     const search = vi.spyOn(site.group.leader.parts.fleet, 'byName');

@@ -63,6 +63,26 @@ test('a reboot starts next to a rollout that needs none', async () => {
   expect(await site.secondsUntil(await site.submit(SYSCTL, { reboot: true }), 'wave n1', 30)).toBeLessThan(5);
 });
 
+test('the status of a rollout is available before the leader has looked at it', async () => {
+  const site = await aSite();
+  expect(await site.status(await site.submit())).toMatchObject({ state: 'running', wave: 0 });
+});
+
+test('no other rollout starts a wave while a server reboots', async () => {
+  const site = await aSite();
+  await site.commit({
+    type: 'AppendEntry',
+    entry: aCommit({ Node: 'n1' }, { services: { slurmctld: 'enabled' } }),
+  });
+  site.node('n1').follow(checks('checking'));
+  const reboot = await site.submit(SYSCTL, { reboot: true, reboot_nodes: ['n1'] });
+  await site.secondsUntil(reboot, 'wave n1');
+  const other = await site.submit({ kernel: { 'vm.b': '1' } });
+  expect(await site.secondsUntil(other, 'wave', 30)).toBe(Infinity);
+  site.node('n1').follow((header) => ({ ...checks('passed')(header), boot: 'b2' }));
+  expect(await site.secondsUntil(other, 'wave', 30)).toBeLessThan(5);
+});
+
 test('a strict rollout takes one step per round', async () => {
   const site = await aSite({ policy: { rollout: undefined } });
   const id = await site.submit(SYSCTL, { waves: '1,100%' });

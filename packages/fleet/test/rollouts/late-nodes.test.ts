@@ -2,6 +2,7 @@
 
 import { anIdentity } from '@pact-journal/journal-state/testing';
 import { describe, expect, test, vi } from 'vitest';
+import { sleep } from '../../src/timers.ts';
 import { aSite, checks, hasJob, SYSCTL } from '../site.ts';
 
 const author = anIdentity();
@@ -47,6 +48,49 @@ describe('after the commit', () => {
     const asked = vi.spyOn(site.group.leader.parts.boots.waits, 'contacts');
     await site.pass(1);
     expect(asked.mock.calls).toEqual([[undefined]]);
+  });
+
+  test.each([
+    [500, 0, 2],
+    [501, 30, 40],
+  ])(
+    'after a slow round with %i late nodes, one that returns waits %i to %i s',
+    async (length, least, most) => {
+      const site = await aSite({ members: 3, nodes: ['n1'] });
+      const node_ids = Array.from({ length }, (_, at) => `off${at}`).sort();
+      await site.commit({ type: 'AssignNodes', author, node_ids, vcluster_id: 'lab' });
+      const id = await site.submit();
+      await site.secondsUntil(id, 'complete');
+      await site.pass(5);
+      await site.submit({ kernel: { 'vm.b': '1' } }, { now: true });
+      for (const member of site.group.members.filter(({ host }) => !host.leads())) {
+        const call = member.call.bind(member);
+        vi.spyOn(member, 'call').mockImplementationOnce((...request) =>
+          sleep(site.timers, 2_000).then(() => call(...request)),
+        );
+      }
+      await site.pass(5);
+      site.node('off0').follow();
+      const seconds = await site.secondsUntil(id, 'pass off0');
+      expect(seconds).toBeGreaterThanOrEqual(least);
+      expect(seconds).toBeLessThan(most);
+    },
+  );
+
+  test('the catch-up ends if its last node is revoked', async () => {
+    const { id, site } = await withLateNode();
+    const hardware = { mac_address: 'aa:01', bmc_serial: '' };
+    await site.commit({ type: 'RegisterNode', author, node_id: 'n3', hardware });
+    expect(await site.secondsUntil(id, 'settle', 10)).toBe(Infinity);
+    await site.commit({ type: 'RevokeNode', author, node_id: 'n3' });
+    expect(await site.secondsUntil(id, 'settle', 10)).toBeLessThan(2);
+  });
+
+  test('a late node can leave its virtual cluster', async () => {
+    const { site } = await withLateNode();
+    await site.commit({ type: 'AssignNode', author, node_id: 'n3', vcluster_id: null });
+    await site.pass(5);
+    expect(site.warnings).toEqual([]);
   });
 
   test('a new rollout still sees all nodes', async () => {
@@ -117,6 +161,26 @@ describe('the way back', () => {
     await site.steer(await site.submit({ kernel: { 'vm.b': '1' } }), 'pause');
     site.node('n1').follow(checks('passed'));
     expect(await site.secondsUntil(id, 'revert n1', 30)).toBeLessThan(5);
+  });
+
+  test('takes no step from a round that was under way when its leader stopped', async () => {
+    const { id, site } = await abortedUnderJobs([undefined, undefined]);
+    const { driver, fleet } = site.group.leader.parts;
+    const byName = fleet.byName.bind(fleet);
+    vi.spyOn(fleet, 'byName').mockImplementationOnce(() => (driver.stop(), byName()));
+    await site.submit({ kernel: { 'vm.b': '1' } });
+    site.node('n1').follow(checks('passed'));
+    expect(await site.secondsUntil(id, 'revert n1', 30)).toBe(Infinity);
+  });
+
+  test('waits after a restore until an administrator resumes it', async () => {
+    const { id, site } = await abortedUnderJobs([undefined, undefined]);
+    site.state.pauseAfterRestore();
+    site.node('n1').switchOff();
+    expect(await site.secondsUntil(id, 'revert n1', 200)).toBe(Infinity);
+    expect(site.warnings).toEqual([]);
+    await site.steer(id, 'resume');
+    expect(await site.secondsUntil(id, 'revert n1')).toBeLessThan(100);
   });
 
   test('gives a silent node its whole limit again after a time in which the clocks disagreed', async () => {
