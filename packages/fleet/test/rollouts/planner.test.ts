@@ -1,51 +1,30 @@
 /** How a change reaches nodes that run: at once, in a rollout, or not at all. */
 import { status } from '@grpc/grpc-js';
-import { fromJson, journal, toJson, VALIDATION_CODE_KEY } from '@pact-journal/journal-proto';
-import type { ChangeOutcome, DeliveryOptions, Effect } from '@pact-journal/journal-state/internal/effect';
-import { aCommit, aDelta, anEntry } from '@pact-journal/journal-state/testing';
+import { VALIDATION_CODE_KEY } from '@pact-journal/journal-proto';
+import type { DeliveryOptions } from '@pact-journal/journal-state/internal/effect';
+import { aCommit, aDelta, aRollback } from '@pact-journal/journal-state/testing';
 import { describe, expect, test } from 'vitest';
-import { aUser } from '../../src/internal/testing.ts';
-import { ADMIN, aSite, checks, SYSCTL, type Site } from '../site.ts';
-
-type Subject = journal.SubmitChangeRequest['subject'];
-type Result = ChangeOutcome & {
-  readonly effect?: Effect;
-  readonly plan?: { readonly rolling?: object; readonly reboot?: object };
-};
-
-const LAB = { VCluster: 'lab' };
-const NO_POLICY = { policy: { rollout: undefined } };
-const DESCRIBE = { dryRun: true, withEffect: true };
-
-const entry = (value: object): Subject => ({ $case: 'entry', value: toJson(value) });
-const sysctl = (value: string, key = 'vm.a') => entry(aCommit(LAB, { kernel: { [key]: value } }));
-const change = (parts: object): Subject => ({
-  $case: 'change',
-  value: journal.CommitChangeRequest.create({
-    change: toJson({ groups: [], moves: [], values: [], ...parts }),
-  }),
-});
-const policies = (fields: object) => ({ policies: [{ vcluster_id: 'lab', fields }] });
-const values = (items = SYSCTL) => ({ values: [{ scope: LAB, state_delta: aDelta(items) }] });
-const move = (fields: object): Subject => ({
-  $case: 'move',
-  value: journal.AssignNodesRequest.create({ nodeIds: ['n1'], ...fields }),
-});
-const rollback = (parent: number) =>
-  entry(anEntry({ entry_type: 'Rollback', scope: LAB, parent: parent as never, state_delta: null }));
-
-async function send(site: Site, subject: Subject, options: DeliveryOptions = {}, fields = {}, user = ADMIN) {
-  return fromJson<Result>((await site.request({ subject, ...fields }, options, user)).result, 'result');
-}
-
-const notesOf = ({ effect }: Result) => (effect?.notes ?? []).map(({ text }) => text).join('\n');
-
-/** The nodes never finish their checks, so each rollout stays open. */
-async function slowSite(options?: Parameters<typeof aSite>[0]) {
-  const site = await aSite(options);
-  for (const name of ['n1', 'n2', 'n3']) site.node(name).follow(checks('checking'));
-  return site;
-}
+import { ADMIN, aSite, SYSCTL } from '../site.ts';
+import {
+  approve,
+  change,
+  DESCRIBE,
+  entry,
+  LAB,
+  move,
+  NO_POLICY,
+  notesOf,
+  NOW,
+  OPERATOR,
+  policies,
+  rollback,
+  send,
+  slowSite,
+  sysctl,
+  undo,
+  values,
+  type Subject,
+} from './requests.ts';
 
 describe('under the policy rollout', () => {
   test.each<[string, Subject, DeliveryOptions, string]>([
@@ -105,6 +84,31 @@ describe('under the policy rollout', () => {
     });
   });
 
+  test('manage_packages is refused if only one of several policies turns it on', async () => {
+    const site = await aSite();
+    await site.submit({ packages: { htop: '3' } }, NOW);
+    const other = { vcluster_id: 'other', fields: { emergency_allowed: false } };
+    const both = change({ policies: [...policies({ manage_packages: true }).policies, other] });
+    await expect(send(site, both)).rejects.toThrow('pass --now to accept that');
+  });
+
+  test('manage_packages alone is committed if no package is declared, even with waves', async () => {
+    const site = await aSite();
+    expect(await send(site, change(policies({ manage_packages: true })), { waves: '100%' })).toMatchObject({
+      outcome: 'commit',
+      notes: [],
+    });
+  });
+
+  test('the plan warns of what an undo cannot take back, and of nodes that are too old', async () => {
+    const site = await aSite({ policy: { manage_packages: true } });
+    site.node('n2').follow(() => ({ level: undefined }));
+    const notes = notesOf(await send(site, entry(aCommit(LAB, { packages: { htop: '3' } })), {}, DESCRIBE));
+    expect(notes).toContain('an undo cannot take back what package scripts have done');
+    expect(notes).toContain('an older pact-node cannot compare or manage packages htop');
+    expect(notes).toContain('this will be a rollout in');
+  });
+
   test('the plan names the canaries, the waves and the drains', async () => {
     const site = await aSite();
     const planned = await send(site, sysctl('1'), { drain: true }, DESCRIBE);
@@ -143,6 +147,13 @@ describe('without that policy', () => {
     expect(await send(site, sysctl('1'), { waves: '100%' })).toMatchObject({ outcome: 'rollout' });
   });
 
+  test('a change that brings the policy reports that no node can try it', async () => {
+    const site = await aSite({ ...NO_POLICY, nodes: [] });
+    await site.assign('n1');
+    const { notes } = await send(site, change({ ...values(), ...policies({ rollout: '1,100%' }) }));
+    expect(notes).toEqual([expect.stringContaining('no affected node runs pact-node now')]);
+  });
+
   test('a change that brings the policy is rolled out itself', async () => {
     const site = await aSite(NO_POLICY);
     expect(await send(site, change({ ...values(), ...policies({ rollout: '1,100%' }) }))).toMatchObject({
@@ -152,6 +163,20 @@ describe('without that policy', () => {
 });
 
 describe('next to an open rollout', () => {
+  test('a dry run without an effect also names the rollout that the change replaces', async () => {
+    const site = await slowSite();
+    const id = await site.submit();
+    expect((await send(site, sysctl('2'), {}, { dryRun: true })).replaces).toEqual([
+      {
+        rollout: `rollout-${id}`,
+        author: ADMIN.principal,
+        extent: 'whole',
+        items: [expect.stringContaining('vm.a')],
+        item_count: 1,
+      },
+    ]);
+  });
+
   test('the same change joins it, and a newer value replaces it unless it is queued', async () => {
     const site = await slowSite();
     const id = await site.submit(SYSCTL, { drain: true });
@@ -211,6 +236,13 @@ describe('next to an open rollout', () => {
   });
 });
 
+test('the plan for the removal of a node has no rollout, even with waves', async () => {
+  const site = await aSite();
+  const planned = await send(site, move({ remove: true }), { waves: '100%' }, DESCRIBE);
+  expect(planned).toMatchObject({ outcome: 'commit', effect: { moves: [{ removed: true }] } });
+  expect(planned.effect).not.toHaveProperty('delivery');
+});
+
 describe('after a rollout with a reboot has ended', () => {
   test('the author of the next change must choose', async () => {
     const site = await aSite();
@@ -241,11 +273,35 @@ describe('a rollback', () => {
 
   test.each([
     ['an administrator', ADMIN],
-    ['an operator', aUser('ops@example.org', 'pact-ops-lab')],
+    ['an operator', OPERATOR],
   ])('by %s is rolled out, with a plan like a change', async (_, user) => {
     const { first, site } = await withHistory();
     expect(notesOf(await send(site, rollback(first), {}, DESCRIBE, user))).toContain('after each wave: 1, 3');
     expect(await send(site, rollback(first), {}, {}, user)).toMatchObject({ outcome: 'rollout' });
+  });
+
+  test('that restores nothing has no plan', async () => {
+    const { newest, site } = await withHistory();
+    await site.submit({ kernel: { 'vm.a': '3' } });
+    expect(await send(site, rollback(newest), {}, DESCRIBE)).not.toHaveProperty('plan');
+    await expect(send(site, rollback(newest), { waves: '100%' })).rejects.toThrow('nothing to roll out');
+  });
+
+  test('is refused if its rollout would keep a temporary value for good', async () => {
+    const site = await aSite();
+    const { sequence = -1 } = await send(site, entry(aCommit('Global', SYSCTL, { ttl_seconds: 900 })), NOW);
+    await send(site, entry(aCommit('Global', { kernel: { 'vm.a': '2' } })), NOW);
+    await expect(send(site, rollback(sequence))).rejects.toThrow('was inherited with a TTL');
+  });
+
+  test('is rolled out if its approver cannot read all that it restores', async () => {
+    const site = await aSite();
+    await site.assign('n1', 'ml');
+    const { sequence = -1 } = await send(site, entry(aCommit({ VCluster: 'ml' }, SYSCTL)), NOW);
+    await site.assign('n1', 'lab');
+    await site.setPolicy({ two_person_approval: true });
+    const request = await send(site, entry(aRollback({ Node: 'n1' }, sequence)));
+    expect(await approve(site, request.sequence ?? -1, OPERATOR)).toMatchObject({ outcome: 'rollout' });
   });
 
   test('that restores nothing is refused if it asks for a rollout', async () => {
@@ -254,5 +310,37 @@ describe('a rollback', () => {
       code: status.FAILED_PRECONDITION,
     });
     expect(await send(site, rollback(newest))).toMatchObject({ outcome: 'commit' });
+  });
+});
+
+describe('a withdrawn global template', () => {
+  const HOSTS = '/etc/hosts';
+  const denied = {
+    code: status.PERMISSION_DENIED,
+    message: expect.stringContaining('withdrawn global template'),
+  };
+
+  async function withTemplate() {
+    const site = await aSite();
+    const set = async (scope: Parameters<typeof aCommit>[0], item: string | object | null) =>
+      (await send(site, entry(aCommit(scope, { files: { [HOSTS]: item } })), NOW)).sequence ?? -1;
+    const value = await site.store('{% for n in nodes %}{{ n.name }} {% endfor %}');
+    return { first: await set('Global', { value, spec: { syntax: 'liquid', template: true } }), set, site };
+  }
+
+  test('can be restored by an administrator, but not by an operator: a rollback', async () => {
+    const { first, set, site } = await withTemplate();
+    await set('Global', null);
+    await expect(send(site, rollback(first), {}, {}, OPERATOR)).rejects.toMatchObject(denied);
+    expect(await send(site, rollback(first))).toMatchObject({ outcome: 'rollout' });
+  });
+
+  test('can be restored by an administrator, but not by an operator: an undo', async () => {
+    const { first, set, site } = await withTemplate();
+    await set('Global', null);
+    await send(site, rollback(first), NOW);
+    const subject = await undo(site, await set(LAB, await site.store('own')));
+    await expect(send(site, subject, {}, {}, OPERATOR)).rejects.toMatchObject(denied);
+    expect(await send(site, subject)).toMatchObject({ outcome: 'rollout' });
   });
 });

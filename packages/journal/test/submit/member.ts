@@ -19,7 +19,8 @@ import { log } from '../support.ts';
 
 const ignore = (): undefined => undefined;
 
-export async function securedMember() {
+/** An embedded journal runs no rollouts. `hasProvider`: people can get tokens. */
+export async function securedMember({ hasProvider = true, isEmbedded = false } = {}) {
   const id = toNodeId(1);
   const machine = new JournalMachine();
   const node = await RaftNode.start({
@@ -47,7 +48,7 @@ export async function securedMember() {
     rendererFor: ignore,
     observer: ignore,
     onOverlay: ignore,
-    hasProvider: true,
+    hasProvider,
     security: {
       enforced: true,
       memberChannel: () => ({ credentials: credentials.createInsecure(), options: {}, trusted: false }),
@@ -64,7 +65,12 @@ export async function securedMember() {
   };
   const server = new RpcServer<Caller>({
     statusOf: member.rpc.failure,
-    methods: journalFeature(member, contacts, undefined, () => Promise.resolve(undefined)).methods,
+    methods: journalFeature(
+      member,
+      contacts,
+      undefined,
+      isEmbedded ? undefined : () => Promise.resolve(undefined),
+    ).methods,
     admit: (call) => {
       const [, principal = '', role = ''] = String(call.headers['authorization']).split(/[ :]/u);
       const identity = {
