@@ -54,6 +54,29 @@ describe('a lock', () => {
     expect((await set(LOCKED, NOW)).notes).toEqual([]);
   });
 
+  test('does not inherit the drain of the rollout that it replaces', async () => {
+    const { set, site } = await withAccount();
+    await set({ shell: '/bin/sh' }, { drain: true });
+    await set(LOCKED);
+    expect(site.state.rollouts.active.map(({ plan }) => plan.rolling?.drain)).toEqual([undefined]);
+  });
+
+  test('with a TTL is accepted although it drops a waiting change of another field', async () => {
+    const { set, site } = await withAccount();
+    const intent = (field: string) => ({ base: site.state.entryCount - 1, fields: [field] });
+    await set({ shell: '/bin/sh' }, {}, 'Global', { intent: intent('shell') });
+    expect(await set(LOCKED, NOW, 'Global', { intent: intent('locked'), ttl_seconds: 900 })).toMatchObject({
+      outcome: 'commit',
+    });
+  });
+
+  test('with --now is not held up by a strict rollout that it ends', async () => {
+    const { set, site } = await withAccount(NO_POLICY);
+    const { sequence = -1 } = await set({ shell: '/bin/sh' }, { waves: '1,100%' });
+    await site.secondsUntil(sequence, 'wave n1');
+    expect((await set(LOCKED, NOW)).notes).toEqual([]);
+  });
+
   test('from a site names the command set', async () => {
     const { apply } = await withAccount();
     expect((await apply(LOCKED)).notes).toEqual([`${late}use "set" with --now`]);

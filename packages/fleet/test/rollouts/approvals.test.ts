@@ -2,10 +2,10 @@
 import { status } from '@grpc/grpc-js';
 import { fromJson, journal, toJson } from '@pact-journal/journal-proto';
 import type { ChangeOutcome, DeliveryOptions, Effect } from '@pact-journal/journal-state/internal/effect';
-import { aCommit } from '@pact-journal/journal-state/testing';
+import { aCommit, aRollback } from '@pact-journal/journal-state/testing';
 import { describe, expect, test } from 'vitest';
 import { ADMIN, aSite, checks, SYSCTL, type Site } from '../site.ts';
-import { approve, decide, notesOf, rollback, send } from './requests.ts';
+import { approve, decide, entry, notesOf, NOW, OPERATOR, rollback, send } from './requests.ts';
 
 const SITE = { nodes: ['n1'], policy: { two_person_approval: true } };
 
@@ -21,10 +21,10 @@ async function switchOff(site: Site) {
 
 const openRequests = ({ state }: Site) => state.approvals(state.clock).map(({ sequence }) => sequence);
 
-async function notesForApprover({ group }: Site, sequence: number) {
+async function notesForApprover({ group }: Site, sequence: number, user = ADMIN) {
   const request = journal.DescribeEffectRequest.create({ sequence });
   const { effect } = await group.run(
-    group.leader.call(ADMIN, journal.ChangeServiceDefinition.describeEffect, request),
+    group.leader.call(user, journal.ChangeServiceDefinition.describeEffect, request),
   );
   return notesOf({ effect: fromJson<Effect>(effect, 'effect') });
 }
@@ -124,4 +124,19 @@ test('an approved rollback is rolled out, and restores the earlier value', async
   const { sequence = -1 } = await approve(site, request);
   await site.secondsUntil(sequence, 'complete');
   expect(site.state.effectiveItem({ Node: 'n1' }, 'kernel', 'vm.a')?.value).toBe('1');
+});
+
+test('an approver who cannot read what a rollback restores sees no plan, but the rollback is rolled out', async () => {
+  const site = await aSite({ nodes: ['n1'] });
+  await site.assign('n1', 'ml');
+  const { sequence = -1 } = await send(site, entry(aCommit({ VCluster: 'ml' }, SYSCTL)), NOW);
+  await site.assign('n1', 'lab');
+  await site.setPolicy(SITE.policy);
+  await switchOff(site);
+  const { sequence: request = -1 } = await send(site, entry(aRollback({ Node: 'n1' }, sequence)));
+  site.node('n1').follow();
+  await site.pass(5);
+  expect(await notesForApprover(site, request)).toContain('this will be a rollout');
+  expect(await notesForApprover(site, request, OPERATOR)).toBe('');
+  expect(await approve(site, request, OPERATOR)).toMatchObject({ outcome: 'rollout' });
 });

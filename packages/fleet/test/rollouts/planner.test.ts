@@ -2,11 +2,10 @@
 import { status } from '@grpc/grpc-js';
 import { VALIDATION_CODE_KEY } from '@pact-journal/journal-proto';
 import type { DeliveryOptions } from '@pact-journal/journal-state/internal/effect';
-import { aCommit, aDelta, aRollback } from '@pact-journal/journal-state/testing';
+import { aCommit, aDelta } from '@pact-journal/journal-state/testing';
 import { describe, expect, test } from 'vitest';
 import { ADMIN, aSite, SYSCTL } from '../site.ts';
 import {
-  approve,
   change,
   DESCRIBE,
   entry,
@@ -195,6 +194,18 @@ describe('next to an open rollout', () => {
     expect(await send(site, sysctl('2'))).toMatchObject({ outcome: 'rollout', replaces });
   });
 
+  test('a queued change waits for it, even if no node runs', async () => {
+    const site = await slowSite();
+    await site.steer(await site.submit(), 'pause');
+    for (const name of ['n1', 'n2', 'n3']) site.node(name).switchOff();
+    await site.pass(60);
+    expect(await send(site, sysctl('2'), { queue: true })).toMatchObject({
+      outcome: 'rollout',
+      replaces: [],
+    });
+    expect(site.state.rollouts.active).toHaveLength(2);
+  });
+
   test('a correction keeps the drain, and says so', async () => {
     const site = await slowSite();
     await site.submit(SYSCTL, { drain: true });
@@ -210,7 +221,7 @@ describe('next to an open rollout', () => {
     const site = await slowSite();
     await site.submit(SYSCTL, { drain: true });
     await expect(send(site, sysctl('2'), { together: true })).rejects.toThrow(
-      /must switch together.*; rollout-\d+ had --drain/u,
+      /must switch together.*; rollout-\d+ had --drain.*unless you pass --no-inherit/u,
     );
   });
 
@@ -259,7 +270,7 @@ describe('after a rollout with a reboot has ended', () => {
     const { notes, outcome } = await send(site, sysctl('2'));
     expect([outcome, notes.join()]).toEqual([
       'commit',
-      expect.stringContaining('but this change takes effect at once'),
+      expect.stringMatching(/nothing will be reverted.*but this change takes effect at once/u),
     ]);
   });
 });
@@ -292,16 +303,6 @@ describe('a rollback', () => {
     const { sequence = -1 } = await send(site, entry(aCommit('Global', SYSCTL, { ttl_seconds: 900 })), NOW);
     await send(site, entry(aCommit('Global', { kernel: { 'vm.a': '2' } })), NOW);
     await expect(send(site, rollback(sequence))).rejects.toThrow('was inherited with a TTL');
-  });
-
-  test('is rolled out if its approver cannot read all that it restores', async () => {
-    const site = await aSite();
-    await site.assign('n1', 'ml');
-    const { sequence = -1 } = await send(site, entry(aCommit({ VCluster: 'ml' }, SYSCTL)), NOW);
-    await site.assign('n1', 'lab');
-    await site.setPolicy({ two_person_approval: true });
-    const request = await send(site, entry(aRollback({ Node: 'n1' }, sequence)));
-    expect(await approve(site, request.sequence ?? -1, OPERATOR)).toMatchObject({ outcome: 'rollout' });
   });
 
   test('that restores nothing is refused if it asks for a rollout', async () => {

@@ -48,6 +48,14 @@ test('a change names a committed rollout whose value some nodes still wait for',
   ]);
 });
 
+test('a change does not name a committed rollout that waits only for nodes that are off', async () => {
+  const site = await aSite();
+  site.node('n3').switchOff();
+  await site.pass(120);
+  await site.secondsUntil(await site.submit(), 'complete');
+  expect((await send(site, sysctl('2'), NOW)).replaces).toEqual([]);
+});
+
 test('assigning a node to its own virtual cluster takes back its open move', async () => {
   const site = await slowSite();
   const { sequence } = await send(site, move({ vclusterId: 'other' }), { waves: '100%' });

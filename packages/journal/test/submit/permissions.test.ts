@@ -69,6 +69,15 @@ describe('a change that would end all of a rollout for two virtual clusters', ()
     expect(state.rollouts.active.map(({ id }) => id)).toEqual([sequence]);
   });
 
+  it('can be queued and approved by such operators', async () => {
+    const { admin, approver, operator, requireApproval, state } = await site();
+    await admin.submit(...together);
+    await requireApproval();
+    const { sequence } = await operator.submit({ entry }, { delivery: { ...ROLLOUT.delivery, queue: true } });
+    await approver.decideApproval(String(sequence), 'approved', author);
+    expect(state.rollouts.active.map(({ change }) => change.values.length)).toEqual([2, 1]);
+  });
+
   it('cannot be approved by such an operator, but by an administrator', async () => {
     const { admin, approver, as, requireApproval, state } = await site();
     await admin.submit(...together);
@@ -83,4 +92,12 @@ describe('a change that would end all of a rollout for two virtual clusters', ()
     await other.decideApproval(request, 'approved', author);
     expect(open()).toEqual([1]);
   });
+});
+
+it('a request of a released method is committed as its client has chosen', async () => {
+  const { approver, operator, requireApproval, state } = await site();
+  await requireApproval();
+  const { sequence } = await operator.append(aCommit({ VCluster: 'lab' }, { kernel: { 'vm.a': '1' } }));
+  await approver.decideApproval(String(sequence), 'approved', author);
+  expect(state.effectiveItem({ Node: 'n1' }, 'kernel', 'vm.a')?.value).toBe('1');
 });
