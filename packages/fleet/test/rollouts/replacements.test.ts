@@ -1,4 +1,4 @@
-/** What the author of a change is told about the rollouts that it replaces. */
+/** The result of a change lists the rollouts that it replaces. */
 import { aCommit, aDelta } from '@pact-journal/journal-state/testing';
 import { expect, test } from 'vitest';
 import { ADMIN, aSite, hasJob, SYSCTL } from '../site.ts';
