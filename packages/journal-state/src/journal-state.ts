@@ -7,7 +7,6 @@ import { wholeEntry } from './apply/modify.ts';
 import type { ApplyOutcome } from './apply/outcome.ts';
 import type { Sha256 } from './canonical.ts';
 import { EffectiveConfigs } from './config/effective.ts';
-import { verdictOnCommand } from './command-verdict.ts';
 import { resolveKey } from './config/resolve.ts';
 import { layersIn } from './config/layers-of.ts';
 import { narrowDifferences, NodeDeltas } from './config/node-delta.ts';
@@ -15,6 +14,7 @@ import { driftedNodes, withAssignment, type DriftedNode } from './deprecated.ts'
 import { checkSequence, type Moment } from './moment/moment.ts';
 import type { EvictOptions } from './past/cold-store.ts';
 import { AuditQueries } from './query/audit-queries.ts';
+import { verdictOnCommand } from './query/command-verdict.ts';
 import { ConfigQueries } from './query/config-queries.ts';
 import { declarations, type Declaration } from './query/declarations.ts';
 import { findEntries } from './query/entries.ts';

@@ -113,7 +113,7 @@ export class RaftNode<Result> {
       readonly signal?: AbortSignal;
       /**
        * Any member accepts the command, and sends it to the leader. During a change of leader it waits, for up to `proposalTimeoutMs`. It is
-       * never applied twice, and the commands of one member that succeed are applied in the order of their calls. It fails with
+       * never applied twice, and the forwarded commands of one member that succeed are applied in the order of their calls. It fails with
        * `outcomeUnknown` if the leader has crashed just after replicating it, and with `notLeader` if the leader runs an earlier release.
        */
       readonly forward?: boolean;

@@ -153,6 +153,16 @@ it.each([
   }
 });
 
+it('a leader that hangs for good hands over to a member that is only slow', async () => {
+  const { applyMs, clock, cluster, leader, write } = await start();
+  for (const { id } of cluster.nodes) applyMs.set(id, id === leader.id ? Infinity : 3_000);
+  for (let rounds = 0; rounds < 9; rounds += 1) {
+    write();
+    await clock.advance(4_000);
+  }
+  expect(await cluster.leader()).not.toBe(leader);
+});
+
 describe('a job that keeps failing', () => {
   const runJob = (nodes: readonly RaftNode<number>[], fails: (id: number) => boolean) => {
     const worked: number[] = [];
@@ -170,6 +180,15 @@ describe('a job that keeps failing', () => {
     const worked = runJob(cluster.nodes, (id) => id !== working);
     await clock.advance(voters * 3_000);
     expect([worked, (await cluster.leader()).id]).toEqual([[working], working]);
+  });
+
+  it('also moves if each failure takes minutes', async () => {
+    const { clock, cluster, leader } = await start({ options: { tickIntervalMs: 500, electionTicks: 4 } });
+    leader.whileLeading(
+      () => new Promise((_, reject) => clock.setTimer(127_000, () => reject(new Error('no route')))),
+    );
+    for (let minutes = 0; minutes < 7; minutes += 1) await clock.advance(60_000);
+    expect(await cluster.leader()).not.toBe(leader);
   });
 
   it('moves with growing pauses if it fails everywhere', async () => {

@@ -1,7 +1,8 @@
 /** Any member accepts a write with `forward`. All times are simulated, and the ledgers are the oracle. */
 import { describe, expect, it } from 'vitest';
-import { decodeConfChange } from '../../src/core/index.ts';
+import { decodeConfChange, toLogIndex, toTerm } from '../../src/core/index.ts';
 import type { Message, RaftNode } from '../../src/index.ts';
+import { BatchOutcomes } from '../../src/runtime/forwarding/batch-outcomes.ts';
 import { bytes, Cluster, type ClusterOptions } from './cluster.ts';
 
 const FORWARD = { forward: true } as const;
@@ -219,6 +220,59 @@ describe('a leader of an earlier release', () => {
     expect(header.type).toBe('confChangeV2');
     expect(() => decodeConfChange(header.data)).toThrow('format version');
   });
+});
+
+describe('a leader that has not answered yet does not count as too old', () => {
+  it('after a partition', async () => {
+    const { clock, network, other, textsOf } = await start();
+    network.isolate(other.id);
+    other.setCampaignPriority('low');
+    const write = other.propose('a', FORWARD);
+    await clock.advance(3_000);
+    network.heal();
+    await clock.resolve(write);
+    expect(textsOf(other)).toEqual(['a']);
+  });
+
+  it('long after a lost request', async () => {
+    const { clock, cluster, network, other, textsOf } = await start();
+    network.setFilter((message) => !isNote(message));
+    await cluster.failure(other.propose('a', FORWARD));
+    network.setFilter(undefined);
+    await clock.advance(2_000);
+    await clock.resolve(other.propose('b', FORWARD));
+    expect(textsOf(other)).toEqual(['b']);
+  });
+});
+
+it.each([true, false])('a removed member cannot write (knows it: %s)', async (knows) => {
+  const { clock, cluster, follower, leader, network, textsOf } = await start();
+  network.setFilter((message) => knows || message.to !== follower.id || isNote(message));
+  await clock.resolve(leader.remove(follower.id));
+  await clock.advance(200);
+  const calledAt = clock.now();
+  expect(await cluster.failure(follower.propose('a', FORWARD))).toMatchObject({ code: 'notCommitted' });
+  expect([clock.now(), textsOf(leader)]).toEqual([calledAt, []]);
+});
+
+it('a member forgets the commands whose callers have given up', () => {
+  const [awaited, given] = [{ data: bytes('a') }, { data: bytes('b') }];
+  const waiting = new Set([awaited, given]);
+  const ignore = () => undefined;
+  const outcomes = new BatchOutcomes<typeof given, number>({
+    has: (write) => waiting.has(write),
+    committed: ignore,
+    returned: ignore,
+    unknown: ignore,
+  });
+  outcomes.sent([awaited, given], toTerm(1));
+  outcomes.place(toLogIndex(5));
+  for (const write of [given, awaited]) {
+    expect(outcomes.isEmpty).toBe(false);
+    waiting.delete(write);
+    outcomes.prune();
+  }
+  expect(outcomes.isEmpty).toBe(true);
 });
 
 describe('a write without a majority', () => {

@@ -2,6 +2,7 @@
  * Exports the journal to the backup while this member is the leader. Creates restore points on demand on any member.
  */
 import {
+  systemClock,
   toLogIndex,
   type LogStore,
   type RaftNode,
@@ -32,6 +33,7 @@ import type { ServerConfig } from '../../config/index.ts';
 import type { Alarms } from '../alarms/alarms.ts';
 import type { Logger } from '../lifecycle/log.ts';
 import { BackupGuard } from './backup-guard.ts';
+import { ExportHandover } from './export-handover.ts';
 import { ExportTerm } from './export-term.ts';
 
 export interface ExportState {
@@ -99,6 +101,7 @@ export class BackupExport {
   readonly #stopping = new AbortController();
   readonly #committed: CommittedLog;
   readonly #guard: BackupGuard;
+  readonly #handover = new ExportHandover(systemClock);
   #opened: Promise<Opened> | undefined;
   #exporting = false;
   #exportedIndex: number | undefined;
@@ -128,6 +131,7 @@ export class BackupExport {
       // It replaces an earlier term itself, so the next run need not wait for a store that hangs.
       void this.#begin(term);
     });
+    node.whileLeading(this.#handover.job);
     this.#lagTimer = setInterval(() => this.#watchLag(), LAG_CHECK_MS).unref();
   }
 
@@ -284,6 +288,7 @@ export class BackupExport {
     this.#exporting = false;
     this.#exportedIndex = undefined;
     this.#failing.clear();
+    this.#handover.reset();
     alarms.clear(ALARM);
     alarms.clear(LAG_ALARM);
     alarms.clear(PRUNE_ALARM);
@@ -432,6 +437,7 @@ export class BackupExport {
       if (code === 'rolledBack' || code === 'damaged') this.#guard.scrubSoon();
     }
     this.#failing.set(part, reason);
+    if (part === 'log') this.#handover.failed(code, reason);
     if (code === 'replaced' || code === 'rolledBack') this.#exportedIndex = undefined;
     const reach =
       this.#exportedIndex === undefined
@@ -442,6 +448,7 @@ export class BackupExport {
 
   #recovered(part: Part): void {
     const { alarms, log } = this.#options;
+    if (part === 'log') this.#handover.reset();
     if (this.#failing.delete(part)) log.info({ part }, 'the backup works again');
     if (this.#failing.size === 0) alarms.clear(ALARM);
   }

@@ -11,6 +11,8 @@ import type { Entry, LogIndex, Term } from '../../core/types.ts';
 import type { Committed } from '../requests/proposal-tracker.ts';
 
 export interface Verdicts<Write, Result> {
+  /** Returns true if a caller still waits for the command. */
+  has(write: Write): boolean;
   committed(write: Write, outcome: Committed<Result>): void;
   /** The command is certainly not committed, and never will be. */
   returned(write: Write): void;
@@ -80,7 +82,7 @@ export class BatchOutcomes<Write extends { readonly data: Uint8Array }, Result> 
         });
       else if (index <= batch.blindUpTo) this.#verdicts.unknown(write, COVERED);
       else if (this.#isTermOver) this.#verdicts.returned(write);
-      else this.#placed.set(index, write);
+      else if (this.#verdicts.has(write)) this.#placed.set(index, write);
     });
   }
 
@@ -92,6 +94,11 @@ export class BatchOutcomes<Write extends { readonly data: Uint8Array }, Result> 
   /** The last batch will get no answer. */
   abandon(why: string): void {
     for (const write of this.#takeUnplaced()?.writes ?? []) this.#verdicts.unknown(write, why);
+  }
+
+  /** Frees the commands whose callers no longer wait. Their entries can stay unapplied for long. */
+  prune(): void {
+    for (const [index, write] of this.#placed) if (!this.#verdicts.has(write)) this.#placed.delete(index);
   }
 
   applied({ index, term, data }: Entry, result: Result): void {

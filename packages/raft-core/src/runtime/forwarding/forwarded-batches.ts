@@ -107,7 +107,9 @@ export class ForwardedBatches {
 
   /** Appends all commands, or none. */
   #append(to: NodeId, session: Session, { number, mode, commands }: ForwardedBatch): BatchAnswer {
-    const { core, options, outbox } = this.#node;
+    const { core, directory, options, outbox } = this.#node;
+    if (directory.get(to) === undefined)
+      return { number, refusal: { code: 'notCommitted', message: `node ${to} is not a member`, at: 0 } };
     const admitted: Uint8Array[] = [];
     try {
       for (const command of commands) {

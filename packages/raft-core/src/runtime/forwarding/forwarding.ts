@@ -26,6 +26,7 @@ export class Forwarding<Result> {
   /** The link that owes the answer to the last batch of `writes`. It can belong to an earlier term. */
   #owing: LeaderLink | undefined;
   #doubtTicks = 0;
+  #wasRemoved = false;
   /** This term's leader has refused a batch since the last tick, for example during a handover. */
   #refusedIn: Term | undefined;
 
@@ -52,6 +53,8 @@ export class Forwarding<Result> {
   /** Hands the next batch to the leader, if one can leave. */
   sendNext(): void {
     if (!this.writes.hasUnsent) return;
+    if (this.#wasRemoved && this.#node.directory.get(this.#node.options.id) === undefined)
+      return this.removedFromGroup();
     const { leader, term } = this.#node.core.basicStatus();
     if (leader === NO_NODE || term === this.#refusedIn || !this.#outcomes.allows(term)) return;
     if (leader === this.#node.options.id) return this.#appendHere(term);
@@ -113,6 +116,7 @@ export class Forwarding<Result> {
   tick(explain: Explain): void {
     this.#refusedIn = undefined;
     this.writes.expire(explain);
+    if (this.writes.takeLosses()) this.#outcomes.prune();
     for (const link of this.#links()) link.tick();
     // After a handover, the answer can be on its way in another connection.
     this.#doubtTicks = this.#outcomes.isInDoubt ? this.#doubtTicks + 1 : 0;
@@ -138,6 +142,7 @@ export class Forwarding<Result> {
   }
 
   removedFromGroup(): void {
+    this.#wasRemoved = true;
     const error = new RaftError('notCommitted', 'proposing: this node was removed from the group');
     this.writes.failAll(error, 'this node was removed from the group before it was decided');
   }

@@ -34,8 +34,9 @@ export class LeaderLink {
   #session: number | undefined;
   #lastNumber = 0;
   #state: 'unconfirmed' | 'open' | 'closed' | 'forgotten' = 'unconfirmed';
-  /** When this link has first asked for its session without an answer, and when it asks again. */
-  #asking: { readonly sinceMs: number; againMs: number } | undefined;
+  #askAgainMs = -Infinity;
+  /** For how long the leader has been in reach without answering the first request for a session. */
+  #ignoredTicks = 0;
 
   constructor(node: Node, leader: NodeId, term: Term) {
     this.#node = node;
@@ -51,24 +52,17 @@ export class LeaderLink {
     return this.#state === 'forgotten';
   }
 
-  /** True if the leader sends its heartbeats, but has never answered this link. */
+  /** True if the leader keeps sending its heartbeats, but has never answered this link. */
   get isIgnored(): boolean {
-    const { options, peers } = this.#node;
-    if (this.#session !== undefined || this.#asking === undefined) return false;
-    return (
-      options.clock.now() - this.#asking.sinceMs > IGNORED_AFTER * this.#electionMs &&
-      peers.responds(this.leader)
-    );
+    return this.#ignoredTicks > IGNORED_AFTER * this.#node.options.electionTicks;
   }
 
   /** Returns true if a batch can leave. Otherwise it asks the leader for a session. */
   open(): boolean {
     if (this.#state !== 'unconfirmed') return this.#state === 'open';
     const { clock, transport, tickIntervalMs } = this.#node.options;
-    const now = clock.now();
-    this.#asking ??= { sinceMs: now, againMs: now };
-    if (now < this.#asking.againMs || transport.stats(this.leader)?.predatesHello === true) return false;
-    this.#asking.againMs = now + tickIntervalMs / 2;
+    if (clock.now() < this.#askAgainMs || transport.stats(this.leader)?.predatesHello === true) return false;
+    this.#askAgainMs = clock.now() + (this.isIgnored ? this.#electionMs : tickIntervalMs / 2);
     transport.send(this.leader, [encodeNote(this.#route, { kind: 'open', term: this.term, run: this.#run })]);
     return false;
   }
@@ -113,8 +107,11 @@ export class LeaderLink {
   }
 
   tick(): void {
-    const now = this.#node.options.clock.now();
-    if (this.#deliveries.size > 0) this.open();
+    const { core, options, peers } = this.#node;
+    const now = options.clock.now();
+    const awaitsSession = this.#session === undefined && core.basicStatus().term === this.term;
+    this.#ignoredTicks = awaitsSession && peers.responds(this.leader) ? this.#ignoredTicks + 1 : 0;
+    if (awaitsSession || this.#deliveries.size > 0) this.open();
     for (const [number, delivery] of this.#deliveries) {
       if (now < delivery.dueMs) continue;
       if (delivery.batch.mode !== 'once') this.#finish(number, undefined);
@@ -143,7 +140,8 @@ export class LeaderLink {
     }
     this.#session = session;
     this.#state = 'open';
-    this.#asking = undefined;
+    this.#askAgainMs = -Infinity;
+    this.#ignoredTicks = 0;
     for (const delivery of this.#deliveries.values()) this.#transmit(delivery);
   }
 

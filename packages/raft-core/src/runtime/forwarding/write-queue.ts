@@ -29,6 +29,7 @@ export class WriteQueue<Result> implements Verdicts<QueuedWrite<Result>, Result>
   readonly #writes = new Set<QueuedWrite<Result>>();
   #unsentCount = 0;
   #bytes = 0;
+  #hasLostSent = false;
 
   constructor(limits: Limits) {
     this.#limits = limits;
@@ -97,7 +98,20 @@ export class WriteQueue<Result> implements Verdicts<QueuedWrite<Result>, Result>
   }
 
   fail(write: QueuedWrite<Result>, error: RaftError): void {
-    if (this.#remove(write)) write.reject(error);
+    if (!this.#remove(write)) return;
+    this.#hasLostSent ||= write.isSent;
+    write.reject(error);
+  }
+
+  has(write: QueuedWrite<Result>): boolean {
+    return this.#writes.has(write);
+  }
+
+  /** Returns true if a sent write has failed since the last call. */
+  takeLosses(): boolean {
+    const hasLost = this.#hasLostSent;
+    this.#hasLostSent = false;
+    return hasLost;
   }
 
   failUnsent(error: RaftError): void {

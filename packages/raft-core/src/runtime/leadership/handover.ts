@@ -18,11 +18,13 @@ type Node = Pick<
 > & {
   readonly fitness: Fitness;
   readonly jobs: { readonly isFailing: boolean };
-  readonly monitor: { readonly isUnable: boolean };
+  readonly monitor: { readonly isUnable: boolean; readonly applyDelayMs: number };
 };
 
 /** The first wait after a handover, and the longest ones. A leader that takes no writes must not stay for minutes. */
 const PATIENCE_MS = { first: 2_000, withoutWrites: 30_000, most: 600_000 };
+/** A leader that is this late is worse than a member that is only slow. */
+const HANGS_MS = 30_000;
 /** After this time without a handover, the next one is at once again. */
 const FORGET_MS = 3_600_000;
 /** A transfer refuses proposals for an election timeout, so a failed one is repeated only after this many. */
@@ -108,9 +110,11 @@ export class LeaderHandover {
 
   /** Returns the best voter that keeps up with the log. */
   #betterVoter(progress: Progress): NodeId | undefined {
-    const { directory, fitness } = this.#node;
+    const { appendWorker, directory, fitness, monitor } = this.#node;
+    const hangs = Math.max(monitor.applyDelayMs, appendWorker.busyMs()) >= HANGS_MS;
+    const worst = RATINGS.indexOf(hangs ? 'slow' : 'reluctant');
     const keepsUp = (id: NodeId): boolean =>
-      progress.get(id)?.state === 'replicate' && ['fit', 'reluctant'].includes(fitness.ratingOf(id));
+      progress.get(id)?.state === 'replicate' && RATINGS.indexOf(fitness.ratingOf(id)) <= worst;
     return this.#best(directory.confState.voters.filter(keepsUp), progress);
   }
 

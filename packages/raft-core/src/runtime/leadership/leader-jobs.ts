@@ -24,13 +24,24 @@ interface Job {
   notBeforeMs: number;
   /** The end of the wait for the last run, until that run has returned. */
   busy?: { untilMs: number } | undefined;
-  /** The last failure of this leadership, and how many there were in a row. */
-  failure?: { readonly reason: string; readonly atMs: number; readonly count: number } | undefined;
+  /** The last failure of this leadership. */
+  failure?: Failure | undefined;
+}
+
+interface Failure {
+  readonly reason: string;
+  readonly atMs: number;
+  /** How many there were in a row. */
+  readonly count: number;
+  /** A job that never returns counts as working if it has not failed again by then. */
+  readonly recoveredAtMs: number;
 }
 
 const RETRY_MS = 1_000;
-/** A job that never returns counts as working when it has not failed for this long. */
+/** Added to the time between the last two failures, which can be a connection's timeout of minutes. */
 const RECOVERED_MS = 60_000;
+/** Failures that are further apart are not in a row. */
+const IN_A_ROW_MS = 600_000;
 /** After this many failures in a row, another member should try the job. */
 const FAILURES_MAX = 3;
 /** For this long after that, the next leader prefers other successors. */
@@ -107,7 +118,7 @@ export class LeaderJobs {
   }
 
   #failuresOf({ failure }: Job): number {
-    return failure !== undefined && this.#node.options.clock.now() - failure.atMs < RECOVERED_MS
+    return failure !== undefined && this.#node.options.clock.now() < failure.recoveredAtMs
       ? failure.count
       : 0;
   }
@@ -154,8 +165,12 @@ export class LeaderJobs {
       return;
     }
     // A leader refuses proposals shortly before each planned handover.
-    if (!isRaftError(error, 'transferInProgress'))
-      job.failure = { reason, atMs: options.clock.now(), count: this.#failuresOf(job) + 1 };
+    if (!isRaftError(error, 'transferInProgress')) {
+      const [last, atMs] = [job.failure, options.clock.now()];
+      const isInARow = last !== undefined && atMs - last.atMs < IN_A_ROW_MS;
+      const recoveredAtMs = atMs + RECOVERED_MS + (isInARow ? atMs - last.atMs : 0);
+      job.failure = { reason, atMs, count: isInARow ? last.count + 1 : 1, recoveredAtMs };
+    }
     if (this.#failuresOf(job) >= FAILURES_MAX) this.#failingAtMs = options.clock.now();
     this.#end(job, RETRY_MS);
     monitor.report();

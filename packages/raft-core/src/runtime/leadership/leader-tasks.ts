@@ -14,7 +14,6 @@ import type { ResolvedNodeOptions } from '../options.ts';
 import type { PeerActivity } from '../peers/peer-activity.ts';
 import type { AppliedSizes } from '../storage/applied-sizes.ts';
 import type { CatchUp } from './catch-up.ts';
-import type { LeaderHandover } from './handover.ts';
 
 export interface LeaderContext {
   readonly options: Pick<
@@ -30,7 +29,7 @@ export interface LeaderContext {
   readonly core: RawNode;
   readonly peers: PeerActivity;
   readonly catchUp: CatchUp;
-  readonly handover: LeaderHandover;
+  readonly handover: { tick(progress: ReadonlyMap<NodeId, ProgressStatus>): void };
   readonly directory: MemberDirectory;
   readonly membership: MembershipOperations;
   readonly appliedSizes: AppliedSizes;

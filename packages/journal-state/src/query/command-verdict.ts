@@ -1,11 +1,11 @@
 /** Applies the validator to a command, with the nodes and the contents of a journal. */
-import { parseCommand } from './apply/commands.ts';
-import { isJournalStateError } from './errors.ts';
-import { validationSteps, type ItemVerdict } from './items/validate.ts';
-import { mistakeInNodeNames } from './parse/node-names.ts';
-import type { SecretQueries } from './query/secrets.ts';
-import { toEnd } from './steps.ts';
-import type { ComputeNodeId, JournalCommand, NewConfigEntry } from './types.ts';
+import { parseCommand } from '../apply/commands.ts';
+import { isJournalStateError } from '../errors.ts';
+import { validationSteps, type ItemVerdict } from '../items/validate.ts';
+import { mistakeInNodeNames } from '../parse/node-names.ts';
+import type { SecretQueries } from './secrets.ts';
+import { toEnd } from '../steps.ts';
+import type { ComputeNodeId, JournalCommand, NewConfigEntry } from '../types.ts';
 
 interface Journal {
   readonly secrets: SecretQueries;
