@@ -150,7 +150,7 @@ export default tseslint.config(
     rules: {
       'no-restricted-globals': [
         'error',
-        ...['setTimeout', 'setInterval', 'setImmediate', 'performance'].map((name) => ({
+        ...['setTimeout', 'setInterval', 'setImmediate', 'performance', 'globalThis'].map((name) => ({
           name,
           message: 'Use host.timers.',
         })),
@@ -166,7 +166,11 @@ export default tseslint.config(
         'error',
         'node:timers',
         'node:timers/promises',
+        'timers',
+        'timers/promises',
         { name: 'node:perf_hooks', importNames: ['performance'], message: 'Use host.timers.' },
+        { name: 'node:process', importNames: ['hrtime', 'uptime'], message: 'Use host.timers.' },
+        { name: 'node:os', importNames: ['uptime'], message: 'Use host.timers.' },
         { name: '@pact-journal/raft-core', importNames: ['systemClock'], message: 'Use host.timers.' },
         {
           name: '@pact-journal/utilities/internal/timing',
@@ -178,6 +182,10 @@ export default tseslint.config(
         'error',
         { selector: 'TSEnumDeclaration', message: 'Use a union of string literals.' },
         { selector: 'NewExpression[callee.name="Date"][arguments.length=0]', message: 'Use host.timers.' },
+        {
+          selector: ':matches(CallExpression, Property, VariableDeclarator) > Identifier[name="Date"]',
+          message: 'Use host.timers.',
+        },
       ],
     },
   },

@@ -61,6 +61,25 @@ describe('under the policy rollout', () => {
     expect(await send(site, sysctl('1'))).toMatchObject({ outcome: 'commit', notes: [note] });
   });
 
+  test.each([
+    [100, 'rollout'],
+    [130, 'commit'],
+  ])(
+    '%i seconds after a start, a change for a node that has not returned is a %s',
+    async (seconds, outcome) => {
+      const site = await aSite({ nodes: ['n1'] });
+      await site.commit({
+        type: 'ReportNodes',
+        nodes: [{ node_id: 'n1', booted_version: 0 as never }],
+        differences: null,
+      });
+      site.node('n1').switchOff();
+      await site.group.restart(1);
+      await site.pass(seconds);
+      expect(await send(site, sysctl('1'))).toMatchObject({ outcome });
+    },
+  );
+
   test('a new address is refused without a reboot', async () => {
     const site = await aSite();
     const address = entry(aCommit({ Node: 'n1' }, { network: { eth0: 'ip=10.0.0.1/24' } }));

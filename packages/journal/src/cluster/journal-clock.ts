@@ -83,6 +83,11 @@ export class JournalClock {
     return Math.round(Math.max(counted, continuedMs, ms + elapsedMs - atMs));
   }
 
+  /** Returns monotonic milliseconds from any start, for durations. */
+  elapsedMs(): number {
+    return this.#sources.elapsedMs();
+  }
+
   /** Returns the same time as text. */
   timestamp(): Timestamp {
     const ms = this.now();

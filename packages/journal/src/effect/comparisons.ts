@@ -47,20 +47,21 @@ interface Settings extends Partial<Reader> {
 export class ComparisonRunner {
   readonly #member: JournalMember;
   readonly #contacts: () => Promise<NodeContacts>;
-  readonly #createdMs = performance.now();
+  readonly #createdMs: number;
   readonly #running = { reads: 0, writes: 0 };
   readonly #waiting = new Sleepers();
 
   constructor(member: JournalMember, contacts: () => Promise<NodeContacts>) {
     this.#member = member;
     this.#contacts = contacts;
+    this.#createdMs = member.clock.elapsedMs();
   }
 
   async presence(isOnlyNote = false): Promise<RunningNodes> {
     const contacts = await (isOnlyNote
       ? Promise.race([this.#contacts(), sleep(NOTE_MS_MAX, NO_ANSWER, { ref: false })])
       : this.#contacts());
-    const hasJustStarted = !isOnlyNote && performance.now() - this.#createdMs < RECONNECT_MS;
+    const hasJustStarted = !isOnlyNote && this.#member.clock.elapsedMs() - this.#createdMs < RECONNECT_MS;
     return { contacts, isRunning: runningIn(this.#member.journal(), contacts, hasJustStarted) };
   }
 
