@@ -1,12 +1,11 @@
 /** What each role can read about the condition of nodes. */
 import { status } from '@grpc/grpc-js';
-import { journal } from '@pact-journal/journal-proto';
 import { anEmergencyStart } from '@pact-journal/journal-state/testing';
 import { expect, test } from 'vitest';
 import { aUser } from '../../src/internal/testing.ts';
-import { ADMIN, aSite, type Site } from '../site.ts';
+import { ADMIN, aSite } from '../site.ts';
+import { explain, list } from './nodes.ts';
 
-const { explainNode, listConditions } = journal.FleetServiceDefinition;
 const OPERATOR = aUser('ops@example.org', 'pact-ops-lab');
 
 async function twoClusters() {
@@ -15,17 +14,13 @@ async function twoClusters() {
   return site;
 }
 
-const explain = ({ group }: Site, nodeId: string, user = ADMIN) =>
-  group.leader.call(user, explainNode, journal.ExplainNodeRequest.create({ nodeId }));
-
 test.each([
   ['an administrator sees all nodes', ADMIN, [], ['m1', 'n1', 'n2']],
   ['an administrator can select nodes', ADMIN, ['m1', 'n2'], ['m1', 'n2']],
   ['an operator sees only the nodes of their virtual cluster', OPERATOR, [], ['n1', 'n2']],
+  ['an operator cannot select other nodes', OPERATOR, ['m1', 'n2'], ['n2']],
 ])('%s', async (_, user, nodeIds, expected) => {
-  const { group } = await twoClusters();
-  const request = journal.ListConditionsRequest.create({ nodeIds });
-  const { nodes } = await group.leader.call(user, listConditions, request);
+  const { nodes } = await list(await twoClusters(), { nodeIds }, user);
   expect(nodes.flatMap((each) => each.nodeIds).sort()).toEqual(expected);
 });
 
