@@ -43,11 +43,14 @@ describe('a node with pact-node', () => {
     expect(await verdictOf(site)).toBe('current');
   });
 
-  test('is not current because it claims an entry that the journal lacks', async () => {
+  test.each([
+    ['that the journal lacks', {}, 1],
+    ['of another history', { stamp: 'other' }, 0],
+  ])('is not current because it reports an entry %s', async (_, progress, ahead) => {
     const site = await aSite({ nodes: ['n1'] });
-    site.node('n1').switchOff();
-    await commit(site);
-    poll(site, { applied: 1000 });
+    // Otherwise the member keeps what it has found for the same stamp.
+    await poll(site, { stamp: 'old' }).response;
+    poll(site, { ...progress, applied: (await commit(site)) + ahead });
     await site.pass(1);
     expect(await verdictOf(site)).toBe('outdated: still applying');
   });

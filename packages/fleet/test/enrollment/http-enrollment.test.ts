@@ -154,10 +154,17 @@ describe('a node that has enrolled', () => {
     ['has an expired certificate', [expire], '200'],
     ['has an expired certificate, but is connected', [expire, connect], '409 ALREADY_ACTIVE'],
     ['was decommissioned', [({ decommission }) => decommission()], '403 NODE_REVOKED'],
-  ])('and %s responds to a request without a proof', async (_, steps, outcome) => {
+  ])('and %s: a request without a proof', async (_, steps, outcome) => {
     const registry = await enrolledSite();
     for (const step of steps) await step(registry);
     expect(outcomeOf(await registry.enroll(STRANGER))).toBe(outcome);
+  });
+
+  test('gives its free identity to a machine without a proof only after a commit', async () => {
+    const registry = await enrolledSite();
+    await deactivate(registry);
+    const serial = serialIn(await registry.enroll(STRANGER));
+    expect((await registry.inspect()).certSerial).toBe(serial);
   });
 
   test('can enroll only from its declared address', async () => {

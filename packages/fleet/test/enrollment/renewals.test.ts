@@ -111,6 +111,18 @@ test('a record that reaches the leader again after the next enrollment is in the
   expect([audited('enrolled').length, accepted()]).toEqual([3, [newest]]);
 });
 
+test('a late record of a renewal does not end the certificate that its repetition got', async () => {
+  const { accepted, call, first, renew, site } = await enrolledSite();
+  const { changeRegistry, listIssued } = journal.MemberServiceDefinition;
+  const body = certificateRequest();
+  await renew(first, { body });
+  const { command } = await call(listIssued, { nodeId: 'n1' }, MEMBER);
+  const repeated = serialIn(await renew(first, { body }));
+  await site.pass(1);
+  await call(changeRegistry, { command }, MEMBER);
+  expect(accepted()).toEqual([repeated, first]);
+});
+
 test.each([
   { type: 'RevokeNode', node_id: 'n1', author: anIdentity() },
   { type: 'AssignNode', node_id: 'n1', vcluster_id: 'lab', author: anIdentity() },

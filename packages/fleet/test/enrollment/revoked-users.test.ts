@@ -4,7 +4,7 @@ import { certifiedPrincipal } from '@pact-journal/journal-state/internal/names';
 import { anEmergencyStart, anIdentity } from '@pact-journal/journal-state/testing';
 import { expect, test } from 'vitest';
 import { aUser } from '../../src/internal/testing.ts';
-import { ADMIN, aSite, checks, SYSCTL, type Site } from '../site.ts';
+import { ADMIN, aSite, checks, hasJob, SYSCTL, type Site } from '../site.ts';
 
 const EVE = aUser(certifiedPrincipal('eve'));
 
@@ -57,6 +57,19 @@ test('the open rollout of the user is undone, which releases the one behind it',
   expect(lines).toEqual([
     `rollout-${String(id)} (vcluster lab) is undone with entry ${String(ended_by)}`,
     `this releases the queued rollout-${String(queued)} of another user`,
+  ]);
+});
+
+test('a committed rollout of the user reaches no further nodes', async () => {
+  const site = await aSite();
+  site.node('n3').follow(hasJob);
+  const id = await site.submit(SYSCTL, { drain: true }, EVE);
+  await site.secondsUntil(id, 'complete');
+  const { lines } = await revoke(site);
+  const { catch_up, ended_by } = await site.status(id);
+  expect(catch_up).toBe('paused');
+  expect(lines).toEqual([
+    expect.stringContaining(`paused: revert it with "pact-journal rollback --change ${String(ended_by)}"`),
   ]);
 });
 
