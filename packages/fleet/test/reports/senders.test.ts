@@ -4,7 +4,7 @@ import { anIdentity } from '@pact-journal/journal-state/testing';
 import { expect, test } from 'vitest';
 import { asNode, declare, FACTS, http, OPERATOR, twoClusters } from '../delivery/http.ts';
 import { anInventory } from '../inventories.ts';
-import { ADMIN, checks, type Site } from '../site.ts';
+import { ADMIN, aSite, checks, type Site } from '../site.ts';
 
 const N1 = asNode('n1');
 
@@ -127,4 +127,16 @@ test('a node declares the paths of its wave, unless it is revoked', async () => 
   await declare(site, { Node: 'n2' }, { files: { '/b': await site.store('b') } });
   await site.commit({ type: 'RevokeNode', author: anIdentity(), node_id: 'n2' });
   expect(await answerTo(site, { path: '/b' })).toBe('no');
+});
+
+test('a member without a majority does not confirm that another node declares a path', async () => {
+  const site = await aSite({ members: 3, nodes: ['n1', 'n2'] });
+  await declare(site, { Node: 'n2' }, { files: { '/a': await site.store('a') } });
+  expect(await answerTo(site, { path: '/a' })).toBe('yes');
+  for (const id of [1, 2, 3])
+    if (site.group.member(id) !== site.group.leader) await site.group.stopMember(id);
+  expect(await http(site, N1, 'n1/declared', { body: questionOf() })).toMatchObject({
+    status: 503,
+    text: expect.stringContaining('reaches no majority'),
+  });
 });
