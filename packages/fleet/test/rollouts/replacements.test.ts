@@ -36,6 +36,20 @@ test('an operator does not see the author of a rollout that also changes another
   ]);
 });
 
+test('the plan of an operator does not name the items that a rollout has for another virtual cluster', async () => {
+  const site = await slowSite();
+  await site.assign('m1', 'ml');
+  const values = [
+    { scope: LAB, state_delta: aDelta(SYSCTL) },
+    { scope: { VCluster: 'ml' }, state_delta: aDelta({ kernel: { 'vm.b': '1' } }) },
+  ];
+  const { sequence } = await send(site, change({ values }), { waves: '100%', together: true });
+  expect((await send(site, sysctl('2'), {}, DRY_RUN)).replaces).toMatchObject([{ item_count: 2 }]);
+  expect((await send(site, sysctl('2'), {}, DRY_RUN, OPERATOR)).replaces).toEqual([
+    { rollout: `rollout-${sequence}`, extent: 'whole', ...naming('vm.a') },
+  ]);
+});
+
 test('a change names a committed rollout whose value some nodes still wait for', async () => {
   const site = await aSite();
   site.node('n3').follow(hasJob);
