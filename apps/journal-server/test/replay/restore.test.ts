@@ -162,7 +162,7 @@ test("the manual's client continues from its copy, and reports a restore", async
   expect(await keys()).toEqual(['kernel vm.kept', 'kernel vm.discarded']);
   await member.restore(kept);
   for (const name of ['a', 'b']) await member.write(name);
-  await expect(keys()).rejects.toThrow("ABORTED: the journal's history has changed");
+  await expect(keys()).rejects.toThrow('ABORTED: the journal was restored or replaced');
   python.deleteCopy();
   expect(await python.print(member, 'lab')).toEqual({ n1: await effective(member.client, 'n1') });
 });

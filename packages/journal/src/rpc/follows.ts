@@ -62,7 +62,7 @@ export async function checkFollows(
     );
   throw new RpcError(
     status.ABORTED,
-    `the journal's history has changed: it was restored or replaced since you read ${last}; read the log again from its start`,
+    `the journal was restored or replaced since you read ${last}: read the log again from its start`,
     { [VALIDATION_CODE_KEY]: reads.HISTORY_CHANGED },
   );
 }
