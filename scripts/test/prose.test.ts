@@ -73,11 +73,11 @@ it('accepts feature levels and old versions only on the page for upgrades, and i
 });
 
 it('limits the pages of the manual, without the API and the internals', () => {
-  for (let page = 0; page < 53; page++) writePage(`guides/${String(page)}.md`, 'Word. '.repeat(1_040));
+  for (let page = 0; page < 55; page++) writePage(`guides/${String(page)}.md`, 'Word. '.repeat(1_040));
   for (const page of ['api/a.md', 'internals/a.md']) writePage(page, 'Word.');
   expect(check('README.md')).toEqual({ status: 0, findings: [] });
   writePage('more.md', 'Word.');
-  expect(check('README.md').findings).toEqual(['docs: the manual has 54 pages; at most 53']);
+  expect(check('README.md').findings).toEqual(['docs: the manual has 56 pages; at most 55']);
 });
 
 it('checks the subjects since the branch left main', () => {
