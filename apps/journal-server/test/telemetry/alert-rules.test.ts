@@ -77,7 +77,9 @@ describe('the documentation of an alert', () => {
     for (const [, metric = ''] of text.matchAll(/`(pact_\w+)`/gu)) expect(metrics).toContain(`\`${metric}\``);
     for (const [, path = '', anchor = ''] of text.matchAll(/\]\(([^)#]*)#([^)]*)\)/gu))
       expect(anchors(page(path === '' ? RUNBOOKS : `docs/operations/${path}`))).toContain(anchor);
-    const sources = globSync('{apps/journal-server,packages/journal*}/src/**/*.ts', { cwd: ROOT })
+    const sources = globSync('{apps/journal-server,packages/fleet,packages/journal*}/src/**/*.ts', {
+      cwd: ROOT,
+    })
       .map(page)
       .join('');
     for (const [, line = ''] of text.matchAll(/log (?:line|has)\s`([^`]+)`/gu))
