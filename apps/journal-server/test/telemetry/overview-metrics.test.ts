@@ -1,23 +1,12 @@
-import { SimulatedTimers } from '@pact-journal/fleet/internal/testing';
+import { MemoryGroup } from '@pact-journal/fleet/internal/testing';
 import { journal } from '@pact-journal/journal-proto';
-import {
-  deltaOf,
-  encodeCommand,
-  RULES_NEWEST,
-  SYSTEM_IDENTITY,
-  type Change,
-  type JournalCommand,
-} from '@pact-journal/journal-state';
+import { deltaOf, SYSTEM_IDENTITY, type Change, type JournalCommand } from '@pact-journal/journal-state';
 import { toEnd } from '@pact-journal/journal-state/internal/config';
 import { anIdentity } from '@pact-journal/journal-state/testing';
-import { JournalMachine } from '@pact-journal/journal/internal/member';
-import type { Entry } from '@pact-journal/raft-core';
 import { Registry } from 'prom-client';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import {
   Fleet,
-  type FleetHost,
-  type FleetOptions,
   countOverview,
   type OverviewCounts,
   InventoryTable,
@@ -47,17 +36,14 @@ const seriesOf = async (registry: Registry): Promise<readonly string[]> =>
   (await registry.metrics()).match(/^pact_.*/gmu) ?? [];
 
 /** Of each four nodes, the first is current, the second has failed, the third has left, and the fourth has never run. */
-function aSite(size: number) {
-  const machine = new JournalMachine();
-  const submit = (command: JournalCommand): number => {
-    const data = encodeCommand({ command, rules: RULES_NEWEST, time: new Date().toISOString() });
-    const [result] = machine.apply([{ data, index: 1 } as Entry]);
-    expect(result?.type, JSON.stringify(result)).not.toBe('ValidationError');
-    return machine.state.entryCount - 1;
-  };
+async function aSite(size: number) {
+  const group = await MemoryGroup.start({ isManual: true });
+  onTestFinished(() => group.stop());
+  const { host } = group.leader;
+  const submit = async (command: JournalCommand): Promise<number> =>
+    (await host.writer.submitOwn(command)).sequence ?? -1;
   const nodes = Array.from({ length: size }, (_, at) => `n${at}`);
-  submit({ type: 'RaiseFeatureLevel' });
-  submit({
+  await submit({
     type: 'CommitChange',
     author,
     change: { ...changeOf('vm.a'), moves: [{ from: null, nodes: nodes.toSorted(), to: 'a' }] },
@@ -74,17 +60,13 @@ function aSite(size: number) {
           problems: at % 4 === 1 ? [`fault ${at}`] : [],
         }),
   );
-  const member = {
-    journal: () => machine.state,
-    clock: Date,
-    timers: new SimulatedTimers(),
-    facts: () => ({ members: [] }),
-    contacts: { list: () => ({ contacts }) },
-  };
   const count = (): Promise<OverviewCounts> =>
-    countOverview(member as unknown as FleetHost, {
+    countOverview(host, {
       driver: { verdictOf: () => undefined },
-      fleet: new Fleet(member as unknown as FleetOptions),
+      fleet: new Fleet({
+        ...host,
+        contacts: { list: () => ({ contacts, hasMore: false }), servedEntries: () => 0 },
+      }),
       updates: {
         hasReported: () => false,
         backlog: () =>
@@ -94,7 +76,7 @@ function aSite(size: number) {
           ),
       },
     });
-  return { count, machine, submit };
+  return { count, machine: host.machine, submit };
 }
 
 function aLeader(count: () => Promise<OverviewCounts>) {
@@ -108,8 +90,8 @@ const exported = (counts: OverviewCounts) => aLeader(() => Promise.resolve(count
 
 test('10,000 nodes have the same series as 100', async () => {
   const [small, large] = [
-    await exported(await aSite(100).count()),
-    await exported(await aSite(10_000).count()),
+    await exported(await (await aSite(100)).count()),
+    await exported(await (await aSite(10_000)).count()),
   ];
   expect(large.map((line) => line.replace(/00$/u, ''))).toEqual(small);
   expect(large.filter((line) => !line.endsWith(' 0'))).toEqual([
@@ -123,16 +105,16 @@ test('10,000 nodes have the same series as 100', async () => {
 });
 
 test('the sites after the twentieth share one label', async () => {
-  const { count, submit } = aSite(1);
+  const { count, submit } = await aSite(1);
   for (let at = 1; at < 30; at += 1)
-    submit({ type: 'CommitChange', author, change: changeOf(`vm.k${at}`), policy_ref: `site:s${at}` });
+    await submit({ type: 'CommitChange', author, change: changeOf(`vm.k${at}`), policy_ref: `site:s${at}` });
   const { sites } = await count();
   expect([sites.size, sites.get('(other)')?.['in-effect']]).toEqual([21, 10]);
 });
 
 test('a node is not silent while a rollout reboots it, but it is after its time is over', async () => {
-  const { count, submit } = aSite(3);
-  const id = submit({
+  const { count, submit } = await aSite(3);
+  const id = await submit({
     type: 'CommitChange',
     author,
     change: changeOf('vm.b'),
@@ -140,22 +122,22 @@ test('a node is not silent while a rollout reboots it, but it is after its time 
   });
   const step = { type: 'StepRollout', author: SYSTEM_IDENTITY, nodes: ['n0', 'n2'] } as const;
   expect((await count()).nodes).toMatchObject({ silent: 1, rebooting: 0 });
-  submit({ ...step, rollout: { boots: ['aaaaaaaa', 'bbbbbbbb'], id, step: 'wave' } });
+  await submit({ ...step, rollout: { boots: ['aaaaaaaa', 'bbbbbbbb'], id, step: 'wave' } });
   expect((await count()).nodes).toMatchObject({ silent: 0, rebooting: 1 });
-  submit({ ...step, rollout: { id, step: 'aside' } });
+  await submit({ ...step, rollout: { id, step: 'aside' } });
   expect((await count()).nodes).toMatchObject({ silent: 1, rebooting: 0, 'set-aside': 1 });
 });
 
 test('a leader that has not looked at a rollout does not claim that none is stuck', async () => {
-  const { count, submit } = aSite(1);
-  submit({ type: 'CommitChange', author, change: changeOf('vm.b'), rollout: PLAN });
+  const { count, submit } = await aSite(1);
+  await submit({ type: 'CommitChange', author, change: changeOf('vm.b'), rollout: PLAN });
   const series = await exported(await count());
   expect(series).toContain('pact_overview_complete 0');
   expect(series.join()).not.toContain('stuck');
 });
 
 test('counts that fail, hang or belong to an earlier leadership are missing, and never 0', async () => {
-  const counts = await aSite(4).count();
+  const counts = await (await aSite(4)).count();
   const [known, unknown] = [await exported(counts), ['pact_overview_complete 0']];
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
@@ -177,16 +159,16 @@ test('counts that fail, hang or belong to an earlier leadership are missing, and
 });
 
 test('the policy of a change counts as a policy update, and the start of a rollout also as a step', async () => {
-  const [{ machine, submit }, registry] = [aSite(1), new Registry()];
+  const [{ machine, submit }, registry] = [await aSite(1), new Registry()];
   registerEntryCounts(registry, machine);
   const policies = [{ fields: { audit_retention_days: 4_000 }, vcluster_id: 'a' }];
-  const id = submit({
+  const id = await submit({
     type: 'CommitChange',
     author,
     change: { ...changeOf('vm.b'), policies },
     rollout: PLAN,
   });
-  submit({ type: 'StepRollout', author: SYSTEM_IDENTITY, rollout: { id, step: 'complete' } });
+  await submit({ type: 'StepRollout', author: SYSTEM_IDENTITY, rollout: { id, step: 'complete' } });
   expect(await seriesOf(registry)).toEqual([
     'pact_journal_entries_applied_total{entry_type="PolicyUpdate"} 2',
     'pact_journal_entries_applied_total{entry_type="Commit"} 1',

@@ -14,7 +14,7 @@ import { approvalRequired, authored, claimedBy, requiredId, unknownNode } from '
 import type { JournalMember } from '../member/member.ts';
 import { encodeEntry, isFromPact, recordRefusal, withAdviceForFiles } from './for-pact.ts';
 import { checkFollows } from '../rpc/follows.ts';
-import { PAUSE, runWithPauses } from '../rpc/pages.ts';
+import { PAUSE, runWithPauses, type Pause } from '../rpc/pages.ts';
 import { readableEntryAt, readablePart } from '../effect/readable-part.ts';
 import { readableBy } from '../services/readable.ts';
 import type { ServiceMethods } from '../rpc/rpc.ts';
@@ -58,15 +58,7 @@ export function configService(context: JournalMember): ServiceMethods<typeof met
     }),
     listEntries: rpc.stream(
       { ...methods.listEntries, responseSerialize: encodeEntry },
-      function* (request, caller) {
-        const filter = filterOf(request);
-        const view = { ...viewFor(caller, context, filter.scope), inPieces: request.inPieces };
-        for (const entry of entriesForReplay(filter, view.reader, caller, context)) {
-          const plain = entry === PAUSE ? PAUSE : plainMessage(entry, view);
-          if (plain !== undefined) yield plain;
-          else if (entry !== PAUSE) yield* entryMessages(entry, view);
-        }
-      },
+      (request, caller) => listedMessages(request, caller, context),
       ({ fromSequence }, call) => checkFollows(context, call, 'entries', fromSequence),
     ),
     getOverlay: rpc.unary(methods.getOverlay, async (request, { call }) => {
@@ -78,14 +70,36 @@ export function configService(context: JournalMember): ServiceMethods<typeof met
   };
 }
 
-const viewFor = (caller: Caller, context: JournalMember, scope?: Scope): EntryView => ({
+type ReadingContext = Pick<JournalMember, 'access' | 'journal'>;
+
+const viewFor = (caller: Caller, context: ReadingContext, scope?: Scope): EntryView => ({
   state: context.journal(),
   reader: logReaderFor(caller, context, { only: scope }),
   isReadable: readableBy(caller, context),
   scope,
 });
 
-function* messageAt(sequence: number, caller: Caller, context: JournalMember): Steps<config.ConfigEntry> {
+/** Yields the responses of `ListEntries`. Check the caller's permission for the method first. */
+export function* listedMessages(
+  request: journal.ListEntriesRequest,
+  caller: Caller,
+  context: ReadingContext,
+): Generator<config.ConfigEntry | Pause, void, undefined> {
+  const filter = filterOf(request);
+  const view = { ...viewFor(caller, context, filter.scope), inPieces: request.inPieces };
+  for (const entry of entriesForReplay(filter, view.reader, caller, context)) {
+    const plain = entry === PAUSE ? PAUSE : plainMessage(entry, view);
+    if (plain !== undefined) yield plain;
+    else if (entry !== PAUSE) yield* entryMessages(entry, view);
+  }
+}
+
+/** Returns the response of `GetEntry`. Check the caller's permission for the method first. */
+export function* messageAt(
+  sequence: number,
+  caller: Caller,
+  context: ReadingContext,
+): Steps<config.ConfigEntry> {
   const view = viewFor(caller, context);
   const stored = view.state.entry(sequence);
   const isHidden =

@@ -2,7 +2,6 @@
 import { randomUUID } from 'node:crypto';
 import { status } from '@grpc/grpc-js';
 import { OUTCOME_KEY, REQUEST_ID_KEY } from '@pact-journal/journal-proto';
-import type { RaftNode } from '@pact-journal/raft-core';
 import type { IncomingCall } from '@pact-journal/rpc-server';
 import { Sleepers } from '@pact-journal/utilities/internal/timing';
 import { statusOf } from './grpc-status.ts';
@@ -24,7 +23,11 @@ const HELD_BYTES_MAX = 64 * 1024 * 1024;
 const CALL_BYTES = 4 * 1024;
 
 export interface LeaderHoldOptions {
-  readonly node: Pick<RaftNode<unknown>, 'on' | 'status'>;
+  /** The member's Raft node. */
+  readonly node: {
+    on(event: 'leaderChange', listener: (change: { readonly leaderId: number }) => void): unknown;
+    status(): { readonly leaderId: number };
+  };
   /** Returns true if this member is the leader. */
   readonly leads: () => boolean;
   readonly isStopping: () => boolean;

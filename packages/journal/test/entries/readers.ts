@@ -1,11 +1,11 @@
-/** Calls the real ConfigService with the real table of roles, through its encoded messages. */
+/** Reads entries as ConfigService does, with the real table of roles, through its encoded messages. */
 import { Access, type Caller } from '@pact-journal/journal-auth/internal/access';
 import { config, entryScopeFromWire, journal, stateDeltaFromWire } from '@pact-journal/journal-proto';
 import { emptyDelta, type JournalState, type EntryWrites } from '@pact-journal/journal-state';
 import type { LogCopy } from '../../../../tests/support/log-copy.ts';
-import { configService } from '../../src/entries/config-service.ts';
-import type { JournalMember } from '../../src/member/member.ts';
-import { PAUSE } from '../../src/rpc/pages.ts';
+import { listedMessages, messageAt, methods } from '../../src/entries/config-service.ts';
+import { encodeEntry } from '../../src/entries/for-pact.ts';
+import { PAUSE, runWithPauses } from '../../src/rpc/pages.ts';
 
 const user = (role: string): Caller => ({
   kind: 'user',
@@ -25,6 +25,12 @@ export const isConfiguration = ({ entryType }: config.ConfigEntry) =>
 /** gRPC's default limit. */
 const MESSAGE_BYTES_MAX = 4 * 1024 * 1024;
 
+function received(message: config.ConfigEntry): config.ConfigEntry {
+  const bytes = encodeEntry(message);
+  if (bytes.length > MESSAGE_BYTES_MAX) throw new Error(`a message has ${bytes.length} bytes`);
+  return config.ConfigEntry.decode(bytes);
+}
+
 export function readerOf(state: JournalState, caller: Caller) {
   const never = () => false;
   const access = new Access({
@@ -34,33 +40,17 @@ export function readerOf(state: JournalState, caller: Caller) {
     isRevokedUser: never,
     onRefusal: never,
   });
-  const opened = (
-    method: { path: string; responseSerialize(response: unknown): Buffer },
-    handler: unknown,
-  ) => ({ method, handler });
-  const rpc = { unary: opened, stream: opened, write: opened };
-  const service = configService({ access, journal: () => state, rpc } as unknown as JournalMember);
-  const open = (name: 'getEntry' | 'listEntries', request: object) => {
-    const { handler, method } = service[name] as unknown as ReturnType<typeof opened>;
-    access.authorize(caller, method.path, request, { address: undefined });
-    const received = (response: unknown) => {
-      const bytes = method.responseSerialize(response);
-      if (bytes.length > MESSAGE_BYTES_MAX) throw new Error(`a message has ${bytes.length} bytes`);
-      return config.ConfigEntry.decode(bytes);
-    };
-    return { received, handler: handler as (request: object, caller: object) => unknown };
-  };
+  const context = { access, journal: () => state };
+  const origin = { address: undefined };
   return {
     list(given: Partial<journal.ListEntriesRequest> = {}): config.ConfigEntry[] {
       const request = journal.ListEntriesRequest.fromPartial(given);
-      const { handler, received } = open('listEntries', request);
-      return [...(handler(request, caller) as Iterable<unknown>)]
-        .filter((each) => each !== PAUSE)
-        .map(received);
+      access.authorize(caller, methods.listEntries.path, request, origin);
+      return [...listedMessages(request, caller, context)].filter((each) => each !== PAUSE).map(received);
     },
     async get(sequence: number): Promise<config.ConfigEntry> {
-      const { handler, received } = open('getEntry', { sequence });
-      return received(await handler({ sequence }, { caller }));
+      access.authorize(caller, methods.getEntry.path, { sequence }, origin);
+      return received(await runWithPauses(messageAt(sequence, caller, context)));
     },
   };
 }

@@ -1,25 +1,25 @@
 /** Tests how long calls and streams wait while the leader changes. */
 import { EventEmitter } from 'node:events';
+import type { Caller } from '@pact-journal/journal-auth/internal/access';
 import { journal } from '@pact-journal/journal-proto';
-import type { DuplexStream } from '@pact-journal/rpc-server';
+import { IncomingCall, type DuplexStream } from '@pact-journal/rpc-server';
 import { describe, expect, test } from 'vitest';
 import { withClock } from '../../../../tests/support/clock.ts';
 import { AppendService } from '../../src/entries/append-service.ts';
-import type { JournalMember } from '../../src/member/member.ts';
-import { LeaderHold, type LeaderHoldOptions } from '../../src/rpc/leader-hold.ts';
+import { LeaderHold } from '../../src/rpc/leader-hold.ts';
+import { aMember } from '../member.ts';
 
-function memberLedBy(leaderId: number) {
+function holdLedBy(leaderId: number) {
   const node = Object.assign(new EventEmitter(), { status: () => ({ leaderId }) });
-  const options = { node, leads: () => false, isStopping: () => false };
-  const leaderHold = new LeaderHold(options as unknown as LeaderHoldOptions);
-  return { node, leaderHold, elect: (id: number) => node.emit('leaderChange', { leaderId: id }) };
+  const leaderHold = new LeaderHold({ node, leads: () => false, isStopping: () => false });
+  return { leaderHold, elect: (id: number) => node.emit('leaderChange', { leaderId: id }) };
 }
 
 describe('an unavailable write', () => {
   test(
     'is worth repeating as soon as the next leader is known',
     withClock(async (clock) => {
-      const { leaderHold, elect } = memberLedBy(1);
+      const { leaderHold, elect } = holdLedBy(1);
       elect(0);
       let isWoken = false;
       const next = leaderHold.nextLeader().then(() => (isWoken = true));
@@ -36,7 +36,7 @@ describe('an unavailable write', () => {
   test(
     'waits a short time for a leader that does not come, and not at all during a long outage',
     withClock(async (clock) => {
-      const { leaderHold, elect } = memberLedBy(1);
+      const { leaderHold, elect } = holdLedBy(1);
       await clock.settlesAfter(leaderHold.nextLeader(), 250);
       elect(0);
       await clock.settlesAfter(leaderHold.nextLeader(), 250);
@@ -47,22 +47,27 @@ describe('an unavailable write', () => {
 });
 
 describe('an append stream on a member that stops', () => {
-  function openStream() {
-    const { node, leaderHold, elect } = memberLedBy(1);
-    const service = new AppendService({
-      group: { node, onHandover: () => undefined },
-      leaderHold,
-      access: { callerOf: () => ({ kind: 'unauthenticated' }) },
-      whoLeads: () => undefined,
-      rpc: { failure: (error: unknown) => error },
-      observer: () => undefined,
-    } as unknown as JournalMember);
+  async function openStream() {
+    const { leaderHold, elect } = holdLedBy(1);
+    const service = new AppendService({ ...(await aMember()), leaderHold });
     const ends: unknown[] = [];
-    const stream = { end: (end: unknown) => ends.push(end) } as unknown as DuplexStream;
-    const session = service.appendStream.open(
-      { header: () => undefined, respondWith: () => undefined } as never,
-      stream,
-    );
+    const ignore = (): undefined => undefined;
+    const stream: DuplexStream = {
+      end: (end) => ends.push(end),
+      write: () => true,
+      pause: ignore,
+      resume: ignore,
+    };
+    const caller: Caller = { kind: 'unauthenticated', expiresAtMs: Infinity };
+    const origin = {
+      address: undefined,
+      share: caller,
+      startedMs: 0,
+      statusCode: undefined,
+      onceClosed: ignore,
+    };
+    const { path } = journal.JournalAppendServiceDefinition.appendStream;
+    const session = service.appendStream.open(new IncomingCall(origin, { ':path': path }, caller), stream);
     const message = Buffer.from(journal.AppendStreamRequest.encode({ items: [] }).finish());
     return { service, session, elect, ends, send: () => session.onMessage(message) };
   }
@@ -70,7 +75,7 @@ describe('an append stream on a member that stops', () => {
   test(
     'serves a busy client for up to a second after a handover',
     withClock(async (clock) => {
-      const { service, elect, ends, send } = openStream();
+      const { service, elect, ends, send } = await openStream();
       const sending = setInterval(send, 10);
       await clock.advance(10);
       elect(2);
@@ -85,7 +90,7 @@ describe('an append stream on a member that stops', () => {
     ['there was no handover', { isBusy: true, hasHandedOver: false }],
   ] as const)('ends at once if %s', ([, { isBusy, hasHandedOver }]) =>
     withClock(async () => {
-      const { service, elect, ends, send } = openStream();
+      const { service, elect, ends, send } = await openStream();
       if (isBusy) send();
       if (hasHandedOver) elect(2);
       await service.drain();
