@@ -1,16 +1,18 @@
 /** Carries out the agenda through the methods of the member, reads the journal, and reports both to the oracle. */
 import { aUser } from '@pact-journal/fleet/internal/testing';
 import type { User } from '@pact-journal/journal-auth';
-import { fromJson, journal, policy } from '@pact-journal/journal-proto';
-import { entrySeq, type ConfigEntry } from '@pact-journal/journal-state';
+import {
+  fromJson,
+  journal,
+  newEntryToWire,
+  pendingApprovalOf,
+  policy,
+  policyToWire,
+} from '@pact-journal/journal-proto';
+import { entrySeq, type ConfigEntry, type NewConfigEntry } from '@pact-journal/journal-state';
 import type { ChangeOutcome, DeliveryOptions } from '@pact-journal/journal-state/internal/effect';
 import { certifiedPrincipal } from '@pact-journal/journal-state/internal/names';
-import {
-  anApproval,
-  anEmergencyEnd,
-  anEmergencyStart,
-  anIdentity,
-} from '@pact-journal/journal-state/testing';
+import { anEmergencyEnd, anEmergencyStart } from '@pact-journal/journal-state/testing';
 import { isRpcError } from '@pact-journal/rpc-server';
 import type { Agent } from '../agent.ts';
 import { PLATFORM_ADMIN, type Cluster } from '../cluster.ts';
@@ -23,6 +25,8 @@ import type { Oracle } from './oracle.ts';
 
 /** An administrator repeats a refused lock this often, and gives up any other refused change. */
 const RETRY_SECONDS = 60;
+
+const SECOND_PLATFORM_ADMIN = aUser('deputy@example.org');
 
 const operator = (principal: string): User => aUser(principal, `pact-ops-${COMPUTE}`);
 const administrator = (number: number): User =>
@@ -73,10 +77,10 @@ export class Administrators {
     const cluster = this.#cluster;
     const scope = { Node: agent.name };
     if (cluster.journal.nodeState(agent.name) === 'Emergency') return;
-    await cluster.commit({ type: 'AppendEntry', entry: anEmergencyStart(scope) });
+    await this.#append(anEmergencyStart(scope));
     this.#oracle.setEmergency(agent, true);
     cluster.later(seconds, async () => {
-      await cluster.commit({ type: 'AppendEntry', entry: anEmergencyEnd(scope) });
+      await this.#append(anEmergencyEnd(scope));
       this.#oracle.setEmergency(agent, false);
     });
   }
@@ -88,6 +92,11 @@ export class Administrators {
       const entry = journal.entry(entrySeq(this.#entriesRead));
       if (entry !== undefined) this.#follow(entry);
     }
+  }
+
+  async #append(entry: NewConfigEntry): Promise<void> {
+    const request = journal.AppendEntryRequest.create({ entry: newEntryToWire(entry) });
+    await this.#cluster.member.call(administrator(0), journal.ConfigServiceDefinition.appendEntry, request);
   }
 
   /** The administrator passes `--reboot` or `--drain` for kernel settings. The planner must find the drain for a mount itself. */
@@ -125,13 +134,15 @@ export class Administrators {
   /** The policy applies only while one request is made, so that one cluster has changes with and without approval. */
   async #requireApproval(two_person_approval: boolean): Promise<void> {
     const cluster = this.#cluster;
-    const { pendingApproval, sequence = -1 } = await cluster.commit({
-      type: 'SetPolicy',
-      author: anIdentity(),
-      vcluster_id: COMPUTE,
-      policy: cluster.policyWith({ two_person_approval }),
+    const { decideApproval, updatePolicy } = policy.PolicyServiceDefinition;
+    const update = policy.UpdatePolicyRequest.create({
+      vclusterId: COMPUTE,
+      policy: policyToWire(cluster.policyWith({ two_person_approval })),
     });
-    if (pendingApproval) await cluster.commit(anApproval(sequence));
+    const approvalId = pendingApprovalOf(await cluster.member.call(PLATFORM_ADMIN, updatePolicy, update));
+    if (approvalId === undefined) return;
+    const decision = policy.DecideApprovalRequest.create({ approvalId, decision: 'approved' });
+    await cluster.member.call(SECOND_PLATFORM_ADMIN, decideApproval, decision);
   }
 
   /** A request is stale if a newer change has set one of its fields, so the approver rejects it. The approver ignores revocations. */
@@ -168,15 +179,20 @@ export class Administrators {
     const name = contractorOf(planned);
     this.readJournal();
     this.#oracle.revoke(change);
-    if (planned.at % 2 === 0) await cluster.commit({ type: 'RevokeUser', author: anIdentity(), name });
-    else
-      await cluster.member.call(
-        PLATFORM_ADMIN,
-        journal.UserServiceDefinition.revokeUser,
-        journal.RevokeUserRequest.create({ name }),
-      );
+    const request = journal.RevokeUserRequest.create({ name });
+    if (planned.at % 2 === 0) await this.#beginRevocation(request);
+    else await cluster.member.call(PLATFORM_ADMIN, journal.UserServiceDefinition.revokeUser, request);
     if (typeof (await this.#submit(planned, change)) !== 'string')
       this.#oracle.tally.add('revoked_in_effect', `${name} could send ${change.name} again`);
+  }
+
+  /** Checks the permission and commits, as the method does. It leaves the user's rollouts and requests open. */
+  async #beginRevocation(request: journal.RevokeUserRequest): Promise<void> {
+    const { access, writer } = this.#cluster.member.host;
+    const { path } = journal.UserServiceDefinition.revokeUser;
+    const { author } = access.authorize(PLATFORM_ADMIN, path, request, { address: undefined });
+    if (author === undefined) throw new Error('assertion failed: the member enforces roles');
+    await writer.submit({ type: 'RevokeUser', author, name: request.name }, undefined);
   }
 
   #conclude(planned: Planned, change: ModelChange, result: ChangeOutcome | string): void {
