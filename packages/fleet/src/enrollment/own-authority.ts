@@ -116,10 +116,11 @@ export class OwnAuthority {
   }
 
   async #create(): Promise<{ readonly cert: string; readonly key: string }> {
-    const { clusterId, memberId } = this.#options;
+    const { clusterId, memberId, timers } = this.#options;
     // A cluster without enrolled nodes never needs this module, and it takes long to load.
     const { Authority } = await import('@pact-journal/journal-auth/internal/certs');
-    return Authority.create(`${clusterId} member ${String(memberId)} compute node authority`, VALID_DAYS);
+    const name = `${clusterId} member ${String(memberId)} compute node authority`;
+    return Authority.create(name, VALID_DAYS, timers.wallMs());
   }
 }
 

@@ -49,7 +49,7 @@ it('a node that reboots without end keeps a limited number of records, and its n
 
 it('an authority that is due for replacement stays in use until the next one is published', async () => {
   const dataFiles = memoryFiles();
-  const timers = new SimulatedTimers(Date.now());
+  const timers = new SimulatedTimers(Date.UTC(2040, 0));
   const published: NodeAuthority[] = [];
   const cluster = { hasMajority: true, refusals: 0 };
   const start = (): OwnAuthority => {
@@ -70,11 +70,9 @@ it('an authority that is due for replacement stays in use until the next one is 
     onTestFinished(() => authority.close());
     return authority;
   };
-  const { cert } = await start().get();
+  const { cert, expiresAtMs } = await start().get();
+  expect(expiresAtMs).toBe(timers.wallMs() + 30 * DAY_MS);
   await timers.advance(25 * DAY_MS);
-  // The next authority takes its dates from the system.
-  vi.setSystemTime(timers.wallMs());
-  onTestFinished(() => void vi.useRealTimers());
   cluster.hasMajority = false;
   expect((await start().get()).cert).toBe(cert);
   await vi.waitUntil(() => cluster.refusals > 0, 60_000);

@@ -43,14 +43,14 @@ export class Authority {
     this.key = key;
   }
 
-  /** Creates an authority that is valid for `days`. */
-  static async create(commonName: string, days: number): Promise<Authority> {
+  /** Creates an authority that is valid for `days` after `nowMs`. */
+  static async create(commonName: string, days: number, nowMs: number = Date.now()): Promise<Authority> {
     const keys = await webcrypto.subtle.generateKey(ALGORITHM, true, ['sign', 'verify']);
     const certificate = await x509.X509CertificateGenerator.createSelfSigned({
       serialNumber: serialNumber(),
       name: nameOf(commonName),
-      notBefore: new Date(Date.now() - BACKDATE_MS),
-      notAfter: new Date(Date.now() + days * DAY_MS),
+      notBefore: new Date(nowMs - BACKDATE_MS),
+      notAfter: new Date(nowMs + days * DAY_MS),
       signingAlgorithm: ALGORITHM,
       keys,
       extensions: [
