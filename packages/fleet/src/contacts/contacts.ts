@@ -131,7 +131,7 @@ export class Contacts {
         booted: poll.booted,
         level: poll.level,
       },
-      rolloutCheck: follower?.check?.split(' ', 2).join(' '),
+      rolloutCheck: poll?.check?.split(' ', 2).join(' '),
     };
   }
 

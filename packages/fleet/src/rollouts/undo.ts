@@ -3,6 +3,7 @@
  * the node's reports in the journal decide after a restart.
  */
 import {
+  decodeCheck,
   isFailure,
   nameIn,
   reasonIn,
@@ -40,6 +41,8 @@ export class Undo {
   readonly dueMs: number;
   readonly #state: JournalState;
   readonly #end: number;
+  /** How long a reboot can take. */
+  readonly #bootMs: number;
   readonly #failed: ReadonlySet<string>;
   readonly #reachesTemplates: boolean;
   #skipped: ReadonlySet<string> | undefined;
@@ -61,6 +64,7 @@ export class Undo {
     this.dueMs = this.atMs + (start?.step === 'start' ? start.plan.silent_seconds * 1000 : 0);
     this.#state = state;
     this.#end = sequence;
+    this.#bootMs = start?.step === 'start' ? (start.plan.reboot?.boot_seconds ?? 0) * 1000 : 0;
     this.#failed = new Set(rollout?.step === 'undo' ? rollout.failures?.flatMap(({ nodes }) => nodes) : []);
     this.#reachesTemplates = change !== undefined && state.rollouts.reachesTemplates({ change });
   }
@@ -87,13 +91,15 @@ export class Undo {
     const skipped = this.#state.rollouts.skippedBy(this.id);
     if (skipped && (this.#skipped ??= new Set(skipped)).has(node_id))
       return { reason: 'was not rebooted', weight: 'harmless' };
-    const { plan, reached } = this.returning ?? {};
-    const { boot, bootBack } = reached?.get(node_id) ?? {};
-    if (!boot || contact?.rolloutCheck === `${String(this.#end)} passed`) return undefined;
+    const { boot, bootBack } = this.returning?.reached.get(node_id) ?? {};
+    const check = decodeCheck(contact?.rolloutCheck ?? '');
+    const state = check?.rollout === this.#end ? check.state : undefined;
+    // The rollout ends without a node that stays away. Then only the node's last poll shows the unfinished reboot.
+    const hasLeftMidway = state === 'checking' && contact?.follows === false;
+    if ((!boot && !hasLeftMidway) || state === 'passed') return undefined;
     const failure = contact?.problems.find((text) => nameIn(text) === 'reboot' && isFailure(reasonIn(text)));
     if (failure !== undefined) return { reason: failure, weight: 'failed' };
-    if ((contact?.agoMs ?? Infinity) > (plan?.reboot?.boot_seconds ?? 0) * 1000)
-      return doubt('absent', 'open');
+    if ((contact?.agoMs ?? Infinity) > this.#bootMs) return doubt('absent', 'open');
     const isWaiting = bootBack === undefined && contact?.follows === true;
     return doubt(isWaiting ? 'awaitsReboot' : 'rebooting', 'harmless');
   }

@@ -72,7 +72,7 @@ test('an operator does not read why the undo has failed on a node with secrets',
   expect(shown).not.toContain('1234');
 });
 
-test('a node that has rebooted for the change reboots again, and raises no alarm meanwhile', async () => {
+test('a node that has rebooted for the change reboots again, and raises the alarm only if it stays away', async () => {
   const { after, id, node, site } = await inWave({ reboot: true, boot_seconds: 100 });
   node.follow((header) => ({ ...checks('checking')(header), boot: 'b2' }));
   await site.pass(2);
@@ -86,6 +86,11 @@ test('a node that has rebooted for the change reboots again, and raises no alarm
   expect(node.header?.reboot).toMatchObject({ phase: 'back', boot: 'b2' });
   node.switchOff();
   expect(await after(90)).toEqual([0, 'drains and reboots', 0]);
+  expect(await after(15)).toEqual([0, 'not connected', 1]);
+  node.follow(() => ({ boot: 'c3' }));
+  expect(await after(3)).toEqual([1, '', 0]);
+  node.switchOff();
+  expect(await after(200)).toEqual([1, '', 0]);
 });
 
 test('the metrics tell expected silence from a lost node', async () => {
