@@ -37,7 +37,10 @@ export const SQUEUE_LINE =
 
 const SINFO_LINE =
   'sinfo --all --noheader --Node --Format=NodeList: ,StateLong: ,Partition: ,NodeAddr: ,Port: ,Reason: ';
-const AS_ACCOUNT = `setpriv --reuid=${ACCOUNT} --regid=2999 --init-groups --reset-env env --chdir=/ PATH=`;
+const AS_ACCOUNT = new RegExp(
+  `^sh -c .* ${ACCOUNT} PATH=.* setpriv --reuid=${ACCOUNT} --regid=2999 --init-groups `,
+  'u',
+);
 const INVALID: Printed = [1, '', 'invalid option'];
 const ON_CPU = ['RUNNING', 'COMPLETING'];
 const LISTED = [...ON_CPU, 'PENDING', 'CONFIGURING', 'SUSPENDED'];
@@ -90,7 +93,9 @@ export class Cluster extends ReplayedNode {
         if (printed !== undefined) return printed;
       }
       const words = this.runs.at(-1)?.words ?? [];
-      return line.startsWith(AS_ACCOUNT) ? this.#asAccount(words.slice(8)) : this.#asRoot(line, words);
+      return AS_ACCOUNT.test(line)
+        ? this.#asAccount(words.slice(words.indexOf('--init-groups') + 1))
+        : this.#asRoot(line, words);
     };
   }
 

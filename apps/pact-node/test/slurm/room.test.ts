@@ -81,7 +81,7 @@ it.each(['PartitionTimeLimit', 'QOSMaxWallDurationPerJobLimit'])(
     node.respond = (line) => {
       if (line.startsWith('squeue') && line.includes('placeholder'))
         return [0, `7|PENDING|0|pact-test|N/A||${reason}|`];
-      return /^(?:id|setpriv) |%l$/u.test(line) ? [0, '7'] : undefined;
+      return /^id | setpriv |%l$/u.test(line) ? [0, '7'] : undefined;
     };
     const request = { candidates: ['n1'], isBefore: true, needsPeer: true };
     expect(await new SlurmHooks(node.host, '').awaitRoom(request, new AbortController().signal)).toEqual({

@@ -38,13 +38,14 @@ export class TestAccount {
   command(words: CommandLine): CommandLine {
     const { location, settings } = this.slurm;
     const variables = Object.entries(location).map(([name, value]) => `${name}=${value}`);
-    const identity = [
-      `--reuid=${settings.account}`,
-      `--regid=${this.#group}`,
-      '--init-groups',
-      '--reset-env',
-    ];
-    return ['setpriv', ...identity, 'env', '--chdir=/', ...variables, ...words];
+    const identity = [`--reuid=${settings.account}`, `--regid=${this.#group}`, '--init-groups'];
+    // This replaces the option of setpriv that resets the environment, which RHEL 8 lacks. `location` always has a PATH.
+    const withLoginVariables = [
+      'entry=$(getent passwd -- "$0") || { echo "the account $0 is unknown" >&2; exit 1; }',
+      'name=${entry%%:*} shell=${entry##*:} entry=${entry%:*}',
+      'exec env -i --chdir=/ USER="$name" LOGNAME="$name" HOME="${entry##*:}" SHELL="${shell:-/bin/sh}" "$@"',
+    ].join(';');
+    return ['sh', '-c', withLoginVariables, settings.account, ...variables, 'setpriv', ...identity, ...words];
   }
 
   ask(words: CommandLine): Promise<string> {
