@@ -34,7 +34,7 @@ describe.each(VERSIONS)('with Slurm %s', (version) => {
     ['scontrol fails under running steps', { fails: /^scontrol/u }, UNKNOWN],
     ['slurmd restarts', { unit: 'slurmd.service' }, PASSES],
     ['the controller restarts', { unit: 'slurmctld.service' }, PASSES],
-    ['its options are unknown', { unit: 'slurmctld.service', fails: /^systemd-run/u }, UNKNOWN],
+    ['its options are unknown', { unit: 'slurmctld.service', fails: / systemd-run /u }, UNKNOWN],
     ['a repair has no trial', { scene: 'noController', fails: /^unshare/u }, /^0 slurm:jobs is not checked/u],
     [
       'the change has stopped the controller',

@@ -163,7 +163,7 @@ describe('a controller that does not respond', () => {
     expect(await stopped().propose('')).toBe(REFUSED);
     const disabled = stopped().on(/is-enabled/u, NO);
     expect([await disabled.propose(''), await disabled.propose('', STOPPED)]).toEqual(['0', REFUSED]);
-    disabled.on(/^systemd-run/u, [0, 'slurmctld -c -f \n']);
+    disabled.on(/ systemd-run /u, [0, 'slurmctld -c -f \n']);
     expect(await disabled.hook('restart', {}, 'slurmctld.service')).toMatch(/^1 with the option -c/u);
   });
 
@@ -205,7 +205,7 @@ describe('a restart of the controller', () => {
     ['-f /etc/other.conf', OTHER],
     ['-Df/etc/other.conf -f ', OTHER],
   ])('with the options %j', async (options, expected) => {
-    const machine = new GuardedMachine({ '/etc/other.conf': '' }).on(/^systemd-run/u, [
+    const machine = new GuardedMachine({ '/etc/other.conf': '' }).on(/ systemd-run /u, [
       0,
       `/usr/sbin/slurmctld ${options}\n`,
     ]);
@@ -247,6 +247,7 @@ describe('a restart of the controller', () => {
 describe('slurmd', () => {
   const LOSES =
     '1 slurmd would lose its running jobs, for example because SlurmdSpoolDir changes: pass --drain, or pass --accept-loss unit:slurmd.service';
+  const DUPLICATE = 'scontrol: fatal: Duplicated NodeName n1 in the config file';
   const STALE: Printed = [1, '', 'Unable to connect to slurmstepd: Connection refused'];
   const restart = (machine: GuardedMachine): Promise<string> => machine.hook('restart', {}, 'slurmd.service');
 
@@ -265,6 +266,8 @@ describe('slurmd', () => {
     [[1, '', 'No job steps exist on this node.'], LOSES],
     [[1, '', 'error: 2 17 steps are missing'], LOSES],
     [STALE, LOSES],
+    [[1, '', DUPLICATE], cannotTell('slurmd', DUPLICATE)],
+    [[124, ''], cannotTell('slurmd', 'the program has timed out')],
   ])('judges a file with which scontrol prints %j', async (printed, expected) => {
     expect(await listing(printed).propose(LONG)).toBe(expected);
   });
@@ -304,7 +307,7 @@ describe('slurmd', () => {
   });
 
   it('must not restart with -c while it has steps', async () => {
-    const machine = new GuardedMachine().on(/^systemd-run/u, [0, 'slurmd -c -f \n']);
+    const machine = new GuardedMachine().on(/ systemd-run /u, [0, 'slurmd -c -f \n']);
     expect(await restart(machine)).toMatch(
       /^1 with the option -c, slurmd would end its running jobs: pass --drain/u,
     );

@@ -3,6 +3,17 @@ import { realPath } from '../../system/files.ts';
 import { linesOf, SlurmError, type SlurmClient } from '../client.ts';
 import type { SlurmDaemon } from '../machine.ts';
 
+/**
+ * Runs its arguments as a unit, and prints what that has written to the file `$PACT_OUTPUT`. A pipe would have to pass through D-Bus,
+ * which SELinux forbids, and which can be down.
+ */
+const IN_UNIT = [
+  'out=$(mktemp /run/pact-slurm-options.XXXXXX) || exit',
+  `trap 'rm -f "$out"' EXIT`,
+  'systemd-run --quiet --collect --service-type=oneshot --setenv=PACT_OUTPUT="$out" "$@" && cat "$out"',
+].join('; ');
+const ECHO = ['/bin/sh', '-c', 'exec /bin/echo "$@" >"$PACT_OUTPUT"', 'sh'];
+
 /** Returns true if the daemon would start with `-c`. Throws if it would read another slurm.conf than the guard does. */
 export async function clearsState(slurm: SlurmClient, daemon: SlurmDaemon): Promise<boolean> {
   const shown = await slurm.ask([
@@ -21,12 +32,12 @@ export async function clearsState(slurm: SlurmClient, daemon: SlurmDaemon): Prom
     );
   // systemd itself expands the variables, by running echo in place of the daemon.
   const line = await slurm.ask([
-    'systemd-run',
-    '--quiet',
-    '--pipe',
-    '--collect',
+    'sh',
+    '-c',
+    IN_UNIT,
+    'sh',
     ...properties,
-    'echo',
+    ...ECHO,
     ...words,
     '-f',
     '${SLURM_CONF}',

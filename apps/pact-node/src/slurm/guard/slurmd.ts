@@ -1,9 +1,13 @@
 /** Finds out whether a restarted slurmd would lose its running jobs. */
 import { readText } from '../../system/files.ts';
+import { failureOf } from '../../system/programs.ts';
 import { SlurmError, type SlurmClient } from '../client.ts';
 import { givenNames, stepProcesses } from '../machine.ts';
 import { readSlurmConfig, type SlurmConfig } from './config.ts';
 import { clearsState } from './options.ts';
+
+/** From this status on, a program has timed out, has not started, or was killed. */
+const TIMED_OUT = 124;
 
 /** Returns true if a process has an open socket in the file's spool directory. */
 function hasLiveSocket(slurm: SlurmClient, config: SlurmConfig, name: string | undefined): boolean {
@@ -16,13 +20,17 @@ function hasLiveSocket(slurm: SlurmClient, config: SlurmConfig, name: string | u
 /** slurmd finds its steps in the same way as scontrol does. If it cannot parse the file, it does not start, and the jobs survive. */
 async function findsSteps(slurm: SlurmClient, config: SlurmConfig): Promise<boolean> {
   const [name] = await givenNames(slurm);
-  const { output } = await slurm.run(['scontrol', 'listpids', ...(name === undefined ? [] : ['*', name])], {
+  const result = await slurm.run(['scontrol', 'listpids', ...(name === undefined ? [] : ['*', name])], {
     variables: { SLURM_CONF: config.path },
     timeoutMs: 10_000,
   });
+  const { output, status } = result;
   // Slurm 24.11 lists nothing if a step that has ended has left its socket behind.
   if (output.includes('Unable to connect to slurmstepd') && hasLiveSocket(slurm, config, name)) return true;
-  return /^-?\d+ +-?\d+ |fatal: Unable to process configuration/mu.test(output);
+  if (/^-?\d+ +-?\d+ |fatal: Unable to process configuration/mu.test(output)) return true;
+  // scontrol has not looked for the steps, so Slurm's own error is the cause.
+  if (output.includes('fatal: ') || status >= TIMED_OUT) throw new SlurmError(failureOf(result));
+  return false;
 }
 
 async function lossWithFile(slurm: SlurmClient, config: SlurmConfig): Promise<string | undefined> {
