@@ -15,7 +15,7 @@ async function runTpm(
   options: Readonly<Record<string, string>>,
   ...files: readonly string[]
 ): Promise<void> {
-  const args = Object.entries(options).flatMap(([name, value]) => [`--${name}`, value]);
+  const args = Object.entries(options).flat();
   await mustRun(host, program, [...args, ...files]).catch((cause: unknown) => {
     throw new Error(`cannot use the TPM: ${program} failed: ${messageOf(cause)}`, { cause });
   });
@@ -29,12 +29,16 @@ export async function openTpmKey(host: Host): Promise<string> {
   const [context, output] = [`${run}/tpm/context`, `${run}/tpm/key`];
   mkdirSync(`${run}/tpm`, { recursive: true });
   await runTpm(host, 'tpm2_createprimary', {
-    hierarchy: 'e',
-    'key-algorithm': 'ecc256:ecdsa-sha256',
-    'key-context': context,
-    attributes: 'fixedtpm|fixedparent|sensitivedataorigin|userwithauth|noda|sign',
+    '--hierarchy': 'e',
+    '--key-algorithm': 'ecc256:ecdsa-sha256',
+    '--key-context': context,
+    '--attributes': 'fixedtpm|fixedparent|sensitivedataorigin|userwithauth|noda|sign',
   });
-  await runTpm(host, 'tpm2_readpublic', { 'object-context': context, format: 'der', output });
+  await runTpm(host, 'tpm2_readpublic', {
+    '--object-context': context,
+    '--format': 'der',
+    '--output': output,
+  });
   return readFileSync(output, 'base64');
 }
 
@@ -44,10 +48,10 @@ export async function signWithTpm(host: Host, text: string): Promise<string> {
   const [challenge, signature] = [`${run}/tpm/challenge`, `${run}/tpm/signature`];
   writeFileSync(challenge, text);
   const options = {
-    'key-context': `${run}/tpm/context`,
-    'hash-algorithm': 'sha256',
-    format: 'plain',
-    signature,
+    '--key-context': `${run}/tpm/context`,
+    '--hash-algorithm': 'sha256',
+    '--format': 'plain',
+    '--signature': signature,
   };
   await runTpm(host, 'tpm2_sign', options, challenge);
   return readFileSync(signature, 'base64');

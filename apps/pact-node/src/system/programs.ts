@@ -80,20 +80,20 @@ function startProgram(program: string, args: readonly string[], options: SpawnOp
   return spawn(program, args, { ...options, env }).on('exit', forgetPaths);
 }
 
-/** Node reads output from sockets. SELinux confines some programs, and lets them write only to pipes. */
+/** Node connects a program through sockets. SELinux confines some programs, and lets them use only pipes. */
 const needsPipe = (program: string, isForSystem: boolean): boolean =>
-  (isForSystem || /^(?:ip|ip6?tables.*|modprobe|nft|rpm)$/u.test(program)) &&
+  (isForSystem || /^(?:ip|ip6?tables.*|ipset|modprobe|nft|rpm)$/u.test(program)) &&
   existsSync('/sys/fs/selinux/enforce');
 
 /** A daemon can keep the pipe open, so the exit status follows the output, between two copies of `mark`. */
 function commandLineOf(
   program: string,
   args: readonly string[],
-  isForSystem: boolean,
+  { isForSystem, hasInput }: { readonly isForSystem: boolean; readonly hasInput: boolean },
   mark: string | undefined,
 ): readonly [string, readonly string[]] {
   const piped = (end: string): string =>
-    `{ (exec "$@"${isForSystem ? ' 2>&1' : ''}); printf ${end}%d${end} $?; } | cat`;
+    `${hasInput ? 'cat | ' : ''}{ (exec "$@"${isForSystem ? ' 2>&1' : ''}); printf ${end}%d${end} $?; } | cat`;
   const script = `umask 022; cd /; ${mark === undefined ? 'exec "$@"' : piped(mark)}`;
   return mark !== undefined || isForSystem ? ['sh', ['-c', script, 'sh', program, ...args]] : [program, args];
 }
@@ -115,16 +115,19 @@ function runProgram(
 ): Promise<ProgramResult> {
   return new Promise<ProgramResult>((resolve) => {
     const mark = needsPipe(program, isForSystem) ? `end${Math.random().toString(36).slice(2)}_` : undefined;
-    const child = startProgram(...commandLineOf(program, args, isForSystem, mark), {
-      detached: true,
-      stdio: [
-        input === undefined ? 'ignore' : 'pipe',
-        onlyStatus ? 'ignore' : 'pipe',
-        onlyStatus ? 'ignore' : 'pipe',
-        ...(descriptor === undefined ? [] : [descriptor]),
-      ],
-      env,
-    });
+    const child = startProgram(
+      ...commandLineOf(program, args, { isForSystem, hasInput: input !== undefined }, mark),
+      {
+        detached: true,
+        stdio: [
+          input === undefined ? 'ignore' : 'pipe',
+          onlyStatus ? 'ignore' : 'pipe',
+          onlyStatus ? 'ignore' : 'pipe',
+          ...(descriptor === undefined ? [] : [descriptor]),
+        ],
+        env,
+      },
+    );
     child.stdin?.on('error', () => undefined).end(input);
     const { pid } = child;
     const timers: NodeJS.Timeout[] = [];

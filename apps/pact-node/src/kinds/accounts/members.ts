@@ -14,7 +14,7 @@ const isMember = (host: Host, [user = '', group = '']: readonly string[]): boole
   membersOf(rowsOf(host, 'group').get(group)).includes(user);
 
 const gpasswd = (host: Host, verb: 'add' | 'delete', user: string, group: string): Promise<void> =>
-  accountTool(host, 'gpasswd', [`--${verb}`, user, '--', group]);
+  accountTool(host, 'gpasswd', [verb === 'add' ? '--add' : '--delete', user, '--', group]);
 
 /** Returns true if the declaration continues without the membership, and that is no undo. */
 async function isDropped(scene: Scene, item: ItemOf<typeof MEMBER>): Promise<boolean> {

@@ -7,7 +7,7 @@ import type { MountSpec } from '@pact-journal/journal-state';
 import { failedWith } from '../../messages.ts';
 import type { Scene } from '../../scene.ts';
 import { isWithin } from '../../system/access/mounts.ts';
-import { readJson, writeDurably } from '../../system/files.ts';
+import { readJson, writeDurably, writeFile } from '../../system/files.ts';
 import type { Host } from '../../system/host.ts';
 import { failureOf, type ProgramResult } from '../../system/programs.ts';
 import { NEEDS_REBOOT, NotApplied } from '../kind.ts';
@@ -38,17 +38,18 @@ export function saveActiveMount(host: Host, mount: ActiveMount): void {
 }
 
 /** Without `isBind`, the options also change the file system, and with it all its other mounts. */
-export const remount = (
+export function remount(
   host: Host,
   where: string,
   options: readonly string[],
   isBind: boolean,
-): Promise<ProgramResult> =>
-  host.programs.run(
-    'mount',
-    ['--options-source=mtab', '-o', ['remount', ...(isBind ? ['bind'] : []), ...options].join(), '--', where],
-    { timeoutMs: 10_000 },
-  );
+): Promise<ProgramResult> {
+  // Without a line in fstab, mount starts from the options that are in effect.
+  const fstab = `${host.run}/empty.fstab`;
+  writeFile(fstab, '');
+  const list = ['remount', ...(isBind ? ['bind'] : []), ...options].join();
+  return host.programs.run('mount', ['--fstab', fstab, '-o', list, '--', where], { timeoutMs: 10_000 });
+}
 
 export const isBindMount = ({ options }: MountSpec): boolean => /(?:^|,)r?bind(?:,|$)/u.test(options);
 
