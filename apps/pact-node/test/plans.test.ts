@@ -1,5 +1,7 @@
 import { expect, it } from 'vitest';
+import { dnf } from '../src/kinds/packages/dnf.ts';
 import { changesOfApt, changesOfDnf, changesOfZypper } from '../src/kinds/packages/plans.ts';
+import { modelHost } from './model-host.ts';
 
 const SUMMARY = '0 upgraded, 1 newly installed, 1 to remove and 0 not upgraded.\n';
 const INSTALL = 'Inst rival (1-1 localhost [all])\nConf rival (1-1 localhost [all])\n';
@@ -36,4 +38,19 @@ it('a plan of zypper with an unknown or a missing step is refused', () => {
   expect(Object.fromEntries(changesOfZypper(plan(1, 'to-remove')))).toEqual({ 'sudo.x86_64': '-' });
   for (const xml of [plan(1, 'to-purge'), plan(2, 'to-remove'), '<stream/>'])
     expect(() => changesOfZypper(xml)).toThrow('cannot understand the plan of zypper');
+});
+
+it.each(['exclude', 'modular'])('dnf names the %s filter that hides a declared version', async (filter) => {
+  const cause = `All matches were filtered out by ${filter} filtering for argument: kernel-1-1`;
+  const output = `Excludes in dnf.conf: kernel*\n${cause}\nError: Unable to find a match: kernel-1-1\n`;
+  const host = modelHost({ '/run/pact-node/lock': '' }, () => output);
+  const plan = dnf.plan(
+    { ...host, programs: { ...host.programs, has: () => true } },
+    new Map([['kernel', '1-1']]),
+    new Map(),
+  );
+  await expect(plan).rejects.toMatchObject({
+    message: expect.stringContaining(cause) as unknown,
+    problems: expect.arrayContaining([cause]) as unknown,
+  });
 });

@@ -32,8 +32,8 @@ class Guard extends Driver implements BootHandlers {
       try {
         accessSync(host.state, constants.W_OK);
       } catch {
-        // A wrong line for the root file system leaves it read-only.
-        await host.programs.run('mount', ['--options-mode', 'ignore', '--options', 'remount,rw', '/']);
+        // A wrong line for the root file system leaves it read-only. With a source, mount does not read that line.
+        await host.programs.run('mount', ['--options', 'remount,rw', 'none', '/']);
       }
       saveBootTrial(host, trial);
       return { phase: 'trying', seconds, order: header.reboot };

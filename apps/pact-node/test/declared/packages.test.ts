@@ -71,3 +71,12 @@ it('refuses a wave if no repository has a version that it replaces, unless that 
   node.header = { ...node.header, acceptedLosses: ['package:lib'] };
   expect([await lossesOf('tool=2'), node.installed]).toEqual([[], 'lib=1 spare=1 tool=1']);
 });
+
+it('does not call a version lost if the refresh has failed', async () => {
+  const node = managed('lib=1 spare=1 tool=1');
+  node.withdraw('tool=1');
+  node.isReachable = false;
+  expect(await packageKind.findLosses?.(node.host, node.bundle([]), node.bundle(packages('tool=2')))).toEqual(
+    ['packages tool: failed: the refresh of the repositories has failed: E: Failed to fetch'],
+  );
+});

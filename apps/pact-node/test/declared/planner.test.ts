@@ -118,3 +118,16 @@ it('keeps only the earlier refusals that are fixed, and passes their reason on',
   expect(refusals()).toMatchObject({ a: 'no lost', b: 'b is broken' });
   expect(asked).toEqual(['a b [lost]', 'a [lost] [b]']);
 });
+
+it.each([
+  'nothing provides gone needed by other-1-1.noarch from slurm',
+  'cannot install both other-1-1.x86_64 from slurm and other-2-1.x86_64 from @System',
+  'not installable providers: other-1-1.x86_64[slurm]',
+  'No match for argument: other-1-1.*',
+])('does not blame the package slurm for: %s', async (problem) => {
+  const { planner, refusals } = plannerWith('other slurm', (wishes) =>
+    wishes.has('other') ? conflict(problem) : '',
+  );
+  await planner.add(oneByOne(mapOf('other=1-1 slurm=1-1')), RULES);
+  expect([refusals(), [...planner.changes.keys()]]).toEqual([{ other: problem }, ['slurm']]);
+});

@@ -41,10 +41,14 @@ const optionsOf = ({ root }: Host): readonly string[] =>
 const ask = (host: Host, args: readonly string[]): Promise<ProgramResult> =>
   askManager(host, ['dnf', ...optionsOf(host), ...args]);
 const errorsIn = (output: string): string | undefined =>
-  output.match(/^(?:[Ee]rror(?!: Operation aborted)| ?Problem| {2}- |No match).*/gmu)?.join(' ');
+  output
+    .match(/^(?:[Ee]rror(?!: Operation aborted)| ?Problem| {2}- |No match|All matches were filtered).*/gmu)
+    ?.join(' ');
 
 const problemsIn = (output: string): readonly string[] =>
-  output.match(/^(?: ?Problem.*(?:\n {2}- .*)*|No match.*|Error: Unable to find a match.*)/gmu) ?? [];
+  output.match(
+    /^(?: ?Problem.*(?:\n {2}- .*)*|No match.*|All matches were filtered.*|Error: Unable to find a match.*)/gmu,
+  ) ?? [];
 
 /** By default, dnf can skip a repository that it cannot reach, and then finds no updates. */
 const STRICT = '--setopt=*.skip_if_unavailable=False';

@@ -51,10 +51,18 @@ export class UnwantedChanges extends PlanError {
 /** `kept`: the installed packages that must not change. */
 type PlanSource = (wishes: PackageWishes, kept: readonly string[]) => Promise<PackagePlan>;
 
-/** Returns the names that occur in a manager's text. rpm's managers append a version to each name. */
+/** dnf and zypper name the repository after a package, as in `a-1-1.noarch from slurm` and `a-1-1.noarch[slurm]`. */
+const REPOSITORY = /(?<=-[^-\s]+\.\w+)(?: from \S+|\[[^\]]*\])/gu;
+
+/**
+ * Returns the names that occur in a manager's text. rpm's managers append a version to each name, and dnf can append `.*` for
+ * the architecture.
+ */
 function namedIn(text: string, names: Iterable<string>): readonly string[] {
   const words = new Set(
     text
+      .replaceAll(REPOSITORY, '')
+      .replaceAll('.*', '.any')
       .match(/\w(?:[\w+.:~^-]*[\w+])?/gu)
       ?.flatMap((word) => [withoutArchitecture(word), word.replace(/-[^-]+-[^-]+\.\w+$/u, '')]),
   );

@@ -32,7 +32,7 @@ export const historyOf = (host: Scene['host']): readonly PastTransaction[] =>
 export const saveHistory = (host: Scene['host'], history: readonly PastTransaction[]): void =>
   writeDurably(historyPath(host), JSON.stringify(history.slice(-HISTORY_MAX)));
 
-/** Returns a sentence to append to a failure, or an empty text. The other repositories can still have the packages. */
+/** Returns why the refresh has failed, or an empty text. The other repositories can still have the packages. */
 export async function refreshInTurn(host: Scene['host'], bundle: Bundle): Promise<string> {
   const { peers = 0 } = bundle.header;
   const seconds = Math.random() * Math.min(peers / NODES_PER_SECOND, SPREAD_SECONDS_MAX);
@@ -44,7 +44,7 @@ export async function refreshInTurn(host: Scene['host'], bundle: Bundle): Promis
   if (result.status === 0) return '';
   const failure = `the refresh of the repositories has failed: ${failureOf(result).slice(-300)}`;
   say(failure);
-  return `. Before that, ${failure}`;
+  return failure;
 }
 
 /** Returns the errors of the manager. */
@@ -82,12 +82,13 @@ export async function explain(
   const pinned = refused.flatMap(([name, version]) => (version === ANY_VERSION ? [] : name));
   const offers =
     pinned.length === 0 ? new Map<string, string[]>() : await managerOf(host).offered(host, pinned);
+  const earlier = refresh === '' ? '' : `. Before that, ${refresh}`;
   for (const [name, version] of refused) {
     const versions = versionsIn(offers, name);
     const isMissing = versions.length > 0 && !versions.some((each) => isAmong(version, each));
     const newest = versions.toSorted(byVersion).slice(-5).join(', ');
     const refusal = (texts.get(name) ?? '').replace(/[.\s]+$/u, '');
-    texts.set(name, `${refusal}${isMissing ? `. The repositories have ${newest}` : ''}${refresh}`);
+    texts.set(name, `${refusal}${isMissing ? `. The repositories have ${newest}` : ''}${earlier}`);
   }
   return texts;
 }

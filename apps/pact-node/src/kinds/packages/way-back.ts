@@ -93,6 +93,8 @@ export const describeLosses = (
     .filter(({ name }) => !acceptsLossOf(bundle, name))
     .map(({ name: full, version }) => {
       const name = withoutArchitecture(full);
+      // The version can be in any repository, because dnf lists none while one of them is unreachable.
+      if (refresh !== '') return `packages ${name}: failed: ${refresh}`;
       const remedy = `Add it, or pass --accept-loss package:${name}`;
-      return `packages ${name}: failed: no repository has the installed version, so an undo could not restore it: ${version}. ${remedy}${refresh}`;
+      return `packages ${name}: failed: no repository has the installed version, so an undo could not restore it: ${version}. ${remedy}`;
     });
