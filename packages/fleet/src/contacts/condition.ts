@@ -31,6 +31,8 @@ export interface NodeFacts {
   readonly rollout?: number | undefined;
   /** A rollout whose commit or undo it gets only after a drain. */
   readonly heldBy?: number | undefined;
+  /** A rollout that has set it aside. An observer can cause that although the node's own check passes. */
+  readonly asideIn?: number | undefined;
 }
 
 export interface NodeCondition {
@@ -68,6 +70,8 @@ export function conditionOf(
 
   const failure = contact.problems.find((text) => !POSTPONED.includes(reasonIn(text).code));
   if (failure !== undefined) return { condition: 'failed', reason: filter(summary.node_id, failure) };
+  if (facts.asideIn !== undefined)
+    return { condition: 'failed', reason: `${rolloutName(facts.asideIn)}: set aside` };
   // A node also reports each postponed change as a difference.
   const { drift, config_state: state } = summary;
   const isPostponed = (name: string): boolean => contact.problems.some((text) => isAbout(text, name));

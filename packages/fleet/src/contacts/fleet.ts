@@ -2,6 +2,7 @@
 import { journal } from '@pact-journal/journal-proto';
 import type { BootedNode, JournalState, NodeSummary } from '@pact-journal/journal-state';
 import { bisect } from '@pact-journal/journal-state/internal/history';
+import type { ActiveRollout } from '@pact-journal/journal-state/internal/rollouts';
 import { READ_TURNS, runWithPauses } from '@pact-journal/journal/internal/member';
 import type { OtherMembersOptions } from '../requests/other-members.ts';
 import type { Timers } from '../timers.ts';
@@ -114,9 +115,10 @@ export class Fleet {
 
   *#nodes(contacts: ReadonlyMap<string, journal.NodeContact>): Generator<void, NodeFacts[], undefined> {
     const state = this.#options.journal();
+    const { open } = state.rollouts.facts;
     const [found, names]: [NodeFacts[], string[]] = [[], []];
     for (const summary of state.nodes()) {
-      found.push(factsOf(state, summary, contacts));
+      found.push(factsOf(state, summary, contacts, open));
       if (names.push(summary.node_id) % NODES_PER_STEP === 0) yield;
     }
     const known = this.#sorted.names;
@@ -178,6 +180,7 @@ function factsOf(
   state: JournalState,
   summary: NodeSummary,
   contacts: ReadonlyMap<string, journal.NodeContact>,
+  open: readonly ActiveRollout[] = state.rollouts.facts.open,
 ): NodeFacts {
   const { node_id: id } = summary;
   const contact = contacts.get(id);
@@ -189,5 +192,6 @@ function factsOf(
     bootRefusal: contact?.follows === true ? undefined : contact?.bootRefusal,
     rollout: (state.rollouts.dutyOf(id).check?.rollout ?? state.rollouts.of(id))?.id,
     heldBy: state.rollouts.stagingOf(id).find(({ end, undone }) => (end ?? undone) !== undefined)?.id,
+    asideIn: open.find(({ reached }) => reached.get(id)?.result === 'aside')?.id,
   };
 }

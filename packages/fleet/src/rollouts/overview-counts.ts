@@ -55,13 +55,11 @@ function* countNodes(
 ): Steps<LabelCounts> {
   const { open, returning } = rollouts.facts;
   const labelOf = (facts: NodeFacts): (typeof NODE_LABELS)[number] => {
-    const { condition } = conditionOf(facts);
+    const { condition } = conditionOf({ ...facts, asideIn: undefined });
     const { booted_version, drift, node_id } = facts.summary;
     const places = open.flatMap(({ reached }) => reached.get(node_id) ?? []);
     if (condition !== 'silent')
-      return condition !== 'failed' && places.some(({ result }) => result === 'aside')
-        ? 'set-aside'
-        : condition;
+      return condition !== 'failed' && facts.asideIn !== undefined ? 'set-aside' : condition;
     const reboots =
       places.some(({ boot, result }) => boot && result === undefined) ||
       returning.some(({ reached }) => reached.get(node_id)?.bootBack);

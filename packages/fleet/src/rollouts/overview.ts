@@ -18,7 +18,7 @@ const REASONS = { outdated: 'waiting', silent: 'off', drifted: 'drifted', failed
 
 /** The wait for another change, such as an update, does not keep a site from a node. */
 function gapOf(facts: NodeFacts, state: JournalState): SiteGap | undefined {
-  const { condition, reason: detail } = conditionOf({ ...facts, heldBy: undefined });
+  const { condition, reason: detail } = conditionOf({ ...facts, heldBy: undefined, asideIn: undefined });
   if (condition === 'current') return undefined;
   const since = waitingSince(state, facts, { condition, reason: detail }) ?? facts.summary.drift?.since;
   return { reason: REASONS[condition], detail, since: condition === 'silent' ? undefined : since };

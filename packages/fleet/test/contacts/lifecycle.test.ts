@@ -1,6 +1,8 @@
 /** The condition that people see while a node boots, follows its changes, fails and leaves. */
+import { entrySeq, SYSTEM_IDENTITY } from '@pact-journal/journal-state';
 import { aCommit, anIdentity } from '@pact-journal/journal-state/testing';
 import { describe, expect, test } from 'vitest';
+import { countOverview } from '../../src/rollouts/overview-counts.ts';
 import { asNode, send } from '../requests/http.ts';
 import { ADMIN, aSite, checks, hasJob, SYSCTL, type Site } from '../site.ts';
 import { explain, list, poll, problems, verdictOf } from './nodes.ts';
@@ -203,4 +205,21 @@ test('the newest contact with any member counts, and members without a response 
   await site.pass(20);
   expect(await list(site)).toMatchObject({ nodes: [{ condition: 'silent' }], silentMembers: [first] });
   expect((await explain(site)).silentMembers).toEqual([first]);
+});
+
+test('a node that is set aside has failed, although it reports that its own check has passed', async () => {
+  const site = await aSite({ nodes: ['n1', 'n2'] });
+  const node = site.node('n1').follow(checks('checking'));
+  const id = entrySeq(await site.submit());
+  await site.secondsUntil(id, 'wave n1');
+  await site.commit({
+    type: 'StepRollout',
+    author: SYSTEM_IDENTITY,
+    nodes: ['n1'],
+    rollout: { id, step: 'aside' },
+  });
+  node.follow(checks('passed'));
+  expect(await verdictOf(site)).toBe(`failed: rollout-${id}: set aside`);
+  const { host, parts } = site.group.leader;
+  expect((await countOverview(host, parts)).nodes).toMatchObject({ failed: 0, 'set-aside': 1 });
 });
