@@ -239,6 +239,17 @@ tests:
       - expr: 'group by (alertname) (ALERTS{alertstate="firing"})'
         eval_time: 66m
         exp_samples: []
+  - name: nodes that fail or leave for a minute, one after another, raise no alert
+    interval: 1m
+    input_series:
+      - series: 'pact_nodes{instance="a", job="pact-journal", condition="failed"}'
+        values: '0x2 1 0x2 1 0x2 1 0x2 1 0x2 1 0x2 1 0x2 1 0x2 1 0x2 1 0x2 1 0x2'
+      - series: 'pact_nodes{instance="a", job="pact-journal", condition="silent"}'
+        values: '0x2 1 0x2 1 0x2 1 0x2 1 0x2 1 0x2 1 0x2 1 0x2 1 0x2 1 0x2 1 0x2'
+    promql_expr_test:
+      - expr: 'count_over_time(ALERTS{alertstate="firing"}[1h])'
+        eval_time: 42m
+        exp_samples: []
   - name: a leader that cannot count raises an alert
     interval: 1m
     input_series:

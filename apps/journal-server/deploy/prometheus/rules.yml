@@ -490,8 +490,9 @@ groups:
           summary: '{{ $value }} rollouts make no progress'
           description: 'Running jobs do not explain the wait.'
           runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/operations/runbooks.md#pactchangestuck'
+      # The median also bridges a change of the leader. Unlike the maximum, it does not join the short failures of several canaries.
       - alert: PactNodesFailed
-        expr: 'max by (job, condition) (max_over_time(pact_nodes{condition=~"failed|set-aside"}[5m])) > 0'
+        expr: 'max by (job, condition) (quantile_over_time(0.5, pact_nodes{condition=~"failed|set-aside"}[5m])) > 0'
         for: 15m
         labels:
           severity: warning
@@ -500,7 +501,7 @@ groups:
           description: 'They cannot apply an item, or have failed their check in a rollout.'
           runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/operations/runbooks.md#pactnodesfailed'
       - alert: PactNodesSilent
-        expr: 'max by (job) (max_over_time(pact_nodes{condition="silent"}[5m])) > 0'
+        expr: 'max by (job) (quantile_over_time(0.5, pact_nodes{condition="silent"}[5m])) > 0'
         for: 30m
         labels:
           severity: warning
