@@ -47,7 +47,7 @@ export function createFleet(host: FleetHost): FleetParts {
   const journal = add(
     journalFeature(
       host,
-      () => fleet.contacts(),
+      async () => Object.assign(await fleet.contacts(), { isDiskless }),
       (command) => checkReports({ ...host, fleet, view: nodes.view }, command),
       (...planned) => forecast({ ...host, ...nodes, fleet, hardwareFacts: hardware.table }, ...planned),
     ),
@@ -55,7 +55,7 @@ export function createFleet(host: FleetHost): FleetParts {
   const enrolled = add(enrollment(host, (nodeId) => nodes.files.addressesWithPrefixes(nodeId)));
   const booting = add(boots(host, nodes, enrolled.sessions));
   const { hardware } = add(hardwareFeature(host, enrolled.unknown));
-  const { inventories, updates } = add(updatesFeature(host));
+  const { inventories, isDiskless, updates } = add(updatesFeature(host));
   const outputs = new FailureOutputs(host);
   const { driver } = add(rollouts(host, nodes, fleet, outputs, hardware.table, slurm));
   const records = new HttpRecords(host, enrolled.writer);

@@ -17,7 +17,7 @@ import { withLimits } from '../rpc/request-limits.ts';
 import { asksForRolling, parseRolloutOptions } from '@pact-journal/journal-state/internal/rollouts';
 import { checkNotes } from './check-notes.ts';
 import { deliveryOf } from './delivery.ts';
-import { rolloutNotes, summaryOf } from './rollout-notes.ts';
+import { disklessNotes, rolloutNotes, summaryOf } from './rollout-notes.ts';
 import type { ComparisonResult, ComparisonRunner } from './comparisons.ts';
 import { checkTarget, completed, contentOf, PLAIN_COMMIT } from './proposals.ts';
 
@@ -58,6 +58,9 @@ export function effectMethod(
       const notes = [
         ...(effect.notes ?? []),
         ...(await runWithPauses(unsupportedNotes(compared.findings.needs, contacts))),
+        ...(request.sequence === undefined
+          ? await runWithPauses(disklessNotes(compared, plan, contacts))
+          : []),
         ...summaryOf(delivery ?? {}),
         ...(request.sequence === undefined && (plan ?? options?.waves) !== undefined
           ? await runWithPauses(checkNotes(state, compared, contacts))

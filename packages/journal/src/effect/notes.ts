@@ -17,6 +17,8 @@ export interface NodeContacts extends ReadonlyMap<
 > {
   /** Some members did not answer. */
   readonly isPartial?: boolean;
+  /** Returns true for a node that loses its saved packages with each reboot. */
+  readonly isDiskless?: (nodeId: string) => boolean;
 }
 
 const NAMES_MAX = 10;

@@ -1,4 +1,5 @@
 /** Describes what a rollout does to the nodes, and finds the plans that cannot work. */
+import { DOWNGRADE_NOTE } from '@pact-journal/boot-files/internal/protocol';
 import type { ComputeNodeId } from '@pact-journal/journal-state';
 import { RULES_FOR_BUSY_CLUSTERS } from '@pact-journal/journal-state/internal/commands';
 import type { Steps } from '@pact-journal/journal-state/internal/config';
@@ -10,6 +11,7 @@ import {
 } from '@pact-journal/journal-state/internal/rollouts';
 import type { Demand } from './demands.ts';
 import type { Compared } from './describe.ts';
+import { adoptionNotes } from './downgrades.ts';
 import { hostsOf, nodesAmong } from './findings.ts';
 import { managesPackages, type NodeContacts, type Note } from './notes.ts';
 
@@ -82,6 +84,27 @@ export function* rolloutNotes(compared: Compared, plan: RolloutPlan, contacts: N
       ? [generalNote(`no ${plan.reboot ? 'other ' : ''}node will drain: jobs keep running`)]
       : []),
   ];
+}
+
+const DISKLESS =
+  'a diskless node might not have saved the previous packages, and then fails if the mirror has dropped them: add --reboot, so that it returns to its image';
+
+/** Warns of the diskless nodes that must revert adopted updates without a reboot. */
+export function* disklessNotes(
+  { after, before, findings }: Compared,
+  plan: RolloutPlan | undefined,
+  { isDiskless }: NodeContacts,
+): Steps<Note[]> {
+  const whom = findings.needs.get('updates')?.whom;
+  if (whom === undefined || isDiskless === undefined) return [];
+  if (plan?.reboot !== undefined && plan.reboot.nodes === undefined) return [];
+  const rebooted = new Set(plan?.reboot?.nodes);
+  const noteOn = adoptionNotes(before, after);
+  const nodes = yield* nodesAmong(
+    whom,
+    (id) => isDiskless(id) && !rebooted.has(id) && noteOn(id)?.startsWith(DOWNGRADE_NOTE) === true,
+  );
+  return nodes.size === 0 ? [] : [{ topic: 'reboot', text: DISKLESS, ...(yield* hostsOf(nodes)) }];
 }
 
 /** Returns why a rolling plan cannot work, or undefined. */

@@ -16,7 +16,7 @@ import { ComparisonRunner, type ComparisonResult } from '../effect/comparisons.t
 import { deliveryOf } from '../effect/delivery.ts';
 import { proposedEffect } from '../effect/describe.ts';
 import { unsupportedNotes, type NodeContacts, type Note } from '../effect/notes.ts';
-import { generalNote, rolloutNotes, summaryOf } from '../effect/rollout-notes.ts';
+import { disklessNotes, generalNote, rolloutNotes, summaryOf } from '../effect/rollout-notes.ts';
 import type { JournalMember } from '../member/member.ts';
 import { notPossible } from '../rpc/errors.ts';
 import { runWithPauses } from '../rpc/pages.ts';
@@ -240,6 +240,7 @@ export class Planner {
     const notes = [
       ...(effect.notes ?? []),
       ...(await runWithPauses(unsupportedNotes(compared.findings.needs, contacts))),
+      ...(await runWithPauses(disklessNotes(compared, plan, contacts))),
       ...summaryOf(delivery),
     ];
     if (plan === undefined) return notes;

@@ -20,7 +20,7 @@ import { answerAs, type HttpResponse } from '../../requests/http-response.ts';
 import { nodeOf } from '../../requests/node-paths.ts';
 import { SharedTable } from '../table-sharing.ts';
 import { InventoryTable } from './inventory-table.ts';
-import { INVENTORY_BYTES_MAX, isDigest, parseInventory, recentInventory } from './inventory.ts';
+import { INVENTORY_BYTES_MAX, isDigest, parseInventory, recentInventory, statusOf } from './inventory.ts';
 import { securityBacklog, type SecurityBacklog } from './security-backlog.ts';
 import { packageGroups, updateGroups, type AskedNode } from './update-states.ts';
 
@@ -37,9 +37,14 @@ export interface UpdateFacts {
   backlog(): Steps<SecurityBacklog>;
 }
 
-export function updatesFeature(
-  member: FleetHost,
-): FleetFeature & { readonly inventories: SharedTable; readonly updates: UpdateFacts } {
+/** Returns true if the node's last inventory came from a root file system in memory. */
+type IsDiskless = (nodeId: string) => boolean;
+
+export function updatesFeature(member: FleetHost): FleetFeature & {
+  readonly inventories: SharedTable;
+  readonly updates: UpdateFacts;
+  readonly isDiskless: IsDiskless;
+} {
   const { access, clock, rpc } = member;
   const table = new InventoryTable();
   const inventories = new SharedTable(member, {
@@ -73,6 +78,10 @@ export function updatesFeature(
 
   return {
     inventories,
+    isDiskless(nodeId) {
+      const row = table.get(nodeId);
+      return row !== undefined && statusOf(row).imageLacks !== undefined;
+    },
     updates: {
       hasReported: (nodeId) => table.get(nodeId) !== undefined,
       *backlog() {
