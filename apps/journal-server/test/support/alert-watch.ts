@@ -10,6 +10,8 @@ import { PrometheusServer } from './prometheus.ts';
 const LOWERED: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   PactFollowerLags: { '> 30': '> 1' },
   PactLokiLags: { '> 600': '> 1' },
+  PactNodesFailed: { '[5m]': '[5s]' },
+  PactNodesSilent: { '[5m]': '[5s]' },
   PactOverviewUnknown: { '[5m]': '[5s]' },
   PactSecurityUpdatesOverdue: { '> 35 * 86400': '> 1' },
   PactSnapshotOverdue: { '> 500000': '> 300', '> 3600': '> 5' },

@@ -1,25 +1,19 @@
-import { expect, test, vi } from 'vitest';
-import { Fleet, type FleetOptions } from '../../src/contacts/fleet.ts';
 import { journal } from '@pact-journal/journal-proto';
+import { expect, test } from 'vitest';
 import { newerContact } from '../../src/contacts/condition.ts';
-import { SimulatedTimers } from '../../src/testing/simulated-timers.ts';
+import { aSite, checks, SYSCTL } from '../site.ts';
 
 test('the facts of the nodes are collected again when the reboots of an undo end', async () => {
-  const rollouts = { returning: [{ id: 20 }] };
-  const list = vi.fn(() => ({ contacts: [], hasMore: false }));
-  const fleet = new Fleet({
-    journal: () => ({ rollouts, nodes: () => [] }),
-    contacts: { list },
-    timers: new SimulatedTimers(),
-    facts: () => ({ members: [], nodeId: 1 }),
-  } as unknown as FleetOptions);
-
-  await fleet.all();
-  await fleet.all();
-  expect(list).toHaveBeenCalledTimes(1);
-  rollouts.returning = [];
-  await fleet.all();
-  expect(list).toHaveBeenCalledTimes(2);
+  const site = await aSite({ nodes: ['n1'] });
+  const { fleet } = site.group.leader.parts;
+  site.node('n1').follow(checks('checking'));
+  const id = await site.submit(SYSCTL, { reboot: true });
+  await site.secondsUntil(id, 'wave n1');
+  await site.steer(id, 'abort');
+  const shared = await fleet.all();
+  expect(await fleet.all()).toBe(shared);
+  await site.steer(id, 'abort');
+  expect(await fleet.all()).not.toBe(shared);
 });
 
 test('of two members that a node seems to follow, the one with the later poll describes it', () => {
