@@ -172,7 +172,7 @@ export const SUITES: Readonly<Record<string, Suite>> = {
   campaign: {
     lane: 'containers',
     command: npm('test:campaign -- --only g11,r1 --clusters 1 --short'),
-    packages: ['disorderfs', 'openssh-client'],
+    packages: ['disorderfs', 'dnsmasq-base', 'openssh-client'],
   },
   replicas: {
     lane: 'containers',
