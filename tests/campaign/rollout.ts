@@ -1,7 +1,7 @@
 /** Follows a rollout as its administrator, who aborts it if it pauses or does not end. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Member } from '../undo/member.ts';
-import { workingNodesIn, type NodeName } from './nodes.ts';
+import { DOMAIN, workingNodesIn, type NodeName } from './nodes.ts';
 
 const POLL_MS = 500;
 /** The administrator reacts to a pause after this time. */
@@ -47,7 +47,8 @@ export async function follow(member: Member, started: string, patienceMs: number
     if (canaries.size === 0)
       for (const node of changed.flatMap(({ names }) => workingNodesIn(names)))
         canaries.set(node, Date.now());
-    const progress = [state, reason, ...changed.map((each) => `${each.names} ${each.state}`)].join('; ');
+    const states = changed.map((each) => `${each.names.replaceAll(`.${DOMAIN}`, '')} ${each.state}`);
+    const progress = [state, reason, ...states].filter((part) => part !== '').join('; ');
     if (progress !== shown) lines.push(`${new Date().toISOString().slice(11, 19)} ${(shown = progress)}`);
     isCommitted = state === 'complete';
     if (isCommitted && catch_up === undefined) return result('passed');

@@ -10,7 +10,7 @@ import { ADMIN, Member } from '../undo/member.ts';
 import { Judge } from './judge.ts';
 import { addressOf, Machine, PATH } from './machine.ts';
 import type { EtcPath } from './mistakes.ts';
-import { fullName, NODES, REPAIR_NODE } from './nodes.ts';
+import { COMPUTE_NODES, fullName, NODES, REPAIR_NODE } from './nodes.ts';
 import { follow, type Rollout } from './rollout.ts';
 import { Scheduler } from './scheduler.ts';
 import { SITE_FILE, type Change, type Site } from './site.ts';
@@ -75,9 +75,7 @@ export class Room {
   submit({ site, adopts, needsReboot = false }: Change, own: readonly string[] = []): Promise<string> {
     const flags = [...this.settings.flags, ...own, ...(needsReboot ? ['--reboot'] : [])];
     const submitted =
-      adopts === undefined
-        ? this.#apply(site, ['--no-inherit', ...flags])
-        : this.member.command(['updates', 'adopt', adopts, '--vcluster=compute', ...flags]);
+      adopts === undefined ? this.#apply(site, ['--no-inherit', ...flags]) : this.#adopt(adopts, flags);
     return submitted.catch(String);
   }
 
@@ -136,6 +134,13 @@ export class Room {
       ).catch((cause: unknown) =>
         assert.fail(`${node}: ${String(cause)}\n${readFileSync(container.consoleLog, 'utf8')}`),
       );
+  }
+
+  /** The journal adopts only packages that a node has reported. */
+  async #adopt(version: string, flags: readonly string[]): Promise<string> {
+    for (const machine of this.machines)
+      if (COMPUTE_NODES.some((node) => node === machine.node)) await machine.run('pact-node updates || :');
+    return this.member.command(['updates', 'adopt', version, '--vcluster=compute', ...flags]);
   }
 
   #createHomes(site: Site): void {

@@ -24,7 +24,8 @@ const queueOf = (
 const AWAIT_FULL = 'until sinfo -h -p cpu -o %C | grep -q "^[0-9]*/0/"; do sleep 0.5; done';
 const OWNER_JOB = `timeout 20 squeue -h -u olga | grep -q . || ${as('olga')} ${SUBMIT} -J owner -p owner -t 5 --wrap 'sleep 5'`;
 const REQUEUE = `${as('hpcuser')} sh -c 'scontrol requeue $(squeue -h -n queue -t R -S -S -o %i | head -n 1)'`;
-const LIST_JOBS = "timeout 20 squeue -a -h -o '%A %u %r'";
+/** Without `--array`, a requeued task would disappear into the line of its array. */
+const LIST_JOBS = "timeout 20 squeue -a --array -h -o '%A %u %r' | uniq";
 
 export interface Workload {
   /** The shortest job of the queue takes this long. */
