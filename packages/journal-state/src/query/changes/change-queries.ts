@@ -101,8 +101,7 @@ export class ChangeQueries {
 
   /** See `turnedDownIn`. */
   *turnedDownIn(change: Change): Steps<readonly TurnedDown[]> {
-    yield* this.#recent.update();
-    yield* this.#wants.update();
+    yield* this.readWants();
     return yield* turnedDownIn(this.#tables, change, [...this.#wants.sites.values()]);
   }
 
@@ -121,6 +120,12 @@ export class ChangeQueries {
     return this.#recent.update();
   }
 
+  /** Like `readSites`, and also reads what each site wants, in the same pass. */
+  *readWants(): Steps {
+    yield* this.#recent.update(() => this.#wants.update());
+    yield* this.#wants.update();
+  }
+
   /** Returns true if an entry has the name of a site that belongs to another role. */
   *usesForeignSite(entry: SiteEntry): Steps<boolean> {
     yield* this.#recent.update();
@@ -129,7 +134,7 @@ export class ChangeQueries {
 
   /** Returns false if `overview` needs no facts about nodes. */
   *hasSites(): Steps<boolean> {
-    yield* this.#recent.update();
+    yield* this.readWants();
     return this.#recent.sites.size > 0;
   }
 
@@ -156,8 +161,7 @@ export class ChangeQueries {
   ): Steps<string | undefined> {
     const whole = wantedIn(wanted);
     if (whole !== undefined) authorize(whole);
-    yield* this.#recent.update();
-    yield* this.#wants.update();
+    yield* this.readWants();
     const first = this.#tables.entries.get(id);
     const site = siteIn(first) ?? '';
     if (!this.#recent.canRecord(first, role, whole)) return undefined;

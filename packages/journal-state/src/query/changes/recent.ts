@@ -1,6 +1,8 @@
 /**
  * Remembers the revisions of sites, and the changes that can still need a person. It follows from the entries, and is neither stored nor a
- * part of the digest. Its first use reads only the newest entries, so its cost does not grow with the history.
+ * part of the digest. Its first use reads only the newest entries, and the starts of older rollouts that have failed.
+ *
+ * A long history does not fit into the cache. So `update` first lists these entries from the indexes, and then reads them in one pass.
  */
 import { lowerBound } from '../../past/sorted.ts';
 import type { Steps } from '../../steps.ts';
@@ -16,6 +18,8 @@ import { wantsIn } from './wants.ts';
 /** Per type. At five changes a day, these cover more than a year. */
 const ENTRIES_MAX = 10_000;
 const TYPES = ['PendingApproval', 'PolicyUpdate', 'Commit'] as const;
+/** A follower of the pass is at most this many entries behind, so their segments are still in the cache. */
+const STRETCH_ENTRIES = 8_192;
 
 interface SiteRecord {
   /** The ID of its newest change. */
@@ -52,35 +56,65 @@ export class RecentChanges {
   /** The skipped acknowledgements after this entry have been read. */
   #acknowledgedFrom = Infinity;
   #entryCount = 0;
+  /** The running pass. All calls of `update` share it. It yields true after each stretch. */
+  #pass: Generator<true | undefined, void, undefined> | undefined;
 
   constructor(tables: Tables) {
     this.#tables = tables;
   }
 
-  /** Reads the new entries. Calls can overlap, because the order of the entries does not matter. */
-  *update(): Steps {
+  /** Reads the new entries. Calls can overlap. `follow` runs after each stretch, for readers that need the same entries. */
+  *update(follow?: () => Steps): Steps {
+    const { length } = this.#tables.entries;
+    while (this.#entryCount < length) {
+      const { done, value } = (this.#pass ??= this.#read()).next();
+      if (done === true) this.#pass = undefined;
+      else if (value === true && follow !== undefined) yield* follow();
+      else yield;
+    }
+  }
+
+  *#read(): Generator<true | undefined, void, undefined> {
     const { entries } = this.#tables;
     const { length } = entries;
-    for (const list of TYPES.map((type) => entries.ofType(type))) {
-      const end = list.length;
-      const unread = lowerBound(list, this.#entryCount);
-      if (end - ENTRIES_MAX > unread)
-        this.skipped = Math.max(this.skipped, list.at(end - ENTRIES_MAX - 1) ?? -1);
-      for (let at = Math.max(end - ENTRIES_MAX, unread); at < end; at += 1) {
-        const sequence = list.at(at) ?? 0;
-        yield;
-        if (entries.authorNumberOf(sequence) === entries.findAuthor(SYSTEM_IDENTITY.principal)) continue;
-        yield* entries.prepare(sequence);
-        this.#note(entries.get(sequence));
+    const newest = yield* this.#listNewest(length);
+    const hasSkipped = this.skipped >= this.#entryCount;
+    const declaring = hasSkipped ? this.#listDeclaring() : new Set<number>();
+    const failures = hasSkipped ? yield* this.#listOldFailures() : new Set<number>();
+    let stretchStart = 0;
+    for (const sequence of Uint32Array.from(new Set([...newest, ...declaring, ...failures])).sort()) {
+      if (sequence - stretchStart > STRETCH_ENTRIES) {
+        stretchStart = sequence;
+        this.#sortSites();
+        yield true;
       }
-    }
-    if (this.skipped >= this.#entryCount) {
-      yield* this.#findOldSites();
-      yield* this.#findOldFailures();
+      yield* entries.prepare(sequence);
+      const entry = entries.get(sequence);
+      if (newest.has(sequence) || (declaring.has(sequence) && siteIn(entry) !== undefined)) this.#note(entry);
+      if (failures.has(sequence)) this.#noteFailure(entry);
+      yield;
     }
     yield* this.#findRestoreNotes();
-    if (this.#sortedUses < this.#uses.size) this.#sortSites();
-    this.#entryCount = Math.max(this.#entryCount, length);
+    this.#sortSites();
+    this.#entryCount = length;
+  }
+
+  /** Returns the unread entries before `end` that can belong to a change, up to the limit per type. */
+  *#listNewest(end: number): Steps<ReadonlySet<number>> {
+    const { entries } = this.#tables;
+    const found = new Set<number>();
+    for (const list of TYPES.map((type) => entries.ofType(type))) {
+      const [unread, count] = [lowerBound(list, this.#entryCount), lowerBound(list, end)];
+      if (count - ENTRIES_MAX > unread)
+        this.skipped = Math.max(this.skipped, list.at(count - ENTRIES_MAX - 1) ?? -1);
+      for (let at = Math.max(count - ENTRIES_MAX, unread); at < count; at += 1) {
+        const sequence = list.at(at) ?? 0;
+        if (entries.authorNumberOf(sequence) !== entries.findAuthor(SYSTEM_IDENTITY.principal))
+          found.add(sequence);
+        yield;
+      }
+    }
+    return found;
   }
 
   /** Returns the site of an entry, or undefined if it has only the name of another role's site. Call `update` first. */
@@ -119,6 +153,7 @@ export class RecentChanges {
 
   /** A site belongs to the role of its first change. If an earlier release has let administrators use the name too, it belongs to them. */
   #sortSites(): void {
+    if (this.#sortedUses === this.#uses.size) return;
     const uses = [...this.#uses].sort(([a], [b]) => a - b);
     this.sites.clear();
     for (const [, { name, user }] of uses)
@@ -144,35 +179,36 @@ export class RecentChanges {
     );
   }
 
-  /** Finds the sites with skipped entries through the values that they still declare, except for those of single nodes. */
-  *#findOldSites(): Steps {
-    const { entries, scopes } = this.#tables;
+  /** Returns the entries behind the present values, except for those of single nodes. They reveal the sites with skipped entries. */
+  #listDeclaring(): ReadonlySet<number> {
+    const { scopes } = this.#tables;
     const wide = [
       scopes.global,
       ...Array.from(scopes.vclusterIds(), (id) => scopes.findVCluster(id)),
       ...scopes.groups.values(),
     ];
-    for (const sequence of new Set(wide.flatMap((layer) => layer?.allCells() ?? []).map(({ seq }) => seq))) {
-      yield* entries.prepare(sequence);
-      const entry = entries.get(sequence);
-      if (siteIn(entry) !== undefined) this.#note(entry);
-      yield;
-    }
+    return new Set(wide.flatMap((layer) => layer?.allCells() ?? []).map(({ seq }) => seq));
   }
 
-  /** Finds the skipped rollouts that are open, or have lost a part of their change. No number of later entries ends a removal of access. */
-  *#findOldFailures(): Steps {
+  /** Returns the skipped rollouts that are open, or have lost a part of their change. No number of later entries ends a removal of access. */
+  *#listOldFailures(): Steps<ReadonlySet<number>> {
     const { entries, rollouts } = this.#tables;
+    const found = new Set<number>();
     for (const { end, id, partOf, revisions } of [...rollouts.all.values()]) {
       yield;
-      const isOpen = end === undefined || rollouts.catchingUp.has(id);
       if (id > this.skipped || partOf !== undefined) continue;
-      if (!isOpen && revisions === undefined && entries.typeOf(end) === 'Commit') continue;
-      yield* entries.prepare(id);
-      const first = entries.get(changeIdOf(this.#tables, entries.get(id)) ?? id);
-      if (isOpen) this.#note(first);
-      else if (canRemoveAccess(first)) this.aboutAccess.add(first.sequence);
+      const isWhole = end !== undefined && revisions === undefined && entries.typeOf(end) === 'Commit';
+      if (!isWhole || rollouts.catchingUp.has(id)) found.add(id);
     }
+    return found;
+  }
+
+  #noteFailure(start: ConfigEntry): void {
+    const { entries, rollouts } = this.#tables;
+    const { sequence } = start;
+    const first = entries.get(changeIdOf(this.#tables, start) ?? sequence);
+    if (rollouts.all.get(sequence)?.end === undefined || rollouts.catchingUp.has(sequence)) this.#note(first);
+    else if (canRemoveAccess(first)) this.aboutAccess.add(first.sequence);
   }
 
   /** These notes are rare, so all of them are read. */

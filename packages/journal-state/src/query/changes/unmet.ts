@@ -43,6 +43,14 @@ function wasRepeated(tables: Tables, asked: Change, end: number): boolean {
   return checks.length > 0 && checks.every(Boolean);
 }
 
+/** Returns the entry that has ended the rollout of a change, or undefined if it has none or still waits for nodes. */
+function endOf({ approvals, rollouts }: Tables, id: number): number | undefined {
+  const start = approvals.decidedBy(id) ?? id;
+  return rollouts.catchingUp.has(start) || rollouts.returning.has(start)
+    ? undefined
+    : rollouts.all.get(start)?.end;
+}
+
 /** Returns the open changes, and the ended ones that are still unmet. The oldest comes first. */
 export function* unsettledChanges(
   tables: Tables,
@@ -52,11 +60,23 @@ export function* unsettledChanges(
 ): Steps<readonly UnsettledChange[]> {
   const { entries, rollouts } = tables;
   const found: UnsettledChange[] = [];
-  for (const id of [...recent.unsettled].sort((a, b) => a - b)) {
+  // The times of entries never go back, so all entries up to this one are older than `COMMAND_DAYS`.
+  let forgotten = -1;
+  for (const id of [...recent.unsettled].sort((a, b) => b - a)) {
+    yield;
+    // Most rollouts are settled. Reading their entries would load the history a second time.
+    const end = endOf(tables, id);
+    const isWanted = id >= entryCount || [...comparisons.values()].some(({ isUnmet }) => isUnmet.has(id));
+    if (end !== undefined && (entries.typeOf(end) === 'Commit' || (end <= forgotten && !isWanted))) {
+      recent.unsettled.delete(id);
+      continue;
+    }
     yield* entries.prepare(id);
     const first = entries.get(id);
     const [site, course] = [recent.siteOf(first), yield* courseOf(tables, first)];
     const { commit, ended_by = Infinity, rollout = -1, since, state } = course;
+    const isForgotten = nowMs - (timestampToMs(since) ?? 0) >= COMMAND_DAYS * 86_400_000;
+    if (isForgotten && ended_by < Infinity) forgotten = Math.max(forgotten, ended_by);
     const record = rollouts.all.get(rollout);
     const asked = record ? changeAt(record, entries) : askedIn(first);
     // It is undefined once later revisions have replaced or dropped all that the change has asked for.
@@ -65,9 +85,7 @@ export function* unsettledChanges(
     // A person who aborts or denies a command knows the outcome. The files of a site still ask for the change.
     const isMissed =
       site === undefined
-        ? ['reverted', 'expired'].includes(state) &&
-          !recent.acknowledged.has(id) &&
-          nowMs - (timestampToMs(since) ?? 0) < COMMAND_DAYS * 86_400_000
+        ? ['reverted', 'expired'].includes(state) && !recent.acknowledged.has(id) && !isForgotten
         : ['reverted', 'expired', 'aborted', 'denied'].includes(state) && isUnmet !== undefined;
     const hasFailed =
       isMissed &&
@@ -79,7 +97,6 @@ export function* unsettledChanges(
     if (isOpen || hasFailed) found.push({ first, site, course, asked, hasFailed });
     // The change that repeats a missed one can still be aborted.
     else if (!isMissed) recent.unsettled.delete(id);
-    yield;
   }
-  return found;
+  return found.reverse();
 }
