@@ -1,8 +1,14 @@
 /** Adds what the members have seen of the nodes to the journal's view of sites and changes. Only the leader has all of it. */
 import type { Caller } from '@pact-journal/journal-auth/internal/access';
 import type { JournalState } from '@pact-journal/journal-state';
+import type { Steps } from '@pact-journal/journal-state/internal/config';
 import type { ChangeOverview, SiteGap } from '@pact-journal/journal-state/internal/effect';
-import { readableBy, readablePart, runWithPauses } from '@pact-journal/journal/internal/member';
+import {
+  readableBy,
+  readablePart,
+  runWithPauses,
+  type LeaderJob,
+} from '@pact-journal/journal/internal/member';
 import { conditionOf, type NodeFacts } from '../contacts/condition.ts';
 import type { Fleet } from '../contacts/fleet.ts';
 import { waitingSince } from '../contacts/waiting-since.ts';
@@ -22,6 +28,15 @@ function gapOf(facts: NodeFacts, state: JournalState): SiteGap | undefined {
   if (condition === 'current') return undefined;
   const since = waitingSince(state, facts, { condition, reason: detail }) ?? facts.summary.drift?.since;
   return { reason: REASONS[condition], detail, since: condition === 'silent' ? undefined : since };
+}
+
+/** A new leader reads the history for its first overview at once, because that can take seconds. An overview continues the same pass. */
+export function overviewReadAhead(member: Pick<FleetHost, 'journal'>): LeaderJob {
+  let steps: Steps | undefined;
+  return {
+    start: () => runWithPauses((steps = member.journal().review.changes.readWants())),
+    stop: () => void steps?.return(),
+  };
 }
 
 /** Without a caller, it returns everything. */

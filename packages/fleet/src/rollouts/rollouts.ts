@@ -7,6 +7,7 @@ import type { FleetFeature, FleetHost } from '../host.ts';
 import type { AffectedOptions } from './affected.ts';
 import type { FailureOutputs } from './failure-outputs.ts';
 import { Observations } from './observations.ts';
+import { overviewReadAhead } from './overview.ts';
 import { RolloutDriver } from './rollout-driver.ts';
 import { rolloutService } from './rollout-service.ts';
 import type { SlurmReports } from './slurm/reports.ts';
@@ -38,7 +39,7 @@ export function rollouts(
       rolloutService(member, { ...nodes, driver, fleet, observations, outputs, slurm, undos }),
     ),
     routes: { POST: (request) => observations.serve(request) },
-    jobs: [driver],
+    jobs: [driver, overviewReadAhead(member)],
     alarms: () => undos.alarms,
     start: () => void undos.run(member.signal),
   };
