@@ -1,4 +1,4 @@
-/** `pact-journal status`: shows the leader, all members, drifted nodes and all alarms. */
+/** `pact-journal status`: shows the leader, all members, drifted nodes and alarms. */
 import type { Command } from 'commander';
 import { reportCluster, type ClusterReport, type MemberReport } from '../../output/cluster-report.ts';
 import type { CliContext } from '../../context.ts';
@@ -25,6 +25,7 @@ import {
   printTable,
   shorten,
 } from '../../output/tables.ts';
+import { alarmLines } from '../../output/alarms.ts';
 import { printOverview } from '../../output/changes.ts';
 
 const COLUMNS = ['ID', 'ROLE', 'STATE', 'LAG', 'VERSION', 'UP', 'DISK', 'FREE', 'GRPC'] as const;
@@ -33,7 +34,7 @@ export function register(program: Command, context: CliContext): void {
   const status = program
     .command('status')
     .description(
-      'Show the leader, all members, whether each site is in effect, drifted nodes, emergencies, waiting approvals, rollouts and all alarms. It asks every member, and shows why one does not respond. ' +
+      'Show the leader, all members, whether each site is in effect, drifted nodes, emergencies, waiting approvals, rollouts and each kind of alarm. It asks every member, and shows why one does not respond. ' +
         'It exits with 3 if there is no leader.',
     );
   addWatchOption(status).action((flags: WatchFlags) =>
@@ -94,20 +95,7 @@ function print(out: Output, report: ClusterReport): void {
   }
   for (const [list, reason] of Object.entries(report.unchecked ?? {}))
     out.line(`${list} could not be checked: ${reason}`);
-  printAlarms(out, report.alarms);
-}
-
-/** An alarm about the site is the same on all members, and gets one line. */
-function printAlarms(out: Output, alarms: ClusterReport['alarms']): void {
-  const printed = new Set<string>();
-  const keyOf = ({ code, message, since }: (typeof alarms)[number]): string => [code, since, message].join();
-  for (const alarm of alarms) {
-    if (printed.has(keyOf(alarm))) continue;
-    printed.add(keyOf(alarm));
-    const ids = [...new Set(alarms.flatMap((each) => (keyOf(each) === keyOf(alarm) ? each.node_id : [])))];
-    const members = `${ids.length === 1 ? 'member' : 'members'} ${ids.join(', ')}`;
-    out.line(`${out.colors.red('alarm')} ${alarm.code} on ${members} since ${alarm.since}: ${alarm.message}`);
-  }
+  for (const line of alarmLines(report.alarms)) out.line(`${out.colors.red('alarm')} ${line}`);
 }
 
 /** Prints nothing if all nodes have their configuration. */
