@@ -1,4 +1,4 @@
-import { applyEncoded, applyEnvelope, checkCommand, type ParsedCommand } from './apply/apply.ts';
+import { applyEncoded, applyEnvelope, checkCommand } from './apply/apply.ts';
 import { proposedType } from './apply/approval.ts';
 import { findRequest, requestOf } from './apply/requests.ts';
 import { replacingEntry } from './apply/replace.ts';
@@ -145,19 +145,19 @@ export class JournalState implements JournalView {
     return withAssignment(applyEncoded(this.#tables, bytes));
   }
 
-  /** Like `applyBytes`, for bytes whose content is known. @internal */
-  applyParsed(parsed: ParsedCommand): ApplyOutcome {
-    this.#digest = undefined;
-    return withAssignment(applyEnvelope(this.#tables, parsed.json, 0, parsed));
-  }
-
   /**
    * Returns the refusal that a command would get now, or undefined if it would be accepted. Changes nothing. The answer
    * can change before the command is applied, and the entry can still be too large. `now`: the time of the command, if
    * it is later than the journal's clock.
    */
   check(command: JournalCommand, now: Timestamp = this.clock): CommandResult | undefined {
-    return this.checkParsed(command, now, undefined);
+    const { clock } = this;
+    this.#tables.clock = now > clock ? now : clock;
+    try {
+      return checkCommand(this.#tables, command);
+    } finally {
+      this.#tables.clock = clock;
+    }
   }
 
   /**
@@ -167,21 +167,6 @@ export class JournalState implements JournalView {
    */
   validate(command: JournalCommand): { readonly mistake?: string; readonly warnings: readonly string[] } {
     return verdictOnCommand(this, command);
-  }
-
-  /** Like `check`, but does not parse the command again if `parsed` belongs to it. @internal */
-  checkParsed(
-    command: JournalCommand,
-    now: Timestamp,
-    parsed: ParsedCommand | undefined,
-  ): CommandResult | undefined {
-    const { clock } = this;
-    this.#tables.clock = now > clock ? now : clock;
-    try {
-      return checkCommand(this.#tables, command, parsed);
-    } finally {
-      this.#tables.clock = clock;
-    }
   }
 
   /**

@@ -1,7 +1,6 @@
-/** `applyBytes` reuses the text of a command. The result must not depend on how that text is written. */
+/** The result of `applyBytes` must not depend on how the text of a command is written. */
 import { expect, it } from 'vitest';
 import { encodeCommand, JournalState, RULES_NEWEST, type CommandEnvelope } from '../src/index.ts';
-import { commandTextIn } from '../src/parse/command-text.ts';
 import { parseCommand } from '../src/apply/commands.ts';
 import { recordDigest } from '../src/table-digest.ts';
 import { aCommit, vcluster } from '../src/testing/index.ts';
@@ -16,21 +15,20 @@ function textOf(value: string, more: object = {}, flags: object = {}): string {
 const PLAIN = textOf('1');
 
 it.each([
-  ['a plain commit', true, PLAIN],
-  ['braces and wide characters', true, textOf('{é😀},', { message: '},{', ttl_seconds: 901 })],
-  ['flags', true, textOf('1', {}, { check_previous: true, replace: true })],
-  ['field names in a value', false, textOf(',"ttl_seconds":', { message: ',"state_delta":' })],
-  ['white space', false, PLAIN.replace('"parent":', '"parent": ')],
-  ['an escape', false, PLAIN.replace('vm.a', 'vm.\\u0061')],
-  ['an exponent', false, textOf('1', { ttl_seconds: 900 }).replace(':900', ':9e2')],
-  ['a repeated key', false, PLAIN.replace('"gpu":[]', '"gpu":[],"gpu":[]')],
-  ['another order', false, PLAIN.replace('"files":[],"gpu":[]', '"gpu":[],"files":[]')],
-  ['a missing field', false, PLAIN.replace(',"ttl_seconds":null', '')],
-  ['a dropped field', false, PLAIN.replace(',"parent"', ',"message":"","parent"')],
-  ['a number as a key', false, PLAIN.replace(/\}$/u, ',"1":true}')],
-])('stores the same entry and request for %s', (_, isReused, text) => {
+  ['a plain commit', PLAIN],
+  ['braces and wide characters', textOf('{é😀},', { message: '},{', ttl_seconds: 901 })],
+  ['flags', textOf('1', {}, { check_previous: true, replace: true })],
+  ['field names in a value', textOf(',"ttl_seconds":', { message: ',"state_delta":' })],
+  ['white space', PLAIN.replace('"parent":', '"parent": ')],
+  ['an escape', PLAIN.replace('vm.a', 'vm.\\u0061')],
+  ['an exponent', textOf('1', { ttl_seconds: 900 }).replace(':900', ':9e2')],
+  ['a repeated key', PLAIN.replace('"gpu":[]', '"gpu":[],"gpu":[]')],
+  ['another order', PLAIN.replace('"files":[],"gpu":[]', '"gpu":[],"files":[]')],
+  ['a missing field', PLAIN.replace(',"ttl_seconds":null', '')],
+  ['a dropped field', PLAIN.replace(',"parent"', ',"message":"","parent"')],
+  ['a number as a key', PLAIN.replace(/\}$/u, ',"1":true}')],
+])('stores the same entry and request for %s', (_, text) => {
   const envelope = JSON.parse(text) as CommandEnvelope;
-  expect(commandTextIn(text, { ...envelope }, parseCommand(envelope.command)) !== undefined).toBe(isReused);
   const [fromText, fromValue] = [new JournalState(), new JournalState()];
   expect(fromText.applyBytes(Buffer.from(text))).toEqual(fromValue.apply(envelope));
   expect(fromText.entryCount).toBe(1);

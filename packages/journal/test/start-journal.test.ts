@@ -92,9 +92,9 @@ test('the leader applies a commit without decoding it, and the followers reach t
   const [leader, follower] = await startGroup({ admit: 'everyone' });
   const client = clientOf(leader);
   await client.append(commitOf('vm.x', '1', { Node: 'n1' }));
-  const applyParsed = vi.spyOn(leader.machine.state, 'applyParsed');
+  const apply = vi.spyOn(leader.machine.state, 'apply');
   await client.append(commitOf('vm.x', '"2"', { Node: 'n1' }));
-  expect(applyParsed).toHaveBeenCalledOnce();
+  expect(apply).toHaveBeenCalledOnce();
   await expect.poll(() => follower.machine.state.headHash).toBe(leader.machine.state.headHash);
 });
 

@@ -1,7 +1,6 @@
 import { JournalStateError } from '../errors.ts';
-import { commandTextIn, isNormal } from '../parse/command-text.ts';
 import { parseAuthorName, parseRules } from '../parse/command.ts';
-import { isRecord, refuse, timestamp, type JsonRecord } from '../parse/fields.ts';
+import { isRecord, refuse, timestamp } from '../parse/fields.ts';
 import { refuseSiteFields } from '../parse/file-spec.ts';
 import { refuseManagedPolicy } from '../parse/policy.ts';
 import { RULES_FOR_LONG_HISTORIES, RULES_FOR_SITES, RULES_NEWEST } from '../parse/rules.ts';
@@ -16,56 +15,21 @@ import { missingFeature, rulesFor } from './features.ts';
 import { refuseLongLists } from './large.ts';
 import { raiseLevel } from './level.ts';
 import { NO_CHANGES, type ApplyOutcome } from './outcome.ts';
+import { ParsedAppend } from './parsed-append.ts';
 import { checkRepeat, findRequest, requestOf } from './requests.ts';
 import { isSuperseding, supersede } from './supersede.ts';
 
 /** Reasons are stored with their request IDs, so they must be short. */
 const REASON_LENGTH_MAX = 512;
 
-/** The result of reading an envelope with a plain entry. It does not depend on the state. */
-export interface ParsedCommand {
-  readonly json: JsonRecord;
-  /** The normal form of `json.command`. */
-  readonly command: JournalCommand;
-  /** The canonical JSON of `command`. */
-  readonly text: string;
-}
-
-/**
- * Returns what every member reads from `text`, the canonical JSON of `json`, without decoding it. Returns undefined
- * unless the command is a valid plain entry in its normal form, because only such a value is certain to equal its decoded text.
- */
-export function parseWritten(json: JsonRecord, text: string): ParsedCommand | undefined {
-  try {
-    const rules = parseRules(json['rules'], 0);
-    if (rules === 0) return undefined;
-    const command = commandOf(json['command'], rules);
-    if (!isPlain(command) || !isNormal(json['command'], command)) return undefined;
-    // The command is the only object in an envelope, and a quote inside a string is always escaped.
-    const [start, end] = [text.indexOf('"command":{') + '"command":'.length, text.lastIndexOf(PLAIN_END)];
-    return { json, command, text: text.slice(start, end + PLAIN_END.length) };
-  } catch (error) {
-    // `apply` reports the refusal.
-    if (error instanceof JournalStateError) return undefined;
-    throw error;
-  }
-}
-
-const PLAIN_END = '"type":"AppendEntry"}';
-
 const isPlain = (command?: JournalCommand): command is Extract<JournalCommand, { type: 'AppendEntry' }> =>
   command?.type === 'AppendEntry' && (command.rollout ?? command.submitted) === undefined;
 
 /**
  * Applies a command. Throws only a HistoryReadError: a malformed command gets an answer too. `rules`: the version of the rules for an
- * envelope that contains none. `source`: the text that `json` was parsed from, or the result of `parseWritten`.
+ * envelope that contains none.
  */
-export function applyEnvelope(
-  tables: Tables,
-  json: unknown,
-  rules: number | undefined,
-  source?: string | ParsedCommand,
-): ApplyOutcome {
+export function applyEnvelope(tables: Tables, json: unknown, rules: number | undefined): ApplyOutcome {
   if (tables.failure !== undefined) throw tables.failure;
   tables.past.command += 1;
   let request: Request | undefined;
@@ -74,18 +38,13 @@ export function applyEnvelope(
   try {
     if (!isRecord(json)) return refuse('command', 'an object of time, request_id and command', json);
     tables.rules = parseRules(json['rules'], rules ?? RULES_NEWEST);
-    const ready = typeof source === 'object' ? source : undefined;
-    const parsed =
-      ready?.command ?? (tables.rules === 0 ? undefined : commandOf(json['command'], tables.rules));
+    const parsed = tables.rules === 0 ? undefined : commandOf(json['command'], tables.rules);
     if (json['rules'] === undefined && rules === undefined && parsed !== undefined)
       tables.rules = rulesFor(parsed);
     hasNoOverlays = raiseLevel(tables);
-    const known =
-      typeof source === 'string' && isPlain(parsed) ? commandTextIn(source, json, parsed) : ready?.text;
-    // The entry is the only object in such a command.
-    if (known !== undefined && isPlain(parsed))
-      tables.entries.expect(parsed.entry, known.slice(known.indexOf('{', 1), known.lastIndexOf('},') + 1));
-    const asked = requestOf(json, parsed, known);
+    const known = isPlain(parsed) ? ParsedAppend.jsonOf(parsed) : undefined;
+    if (known !== undefined && isPlain(parsed)) tables.entries.expect(parsed.entry, known.entry);
+    const asked = requestOf(json, parsed, known?.command);
     const first = asked === undefined ? undefined : findRequest(tables, asked, parsed);
     if (asked !== undefined && first !== undefined) {
       checkRepeat(asked, first);
@@ -123,13 +82,13 @@ function nameAuthor({ names }: Tables, command: JournalCommand, name: string): v
 
 /** Applies the bytes of `encodeCommand`. Without a version of the rules in them, they are from version 0. */
 export function applyEncoded(tables: Tables, bytes: Uint8Array): ApplyOutcome {
-  let read: ReturnType<typeof readCommand>;
+  let json: unknown;
   try {
-    read = readCommand(bytes);
+    json = readCommand(bytes);
   } catch (error) {
     return { result: validationError(error), changes: NO_CHANGES, repeated: false };
   }
-  return applyEnvelope(tables, read.json, 0, read.text);
+  return applyEnvelope(tables, json, 0);
 }
 
 /** Older members refuse a command with a newer feature, so each member does that for their versions. */
@@ -167,14 +126,9 @@ function isValidationCode(code: JournalStateError['code']): code is ValidationCo
 }
 
 /** Returns the refusal that a command would get now, or undefined if it would be accepted. Changes nothing. */
-export function checkCommand(
-  tables: Tables,
-  json: unknown,
-  parsed?: ParsedCommand,
-): CommandResult | undefined {
+export function checkCommand(tables: Tables, json: unknown): CommandResult | undefined {
   try {
-    const command =
-      parsed !== undefined && parsed.json['command'] === json ? parsed.command : parseCommand(json);
+    const command = parseCommand(json);
     tables.supersedes = isSuperseding(tables, command);
     rowOf(command).check?.(tables, command);
     return undefined;

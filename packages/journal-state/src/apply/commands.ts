@@ -53,6 +53,7 @@ import { checkDecision, decideApproval } from './decision.ts';
 import { checkPolicyCommand, setPolicy } from './entry.ts';
 import { checkGroup, setGroup } from './group.ts';
 import { NO_CHANGES, OK, type ApplyOutcome, type StateChanges } from './outcome.ts';
+import { ParsedAppend } from './parsed-append.ts';
 import { checkName, checkPending } from './quota.ts';
 import { reportNodes } from './report.ts';
 import { acknowledge, checkAcknowledgement } from './acknowledge.ts';
@@ -485,6 +486,7 @@ export const sizeBytesMaxOf = (command: JournalCommand): number =>
  * @throws JournalStateError `malformed`, `anonymousAuthor`, `ttlOutOfRange` or `tooLarge`, with the field
  */
 export function parseCommand(json: unknown): JournalCommand {
+  if (json instanceof ParsedAppend) return json;
   if (!isRecord(json)) return refuse('command', 'an object', json);
   return COMMANDS[oneOf(json['type'], 'command.type', COMMAND_TYPES)].parse(json, '');
 }

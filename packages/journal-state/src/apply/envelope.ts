@@ -2,13 +2,14 @@
 import { canonicalJson, decodeUtf8, encodeUtf8 } from '../canonical.ts';
 import { JournalStateError } from '../errors.ts';
 import { parseAuthorName, parseCaller, parseRequestId, parseRules } from '../parse/command.ts';
-import { timestamp, type JsonRecord } from '../parse/fields.ts';
+import { timestamp } from '../parse/fields.ts';
 import { foldLists, unfoldLists } from '../parse/folded-lists.ts';
 import { objectOf } from '../parse/object.ts';
 import { RULES_FOR_LONG_HISTORIES } from '../parse/rules.ts';
 import type { CommandEnvelope } from '../types.ts';
 import { parseCommand } from './commands.ts';
 import { rulesFor } from './features.ts';
+import { ParsedAppend } from './parsed-append.ts';
 
 const envelope = objectOf<CommandEnvelope>({
   author_name: parseAuthorName,
@@ -29,27 +30,27 @@ export function parseEnvelope(json: unknown): CommandEnvelope {
 
 /** Encodes a command for the replicated log: one line of JSON in UTF-8. From version 7 of the rules on, lists of nodes are ranges. */
 export function encodeCommand(envelope: CommandEnvelope): Uint8Array {
-  return encodeUtf8(writeCommand(envelope).stored);
+  return encodeUtf8(writeCommand(envelope));
 }
 
-/** Returns the text of `encodeCommand` as `stored`, and the JSON that it encodes, as a value and as a text without ranges. */
-export function writeCommand(envelope: CommandEnvelope): {
-  readonly json: JsonRecord;
-  readonly text: string;
-  readonly stored: string;
-} {
+/** Returns the text of `encodeCommand`. */
+export function writeCommand(envelope: CommandEnvelope): string {
   const { author_name, caller, command, request_id, rules = rulesFor(command), time } = envelope;
-  // The keys are already sorted. JSON.stringify omits undefined values.
-  const json = { author_name, caller, command, request_id, rules: rules === 0 ? undefined : rules, time };
-  const text = canonicalJson(json);
-  return { json, text, stored: rules < RULES_FOR_LONG_HISTORIES ? text : foldLists(text) };
+  const json =
+    command instanceof ParsedAppend ? ParsedAppend.jsonOf(command).command : canonicalJson(command);
+  const before = field('author_name', author_name) + field('caller', caller);
+  const after = field('request_id', request_id) + field('rules', rules === 0 ? undefined : rules);
+  const text = `{${before}"command":${json},${after}"time":${JSON.stringify(time)}}`;
+  return rules < RULES_FOR_LONG_HISTORIES ? text : foldLists(text);
 }
+
+const field = (name: keyof CommandEnvelope, value: string | number | undefined): string =>
+  value === undefined ? '' : `"${name}":${JSON.stringify(value)},`;
 
 /** Decodes the JSON of `encodeCommand` without checking it. @throws JournalStateError `malformed` if it is not JSON */
-export function readCommand(bytes: Uint8Array): { readonly json: unknown; readonly text: string } {
+export function readCommand(bytes: Uint8Array): unknown {
   try {
-    const text = unfoldLists(decodeUtf8(bytes));
-    return { json: JSON.parse(text), text };
+    return JSON.parse(unfoldLists(decodeUtf8(bytes)));
   } catch (cause) {
     throw new JournalStateError('malformed', 'command: must be JSON in UTF-8', { cause });
   }
@@ -57,6 +58,6 @@ export function readCommand(bytes: Uint8Array): { readonly json: unknown; readon
 
 /** Decodes and checks the bytes of `encodeCommand`. @throws JournalStateError like `parseEnvelope` */
 export function decodeCommand(bytes: Uint8Array): CommandEnvelope {
-  const command = parseEnvelope(readCommand(bytes).json);
+  const command = parseEnvelope(readCommand(bytes));
   return { ...command, rules: command.rules ?? 0 };
 }

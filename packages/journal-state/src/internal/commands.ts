@@ -1,5 +1,5 @@
 /** Only for the packages of pact-journal. These names can change in any release. */
-export { parseWritten, type ParsedCommand } from '../apply/apply.ts';
+export { ParsedAppend } from '../apply/parsed-append.ts';
 export { writeCommand } from '../apply/envelope.ts';
 export { sizeBytesMaxOf } from '../apply/commands.ts';
 export { addedInVersion5, addedInVersion7, missingFeature } from '../apply/features.ts';

@@ -31,7 +31,7 @@ function parseUnits(json: unknown, path: string): readonly string[] {
 
 function parseMode(value: unknown, where: string): number {
   if (typeof value === 'number' && Number.isInteger(value) && value >= 0 && value <= FILE_MODE_MAX)
-    return value;
+    return Math.abs(value); // JSON has no -0.
   return refuse(where, 'permission bits, 0 to 4095 (0o7777)', value);
 }
 

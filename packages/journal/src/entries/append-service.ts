@@ -2,8 +2,9 @@
 import { status } from '@grpc/grpc-js';
 import { journal, fromJson, newOperationFromWire } from '@pact-journal/journal-proto';
 import { firstRelease } from '@pact-journal/journal-proto/internal/formats';
-import { appendChecked, parseIdentity, parseNewEntry } from '@pact-journal/journal-state';
+import { parseIdentity } from '@pact-journal/journal-state';
 import type { JournalCommand, NewConfigEntry } from '@pact-journal/journal-state';
+import { ParsedAppend } from '@pact-journal/journal-state/internal/commands';
 import type { NotLeaderError } from '@pact-journal/raft-core';
 import {
   OK,
@@ -249,11 +250,9 @@ class AppendSession implements DuplexListener {
         const by = entryAuthor(caller, author, claimed.entry_type, () =>
           claimed.author === undefined ? undefined : parseIdentity(claimed.author, 'entry.author'),
         );
-        const entry = parseNewEntry({ ...claimed, ...authored(by) }, 'entry');
         // In the first release, `previous` is a note and no condition.
-        if (isFirstRelease) return { entry, type: 'AppendEntry' };
-        const command = appendChecked(entry);
-        return $case === 'entry' ? command : { ...command, replace: true };
+        const mode = isFirstRelease ? 'plain' : $case === 'entry' ? 'checked' : 'replacing';
+        return ParsedAppend.parse({ ...claimed, ...authored(by) }, mode);
       }
       case 'operation': {
         const { author } = access.authorizeBy(

@@ -7,7 +7,9 @@ import {
   optionalScopeFromWire,
   overlayToWire,
 } from '@pact-journal/journal-proto';
-import type { EntryFilter, EntrySeq, Scope } from '@pact-journal/journal-state';
+import { isJournalStateError } from '@pact-journal/journal-state';
+import type { EntryFilter, EntrySeq, NewConfigEntry, Scope } from '@pact-journal/journal-state';
+import { ParsedAppend } from '@pact-journal/journal-state/internal/commands';
 import type { Steps } from '@pact-journal/journal-state/internal/config';
 import { entryAuthor, type Caller } from '@pact-journal/journal-auth/internal/access';
 import { approvalRequired, authored, claimedBy, requiredId, unknownNode } from '../rpc/errors.ts';
@@ -39,7 +41,7 @@ export function configService(context: JournalMember): ServiceMethods<typeof met
         const claimed = claimedBy(request.entry?.author, 'entry.author');
         const entry = newEntryFromWire(request.entry, authored(entryAuthor(caller, author, type, claimed)));
         const { sequence, pendingApproval } = await writer
-          .append({ entry, type: 'AppendEntry' }, requestId)
+          .append(commandOf(entry), requestId)
           .catch(withAdviceForFiles);
         if (pendingApproval && isFromPact(entry)) throw approvalRequired(sequence);
         return { sequence };
@@ -68,6 +70,16 @@ export function configService(context: JournalMember): ServiceMethods<typeof met
       return overlayToWire({ ...overlay, version: overlay.version as EntrySeq });
     }),
   };
+}
+
+/** Leaves an invalid entry to the writer, whose refusal has the validation code in a trailer. */
+function commandOf(entry: NewConfigEntry): ReturnType<typeof ParsedAppend.parse> {
+  try {
+    return ParsedAppend.parse(entry, 'plain');
+  } catch (error) {
+    if (!isJournalStateError(error)) throw error;
+    return { entry, type: 'AppendEntry' };
+  }
 }
 
 type ReadingContext = Pick<JournalMember, 'access' | 'journal'>;

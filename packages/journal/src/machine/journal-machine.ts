@@ -157,8 +157,7 @@ export class JournalMachine implements StateMachine<CommandResult> {
     for (const entry of entries) {
       this.#replayBytes += entry.data.length;
       const parsed = takeParsed(entry.data);
-      const outcome =
-        parsed === undefined ? this.#state.applyBytes(entry.data) : this.#state.applyParsed(parsed);
+      const outcome = parsed === undefined ? this.#state.applyBytes(entry.data) : this.#state.apply(parsed);
       // A newer member can accept this command. After a mere refusal, the states would differ.
       if (outcome.result.type === 'ValidationError' && outcome.result.code === 'rulesUnsupported')
         throw new Error(`log entry ${String(entry.index)} needs a newer version: ${outcome.result.reason}`);

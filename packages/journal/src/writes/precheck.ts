@@ -7,7 +7,6 @@ import {
 } from '@pact-journal/journal-state';
 import { sizeBytesMaxOf } from '@pact-journal/journal-state/internal/commands';
 import type { JournalMachine } from '../machine/journal-machine.ts';
-import { parsedIn } from '../machine/own-commands.ts';
 import { validationError } from '../rpc/grpc-status.ts';
 import type { CommitCheck } from './writer.ts';
 
@@ -54,7 +53,7 @@ export function precheck(
   if (sizeBytes > sizeMax) return tooLarge(sizeBytes, sizeMax);
   const reason = leads ? unrecorded.refusal(envelope) : undefined;
   if (reason !== undefined) return { type: 'ValidationError', code: 'historyQuotaExceeded', reason };
-  const result = journal.checkParsed(command, time, parsedIn(encoded));
+  const result = journal.check(command, time);
   if (result?.type !== 'ValidationError') return undefined;
   if (CERTAIN.has(result.code)) return leads || isRefusedInAnyState(envelope, result) ? result : undefined;
   // A repeated request gets its first result, and that request can be the one that used up the quota.

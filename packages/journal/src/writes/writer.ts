@@ -182,13 +182,9 @@ export class JournalWriter {
     command: JournalCommand,
     requestId: string | undefined,
     caller?: string,
+    ofCallers = this.#checks.ofCallers,
   ): Promise<WriteReceipt> {
-    for (const check of this.#checks.ofCallers) check(command);
-    return this.submitOwn(command, requestId, caller);
-  }
-
-  /** Like `submit`, for a command that follows from stored entries. They can have what callers must no longer send. */
-  async submitOwn(command: JournalCommand, requestId?: string, caller?: string): Promise<WriteReceipt> {
+    for (const check of ofCallers) check(command);
     for (const check of this.#checks.first) {
       const doubt = check(command);
       if (doubt !== undefined) await doubt;
@@ -201,6 +197,11 @@ export class JournalWriter {
       ? this.propose(command, requestId, caller)
       : this.#proposed(command, requestId, this.#putInSteps(check, command, requestId, caller)));
     return receiptOf(outcome);
+  }
+
+  /** Like `submit`, for a command that follows from stored entries. They can have what callers must no longer send. */
+  submitOwn(command: JournalCommand, requestId?: string, caller?: string): Promise<WriteReceipt> {
+    return this.submit(command, requestId, caller, []);
   }
 
   /** Like `submit`, for a command that appends an entry. */
