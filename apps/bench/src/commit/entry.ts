@@ -13,6 +13,20 @@ export function benchEntry(): NewConfigEntry {
   return entryOf(200 + spare);
 }
 
+/** The default limit of etcd for the operations in a transaction. */
+export const KEYS_PER_COMMIT = 128;
+
+export const MANY_KEYS: readonly string[] = Array.from(
+  { length: KEYS_PER_COMMIT },
+  (_, at) => `kernel.bench${at}`,
+);
+
+/** Returns one commit of `MANY_KEYS`. Each value has `ENTRY_SIZE_BYTES`. */
+export function entryOfManyKeys(): NewConfigEntry {
+  const value = 'x'.repeat(ENTRY_SIZE_BYTES);
+  return aCommit(vcluster('many-keys'), { kernel: Object.fromEntries(MANY_KEYS.map((key) => [key, value])) });
+}
+
 /** The body of a unary AppendEntry. */
 export function encodeAppend(entry: NewConfigEntry): Uint8Array {
   return journal.AppendEntryRequest.encode({ entry: newEntryToWire(entry) }).finish();

@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { Client, credentials } from '@grpc/grpc-js';
+import { KEYS_PER_COMMIT } from './entry.ts';
 import { freePorts, waitFor } from './processes.ts';
 
 export interface EtcdCluster {
@@ -95,9 +96,6 @@ function lengthDelimited(field: number, bytes: Uint8Array): Buffer {
   return Buffer.concat([Buffer.from(head), bytes]);
 }
 
-/** The default of etcd for the operations in a transaction. */
-const PUTS_PER_CALL_MAX = 128;
-
 /** Sends encoded Put requests with grpc-js. */
 export class EtcdPutClient {
   readonly #client: Client;
@@ -111,18 +109,24 @@ export class EtcdPutClient {
     return callEtcd(this.#client, ETCD_PUT_PATH, request);
   }
 
+  /** Writes different keys in one transaction, which is one commit. */
+  putAll(requests: readonly Buffer[]): Promise<void> {
+    // TxnRequest { success = 2: RequestOp { request_put = 2 } }
+    const operations = requests.map((request) => lengthDelimited(2, lengthDelimited(2, request)));
+    return callEtcd(this.#client, '/etcdserverpb.KV/Txn', Buffer.concat(operations));
+  }
+
   /** Like our clients, sends the writes of one turn in one message. Their keys must differ, because it is a transaction. */
   putWithOthers(request: Buffer): Promise<void> {
-    if (this.#batch === undefined || this.#batch.puts.length === PUTS_PER_CALL_MAX) {
+    if (this.#batch === undefined || this.#batch.puts.length === KEYS_PER_COMMIT) {
       const puts: Buffer[] = [];
       const sent = nextTurn().then(() => {
         if (this.#batch?.puts === puts) this.#batch = undefined;
-        return callEtcd(this.#client, '/etcdserverpb.KV/Txn', Buffer.concat(puts));
+        return this.putAll(puts);
       });
       this.#batch = { puts, sent };
     }
-    // TxnRequest { success = 2: RequestOp { request_put = 2 } }
-    this.#batch.puts.push(lengthDelimited(2, lengthDelimited(2, request)));
+    this.#batch.puts.push(request);
     return this.#batch.sent;
   }
 

@@ -1,9 +1,15 @@
 /**
  * `commit`: compares commits with etcd. Both have three nodes on loopback, and are measured in turn.
  *
- * (a) h2load sends unary calls to both leaders. (b) A Node program uses journal-client, and Put of etcd over grpc-js.
- * Options: `--rounds N` (3) repeats everything and reports medians. `--seconds N` (4) is the duration of a measurement
- * of (b).
+ * These rows compare equal work:
+ * - `unary`: h2load sends one call per commit to both
+ * - `separate`: each write of a Node program is its own commit, with journal-client and with Put of etcd over grpc-js
+ * - `fastest`: each write is its own commit, from the fastest client of each side: journal-client, and h2load for etcd
+ * - `128 keys`: two callers each write 128 keys as one commit
+ *
+ * The rows `node` guard against regressions. There, etcd makes one commit for up to 128 writes, and the journal one per write.
+ *
+ * Options: `--rounds N` (3) repeats everything and reports medians. `--seconds N` (4) is the duration of a Node program's turn.
  */
 import { JournalClient } from '@pact-journal/journal-client';
 import { readOptions } from '../options.ts';
@@ -11,7 +17,15 @@ import { print, round } from '../report.ts';
 import type { BenchReport, Figures } from '../report.ts';
 import { requireDebianPackages } from '../requirements.ts';
 import { medianOf, printFigures, runCallers, type CommitFigures } from './callers.ts';
-import { benchEntry, encodeAppend, ENTRY_SIZE_BYTES, JOURNAL_APPEND_PATH } from './entry.ts';
+import {
+  benchEntry,
+  encodeAppend,
+  ENTRY_SIZE_BYTES,
+  entryOfManyKeys,
+  JOURNAL_APPEND_PATH,
+  KEYS_PER_COMMIT,
+  MANY_KEYS,
+} from './entry.ts';
 import { encodePut, ETCD_PUT_PATH, EtcdPutClient, startEtcd } from './etcd.ts';
 import { h2load } from './h2load.ts';
 import { startJournal } from './journal.ts';
@@ -23,7 +37,8 @@ const H2LOAD = [
   { label: '8x8', connections: 8, streams: 8, requests: 20_000 },
   { label: '16x16', connections: 16, streams: 16, requests: 30_000 },
 ];
-const CALLERS = [1, 64, 256];
+const MOST_CALLERS = 256;
+const CALLERS = [1, 64, MOST_CALLERS];
 
 interface Contender {
   readonly name: 'journal' | 'etcd';
@@ -32,6 +47,7 @@ interface Contender {
   readonly path: string;
   readonly message: Uint8Array;
   readonly commit: () => Promise<unknown>;
+  readonly commitManyKeys: () => Promise<unknown>;
   /** By the label of the load. */
   readonly samples: Map<string, CommitFigures[]>;
 }
@@ -43,8 +59,10 @@ export async function run(args: readonly string[]): Promise<BenchReport> {
   const etcd = await startEtcd();
   const journal = await startJournal(3);
   const entry = benchEntry();
+  const manyKeys = entryOfManyKeys();
   const value = new Uint8Array(ENTRY_SIZE_BYTES).fill(120);
   let written = 0;
+  const nextPut = (): Buffer => encodePut(`bench/${(written += 1) % 1_000}`, value);
   const etcdClient = new EtcdPutClient(etcd.leader);
   const journalClient = new JournalClient({ endpoints: [journal.leader] });
   const ours: Contender = {
@@ -54,6 +72,7 @@ export async function run(args: readonly string[]): Promise<BenchReport> {
     path: JOURNAL_APPEND_PATH,
     message: encodeAppend(entry),
     commit: () => journalClient.append(entry),
+    commitManyKeys: () => journalClient.append(manyKeys),
     samples: new Map(),
   };
   const peer: Contender = {
@@ -62,7 +81,8 @@ export async function run(args: readonly string[]): Promise<BenchReport> {
     address: etcd.leader,
     path: ETCD_PUT_PATH,
     message: encodePut('bench/key', value),
-    commit: () => etcdClient.putWithOthers(encodePut(`bench/${(written += 1) % 1_000}`, value)),
+    commit: () => etcdClient.putWithOthers(nextPut()),
+    commitManyKeys: () => etcdClient.putAll(MANY_KEYS.map((key) => encodePut(key, value))),
     samples: new Map(),
   };
 
@@ -79,6 +99,27 @@ export async function run(args: readonly string[]): Promise<BenchReport> {
           add(contender, `node ${callers}`, await runCallers(callers, seconds * 1000, pids, commit));
         }
       }
+      const separate = await runCallers(MOST_CALLERS, seconds * 1000, peer.pids, () =>
+        etcdClient.put(nextPut()),
+      );
+      add(peer, `separate ${MOST_CALLERS}`, separate);
+    }
+    // journal-client always makes separate commits, and is the journal's fastest client.
+    reuse(ours, `separate ${MOST_CALLERS}`, `node ${MOST_CALLERS}`);
+    reuse(ours, `fastest ${MOST_CALLERS}`, `node ${MOST_CALLERS}`);
+    reuse(peer, `fastest ${MOST_CALLERS}`, 'unary 16x16');
+    // These come last, because their large history would slow the other rows down.
+    for (let at = 0; at < rounds; at += 1) {
+      for (const contender of [ours, peer]) {
+        const { pids, commitManyKeys } = contender;
+        const figures = await runCallers(
+          MOST_CALLERS / KEYS_PER_COMMIT,
+          seconds * 1000,
+          pids,
+          commitManyKeys,
+        );
+        add(contender, `${KEYS_PER_COMMIT} keys`, figures);
+      }
     }
     return report(ours, peer, await syncsPerCommit(ours), await syncsPerCommit(peer));
   } finally {
@@ -91,6 +132,10 @@ export async function run(args: readonly string[]): Promise<BenchReport> {
 function add({ name, samples }: Contender, label: string, figures: CommitFigures): void {
   samples.set(label, [...(samples.get(label) ?? []), figures]);
   printFigures(`${name.padEnd(8)} ${label.padEnd(16)}`, figures);
+}
+
+function reuse({ samples }: Contender, label: string, measured: string): void {
+  samples.set(label, samples.get(measured) ?? []);
 }
 
 async function unary(contender: Contender, load: (typeof H2LOAD)[number]): Promise<CommitFigures> {
@@ -123,6 +168,7 @@ function report(ours: Contender, peer: Contender, oursSyncs: Figures, peerSyncs:
     const { commitsPerSecond, p50Ms, p99Ms, cpuPerThousand } = medianOf(samples.get(label) ?? []);
     return {
       commits_per_s: round(commitsPerSecond),
+      rates: samples.get(label)?.map((each) => round(each.commitsPerSecond)),
       p50_ms: round(p50Ms),
       p99_ms: round(p99Ms),
       cpu_s_per_1000: round(cpuPerThousand),
