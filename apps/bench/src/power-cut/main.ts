@@ -1,13 +1,13 @@
 /**
- * `pnpm bench power-cut`: nodes boot from a secured cluster, each with its own certificate, address and connections. nginx
- * serves the same bytes in turns with it. docs/internals/benchmarks.md describes the method.
+ * `pnpm bench power-cut`: nodes boot from a secured cluster, each with its own certificate, address and connections. nginx and a
+ * bare Node server send the same bytes in turns with it. docs/internals/benchmarks.md describes the method.
  *
  * - `--nodes 3000`, `--concurrency 200`, `--rounds 3`, `--members 1`
  * - `--only grpc,archive,cached,sequence,cold,large`: the measurements. `enroll` is the first step of `sequence` alone, and
  *   `cached-sequence` is `sequence` with a cache. `cold` is `sequence` from the start of the members' processes
  * - `--large-bytes 169000`: the size of the archive in `large`
  * - `--commit-ms 50`: the time between two commits
- * - `--skip-nginx`
+ * - `--skip-nginx`: measures neither nginx nor the bare server
  * - `--keep DIR`: keeps the cluster there. A later run with the same size and free ports does not declare the site again
  * - `--quick`: one round with 200 nodes
  * - `--at-once`: 10,000 nodes connect at the same time
@@ -18,6 +18,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { aCommit, vcluster } from '@pact-journal/journal-state/testing';
 import type { NginxProcess } from '../boot/nginx.ts';
+import { NODE_FLAGS } from '../commit/journal.ts';
+import { startNode } from '../commit/processes.ts';
 import { readOptions } from '../options.ts';
 import { print, round, thousands, type BenchReport } from '../report.ts';
 import { requireProgram } from '../requirements.ts';
@@ -79,7 +81,7 @@ const ENROLLED = 'enrolled';
 interface Bench {
   readonly options: Readonly<typeof DEFAULTS>;
   readonly folder: string;
-  /** The folder from which nginx serves. */
+  /** The folder from which nginx and the bare server get their responses. */
   readonly bodies: string;
   readonly members: Members;
   readonly nginx: NginxProcess | undefined;
@@ -156,6 +158,7 @@ async function measureAll(bench: Bench): Promise<BenchReport> {
   print(`commits without boots: p99 ${round(idle.p99Ms)} ms, ${round(idle.cores, 2)} of a core`);
   const ours: Record<string, unknown> = { nodes, concurrency, idle_commit_p99_ms: round(idle.p99Ms) };
   const peer: Record<string, unknown> = {};
+  const bareNode: Record<string, unknown> = {};
   const ratios: Record<string, number> = {};
   const chosen = [...MEASUREMENTS].filter(([name]) => options.only.split(',').includes(name));
   for (const [name, boot] of chosen) {
@@ -167,55 +170,82 @@ async function measureAll(bench: Bench): Promise<BenchReport> {
       ours['first_enrollment'] = summarize([first]);
       if (Object.keys(first.failures).length === 0) writeFileSync(join(bench.folder, ENROLLED), '');
     }
-    const { journal, nginx, elections, rates } = await measureRounds(bench, boot, name === 'cold');
+    const { journal, nginx, bare, elections, rates } = await measureRounds(bench, boot, name === 'cold');
     const commit_p99_to_idle = round(journal.commit_p99_ms / idle.p99Ms);
     print(`  ${elections} elections; the p99 of commits is ${commit_p99_to_idle} times the idle one`);
     ours[name] = { ...journal, rates: rates.journal, elections, commit_p99_to_idle };
-    if (nginx === undefined) continue;
+    if (nginx === undefined || bare === undefined) continue;
     peer[name] = { ...nginx, rates: rates.nginx };
-    const own = Object.entries(ratiosOf(journal, nginx));
-    print(`  ratios to nginx (above 1 is better): ${own.map((ratio) => ratio.join(' ')).join(', ')}`);
-    for (const [figure, ratio] of own) ratios[`${name}_${figure}`] = ratio;
+    bareNode[name] = { ...bare, rates: rates.bare };
+    for (const [server, figures, prefix] of [
+      ['nginx', nginx, name],
+      ['bare Node', bare, `${name}_to_bare_node`],
+    ] as const) {
+      const own = Object.entries(ratiosOf(journal, figures));
+      print(`  ratios to ${server} (above 1 is better): ${own.map((ratio) => ratio.join(' ')).join(', ')}`);
+      for (const [figure, ratio] of own) ratios[`${prefix}_${figure}`] = ratio;
+    }
   }
-  return { ours, peer: bench.nginx === undefined ? null : peer, ratios };
+  return { ours, peer: bench.nginx === undefined ? null : { ...peer, bare_node: bareNode }, ratios };
 }
 
 interface Measured {
   readonly journal: RoundFigures;
   readonly nginx: RoundFigures | undefined;
+  readonly bare: RoundFigures | undefined;
   /** Without the first one after a start. */
   readonly elections: number;
   /** The boots per second of each round. */
-  readonly rates: Readonly<Record<'journal' | 'nginx', readonly number[]>>;
+  readonly rates: Readonly<Record<'journal' | 'nginx' | 'bare', readonly number[]>>;
 }
 
 async function measureRounds(bench: Bench, boot: BootKind, isCold: boolean): Promise<Measured> {
   let elections = 0;
-  const { committer, generator, nginx, options } = bench;
-  const [ours, theirs]: [RoundFigures[], RoundFigures[]] = [[], []];
+  const { bodies, folder, nginx, options } = bench;
+  const [ours, ofNginx, ofBare]: [RoundFigures[], RoundFigures[], RoundFigures[]] = [[], [], []];
   const add = (rounds: RoundFigures[], server: string, figures: RoundFigures): void => {
     printFigures(`${server}, round ${rounds.push(figures)}`, figures);
   };
   await record(bench, boot);
-  for (let at = 0; at < options.rounds; at += 1) {
-    const figures = await measureRound(bench, boot, isCold);
-    elections += figures.elections;
-    add(ours, 'journal', figures);
-    if (nginx === undefined) continue;
-    const setup = { pids: [nginx.pid], generatorPid: generator.pid, committer };
-    const load = {
-      ports: [nginx.port],
-      nodes: options.nodes,
-      concurrency: options.concurrency,
-      isReplay: true,
-    };
-    add(theirs, 'nginx', await measureStorm(setup, () => generator.storm(boot, load)));
+  const program = join(import.meta.dirname, 'bare-server.ts');
+  const bare = nginx && (await startNode(NODE_FLAGS, program, [join(folder, 'certs'), bodies]));
+  try {
+    for (let at = 0; at < options.rounds; at += 1) {
+      const figures = await measureRound(bench, boot, isCold);
+      elections += figures.elections;
+      add(ours, 'journal', figures);
+      if (nginx === undefined || bare === undefined) continue;
+      add(ofNginx, 'nginx', await measureReplay(bench, boot, nginx.pid, nginx.port));
+      add(ofBare, 'bare', await measureReplay(bench, boot, bare.pid, Number(bare.greeting)));
+    }
+  } finally {
+    await bare?.stop();
   }
-  const medians = { journal: summarize(ours), nginx: nginx && summarize(theirs) };
+  const medians = {
+    journal: summarize(ours),
+    nginx: nginx && summarize(ofNginx),
+    bare: bare && summarize(ofBare),
+  };
   for (const [server, figures] of Object.entries(medians))
     if (figures !== undefined && options.rounds > 1) printFigures(`${server}, median`, figures);
   const ratesOf = (rounds: RoundFigures[]): number[] => rounds.map((each) => round(each.boots_per_s));
-  return { ...medians, elections, rates: { journal: ratesOf(ours), nginx: ratesOf(theirs) } };
+  return {
+    ...medians,
+    elections,
+    rates: { journal: ratesOf(ours), nginx: ratesOf(ofNginx), bare: ratesOf(ofBare) },
+  };
+}
+
+function measureReplay(
+  { committer, generator, options }: Bench,
+  boot: BootKind,
+  pid: number,
+  port: number,
+): Promise<RoundFigures> {
+  const load = { ports: [port], nodes: options.nodes, concurrency: options.concurrency, isReplay: true };
+  return measureStorm({ pids: [pid], generatorPid: generator.pid, committer }, () =>
+    generator.storm(boot, load),
+  );
 }
 
 async function measureRound(
@@ -249,7 +279,7 @@ async function measureRound(
   return { ...figures, elections: (await members.term()) - term };
 }
 
-/** Boots one node, and stores the responses for nginx. */
+/** Boots one node, and stores the responses for nginx and the bare server. */
 async function record({ bodies, generator, members }: Bench, boot: BootKind): Promise<void> {
   await generator.rekey(1);
   const load = { ports: [members.leaderPort], nodes: 1, concurrency: 1, recordTo: bodies };

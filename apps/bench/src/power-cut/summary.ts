@@ -28,13 +28,13 @@ export function summarize(rounds: readonly RoundFigures[]): RoundFigures {
 }
 
 /** A ratio above 1 means that the journal is better. */
-export function ratiosOf(ours: RoundFigures, nginx: RoundFigures): Readonly<Record<string, number>> {
+export function ratiosOf(ours: RoundFigures, peer: RoundFigures): Readonly<Record<string, number>> {
   return {
-    rate: round(ours.boots_per_s / nginx.boots_per_s),
-    cpu: round(nginx.cpu_ms_per_boot / ours.cpu_ms_per_boot),
-    bytes: round(nginx.bytes_per_boot / ours.bytes_per_boot),
-    memory: round(nginx.memory_mib / ours.memory_mib),
-    commit_p99: round(nginx.commit_p99_ms / ours.commit_p99_ms),
+    rate: round(ours.boots_per_s / peer.boots_per_s),
+    cpu: round(peer.cpu_ms_per_boot / ours.cpu_ms_per_boot),
+    bytes: round(peer.bytes_per_boot / ours.bytes_per_boot),
+    memory: round(peer.memory_mib / ours.memory_mib),
+    commit_p99: round(peer.commit_p99_ms / ours.commit_p99_ms),
   };
 }
 
