@@ -6,6 +6,7 @@ const OF_THE_BUILD = [
   'alternatives',
   'changes',
   'crowd',
+  'idle',
   'learner',
   'node',
   'power-cut',
