@@ -66,6 +66,10 @@ const fileSpec = orNull(
   object(
     {},
     {
+      before: rarely(oneOf('', 'a')),
+      check: rarely(oneOf([], ['sshd', '%s'])),
+      edit: rarely(oneOf('lines', 'attributes')),
+      initial: rarely(oneOf(false, true)),
       drain: rarely(oneOf(false, true)),
       mode: oneOf(0o644, raw('-0'), raw('4.2e2'), null),
       owner: oneOf('', 'root:root', null),
@@ -83,7 +87,11 @@ const fileSpec = orNull(
 const delta = object(
   {},
   {
-    files: items(oneOf('/etc/a'), { previous_spec: fileSpec, spec: fileSpec, value: oneOf(null) }),
+    files: items(oneOf('/etc/a'), {
+      previous_spec: fileSpec,
+      spec: fileSpec,
+      value: oneOf(null, null, `sha256:${'0'.repeat(64)}`),
+    }),
     gpu: items(oneOf(0, '0', 1, raw('-0'), raw('1.0'))),
     kernel: items(oneOf('vm.a', 'vm/a'), { spec: oneOf(null) }),
     mounts: items(oneOf('/data', '/data/'), mountFields),
