@@ -52,7 +52,7 @@ export async function follow(member: Member, started: string, patienceMs: number
     if (progress !== shown) lines.push(`${new Date().toISOString().slice(11, 19)} ${(shown = progress)}`);
     isCommitted = state === 'complete';
     if (isCommitted && catch_up === undefined) return result('passed');
-    if (state === 'undone' && (undo?.others.length ?? 0) === 0)
+    if (state === 'undone' && (undo?.others.length ?? 0) === 0 && undo?.testing !== true)
       return result(hasPaused ? 'aborted' : 'undone');
     if ((catch_up ?? state) !== 'paused') runningMs = Date.now();
     if (Date.now() - runningMs < REACTION_MS) continue;
