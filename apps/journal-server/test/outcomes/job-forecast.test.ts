@@ -66,3 +66,12 @@ it('waits for a test job after each update, whatever its packages are', async ()
   const added = ['libmunge2 2', 'nvidia-driver 2', 'openssl 2'].map((line) => ['slurmd 1', line]);
   expect(await Promise.all([['slurmd 2'], [], ...added].map(waits))).toEqual([true, true, true, true, true]);
 });
+
+it('warns that a repeated change adds no accepted loss to its rollout', async () => {
+  await pact('node assign waiting1 waiting --create');
+  const line = 'set files /etc/motd --content new --vcluster waiting --rollout=1,100% --max-failed=1';
+  await pact(line);
+  const words = `${line} --accept-loss observer:job`.split(' ');
+  const { stderr, stdout } = await runHere(['--endpoint', journal.endpoint, ...words]);
+  expect(stdout + stderr).toMatch(/^already in rollout-\d+\n.*--accept-loss does not change rollout-\d+/su);
+});
