@@ -1,4 +1,4 @@
-/** The reservations of the model of Slurm. The rules for overlaps are those of `job_test_resv` in Slurm 24.11. */
+/** The reservations of the model of Slurm. Overlaps follow the rules of `job_test_resv` in Slurm 24.11. */
 import type { Printed } from './replay.ts';
 import { hostsIn, INVALID, valueOf } from './words.ts';
 

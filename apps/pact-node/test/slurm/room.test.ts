@@ -106,7 +106,7 @@ describe("a candidate's name", () => {
     expect(await roomIn(new Cluster([name]), ['a.example.org'], { slurmNames })).toEqual(lines);
   });
 
-  it('can be that of a property of every object', async () => {
+  it('can equal a property of every object', async () => {
     expect(await roomIn(new Cluster([]), ['constructor'])).toContain('works host constructor');
   });
 });

@@ -293,7 +293,7 @@ describe("on a node that is in an owner's partition", () => {
   });
 });
 
-it('a test job takes the CPU that an older observer has kept, and leaves those of other nodes', async () => {
+it('a test job takes the CPU that an older observer has kept, and leaves the CPUs of other nodes', async () => {
   const cluster = new Cluster(['n1', 'n2', 'n3']);
   const jobs = ['n1', 'n2', 'n3'].map((name) => cluster.addPlaceholder(name));
   expect(problemsIn(await observe(cluster, 'before', ['n1', 'n2']))).toEqual([]);
