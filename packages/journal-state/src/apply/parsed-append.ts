@@ -1,5 +1,6 @@
 /** Lets the leader parse and encode an entry once, from the request to the hash chain. */
 import { parseNewEntry } from '../parse/entry.ts';
+import { newEntryJson, partsOf, type EntryParts } from '../parse/entry-json.ts';
 import type { JournalCommand, NewConfigEntry } from '../types.ts';
 import { appendChecked } from './previous.ts';
 
@@ -8,7 +9,7 @@ type AppendEntry = Extract<JournalCommand, { readonly type: 'AppendEntry' }>;
 /** The canonical JSON of a command, and of its entry. */
 export interface AppendJson {
   readonly command: string;
-  readonly entry: string;
+  readonly entry: EntryParts;
 }
 
 /** `plain` treats `previous` as a note, `checked` as a condition. `replacing` also unsets the other keys of the scope. */
@@ -48,10 +49,11 @@ export class ParsedAppend implements AppendEntry {
 }
 
 function encode(command: AppendEntry): AppendJson {
-  const entry = JSON.stringify(command.entry);
+  const entry = partsOf(command.entry);
+  const field = `"entry":${newEntryJson(command.entry, entry)}`;
   // Most commands have no options.
-  if (Object.keys(command).length === 2) return { command: `{"entry":${entry},"type":"AppendEntry"}`, entry };
+  if (Object.keys(command).length === 2) return { command: `{${field},"type":"AppendEntry"}`, entry };
   const { check_previous, entry: _encoded, ...laterFields } = command;
   const start = check_previous === true ? '{"check_previous":true,' : '{';
-  return { command: `${start}"entry":${entry},${JSON.stringify(laterFields).slice(1)}`, entry };
+  return { command: `${start}${field},${JSON.stringify(laterFields).slice(1)}`, entry };
 }

@@ -4,6 +4,7 @@ import { JournalStateError, assert } from '../errors.ts';
 import { ENTRY_SIZE_BYTES_MAX } from '../limits.ts';
 import { changesConfiguration, ENTRY_TYPES, fieldAfterHash, unhashedEntry } from '../parse/entry.ts';
 import type { UnhashedEntry } from '../parse/entry.ts';
+import { unhashedJson, type EntryParts } from '../parse/entry-json.ts';
 import { entrySeq } from '../parse/fields.ts';
 import type { Steps } from '../steps.ts';
 import type { ConfigEntry, EntrySeq, EntryType, NewConfigEntry, Timestamp } from '../types.ts';
@@ -82,7 +83,7 @@ export class EntryLog {
   #foldsLists = false;
   /** Snapshots do not store it. */
   #newestConfig: number | undefined;
-  #expected: { readonly entry: NewConfigEntry; readonly json: string } | undefined;
+  #expected: { readonly entry: NewConfigEntry; readonly json: EntryParts } | undefined;
 
   /** `changeBytesMax`: returns the present limit for an entry with a `change`. */
   constructor(
@@ -119,7 +120,7 @@ export class EntryLog {
   }
 
   /** Lets the next `append` reuse this JSON, if it gets the same entry in its normal form. @internal */
-  expect(entry: NewConfigEntry, json: string): void {
+  expect(entry: NewConfigEntry, json: EntryParts): void {
     this.#expected = { entry, json };
   }
 
@@ -132,11 +133,7 @@ export class EntryLog {
     );
     if (this.#newestConfig < 0) return entry;
     const linked = { ...entry, parent: entrySeq(this.#newestConfig) };
-    if (this.#expected?.entry === entry)
-      this.expect(
-        linked,
-        this.#expected.json.replace(',"parent":null', `,"parent":${String(linked.parent)}`),
-      );
+    if (this.#expected?.entry === entry) this.expect(linked, this.#expected.json);
     return linked;
   }
 
@@ -157,7 +154,8 @@ export class EntryLog {
     );
     const known = extras === undefined && this.#expected?.entry === entry ? this.#expected.json : undefined;
     this.#expected = undefined;
-    const json = known === undefined ? JSON.stringify(unhashed) : withPosition(known, sequence, timestamp);
+    const json =
+      known === undefined ? JSON.stringify(unhashed) : unhashedJson(entry, known, sequence, timestamp);
     const next = `,"${fieldAfterHash(unhashed)}":`;
     const stored = this.#foldsLists ? foldLists(json) : json;
     const isFolded = stored.length < json.length;
@@ -319,12 +317,6 @@ export class EntryLog {
     this.changes.restore(changes);
     types.forEach((state, type) => this.#byType[type]?.restore(state));
   }
-}
-
-/** Adds two fields to the JSON of a new entry. A quote inside a string is always escaped, so the searches find only fields. */
-function withPosition(json: string, sequence: EntrySeq, timestamp: Timestamp): string {
-  const [delta, ttl] = [json.indexOf(',"state_delta":'), json.lastIndexOf(',"ttl_seconds":')];
-  return `${json.slice(0, delta)},"sequence":${String(sequence)}${json.slice(delta, ttl)},"timestamp":"${timestamp}"${json.slice(ttl)}`;
 }
 
 /** Changes the object itself, because a copy of each of a million entries would take most of the time. */

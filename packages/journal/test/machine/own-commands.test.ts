@@ -48,7 +48,7 @@ test('a second parse changes no accepted spelling of an entry', () => {
     fc.property(accepted, (command) => {
       fc.pre(command instanceof ParsedAppend);
       const json = ParsedAppend.jsonOf(command);
-      expect(json).toEqual({ command: canonicalJson({ ...command }), entry: canonicalJson(command.entry) });
+      expect(json.command).toBe(canonicalJson({ ...command }));
       expect(parseCommand(JSON.parse(json.command))).toStrictEqual({ ...command });
     }),
     { seed: SEED, numRuns: 2_000 },
