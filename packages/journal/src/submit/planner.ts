@@ -248,7 +248,7 @@ export class Planner {
     const forecast =
       typeof change === 'string' || reader.isLate()
         ? undefined
-        : await this.#forecast?.(change, plan, subject.entry.message);
+        : await this.#forecast?.(change, plan, subject.entry.message, subject.contents);
     return [
       ...notes,
       ...(await runWithPauses(checkNotes(reader.state, compared, contacts))),

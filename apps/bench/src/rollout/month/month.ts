@@ -99,6 +99,5 @@ export async function simulateMonths(
     good_percent,
     ...figures,
     drained_hours: Math.round(figures.drained_hours),
-    idle_hours: Math.round(figures.idle_hours),
   };
 }

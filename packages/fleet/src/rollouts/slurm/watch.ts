@@ -1,6 +1,5 @@
 /** Follows what the observers report about Slurm's nodes, also between rollouts. */
 import type { JournalState } from '@pact-journal/journal-state';
-import type { Followers } from '../../delivery/followers.ts';
 import type { FleetAlarm, FleetFeature, FleetHost } from '../../host.ts';
 import { sleep } from '../../timers.ts';
 import { SlurmReports, type DatedReport } from './reports.ts';
@@ -50,9 +49,9 @@ async function alarmOf(
 
 export function slurmWatch(
   member: FleetHost,
-  { news, slurmNames }: Pick<Followers, 'news' | 'slurmNames'>,
+  onNews: () => void,
 ): FleetFeature & { readonly slurm: SlurmReports } {
-  const slurm = new SlurmReports(member, slurmNames, news.announce);
+  const slurm = new SlurmReports(member, onNews);
   let blamed: readonly Blame[] = [];
   let alarms: readonly FleetAlarm[] = [];
   const run = async (): Promise<void> => {

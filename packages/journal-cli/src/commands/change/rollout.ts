@@ -42,8 +42,7 @@ export function register(program: Command, context: CliContext): void {
           ended: flags.all === true ? ENDED_MAX : 1,
         });
         const active = found.filter(
-          (status) =>
-            isOpen(status) || (status.undo?.rebooting ?? status.undo?.draining ?? status.undo?.testing),
+          (status) => isOpen(status) || (status.undo?.rebooting ?? status.undo?.draining),
         );
         const shown =
           flags.all === true

@@ -17,12 +17,10 @@ export const pauseFor = (check: string, detail = ''): RolloutDecision =>
   pause(`the required check ${check} is unknown${detail}`);
 
 function firstUnknown(
-  { facts, nodes, rollout: { reached, survey } }: Census,
+  { facts, nodes, rollout: { survey } }: Census,
   nodeId: ComputeNodeId,
 ): string | undefined {
-  const isProof =
-    reached.get(nodeId)?.proof !== undefined ||
-    (survey?.awaits_job === true && survey.nodes.includes(nodeId));
+  const isProof = survey?.awaits_job === true && survey.nodes.includes(nodeId);
   const required = [
     ...(facts.policyOf?.(nodeId)?.required_checks ?? []),
     ...(isProof ? [JOB_CHECK, STEP_CHECK] : []),
