@@ -21,6 +21,21 @@ const shouldRun = (unit: UnitFacts): boolean =>
   unit.UnitFileState === 'enabled' &&
   !(unit.ActiveState === 'inactive' && hasEverStarted(unit) && !hasQuit(unit));
 
+/** systemd logs such lines for each process of a job that outlives slurmd. They would hide the cause. */
+const ABOUT_LEFTOVERS =
+  /remains running after unit stopped|Found left-over process|usually indicates unclean termination/u;
+const LOG_LINES_SHOWN = 8;
+
+async function endOfLog(host: Host, unit: string): Promise<string> {
+  const options = ['--quiet', '--output=cat', '--lines=500', `--unit=${unit}`];
+  const { stdout } = await host.programs.run('journalctl', options);
+  const lines = stdout.trimEnd().split('\n');
+  return lines
+    .filter((line) => !ABOUT_LEFTOVERS.test(line))
+    .slice(-LOG_LINES_SHOWN)
+    .join('\n');
+}
+
 /** The affected units are those that the change has started, and the enabled ones that its items name. Adds new ones to `restarts`. */
 export async function checkUnits(
   host: Host,
@@ -38,12 +53,7 @@ export async function checkUnits(
       if (isStarting(unit)) starting = { state: 'checking', text: `${name} starts` };
       if (isRunning(unit) || isStarting(unit) || isTask(unit) || mayBeInactive(unit)) continue;
     }
-    const { output } = await host.programs.run('journalctl', [
-      '--quiet',
-      '--output=cat',
-      '--lines=8',
-      `--unit=${name}`,
-    ]);
+    const output = await endOfLog(host, name);
     const hint = `if you intend this, pass --accept-loss ${signName('unit', name)}`;
     return {
       state: 'failed',
