@@ -28,8 +28,9 @@ const LOG_LINES_SHOWN = 8;
 
 async function endOfLog(host: Host, unit: string): Promise<string> {
   const options = ['--quiet', '--output=cat', '--lines=500', `--unit=${unit}`];
-  const { stdout } = await host.programs.run('journalctl', options);
-  const lines = stdout.trimEnd().split('\n');
+  const { stdout, output } = await host.programs.run('journalctl', options);
+  // If journalctl fails, its error explains why the log is missing.
+  const lines = (stdout || output).trimEnd().split('\n');
   return lines
     .filter((line) => !ABOUT_LEFTOVERS.test(line))
     .slice(-LOG_LINES_SHOWN)
