@@ -32,7 +32,7 @@ import { PUBLISHED, manifestIn, publishPackages, stagePackages } from './stage.m
 const SIZE_KIB_MAX = {
   'boot-files': 460,
   'boot-stream': 150,
-  fleet: 530,
+  fleet: 480,
   'host-capture': 115,
   journal: 500,
   'journal-auth': 400,
@@ -41,7 +41,7 @@ const SIZE_KIB_MAX = {
   'journal-client': 200,
   'journal-proto': 800,
   'journal-server': 2000,
-  'journal-state': 1400,
+  'journal-state': 1350,
   'outgoing-http': 40,
   'overlay-builder': 80,
   raft: 300,
