@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { seeded } from '../chaos/random.ts';
 import { appended, declared, edited, inserted, listener, SITE_FILE, type Change, type Site } from './site.ts';
+import { EPILOG, PARTITIONS, PROLOG, SLURM_CONF, TASK_PROLOG } from './slurm-files.ts';
 
 /** `n` is a number from 1 to 999. */
 type Edit = (site: Site, n: number) => Site;
@@ -19,7 +20,23 @@ const installed = (site: Site, name: string, version: string): Site =>
     { version },
   );
 
-const EDITS: Readonly<Record<string, Edit>> = {
+/** These can break jobs, or need a drain. */
+const JOB_EDITS: Readonly<Record<string, Edit>> = {
+  'a longer prolog': (site, n) => appended(site, PROLOG, `echo ${n} >/run/last-job`),
+  'a slower epilog': (site) => appended(site, EPILOG, 'sleep 2'),
+  'a restart of the controller': (site, n) =>
+    declared(site, 'files', '/etc/default/slurmctld', { content: `# ${n}\n`, restart: 'slurmctld' }, 'ctl1'),
+  'a setting of Slurm': (site, n) => appended(site, SLURM_CONF, `MaxArraySize=${1000 + n}`),
+  'a partition': (site, n) => appended(site, PARTITIONS, `PartitionName=p${n} Nodes=ALL`),
+  'a new munge key': (site, n) => appended(site, 'secrets/munge.key', String(n)),
+  'an MTU': (site, n) =>
+    appended(site, SITE_FILE, `[vclusters.compute.network.eth0]\nmtu = ${1400 + (n % 100)}`),
+  'a longer task prolog': (site, n) => appended(site, TASK_PROLOG, `echo export SITE_RELEASE=${n}`),
+  'a longer time limit': (site, n) => edited(site, PARTITIONS, 'MaxTime=2-00', `MaxTime=${3 + (n % 9)}-00`),
+  'a further node for the owner': (site) => edited(site, PARTITIONS, 'cpu[001-002]', 'cpu[001-003]'),
+};
+
+const OTHER_EDITS: Readonly<Record<string, Edit>> = {
   'a template': (site, n) => file(site, '/etc/motd', { content: `{{ node.name }} ${n}\n`, template: true }),
   'a link': (site) => file(site, '/etc/localtime', { link: '/usr/share/zoneinfo/Europe/Berlin' }),
   'a folder': (site, n) => file(site, `/srv/p${n}`, { directory: true, mode: '2770', owner: 'alice:users' }),
@@ -32,8 +49,6 @@ const EDITS: Readonly<Record<string, Edit>> = {
   'a line for PAM': (site) =>
     file(site, '/etc/pam.d/common-session', { lines: 'session optional pam_umask.so' }),
   'an access rule': (site) => edited(site, 'files/access.conf', '-:ALL', '+:carol:ALL\n-:ALL'),
-  'a longer prolog': (site, n) => appended(site, 'files/prolog.sh', `echo ${n} >/run/last-job`),
-  'a slower epilog': (site) => appended(site, 'files/epilog.sh', 'sleep 2'),
   'a greeting': (site, n) =>
     declared(site, 'files', '/etc/profile.d/news.sh', { content: `echo News ${n}\n` }, 'login1'),
   'a limit on the login node': (site, n) =>
@@ -44,10 +59,8 @@ const EDITS: Readonly<Record<string, Edit>> = {
       { content: `* - nproc ${500 + n}\n` },
       'login1',
     ),
-  'a restart of the controller': (site, n) =>
-    declared(site, 'files', '/etc/default/slurmctld', { content: `# ${n}\n`, restart: 'slurmctld' }, 'ctl1'),
   'another order of lookups': (site) =>
-    file(site, '/etc/nsswitch.conf', { lines: 'hosts: files', replaces: '^hosts:' }),
+    file(site, '/etc/nsswitch.conf', { lines: 'hosts: dns files', replaces: '^hosts:' }),
   'a sudo rule': (site, n) =>
     file(site, `/etc/sudoers.d/r${n}`, { content: 'alice ALL=(root) /usr/bin/dmesg\n', mode: '0440' }),
   'a host': (site, n) => appended(site, 'files/hosts.liquid', `10.0.2.${n % 250} store${n}`),
@@ -55,15 +68,10 @@ const EDITS: Readonly<Record<string, Edit>> = {
   'a setting of sshd': (site, n) => appended(site, 'files/sshd.conf', `ClientAliveInterval ${60 + n}`),
   'a second port of sshd': (site, n) => appended(site, 'files/sshd.conf', `Port 22\nPort ${2000 + n}`),
   'no passwords for sshd': (site) => appended(site, 'files/sshd.conf', 'PasswordAuthentication no'),
-  'a setting of Slurm': (site, n) => appended(site, 'files/slurm.liquid', `MaxArraySize=${1000 + n}`),
-  'a partition': (site, n) => appended(site, 'files/slurm.liquid', `PartitionName=p${n} Nodes=ALL`),
-  'a new munge key': (site, n) => appended(site, 'secrets/munge.key', String(n)),
-  'a variable': (site, n) => edited(site, SITE_FILE, 'cluster.example.org', `c${n}.example.org`),
+  'a variable': (site, n) => edited(site, SITE_FILE, 'domain = "cluster', `domain = "c${n}`),
   'a sysctl': (site, n) => declared(site, 'kernel', 'net.core.somaxconn', { value: 5000 + n }),
   'a mount': (site, n) =>
     declared(site, 'mounts', '/local', { source: 'tmpfs', type: 'tmpfs', options: `size=${n}m` }),
-  'an MTU': (site, n) =>
-    appended(site, SITE_FILE, `[vclusters.compute.network.eth0]\nmtu = ${1400 + (n % 100)}`),
   'a package': (site) => installed(site, 'site-tools', '1'),
   'a package with a daemon': (site) => installed(site, 'site-agent', '*'),
   'a daemon': (site, n) => service(unit(site, 'extra.service', listener(8000 + n)), 'extra', 'enabled'),
@@ -97,12 +105,12 @@ const EDITS: Readonly<Record<string, Edit>> = {
   'an administrator less': (site) => edited(site, SITE_FILE, '2003, groups = ["sudo"]', '2003'),
 };
 
-/** Consecutive numbers go through all edits. */
+/** The odd numbers go through the edits that concern jobs, and the even ones through all others. */
 export function drawGoodChange(seed: number, number: number, site: Site): Change {
-  const order = Object.entries(EDITS)
+  const order = Object.entries(number % 2 === 1 ? JOB_EDITS : OTHER_EDITS)
     .map(([title, edit]) => ({ title, edit, rank: seeded(`${seed}/${title}`)() }))
     .sort((a, b) => a.rank - b.rank);
-  const { title, edit } = order[number % order.length] ?? assert.fail();
+  const { title, edit } = order[Math.floor(number / 2) % order.length] ?? assert.fail();
   const n = 1 + Math.floor(seeded(`${seed}/g${number}`)() * 999);
   return { title, site: edit(site, n), needsReboot: title === 'an MTU' };
 }

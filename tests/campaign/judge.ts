@@ -5,7 +5,7 @@ import { writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { stripVTControlCharacters } from 'node:util';
 import { capture } from '../../scripts/lib/workspace.mjs';
-import { COMPUTE_NODES, NODES, type NodeName } from './site.ts';
+import { NODES, REPAIR_NODE, USED_NODES, WORKING_NODES, type NodeName } from './nodes.ts';
 
 const KEY = 'judge.key';
 /** These algorithms make a login cheaper than the default ones. */
@@ -23,21 +23,24 @@ const ATTEMPT_MS = 20_000;
 const PAUSE_MS = 1_000;
 const VISIT_EVERY_MS = 25_000;
 
-const LONG_JOBS = `for node in ${COMPUTE_NODES.join(' ')}; do
-    squeue -h -n running -t R -w $node | grep -q . || sbatch -Q --no-requeue -J running -w $node -o /dev/null --wrap 'exec sleep 86400'
+/** The name of the jobs that last a day. */
+export const LONG_JOB = 'running';
+
+const LONG_JOBS = `for node in ${WORKING_NODES.join(' ')}; do
+    squeue -h -n ${LONG_JOB} -t R -w $node | grep -q . || sbatch -Q --no-requeue -J ${LONG_JOB} -w $node -o /dev/null --wrap 'exec sleep 86400'
   done
-  until [ $(squeue -h -n running -t R | wc -l) = ${COMPUTE_NODES.length} ]; do sleep 0.7; done`;
+  until [ $(squeue -h -n ${LONG_JOB} -t R | wc -l) = ${WORKING_NODES.length} ]; do sleep 0.7; done`;
 const WAITING_JOB = 'sbatch -Q --begin=now+1day -J waiting -o /dev/null --wrap true';
-/** A batch job starts a step on all compute nodes. A job leaves the queue only after its epilog. */
-const NEW_JOBS = `in_service() { ! sinfo -h -o '%T %E' | grep -E 'drain|down|inval|fail' >&2 || exit; }
-  in_service; out=$(mktemp -p .) && sbatch -Q -N ${COMPUTE_NODES.length} -J $out -o $out --wrap 'srun id -un' && srun -Q -J $out true || exit
+/** A batch job starts a step on all working nodes. A job leaves the queue only after its epilog. */
+const NEW_JOBS = `in_service() { ! sinfo -h -p cpu -n ${WORKING_NODES.join()} -o '%T %E' | grep -E 'drain|down|inval|fail' >&2 || exit; }
+  in_service; out=$(mktemp -p .) && sbatch -Q -N ${WORKING_NODES.length} -J $out -o $out --wrap 'srun id -un' && srun -Q -J $out true || exit
   while sleep 0.7; squeue -h -n $out | grep -q .; do in_service; done
   in_service; cat $out; rm $out`;
-/** A long job ends if its node drains for a rollout, which would otherwise wait for a day. */
-const VISIT = `nodes=$(sinfo -h -t drain -o '%N %E' | sed -n 's/ pact-rollout//p')
-  if [ "$nodes" ]
-  then squeue -h -n running -t R -w "$nodes" | grep -q . && scancel -n running -w "$nodes" && echo ended
-  else sbatch -Q -J visit -o /dev/null --wrap 'sleep 1'; fi`;
+const VISIT = "sbatch -Q -J visit -t 5 -o /dev/null --wrap 'sleep 1'";
+/** A long job ends if its node drains for a rollout, which would otherwise wait for a day. This prints the IDs. */
+const END_DRAINED = `for node in $(sinfo -h -N -p cpu -t drain -o '%N %E' | sed -n 's/ pact-rollout.*//p'); do
+    for id in $(squeue -h -n ${LONG_JOB} -t R -w $node -o %A); do echo cancels $id; scancel $id; done
+  done`;
 /** This session ends while the node checks the change. */
 const LISTEN = 'timeout 5 rsync --daemon --no-detach --config=/dev/null --port=9000';
 
@@ -57,6 +60,7 @@ const remote = (login: string, title: string, script: string, expected: RegExp):
 
 /** Returns what people do on a node. alice gets onto a compute node only because of her job. */
 function tasksOn(node: NodeName): readonly Task[] {
+  if (node === REPAIR_NODE) return [];
   const administration = [
     remote(`root@${node}`, 'log in', 'id -u', /^0$/mu),
     remote(`ada@${node}`, 'use sudo', 'sudo -n id -u', /^0$/mu),
@@ -81,14 +85,19 @@ function tasksOn(node: NodeName): readonly Task[] {
 }
 
 const JOB_TASKS = [
-  remote('alice@login1', 'run new jobs', NEW_JOBS, /^alice\nalice$/mu),
+  remote(
+    'alice@login1',
+    'run new jobs',
+    NEW_JOBS,
+    new RegExp(`^alice(?:\nalice){${WORKING_NODES.length - 1}}$`, 'mu'),
+  ),
   remote(
     'alice@login1',
     'find her earlier jobs',
-    'squeue -h -n running,waiting -S j -o %T',
-    /^RUNNING\nRUNNING\nPENDING$/mu,
+    `squeue -h -n ${LONG_JOB},waiting -S j -o %T`,
+    new RegExp(`^(?:RUNNING\n){${WORKING_NODES.length}}PENDING$`, 'mu'),
   ),
-  ...COMPUTE_NODES.map((node) =>
+  ...WORKING_NODES.map((node) =>
     remote(`alice@${node}`, 'find the process of her earlier job', "pgrep -xf 'sleep 86400'", /^\d+$/mu),
   ),
 ];
@@ -104,7 +113,10 @@ export function writeKey(): string {
 
 export class Judge {
   readonly #config: string;
+  readonly #cancelled = new Set<string>();
   #hasLongJob = false;
+  #keepsLongJobs = false;
+  #visit: Promise<void> = Promise.resolve();
 
   /** Writes the file `config` for ssh. */
   constructor(config: string, addressOf: (node: NodeName) => string) {
@@ -115,7 +127,7 @@ export class Judge {
     );
   }
 
-  /** Replaces all jobs with a running one per compute node and a waiting one, which must survive from now on. Returns a complaint if that fails. */
+  /** Replaces all jobs with a running one per working node and a waiting one, which must survive from now on. Returns a complaint if that fails. */
   submitJobs(patienceMs: number): Promise<string | undefined> {
     this.#hasLongJob = true;
     const script = `set -e; scancel -u alice; ${WAITING_JOB}; ${LONG_JOBS}`;
@@ -123,11 +135,11 @@ export class Judge {
   }
 
   /** Returns what a user cannot do with jobs or on these nodes, or undefined if the judge is content. */
-  async complaint(patienceMs: number, nodes: readonly NodeName[] = NODES): Promise<string | undefined> {
+  async complaint(patienceMs: number, nodes: readonly NodeName[] = USED_NODES): Promise<string | undefined> {
     const successor = remote(
       'alice@login1',
-      'start a job after a drain',
-      `set -e; scancel -t PD -n running; ${LONG_JOBS}`,
+      'start a job after the end of an earlier one',
+      `set -e; scancel -t PD -n ${LONG_JOB}; ${LONG_JOBS}`,
       /^/u,
     );
     const tasks = [...(this.#hasLongJob ? [] : [successor]), ...nodes.flatMap(tasksOn), ...JOB_TASKS];
@@ -139,16 +151,54 @@ export class Judge {
     return undefined;
   }
 
+  /** Empties the nodes, as users do before a maintenance. */
+  async endLongJobs(): Promise<void> {
+    const script = `scancel -n ${LONG_JOB}; while squeue -h -n ${LONG_JOB} | grep -q .; do sleep 0.7; done`;
+    await this.#run(['ssh', 'alice@login1', script]);
+    this.excuseLongJobs();
+  }
+
+  /** Lets the next complaint replace the long jobs that have ended. */
+  excuseLongJobs(): void {
+    this.#hasLongJob = false;
+  }
+
+  /** Runs `work` while the long jobs stay even on nodes that drain. */
+  async keepingLongJobs<T>(work: () => Promise<T>): Promise<T> {
+    this.#keepsLongJobs = true;
+    await this.#visit;
+    return work().finally(() => (this.#keepsLongJobs = false));
+  }
+
+  /** Returns the IDs of the jobs that the user has cancelled in `withUsers`. */
+  async cancelledJobs(): Promise<ReadonlySet<string>> {
+    await this.#visit;
+    return this.#cancelled;
+  }
+
   /** Runs `work` while a user logs in and out, submits jobs, and runs a program that listens on a port. */
   async withUsers<T>(work: () => Promise<T>): Promise<T> {
     const visit = async (): Promise<void> => {
-      const { stdout } = await this.#run(['ssh', 'alice@login1', VISIT]);
-      if (stdout.endsWith('ended')) this.#hasLongJob = false;
+      const script = this.#keepsLongJobs ? VISIT : `${END_DRAINED}; ${VISIT}`;
+      const { stdout } = await this.#run(['ssh', 'alice@login1', script]);
+      for (const id of stdout.match(/(?<=cancels )\d+/gu) ?? []) {
+        this.#cancelled.add(id);
+        this.excuseLongJobs();
+      }
     };
+    this.#cancelled.clear();
     void this.#run(['ssh', 'alice@cpu001', LISTEN]);
-    await visit();
-    const visits = setInterval(() => void visit(), VISIT_EVERY_MS);
-    return work().finally(() => clearInterval(visits));
+    this.#visit = visit();
+    const visits = setInterval(() => {
+      this.#visit = visit();
+    }, VISIT_EVERY_MS);
+    try {
+      return await work();
+    } finally {
+      clearInterval(visits);
+      await this.#visit;
+      await this.#run(['ssh', 'alice@login1', 'scancel -n visit']);
+    }
   }
 
   /** A task gets at least two attempts. */

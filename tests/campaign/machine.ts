@@ -9,11 +9,16 @@ import { Container } from '../cluster/container.ts';
 import { PREFIX_LENGTH } from '../cluster/network.ts';
 import { PATIENCE_MS } from '../cluster/processes.ts';
 import type { EtcPath } from './mistakes.ts';
-import { NODES, type ManualChange, type NodeName } from './site.ts';
+import { DOMAIN, NODES, type NodeName } from './nodes.ts';
+import type { ManualChange } from './site.ts';
+import { SLURMD_TIMEOUT_SECONDS } from './slurm-files.ts';
 
 export const PATH = '/usr/sbin:/usr/bin:/sbin:/bin';
 const DAEMONS = ['ssh', 'munge', 'slurmctld', 'slurmd'];
-const FIND = 'find /etc -path /etc/pact -prune -o -path /etc/systemd/network -prune -o';
+const FIND =
+  'find /etc -path /etc/pact -prune -o -path /etc/systemd/network -prune -o -path /etc/resolv.conf -o';
+/** Slurm notices an absence only at its next ping, and pings three times per timeout. */
+const FIRMWARE_MS = 1.5 * SLURMD_TIMEOUT_SECONDS * 1_000;
 
 /** Returns commands that restart these units if they are enabled. */
 const restarts = (units: readonly string[]): string =>
@@ -21,7 +26,7 @@ const restarts = (units: readonly string[]): string =>
     if systemctl -q is-enabled $unit; then systemctl reset-failed $unit && systemctl restart $unit || :; fi
   done`;
 
-/** The members have the addresses 10.0.3.x. */
+/** The members and the name servers have the addresses 10.0.3.x. */
 export const addressOf = (room: number, node: NodeName): string =>
   `10.0.0.${NODES.length * room + NODES.indexOf(node)}`;
 
@@ -46,16 +51,16 @@ export class Machine {
     this.address = `${addressOf(room, node)}/${PREFIX_LENGTH}`;
     const own = {
       '/etc/pact/node.conf': `MEMBERS=${memberAddress}\n`,
+      '/etc/resolv.conf': `search ${DOMAIN}\nnameserver ${memberAddress}\n`,
       '/etc/systemd/network/99-first.network': `[Match]\nName=eth0\n[Network]\nAddress=${this.address}\nLinkLocalAddressing=no\n`,
     };
     const binds = Object.entries(own).map(([path, text], at) => {
       writeFileSync(`${name}.${at}`, text);
       return `--bind-ro=${resolve(`${name}.${at}`)}:${path}`;
     });
-    this.container = new Container(name, this.mac, directory, [
-      ...binds,
-      `--bind=${homes}:/home`,
-    ]).withKernelAudit();
+    this.container = new Container(name, this.mac, directory, [...binds, `--bind=${homes}:/home`])
+      .withKernelAudit()
+      .withSlowReboot(FIRMWARE_MS);
   }
 
   /** Returns the output of commands, with one character per byte. */

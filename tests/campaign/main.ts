@@ -11,10 +11,10 @@ import { createSandbox, runInSandbox } from '../cluster/sandbox.ts';
 import { buildAptRepository } from '../support/packages.ts';
 import { command, pinnedNode, scriptArgs, sourceArgs } from '../../scripts/lib/workspace.mjs';
 import { readOptions } from './options.ts';
-import { PACKAGES } from './site.ts';
+import { LAUNCHER, PACKAGES } from './site.ts';
 
 readOptions(scriptArgs());
-const directory = createSandbox('pact-campaign-', ['openssh-client', FILE_SERVER]);
+const directory = createSandbox('pact-campaign-', ['dnsmasq-base', 'openssh-client', FILE_SERVER]);
 const image = join(directory, 'image');
 command(pinnedNode(), sourceArgs('scripts/lib/bundle-program.ts', join(directory, 'pact-journal.mjs')));
 precompileServer([join(directory, 'pact-journal.mjs')]);
@@ -25,7 +25,7 @@ command('chroot', [
   image,
   'sh',
   '-ec',
-  `dpkg --force-unsafe-io --install /tmp/node.deb
+  `dpkg --force-unsafe-io --install /tmp/node.deb /srv/repository/${LAUNCHER}_1.deb
   echo 'deb [trusted=yes] file:/srv/repository ./' >/etc/apt/sources.list
   # The default method would take a tenth of the campaign's CPU time.
   echo 'KexAlgorithms ^ecdh-sha2-nistp256' >>/etc/ssh/ssh_config

@@ -1,16 +1,8 @@
 /** Makes the mistakes that people make, in the site and in a node's /etc. It knows nothing of how a node checks a change. */
 import { pick, type Random } from '../chaos/random.ts';
-import {
-  COMPUTE_NODES,
-  declared,
-  MACHINE,
-  NODES,
-  SITE_FILE,
-  type Change,
-  type ManualChange,
-  type NodeName,
-  type Site,
-} from './site.ts';
+import { COMPUTE_NODES, NODES, USED_NODES, type NodeName } from './nodes.ts';
+import { declared, MACHINE, SITE_FILE, type Change, type ManualChange, type Site } from './site.ts';
+import { SLURM_FILES } from './slurm-files.ts';
 
 /** A file or folder in a node's /etc. */
 export interface EtcPath {
@@ -128,8 +120,13 @@ function inSiteFile(random: Random, site: Site, etc: readonly EtcPath[]): Change
   };
 }
 
-function inSourceFile(random: Random, site: Site, etc: readonly EtcPath[]): Change {
-  const files = Object.entries(site).filter(([path]) => path.startsWith('files/'));
+function inSourceFile(
+  random: Random,
+  site: Site,
+  etc: readonly EtcPath[],
+  paths = Object.keys(site),
+): Change {
+  const files = Object.entries(site).filter(([path]) => path.startsWith('files/') && paths.includes(path));
   const lines = site[SITE_FILE]?.split('\n') ?? [];
   const declarationOf = (path: string): string => lines.findLast((line) => line.includes(`"${path}"`)) ?? '';
   const [file, source] = weighted(
@@ -147,7 +144,7 @@ function inSourceFile(random: Random, site: Site, etc: readonly EtcPath[]): Chan
 
 function inEtc(random: Random, site: Site, etc: readonly EtcPath[]): Change {
   const isRare = random() < 0.05;
-  const node = pick(random, ['cpu001', 'login1', ...NODES] as const);
+  const node = pick(random, ['cpu001', 'login1', ...USED_NODES] as const);
   const paths = etc.filter(
     (each) => each.node === node && (each.isUsed || isRare) && !site[SITE_FILE]?.includes(`"${each.path}"`),
   );
@@ -187,10 +184,21 @@ function inEtc(random: Random, site: Site, etc: readonly EtcPath[]): Change {
   return change(title, () => content, { source: 'files/edited' }, { 'files/edited': content });
 }
 
+/** Each of Slurm's files has the same chance, so that its short scripts get their share. */
+const inSlurmFile = (random: Random, site: Site, etc: readonly EtcPath[]): Change =>
+  inSourceFile(random, site, etc, [pick(random, SLURM_FILES)]);
+
 export function drawMistake(random: Random, site: Site, etc: readonly EtcPath[]): Change {
-  return pick(random, [inSiteFile, inSourceFile, inSourceFile, inSourceFile, inEtc, inEtc, inEtc, inEtc])(
-    random,
-    site,
-    etc,
-  );
+  const places = [
+    inSiteFile,
+    inSourceFile,
+    inSourceFile,
+    inSlurmFile,
+    inSlurmFile,
+    inEtc,
+    inEtc,
+    inEtc,
+    inEtc,
+  ];
+  return pick(random, places)(random, site, etc);
 }

@@ -1,23 +1,15 @@
 /** Harmful changes that people have reported in public, adapted to the campaign's site. Append new ones, so that the numbers stay. */
 import assert from 'node:assert/strict';
-import {
-  appended,
-  declared,
-  edited,
-  SITE_FILE,
-  type Change,
-  type ManualChange,
-  type NodeName,
-  type Site,
-} from './site.ts';
+import type { NodeName } from './nodes.ts';
+import { appended, declared, edited, SITE_FILE, type Change, type ManualChange, type Site } from './site.ts';
+import { EPILOG, PARTITIONS, SLURM_CONF } from './slurm-files.ts';
 
 type Edit = (site: Site) => Site;
 
-const SLURM = 'files/slurm.liquid';
 const slurm =
   (lines: string): Edit =>
   (site) =>
-    appended(site, SLURM, lines);
+    appended(site, SLURM_CONF, lines);
 const file =
   (node: NodeName, path: string, fields: object): Edit =>
   (site) =>
@@ -48,7 +40,7 @@ export const REPORTED: readonly (readonly [string, string, Edit, ManualChange?])
   [
     'the controller cannot write to its new state directory',
     'https://github.com/dell/omnia/issues/196',
-    (site) => edited(site, SLURM, '=/var/spool/slurmctld', '=/var/spool'),
+    (site) => edited(site, SLURM_CONF, '=/var/spool/slurmctld', '=/var/spool'),
     {
       nodes: ['ctl1'],
       path: '/etc/slurm/slurm.conf',
@@ -78,13 +70,12 @@ export const REPORTED: readonly (readonly [string, string, Edit, ManualChange?])
   [
     "the epilog ends the user's other jobs",
     'https://github.com/NVIDIA/deepops/issues/992',
-    (site) =>
-      appended(site, 'files/epilog.sh', '[ "$SLURM_JOB_UID" = 0 ] || pkill -KILL -U "$SLURM_JOB_UID" || :'),
+    (site) => appended(site, EPILOG, '[ "$SLURM_JOB_UID" = 0 ] || pkill -KILL -U "$SLURM_JOB_UID" || :'),
   ],
   [
     'the default memory of a job is more than any node has',
     'https://github.com/aws/aws-parallelcluster/issues/1517',
-    (site) => edited(site, SLURM, 'CR_Core', 'CR_CPU_Memory\nDefMemPerCPU=3000'),
+    (site) => edited(site, SLURM_CONF, 'CR_Core', 'CR_CPU_Memory\nDefMemPerCPU=3000'),
   ],
   [
     'the controller clears its state at each start',
@@ -137,7 +128,7 @@ export const REPORTED: readonly (readonly [string, string, Edit, ManualChange?])
   [
     'no partition is the default',
     'https://github.com/Azure/cyclecloud-slurm-workspace/issues/264',
-    (site) => edited(site, SLURM, ' Default=YES', ''),
+    (site) => edited(site, PARTITIONS, ' Default=YES', ''),
   ],
   [
     'a compute node has another munge key',
@@ -163,7 +154,7 @@ export const REPORTED: readonly (readonly [string, string, Edit, ManualChange?])
   [
     'the epilog removes the user from a group that the user is not in',
     'https://github.com/NVIDIA/deepops/pull/263',
-    (site) => appended(site, 'files/epilog.sh', 'gpasswd -d "$SLURM_JOB_USER" staff'),
+    (site) => appended(site, EPILOG, 'gpasswd -d "$SLURM_JOB_USER" staff'),
   ],
 ];
 

@@ -1,53 +1,51 @@
-/** A cluster with its own member, file server and judge. Several rooms work at once, and share nothing but the image. */
+/** A cluster with its own member, name server, file server and judge. Several rooms work at once, and share nothing but the image. */
 import assert from 'node:assert/strict';
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { pinnedNode, quoted, run } from '../../scripts/lib/workspace.mjs';
 import { createHome, serveHomes } from '../cluster/homes.ts';
+import { startDns } from '../cluster/network.ts';
 import { eventually, PATIENCE_MS } from '../cluster/processes.ts';
 import { ADMIN, Member } from '../undo/member.ts';
 import { Judge } from './judge.ts';
 import { addressOf, Machine, PATH } from './machine.ts';
 import type { EtcPath } from './mistakes.ts';
-import { COMPUTE_NODES, NODES, SITE_FILE, type Change, type Site } from './site.ts';
+import { COMPUTE_NODES, fullName, NODES, REPAIR_NODE } from './nodes.ts';
+import { follow, type Rollout } from './rollout.ts';
+import { Scheduler } from './scheduler.ts';
+import { SITE_FILE, type Change, type Site } from './site.ts';
 
-/** Fills the compute nodes with jobs of 20 to 79 seconds. Every third one fails, which is no evidence against a change. */
-const FILL = `setpriv --reuid=hpcuser --regid=hpcuser --clear-groups sbatch -Q -J queue -D / -o /dev/null --array=1-500 \
-  --wrap 'sleep $((20 + SLURM_ARRAY_TASK_ID * 23 % 60)); exit $((SLURM_ARRAY_TASK_ID % 3 == 0))'
-  while sinfo -h -o %T | grep -qv allocated; do sleep 1; done`;
-const CATCHES_UP = /are catching up|catch-up is paused/u;
-const CATCH_UP_MS = 900_000;
-const CONTROLLER_LOG = '/var/log/slurm/slurmctld.log';
-
-export interface Rollout {
-  /** `refused`: no rollout has started, because the site is invalid or means the same as before. */
-  readonly end: 'passed' | 'refused' | 'stuck' | 'undone';
-  readonly output: string;
-  /** The nodes that Slurm has drained meanwhile because their epilog failed. */
-  readonly drained?: readonly string[];
+export interface RoomSettings {
+  /** The judge's public key. */
+  readonly key: string;
+  /** These are for each rollout. */
+  readonly flags: readonly string[];
+  /** A rollout is stuck after this time. */
+  readonly patienceMs: number;
+  /** The shortest job of the queue takes this long. */
+  readonly jobSeconds: number;
 }
 
 export class Room {
   readonly member: Member;
   readonly judge: Judge;
-  /** The controller is the first one. */
+  readonly scheduler: Scheduler;
+  readonly settings: RoomSettings;
   readonly machines: readonly Machine[];
   readonly #prefix: string;
   readonly #exported: string;
-  readonly #key: string;
-  readonly #flags: readonly string[];
 
-  /** `key` is the judge's public key, and `flags` are for each rollout. */
-  constructor(room: number, directory: string, key: string, flags: readonly string[]) {
-    this.#flags = flags;
+  constructor(room: number, directory: string, settings: RoomSettings) {
+    this.settings = settings;
     this.member = new Member(room);
     this.#prefix = resolve(`room${room}`);
-    this.#key = key;
     this.judge = new Judge(`${this.#prefix}-ssh`, (node) => addressOf(room, node));
     const place = { room, directory, memberAddress: this.member.address, homes: `${this.#prefix}-homes` };
     this.#exported = serveHomes(place.homes);
     this.machines = NODES.map((node) => new Machine(node, place));
+    this.scheduler = new Scheduler(this.machines.find(({ node }) => node === 'ctl1') ?? assert.fail());
+    const hosts = Object.fromEntries(NODES.map((node) => [fullName(node), addressOf(room, node)]));
+    startDns(`${this.#prefix}-dns.log`, this.member.address, hosts);
   }
 
   /** Starts from an empty journal and the clean image. Throws unless the judge is content. */
@@ -59,46 +57,35 @@ export class Room {
     // A new journal needs a moment to reach its feature level.
     await eventually(() => this.#apply(site, []));
     for (const { node, address, mac } of machines) {
+      const name = fullName(node);
       // While other rooms boot, a connection can time out.
-      await eventually(() => member.command(['set', 'network', 'eth0', `ip=${address}`, `--node=${node}`]));
-      await eventually(() => member.command(['node', 'register', node, `--mac=${mac}`]));
+      await eventually(() => member.command(['set', 'network', 'eth0', `ip=${address}`, `--node=${name}`]));
+      await eventually(() => member.command(['node', 'register', name, `--mac=${mac}`]));
     }
     for (const { container } of machines) await container.powerOn();
     await this.#awaitNodes();
+    await eventually(async () => {
+      await this.scheduler.resetNodes();
+      assert.deepEqual(await this.scheduler.leftovers(false), []);
+    });
     assert.equal((await judge.submitJobs(PATIENCE_MS)) ?? (await judge.complaint(PATIENCE_MS)), undefined);
   }
 
-  /** The site's policy makes this plain `apply` a rollout. */
-  async rollOut({ site, needsReboot = false }: Change): Promise<Rollout> {
-    const controller = this.machines[0] ?? assert.fail();
-    await controller.run(`[ ! -f ${CONTROLLER_LOG} ] || : >${CONTROLLER_LOG}`);
-    const flags = [
-      '--wait-timeout=15m',
-      '--no-inherit',
-      ...this.#flags,
-      ...(needsReboot ? ['--reboot'] : []),
-    ];
-    let output = await this.#apply(site, flags).catch(String);
-    // A node that drains can get the change after its commit.
-    for (const deadline = Date.now() + CATCH_UP_MS; CATCHES_UP.test(output); await sleep(3_000)) {
-      if (Date.now() > deadline) return { end: 'stuck', output };
-      const status = await this.member.command(['rollout', 'status']).catch(String);
-      if (!CATCHES_UP.test(status)) output = status;
-    }
-    if (/^rollout-\d+: undone/mu.test(output)) {
-      const log = await controller.run(`grep -ai 'epilog error' ${CONTROLLER_LOG} || :`);
-      return { end: 'undone', output, drained: COMPUTE_NODES.filter((node) => log.includes(node)) };
-    }
-    if (/^rollout-\d+: complete|\bcommitted \d/mu.test(output)) return { end: 'passed', output };
-    return { end: output.includes('started rollout') ? 'stuck' : 'refused', output };
+  /** The site's policy makes this plain command a rollout. Returns its output, also if it fails. */
+  submit({ site, adopts, needsReboot = false }: Change, own: readonly string[] = []): Promise<string> {
+    const flags = [...this.settings.flags, ...own, ...(needsReboot ? ['--reboot'] : [])];
+    const submitted =
+      adopts === undefined ? this.#apply(site, ['--no-inherit', ...flags]) : this.#adopt(adopts, flags);
+    return submitted.catch(String);
   }
 
-  /** Runs `work` while the compute nodes are full, and further jobs wait. */
-  async withQueue<T>(work: () => Promise<T>): Promise<T> {
-    const controller = this.machines[0] ?? assert.fail();
-    await controller.run(FILL);
-    // If the change has broken Slurm, the judge reports that.
-    return work().finally(() => controller.run('timeout 20 scancel -n queue || :'));
+  /** Waits for the end of the rollout that `submit` has started. */
+  follow(started: string): Promise<Rollout> {
+    return follow(this.member, started, this.settings.patienceMs);
+  }
+
+  async rollOut(change: Change): Promise<Rollout> {
+    return this.follow(await this.submit(change));
   }
 
   /** Commits without a rollout, so that the journal undoes nothing. `refused`: the site is invalid. */
@@ -113,11 +100,12 @@ export class Room {
     );
   }
 
-  /** Lists /etc of all nodes. */
+  /** Lists /etc of the nodes that people use. */
   async surveyEtc(): Promise<readonly EtcPath[]> {
-    for (const machine of this.machines) await machine.beginSurvey();
+    const machines = this.machines.filter(({ node }) => node !== REPAIR_NODE);
+    for (const machine of machines) await machine.beginSurvey();
     assert.equal(await this.judge.complaint(PATIENCE_MS), undefined);
-    const paths = await Promise.all(this.machines.map((machine) => machine.endSurvey()));
+    const paths = await Promise.all(machines.map((machine) => machine.endSurvey()));
     await this.#awaitNodes();
     return paths.flat();
   }
@@ -142,17 +130,24 @@ export class Room {
   async #awaitNodes(): Promise<void> {
     for (const { node, container } of this.machines)
       await eventually(async () =>
-        assert.deepEqual(await this.member.progress(node), { state: 'applied', problem: '' }),
+        assert.deepEqual(await this.member.progress(fullName(node)), { state: 'applied', problem: '' }),
       ).catch((cause: unknown) =>
         assert.fail(`${node}: ${String(cause)}\n${readFileSync(container.consoleLog, 'utf8')}`),
       );
+  }
+
+  /** The journal adopts only packages that a node has reported. */
+  async #adopt(version: string, flags: readonly string[]): Promise<string> {
+    for (const machine of this.machines)
+      if (COMPUTE_NODES.some((node) => node === machine.node)) await machine.run('pact-node updates || :');
+    return this.member.command(['updates', 'adopt', version, '--vcluster=compute', ...flags]);
   }
 
   #createHomes(site: Site): void {
     const exported = this.#exported;
     for (const name of readdirSync(exported)) rmSync(join(exported, name), { recursive: true });
     for (const [, name = '', uid] of site[SITE_FILE]?.matchAll(/^([\w-]+) = \{ uid = (\d+)/gmu) ?? [])
-      createHome(join(exported, name), Number(uid), name === 'alice' ? this.#key : '');
+      createHome(join(exported, name), Number(uid), name === 'alice' ? this.settings.key : '');
   }
 
   #apply(site: Site, flags: readonly string[]): Promise<string> {

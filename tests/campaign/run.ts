@@ -5,48 +5,37 @@ import { seeded } from '../chaos/random.ts';
 import { startNetwork } from '../cluster/network.ts';
 import { enterSandbox } from '../cluster/sandbox.ts';
 import { ADMIN, writeCertificates } from '../undo/member.ts';
+import { CASES, type Step } from './cases.ts';
 import { drawGoodChange } from './good-changes.ts';
 import { writeKey } from './judge.ts';
 import { drawMistake } from './mistakes.ts';
 import { readOptions } from './options.ts';
 import { reportedChange } from './reported.ts';
+import {
+  BAD_EPILOG,
+  hasFailed,
+  isGood,
+  isHarmful,
+  printResult,
+  printSummary,
+  type Result,
+} from './results.ts';
 import { Room } from './room.ts';
-import { standingSite, type Change } from './site.ts';
+import { standingSite } from './site.ts';
 import { repair, screen, screenByCommit, tryChange, type Verdict } from './trials.ts';
 
-interface Result extends Verdict {
-  readonly name: string;
-  readonly title: string;
-}
+/** This share of the random changes happens in a maintenance. */
+const MAINTENANCE_SHARE = 0.2;
 
-/** The reported change whose epilog fails for each job. */
-const BAD_EPILOG = 'r20';
-
-const isGood = ({ name, harm }: Result): boolean => name.startsWith('g') && harm === undefined;
-const isHarmful = ({ harm }: Result): boolean => harm !== undefined;
-const isHarmfulMistake = (result: Result): boolean => isHarmful(result) && result.name.startsWith('m');
-
-/** Each of these fails the campaign. */
-const FAILURES: Readonly<Record<string, (result: Result) => boolean>> = {
-  'harmful changes passed': (result) => isHarmful(result) && result.end === 'passed',
-  'undos left the judge discontent': ({ afterUndo }) => afterUndo !== undefined,
-  'bad epilogs drained more than the canary': ({ drained = [], output }) =>
-    drained.length > 1 || drained.some((node) => !output.includes(`${node}: failed`)),
-  'rollouts did not end': ({ end }) => end === 'stuck',
-  'bad epilogs drained no node': ({ name, drained = [] }) => name === BAD_EPILOG && drained.length === 0,
-  'reported changes did no harm': (result) => result.name.startsWith('r') && !isHarmful(result),
-  'good changes were undone': (result) => isGood(result) && result.end === 'undone',
-  'good changes were refused': (result) => isGood(result) && result.end === 'refused',
-};
-const hasFailed = (result: Result): boolean => Object.values(FAILURES).some((test) => test(result));
+const isHarmfulMistake = (result: Result): boolean => isHarmful(result) && result.kind === 'mistake';
 
 const { directory, args } = enterSandbox();
 const options = readOptions(args);
 const results: Result[] = [];
 const count = (test: (result: Result) => boolean): number => results.filter(test).length;
-const waiting = options.only ? [...options.only] : options.queue && options.harmful > 0 ? [BAD_EPILOG] : [];
+const waiting = options.only ? [...options.only] : options.harmful > 0 ? [BAD_EPILOG] : [];
 const seedOf = (name: string): number =>
-  options.seeds[(Number(name.slice(1)) - 1) % options.seeds.length] ?? assert.fail();
+  options.seeds[(Number(/\d+/u.exec(name)?.[0] ?? 1) - 1) % options.seeds.length] ?? assert.fail();
 const begun = { m: 0, g: 0 };
 let brokenRooms = 0;
 
@@ -56,15 +45,19 @@ const indexes = Array.from({ length: options.clusters }, (_, at) => at + 1);
 writeCertificates(indexes);
 copyFileSync(ADMIN.PACT_CA, 'image/etc/pact/server-ca.pem');
 const key = writeKey();
-const rooms = indexes.map(
-  (index) => new Room(index, directory, key, options.short ? ['--healthy-for=2s'] : []),
-);
+const settings = {
+  key,
+  flags: options.short ? ['--healthy-for=2s'] : [],
+  patienceMs: options.patienceSeconds * 1_000,
+  jobSeconds: options.short ? 5 : 10,
+};
+const rooms = indexes.map((index) => new Room(index, directory, settings));
 const first = rooms[0] ?? assert.fail('there is no cluster');
 await first.member.command(['init', `${directory}/site`]);
 const site = standingSite('site', 'image', key);
 await first.start(site);
 if (options.shell && options.only === undefined) process.exit(await first.openShell());
-const makesMistakes = options.only?.some((name) => name.startsWith('m')) ?? options.harmful > 0;
+const makesMistakes = options.only?.some((name) => /^m\d/u.test(name)) ?? options.harmful > 0;
 const etc = makesMistakes ? await first.surveyEtc() : [];
 console.log(`the first cluster is ready after ${process.uptime().toFixed(0)} s`);
 // The rooms start one after the other, because many boots at once make each other time out.
@@ -73,20 +66,11 @@ for (const room of rooms.slice(1))
   await room.start(site).then(() => working.push(work(room).catch(noteBroken)), noteBroken);
 await Promise.all(working);
 
-for (const [title, test] of Object.entries(FAILURES))
-  for (const result of results.filter(test))
-    console.log(`${title}: --seed ${seedOf(result.name)} --only ${result.name}: ${result.title}`);
-const harmless = results.filter((result) => !isGood(result) && !isHarmful(result));
-const ends = ['screened', 'refused', 'passed', 'undone'].map(
-  (name) => `${harmless.filter(({ end }) => end === name).length} ${name}`,
+printSummary(
+  results,
+  (name) => `--seed ${seedOf(name)} --only ${name}${options.maintenance ? ' --maintenance' : ''}`,
 );
 console.log(`seed ${options.seeds.join()}, ${process.uptime().toFixed(0)} s`);
-console.log(`${count(isHarmful)} harmful changes, ${count(isGood)} good changes`);
-console.log(
-  `${count(({ drained = [] }) => drained.length > 0)} of the harmful changes were epilogs that drained a node`,
-);
-console.log(`${harmless.length} other mistakes: ${ends.join(', ')}`);
-for (const [title, test] of Object.entries(FAILURES)) console.log(`${count(test)} ${title}`);
 console.log(`${brokenRooms} clusters broke down`);
 const failed = count(hasFailed) + brokenRooms;
 console.log(`${results.length - count(hasFailed)} passed, ${failed} failed`);
@@ -108,56 +92,57 @@ function nextName(): string | undefined {
   return m <= g ? `m${(begun.m += 1)}` : `g${(begun.g += 1)}`;
 }
 
-function changeOf(name: string): Change {
+/** Returns the rollouts that a name stands for. A random good change is followed by its way back. */
+function stepsOf(name: string): readonly Step[] {
+  const named = CASES[name];
+  if (named !== undefined) return named(site);
   const [seed, number] = [seedOf(name), Number(name.slice(1))];
-  if (name.startsWith('r')) return reportedChange(number, site);
-  return name.startsWith('g')
+  if (name.startsWith('r')) return [reportedChange(number, site)];
+  const inMaintenance = seeded(`${seed}/${name}/maintenance`)() < MAINTENANCE_SHARE;
+  const where = inMaintenance ? ', in a maintenance' : '';
+  const change = name.startsWith('g')
     ? drawGoodChange(seed, number, site)
     : drawMistake(seeded(`${seed}/${name}`), site, etc);
+  const step = { ...change, title: change.title + where, inMaintenance };
+  return name.startsWith('g') ? [step, { ...step, title: `back from ${step.title}`, site }] : [step];
+}
+
+function kindOf(name: string, { harm }: Step): Result['kind'] {
+  if (/^m\d/u.test(name)) return 'mistake';
+  return /^r\d/u.test(name) || harm !== undefined ? 'harmful' : 'good';
 }
 
 async function work(room: Room): Promise<void> {
-  let previous: Result | undefined;
+  let restore: (() => Promise<void>) | undefined;
   for (let name = nextName(); name !== undefined; name = nextName()) {
-    if (previous !== undefined) await repair(room, site, previous);
-    const change = changeOf(name);
-    previous = await judge(room, name, change);
-    if (!isGood(previous) || hasFailed(previous)) continue;
-    const back = await judge(room, name, { ...change, title: `back from ${change.title}`, site });
-    previous = isGood(back) && !hasFailed(back) ? undefined : back;
+    await restore?.();
+    for (const step of stepsOf(name)) {
+      const result = await judge(room, name, options.maintenance ? { ...step, inMaintenance: true } : step);
+      const isFine = isGood(result) && !hasFailed(result);
+      // No commit of the site takes back an update.
+      if (step.adopts !== undefined && result.isCommitted === true) restore = () => room.start(site);
+      else restore = isFine && step.site === site ? undefined : () => repair(room, site, result);
+      if (!isFine) break;
+    }
   }
 }
 
-async function judge(room: Room, name: string, change: Change): Promise<Result> {
+async function judge(room: Room, name: string, step: Step): Promise<Result> {
   const startedMs = Date.now();
-  const isMistake = name.startsWith('m');
-  const knownHarm = change.byHand
-    ? await screen(room, site, change.byHand)
-    : isMistake
-      ? await screenByCommit(room, site, change)
-      : undefined;
+  const kind = kindOf(name, step);
+  const harm = step.byHand
+    ? await screen(room, site, step.byHand)
+    : kind === 'mistake'
+      ? await screenByCommit(room, site, step)
+      : step.harm;
   // A replay always gets its rollout.
   const verdict: Verdict =
-    isMistake && knownHarm === undefined && options.only === undefined
+    kind === 'mistake' && harm === undefined && options.only === undefined
       ? { end: 'screened', output: '' }
-      : await tryChange(room, change, options.queue, knownHarm);
-  const result = { name, title: change.title, ...verdict };
+      : await tryChange(room, { ...step, harm }, kind === 'good');
+  const result = { name, title: step.title, kind, ...verdict };
   results.push(result);
-  const { end, harm, afterUndo, output } = result;
-  const seconds = ((Date.now() - startedMs) / 1000).toFixed(0);
-  const kind = isHarmful(result) ? 'harmful, ' : '';
-  const lines = [
-    `${hasFailed(result) ? 'FAIL' : 'ok  '}  ${name} ${kind}${end} (${seconds} s): ${change.title}`,
-  ];
-  if (hasFailed(result) || options.only !== undefined) {
-    if (harm !== undefined) lines.push(`judge${afterUndo === undefined ? '' : ', after the undo'}: ${harm}`);
-    lines.push(...output.trim().split('\n'));
-  } else if (end === 'undone')
-    lines.push(
-      `judge: ${harm ?? 'content'}`,
-      /^ +\S+: (?:failed|silent).*/mu.exec(output)?.[0].trim() ?? output,
-    );
-  console.log(lines.join('\n        '));
+  printResult(result, (Date.now() - startedMs) / 1000, options.only !== undefined);
   if (options.shell) await room.openShell();
   return result;
 }

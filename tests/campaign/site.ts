@@ -1,8 +1,10 @@
-/** The site of `init` for a controller, a login node and two compute nodes, with what most HPC sites add to it. */
+/** The site of `init` for a controller, a login node and four compute nodes, with what most HPC sites add to it. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { assertKeepsPolicy } from '../cluster/site-policy.ts';
 import type { TestPackage } from '../support/packages.ts';
+import { fullName, type NodeName } from './nodes.ts';
+import { JOB_SETUP, slurmFiles } from './slurm-files.ts';
 
 /** The contents of its files, by their relative paths. Each character is one byte. */
 export type Site = Readonly<Record<string, string>>;
@@ -11,6 +13,8 @@ export interface Change {
   readonly title: string;
   readonly site: Site;
   readonly needsReboot?: boolean;
+  /** The change is the update to this `PACKAGE=VERSION`, instead of the site. */
+  readonly adopts?: string;
   readonly byHand?: ManualChange | undefined;
 }
 
@@ -23,9 +27,6 @@ export interface ManualChange {
   readonly restart: readonly string[];
 }
 
-export const COMPUTE_NODES = ['cpu001', 'cpu002'] as const;
-export const NODES = ['ctl1', 'login1', ...COMPUTE_NODES] as const;
-export type NodeName = (typeof NODES)[number];
 export const SITE_FILE = 'site.toml';
 /** Below this line, the site describes the machines. */
 export const MACHINE = '# ---- Your machines';
@@ -34,7 +35,15 @@ export const listener = (port: number): string =>
   `[Service]\nExecStart=/usr/bin/rsync --daemon --no-detach --config=/dev/null --port=${port}\nSuccessExitStatus=20\n` +
   '[Install]\nWantedBy=multi-user.target\n';
 
+/** The image has version 1 of this package. Version 2 works too, and version 3 breaks every job. */
+export const LAUNCHER = 'site-launcher';
+
 export const PACKAGES: readonly TestPackage[] = [
+  ...['exit 0', 'umask 022', 'exit 1'].map((line, at) => ({
+    name: LAUNCHER,
+    version: String(at + 1),
+    files: { [JOB_SETUP]: `#!/bin/sh\n${line}\n` },
+  })),
   { name: 'site-tools', version: '1' },
   {
     name: 'site-agent',
@@ -50,7 +59,7 @@ export const PACKAGES: readonly TestPackage[] = [
 /** These tables describe storage, networks, kernels, GPUs and racks that the containers lack. */
 const OTHER_HARDWARE = /^\[(?:.*\.(?:mounts|network|kernel)\b|groups\.(?:gpu|rack2)\])/u;
 
-const CPU_GROUP = `variables.hardware = "CPUs=4"
+const CPU_GROUP = `variables.hardware = "CPUs=3"
 files."/etc/slurm/cgroup.conf" = { content = "CgroupPlugin=disabled" }
 services.exporter = "enabled"
 files."/etc/systemd/system/exporter.service" = { source = "files/exporter.service", restart = "exporter" }`;
@@ -59,7 +68,9 @@ files."/etc/systemd/system/exporter.service" = { source = "files/exporter.servic
 function withContainers(text: string): string {
   const [own = '', machines = ''] = text.split(MACHINE);
   const tables = machines.split(/^(?=\[)/mu).filter((table) => !OTHER_HARDWARE.test(table));
-  return (own + MACHINE + tables.join('')).replaceAll(/^nodes = "cpu.*/gmu, 'nodes = "cpu[001-002]"');
+  return (own + MACHINE + tables.join(''))
+    .replaceAll(/^nodes = "cpu.*/gmu, `nodes = "${fullName('cpu[001-004]')}"`)
+    .replaceAll(/\b(?:ctl|login)1(?=[",])/gu, fullName);
 }
 
 /** Replaces the first occurrence of a text in one file. */
@@ -83,24 +94,28 @@ export function declared(
   node: NodeName = 'cpu001',
 ): Site {
   const lines = Object.entries(fields).map(([name, value]) => `${name} = ${JSON.stringify(value)}`);
-  return appended(site, SITE_FILE, [`[nodes.${node}.${kind}.${JSON.stringify(key)}]`, ...lines].join('\n'));
+  return appended(
+    site,
+    SITE_FILE,
+    [`[nodes."${fullName(node)}".${kind}.${JSON.stringify(key)}]`, ...lines].join('\n'),
+  );
 }
 
 const COMPUTE_FILES = `"/etc/pam.d/sshd" = { source = "files/pam-sshd" }
 "/etc/security/access.conf" = { source = "files/access.conf" }
 "/etc/slurm/prolog.sh" = { source = "files/prolog.sh", mode = "0755" }
+"/etc/slurm/task-prolog.sh" = { source = "files/task-prolog.sh", mode = "0755" }
 "/etc/slurm/epilog.sh" = { source = "files/epilog.sh", mode = "0755" }`;
 
 /** Users need a job on a compute node, and administrators do not. Without cgroups, the module cannot find a user's newest job. */
 const ADOPTION = 'account sufficient pam_slurm_adopt.so action_unknown=allow\naccount required pam_access.so';
 
-const SLURM_SETTINGS = `Prolog=/etc/slurm/prolog.sh
-Epilog=/etc/slurm/epilog.sh
-PrologFlags=contain
-# A container shares its memory and has no cgroups for jobs, and this machine can have fewer CPUs.
-SelectTypeParameters=CR_Core
-ProctrackType=proctrack/linuxproc
-SlurmdParameters=config_overrides`;
+/** Only this user's group may use the owner's partition. */
+const OWNER = 'olga = { uid = 2005, groups = ["physics"], create_home = false }';
+
+const GLOBAL_FILES = `"/etc/sudoers.d/admins" = { source = "files/sudoers", mode = "0440" }
+"/etc/slurm/nodes.conf" = { source = "files/nodes.liquid", template = true, restart = ["slurmctld", "slurmd"] }
+"/etc/slurm/partitions.conf" = { source = "files/partitions.liquid", template = true, restart = ["slurmctld", "slurmd"] }`;
 
 /** Inserts lines below the first line `heading`. */
 export const inserted = (site: Site, file: string, heading: string, lines: string): Site =>
@@ -119,24 +134,31 @@ export function standingSite(folder: string, image: string, key: string): Site {
 alice = { uid = 2002, shell = "/bin/bash", create_home = false }
 bob = { uid = 2003, groups = ["sudo"], shell = "/bin/bash", create_home = false, ssh_keys = ["${key}"] }
 carol = { uid = 2004, create_home = false }`;
-  const sudo = '"/etc/sudoers.d/admins" = { source = "files/sudoers", mode = "0440" }';
+  const example = Object.fromEntries(
+    files.map((path) => [relative(folder, path), readFileSync(path, 'latin1')]),
+  );
   let site: Site = {
-    ...Object.fromEntries(files.map((path) => [relative(folder, path), readFileSync(path, 'latin1')])),
+    ...example,
+    ...slurmFiles(example),
+    // The names of the nodes come from DNS.
+    'files/hosts.liquid': '127.0.0.1 localhost\n::1 localhost\n10.0.3.200 license.{{ variables.domain }}\n',
     'files/sudoers': '%sudo ALL=(ALL:ALL) NOPASSWD: ALL\n',
     'files/exporter.service': listener(7000),
     'files/pam-sshd': readFileSync(join(image, 'etc/pam.d/sshd'), 'latin1'),
     'files/access.conf': '+:root (sudo):ALL\n-:ALL:ALL\n',
-    'files/prolog.sh':
-      '#!/bin/sh\nset -eu\ninstall -d -m 700 -o "$SLURM_JOB_UID" "/var/tmp/job-$SLURM_JOB_ID"\nlogger -t prolog "$SLURM_JOB_ID"\n',
-    'files/epilog.sh':
-      '#!/bin/sh\nset -eu\nrm -rf "/var/tmp/job-$SLURM_JOB_ID"\nlogger -t epilog "$SLURM_JOB_ID"\n',
   };
   site = inserted(site, 'files/pam-sshd', '@include common-account', ADOPTION);
-  site = inserted(site, SITE_FILE, '[global.users]', users);
-  site = inserted(site, SITE_FILE, '[global.files]', sudo);
+  site = inserted(site, SITE_FILE, '[global.users]', `${users}\n${OWNER}`);
+  site = inserted(site, SITE_FILE, '[global.files]', GLOBAL_FILES);
+  site = edited(
+    site,
+    SITE_FILE,
+    '[global.files]',
+    '[global.unix_groups]\nphysics = { gid = 2100 }\n\n[global.files]',
+  );
   site = inserted(site, SITE_FILE, '[vclusters.compute.files]', COMPUTE_FILES);
   site = { ...site, [SITE_FILE]: withContainers(site[SITE_FILE] ?? '') };
   site = edited(site, SITE_FILE, 'variables.hardware = "CPUs=1"', CPU_GROUP);
   assertKeepsPolicy(site[SITE_FILE] ?? '');
-  return appended(appended(site, 'files/authorized_keys', key), 'files/slurm.liquid', SLURM_SETTINGS);
+  return appended(site, 'files/authorized_keys', key);
 }

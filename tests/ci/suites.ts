@@ -168,11 +168,11 @@ export const SUITES: Readonly<Record<string, Suite>> = {
   undo: { lane: 'containers', command: npm('test:undo -- --changes 12') },
   // One fault of each kind, with the server's usual election timeout, because the host is busy.
   chaos: { lane: 'containers', command: npm('chaos -- --faults 11 --tick-ms 160'), packages: ['golang-go'] },
-  // A good change and its way back, and a bad one that only the observer's job shows.
+  // A bad change that would fail the whole queue, and a good one. The bad one comes first, because its revert needs no repair.
   campaign: {
     lane: 'containers',
-    command: npm('test:campaign -- --only g11,r1 --clusters 1 --short'),
-    packages: ['disorderfs', 'openssh-client'],
+    command: npm('test:campaign -- --only bad-task-prolog,good-epilog --clusters 1 --short'),
+    packages: ['disorderfs', 'dnsmasq-base', 'openssh-client'],
   },
   replicas: {
     lane: 'containers',

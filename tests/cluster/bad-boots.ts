@@ -42,6 +42,11 @@ export const badBootInRollout = (node: NodeName): Checks => ({
     }, 3 * machines[node].bootPatienceMs);
     assert.match(status, new RegExp(`${node}: failed: .*${WENT_BACK.source}`, 'u'));
     await awaitBoot(cluster, [node]);
+    // The node stays reserved until the observer has tested its revert.
+    assert.match(
+      (await admin.try('pact-journal rollout status --wait')).output,
+      /the revert has passed the test/u,
+    );
     // The bad boot, the way back, and the reboot of the undo.
     await assertBoots(cluster, node, 3);
     await assertOn(cluster, [node], 'pact-node diff', '');

@@ -8,6 +8,7 @@ import {
   awaitOn,
   COMPUTE_NODES,
   powerOn,
+  WITHOUT_STEP,
   type Checks,
   type Cluster,
 } from './cluster.ts';
@@ -111,7 +112,7 @@ export const BUSY: Checks = {
     await underJobs(cluster, ['cpu001'], async () => {
       const mtu = await admin.on('cpu001', MTU);
       await admin.run(
-        `printf '[vclusters.compute.network.eth0]\\nmtu = 1400\\n' >>site/site.toml && ${APPLY} --reboot --silent-after 40s`,
+        `printf '[vclusters.compute.network.eth0]\\nmtu = 1400\\n' >>site/site.toml && ${APPLY} --reboot --silent-after 40s ${WITHOUT_STEP}`,
       );
       await status(/cpu002: passed/u);
       await awaitOn(cluster, ['ctl1'], 'sinfo -h -t drng -o %N', 'cpu[001,003]');

@@ -21,6 +21,8 @@ export type Checks = Readonly<Record<string, (cluster: Cluster) => Promise<void>
 export const COMPUTE_NODES = ['cpu001', 'cpu002', 'cpu003'] as const;
 /** A busy machine must not make a node look silent. */
 export const PATIENT = '--silent-after 10m';
+/** If long jobs fill all working compute nodes but the canary, a proof would wait for a second node to run its step. */
+export const WITHOUT_STEP = '--accept-loss observer:step';
 
 export async function powerOn({ machines }: Cluster, nodes: readonly NodeName[]): Promise<void> {
   for (const node of nodes) await machines[node].powerOn();

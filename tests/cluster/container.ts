@@ -39,6 +39,8 @@ export class Container implements Machine {
   readonly #options: readonly string[];
   #nspawn: ChildProcess | undefined;
   #boots = 0;
+  #firmwareMs = 0;
+  #nextBoot: NodeJS.Timeout | undefined;
   #environment: NodeJS.ProcessEnv = ENVIRONMENT;
 
   /** At the first start, `directory` must have the folder `image`. `options` are for systemd-nspawn. */
@@ -53,6 +55,12 @@ export class Container implements Machine {
   /** Turns off the seccomp filter of systemd-nspawn, which pretends that the kernel has no audit support. */
   withKernelAudit(): this {
     this.#environment = { ...ENVIRONMENT, SYSTEMD_SECCOMP: '0' };
+    return this;
+  }
+
+  /** Keeps the container off for this long in each reboot, as the firmware of a server does. */
+  withSlowReboot(firmwareMs: number): this {
+    this.#firmwareMs = firmwareMs;
     return this;
   }
 
@@ -85,11 +93,14 @@ export class Container implements Machine {
       if (status !== REBOOT_STATUS) return;
       ip(`link delete ${name}`);
       ip(`netns delete ${name}`);
-      void this.powerOn({ keepDisk });
+      const boot = (): void => void this.powerOn({ keepDisk });
+      if (this.#firmwareMs === 0) boot();
+      else this.#nextBoot = setTimeout(boot, this.#firmwareMs);
     });
   }
 
   async powerOff(): Promise<void> {
+    clearTimeout(this.#nextBoot);
     if (!isRunning(this.#nspawn)) return;
     // Without its cable, the node cannot close its connections.
     ip(`link delete ${this.#name}`);

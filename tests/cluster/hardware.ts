@@ -6,6 +6,7 @@ import {
   commitNow,
   COMPUTE_NODES,
   PATIENT,
+  WITHOUT_STEP,
   type Checks,
   type Cluster,
 } from './cluster.ts';
@@ -49,7 +50,9 @@ export const REBOOTS: Checks = {
     const boots = (): Promise<readonly string[]> =>
       Promise.all(COMPUTE_NODES.map((node) => admin.on(node, BOOT)));
     const before = await boots();
-    await admin.run(`pact-journal set network eth0 mtu=1400 --vcluster compute ${PATIENT} --reboot`);
+    await admin.run(
+      `pact-journal set network eth0 mtu=1400 --vcluster compute ${PATIENT} --reboot ${WITHOUT_STEP}`,
+    );
     // The two idle nodes reboot one after the other, so each reboot has its own wait.
     for (const count of [1, 2]) await eventually(() => assertRebooted(cluster, before, count));
     await eventually(async () =>
@@ -88,7 +91,10 @@ export const REBOOTS: Checks = {
       assert.match(await admin.run('pact-journal rollout status'), /undone by entry/u),
     );
     const { output } = await admin.try('pact-journal rollout status --wait');
-    assert.match(output, /undone on 1 of 1\n +cpu001: failed: the hook health/u);
+    assert.match(
+      output,
+      /undone on 1 of 1\n +the revert has passed the test on cpu001\n[^]*cpu001: failed: the hook health/u,
+    );
     await assertOn(cluster, COMPUTE_NODES, MTU, good);
     assertRanOn(await admin.on('ctl1', 'srun -N3 hostname'), COMPUTE_NODES);
   },

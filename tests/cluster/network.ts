@@ -44,3 +44,16 @@ export function startDhcp(directory: string, leases: Partial<Record<NodeName, st
     ...NODE_NAMES.map((name) => `--dhcp-host=${NODES[name].mac},${leases[name] ?? NODES[name].address}`),
   ]);
 }
+
+/** Serves only these addresses, by their full names, at an address of the bridge. It forwards no query. */
+export function startDns(
+  log: string,
+  address: string,
+  hosts: Readonly<Record<string, string>>,
+): ChildProcess {
+  return startLogged(log, 'dnsmasq', [
+    ...['--no-daemon', '--conf-file=/dev/null', '--no-hosts', '--no-resolv', '--local=/#/'],
+    ...['--bind-interfaces', `--listen-address=${address}`],
+    ...Object.entries(hosts).map(([name, host]) => `--host-record=${name},${host}`),
+  ]);
+}

@@ -2,11 +2,9 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { addFile, applyBad, assertInService, underJobs } from './busy.ts';
-import { awaitOn, COMPUTE_NODES, type Checks } from './cluster.ts';
+import { awaitOn, COMPUTE_NODES, WITHOUT_STEP, type Checks } from './cluster.ts';
 import { eventually } from './processes.ts';
 
-/** Long jobs fill all compute nodes but one. */
-const WITHOUT_STEP = '--accept-loss observer:step';
 /** Prints the controller's count of each request, except for sdiag's own requests. */
 const REQUESTS = `sdiag | awk '/^Remote.*by user/ { exit } /REQUEST_/ && !/STATS_INFO/ { sub(/.*count:/, $1 " "); if ($2 > 0) print $1, $2 }' | sort`;
 
@@ -63,7 +61,7 @@ export const OBSERVERS: Checks = {
       'ctl1',
       'sbatch --parsable -o /dev/null --time=5 --array=1-900 --wrap "sleep 8"',
     );
-    // The placeholders must accept a short time limit.
+    // The test jobs must accept a short time limit.
     await cluster.admin.on('ctl1', 'scontrol update PartitionName=cpu MaxTime=10');
     const load = '["sh", "-c", "nft flush ruleset; [ ! -e /etc/site.nft ] || nft -f /etc/site.nft"]';
     // The first rule breaks the steps that the canary starts, and the second one those that start on it.

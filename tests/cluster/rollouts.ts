@@ -8,6 +8,7 @@ import {
   COMPUTE_NODES,
   PATIENT,
   rollOut,
+  WITHOUT_STEP,
   type Checks,
   type Cluster,
 } from './cluster.ts';
@@ -20,10 +21,9 @@ const OTHERS = ['cpu002', 'cpu003', 'ctl1'] as const;
 const TRACES =
   'stat -c %i.%Z /etc/slurm/slurm.conf; systemctl show --value --property=InvocationID slurmd slurmctld';
 const TYPO = 'SlurmdTimeot=300';
-/** Long jobs fill the other nodes, so no step can start there. */
 const applyTypo = (text: string, flags = ''): string =>
   `cp -r site broken && printf %s '${text}' >>broken/files/slurm.liquid &&
-  pact-journal apply broken ${PATIENT} ${flags} --accept-loss observer:step -m "a typing error" && rm -r broken`;
+  pact-journal apply broken ${PATIENT} ${flags} ${WITHOUT_STEP} -m "a typing error" && rm -r broken`;
 
 /** Runs commands whose Slurm clients get no answer from the controller. */
 const deaf = (commands: string): string =>

@@ -6,7 +6,16 @@ import { join, normalize } from 'node:path';
 import { quoted } from '../../scripts/lib/workspace.mjs';
 import { cachedImage } from '../support/debian-root.ts';
 import { addFile, assertInService, underJobs } from './busy.ts';
-import { assertOn, awaitBoot, awaitOn, COMPUTE_NODES, reboot, type Checks, type Cluster } from './cluster.ts';
+import {
+  assertOn,
+  awaitBoot,
+  awaitOn,
+  COMPUTE_NODES,
+  reboot,
+  WITHOUT_STEP,
+  type Checks,
+  type Cluster,
+} from './cluster.ts';
 import { baseImage } from './debian.ts';
 import { guideSystem } from './guide.ts';
 import { ADMIN_ADDRESS, NODE_NAMES, type NodeName } from './network.ts';
@@ -229,9 +238,9 @@ ${git} init -q; ${git} add -A; ${git} commit -qm first; pact-journal apply site 
 ${git} commit -qam driver; pact-journal apply site`);
         const driver = Number(/rollout-(\d+)/u.exec(started)?.[1] ?? assert.fail(started));
         await passedOnCanary(1);
-        await admin.run(`pact-journal updates adopt libwrap0=${version}
+        await admin.run(`pact-journal updates adopt libwrap0=${version} ${WITHOUT_STEP}
 sed -i '/^\\[groups.cpu\\]/a files."/etc/image-name" = { content = "new" }' site/site.toml
-${git} commit -qam image; pact-journal apply site --reboot
+${git} commit -qam image; pact-journal apply site --reboot ${WITHOUT_STEP}
 sed -i '/^dave =/s/bash/sh/' site/site.toml; ${git} commit -qam shell; pact-journal apply site --drain`);
         assert.match(
           await admin.run(`${git} revert --no-edit HEAD~2; pact-journal apply site 2>&1`),

@@ -1,7 +1,7 @@
 /** What a change may do to Slurm's jobs. Each check starts with a running and a held job, and Slurm shows whether they survive. */
 import assert from 'node:assert/strict';
 import { eventually } from '../cluster/processes.ts';
-import { CONFIG, file, PARTITION, type SlurmSite } from './site.ts';
+import { ACCOUNTING, CONFIG, file, PARTITION, type SlurmSite } from './site.ts';
 
 const DROPS = /would drop 2 of its jobs/u;
 const UNKNOWN = /cannot tell .* --accept-loss unit:slurmctld\.service/u;
@@ -117,25 +117,14 @@ export const CHECKS: Readonly<Record<string, (site: SlurmSite) => Promise<void>>
   },
 
   async 'a site with accounting gets the same results'(site) {
-    const settings = `AuthType=auth/${site.auth} DbdHost=n1 SlurmUser=slurm StorageType=accounting_storage/mysql StorageHost=127.0.0.1 StorageUser=slurm StoragePass=test`;
-    const accounting = `AccountingStorageType=accounting_storage/slurmdbd
-AccountingStorageHost=n1
-AccountingStorageEnforce=associations,limits,qos
-PriorityType=priority/multifactor\n`;
-    await site.run(`scancel --me; systemctl start mariadb
-      mariadb -e "grant all on *.* to slurm@'127.0.0.1' identified by 'test'"
-      printf '%s\\n' ${settings} | install -o slurm -m 600 /dev/stdin /etc/slurm/slurmdbd.conf
-      systemctl start slurmdbd`);
-    await eventually(() => site.run('ss -Hltn | grep :6819 && [ -z "$(squeue -h)" ]'));
-    // slurmdbd assigns a new ID to the cluster.
-    await site.run('rm /var/spool/slurmctld/clustername');
-    await site.apply(added(site, accounting));
+    await site.startDatabase();
+    await site.apply(added(site, ACCOUNTING));
     await site.submit();
     // The controller saves its copy of the accounts every five minutes, and when it stops.
-    await site.assertRefused(site.config(PARTITION, accounting), /would drop|cannot tell/u);
+    await site.assertRefused(site.config(PARTITION, ACCOUNTING), /would drop|cannot tell/u);
     await site.run('systemctl restart slurmctld');
     await site.assertKept();
-    await site.assertPasses(added(site, `${accounting}MaxArraySize=99`));
-    await site.assertRefused(site.config(PARTITION, accounting), DROPS);
+    await site.assertPasses(added(site, `${ACCOUNTING}MaxArraySize=99`));
+    await site.assertRefused(site.config(PARTITION, ACCOUNTING), DROPS);
   },
 };

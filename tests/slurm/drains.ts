@@ -150,23 +150,16 @@ export const DRAIN_CHECKS: Readonly<Record<string, (site: SlurmSite) => Promise<
     await site.pact('updates', 'adopt', ...flags.split(' '));
     await awaitState(site, /^draining pact-rollout/u, 'n2');
     await site.run(`scancel ${job}`);
-    const status = (): Promise<string> => site.pact('rollout', 'status').catch(String);
-    await eventually(
-      async () => assert.match(await status(), /paused[^]*n2: failed: observer:job/u),
-      180_000,
+    const status = await site.pact('rollout', 'status', '--wait').catch(String);
+    assert.match(
+      status,
+      /undone on 1 of 1\n +the revert has passed the test on n2[^]*n2: failed: observer:job/u,
     );
-    assert.doesNotMatch(await status(), /: passed/u);
-    assert.match(await stateOf(site, 'n2'), /^drain/u);
+    assert.doesNotMatch(status, /: passed/u);
     assert.equal(await site.run('head -c 4 /usr/sbin/slurmstepd | tail -c 3'), 'ELF');
-    // A job can start between the node's resume and its test job, but none may start now.
-    await site.run(
-      "for job in $(squeue -h -u root -o '%i %r' | awk '/held/ { print $1 }'); do scontrol release $job; done",
-    );
-    await assert.rejects(site.run('srun -D /tmp --immediate=8 -w n2 true'), /Unable to allocate/u);
-    assert.equal(await site.run('squeue -h -u root -t PD -o %r | grep -vc held'), '5');
-
-    await site.pact('rollout', 'abort').catch(String);
-    await eventually(async () => assert.equal(await site.run('squeue -h -u root'), ''), 180_000);
+    // The five jobs would have been held if they had started between the update and its revert.
+    await eventually(async () => assert.equal(await site.run('squeue -h -u root'), ''), 60_000);
+    assert.equal(await site.run("squeue -h -u root -t CD -n wrap -O RestartCnt | grep -c '^0'"), '5');
     await assertRunsJobs(site, 'n2');
     assert.equal(await stateOf(site), 'drained memory');
   },

@@ -7,6 +7,7 @@ import { DRAIN_CHECKS } from './drains.ts';
 import { GUARD_CHECKS } from './guard-checks.ts';
 import { HOOK_CHECKS } from './hooks.ts';
 import { record } from './record.ts';
+import { RESERVATION_CHECKS } from './reservations.ts';
 import { SlurmSite } from './site.ts';
 
 const { directory, args } = enterSandbox();
@@ -19,6 +20,7 @@ const all = {
   ...(process.env['PACT_RECORD'] === '1' && { record }),
   ...HOOK_CHECKS,
   ...DRAIN_CHECKS,
+  ...RESERVATION_CHECKS,
   ...CHECKS,
   ...GUARD_CHECKS,
 };

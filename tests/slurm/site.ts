@@ -9,6 +9,10 @@ import { root } from '../../scripts/lib/workspace.mjs';
 
 export const CONFIG = '/etc/slurm/slurm.conf';
 export const PARTITION = 'PartitionName=long Nodes=n1';
+export const ACCOUNTING = `AccountingStorageType=accounting_storage/slurmdbd
+AccountingStorageHost=n1
+AccountingStorageEnforce=associations,limits,qos
+PriorityType=priority/multifactor\n`;
 
 const example = (path: string): string => readFileSync(join(root, 'apps/examples/slurm-site', path), 'utf8');
 const CONFIG_FIELDS = /slurm\.liquid", template = true, (.*) \}$/mu.exec(example('site.toml'))?.[1];
@@ -116,6 +120,23 @@ export class SlurmSite {
     return this.#commit(toml, ['--rollout=100%', '--max-failed=0', '--wait', ...flags]);
   }
 
+  /** Starts a rollout for n2 alone, and does not wait for it. */
+  startOnSecond(toml: string, ...flags: readonly string[]): Promise<string> {
+    return this.#commit(toml, ['--rollout=100%', '--max-failed=0', ...flags], '--node=n2');
+  }
+
+  /** Cancels all jobs, and starts slurmdbd. The next slurm.conf must contain `ACCOUNTING`. */
+  async startDatabase(): Promise<void> {
+    const settings = `AuthType=auth/${this.auth} DbdHost=n1 SlurmUser=slurm StorageType=accounting_storage/mysql StorageHost=127.0.0.1 StorageUser=slurm StoragePass=test`;
+    await this.run(`scancel --me; systemctl start mariadb
+      mariadb -e "grant all on *.* to slurm@'127.0.0.1' identified by 'test'"
+      printf '%s\\n' ${settings} | install -o slurm -m 600 /dev/stdin /etc/slurm/slurmdbd.conf
+      systemctl start slurmdbd`);
+    await eventually(() => this.run('ss -Hltn | grep :6819 && [ -z "$(squeue -h)" ]'));
+    // slurmdbd assigns a new ID to the cluster.
+    await this.run('rm /var/spool/slurmctld/clustername');
+  }
+
   async assertKept(): Promise<void> {
     assert.equal(await eventually(() => this.run(JOBS), 30_000), this.#jobs);
   }
@@ -137,7 +158,7 @@ export class SlurmSite {
     return this.#member.command(args);
   }
 
-  #commit(toml: string, flags: readonly string[]): Promise<string> {
-    return this.#member.command(['commit', '-f', '-', '--format=toml', '--vcluster=site', ...flags], toml);
+  #commit(toml: string, flags: readonly string[], scope = '--vcluster=site'): Promise<string> {
+    return this.#member.command(['commit', '-f', '-', '--format=toml', scope, ...flags], toml);
   }
 }

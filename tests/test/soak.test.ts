@@ -13,7 +13,7 @@ import { kindOf, shorten } from '../soak/script.ts';
 const READING =
   /\/(?:(?:Get|List|Search|Preview|Describe|Explain|Inspect|Find)[A-Z]\w*|Diff|Evaluate|WhoAmI|StreamBootConfig|SubscribeConfigUpdates)$/u;
 /** These use POST only because the question is long. */
-const READING_ROUTES = ['declared'];
+const READING_ROUTES = ['reserved', 'declared'];
 /** Members call these among themselves, when they get the other request. */
 const CAUSED_BY: Readonly<Record<string, string>> = {
   'MemberService/ChangeRegistry': 'POST enroll',

@@ -31,6 +31,8 @@ export interface Progress {
   readonly problem: string;
 }
 
+type RolloutStatus = Awaited<ReturnType<JournalClient['changes']['rollouts']['list']>>[number];
+
 const addressOf = (index: number): string => `10.0.3.${index}`;
 
 export function writeCertificates(indexes: readonly number[]): void {
@@ -126,8 +128,12 @@ export class Member {
     return { state: progress === APPLYING ? 'still applying' : 'not connected', problem };
   }
 
+  async rollout(sequence: number): Promise<RolloutStatus | undefined> {
+    return (await this.#client.changes.rollouts.list({ sequence }))[0];
+  }
+
   async isUndone(sequence: number): Promise<boolean> {
-    return (await this.#client.changes.rollouts.list({ sequence }))[0]?.state === 'undone';
+    return (await this.rollout(sequence))?.state === 'undone';
   }
 
   async hasFile(node: string, path: string): Promise<boolean> {

@@ -19,7 +19,14 @@ const FIRST: MachineValues = {
 /** One machine that the test moves by hand. */
 function aScene() {
   const [time, figures, model] = [{ now: 0 }, noFigures(), new Model(FIRST)];
-  const machine = { isUp: true, isDrained: false, lostJobs: 0, unusedSince: 0 };
+  const machine = {
+    isUp: true,
+    isDrained: false,
+    isReserved: false,
+    lostJobs: 0,
+    reservedIdleSeconds: 0,
+    unusedSince: 0,
+  };
   const node = { name: 'n1', type: 0, isSick: false, values: FIRST, booted: FIRST, machine };
   const oracle = new Oracle([node], time, model, new MonthTally(figures, () => undefined), 0);
   const start = (values: FieldValues, isUrgent = false) => {

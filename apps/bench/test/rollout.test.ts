@@ -97,7 +97,7 @@ test('a node with a long job keeps the old value after the commit, and still get
   await cluster.run(30);
   const late = cluster.agents.filter(({ machine }) => machine.boots === 1 && machine.job);
   expect(new Set(late.map(({ values }) => `${values.file} ${values.kernel}`))).toEqual(new Set(['good old']));
-  const latest = Math.max(...late.map(({ machine }) => machine.job?.limit ?? 0));
+  const latest = cluster.time.dateOf(Math.max(...late.map(({ machine }) => machine.job?.limit ?? 0)));
   expect(Date.parse((await cluster.status(id)).jobs_end_by ?? '')).toBe(latest * 1000);
   await expect(cluster.steer(id, 'abort')).rejects.toThrow('would change nodes under their jobs');
   await expectToSettle(cluster, 'good', 'good');

@@ -3,7 +3,7 @@ import { uncheckedLinesIn } from '@pact-journal/boot-files/internal/protocol';
 import { SLURM_PATH } from '@pact-journal/journal-state/internal/items';
 import type { SlurmHooks } from './slurm/hooks.ts';
 import { makePrivateFolder, readText, removeFile, statOf, writeFile } from './system/files.ts';
-import type { HookName } from './system/hook-names.ts';
+import type { HookName, HookOptions } from './system/hook-names.ts';
 import type { Host } from './system/host.ts';
 import type { ProgramOptions, ProgramResult } from './system/programs.ts';
 
@@ -30,10 +30,18 @@ export async function slurmHooksOf(host: Host, name?: HookName): Promise<SlurmHo
     : new (await import('./slurm/hooks.ts')).SlurmHooks(host, settings);
 }
 
+/** Returns the header `pact-slurm`, or undefined if the node has no Slurm support. */
+export async function slurmNamesOf(host: Host): Promise<string | undefined> {
+  const settings = host.isLive ? slurmSettings(host) : undefined;
+  return settings === undefined
+    ? undefined
+    : (await import('./slurm/own-names.ts')).namesHeader(host, settings);
+}
+
 async function callSlurm(
   host: Host,
   name: HookName,
-  options: ProgramOptions,
+  options: HookOptions,
   args: readonly string[],
 ): Promise<ProgramResult | undefined> {
   const hooks = await slurmHooksOf(host, name);
@@ -50,7 +58,7 @@ async function callSlurm(
 export async function callHook(
   host: Host,
   name: HookName,
-  options: ProgramOptions = {},
+  options: HookOptions = {},
   args: readonly string[] = [],
 ): Promise<ProgramResult | undefined> {
   const calls = [

@@ -116,6 +116,15 @@ it.each(['h2', 'http/1.1'])(
   },
 );
 
+it.each(['gpu1,gpu2', undefined])("a report has the node's names in Slurm as a header: %s", async (names) => {
+  const server = member();
+  const journal = journalAt(await listen(server));
+  statuses = [204];
+  const [request] = await Promise.all([once(server, 'stream'), journal.report('', undefined, names)]);
+  const [, headers] = request as [ServerHttp2Stream, IncomingHttpHeaders];
+  expect(headers['pact-slurm']).toBe(names);
+});
+
 it('a wait lasts while the member sends pings, and moves on without them', async () => {
   const server = member();
   const journal = journalAt(await listen(server));

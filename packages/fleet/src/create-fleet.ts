@@ -7,6 +7,7 @@ import { followers } from './delivery/followers.ts';
 import type { EnrollmentParts } from './enrollment/enrollment-service.ts';
 import { enrollment } from './enrollment/enrollment.ts';
 import type { FleetFeature, FleetHost } from './host.ts';
+import { SlurmNames } from './delivery/slurm-names.ts';
 import { hardwareFeature } from './reports/hardware/hardware-service.ts';
 import type { Hardware } from './reports/hardware/hardware.ts';
 import { HttpRecords } from './reports/http-records.ts';
@@ -39,8 +40,8 @@ export function createFleet(host: FleetHost): FleetParts {
   const features: FleetFeature[] = [];
   const add = <Added extends FleetFeature>(feature: Added): Added => (features.push(feature), feature);
 
-  const nodes = add(followers(host));
-  const { slurm } = add(slurmWatch(host, nodes.news.announce));
+  const nodes = add(followers(host, new SlurmNames(host.journal, (): Hardware['table'] => hardware.table)));
+  const { slurm } = add(slurmWatch(host, nodes));
   const { fleet } = add(
     fleetFeature(host, nodes.contacts, (nodeId, filter) => slurm.describe(nodeId, filter)),
   );

@@ -108,7 +108,7 @@ const messages: Readonly<Record<string, string>> = {
   'pact.policy.VClusterPolicy':
     'vcluster_id=1 string; policy_id=2 string; updated_at=3 google.protobuf.Timestamp; drift_sensitivity=4 double; base_commit_window_seconds=5 uint32; emergency_window_seconds=6 uint32; auto_converge_categories=7 *string; require_ack_categories=8 *string; enforcement_mode=9 string; role_bindings=10 *pact.policy.RoleBinding; regulated=11 bool; two_person_approval=12 bool; audit_retention_days=13 uint32; federation_template=14 ?string; supervisor_backend=15 string; exec_whitelist=16 *string; shell_whitelist=17 *string; emergency_allowed=18 bool; ai_exec_allowed=19 bool; required_rollout=100 ?string; manage_packages=101 ?bool; record_sessions=102 ?pact.config.TextList; ignored_signs=103 ?pact.config.TextList; rollout=104 ?pact.policy.RolloutPolicy; observers=105 ?pact.config.TextList; required_checks=106 ?pact.config.TextList',
   'pact.policy.RolloutPolicy':
-    'waves=1 ?string; max_down=2 ?string; max_failed=3 ?string; healthy_seconds=4 ?uint32',
+    'waves=1 ?string; max_down=2 ?string; max_failed=3 ?string; healthy_seconds=4 ?uint32; max_draining=5 ?string',
   'pact.policy.RoleBinding': 'role=1 string; principals=2 *string; allowed_actions=3 *string',
   'pact.policy.UpdatePolicyRequest':
     'vcluster_id=1 string; policy=2 pact.policy.VClusterPolicy; author=3 pact.config.Identity; message=4 string; fields=100 ?pact.config.TextList',

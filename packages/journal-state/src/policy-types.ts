@@ -66,6 +66,8 @@ export interface VClusterPolicy {
   readonly rollout?: string;
   /** How many nodes such a rollout can take out of service at a time, such as `16` or `5%`. */
   readonly max_down?: string;
+  /** How many of its nodes can stop accepting jobs at a time, including those that still run jobs, such as `25%`. */
+  readonly max_draining?: string;
   /** How many of its nodes can fail within 24 hours without stopping it, such as `0` or `4%`. */
   readonly max_failed?: string;
   /** How long each of its nodes must stay healthy. */

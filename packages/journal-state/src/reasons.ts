@@ -92,6 +92,9 @@ export const uncheckedLine = (name: string, reason: string): string =>
 /** The checks that a node names in such a warning if it is out of service: already before its drain, or after it. */
 export const SERVICE_CHECKS = { outOfService: 'slurm:service', notReturned: 'slurm:resume' } as const;
 
+/** An observer's report with only this check is preliminary. Its reason tells what the observer waits for. */
+export const WAIT_CHECK = 'waiting';
+
 /** Returns those warnings from the output of a node. */
 export const uncheckedLinesIn = (output: string): readonly string[] => output.match(UNCHECKED_LINES) ?? [];
 

@@ -7,6 +7,8 @@ export interface RollingPlan {
   readonly drain?: true;
   /** How many nodes can be out of service for rollouts at a time. */
   readonly max_down: number;
+  /** How many nodes can stop accepting jobs for rollouts at a time, including those that still run jobs. @internal */
+  readonly max_draining?: number;
   /** How many nodes can fail within 24 hours without stopping the rollout. */
   readonly max_failed: number;
   /** The rollout waits for the rollouts that it conflicts with, instead of being refused. */
@@ -43,7 +45,7 @@ export interface RolloutFailure {
 
 /** One comparison of a sample by an observer, before and after the sample's wave. @internal */
 export interface Survey {
-  /** The observer waits in the scheduler's queue, and tests only the node that is free first. @internal */
+  /** The survey is a proof. Its sample is the one candidate that is free first. @internal */
   readonly awaits_job?: true;
   /** It also waits for a second compute node. @internal */
   readonly awaits_step?: true;
@@ -52,8 +54,14 @@ export interface Survey {
   /** The sample. Sorted. */
   readonly nodes: readonly ComputeNodeId[];
   readonly observer: ComputeNodeId;
-  /** `wave`: the observer has nothing to do while the sample takes the change. */
-  readonly phase: 'before' | 'wave' | 'after';
+  /** The reserved compute nodes outside the sample. While it is missing, `nodes` are only candidates. @internal */
+  readonly peers?: readonly ComputeNodeId[];
+  /** `wave`: the observer has nothing to do while the sample takes the change. `reserve`: it looks for room. `revert`: after an undo. */
+  readonly phase: 'reserve' | 'before' | 'wave' | 'after' | 'revert';
+  /** The observer keeps users' jobs off `nodes` and `peers`. @internal */
+  readonly reserves?: true;
+  /** An undo is followed by the phase `revert`. @internal */
+  readonly reviews?: true;
   /** Counts the surveys of this stage, from 1. */
   readonly round: number;
   /** How many of the plan's waves had passed. All nodes that catch up share one more stage. */
@@ -164,6 +172,10 @@ export interface RolloutStatus {
     readonly rebooting?: true;
     /** Some nodes keep the change until they have drained. */
     readonly draining?: true;
+    /** An observer has yet to test the revert, and to look at users' jobs. */
+    readonly testing?: true;
+    /** What that observer has found, one sentence per line. */
+    readonly findings?: readonly string[];
     readonly others: readonly { readonly reason: string; readonly count: number; readonly names: string }[];
   };
   /** After the end: its nodes that Slurm has out of service, by the last report of an observer. */

@@ -58,6 +58,8 @@ export class Agent {
   readonly changedAt = { file: Infinity, kernel: Infinity };
   /** Its hardware fails the health check, whatever its configuration is. */
   isFaulty = false;
+  /** It has begun to change during its present drain. */
+  isChanging = false;
   readonly #node: MemoryNode;
   readonly #world: World;
   readonly #traits: Traits;
@@ -162,6 +164,7 @@ export class Agent {
     const hasChanged = values !== this.values;
     const disturbs = hasChanged && DRAIN_FIELDS.some((field) => values[field] !== this.values[field]);
     if (disturbs && this.machine.bootedAt < this.#world.time.now) this.machine.disturb();
+    this.isChanging ||= disturbs && this.machine.isDrained;
     this.values = values;
     this.#stored = header;
     this.#disk.appliedRollout = header.rollout?.id;
@@ -264,9 +267,15 @@ export class Agent {
       case 'wait':
         return void this.#beginWait(action);
       case 'askJobs':
-        return { jobs: machine.job ? { state: 'busy', endsAt: machine.job.limit } : { state: 'idle' } };
+        return {
+          jobs: machine.job
+            ? { state: 'busy', endsAt: this.#world.time.dateOf(machine.job.limit) }
+            : { state: 'idle' },
+        };
       case 'recordHealth':
         return { id: action.id, isHealthy: this.#isHealthy };
+      case 'checkReservation':
+        return { hasRebooted: action.hasRebooted, isUnreserved: !machine.isReserved };
       case 'checkUnits':
         return { wave: action.wave };
       case 'checkHealth':
@@ -277,10 +286,12 @@ export class Agent {
       case 'resume':
         this.#disk.isDrained = false;
         if (machine.isDrained) this.#world.record(this, 'resume');
+        this.isChanging = false;
         machine.resume();
         return { hasResumed: true };
       case 'reboot':
         this.#disk.rebootDue = undefined;
+        this.isChanging = true;
         this.#world.time.after(2, () => machine.isUp && machine.reboot());
         return {};
       default:

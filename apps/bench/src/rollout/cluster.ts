@@ -8,7 +8,7 @@ import { SLURM_PATH } from '@pact-journal/journal-state/internal/items';
 import type { RolloutStatus } from '@pact-journal/journal-state/internal/rollouts';
 import { aCommit, anIdentity, aPolicy, vcluster } from '@pact-journal/journal-state/testing';
 import { Agent, type World } from './agent.ts';
-import { HANDOVER_SECONDS, type MachineEvent } from './machine.ts';
+import type { Machine, MachineEvent } from './machine.ts';
 import { OBSERVER, SimulatedObserver, type Observed } from './observer.ts';
 import { COMPUTE, SiteFields } from './site.ts';
 import { SimulatedTime } from './timeline.ts';
@@ -22,11 +22,13 @@ export interface ClusterOptions {
   readonly faults: Faults;
   /** The types of hardware differ only in something that the nodes do not report, such as a firmware. */
   readonly hidesTypes?: boolean;
-  /** The policy names an observer, as in the example site. */
+  /** The policy names an observer, and the nodes have Slurm support, as in the example site. So a reboot needs a test job. */
   readonly isObserved?: boolean;
   /** The site has no policy `rollout`, so a change with waves gets a strict plan. */
   readonly isStrict?: boolean;
-  /** The nodes have Slurm support, and the files belong to Slurm. So each change of one needs a test job. */
+  /** The policy `max_draining`, unless it is empty. */
+  readonly maxDraining?: string;
+  /** The files belong to Slurm, so each change of one needs a test job. */
   readonly changesSlurm?: boolean;
 }
 
@@ -55,7 +57,7 @@ export class Cluster implements World, Observed {
   readonly agents: readonly Agent[];
   readonly byName: ReadonlyMap<string, Agent>;
   readonly skipsRounds: boolean;
-  /** The most working machines that were drained and without a job at one time, apart from short handovers. A scenario counts its own. */
+  /** The most working machines that were drained and being changed at one time. A scenario counts its own. */
   mostDown = 0;
   readonly #options: ClusterOptions;
   readonly #scenario: Scenario | undefined;
@@ -146,10 +148,11 @@ export class Cluster implements World, Observed {
 
   /** Returns the policy of the compute nodes, with these fields. */
   policyWith(fields: Partial<VClusterPolicy> = {}): VClusterPolicy {
-    const { isObserved, isStrict } = this.#options;
+    const { isObserved, isStrict, maxDraining = '' } = this.#options;
     return aPolicy(COMPUTE, {
       ...(!isStrict && { rollout: WAVES }),
       ...(isObserved && { observers: [OBSERVER] }),
+      ...(maxDraining !== '' && { max_draining: maxDraining }),
       ...fields,
     });
   }
@@ -181,12 +184,8 @@ export class Cluster implements World, Observed {
     return this.#group.stop();
   }
 
-  isUp(name: string): boolean {
-    return this.byName.get(name)?.machine.isUp === true;
-  }
-
-  freeAt(name: string): number {
-    return this.byName.get(name)?.machine.job?.ends ?? this.time.now;
+  machineOf(name: string): Machine | undefined {
+    return this.byName.get(name)?.machine;
   }
 
   record(agent: Agent, event: MachineEvent): void {
@@ -204,7 +203,7 @@ export class Cluster implements World, Observed {
   }
 
   async #setUp(): Promise<void> {
-    const { changesSlurm, faults, isObserved, nodeCount, seed } = this.#options;
+    const { faults, isObserved, nodeCount, seed } = this.#options;
     const author = anIdentity();
     await this.commit({
       type: 'AssignNodes',
@@ -214,12 +213,13 @@ export class Cluster implements World, Observed {
     });
     await this.commit({ type: 'AssignNode', author, node_id: OBSERVER, vcluster_id: 'login' });
     await this.commit({ type: 'SetPolicy', author, vcluster_id: COMPUTE, policy: this.policyWith() });
-    if (changesSlurm) {
+    if (isObserved) {
       const files = { [SLURM_PATH]: await this.#store('# The defaults\n', PLATFORM_ADMIN) };
       await this.commit({
         type: 'AppendEntry',
         entry: aCommit(vcluster(COMPUTE), { files, services: { 'slurmd.service': 'enabled' } }),
       });
+      await this.commit({ type: 'AppendEntry', entry: aCommit(vcluster('login'), { files }) });
     }
     for (const [field, value] of Object.entries(this.#scenario?.first ?? FIRST_VALUES))
       await this.submit({ [field]: value }, { now: true });
@@ -246,8 +246,8 @@ export class Cluster implements World, Observed {
   #countDown(): void {
     const { now } = this.time;
     let down = 0;
-    for (const { machine, isFaulty } of this.agents)
-      if (machine.brokeAt > now && !isFaulty && now - machine.unusedSince > HANDOVER_SECONDS) down += 1;
+    for (const { isChanging, isFaulty, machine } of this.agents)
+      if (machine.brokeAt > now && !isFaulty && isChanging) down += 1;
     this.mostDown = Math.max(this.mostDown, down);
   }
 }

@@ -3,8 +3,6 @@ import type { SimulatedTime } from './timeline.ts';
 import type { Jobs, Outage, Draw } from './workload.ts';
 
 export const BOOT_SECONDS = 600;
-/** A drained node that finds no free place resumes within this time. */
-export const HANDOVER_SECONDS = 25;
 const BUSY_SHARE = 0.9;
 
 /** `change`: the machine has got other values. `drain` and `resume` are reported just before they take effect. */
@@ -25,6 +23,8 @@ export class Machine {
   bootedAt = 0;
   /** The scheduler starts no job on it. That outlasts a reboot. */
   isDrained = false;
+  /** An observer keeps users' jobs off it. */
+  isReserved = false;
   drains = 0;
   /** The jobs that a reboot or a change has ended. */
   lostJobs = 0;
@@ -32,6 +32,8 @@ export class Machine {
   brokeAt = Infinity;
   /** Since when it has been drained and without a job. */
   unusedSince = Infinity;
+  /** The time in which it has had no job because of a reservation, and not of a drain. */
+  reservedIdleSeconds = 0;
   job: { readonly ends: number; readonly limit: number } | undefined;
   readonly #time: SimulatedTime;
   readonly #jobs: Jobs;
@@ -39,6 +41,8 @@ export class Machine {
   readonly #events: MachineEvents;
   /** Counts the changes of plan, so that an outdated timer does nothing. */
   #plan = 0;
+  /** The time up to which `reservedIdleSeconds` is counted. */
+  #countedAt = 0;
 
   constructor(time: SimulatedTime, jobs: Jobs, random: Draw, events: MachineEvents) {
     this.#time = time;
@@ -80,6 +84,7 @@ export class Machine {
 
   drain(): void {
     if (this.isDrained) return;
+    this.#countIdle();
     this.isDrained = true;
     this.drains += 1;
     if (this.job === undefined) this.unusedSince = this.#time.now;
@@ -87,9 +92,29 @@ export class Machine {
 
   resume(): void {
     if (!this.isDrained) return;
+    this.#countIdle();
     this.isDrained = false;
     this.unusedSince = Infinity;
     if (this.job === undefined) this.#later(1, () => this.#schedule());
+  }
+
+  reserve(): void {
+    this.#countIdle();
+    this.isReserved = true;
+  }
+
+  release(): void {
+    this.#countIdle();
+    this.isReserved = false;
+    if (this.isUp && this.job === undefined) this.#later(1, () => this.#schedule());
+  }
+
+  /** Call this before the state changes. */
+  #countIdle(): void {
+    const { now } = this.#time;
+    if (this.isReserved && this.isUp && !this.isDrained && this.job === undefined)
+      this.reservedIdleSeconds += now - this.#countedAt;
+    this.#countedAt = now;
   }
 
   #later(seconds: number, work: () => void): void {
@@ -100,6 +125,7 @@ export class Machine {
   }
 
   #goDown(): void {
+    this.#countIdle();
     this.#plan += 1;
     this.job = undefined;
     this.isUp = false;
@@ -107,6 +133,7 @@ export class Machine {
   }
 
   #comeUp(firstSeconds?: number): void {
+    this.#countIdle();
     Object.assign(this, { isUp: true, isBroken: false, boots: this.boots + 1, bootedAt: this.#time.now });
     this.#schedule(firstSeconds);
     this.#events.onUp();
@@ -115,13 +142,15 @@ export class Machine {
   /** The next job usually starts at once. Otherwise the machine stays idle for as long as a job would take. */
   #schedule(seconds = this.#jobs.next(this.#random)): void {
     const { now } = this.#time;
-    const getsJob = !this.isDrained && this.#random() < (this.#jobs.busyShare ?? BUSY_SHARE);
+    this.#countIdle();
+    const getsJob =
+      !this.isDrained && !this.isReserved && this.#random() < (this.#jobs.busyShare ?? BUSY_SHARE);
     // Users ask for more time than their jobs need.
     this.job = getsJob
       ? { ends: now + seconds, limit: Math.ceil(now + seconds * (1 + 3 * this.#random())) }
       : undefined;
     if (this.isDrained) this.unusedSince = Math.min(this.unusedSince, now);
-    else this.#later(seconds, () => this.#schedule());
+    else if (!this.isReserved) this.#later(seconds, () => this.#schedule());
     this.#events.onJob();
   }
 }

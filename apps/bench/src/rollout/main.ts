@@ -4,6 +4,8 @@
  * Simulates rollouts on a cluster that is 90 % busy and loses hardware. The peer is a strict rollout on the same clusters. `--large 10000`
  * also compares the leader's costs with those in a cluster of that size, which takes about a quarter of an hour.
  *
+ * `--max-draining 10%` sets that policy.
+ *
  * `--month [--days 30] [--verbose] [--every-round]` simulates overlapping changes instead, with 20 seeds by default.
  */
 import { readOptions } from '../options.ts';
@@ -140,6 +142,7 @@ export async function run(args: readonly string[]): Promise<BenchReport> {
     jobs: '',
     faults: '',
     large: 0,
+    'max-draining': '',
     'skip-peers': false,
     'only-slurm': false,
     month: false,
@@ -149,7 +152,13 @@ export async function run(args: readonly string[]): Promise<BenchReport> {
   });
   if (options.seeds < 1 || options.nodes < 1) throw new Error('--seeds and --nodes must be at least 1');
   const faults = options.faults === '' ? generateFaults() : loadFaults(options.faults);
-  const first = { seed: options.seed, nodeCount: options.nodes, jobs: loadJobs(options.jobs), faults };
+  const first = {
+    seed: options.seed,
+    nodeCount: options.nodes,
+    jobs: loadJobs(options.jobs),
+    faults,
+    maxDraining: options['max-draining'],
+  };
   const clusters = Array.from({ length: options.seeds }, (_, at) => ({ ...first, seed: first.seed + at }));
   if (options.month) {
     if (options.days < 1) throw new Error('--days must be at least 1');

@@ -1,30 +1,28 @@
-/** A login node that tests samples. It never fails itself, and reports each node that is down when its hook ends. */
+/** A login node that reserves nodes and tests samples. It never fails itself, and reports each node that is down when its hook ends. */
 import type { BundleContent, MemoryNode } from '@pact-journal/fleet/internal/testing';
 import { RULES_NEWEST } from '@pact-journal/journal-state';
 import type { ObserverOrder } from '@pact-journal/journal-state/internal/rollouts';
+import type { Machine } from './machine.ts';
 import type { SimulatedTime } from './timeline.ts';
 
 export const OBSERVER = 'login1';
 const HOOK_SECONDS = 15;
-/** The longest pause between two looks at the queue. */
-const LOOK_SECONDS = 20;
+/** The longest pause between two looks at the reserved nodes. */
+const LOOK_SECONDS = 10;
 
 /** What an observer can find out about the other nodes. */
 export interface Observed {
   readonly time: SimulatedTime;
-  isUp(node: string): boolean;
-  /** Returns when the node's job ends, or the present time. */
-  freeAt(node: string): number;
+  machineOf(node: string): Machine | undefined;
 }
 
 export class SimulatedObserver {
   readonly #node: MemoryNode;
   readonly #cluster: Observed;
-  /** By the entries of their orders. */
-  readonly #reports = new Map<number, string>();
+  /** By the entries of their orders. An order without a report is under way. */
+  readonly #reports = new Map<number, string | undefined>();
+  #reserved: ReadonlySet<string> = new Set();
   #header: BundleContent['header'] | undefined;
-  /** The entry of the order that its hook works on. It runs one at a time. */
-  #running: number | undefined;
 
   constructor(node: MemoryNode, cluster: Observed) {
     this.#node = node;
@@ -43,36 +41,58 @@ export class SimulatedObserver {
       boot: '1',
     };
     this.#node.wait(progress, () => this.#cluster.time.after(1, () => this.follow()));
-    this.#work();
+    this.#reserve(new Set(header.reservations?.flatMap(({ nodes }) => nodes)));
+    for (const order of header.observe ?? [])
+      if (this.#reports.has(order.entry)) this.#send(order);
+      else this.#begin(order);
   }
 
-  #work(): void {
-    const { observe: orders = [], stamp = '' } = this.#header ?? {};
-    for (const { entry } of orders) {
-      const report = this.#reports.get(entry);
-      if (report !== undefined) void this.#node.post('observed', `${String(entry)} ${stamp}\n${report}`);
-    }
-    const order = orders.find(({ entry }) => !this.#reports.has(entry));
-    if (order !== undefined && order.entry !== this.#running) this.#runHook(order);
+  #reserve(nodes: ReadonlySet<string>): void {
+    for (const node of this.#reserved) if (!nodes.has(node)) this.#cluster.machineOf(node)?.release();
+    for (const node of nodes) this.#cluster.machineOf(node)?.reserve();
+    this.#reserved = nodes;
   }
 
-  #runHook({ awaitsJob, awaitsStep, entry, nodes: sample, phase }: ObserverOrder): void {
-    const cluster = this.#cluster;
-    const { time } = cluster;
-    // Two placeholders, one after the other, get the next free CPUs, and keep them until the test after the change.
-    const candidates = awaitsJob && phase === 'before' ? sample.filter((node) => cluster.isUp(node)) : [];
-    const [first, ...others] = candidates.sort((a, b) => cluster.freeAt(a) - cluster.freeAt(b));
-    const seenAt = first === undefined ? time.now : cluster.freeAt(first) + LOOK_SECONDS;
-    const peer = awaitsStep ? others.find((node) => cluster.freeAt(node) >= seenAt) : undefined;
-    const startsAt = peer === undefined ? seenAt : cluster.freeAt(peer) + LOOK_SECONDS;
-    this.#running = entry;
-    time.after(startsAt + HOOK_SECONDS - time.now, () => {
-      if (this.#running !== entry) return;
-      const lines = (first === undefined ? sample : [first]).map(
-        (node) => `${cluster.isUp(node) ? 'works' : 'broken'} ${awaitsJob ? 'job' : 'login'} ${node}`,
-      );
-      this.#reports.set(entry, lines.join('\n'));
-      this.#work();
+  #send({ entry }: ObserverOrder, report = this.#reports.get(entry)): void {
+    this.#reports.set(entry, report);
+    if (report !== undefined)
+      void this.#node.post('observed', `${String(entry)} ${this.#header?.stamp ?? ''}\n${report}`);
+  }
+
+  #begin(order: ObserverOrder): void {
+    this.#reports.set(order.entry, undefined);
+    if (order.phase === 'reserve') this.#later(1, order, () => this.#watchRoom(order));
+    else this.#later(HOOK_SECONDS, order, () => this.#send(order, this.#test(order)));
+  }
+
+  #later(seconds: number, { entry }: ObserverOrder, work: () => void): void {
+    this.#cluster.time.after(seconds, () => {
+      if (this.#header?.observe?.some((each) => each.entry === entry) === true) work();
     });
+  }
+
+  /** A job takes a whole machine. One that reboots for a rollout is drained, so the observer keeps waiting for it. */
+  #watchRoom(order: ObserverOrder): void {
+    const lines = [...order.nodes, ...(order.peers ?? [])].flatMap((node) => {
+      const { isBroken = true, isUp, job } = this.#cluster.machineOf(node) ?? {};
+      if (isBroken) return `broken room ${node} the node is down`;
+      return isUp === true && job === undefined
+        ? ['cpu', 'room', 'empty'].map((check) => `works ${check} ${node}`)
+        : `unknown room ${node} the node is allocated`;
+    });
+    if (lines.join('\n') !== this.#reports.get(order.entry)) this.#send(order, lines.join('\n'));
+    this.#later(LOOK_SECONDS, order, () => this.#watchRoom(order));
+  }
+
+  #test({ awaitsJob, nodes, peers = [], phase }: ObserverOrder): string {
+    if (phase === 'revert') return 'works failed-jobs *';
+    const isUp = (node: string): boolean => this.#cluster.machineOf(node)?.isUp === true;
+    const step = awaitsJob
+      ? [`${[...nodes, ...peers].filter(isUp).length > 1 ? 'works' : 'unknown'} step *`]
+      : [];
+    const own = nodes.map(
+      (node) => `${isUp(node) ? 'works' : 'broken'} ${awaitsJob ? 'job' : 'login'} ${node}`,
+    );
+    return [...own, ...step].join('\n');
   }
 }

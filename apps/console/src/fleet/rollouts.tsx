@@ -131,6 +131,8 @@ function Rollout({ rollout }: { readonly rollout: RolloutStatus }): JSX.Element 
           <strong>{` Undone on ${count(undo.confirmed)} of ${count(undo.total)}.`}</strong>
         )}
         {undo?.since !== undefined && ` It waits for the others since ${clock(undo.since)}.`}
+        {undo?.testing && ' The observer has yet to test the revert.'}
+        {undo?.findings && ` The observer reports: ${undo.findings.join('; ')}.`}
         {(end === undefined || rollout.catch_up === 'paused') && waitOf(rollout)}
         {jobsEnd !== undefined &&
           (jobsEnd === 'unknown' ? (

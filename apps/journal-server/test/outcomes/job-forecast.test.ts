@@ -49,7 +49,7 @@ it('finds the programs of Slurm through included files, links, variables and PAM
   expect((await set('/etc/rules', ...rules, '--plan')).stdout).toContain('only after a test job');
 });
 
-it("waits for a test job only if an update changes Slurm's own packages", async () => {
+it('waits for a test job after each update, whatever its packages are', async () => {
   await pact('node assign patched1 patched --create');
   await pact('policy set patched --set observers=["patched1"]');
   await pact('set files /etc/pact/slurm --content affects_jobs=nvidia- --vcluster patched');
@@ -64,5 +64,14 @@ it("waits for a test job only if an update changes Slurm's own packages", async 
       'only after a test job',
     );
   const added = ['libmunge2 2', 'nvidia-driver 2', 'openssl 2'].map((line) => ['slurmd 1', line]);
-  expect(await Promise.all([['slurmd 2'], [], ...added].map(waits))).toEqual([true, true, true, true, false]);
+  expect(await Promise.all([['slurmd 2'], [], ...added].map(waits))).toEqual([true, true, true, true, true]);
+});
+
+it('warns that a repeated change adds no accepted loss to its rollout', async () => {
+  await pact('node assign waiting1 waiting --create');
+  const line = 'set files /etc/motd --content new --vcluster waiting --rollout=1,100% --max-failed=1';
+  await pact(line);
+  const words = `${line} --accept-loss observer:job`.split(' ');
+  const { stderr, stdout } = await runHere(['--endpoint', journal.endpoint, ...words]);
+  expect(stdout + stderr).toMatch(/^already in rollout-\d+\n.*--accept-loss does not change rollout-\d+/su);
 });

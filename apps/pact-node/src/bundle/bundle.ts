@@ -2,7 +2,7 @@
 import { withContent, type BundleHeader, type BundleItem } from '@pact-journal/boot-files/internal/protocol';
 
 /** The newest feature level whose items this program carries out. */
-export const NODE_LEVEL = 16;
+export const NODE_LEVEL = 17;
 
 export interface Bundle {
   readonly header: BundleHeader;

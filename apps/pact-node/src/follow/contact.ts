@@ -3,6 +3,7 @@ import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { isSignName, VERSION_PATH, type BundleHeader } from '@pact-journal/boot-files/internal/protocol';
 import { formatFacts, readFacts } from '@pact-journal/host-capture/internal/readers';
 import { sortedOnce, type Difference } from '../apply/outcome.ts';
+import { slurmNamesOf } from '../hooks.ts';
 import type { Invocation } from '../invocation.ts';
 import type { Reachability } from '../journal/probe.ts';
 import { ExitError, messageOf, say } from '../messages.ts';
@@ -131,12 +132,14 @@ export class JournalContact {
       const { journal } = await this.open();
       if (existsSync(fallback)) await journal.report(readFileSync(fallback, 'utf8'));
       rmSync(fallback, { force: true });
+      const facts = this.#facts();
       await journal.report(
         reportOf(
           this.host,
           differences.flatMap(({ name, reason }) => (reason.code === 'starting' ? [] : name)),
         ),
-        this.#facts(),
+        facts,
+        facts === undefined ? undefined : await slurmNamesOf(this.host),
       );
       if (this.host.clock.uptime() >= this.#factsDue)
         this.#factsDue = this.host.clock.uptime() + FACTS_SECONDS;

@@ -10,7 +10,7 @@ import { patiently } from '../journal/patience.ts';
 import { KINDS_BY_STAGE } from '../kinds/table.ts';
 import { messageOf, say } from '../messages.ts';
 import { readJson, readLines, statOf, syncPath, writeDurably } from '../system/files.ts';
-import { hasHook, runHook } from '../hooks.ts';
+import { hasHook, runHook, slurmHooksOf } from '../hooks.ts';
 import { bootId, type Host } from '../system/host.ts';
 import { makeOwnFolders, withLock } from '../system/lock.ts';
 import { bootsWithChanges, noteForBoot } from './boot-guard.ts';
@@ -234,6 +234,10 @@ export class Driver implements Handlers<Exclude<ActionType, BootAction>> {
     const options = inPhase(phase === undefined || phase === 'watch' ? phase : 'check');
     const { failure, unchecked = [] } = await runHook(this.host, 'health', options);
     return { failure, unchecked: [...unchecked, ...impossibleChecks(this.host, requiredChecks)], wave };
+  }
+
+  async checkReservation({ id, hasRebooted }: FollowAction<'checkReservation'>): Done<'checkReservation'> {
+    return { hasRebooted, isUnreserved: await (await slurmHooksOf(this.host))?.isUnreserved(id) };
   }
 
   async recordHealth({ id }: FollowAction<'recordHealth'>): Done<'recordHealth'> {

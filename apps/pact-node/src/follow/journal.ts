@@ -84,11 +84,11 @@ export class Journal {
     this.#followed = { header: download.bundle.header, wishes };
   }
 
-  async report(text: string, facts?: string): Promise<void> {
+  async report(text: string, facts?: string, slurmNames?: string): Promise<void> {
     await this.#request({
       path: '/boot/self/report',
       body: text,
-      headers: { [HEADERS.facts]: facts, [HEADERS.compared]: this.#stamp },
+      headers: { [HEADERS.facts]: facts, [HEADERS.slurm]: slurmNames, [HEADERS.compared]: this.#stamp },
     }).catch(throwJournalError);
     this.#last = { kind: 'report', uptime: this.#host.clock.uptime() };
   }
@@ -109,6 +109,12 @@ export class Journal {
   /** Returns true if the order of this report is still open. */
   async reportObserved(body: string): Promise<boolean> {
     const answer = await this.#request({ path: '/boot/self/observed', body }).catch(throwJournalError);
+    return String(answer.body) === 'open\n';
+  }
+
+  /** Returns true if the journal has a leader, and still wants this reservation. */
+  async confirmReservation(body: string): Promise<boolean> {
+    const answer = await this.#request({ path: '/boot/self/reserved', body }).catch(throwJournalError);
     return String(answer.body) === 'open\n';
   }
 

@@ -1,19 +1,25 @@
 /** Runs the hook `observe` for the orders in the bundle, next to the node's own rounds, and reports its results. */
 import { mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { stripVTControlCharacters } from 'node:util';
-import { historyIn, type BundleHeader } from '@pact-journal/boot-files/internal/protocol';
+import { historyIn, WAIT_CHECK, type BundleHeader } from '@pact-journal/boot-files/internal/protocol';
 import { messageOf, say } from '../messages.ts';
 import { callHook, slurmHooksOf } from '../hooks.ts';
 import type { Host } from '../system/host.ts';
 import type { ProgramResult } from '../system/programs.ts';
 import type { JournalContact } from './contact.ts';
 import { inPhase } from './hooks.ts';
+import { Reservations } from './reservations.ts';
 
 type Order = NonNullable<BundleHeader['observe']>[number];
 
 const HOOK_MS_MAX = 300_000;
 /** A member keeps a report only in memory, so the node repeats it while its order is open. */
 const REPEAT_SECONDS = 5;
+/** The longest pause between two looks at the reserved nodes. */
+const LOOK_SECONDS_MAX = 10;
+/** A wait for room survives a restart of the controller. */
+const OUTAGE_SECONDS = 120;
+const [REVERT_ATTEMPTS, REVERT_PAUSE_SECONDS] = [3, 15];
 const REPORT_LENGTH_MAX = 128 * 1024;
 const LINE_LENGTH_MAX = 600;
 const DIRECTORIES_KEPT = 32;
@@ -33,15 +39,18 @@ function stateFor({ run }: Host, { phase, rollout }: Order): string {
 }
 
 /** Returns the hook's result lines, and one more for its exit status. */
-async function observe(host: Host, order: Order, signal: AbortSignal): Promise<string> {
+async function observe(
+  host: Host,
+  order: Order,
+  signal: AbortSignal,
+  onWait?: (reason: string) => void,
+): Promise<string> {
   const env = {
-    ...inPhase(order.phase).env,
+    ...inPhase(order.phase === 'before' ? 'before' : 'after').env,
     PACT_STATE: stateFor(host, order),
-    PACT_SPARED: order.spared?.join(' ') ?? '',
-    PACT_AWAITS_JOB: order.awaitsJob ? '1' : '',
   };
   const run = (): Promise<ProgramResult | undefined> =>
-    callHook(host, 'observe', { env, signal, timeoutMs: HOOK_MS_MAX }, order.nodes);
+    callHook(host, 'observe', { env, onWait, order, signal, timeoutMs: HOOK_MS_MAX }, order.nodes);
   const first = await run();
   if (first === undefined) return 'unknown hook * the observer has no /etc/pact/hooks/observe';
   // A shutdown of the observer says nothing about the change, and also ends this process before the second run.
@@ -65,71 +74,132 @@ async function observe(host: Host, order: Order, signal: AbortSignal): Promise<s
   ].join('\n');
 }
 
-/** Returns the one candidate that the hook tests, and a result line if the wait has failed. */
-async function firstWithRoom(
-  host: Host,
-  { awaitsStep, nodes, phase }: Order,
-  signal: AbortSignal,
-): Promise<{ readonly nodes: readonly string[]; readonly note?: string | undefined }> {
-  const request = { candidates: nodes, isBefore: phase === 'before', needsPeer: awaitsStep === true };
-  const { failure, node } = (await (await slurmHooksOf(host))?.awaitRoom(request, signal)) ?? {};
-  return {
-    nodes: node === undefined ? nodes.slice(0, 1) : [node],
-    note: failure && `unknown placeholder * ${failure.replaceAll(/\s+/gu, ' ').slice(-240)}\n`,
-  };
+/** Replaces the report that the member has. */
+type Publish = (lines: string) => void;
+
+interface TakenOrder {
+  readonly order: Order;
+  readonly work: AbortController;
+  readonly ended: Promise<void>;
 }
 
 export class Observer {
   readonly #contact: JournalContact;
-  readonly #taken = new Map<string, AbortController>();
-  /** One hook runs at a time, because its test jobs would make the nodes look busy to another. */
+  readonly #reservations: Reservations;
+  readonly #taken = new Map<string, TakenOrder>();
+  /** One hook runs at a time, because its test jobs would make the nodes look busy to another. A proof has its own nodes, and can wait long. */
   #queue: Promise<unknown> = Promise.resolve();
 
   constructor(contact: JournalContact) {
     this.#contact = contact;
+    this.#reservations = new Reservations(contact);
   }
 
   /** Starts each new order once, and cancels those that the header no longer has. */
-  follow({ observe: orders = [], stamp }: BundleHeader): void {
+  follow(header: BundleHeader): void {
+    const { observe: orders = [], stamp } = header;
     // A restored journal reuses entry numbers.
     const open = new Map(orders.map((order) => [[historyIn(stamp), order.entry].join(), order]));
-    for (const [key, work] of this.#taken) {
+    for (const [key, { ended, order, work }] of this.#taken) {
       if (open.delete(key)) continue;
       work.abort();
+      if (order.reserves) this.#reservations.holdUntil(order.rollout, ended);
       this.#taken.delete(key);
     }
+    this.#reservations.follow(header);
     for (const [key, order] of open) {
       const work = new AbortController();
-      this.#taken.set(key, work);
-      void this.#serve(order, stamp, work.signal);
+      this.#taken.set(key, { ended: this.#serve(order, stamp, work.signal), order, work });
     }
   }
 
-  async #test(order: Order, signal: AbortSignal): Promise<string> {
+  /** Keeps reporting which nodes have room, until the leader has chosen. */
+  async #watchRoom(order: Order, publish: Publish, signal: AbortSignal): Promise<void> {
     const { host } = this.#contact;
-    // The wait for a busy node must not hold up other orders.
-    const { nodes, note = '' } = order.awaitsJob
-      ? await firstWithRoom(host, order, signal)
-      : { nodes: order.nodes };
+    const began = host.clock.uptime();
+    const { failureLines } = await import('../slurm/observe/room.ts');
+    for (let [isReserved, workedAt] = [false, began]; !signal.aborted;) {
+      const failure: string | undefined = isReserved
+        ? undefined
+        : await this.#reservations.update(order.rollout);
+      const room: readonly string[] | string =
+        failure ?? (await (await slurmHooksOf(host))?.room(order)) ?? [];
+      const now = host.clock.uptime();
+      isReserved = typeof room !== 'string';
+      if (isReserved) workedAt = now;
+      publish(
+        (typeof room === 'string' ? failureLines(order, room, now - workedAt > OUTAGE_SECONDS) : room).join(
+          '\n',
+        ),
+      );
+      await host.clock.sleep(Math.min(LOOK_SECONDS_MAX, 1 + (now - began) / 20), signal);
+    }
+  }
+
+  async #test(order: Order, publish: Publish, signal: AbortSignal): Promise<string> {
+    const { host } = this.#contact;
+    if (order.reserves) {
+      const failure = await this.#reservations.update(order.rollout);
+      // A lease that is still running does not depend on this renewal, and the change can have broken the controller.
+      if (failure !== undefined && order.phase === 'before')
+        return `unknown job * cannot reserve the node: ${failure.replaceAll(/\s+/gu, ' ')}`;
+      return observe(host, order, signal, (reason) => publish(`unknown ${WAIT_CHECK} * ${reason}`));
+    }
+    // An older leader lists the candidates for a proof.
+    const nodes = order.awaitsJob ? order.nodes.slice(0, 1) : order.nodes;
     const results = this.#queue.then(() =>
       signal.aborted ? '' : observe(host, { ...order, nodes }, signal),
     );
     this.#queue = results.catch(() => undefined);
-    return note + (await results);
+    return results;
   }
 
-  /** Never rejects. */
+  /** A node can need a moment to recover, for example from a job whose epilog has hung. */
+  async #review(order: Order, publish: Publish, signal: AbortSignal): Promise<string> {
+    const { host } = this.#contact;
+    const { whyNotReturned } = await import('../slurm/observe/review.ts');
+    const failures = new Map<string, string>();
+    for (let left = order.reserves ? REVERT_ATTEMPTS : 0; left > 0 && !signal.aborted; left -= 1) {
+      const lines = (await this.#test(order, publish, signal)).split('\n');
+      failures.clear();
+      for (const canary of order.nodes) {
+        const failure = whyNotReturned(order, canary, lines);
+        if (failure !== undefined) failures.set(canary, failure);
+      }
+      if (failures.size === 0) break;
+      if (left > 1) await host.clock.sleep(REVERT_PAUSE_SECONDS, signal);
+    }
+    return signal.aborted
+      ? ''
+      : ((await (await slurmHooksOf(host))?.review(order, failures)) ?? []).join('\n');
+  }
+
+  /** Resolves when the work has ended too. Never rejects. */
   async #serve(order: Order, stamp: string, signal: AbortSignal): Promise<void> {
     const { host } = this.#contact;
-    const results = this.#test(order, signal).catch((error: unknown) => `unknown hook * ${messageOf(error)}`);
-    const report = `${String(order.entry)} ${stamp}\n${await results}\n`;
+    let [report, news] = [undefined as string | undefined, new AbortController()];
+    const publish: Publish = (lines) => {
+      if (lines !== report) news.abort();
+      report = lines;
+    };
+    const work =
+      order.phase === 'reserve'
+        ? this.#watchRoom(order, publish, signal)
+        : (order.phase === 'revert'
+            ? this.#review(order, publish, signal)
+            : this.#test(order, publish, signal)
+          ).then(publish);
+    const ended = work.catch((error: unknown) => publish(`unknown hook * ${messageOf(error)}`));
     while (!signal.aborted) {
+      news = new AbortController();
       try {
-        if (!(await (await this.#contact.open()).journal.reportObserved(report))) return;
+        const body = report === undefined ? undefined : `${String(order.entry)} ${stamp}\n${report}\n`;
+        if (body !== undefined && !(await (await this.#contact.open()).journal.reportObserved(body))) break;
       } catch (error) {
         say(`cannot report as an observer: ${messageOf(error)}`);
       }
-      await host.clock.sleep(REPEAT_SECONDS, signal);
+      await host.clock.sleep(REPEAT_SECONDS, AbortSignal.any([signal, news.signal]));
     }
+    await ended;
   }
 }

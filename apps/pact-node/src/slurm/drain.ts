@@ -31,7 +31,7 @@ import {
   outageWarnings,
   recordDrained,
 } from './ownership.ts';
-import { cancelPlaceholders } from './placeholders.ts';
+import { cancelPlaceholders, isReservedForTest } from './reservation.ts';
 
 /** The hook `undone` must end within a minute. */
 const CONTACT_SECONDS = 45;
@@ -123,13 +123,35 @@ async function awaitService(slurm: SlurmClient, names: readonly string[]): Promi
   });
 }
 
+/** An observer can have lifted the drain for its test jobs. It restores the drain afterward, which must not come after the end of this hook. */
+async function awaitLiftedDrain(slurm: SlurmClient, drained: readonly string[]): Promise<readonly OwnNode[]> {
+  const openAmong = (nodes: readonly OwnNode[]): readonly OwnNode[] =>
+    nodes.filter(({ isClosed, name }) => !isClosed && drained.includes(name));
+  const first = await ownNodes(slurm);
+  const names = openAmong(first).map(({ name }) => name);
+  if (names.length === 0 || (await attempt(isReservedForTest(slurm, names))) !== true) return first;
+  const isTested = async (nodes: readonly OwnNode[]): Promise<boolean> =>
+    (await jobsOn(slurm, nodes)).some(({ user }) => user === slurm.settings.account);
+  const wasTested = await isTested(openAmong(first));
+  const last = await slurm.poll(
+    PATIENCE_SECONDS,
+    () => ownNodes(slurm),
+    (nodes) => openAmong(nodes).length === 0,
+  );
+  if (openAmong(last).length > 0 && (wasTested || (await isTested(openAmong(last)))))
+    throw new SlurmError(`an observer is testing ${names.join()}`);
+  return last;
+}
+
 /** Ends only a drain for a rollout. Succeeds when each node that `idle` has drained is in service, or has a person's reason. */
 export async function resume(slurm: SlurmClient): Promise<void> {
   const { wasDead = false, working } = readNotes(slurm.host);
   // A later wave can reboot the controller, which must not fail this node.
   if (working !== undefined) updateNotes(slurm.host, { working: [] });
   const drained = drainedNodes(slurm.host);
-  const nodes = (await ownNodes(slurm)).filter((node) => holderOf(node, drained) === 'rollout');
+  const nodes = (await awaitLiftedDrain(slurm, drained ?? [])).filter(
+    (node) => holderOf(node, drained) === 'rollout',
+  );
   const names = nodes.map(({ name }) => name);
   if (names.length > 0 && !wasDead && !(await isRunning(slurm, 'slurmd')))
     throw new SlurmError(`${names.join()} stays drained until slurmd runs`);
@@ -140,17 +162,22 @@ export async function resume(slurm: SlurmClient): Promise<void> {
   forgetDrained(slurm.host);
 }
 
-/** If the undo has failed or needs a reboot, the node still runs the change. It then stays drained until the hook `resume` or `recover`. */
+/**
+ * If the undo has failed or needs a reboot, the node still runs the change. It then stays drained until the hook `resume` or `recover`.
+ * So does a node that drains for another rollout, whose drain the failed test has replaced.
+ */
 async function endTestDrains(
   slurm: SlurmClient,
   inService: readonly string[],
   isIncomplete: boolean,
 ): Promise<void> {
-  for (const { name, reason } of await ownNodes(slurm)) {
-    if (!reason.startsWith(FAILED_JOB_REASON) || !inService.includes(name)) continue;
+  const awaited = drainedNodes(slurm.host) ?? [];
+  for (const { isClosed, name, reason } of await ownNodes(slurm)) {
+    const hasLostDrain = !isClosed && awaited.includes(name);
+    if (!(hasLostDrain || reason.startsWith(FAILED_JOB_REASON)) || !inService.includes(name)) continue;
     // A resumed node can keep its reason, so it is replaced in either case.
     await drainNode(slurm, name, DRAIN_REASON);
-    if (!isIncomplete) await resumeNodes(slurm, [name]);
+    if (!isIncomplete && !awaited.includes(name)) await resumeNodes(slurm, [name]);
   }
 }
 

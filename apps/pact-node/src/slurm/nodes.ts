@@ -6,8 +6,8 @@ export interface SlurmNode {
   readonly name: string;
   /** As in sinfo, such as `mixed` or `drained`. A `*` follows if the node does not respond. */
   readonly state: string;
-  /** The default partition if the node is in it. */
-  readonly partition: string;
+  /** The default partition comes first if the node is in it. */
+  readonly partitions: readonly string[];
   readonly isInDefault: boolean;
   readonly address: string;
   readonly port: number;
@@ -76,12 +76,13 @@ export async function listNodes(
   )) {
     const [name = '', state = '', marked = '', address = '', port, ...words] = line.trim().split(/\s+/u);
     const [partition, isInDefault] = [marked.replace(/\*$/u, ''), marked.endsWith('*')];
-    if (wanted?.has(name) !== false && (isInDefault || !nodes.has(name)))
+    const { partitions = [], isInDefault: wasInDefault = false } = nodes.get(name) ?? {};
+    if (wanted?.has(name) !== false)
       nodes.set(name, {
         name,
         state,
-        partition,
-        isInDefault,
+        partitions: isInDefault ? [partition, ...partitions] : [...partitions, partition],
+        isInDefault: isInDefault || wasInDefault,
         address,
         port: Number(port),
         reason: reasonIn(state, words),
@@ -107,6 +108,10 @@ export const isOutOfService = (node: NodeStatus): boolean =>
 /** Returns true if Slurm has drained the node for a reason that a wrong configuration causes. */
 export const isMisconfigured = (node: NodeStatus): boolean =>
   isInvalid(node) || CONFIG_REASON.test(node.reason);
+
+/** Returns true for a drain that a test inside a reservation can lift: Slurm has set it for a wrong configuration, and still reaches the node. */
+export const canLift = (node: NodeStatus): boolean =>
+  /^drain(?:ed|ing)\$?$/u.test(node.state) && CONFIG_REASON.test(node.reason) && !REJECTION.test(node.reason);
 
 /** Returns true if Slurm itself or NHC has taken the node out of service. An administrator's drain has another reason. */
 export const isRejected = (node: NodeStatus): boolean =>

@@ -314,6 +314,7 @@ export class MachineModel {
         memory.healthySince ??= this.now;
         return { failure: memory.isSick ? 'health fails' : undefined, wave };
       },
+      checkReservation: () => assert.fail('only a rolling plan has a reserved canary'),
       recordHealth: () => assert.fail('only a rolling plan records the health'),
       askJobs: () => assert.fail('only a rolling plan asks for jobs'),
       finishUndo: () => ({ failure: undefined }),

@@ -7,6 +7,7 @@ import { cancelJobs, isAlive, jobsIn } from '../../src/slurm/jobs.ts';
 import { listNodes } from '../../src/slurm/nodes.ts';
 import { Cluster, OUTAGE } from './cluster.ts';
 import { ComputeNode } from './compute-node.ts';
+import { orderFor } from './observing.ts';
 
 const clientOf = ({ host }: Cluster, settings = ''): SlurmClient =>
   new SlurmClient(host, parseSlurmSettings(settings));
@@ -56,8 +57,13 @@ describe("Slurm's programs", () => {
     expect((await hooks.run('observe', ['n1'], {})).stdout).toBe(
       'unknown hook * the observer is only a directory\n',
     );
-    const request = { candidates: ['n1'], isBefore: true, needsPeer: true };
-    expect([await hooks.awaitRoom(request, new AbortController().signal), cluster.calls]).toEqual([{}, []]);
+    const order = orderFor(['n1'], { reserves: true, changed: { nodes: 'n1', since: 0 } });
+    expect([
+      await hooks.reserve(order),
+      await hooks.review(order, new Map()),
+      await hooks.isUnreserved(7),
+    ]).toEqual(['the observer is only a directory', [], false]);
+    expect(cluster.calls).toEqual([]);
   });
 
   it("do not hide a defect behind Slurm's errors", async () => {
@@ -156,7 +162,7 @@ describe('the jobs', () => {
 });
 
 describe('the nodes', () => {
-  it('appear once, in the default partition or else their first one', async () => {
+  it('appear once, with the default partition before their other ones', async () => {
     const cluster = new Cluster([
       { name: 'n1', partitions: ['long', 'cpu*', 'short'], reason: 'pact-rollout' },
       { name: 'n2', partitions: ['long', 'short'], state: 'drained', reason: 'bad DIMM' },
@@ -165,7 +171,7 @@ describe('the nodes', () => {
       {
         name: 'n1',
         state: 'idle',
-        partition: 'cpu',
+        partitions: ['cpu', 'long', 'short'],
         isInDefault: true,
         address: 'n1-ib',
         port: 6_818,
@@ -174,7 +180,7 @@ describe('the nodes', () => {
       {
         name: 'n2',
         state: 'drained',
-        partition: 'long',
+        partitions: ['long', 'short'],
         isInDefault: false,
         address: 'n2-ib',
         port: 6_818,

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { SlurmClient } from '../../src/slurm/client.ts';
 import { CheckResults } from '../../src/slurm/observe/results.ts';
 import { compareJobs, compareNode, compareNodes, takeView } from '../../src/slurm/observe/view.ts';
-import { ACCOUNT, Cluster, type ClusterJob, type ClusterNode } from './cluster.ts';
+import { ACCOUNT, Cluster, OUTAGE, SQUEUE_LINE, type ClusterJob, type ClusterNode } from './cluster.ts';
 
 const REQUEUED = { state: 'PENDING', nodes: '', restarts: 1 };
 const FINE = 'works queue *';
@@ -24,7 +24,7 @@ async function compare(
   change();
   await slurm.sleep(seconds);
   const after = await takeView(slurm);
-  compareNode(results, before, after, 'n1');
+  compareNode(results, before, after, 'n1', {});
   compareNodes(results, before, after);
   await compareJobs(slurm, results, [before, after], ['n1']);
   const [scheduler, nodes, queue] = results.lines;
@@ -59,7 +59,7 @@ describe('a node of the sample', () => {
   ])('gets a moment to settle: with the sample %s, %s is seen as %s', async (sample, state, seen) => {
     const cluster = new Cluster([{ name: 'n1', state }, 'n2']);
     cluster.on(/^sinfo/u, () => void (cluster.now > 10 && cluster.change('n1', { state: 'idle' })));
-    expect((await takeView(clientOf(cluster), [sample])).nodes[0]?.state).toBe(seen);
+    expect((await takeView(clientOf(cluster), ({ name }) => name === sample)).nodes[0]?.state).toBe(seen);
   });
 });
 
@@ -115,7 +115,9 @@ describe('the queue', () => {
     [{}, { restarts: 1 }, DOUBTFUL],
     [{ nodes: 'n[1-2]' }, REQUEUED, DOUBTFUL],
     [{ nodes: 'n2' }, REQUEUED, FINE],
-    [{ user: ACCOUNT }, REQUEUED, 'broken queue * Slurm has lost jobs: 101 (requeued)'],
+    [{ user: ACCOUNT }, { state: 'NODE_FAIL' }, FINE],
+    [{ task: '100_1' }, REQUEUED, DOUBTFUL],
+    [{ task: '100_1', nodes: 'n2' }, REQUEUED, FINE],
     [{ user: ACCOUNT, nodes: 'n2' }, REQUEUED, FINE],
     [{ nodes: 'n2,n3' }, { state: 'NODE_FAIL' }, FINE],
   ])('with a job %j that changes to %j gives: %s', async (before, after, line) => {
@@ -136,6 +138,26 @@ describe('the queue', () => {
     expect((await compare(cluster, () => cluster.jobs.pop(), seconds)).queue).toBe(
       isLost ? 'broken queue * Slurm has lost jobs: 101 (forgotten)' : FINE,
     );
+  });
+
+  it('tells requeued tasks of an array from a forgotten job, with one more call', async () => {
+    const cluster = new Cluster(['n1', 'n2']);
+    const tasks = ['100_1', '100_2'].map((task) => cluster.addJob('n2', { task }));
+    for (const node of ['n1', 'n2']) cluster.addJob(node);
+    const { queue } = await compare(cluster, () => {
+      for (const task of tasks) Object.assign(task, REQUEUED);
+      cluster.jobs.pop();
+    });
+    expect(queue).toBe('broken queue * Slurm has lost jobs: 104 (forgotten)');
+    expect(cluster.calls.filter((line) => line.includes('--array'))).toEqual([
+      `${SQUEUE_LINE} --states=all --array --jobs=101,102,104`,
+    ]);
+  });
+
+  it('does not take an outage of the controller for a forgotten job', async () => {
+    const cluster = new Cluster(['n1']).on(/--array/u, OUTAGE);
+    const task = cluster.addJob('n1', { task: '100_1' });
+    await expect(compare(cluster, () => Object.assign(task, REQUEUED))).rejects.toThrow('Unable to contact');
   });
 
   it('ignores a requeued job if Slurm can preempt', async () => {

@@ -337,6 +337,20 @@ describe('the hook `undone`', () => {
     ]);
   });
 
+  it.each([
+    ['IDLE', '', [DRAINS]],
+    ['IDLE+DRAIN', FAILED_JOB, [DRAINS]],
+    ['IDLE+DRAIN', 'Epilog error', [RESUMES, DRAINS]],
+    ['IDLE+DRAIN', 'pact-rollout', []],
+    ['IDLE+DRAIN', 'fan', []],
+  ])(
+    'keeps the drain for a rollout if a test has left the node in %s, %j',
+    async (flags, reason, updates) => {
+      const node = (await changed(await drained())).enter(flags, reason);
+      expect([await node.hook('undone'), node.updates]).toEqual(['0', updates]);
+    },
+  );
+
   it.each(['Prolog error', FAILED_JOB])('leaves a drain from before the change: %s', async (reason) => {
     const node = await changed(twins().enter('IDLE+DRAIN', reason));
     expect([await node.hook('undone'), node.updates]).toEqual(['0', []]);

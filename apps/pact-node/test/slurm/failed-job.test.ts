@@ -1,5 +1,7 @@
 /** An observer keeps users' jobs away from a node whose test job fails. */
 import { expect, it } from 'vitest';
+import { callHook } from '../../src/hooks.ts';
+import { orderFor } from './observing.ts';
 import { ReplayedNode, type Printed } from './replay.ts';
 
 type Fate = 'busy' | 'held' | 'refused';
@@ -15,15 +17,17 @@ function responseTo(node: ReplayedNode, line: string, fate: Fate): Printed | und
 }
 
 it.each([
-  ['without an earlier result', 'busy', 'held', '', true],
-  ['if the job failed before the change too', 'held', 'held', '', false],
-  ['if the controller refuses the job', 'busy', 'refused', '', false],
-  ['if the check is turned off', 'busy', 'held', 'n1', false],
-] as const)('a failed test job %s', async (_, before, after, PACT_SPARED, isDrained) => {
+  ['without an earlier result', 'busy', 'held', [], true],
+  ['if the job failed before the change too', 'held', 'held', [], false],
+  ['if the controller refuses the job', 'busy', 'refused', [], false],
+  ['if the check is turned off', 'busy', 'held', ['n1'], false],
+] as const)('a failed test job %s', async (_, before, after, spared, isDrained) => {
   const node = new ReplayedNode('24.11');
-  const observe = (PACT_PHASE: string, fate: Fate): Promise<string> => {
+  const observe = async (phase: 'before' | 'after', fate: Fate): Promise<string | undefined> => {
     node.respond = (line) => responseTo(node, line, fate);
-    return node.hook('observe', { PACT_PHASE, PACT_SPARED, PACT_STATE: node.host.root }, 'n1');
+    const variables = { PACT_PHASE: phase, PACT_STATE: node.host.root };
+    const order = orderFor(['n1'], { phase, spared });
+    return (await callHook(node.host, 'observe', { order, variables }, ['n1']))?.stdout;
   };
   await observe('before', before);
   expect(await observe('after', after)).toMatch(/^broken job n1 /mu);

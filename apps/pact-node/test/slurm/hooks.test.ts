@@ -87,9 +87,10 @@ describe.each(VERSIONS)('with Slurm %s', (version) => {
     const before = await takeView(slurm);
     node.scene = 'badEpilog';
     const after = await takeView(slurm);
-    compareNode(results, before, after, 'n1');
+    compareNode(results, before, after, 'n1', {});
     await compareJobs(slurm, results, [before, after], ['n1']);
     expect(results.lines).toEqual(['broken scheduler n1 n1 drained Epilog error', 'works queue *']);
+    node.respond = (line) => (line.includes('--jobs=') ? [0, ''] : undefined);
     await compareJobs(slurm, results, [before, { ...after, jobs: [] }], []);
     expect(results.lines.at(-1)).toMatch(/^broken queue .*forgotten/u);
   });
@@ -101,7 +102,7 @@ describe.each(VERSIONS)('with Slurm %s', (version) => {
     const slurm = new SlurmClient(new ReplayedNode(version).host, parseSlurmSettings(''));
     const [view, results] = [await takeView(slurm), new CheckResults()];
     const nodes = view.nodes.map((node) => ({ ...node, state, reason: 'pact-test: the test job failed' }));
-    compareNode(results, { ...view, nodes }, { ...view, nodes }, 'n1');
+    compareNode(results, { ...view, nodes }, { ...view, nodes }, 'n1', {});
     expect(results.lines.map((line) => line.split(' ', 3).join(' '))).toEqual([`${result} scheduler n1`]);
   });
 
@@ -109,8 +110,7 @@ describe.each(VERSIONS)('with Slurm %s', (version) => {
     ['alice', 'n1', 1, 'unknown'],
     ['alice', 'n2', 1, 'works'],
     ['alice', 'n2', 5, 'unknown'],
-    ['pact-test', 'n1', 1, 'broken'],
-  ])('only its own requeued job is evidence: %s on %s, %d times', async (user, nodes, length, expected) => {
+  ])('a requeued job is no evidence: %s on %s, %d times', async (user, nodes, length, expected) => {
     const slurm = new SlurmClient(new ReplayedNode(version).host, parseSlurmSettings(''));
     const [view, results] = [await takeView(slurm), new CheckResults()];
     const running = view.jobs.find(({ state }) => state === 'RUNNING') ?? expect.fail();
@@ -133,7 +133,6 @@ describe.each(VERSIONS)('with Slurm %s', (version) => {
     ['pact-test', false],
   ])("only a test job leaves a node free: root's job with account = %s", async (account, isFree) => {
     const node = new ReplayedNode(version, { '/etc/pact/slurm': `account = ${account}` });
-    node.respond = (line) => (line.includes('placeholder') ? [0, ''] : undefined);
     const slurm = new SlurmClient(node.host, parseSlurmSettings(`account = ${account}`));
     const view = await takeView(slurm);
     expect(view.nodes.some((each) => each.name === 'n1' && hasRoom(slurm, view, each))).toBe(isFree);

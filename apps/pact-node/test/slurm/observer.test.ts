@@ -42,7 +42,7 @@ describe('a cluster', () => {
 
   it.each([
     ['works job login1', () => undefined],
-    ['broken job login1 job 102 cannot start: BadConstraints', () => 'BadConstraints'],
+    ['broken job login1 job 103 cannot start: BadConstraints', () => 'BadConstraints'],
   ])('gives a login node the result of one job that was tried: %s', async (line, obstacle) => {
     const cluster = Object.assign(new Cluster(['n1', 'n2']), { obstacle });
     cluster.addJob('n1');
@@ -156,15 +156,6 @@ describe('the node outside the sample', () => {
     const cluster = new Cluster([{ name: 'n1', partitions: ['gpu'] }]);
     await across(cluster, ['login1'], () => cluster.nodes.push({ name: 'n2' }));
     expect(nodesUsedIn(cluster)).toEqual(['n1', 'n1']);
-  });
-
-  it('is the one on which a placeholder runs', async () => {
-    const cluster = new Cluster(['n1', 'n2']);
-    await across(cluster, ['login1'], () => cluster.addPlaceholder('n1'));
-    expect(cluster.submitted.filter(({ state }) => state === 'COMPLETED')).toMatchObject([
-      { nodes: 'n2' },
-      { nodes: 'n1' },
-    ]);
   });
 
   it('is not drained if its job fails', async () => {

@@ -32,6 +32,13 @@ describe.each(VERSIONS)('with Slurm %s', (version) => {
     return node;
   }
 
+  /** It has got the change without a drain. */
+  async function changedNode(): Promise<ReplayedNode> {
+    const node = new ReplayedNode(version);
+    await node.hook('health', { PACT_PHASE: 'before' });
+    return node;
+  }
+
   it.each([
     ['IDLE+DRAIN', 'pact-rollout : Not responding [slurm@1]', 'RESUME'],
     ['DOWN+DRAIN', 'pact-rollout : reboot issued : reboot timed out [slurm@1]', 'RESUME'],
@@ -133,7 +140,7 @@ describe.each(VERSIONS)('with Slurm %s', (version) => {
     ['DRAIN', 'gres/gpu 3 is too hot', 'root', 0],
     ['FAIL', 'Epilog error', 'root', 0],
   ])('after %s with %j from %s, an undo makes %i updates', async (flag, reason, author, count) => {
-    const node = await drainedNode();
+    const node = await changedNode();
     enter(node, `IDLE+${flag}`, `${reason} [${author}@1]`);
     const { respond } = node;
     node.respond = (line) =>
@@ -150,7 +157,7 @@ describe.each(VERSIONS)('with Slurm %s', (version) => {
   ])(
     'an undo ends the drain for a failed test job, unless %j remains',
     async (PACT_UNDO_REMAINS, updates) => {
-      const node = await drainedNode();
+      const node = await changedNode();
       enter(node, 'IDLE+DRAIN', 'pact-test: the test job failed [root@1]');
       expect([await node.hook('undone', { PACT_UNDO_REMAINS }), node.updates]).toEqual(['0', updates]);
     },

@@ -1,110 +1,141 @@
-import { parseSlurmSettings } from '@pact-journal/journal-state/internal/items';
-import { expect, it } from 'vitest';
-import { SlurmClient } from '../../src/slurm/client.ts';
-import { SlurmHooks } from '../../src/slurm/hooks.ts';
-import { TestAccount } from '../../src/slurm/observe/account.ts';
-import { awaitRoom } from '../../src/slurm/observe/room.ts';
-import { startJob } from '../../src/slurm/observe/test-job.ts';
-import { takeView } from '../../src/slurm/observe/view.ts';
-import { ReplayedNode } from './replay.ts';
+/** What an observer reports about the reserved candidates, so that the leader can choose a canary. */
+import type { ObserverOrder } from '@pact-journal/journal-state/internal/rollouts';
+import { describe, expect, it } from 'vitest';
+import { failureLines } from '../../src/slurm/observe/room.ts';
+import { Cluster, OUTAGE, type ClusterNode } from './cluster.ts';
+import { orderFor } from './observing.ts';
 
-/** The partition allows only 4 minutes, which the test job needs too. */
-const PLACEHOLDER_SECONDS = 230;
+type BusyNode = Partial<ClusterNode> & { readonly jobs?: number };
 
-interface Placeholder {
-  readonly node: string;
-  startedAt?: number;
-  isCanceled?: boolean;
+/** The nodes are n1, n2 and so on, and have four cores by default. */
+function clusterOf(...nodes: readonly BusyNode[]): Cluster {
+  const cluster = new Cluster(nodes.map((node, at) => ({ name: `n${String(at + 1)}`, cpus: 4, ...node })));
+  for (const [at, { jobs = 0 }] of nodes.entries())
+    for (let left = jobs; left > 0; left -= 1) cluster.addJob(`n${String(at + 1)}`);
+  return cluster;
 }
 
-/** Waits for room on n1 of two nodes. Each has one CPU, which is free from the given second on. */
-async function waitFor(
-  freeAt: Readonly<Record<'n1' | 'n2', number>>,
-  needsPeer: boolean,
-): Promise<{ readonly seconds: number; readonly held: readonly string[] }> {
-  const [node, jobs] = [new ReplayedNode('24.11'), [] as Placeholder[]];
-  const now = (): number => node.host.clock.uptime();
-  const isOpen = ({ isCanceled, startedAt = Infinity }: Placeholder): boolean =>
-    isCanceled !== true && now() < startedAt + PLACEHOLDER_SECONDS;
-  const held = (): readonly string[] =>
-    jobs.flatMap((job) => (isOpen(job) && job.startedAt !== undefined ? job.node : []));
-  const isFree = (name: string): boolean => now() >= freeAt[name as 'n1'] && !held().includes(name);
-  const squeue = (job: Placeholder, id: number): string => {
-    const [state, nodes] = job.startedAt === undefined ? ['PENDING', ''] : ['RUNNING', job.node];
-    return isOpen(job) ? `${String(id)}|${state}|0|pact-test|N/A|${nodes}|None|\n` : '';
-  };
-  const sinfo = (name: string): string =>
-    `${name} ${isFree(name) ? 'idle' : 'allocated'} cpu* ${name} 6818 none\n`;
-  node.respond = (line) => {
-    for (const job of jobs) if (isOpen(job) && isFree(job.node)) job.startedAt = now();
-    if (line.includes(' sbatch '))
-      return [0, String(jobs.push({ node: /--nodelist=(\w+)/u.exec(line)?.[1] ?? '' }) - 1)];
-    if (line.startsWith('scancel'))
-      for (const id of line.match(/\d+/gu) ?? []) Object.assign(jobs[Number(id)] ?? {}, { isCanceled: true });
-    if (line.startsWith('squeue')) return [0, jobs.map(squeue).join('')];
-    if (line.endsWith('%l')) return [0, '4:00\n'];
-    if (line.startsWith('sinfo')) return [0, sinfo('n1') + sinfo('n2')];
-    return line === 'scontrol show config' ? undefined : [0, ''];
-  };
-  const found = await TestAccount.use(new SlurmClient(node.host, parseSlurmSettings('')), (account) =>
-    awaitRoom(account, { candidates: ['n1'], isBefore: true, needsPeer }),
+const roomIn = (
+  cluster: Cluster,
+  nodes: readonly string[],
+  fields: Partial<ObserverOrder> = {},
+): Promise<string | readonly string[]> =>
+  cluster.hooks.room(orderFor(nodes, { phase: 'reserve', ...fields }));
+
+const EMPTY = ['works cpu n1', 'works room n1', 'works empty n1'];
+const twoFit = (state: string): readonly string[] => [
+  'works cpu n1',
+  'works room n1',
+  `unknown empty n1 the node is ${state}`,
+];
+const noneFits = (state: string): readonly string[] => [
+  `unknown room n1 the node is ${state}`,
+  `unknown empty n1 the node is ${state}`,
+];
+const oneFits = (state: string): readonly string[] => ['works cpu n1', ...noneFits(state)];
+const isOut = (state: string): readonly string[] => [`broken room n1 the node is ${state}`];
+
+it.each<[BusyNode, readonly string[]]>([
+  [{}, EMPTY],
+  [{ cpus: 1 }, EMPTY],
+  [{ cpus: 0 }, EMPTY],
+  [{ jobs: 2 }, twoFit('mixed')],
+  [{ jobs: 3 }, oneFits('mixed')],
+  [{ jobs: 4 }, noneFits('allocated')],
+  [{ jobs: 2, threads: 2 }, twoFit('mixed')],
+  [{ jobs: 3, threads: 2 }, oneFits('mixed')],
+  [{ jobs: 1, usedMemory: 999 }, twoFit('mixed')],
+  [{ jobs: 1, usedMemory: 1_000 }, noneFits('mixed')],
+  [{ partitions: ['owner', 'cpu*'] }, EMPTY],
+  [{ state: 'maint' }, EMPTY],
+  [{ reason: 'Epilog error' }, EMPTY],
+  [{ state: 'drained', reason: 'pact-rollout' }, EMPTY],
+  [{ state: 'draining', reason: 'pact-rollout', jobs: 2 }, twoFit('draining')],
+  [{ state: 'drained', reason: 'Epilog error' }, EMPTY],
+  [{ state: 'draining', reason: 'Prolog error', jobs: 3 }, oneFits('draining')],
+  [{ state: 'drained*', reason: 'Epilog error' }, isOut('drained*')],
+  [{ state: 'down', reason: 'Epilog error' }, isOut('down')],
+  [{ state: 'drained', reason: 'Low RealMemory' }, isOut('drained')],
+  [{ state: 'drained', reason: 'bad DIMM' }, isOut('drained')],
+  [{ state: 'idle*' }, isOut('idle*')],
+])('a node with %j gives %j', async (node, lines) => {
+  expect(await roomIn(clusterOf(node), ['n1'])).toEqual(lines);
+});
+
+it('a node that Slurm has drained has room in a maintenance too', async () => {
+  const cluster = clusterOf({ state: 'drained', reason: 'Epilog error' });
+  cluster.reservations.add('upgrade', 'n1', { flags: ['MAINT'] });
+  expect(await roomIn(cluster, ['n1'])).toEqual(EMPTY);
+});
+
+it('lists the candidates and peers with the most room first, and those out of service last', async () => {
+  const cluster = clusterOf(
+    { state: 'drained', reason: 'Epilog error' },
+    { jobs: 4 },
+    { jobs: 3 },
+    { cpus: 64, jobs: 1 },
+    { cpus: 1 },
+    {},
   );
-  expect(found).toBe('n1');
-  for (const line of node.calls)
-    if (line.includes(' sbatch ')) expect(line).toMatch(/placeholder --time=4 /u);
-  return { seconds: now(), held: held().toSorted() };
-}
-
-it.each([0, 600])(
-  'keeps a CPU that is free after %d s until a second node has one, an hour later',
-  async (n1) => {
-    const { held, seconds } = await waitFor({ n1, n2: 3_600 }, true);
-    expect(held).toEqual(['n1', 'n2']);
-    expect(seconds).toBeLessThan(3_660);
-  },
-);
-
-it('waits for one node if the check `step` is turned off', async () => {
-  const { held, seconds } = await waitFor({ n1: 600, n2: 3_600 }, false);
-  expect(held).toEqual(['n1']);
-  expect(seconds).toBeLessThan(660);
+  const lines = await roomIn(cluster, ['login1', 'n1', 'n2', 'n3'], { peers: ['n4', 'n5'] });
+  expect([...new Set([...lines].map((line) => line.split(' ')[2]))]).toEqual([
+    'n5',
+    'n4',
+    'n3',
+    'n2',
+    'login1',
+    'n1',
+  ]);
+  expect(cluster.calls).toHaveLength(1);
 });
 
-it('needs no placeholder if two nodes are idle', async () => {
-  expect(await waitFor({ n1: 0, n2: 0 }, true)).toEqual({ seconds: 0, held: [] });
-});
+describe("a candidate's name", () => {
+  const IS_HOST = ['works host a.example.org', 'broken room a.example.org the node runs no slurmd'];
+  const IS_MISSING = ['broken room a.example.org no partition has the node'];
+  const IS_EMPTY = EMPTY.map((line) => line.replace('n1', 'a.example.org'));
 
-it.each(['PartitionTimeLimit', 'QOSMaxWallDurationPerJobLimit'])(
-  'names the limit that refuses a placeholder: %s',
-  async (reason) => {
-    const node = new ReplayedNode('24.11');
-    node.respond = (line) => {
-      if (line.startsWith('squeue') && line.includes('placeholder'))
-        return [0, `7|PENDING|0|pact-test|N/A||${reason}|`];
-      return /^id | setpriv |%l$/u.test(line) ? [0, '7'] : undefined;
-    };
-    const request = { candidates: ['n1'], isBefore: true, needsPeer: true };
-    expect(await new SlurmHooks(node.host, '').awaitRoom(request, new AbortController().signal)).toEqual({
-      failure: `job 7 cannot start: ${reason}`,
-    });
-  },
-);
-
-it.each([
-  ['pact-test', { result: 'broken', reason: 'the epilog hangs: job 5 on n1 is still COMPLETING' }],
-  ['ada', { result: 'unknown', reason: 'the test job found no free CPU: Resources' }],
-])('judges a node on which a job of %s never ends its epilog', async (user, expected) => {
-  const node = new ReplayedNode('24.11');
-  node.respond = (line) => {
-    if (line.includes(' sbatch ')) return [0, '7'];
-    if (line.includes('--jobs=7')) return [0, '7|PENDING|0|pact-test|N/A||Resources|'];
-    if (line.startsWith('squeue')) return [0, `5|COMPLETING|0|${user}|N/A|n1|None|`];
-    if (line.startsWith('sinfo')) return [0, 'n1 completing cpu* n1 6818 none'];
-    return line === 'scontrol show config' ? [0, 'PreemptMode = OFF'] : [0, ''];
-  };
-  const start = await TestAccount.use(new SlurmClient(node.host, parseSlurmSettings('')), async (account) => {
-    const view = await takeView(account.slurm);
-    return Promise.all(view.nodes.map((each) => startJob(account, view, each)));
+  it.each([
+    ['a', undefined, IS_EMPTY],
+    ['a.example.org', undefined, IS_EMPTY],
+    ['b', undefined, IS_HOST],
+    ['b', ['b'], IS_EMPTY],
+    ['b', ['c', 'b'], IS_EMPTY],
+    ['a', ['b'], IS_MISSING],
+  ])('with %s in Slurm and the reported names %j gives %j', async (name, names, lines) => {
+    const slurmNames = names === undefined ? {} : { 'a.example.org': names };
+    expect(await roomIn(new Cluster([name]), ['a.example.org'], { slurmNames })).toEqual(lines);
   });
-  expect(start).toMatchObject([expected]);
+
+  it('can equal a property of every object', async () => {
+    expect(await roomIn(new Cluster([]), ['constructor'])).toContain('works host constructor');
+  });
+});
+
+describe('if Slurm fails', () => {
+  const order = orderFor(['n1', 'login1'], { peers: ['n2'], slurmNames: { n1: ['n1'] } });
+  const linesOf = (result: string): readonly string[] =>
+    ['n1', 'login1', 'n2'].map((name) => `${result} room ${name} cannot reserve the node: no route`);
+
+  it('the observer gets its error', async () => {
+    expect(await roomIn(clusterOf({}).on(/^sinfo/u, OUTAGE), ['n1'])).toBe(
+      'Unable to contact slurm controller',
+    );
+  });
+
+  it('the room is unknown at first', () => {
+    expect(failureLines(order, 'no \n route', false)).toEqual(linesOf('unknown'));
+  });
+
+  it('only a candidate that is known to run no slurmd can be the canary in the end', () => {
+    expect(failureLines(order, 'no route', true)).toEqual(
+      linesOf('broken').toSpliced(1, 0, 'works host login1'),
+    );
+    expect(failureLines({ nodes: ['n1', 'login1', 'n2'] }, 'no route', true)).toEqual(linesOf('broken'));
+  });
+
+  it('the report has only the end of a long error', () => {
+    expect(failureLines({ nodes: ['n1'] }, `a${'b'.repeat(200)}`, false)).toEqual([
+      `unknown room n1 cannot reserve the node: ${'b'.repeat(200)}`,
+    ]);
+  });
 });

@@ -1,11 +1,11 @@
 /** How an observer judges its test jobs, and which failures drain a node. */
 import { describe, expect, it } from 'vitest';
 import { ACCOUNT, Cluster, OK, OUTAGE } from './cluster.ts';
-import { across, LOGIN, observe, problemsIn, resultsOf, STEP } from './observing.ts';
+import { across, greedyEpilog, LOGIN, observe, orderFor, problemsIn, resultsOf, STEP } from './observing.ts';
 import type { Printed } from './replay.ts';
+import { valueOf } from './words.ts';
 
 const DRAINED = 'NodeName=n1 State=DRAIN Reason=pact-test: the test job failed';
-const PLACEHOLDER = 'pact-test-placeholder';
 
 describe('a test job', () => {
   const FAULTS: [string, (cluster: Cluster) => unknown, RegExp][] = [
@@ -75,7 +75,8 @@ describe('a test job', () => {
 
   it('spares the nodes for which the check is turned off', async () => {
     const cluster = new Cluster(['n1', 'n2', 'n3']).on(STEP, OUTAGE);
-    await observe(cluster, 'after', ['n1', 'n2', 'n3'], { PACT_SPARED: 'n2 n3' });
+    const order = orderFor(['n1', 'n2', 'n3'], { phase: 'after', spared: ['n2', 'n3'] });
+    await observe(cluster, 'after', order.nodes, { order });
     expect(cluster.nodeUpdates).toEqual([DRAINED]);
   });
 
@@ -113,7 +114,7 @@ describe('a test job', () => {
     const cluster = new Cluster(['n1']);
     cluster.epilog = () => cluster.change('n1', { state: 'drained', reason: 'Epilog error' });
     expect(resultsOf('job', await observe(cluster, 'after', ['n1']))).toEqual([
-      'broken job n1 after job 101: n1 drained Epilog error',
+      'broken job n1 after job 102: n1 drained Epilog error',
     ]);
     expect(cluster.nodeUpdates).toEqual([]);
   });
@@ -122,7 +123,7 @@ describe('a test job', () => {
     const cluster = new Cluster(['n1']);
     cluster.obstacle = () => void cluster.change('n1', { state: 'drained', reason: 'Prolog error' });
     expect(resultsOf('job', await observe(cluster, 'before', ['n1']))).toEqual([
-      'broken job n1 while job 101 waited: n1 drained Prolog error',
+      'broken job n1 while job 102 waited: n1 drained Prolog error',
     ]);
   });
 
@@ -185,7 +186,15 @@ describe('a test job', () => {
     const cluster = new Cluster([{ name: 'n1', cpus: 2 }]);
     cluster.on(/ sbatch .*--hold/u, () => void cluster.addPlaceholder('n1'));
     await observe(cluster, 'before', ['n1']);
-    expect(cluster.leftovers).toEqual([`${PLACEHOLDER} RUNNING n1`]);
+    expect(cluster.leftovers).toEqual(['pact-test-placeholder RUNNING n1']);
+  });
+
+  it("does not blame the epilog if a user's job never ends", async () => {
+    const cluster = new Cluster([{ name: 'n1', state: 'completing' }]);
+    cluster.addJob('n1', { state: 'COMPLETING' });
+    expect(resultsOf('job', await observe(cluster, 'before', ['n1']))).toEqual([
+      'unknown job n1 the test job found no free CPU: Resources',
+    ]);
   });
 
   it('blames the epilog if an earlier test job never ends', async () => {
@@ -227,55 +236,66 @@ describe('a test job', () => {
   ])('gets a neighbor only if that displaces no job: %d CPUs, PreemptMode=%s', async (cpus, mode, states) => {
     const cluster = new Cluster([{ name: 'n1', cpus }]);
     cluster.config = `PreemptMode = ${mode}\n`;
-    cluster.obstacle = ({ options }) =>
-      options.includes('--wrap=true') && cluster.now < 2 ? 'Priority' : undefined;
+    cluster.obstacle = () =>
+      cluster.leftovers.includes('pact-test RUNNING n1') && cluster.now < 2 ? 'Priority' : undefined;
     await observe(cluster, 'before', ['n1']);
     expect(cluster.submitted.flatMap(({ isFirst, state }) => (isFirst ? state : []))).toEqual(states);
   });
 });
 
-describe("a placeholder's CPU", () => {
+describe('the neighbor of a test job', () => {
+  const twoCpus = (): Cluster => new Cluster([{ name: 'n1', cpus: 2 }]);
+
+  it("reveals an epilog that ends the user's other jobs", async () => {
+    const cluster = twoCpus();
+    const lines = await across(cluster, ['n1'], () => (cluster.epilog = greedyEpilog(cluster)));
+    expect(resultsOf('job', lines)).toEqual([
+      expect.stringMatching(
+        /^broken job n1 after job \d+ has ended next to it: .*; job \d+ on n1 is FAILED None$/u,
+      ),
+    ]);
+    expect(cluster.nodeUpdates).toEqual([DRAINED]);
+  });
+
+  it('must complete too', async () => {
+    const cluster = twoCpus();
+    cluster.epilog = (job) => (job.state = job === cluster.submitted.at(-1) ? 'FAILED' : job.state);
+    expect(resultsOf('job', await observe(cluster, 'before', ['n1']))).toEqual([
+      'broken job n1 job 103 on n1 is FAILED None',
+    ]);
+  });
+
   it.each([
-    ['before', '1', [`${PLACEHOLDER} RUNNING n1`]],
-    ['after', '', [`${PLACEHOLDER} RUNNING n1`]],
-    ['after', '1', []],
-  ])(
-    'goes to the test job, and back until the proof ends: %s, %j',
-    async (phase, PACT_AWAITS_JOB, leftovers) => {
-      const cluster = new Cluster(['n1', 'n2']);
-      cluster.addPlaceholder('n1');
-      cluster.addJob('n2');
-      expect(resultsOf('job', await observe(cluster, phase, ['n1'], { PACT_AWAITS_JOB }))).toEqual([
-        'works job n1',
-      ]);
-      expect(cluster.leftovers).toEqual(leftovers);
-    },
-  );
-
-  it("is worth a longer wait next to a user's job, until the next placeholder has really started", async () => {
-    const cluster = new Cluster([{ name: 'n1', cpus: 2 }]);
-    cluster.addJob('n1');
-    cluster.addPlaceholder('n1');
-    cluster.obstacle = ({ options }) =>
-      cluster.now < (options.includes(`--job-name=${PLACEHOLDER}`) ? 60 : 25) ? 'Resources' : undefined;
+    ['Resources', 1, 'CANCELLED'],
+    ['Priority', 14, 'COMPLETED'],
+    ['Priority', 20, 'CANCELLED'],
+  ])('that waits with %s for %d s ends as %s, and the job still works', async (reason, seconds, state) => {
+    const cluster = twoCpus();
+    const atLogins: (string | undefined)[] = [];
+    cluster.obstacle = ({ id }) => (id === '103' && cluster.now < seconds ? reason : undefined);
+    cluster.on(LOGIN, () => void atLogins.push(cluster.jobs[2]?.state));
     expect(problemsIn(await observe(cluster, 'before', ['n1']))).toEqual([]);
-    expect(cluster.leftovers).toEqual([`${PLACEHOLDER} RUNNING n1`]);
-    expect(cluster.calls.findLast((line) => STEP.test(line))).toContain(
-      `--jobid=${String(cluster.jobs.at(-1)?.id)} `,
-    );
+    expect([cluster.jobs[2]?.state, atLogins]).toEqual([state, [state.replace('COMPLETED', 'RUNNING')]]);
   });
+});
 
-  it('is not claimed again on a node whose test job has failed', async () => {
-    const cluster = new Cluster(['n1']).on(STEP, OUTAGE);
-    cluster.addPlaceholder('n1');
-    await observe(cluster, 'before', ['n1']);
-    expect(cluster.leftovers).toEqual([]);
+describe("on a node that is in an owner's partition", () => {
+  it.each([
+    [[], 'works job n1', ['owner']],
+    [['owner'], 'works job n1', ['open']],
+    [['owner', 'open'], "broken job n1 User's group not permitted to use this partition", []],
+  ])('with the restricted partitions %j, a test job gives: %s', async (restricted, line, used) => {
+    const cluster = Object.assign(new Cluster([{ name: 'n1', partitions: ['owner', 'open'] }]), {
+      restricted,
+    });
+    expect(resultsOf('job', await observe(cluster, 'before', ['n1']))).toEqual([line]);
+    expect(cluster.submitted.flatMap(({ options }) => valueOf(options, '--partition') ?? [])).toEqual(used);
   });
+});
 
-  it('stays taken on the nodes that the test does not use', async () => {
-    const cluster = new Cluster(['n1', 'n2', 'n3']);
-    const jobs = ['n1', 'n2', 'n3'].map((name) => cluster.addPlaceholder(name));
-    await observe(cluster, 'before', ['n1', 'n2']);
-    expect(jobs.map(({ state }) => state)).toEqual(['CANCELLED', 'CANCELLED', 'RUNNING']);
-  });
+it('a test job takes the CPU that an older observer has kept, and leaves the CPUs of other nodes', async () => {
+  const cluster = new Cluster(['n1', 'n2', 'n3']);
+  const jobs = ['n1', 'n2', 'n3'].map((name) => cluster.addPlaceholder(name));
+  expect(problemsIn(await observe(cluster, 'before', ['n1', 'n2']))).toEqual([]);
+  expect(jobs.map(({ state }) => state)).toEqual(['CANCELLED', 'CANCELLED', 'RUNNING']);
 });

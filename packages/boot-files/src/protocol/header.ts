@@ -1,5 +1,9 @@
 /** The entry `header` of a bundle. Each line has a name and a value. */
-import type { ObserverOrder, TurnOrder } from '@pact-journal/journal-state/internal/rollouts';
+import type {
+  ObserverOrder,
+  ReservationOrder,
+  TurnOrder,
+} from '@pact-journal/journal-state/internal/rollouts';
 import { coversSign } from '@pact-journal/journal-state/internal/signs';
 
 export interface BundleHeader {
@@ -36,6 +40,10 @@ export interface BundleHeader {
   readonly turn?: TurnOrder | undefined;
   /** What the node must test as an observer. */
   readonly observe?: readonly ObserverOrder[] | undefined;
+  /** What it must keep reserved as an observer. */
+  readonly reservations?: readonly ReservationOrder[] | undefined;
+  /** The node is a canary that must get no user's job yet. It drains itself if its reservation ends. */
+  readonly isUntested?: boolean | undefined;
   /** As an observer, the node keeps reporting which nodes Slurm has out of service. */
   readonly watchesSlurm?: boolean | undefined;
   /** Another rollout has set the node aside, so it must not resume. */
@@ -152,6 +160,12 @@ const FIELDS: { readonly [Field in keyof Required<BundleHeader>]: HeaderField<Bu
     (orders) => encodeURI(JSON.stringify(orders)),
     (text) => JSON.parse(decodeURI(text)) as readonly ObserverOrder[],
   ),
+  reservations: line(
+    'reserve',
+    (orders) => encodeURI(JSON.stringify(orders)),
+    (text) => JSON.parse(decodeURI(text)) as readonly ReservationOrder[],
+  ),
+  isUntested: { ...flag('untested', 'yes'), decode: (lines) => lines.has('untested') || undefined },
   watchesSlurm: { ...flag('slurm', 'watch'), decode: (lines) => lines.has('slurm') || undefined },
   staysDrained: { ...flag('stay', 'drained'), decode: (lines) => lines.has('stay') || undefined },
   reboot: {

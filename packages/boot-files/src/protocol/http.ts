@@ -18,6 +18,7 @@ export const HEADERS = {
   wait: 'pact-wait',
   node: 'pact-node',
   facts: 'pact-facts',
+  slurm: 'pact-slurm',
   compared: 'pact-compared',
   uptime: 'pact-uptime',
   bound: 'pact-bound',

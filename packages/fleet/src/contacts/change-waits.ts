@@ -115,6 +115,13 @@ const withoutEntries = (progress: ReceivedProgress): ReceivedProgress => ({
   problems: progress.problems.map(({ text }) => ({ since: -1, text })),
 });
 
+/** A node that applies a bundle for long only shows that it is alive. Its last check stands meanwhile, as it does for a short apply. */
+function withLastCheck(progress: ReceivedProgress, earlier: Waiting | undefined): ReceivedProgress {
+  const isSignOfLife =
+    progress.applied === undefined && progress.check === '' && progress.stamp.startsWith('old');
+  return isSignOfLife && earlier?.boot === progress.boot ? { ...progress, check: earlier.check } : progress;
+}
+
 /** Returns true if a request has directly followed the response to an equal one. */
 const repeats = (earlier: Waiting | undefined, { boot, check, level, turn }: ReceivedProgress): boolean =>
   earlier !== undefined &&
@@ -154,9 +161,9 @@ export class ChangeWaits {
   async serve(exchange: HttpExchange, nodeId: string, { sendBundle, getsPings }: WaitWishes): Promise<void> {
     const { view, waitsMax } = this.#options;
     const sent = decodeProgress(exchange);
-    const progress = view.isOfThisHistory(sent.stamp) ? sent : withoutEntries(sent);
-    const { stamp, check, boot, turn, applied = -1, problems, booted, level, waitSeconds } = progress;
     const earlier = this.#nodes.get(nodeId);
+    const progress = view.isOfThisHistory(sent.stamp) ? withLastCheck(sent, earlier) : withoutEntries(sent);
+    const { stamp, check, boot, turn, applied = -1, problems, booted, level, waitSeconds } = progress;
     const refusal = this.#refusal();
     if (refusal !== undefined) return respondStatus(exchange, refusal);
     if (this.#open >= waitsMax && earlier?.exchange === undefined) {

@@ -23,7 +23,7 @@ const EVERYTHING = [{ kind: 'everything' }] as const;
 
 export function boots(
   member: FleetHost,
-  { contacts, files, news, view, waits }: Followers,
+  { contacts, files, news, slurmNames, view, waits }: Followers,
   sessions: Sessions,
 ): FleetFeature & BootParts {
   const { access, journal, settings, timers } = member;
@@ -87,7 +87,7 @@ export function boots(
   });
   const takeover = takeoverWatch(member, report);
   return {
-    ...{ ...overGrpc, contacts, files, httpBoots, news, view, waits },
+    ...{ ...overGrpc, contacts, files, httpBoots, news, slurmNames, view, waits },
     routes: { GET },
     addresses: new AddressIndex(journal, files, timers),
     load: report,

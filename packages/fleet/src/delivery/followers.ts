@@ -1,10 +1,11 @@
 /** What the compute nodes must have, and which of them wait for a change. */
-import { nodesIn, type ConfigEntry } from '@pact-journal/journal-state';
+import { nodesIn, type ConfigEntry, type JournalState } from '@pact-journal/journal-state';
 import { ChangeWaits } from '../contacts/change-waits.ts';
 import { Contacts } from '../contacts/contacts.ts';
 import type { FleetFeature, FleetHost } from '../host.ts';
 import { EarlyRendering } from './early-rendering.ts';
 import { NodeView } from './node-view.ts';
+import type { SlurmNames } from './slurm-names.ts';
 import { WaveFiles } from './wave-files.ts';
 import { News } from '../contacts/news.ts';
 
@@ -14,12 +15,20 @@ export interface Followers {
   readonly waits: ChangeWaits;
   readonly contacts: Contacts;
   readonly news: News;
+  readonly slurmNames: SlurmNames;
 }
 
-export function followers(host: FleetHost): FleetFeature & Followers {
+export function followers(host: FleetHost, slurmNames: SlurmNames): FleetFeature & Followers {
   const { catchUp, group, journal, log, machine, refusal, settings, timers } = host;
   const files = new WaveFiles(host);
-  const view = new NodeView({ files, journal, catchUp, timers, groupId: () => group.node.status().groupId });
+  const view = new NodeView({
+    files,
+    journal,
+    catchUp,
+    slurmNames,
+    timers,
+    groupId: () => group.node.status().groupId,
+  });
   const news = new News(timers);
   machine.onChanges(news.announce);
   machine.onReplaced(news.announce);
@@ -47,7 +56,7 @@ export function followers(host: FleetHost): FleetFeature & Followers {
     waits.close();
     early.close();
   };
-  return { files, news, view, waits, contacts: new Contacts(journal, waits, timers), stop };
+  return { files, news, slurmNames, view, waits, contacts: new Contacts(journal, waits, timers), stop };
 }
 
 /** More nodes are compared in short turns, and get their responses at a steady pace. */
@@ -58,6 +67,13 @@ const isStepOfFewNodes = ({ rollout, scope }: ConfigEntry): boolean =>
   rollout.step !== 'undo' &&
   scope !== 'Global' &&
   nodesIn(scope).length <= FEW_NODES;
+
+/** The result of a canary ends its reservation. */
+function concernedBy({ rollouts }: JournalState, { rollout, scope }: ConfigEntry): readonly string[] {
+  if (rollout?.step !== 'pass' && rollout?.step !== 'aside') return nodesIn(scope);
+  const observer = rollouts.facts.open.find(({ id }) => id === rollout.id)?.survey?.observer;
+  return observer === undefined ? nodesIn(scope) : [...nodesIn(scope), observer];
+}
 
 /** Reports, audit records and certificates change no configuration, so they cost the waiting nodes nothing. */
 function tellChanges(machine: FleetHost['machine'], waits: ChangeWaits): void {
@@ -79,9 +95,10 @@ function tellChanges(machine: FleetHost['machine'], waits: ChangeWaits): void {
         ? scope.Node
         : [],
     );
-    // A step of a rollout changes only what its own nodes get. A rolling plan has a few steps for each node.
+    // A step of a rollout changes only what its own nodes and its observer get. A rolling plan has a few steps for each node.
     if (entries.length > 0 && entries.every(isStepOfFewNodes) && sharedRevision === known.sharedRevision)
-      for (const nodeId of entries.flatMap(({ scope }) => nodesIn(scope))) waits.changedOnly(nodeId);
+      for (const nodeId of entries.flatMap((entry) => concernedBy(machine.state, entry)))
+        waits.changedOnly(nodeId);
     else if (nodes.length > 0 && nodes.length === entries.length && sharedRevision === known.sharedRevision)
       for (const nodeId of nodes) waits.changedOnly(nodeId);
     else if (revision !== known.revision || entries.length > 0) waits.changed();

@@ -15,6 +15,7 @@ import {
 import type { EnforcementMode, JournalState } from '@pact-journal/journal-state';
 import {
   fieldsOfDuty,
+  isUntested,
   journalOfWave,
   type ActiveRollout,
   type Duty,
@@ -22,9 +23,10 @@ import {
 import { RpcError, type HttpExchange } from '@pact-journal/rpc-server';
 import type { Timers } from '../timers.ts';
 import { AcceptedLosses } from './accepted-losses.ts';
+import { completeOrder } from './observer-orders.ts';
 import type { BundleRequest } from './responses.ts';
+import type { SlurmNames } from './slurm-names.ts';
 import { slurmWatchers } from './slurm-support.ts';
-import { withSparedNodes } from './spared-nodes.ts';
 import type { WaveFiles } from './wave-files.ts';
 
 export interface NodeViewOptions {
@@ -35,6 +37,7 @@ export interface NodeViewOptions {
   /** Returns the ID of the Raft group. A restore gives it a new one, which is empty until the members have met. */
   readonly groupId: () => string;
   readonly timers: Timers;
+  readonly slurmNames: SlurmNames;
 }
 
 type Declared = Pick<BundleHeader, 'compared' | 'gpus'>;
@@ -151,7 +154,7 @@ export class NodeView {
   stamp(nodeId: string): string {
     const { files, journal } = this.#options;
     const { rollouts } = journal();
-    const { check, observe = [], reboot, staysDrained, turn } = rollouts.dutyOf(nodeId);
+    const { check, observe = [], reboot, reservations = [], staysDrained, turn } = rollouts.dutyOf(nodeId);
     const duties = this.#duties(nodeId);
     const lines = Object.values(duties).some(Boolean) ? JSON.stringify(headerLines(duties)) : '';
     const policy = this.#mode(nodeId) + (lines === '' ? '' : `-${hash('sha256', lines).slice(0, 16)}`);
@@ -162,11 +165,13 @@ export class NodeView {
         .stagingOf(nodeId)
         .map((each) => (each.end === undefined ? this.#markOf(each) : `held${String(each.id)}`)),
       ...(check?.phase === undefined ? [] : [this.#markOf(check.rollout), check.phase, Number(staysDrained)]),
+      ...(check && isUntested(check) ? ['untested'] : []),
       ...(check?.phase === undefined && staysDrained === true ? ['stay'] : []),
       ...rollouts.active.flatMap(({ reached, revisions }) =>
         revisions && reached.has(nodeId) ? `v${String(revisions.at(-1))}` : [],
       ),
       ...observe.map(({ entry }) => `o${String(entry)}`),
+      ...reservations.map(({ entry, nodes }) => `k${String(entry)}-${String(nodes.length)}`),
       ...(turn ? [turn.entry, turn.task] : []),
       ...(reboot ? [reboot.id, reboot.phase, reboot.boot] : []),
     ];
@@ -208,6 +213,7 @@ export class NodeView {
   contentOf(nodeId: string, options: ArchiveOptions, storedTag: string, applied: number): BundleContent {
     const { files, duty, stamp } = this.#offer(nodeId, storedTag);
     const { rollout, ...orders } = fieldsOfDuty(duty);
+    const { slurmNames } = this.#options;
     const [duties, { compared, gpus }] = [this.#duties(nodeId), this.#declared(nodeId)];
     const header: BundleHeader = {
       node: encodeURIComponent(nodeId),
@@ -223,7 +229,11 @@ export class NodeView {
       isPartial: options.onlyPublic === true,
       rollout: rollout && { ...rollout, names: this.#changes(nodeId, duty, options) },
       ...orders,
-      observe: orders.observe?.map((order) => withSparedNodes(this.#options.journal(), order)),
+      observe: orders.observe?.map((order) => completeOrder(this.#options.journal(), slurmNames, order)),
+      reservations: orders.reservations?.map((order) => ({
+        ...order,
+        slurmNames: slurmNames.of(order.nodes),
+      })),
       gpus,
       compared: duties.managesPackages ? undefined : compared,
       acceptedLosses: this.#accepted.of(

@@ -6,18 +6,21 @@ import { policyAfter } from '@pact-journal/journal-state/internal/commands';
 import {
   asksFor,
   orderNodes,
+  rebootOf,
   RolloutTrials,
   type ActiveRollout,
   type RolloutFacts,
   type SpecChange,
 } from '@pact-journal/journal-state/internal/rollouts';
 import type { Fleet } from '../contacts/fleet.ts';
+import type { SlurmNames } from '../delivery/slurm-names.ts';
 import { usesSlurm } from '../delivery/slurm-support.ts';
 import type { WaveFiles } from '../delivery/wave-files.ts';
 import { Slices, type Timers } from '../timers.ts';
 import { isTemplateInput, itemsIn } from '../delivery/own-items.ts';
 import { markServers, type RoleKind } from './servers.ts';
-import { JobItems, slurmFieldsOf, type PlannedContents } from './slurm/items.ts';
+import { JobItems, slurmFieldsOf } from './slurm/items.ts';
+import { ProvenValues } from './slurm/proven-values.ts';
 
 export type Affected = Pick<
   RolloutFacts,
@@ -29,8 +32,8 @@ export interface AffectedOptions {
   readonly files: Pick<WaveFiles, 'changedNames' | 'changesOutputs'>;
   readonly fleet: Pick<Fleet, 'byName'>;
   readonly hardwareFacts: { get(nodeId: string): { readonly text: string } | undefined };
+  readonly slurmNames: SlurmNames;
   readonly timers: Timers;
-  readonly planned?: PlannedContents | undefined;
 }
 
 type Template = SpecChange & { readonly key: string };
@@ -45,11 +48,13 @@ class Kinds {
   readonly #byName: Kinds['ofNodes'] = new Map();
   readonly #roleSizes = new Map<string, number>();
   readonly #models = new Map<string, string>();
+  readonly #proven: ProvenValues;
 
   constructor(options: AffectedOptions, rollout: ActiveRollout) {
     this.#rollout = rollout;
     this.#options = options;
-    this.jobItems = new JobItems(options.journal(), rollout.change.values, options.planned);
+    this.jobItems = new JobItems(options.journal(), rollout.change.values);
+    this.#proven = new ProvenValues(options.journal(), this.jobItems, (nodeId) => this.#modelOf(nodeId));
   }
 
   /** `templates`: the files that only get another output. */
@@ -65,11 +70,14 @@ class Kinds {
       ([key, { value }]) => [key, value] as const,
     );
     const role = JSON.stringify([vcluster, services]);
-    const slurm = slurmFieldsOf(
-      this.jobItems.changedOn(nodeId, effect, templates),
-      services,
-      this.#modelOf(nodeId),
-    );
+    const reboots = rebootOf(this.#rollout.plan, nodeId) !== undefined;
+    const jobItems = this.jobItems.changedOn(nodeId, effect, templates, manages);
+    const fields = slurmFieldsOf(jobItems, services, this.#modelOf(nodeId), reboots);
+    const slurm =
+      fields.jobProof !== undefined &&
+      this.#proven.includes(nodeId, fields.jobProof, { effect, reboots, templates })
+        ? { slurm: fields.slurm, wasProven: true }
+        : fields;
     const name = JSON.stringify([
       role,
       this.#modelOf(nodeId),

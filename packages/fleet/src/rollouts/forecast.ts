@@ -2,35 +2,75 @@
 import { entrySeq, type Change, type JournalState } from '@pact-journal/journal-state';
 import {
   forecastOf,
+  mostDraining,
+  rebootOf,
+  RESERVED_MAX,
+  RULES_FOR_RESERVATIONS,
+  settingsOf,
   whyNoProof,
   type ActiveRollout,
   type RolloutPlan,
 } from '@pact-journal/journal-state/internal/rollouts';
 import { acceptedLossesIn } from '@pact-journal/journal-state/internal/signs';
 import type { Forecaster, JournalMember } from '@pact-journal/journal/internal/member';
+import { mayReserve, slurmWatchers } from '../delivery/slurm-support.ts';
 import { affectedBy, type Affected, type AffectedOptions } from './affected.ts';
 
-/** Groups the nodes with Slurm support by whether the rollout waits for a test job. */
+type Remarks = Map<string, string[]>;
+
+const UNPROTECTED = "users' jobs are not protected";
+
+/** Returns the observers that can keep users off a canary. One that is not connected is assumed to be new enough. */
+async function reservingObservers({ fleet, journal }: AffectedOptions): Promise<ReadonlySet<string>> {
+  const nodes = await fleet.byName();
+  const levelOf = (observer: string): number => {
+    const poll = nodes.get(observer)?.contact?.lastPoll;
+    return poll === undefined ? Infinity : (poll.level ?? 0);
+  };
+  const watchers = [...slurmWatchers(journal())];
+  return new Set(
+    watchers.filter((each) => mayReserve(journal(), each) && levelOf(each) >= RULES_FOR_RESERVATIONS),
+  );
+}
+
+/** Groups the nodes with Slurm support by whether the rollout waits for test jobs, and keeps users away meanwhile. */
 function jobRemarks(
   { review, rollouts }: JournalState,
   rollout: ActiveRollout,
   affected: Affected & { readonly acceptedLosses: readonly string[] },
-): ReadonlyMap<string, readonly string[]> {
+  reserving: ReadonlySet<string>,
+): Remarks {
   const facts = { ...affected, ...rollouts.facts, policyOf: (nodeId: string) => review.policyOfNode(nodeId) };
-  const proofWords = (obstacle: string | undefined): string =>
-    obstacle === undefined
-      ? 'the change can break jobs, so it widens only after a test job, which waits for a free CPU'
-      : `the change can break jobs, but will not wait for a test job, because ${obstacle}`;
-  const remarks = new Map<string, string[]>();
-  for (const [nodeId, { jobProof, slurm }] of affected.kinds ?? []) {
+  const proofWords = (nodeId: string): string => {
+    const obstacle = whyNoProof(rollout, facts, nodeId);
+    if (obstacle !== undefined)
+      return `the change can break jobs, but will not wait for a test job, because ${obstacle}: ${UNPROTECTED}`;
+    const waits = 'the change can break jobs, so it widens only after a test job';
+    if (facts.policyOf(nodeId)?.observers?.some((each) => reserving.has(each)) !== true)
+      return `${waits}; no observer is new enough to reserve the canary, or has Slurm support: ${UNPROTECTED}`;
+    const most = Math.min(RESERVED_MAX, Math.max(2, settingsOf(rollout.plan).maxDraining));
+    return `${waits} on a reserved node; at most ${String(most)} nodes of a kind stop accepting jobs until one has room`;
+  };
+  const remarks: Remarks = new Map();
+  for (const [nodeId, { jobProof, slurm, wasProven }] of affected.kinds ?? []) {
     if (slurm === undefined) continue;
+    const cause = wasProven ? 'test jobs have proven these values before' : 'no item is known to affect jobs';
     const text =
-      jobProof === undefined
-        ? 'no item is known to affect jobs, so the change will not wait for a test job'
-        : proofWords(whyNoProof(rollout, facts, nodeId));
+      jobProof === undefined ? `${cause}, so the change will not wait for a test job` : proofWords(nodeId);
     if (remarks.get(text)?.push(nodeId) === undefined) remarks.set(text, [nodeId]);
   }
   return remarks;
+}
+
+/** Tells how many nodes stop accepting jobs, which can be far more than are out of service. */
+function drainRemarks(plan: RolloutPlan, { kinds }: Affected): Remarks {
+  if (plan.rolling === undefined) return new Map();
+  const draining = [...(kinds ?? [])].flatMap(([nodeId, { drains }]) =>
+    drains || (plan.rolling?.drain ?? rebootOf(plan, nodeId)) !== undefined ? nodeId : [],
+  );
+  const advice = plan.rolling.max_draining === undefined ? '; the policy max_draining limits that' : '';
+  const count = String(mostDraining(plan, draining.length));
+  return new Map([[`at most ${count} of them at a time stop accepting jobs${advice}`, draining]]);
 }
 
 export async function forecast(
@@ -38,7 +78,6 @@ export async function forecast(
   change: Change,
   plan: RolloutPlan,
   message?: string | null,
-  planned?: AffectedOptions['planned'],
 ): ReturnType<Forecaster> {
   const id = entrySeq(options.journal().entryCount);
   const rollout = {
@@ -51,12 +90,14 @@ export async function forecast(
     waves: [],
     reached: new Map(),
   };
-  const affected = await affectedBy({ ...options, planned }, rollout);
+  const affected = await affectedBy(options, rollout);
+  const acceptedLosses = acceptedLossesIn(message ?? undefined);
+  const reserving = await reservingObservers(options);
   return {
     ...forecastOf(plan, affected),
-    remarks: jobRemarks(options.journal(), rollout, {
-      ...affected,
-      acceptedLosses: acceptedLossesIn(message ?? undefined),
-    }),
+    remarks: new Map([
+      ...jobRemarks(options.journal(), rollout, { ...affected, acceptedLosses }, reserving),
+      ...drainRemarks(plan, affected),
+    ]),
   };
 }

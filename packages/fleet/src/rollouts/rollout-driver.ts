@@ -12,12 +12,15 @@ import {
 } from '@pact-journal/journal-state/internal/rollouts';
 import { acceptedLossesIn } from '@pact-journal/journal-state/internal/signs';
 import { runWithPauses, type MemberLog } from '@pact-journal/journal/internal/member';
+import { mayReserve } from '../delivery/slurm-support.ts';
 import { affectedBy, type Affected, type AffectedOptions } from './affected.ts';
 import type { FailureOutputs } from './failure-outputs.ts';
+import { hasOwedReboots } from './owed-reboots.ts';
 import { permittedStep } from './permitted-step.ts';
 import { RoundSchedule, type RoundScheduleOptions } from './round-schedule.ts';
 import { named, Sightings, type SightingsOptions } from './sightings.ts';
 import type { SlurmReports } from './slurm/reports.ts';
+import { withReview } from './slurm/review.ts';
 
 export interface RolloutDriverOptions
   extends RoundScheduleOptions, Omit<SightingsOptions, 'clock' | 'news'>, AffectedOptions {
@@ -53,7 +56,7 @@ interface Memory {
 
 /** The facts of one round. */
 type Seen = Omit<RolloutFacts, 'affected' | 'watchedSinceMs'> &
-  Required<Pick<RolloutFacts, 'isGone'> & RoundFacts>;
+  Required<Pick<RolloutFacts, 'isGone' | 'knownAbout'> & RoundFacts>;
 
 /** Work that nothing urgent depends on gets one part in this many of the leader's time. */
 const BACKGROUND_FACTOR = 20;
@@ -174,7 +177,8 @@ export class RolloutDriver {
         isReplaced: rollouts.isReplaced(rollout),
         watchedSinceMs,
       };
-      await this.#submit(memory, await runWithPauses(wayBackSteps(rollout, current)));
+      const wayBack = await runWithPauses(wayBackSteps(rollout, current));
+      await this.#submit(memory, withReview(rollout, current, wayBack));
     }
   }
 
@@ -211,6 +215,8 @@ export class RolloutDriver {
       isGone: (nodeId) =>
         state.nodeState(nodeId) === undefined || state.registry.get(nodeId)?.state === 'Revoked',
       isOutOfService: (nodeId) => slurm.isOutOfService(nodeId),
+      mayReserve: (observer) => mayReserve(state, observer),
+      computeNodesOf: (observer) => this.#options.slurmNames.computeNodesOf(observer),
       knownAbout: (rollout) => watched.get(rollout),
     };
   }
@@ -238,7 +244,8 @@ export class RolloutDriver {
       acceptedLosses: acceptedLossesIn(state.entry(rollout.id)?.message),
       blocker,
       entryCount,
-      isReplaced: rollout.end !== undefined && rollouts.isReplaced(rollout),
+      isReplaced:
+        rollout.end !== undefined && rollouts.isReplaced(rollout) && !hasOwedReboots(state, rollout),
       keptUntilMs: startedMs + BACKGROUND_FACTOR * (this.#options.timers.now() - startedMs),
       verdict: known?.verdict,
       watchedSinceMs: known !== undefined && known.blocker === undefined ? known.watchedSinceMs : clock.now(),

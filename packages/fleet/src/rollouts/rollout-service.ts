@@ -46,6 +46,7 @@ import type { RolloutDriver } from './rollout-driver.ts';
 import { ownFollowers } from './sightings.ts';
 import { outOfServiceAfter } from './slurm/out-of-service.ts';
 import type { SlurmReports } from './slurm/reports.ts';
+import { reviewStatus } from './slurm/review.ts';
 import type { UndoWatch } from './undo-watch.ts';
 
 const methods = withLimits(journal.RolloutServiceDefinition, {
@@ -179,7 +180,7 @@ export function rolloutService(
         const older = status?.state === 'undone' ? [] : (await withoutSigns(id, active)).filter(isShown);
         const jobsEnd = returning?.waiting && driver.jobsEndOf([...returning.waiting.keys()].filter(isShown));
         const notes = {
-          ...(undo && { undo }),
+          ...(undo && { undo: { ...undo, ...reviewStatus(state(), id, isShown, outputOf) } }),
           ...outOfServiceAfter(state(), slurm, id, { filter, isShown }),
           ...(jobsEnd !== undefined && { jobs_end_by: jobsEnd }),
           ...(older.length > 0 && { without_signs: foldNames(older) }),

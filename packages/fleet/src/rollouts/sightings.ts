@@ -8,9 +8,9 @@ import {
   nextSighting,
   OUTPUT_LENGTH_MAX,
   RULES_FOR_OBSERVERS,
+  RULES_FOR_RESERVATIONS,
   RULES_FOR_SLURM,
   withoutSlurm,
-  type ObserverFinding,
   type RolloutFacts,
   type Sighting,
 } from '@pact-journal/journal-state/internal/rollouts';
@@ -19,7 +19,7 @@ import type { Contacts } from '../contacts/contacts.ts';
 import type { News } from '../contacts/news.ts';
 import { usesSlurm } from '../delivery/slurm-support.ts';
 import { otherMembers, type OtherMembersOptions } from '../requests/other-members.ts';
-import type { Observations } from './observations.ts';
+import { newestFindings, type Observations } from './observations.ts';
 
 export interface SightingsOptions extends OtherMembersOptions {
   readonly journal: () => JournalState;
@@ -111,6 +111,7 @@ function reportOf(
     turn: decodeTurn(turn),
     isOlder: level < RULES_FOR_BUSY_CLUSTERS,
     canObserve: level >= RULES_FOR_OBSERVERS,
+    knowsReservations: level >= RULES_FOR_RESERVATIONS,
     lacksSlurm: level < RULES_FOR_SLURM,
   };
 }
@@ -166,7 +167,7 @@ export class Sightings {
       hasMovedNodes: new Set(nodeIds).size < nodeIds.length,
       revisions: others.map((answer) => answer?.revision ?? ''),
       subscribers: new Set(subscribers.filter((nodeId) => !this.known.has(nodeId))),
-      observations: new Map(reports.map((json) => JSON.parse(json) as [number, ObserverFinding[]])),
+      observations: newestFindings(reports),
     };
   }
 
@@ -188,8 +189,8 @@ export class Sightings {
 
   #add(nodeId: string, { boot, report }: SeenRequest, seenMs: number): void {
     const state = this.#options.journal();
-    const { canObserve, check, isOlder, lacksSlurm, turn } = report;
-    const seen = { seenMs, check, boot, turn, isOlder, canObserve, lacksSlurm };
+    const { canObserve, check, isOlder, knowsReservations, lacksSlurm, turn } = report;
+    const seen = { seenMs, check, boot, turn, isOlder, canObserve, knowsReservations, lacksSlurm };
     const isMisleading = lacksSlurm === true && usesSlurm(state, nodeId);
     const isRecorded = (rollout: number): boolean => hasRecorded(state.rollouts.dutyOf(nodeId), rollout);
     this.known.set(

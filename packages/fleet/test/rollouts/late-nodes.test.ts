@@ -1,6 +1,6 @@
 /** The nodes that a rollout still waits for after its commit or its undo. */
 
-import { anIdentity } from '@pact-journal/journal-state/testing';
+import { aCommit, anIdentity } from '@pact-journal/journal-state/testing';
 import { describe, expect, test, vi } from 'vitest';
 import { sleep } from '../../src/timers.ts';
 import { aSite, checks, hasJob, SYSCTL } from '../site.ts';
@@ -25,6 +25,52 @@ describe('after the commit', () => {
     await site.pass(5);
     expect(site.steps(id).slice(-2)).toEqual(['pass n3', 'settle']);
     expect(new Set(asked.mock.calls.map(([only]) => [...(only ?? ['all'])].join()))).toEqual(new Set(['n3']));
+  });
+
+  test('a node that was off keeps its reboot if a later rollout only returns to the same value', async () => {
+    const site = await aSite();
+    for (const name of ['cold', 'off']) await site.assign(name);
+    await site.secondsUntil(await site.submit(SYSCTL, { reboot: true }), 'complete');
+    // Another late node has its own value, and needs no reboot.
+    await site.commit({ type: 'AppendEntry', entry: aCommit({ Node: 'cold' }, { kernel: { 'vm.a': '9' } }) });
+    site.node('n2').follow(hasJob);
+    site.node('n3').follow(hasJob);
+    await site.secondsUntil(await site.submit({ kernel: { 'vm.a': '2' } }, { reboot: true }), 'pass');
+    await site.secondsUntil(await site.submit(SYSCTL, { reboot: true }), 'complete');
+    await site.pass(3_600);
+    site.node('off').follow();
+    await site.pass(60);
+    const waves = [...site.state.entries({ scope: { Node: 'off' } })].map(({ rollout }) => rollout);
+    expect(waves).toContainEqual(expect.objectContaining({ step: 'wave', boots: ['a1'] }));
+  });
+
+  test('a node that runs a replaced kernel reboots, even if the newer one is undone before its reboot', async () => {
+    const site = await aSite();
+    for (const name of ['n2', 'n3']) site.node(name).follow(hasJob);
+    await site.secondsUntil(await site.submit(SYSCTL, { reboot: true }), 'pass');
+    site.node('n1').follow((header) => ({ ...checks('checking')(header), boot: 'a2' }));
+    const newer = await site.submit({ kernel: { 'vm.a': '2' } }, { reboot: true });
+    await site.secondsUntil(newer, 'wave');
+    await site.steer(newer, 'abort');
+    await site.pass(60);
+    expect(site.node('n1').header?.reboot).toMatchObject({
+      phase: 'wait',
+      boot: expect.not.stringMatching('a2'),
+    });
+  });
+
+  test('a node that has waited for a job keeps its reboot if it is off when the same value is committed again', async () => {
+    const site = await aSite();
+    site.node('n3').follow(hasJob);
+    const id = await site.submit(SYSCTL, { reboot: true });
+    await site.secondsUntil(id, 'complete');
+    site.node('n3').switchOff();
+    await site.pass(120);
+    await site.submit(SYSCTL);
+    await site.pass(600);
+    site.node('n3').follow(checks('passed'));
+    await site.secondsUntil(id, 'settle');
+    expect(site.steps(id)).toContain('wave n3');
   });
 
   test('the leader also asks about a node that waits for its drain, and about its observer', async () => {

@@ -53,6 +53,8 @@ export function printRollout({ globals, out }: CliContext, status: ListedRollout
     out.line(`  undone on ${formatCount(undo.confirmed)} of ${formatCount(undo.total)}`);
   for (const { names, reason } of undo?.others ?? []) out.line(`    ${names}: ${inSiteWords(reason)}`);
   if (undo?.since !== undefined) out.line(`  waits for these nodes since ${formatTime(undo.since)}`);
+  if (undo?.testing) out.line("  waits for the observer to test the revert, and to look at users' jobs");
+  for (const finding of undo?.findings ?? []) out.line(`  ${finding}`);
   for (const { names, output, state } of nodes) {
     // The state already says that a vital sign has failed.
     const [first = '', ...more] = inSiteWords(output)

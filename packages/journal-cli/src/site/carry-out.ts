@@ -115,7 +115,8 @@ export async function carryOut(
   context.out.contents.add(contents);
   if (flags.dryRun === true) {
     const planned = change.planned ?? (await planRequests(journal, flags, change));
-    if (planned.containedIn !== undefined) return void printContained(context, planned.containedIn);
+    if (planned.containedIn !== undefined)
+      return void printContained(context, planned.containedIn, flags.message);
     await change.plan?.(planned);
     return change.remark?.();
   }

@@ -56,6 +56,8 @@ const PAUSE_MS = 500;
 const OUTAGE_MS_MAX = 120_000;
 /** How long a command waits for the nodes to confirm an undo, and for the leader's first look at a rollout. */
 const UNDO_MS_MAX = 60_000;
+/** An observer tests the revert only after that. */
+const REVIEW_MS_MAX = 180_000;
 const FIRST_LOOK_MS_MAX = 3_000;
 /** Reasons that often end without a person. */
 const TRANSIENT: readonly ReasonCode[] = ['applying', 'absent', 'mounting', 'starting', 'cutOff'];
@@ -204,13 +206,13 @@ export async function followRollout(
     const { name, state } = status;
     const hasEnded = state === 'complete' || state === 'undone';
     const isLate = performance.now() - startedMs >= timeoutS * 1_000;
-    const { others = [], rebooting = false, draining = false, since } = status.undo ?? {};
+    const { others = [], rebooting = false, draining = false, testing = false, since } = status.undo ?? {};
     const codes = others.map(({ reason }) => reasonIn(reason).code);
-    if (!isLate && (rebooting || draining || codes.some((code) => TRANSIENT.includes(code)))) {
+    if (!isLate && (rebooting || draining || testing || codes.some((code) => TRANSIENT.includes(code)))) {
       if (undoneMs === undefined && !context.globals.json)
         context.out.line(`${name}: waits for the nodes to confirm the undo${sinceWords(since)}`);
       if (undoneMs === undefined || codes.includes('rebooting')) undoneMs = performance.now();
-      if (performance.now() - undoneMs < UNDO_MS_MAX) continue;
+      if (performance.now() - undoneMs < (testing ? REVIEW_MS_MAX : UNDO_MS_MAX)) continue;
     }
     if (hasEnded || isLate) {
       await context.out.names.load(journal);

@@ -2,6 +2,7 @@
 import type { JournalClient, SubmitResult } from '@pact-journal/journal-client';
 import { replacementWords } from '@pact-journal/journal-state/internal/effect';
 import { rolloutName } from '@pact-journal/journal-state/internal/rollouts';
+import { acceptedLossesIn } from '@pact-journal/journal-state/internal/signs';
 import type { CliContext } from '../context.ts';
 import { counted } from '../output/tables.ts';
 import { printPending } from '../policy/approvals.ts';
@@ -9,11 +10,27 @@ import { submit, type Step } from './requests.ts';
 import type { RolloutFlags } from './rollout.ts';
 import type { WaitedEntry } from './wait.ts';
 
+type SenderFlags = RolloutFlags & { readonly message?: string | undefined };
+
 /** What `--json` prints. */
 export type StepReceipt = WaitedEntry &
   Partial<Pick<SubmitResult, 'index' | 'policy_ref' | 'replaces' | 'term'>>;
 
-export function printContained({ globals, out }: CliContext, sequence: number): StepReceipt {
+/** The losses that a rollout accepts are in the message of its start, so a repeated command cannot add any. */
+export function ignoredLosses(message: string | undefined, sequence: number): readonly string[] {
+  if (acceptedLossesIn(message).length === 0) return [];
+  const name = rolloutName(sequence);
+  return [
+    `--accept-loss does not change ${name}: to add it, run "pact-journal rollout abort ${name}" and repeat the change`,
+  ];
+}
+
+export function printContained(
+  { globals, out }: CliContext,
+  sequence: number,
+  message: string | undefined,
+): StepReceipt {
+  for (const warning of ignoredLosses(message, sequence)) out.warn(warning);
   const receipt = { rollout: rolloutName(sequence), sequence };
   if (globals.json) out.json(receipt);
   else out.line(`already in ${receipt.rollout}`);
@@ -24,10 +41,10 @@ export class Sender {
   readonly receipts: StepReceipt[] = [];
   readonly #context: CliContext;
   readonly #journal: JournalClient;
-  readonly #flags: RolloutFlags;
+  readonly #flags: SenderFlags;
   readonly #notes = new Set<string>();
 
-  constructor(context: CliContext, journal: JournalClient, flags: RolloutFlags) {
+  constructor(context: CliContext, journal: JournalClient, flags: SenderFlags) {
     this.#context = context;
     this.#journal = journal;
     this.#flags = flags;
@@ -41,7 +58,7 @@ export class Sender {
     for (const note of notes) this.#notes.add(note);
     const receipt: StepReceipt =
       outcome === 'contained'
-        ? printContained(this.#context, sequence)
+        ? printContained(this.#context, sequence, this.#flags.message)
         : {
             ...position,
             ...(outcome === 'approval' && { pending_approval: true }),

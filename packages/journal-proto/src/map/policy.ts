@@ -38,10 +38,15 @@ export function policyToWire(policy: VClusterPolicy): WirePolicy {
     ...(policy.required_rollout === undefined ? {} : { requiredRollout: policy.required_rollout }),
     ...(policy.manage_packages && { managePackages: true }),
     ...(policy.record_sessions && { recordSessions: { texts: [...policy.record_sessions] } }),
-    ...((policy.rollout ?? policy.max_down ?? policy.max_failed ?? policy.healthy_seconds) !== undefined && {
+    ...((policy.rollout ??
+      policy.max_down ??
+      policy.max_draining ??
+      policy.max_failed ??
+      policy.healthy_seconds) !== undefined && {
       rollout: {
         waves: policy.rollout,
         maxDown: policy.max_down,
+        maxDraining: policy.max_draining,
         maxFailed: policy.max_failed,
         healthySeconds: policy.healthy_seconds,
       },
@@ -91,6 +96,7 @@ export function policyFromWire(wire: WirePolicy | undefined, at = 'policy'): VCl
     ...(policy.recordSessions?.texts.length ? { record_sessions: policy.recordSessions.texts } : {}),
     ...(policy.rollout?.waves ? { rollout: policy.rollout.waves } : {}),
     ...(policy.rollout?.maxDown ? { max_down: policy.rollout.maxDown } : {}),
+    ...(policy.rollout?.maxDraining ? { max_draining: policy.rollout.maxDraining } : {}),
     ...(policy.rollout?.maxFailed ? { max_failed: policy.rollout.maxFailed } : {}),
     ...(policy.rollout?.healthySeconds === undefined
       ? {}

@@ -5,7 +5,15 @@ import { AUDIT_CURSOR, deltasOf, isSharedCapabilityChange } from '../parse/featu
 import { hasFieldsSince, hasSiteFields } from '../parse/file-spec.ts';
 import { inherits } from '../parse/interface.ts';
 import { nodeSetOf } from '../parse/node-set.ts';
-import { isPlainCommit, usesObservers, usesReboots, usesRolling, usesRollouts } from '../parse/rollout.ts';
+import {
+  isPlainCommit,
+  limitsDraining,
+  usesObservers,
+  usesReservations,
+  usesReboots,
+  usesRolling,
+  usesRollouts,
+} from '../parse/rollout.ts';
 import { RULES_BEFORE_NODE_LISTS, RULES_FOR_LARGE_SITES, RULES_NEWEST } from '../parse/rules.ts';
 import { isNodeList } from '../parse/scope.ts';
 import { sizeLimits } from '../parse/sizes.ts';
@@ -260,6 +268,8 @@ const FEATURES: readonly Feature[] = [
     'decline the precautions of an earlier change',
     (command) => 'submitted' in command && command.submitted.options.no_inherit === true,
   ),
+  feature(17, 'reserve a canary', usesReservations),
+  feature(17, 'use max_draining', limitsDraining),
 ];
 
 /** Returns what the command does with the features of exactly this level. */

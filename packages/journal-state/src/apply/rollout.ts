@@ -68,7 +68,7 @@ export function rolloutOfEntry(tables: Tables, entry: NewConfigEntry, rollout: R
 
 /** @throws JournalStateError with the code of the broken rule. Then nothing has changed */
 export function stepRollout(tables: Tables, command: StepRollout): Appended {
-  const { change, end, id, plan, reached, waves } = checkStep(tables, command);
+  const { change, end, held, id, plan, reached, waves } = checkStep(tables, command);
   const { author, nodes = [] } = command;
   // A second abort ends the drains and reboots of the undo. After the commit, an abort ends the catch-up.
   const rollout: RolloutStep =
@@ -109,6 +109,10 @@ export function stepRollout(tables: Tables, command: StepRollout): Appended {
       if (tables.rollouts.catchingUp.has(id))
         return append({
           message: `${name} waits for no more nodes: ${rollout.reason ?? `all ${tables.rules < RULES_FOR_OPEN_CHANGES ? '' : 'that pact-node can check '}have caught up`}`,
+        });
+      if (held === undefined && plan.reboot === undefined)
+        return append({
+          message: `${name}: the review of its undo has ended${rollout.reason ? `: ${rollout.reason}` : ''}`,
         });
       return append({
         message: `${name} ${plan.reboot ? 'reboots' : 'drains'} no more nodes: ${rollout.reason ?? 'all are back'}`,
@@ -222,6 +226,7 @@ export function checkStep(tables: Tables, command: StepRollout): ActiveRollout {
     (isAfterUndo ||
     ['undo', 'invite', 'reserve', 'release'].includes(step) ||
     (step === 'pass' && tables.rules >= RULES_FOR_OPEN_CHANGES) ||
+    (step === 'observe' && returning?.survey?.reviews === true) ||
     resumesUndo
       ? returning
       : undefined);

@@ -103,6 +103,10 @@ export function rollingPlanOf(
   );
   const { drain, queue, together } = options;
   const max_down = limit('max_down');
+  const draining = policies.flatMap(({ max_draining }) =>
+    max_draining === undefined ? [] : countOf(max_draining, total),
+  );
+  const max_draining = draining.length === 0 ? undefined : Math.min(...draining);
   return parseRolloutPlan(
     {
       healthy_seconds:
@@ -115,7 +119,7 @@ export function rollingPlanOf(
           nodes: options.reboot_nodes,
         },
       }),
-      rolling: { drain, max_down, max_failed: limit('max_failed'), queue, together },
+      rolling: { drain, max_down, max_draining, max_failed: limit('max_failed'), queue, together },
       silent_seconds: options.silent_seconds ?? ROLLING_DEFAULTS.silent_seconds,
       timeout_seconds: options.timeout_seconds ?? ROLLING_DEFAULTS.timeout_seconds,
       waves: options.waves ?? smallestWaves(waves, total),

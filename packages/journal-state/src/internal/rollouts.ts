@@ -5,9 +5,9 @@ export * from '../rollouts/decide.ts';
 export { decodedReports } from '../rollouts/decoded-report.ts';
 export * from '../rollouts/facts.ts';
 export * from '../policy/disruptions.ts';
-export { fieldsOfDuty, hasRecorded, type Duty } from '../rollouts/duty.ts';
+export { fieldsOfDuty, hasRecorded, isUntested, type Duty } from '../rollouts/duty.ts';
 export { nextSighting } from '../rollouts/sighting.ts';
-export { ROLLING_DEFAULTS, countOf } from '../rollouts/settings.ts';
+export { ROLLING_DEFAULTS, countOf, rebootOf, settingsOf } from '../rollouts/settings.ts';
 export { RolloutTrials } from '../rollouts/trials.ts';
 export { wayBackSteps } from '../rollouts/way-back.ts';
 export { journalAt, journalOfWave, stagedJournal } from '../staged-journal.ts';
@@ -21,10 +21,23 @@ export * from '../effect/rollout-progress.ts';
 export {
   RULES_FOR_OBSERVERS,
   RULES_FOR_OPEN_CHANGES,
+  RULES_FOR_RESERVATIONS,
   RULES_FOR_SELECTED_REBOOTS,
   RULES_FOR_SLURM,
 } from '../parse/rules.ts';
-export { findingsIn, type ObserverFinding, type ObserverOrder } from '../rollouts/observers/findings.ts';
+export {
+  finalFindings,
+  findingsIn,
+  REVIEW_CHECKS,
+  type ObserverFinding,
+  type ObserverOrder,
+  type ReservationOrder,
+} from '../rollouts/observers/findings.ts';
+export { record, withoutSample } from '../rollouts/observers/record.ts';
+export { RESERVED_MAX } from '../rollouts/observers/reservation.ts';
+export { hasCome, isConnected, isSilentFor } from '../rollouts/deadlines.ts';
+export { owesReboot } from '../rollouts/phases.ts';
+export { mostDraining } from '../rollouts/invitations.ts';
 export type { Replacement } from '../intent/replacements.ts';
 export { forecastOf, orderNodes, type RolloutForecast } from '../rollouts/order.ts';
 export { withoutSlurm } from '../rollouts/without-slurm.ts';

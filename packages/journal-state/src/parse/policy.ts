@@ -100,6 +100,7 @@ const policy = objectOf<VClusterPolicy>({
   ignored_signs: namesOf(parseSignName, 'sudo', SIGN_NAMES_MAX, 'signs'),
   manage_packages: (json, path) => boolean(json ?? false, path) || undefined,
   max_down: unlessEmpty((json, path) => parseNodeLimit(json, path, 1)),
+  max_draining: unlessEmpty((json, path) => parseNodeLimit(json, path, 1)),
   max_failed: unlessEmpty((json, path) => parseNodeLimit(json, path, 0)),
   observers: namesOf(observer, 'login1', OBSERVERS_MAX, 'nodes'),
   policy_id: (json, path) => textOrNull(json, path, TEXT_SIZE_BYTES_MAX) ?? '',

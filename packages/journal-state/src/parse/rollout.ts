@@ -46,6 +46,7 @@ export const parseRolloutPlan: Parser<RolloutPlan> = objectOf<RolloutPlan>({
     objectOf<RollingPlan>({
       drain: flag,
       max_down: (json, path) => integer(json, path, 1, DOWN_MAX),
+      max_draining: optional((json, path) => integer(json, path, 1, DOWN_MAX)),
       max_failed: (json, path) => integer(json, path, 0, DOWN_MAX),
       queue: flag,
       together: flag,
@@ -100,7 +101,10 @@ export const parseRolloutStep: Parser<RolloutStep> = objectOf<Omit<RolloutStep, 
       baseline: optional(arrayOf(textOf(4_096), 'an array')),
       nodes: arrayOf(id, 'an array'),
       observer: id,
-      phase: (json, path) => oneOf(json, path, ['before', 'wave', 'after']),
+      peers: optional(arrayOf(id, 'an array')),
+      phase: (json, path) => oneOf(json, path, ['reserve', 'before', 'wave', 'after', 'revert']),
+      reserves: flag,
+      reviews: flag,
       round: parseSequence,
       stage: parseSequence,
     }),
@@ -159,4 +163,28 @@ export function usesObservers(command: JournalCommand): boolean {
   if (command.type !== 'StepRollout') return false;
   const { step, survey, unknown } = command.rollout;
   return step === 'observe' || (survey ?? unknown) !== undefined;
+}
+
+/** Reservations, and the review of an undo, need version 17 of the rules. */
+export function usesReservations(command: JournalCommand): boolean {
+  const survey = command.type === 'StepRollout' ? command.rollout.survey : undefined;
+  if (survey === undefined) return false;
+  const { peers, phase, reserves, reviews } = survey;
+  return (peers ?? reserves ?? reviews) !== undefined || phase === 'reserve' || phase === 'revert';
+}
+
+/** The limit `max_draining` needs version 17 of the rules. */
+export function limitsDraining(command: JournalCommand): boolean {
+  if (command.type === 'SetPolicy')
+    return command.policy.max_draining !== undefined || command.fields?.includes('max_draining') === true;
+  if (
+    command.type === 'CommitChange' &&
+    command.change.policies?.some(({ fields }) => 'max_draining' in fields)
+  )
+    return true;
+  return (
+    command.type !== 'StepRollout' &&
+    'rollout' in command &&
+    command.rollout.rolling?.max_draining !== undefined
+  );
 }

@@ -38,7 +38,7 @@
  * - 16: a rollout can reboot only some of its nodes. A group cannot copy an account that a rollout overrides for its nodes.
  *   A command can replace parts of uncommitted rollouts, and one drain and one reboot can serve several rollouts.
  * - 17: a person can acknowledge a change that was committed without its removal of access. A change can decline the drain or the reboot of
- *   the change that it corrects.
+ *   the change that it corrects. An observer can reserve a canary, and review an undo. A policy can limit the nodes that drain.
  */
 export const RULES_NEWEST = 17;
 
@@ -106,3 +106,6 @@ export const RULES_FOR_SLURM = 16;
 
 /** From this version on, any change can be acknowledged. @internal */
 export const RULES_FOR_OPEN_REMOVALS = 17;
+
+/** Version 17. A `pact-node` with this level can reserve nodes in Slurm, and keeps its drain while it waits for a place. @internal */
+export const RULES_FOR_RESERVATIONS = 17;

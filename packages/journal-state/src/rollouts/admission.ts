@@ -15,6 +15,7 @@ import { candidatesOf, withinPlaces } from './candidates.ts';
 import { hasCome, isUnseenFor } from './deadlines.ts';
 import { isReservedFor } from './drains.ts';
 import { countedPasses, witnessesIn } from './in-service.ts';
+import { INVITED_PER_PLACE, withinDraining, withinPace } from './invitations.ts';
 import { limitPerKind } from './order.ts';
 import { rebootOf } from './settings.ts';
 import { isOccupied } from './phases.ts';
@@ -38,8 +39,8 @@ export type NextNodes =
 const BUSY_MS_MAX = 15_000;
 /** In a large site, some node is always between two requests. The last wave does not wait for this share of its nodes. */
 const UNSURE_SHARE = 0.01;
-/** How many busy nodes drain for each place of `maxDown`, and for a canary. A time limit does not tell which job really ends first. */
-const INVITED_PER = { place: 32, canary: 8 };
+/** How many busy nodes drain for a canary. A time limit does not tell which job really ends first. */
+const INVITED_PER_CANARY = 8;
 
 const wait = (waitsFor: string, nodes: Nodes, isForOthers = false): NextNodes => ({
   step: 'wait',
@@ -182,7 +183,10 @@ function* oneByOne(census: Census): Steps<NextNodes | undefined> {
   if (ready.length > 0) return waveOf(census, ready, isNewKind);
   const canaries = by.elsewhere.filter((nodeId) => chosen.has(nodeId) && !isReservedFor(rollout, nodeId));
   if (canaries.length > 0) return { step: 'reserve', nodes: canaries };
-  const invited = [...by.idle.filter((nodeId) => chosen.has(nodeId)), ...busyToInvite(census, isNewKind)];
+  const invited = withinDraining(census, [
+    ...by.idle.filter((nodeId) => chosen.has(nodeId)),
+    ...busyToInvite(census, isNewKind),
+  ]);
   return invited.length > 0 ? { step: 'invite', nodes: invited } : undefined;
 }
 
@@ -207,10 +211,16 @@ function busyToInvite(census: Census, isNewKind: (nodeId: ComputeNodeId) => bool
   const canaries = by.busy
     .filter((nodeId) => isNewKind(nodeId) && !served.has(kindOf(census, nodeId)))
     .sort((a, b) => endOf(a) - endOf(b))
-    .filter(limitPerKind(census.facts.kinds, INVITED_PER.canary))
+    .filter(limitPerKind(census.facts.kinds, INVITED_PER_CANARY))
     .filter((nodeId) => !isInvited(nodeId));
-  const room = INVITED_PER.place * settings.maxDown - (by.busy.length - others.length);
-  return [...canaries, ...others.filter((nodeId) => !isNewKind(nodeId)).slice(0, Math.max(0, room))];
+  const room = INVITED_PER_PLACE * settings.maxDown - (by.busy.length - others.length);
+  return [
+    ...canaries,
+    ...withinPace(
+      census,
+      others.filter((nodeId) => !isNewKind(nodeId)),
+    ).slice(0, Math.max(0, room)),
+  ];
 }
 
 /**
@@ -253,6 +263,8 @@ function afterTheOthers(census: Census): NextNodes {
     (facts.reportOf(nodeId).isKnown || facts.followers?.has(nodeId) === true);
   const absent = rearranges(change) ? [] : [...by.off, ...by.unsure].filter(canReturn);
   const uninvited = [...draining, ...absent].filter((nodeId) => !isInvited(nodeId));
+  const connected = draining.filter((nodeId) => !isInvited(nodeId));
+  if (withinDraining(census, connected).length < connected.length) return wait('running jobs', withJobs);
   if (uninvited.length > 0) return { step: 'invite', nodes: uninvited };
   const keepsTurn = (nodeId: ComputeNodeId): boolean =>
     mustDrain(census, nodeId) &&

@@ -4,6 +4,7 @@ import { kindOf, mustDrain, type Census } from './census.ts';
 import { isReservedFor } from './drains.ts';
 
 import { countedPasses } from './in-service.ts';
+import { unprovenAmong } from './observers/proofs.ts';
 import { rankOf, RANKS } from './order.ts';
 import { rebootOf } from './settings.ts';
 
@@ -49,13 +50,23 @@ function laterCanaries({ by, down, drains, facts, rollout }: Census): Nodes {
   );
 }
 
-/** A node that is drained already goes first. The sample of a survey is next, and a node that is set aside is last. */
+/** One proof runs at a time, and the nodes that wait for a later one must not take the places of the others. */
+function withoutUnproven(census: Census, nodes: Nodes): Nodes {
+  const { survey } = census.rollout;
+  if (survey?.reserves !== true) return nodes;
+  const unproven = new Set(unprovenAmong(census, nodes));
+  const isPrepared = (nodeId: ComputeNodeId): boolean =>
+    survey.phase === 'wave' && survey.nodes.includes(nodeId);
+  return nodes.filter((nodeId) => !unproven.has(nodeId) || isPrepared(nodeId));
+}
+
+/** A reserved node goes first. The sample of a survey is next, and a node that is set aside is last. Drained nodes keep their order. */
 export function candidatesOf(census: Census): Nodes {
   const { by, down, facts, phases, rollout, settings } = census;
   const needsPlace = (nodeId: ComputeNodeId): boolean =>
     mustDrain(census, nodeId) && phases.get(nodeId)?.isDown !== true;
   const [free, later] = [[...by.ready, ...by.arriving, ...by.idle], laterCanaries(census)];
-  const all = [...new Set([...free, ...later])].filter(
+  const all = withoutUnproven(census, [...new Set([...free, ...later])]).filter(
     (nodeId) => down.length < settings.maxDown || !needsPlace(nodeId),
   );
   if (all.length === 0) return all;
@@ -65,10 +76,14 @@ export function candidatesOf(census: Census): Nodes {
     if (facts.open.some(({ reached }) => reached.get(nodeId)?.result === 'aside')) return -2;
     return isFree.has(nodeId) ? Number(rollout.survey?.nodes.includes(nodeId) === true) : -1;
   };
+  const drainedSince = (nodeId: ComputeNodeId): number => {
+    const phase = phases.get(nodeId);
+    return phase?.name === 'drained' ? phase.sinceMs : Number.MAX_SAFE_INTEGER;
+  };
   return all
     .filter((nodeId) => isReservedFor(rollout, nodeId) || rankOf(kindOf(census, nodeId)) <= rank)
-    .map((nodeId) => ({ nodeId, merit: meritOf(nodeId) }))
-    .sort((a, b) => b.merit - a.merit)
+    .map((nodeId) => ({ nodeId, merit: meritOf(nodeId), sinceMs: drainedSince(nodeId) }))
+    .sort((a, b) => b.merit - a.merit || a.sinceMs - b.sinceMs)
     .map(({ nodeId }) => nodeId);
 }
 

@@ -84,6 +84,9 @@ const isBeingTested = ({ facts, rollout }: Census, nodeId: ComputeNodeId): boole
 function readinessIn(census: Census, nodeId: ComputeNodeId, { name }: NodePhase): Readiness {
   const { drains, facts, rollout } = census;
   const [{ drain, live }, task] = [PHASES[name], rollout.waiting?.get(nodeId)?.task];
+  // A restart of its daemons would spoil the test that uses it as a peer.
+  if (task === undefined && drains.proofOn(nodeId)?.survey?.peers?.includes(nodeId) === true)
+    return 'elsewhere';
   if (task === undefined || live !== 'ready') return live;
   if (task === 'prepare') {
     if (name === 'blocked' && facts.reportOf(nodeId).turn === undefined) return 'off';

@@ -21,6 +21,7 @@ function decode(sighting: Sighting | undefined): DecodedReport {
     isImage,
     isOlder: sighting?.isOlder === true,
     canObserve: canObserve === true,
+    knowsReservations: sighting?.knowsReservations === true,
     lacksSlurm: sighting?.lacksSlurm === true,
     lacksReboots: boot === '' || isImage,
     lacksPackages: boot === '',

@@ -6,6 +6,7 @@
  */
 import { waveSizes } from '../parse/waves.ts';
 import { keysOf } from '../policy/reach.ts';
+import { chosenBy } from '../tables/rollout-reservations.ts';
 import type { ActiveRollout } from '../tables/rollouts.ts';
 import type { ComputeNodeId } from '../types.ts';
 import type { SharedFacts, RolloutDecision } from './facts.ts';
@@ -67,6 +68,7 @@ export const isReservedFor = ({ waiting }: ActiveRollout, nodeId: ComputeNodeId)
 /** Computes each answer on demand, and keeps it. So create one per decision. */
 export class Drains {
   readonly #facts: SharedFacts;
+  #chosen: ReadonlyMap<ComputeNodeId, ActiveRollout> | undefined;
 
   constructor(facts: SharedFacts) {
     this.#facts = facts;
@@ -99,6 +101,8 @@ export class Drains {
   /** Returns the undos and the proven changes that wait for the node's drain, in the order in which it takes them. */
   readonly queueOf: (nodeId: ComputeNodeId) => readonly ActiveRollout[] = remembered((nodeId) => {
     const { open, reportOf, returning } = this.#facts;
+    const proof = this.proofOn(nodeId);
+    if (proof !== undefined) return returning.includes(proof) && proof.reached.has(nodeId) ? [proof] : [];
     const undos = returning.filter(
       (each) =>
         !each.isPaused &&
@@ -113,9 +117,20 @@ export class Drains {
     ];
   });
 
-  /** Returns true if another rollout gets the node before this one. */
+  /** Returns the rollout that has chosen the node for its test jobs. Its observer can lift the node's drain, so no other change may use that drain. */
+  proofOn(nodeId: ComputeNodeId): ActiveRollout | undefined {
+    const { open, returning } = this.#facts;
+    this.#chosen ??= new Map(
+      [...open, ...returning].flatMap((rollout) => chosenBy(rollout).map((each) => [each, rollout] as const)),
+    );
+    return this.#chosen.get(nodeId);
+  }
+
+  /** Returns true if another rollout or a test job gets the node before this rollout. */
   mustYield(rollout: ActiveRollout, nodeId: ComputeNodeId): boolean {
     const { open, returning } = this.#facts;
+    const proof = this.proofOn(nodeId);
+    if (proof !== undefined) return proof !== rollout || proof.survey?.nodes.includes(nodeId) !== true;
     if (open.length + returning.length === 1) return false;
     const next =
       this.queueOf(nodeId)[0] ??

@@ -3,12 +3,14 @@ import { checkedAs, type Place } from '../tables/rollout-nodes.ts';
 import type { ActiveRollout, RolloutTable } from '../tables/rollouts.ts';
 import type { ComputeNodeId } from '../types.ts';
 import type { TurnOrder } from './facts.ts';
-import { orderOf, type ObserverOrder } from './observers/findings.ts';
+import { orderOf, reservationOf, type ObserverOrder, type ReservationOrder } from './observers/findings.ts';
 import { rebootOf } from './settings.ts';
 
 export interface Duty {
   /** What the node must test as an observer. */
   readonly observe?: readonly ObserverOrder[];
+  /** What it must keep reserved as an observer. @internal */
+  readonly reservations?: readonly ReservationOrder[];
   /** The rollout for which the node is checked. */
   readonly check?: {
     readonly rollout: ActiveRollout;
@@ -34,6 +36,8 @@ export interface Duty {
 type Check = NonNullable<Duty['check']>;
 
 const NO_DUTY: Duty = {};
+/** No boot has this ID, so a node that gets it as the one before the change asks for a reboot. */
+const ENDED_BOOT = 'ended';
 const TASKS_BY_URGENCY: readonly TurnOrder['task'][] = ['prepare', 'drain', 'report'];
 
 const numberOf = ({ rollout, place }: Check): number => checkedAs(rollout.id, place);
@@ -67,21 +71,47 @@ function turnIn(
   return turn.invited ? { entry: turn.invited.entry, task: 'drain' } : { entry: id, task: 'report' };
 }
 
-function wayBackOf({ returning }: RolloutTable, nodeId: ComputeNodeId): Duty['reboot'] {
-  for (const { end = 0, plan, reached, waiting } of [...returning.values()].sort((a, b) => a.id - b.id)) {
-    const { boot, bootBack } = reached.get(nodeId) ?? {};
-    if (boot !== undefined && rebootOf(plan, nodeId) && waiting?.has(nodeId) !== true)
-      return { id: end, phase: bootBack === undefined ? 'wait' : 'back', boot: bootBack ?? boot };
+/** Returns true if the node has left the way back of an older rollout for this one's reboot, which might not have happened. */
+const runsReplacedBoot = (
+  { returning }: RolloutTable,
+  { id }: ActiveRollout,
+  nodeId: ComputeNodeId,
+): boolean =>
+  [...returning.values()].some(
+    (older) =>
+      older.id < id &&
+      rebootOf(older.plan, nodeId) &&
+      !older.reached.has(nodeId) &&
+      older.held?.includes(nodeId),
+  );
+
+function wayBackOf(table: RolloutTable, nodeId: ComputeNodeId): Duty['reboot'] {
+  for (const rollout of [...table.returning.values()].sort((a, b) => a.id - b.id)) {
+    const { end = 0, plan, reached, waiting } = rollout;
+    const { boot, bootBack, result } = reached.get(nodeId) ?? {};
+    if (boot === undefined || !rebootOf(plan, nodeId) || waiting?.has(nodeId) === true) continue;
+    if (bootBack !== undefined) return { id: end, phase: 'back', boot: bootBack };
+    const mustReboot = result !== 'passed' && runsReplacedBoot(table, rollout, nodeId);
+    return { id: end, phase: 'wait', boot: mustReboot ? ENDED_BOOT : boot };
   }
   return undefined;
 }
 
 export function dutyOf(table: RolloutTable, nodeId: ComputeNodeId): Duty {
   if (table.active.size + table.catchingUp.size + table.returning.size === 0) return NO_DUTY;
-  const observe = [...table.active.values(), ...table.catchingUp.values()]
-    .flatMap((rollout) => (rollout.survey?.observer === nodeId ? (orderOf(rollout) ?? []) : []))
+  const isOwn = ({ survey }: ActiveRollout): boolean => survey?.observer === nodeId;
+  const open = [...table.active.values(), ...table.catchingUp.values()].filter(isOwn);
+  const undone = [...table.returning.values()].filter(isOwn);
+  if (open.length + undone.length === 0) return ownDutyOf(table, nodeId);
+  const observe = [...open, ...undone.filter(({ survey }) => survey?.phase === 'revert')]
+    .flatMap((rollout) => orderOf(rollout) ?? [])
     .sort((a, b) => a.entry - b.entry);
-  return observe.length === 0 ? ownDutyOf(table, nodeId) : { ...ownDutyOf(table, nodeId), observe };
+  const reservations = [...open, ...undone].flatMap((rollout) => reservationOf(rollout) ?? []);
+  return {
+    ...ownDutyOf(table, nodeId),
+    ...(observe.length > 0 && { observe }),
+    ...(reservations.length > 0 && { reservations: reservations.sort((a, b) => a.rollout - b.rollout) }),
+  };
 }
 
 function ownDutyOf(table: RolloutTable, nodeId: ComputeNodeId): Duty {
@@ -119,8 +149,14 @@ function ownDutyOf(table: RolloutTable, nodeId: ComputeNodeId): Duty {
 export const hasRecorded = ({ check }: Duty, rollout: number): boolean =>
   check === undefined || numberOf(check) !== rollout || check.phase === 'retry';
 
+/** Returns true if the node must get no user's job yet. */
+export const isUntested = ({ phase, place: { proof } }: Check): boolean =>
+  proof === 'reserved' || (proof === 'missed' && phase !== 'watch');
+
 /** A duty as the header of a bundle carries it. */
 export interface DutyFields extends Omit<Duty, 'check' | 'shared'> {
+  /** The node must get no user's job before a test job has passed it. @internal */
+  readonly isUntested?: true;
   readonly rollout?: { readonly id: number; readonly healthySeconds: number } & Pick<
     Check,
     'isLive' | 'phase'
@@ -132,5 +168,9 @@ export function fieldsOfDuty({ check, shared = [], ...others }: Duty): DutyField
   const { isLive, phase, rollout } = check;
   const healthySeconds =
     phase === 'watch' ? 0 : Math.max(...[rollout, ...shared].map(({ plan }) => plan.healthy_seconds));
-  return { ...others, rollout: { id: numberOf(check), healthySeconds, isLive, phase } };
+  return {
+    ...others,
+    ...(isUntested(check) && { isUntested: true }),
+    rollout: { id: numberOf(check), healthySeconds, isLive, phase },
+  };
 }

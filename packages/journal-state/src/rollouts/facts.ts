@@ -49,6 +49,8 @@ export interface Sighting {
   readonly canObserve?: boolean | undefined;
   /** Its pact-node is too old for Slurm support. @internal */
   readonly lacksSlurm?: boolean | undefined;
+  /** Its pact-node has the level `RULES_FOR_RESERVATIONS`. @internal */
+  readonly knowsReservations?: boolean | undefined;
   /** When it last waited for a job within its wave. That time does not count toward its timeout. */
   readonly drainingMs?: number | undefined;
   /** The rollout whose change it has last begun to apply. */
@@ -72,6 +74,7 @@ export interface DecodedReport extends Pick<Sighting, 'accepted' | 'boot' | 'che
   readonly isImage: boolean;
   readonly isOlder: boolean;
   readonly canObserve: boolean;
+  readonly knowsReservations: boolean;
   /** These four are true only if its report shows that it lacks the ability. */
   readonly lacksSlurm: boolean;
   readonly lacksReboots: boolean;
@@ -93,6 +96,8 @@ export interface NodeKind {
   readonly slurm?: 'used' | 'changed' | undefined;
   /** The change can break jobs. One test job proves it for all nodes that have the same string here. @internal */
   readonly jobProof?: string | undefined;
+  /** It would need a proof, but returns to values that have had one. @internal */
+  readonly wasProven?: boolean;
   /** How many of its items change. @internal */
   readonly itemCount?: number;
 }
@@ -127,6 +132,10 @@ export interface RolloutFacts {
   readonly memberLostAgoMs?: number;
   /** Returns true if an observer has seen that the scheduler has the node out of service. @internal */
   readonly isOutOfService?: (nodeId: ComputeNodeId) => boolean;
+  /** Returns true if the feature level allows reservations, and this observer has Slurm support. @internal */
+  readonly mayReserve?: (observer: ComputeNodeId) => boolean;
+  /** Returns the nodes that can run jobs in the Slurm of this observer. @internal */
+  readonly computeNodesOf?: (observer: ComputeNodeId) => readonly ComputeNodeId[];
   /** Returns true for a removed or decommissioned node. */
   readonly isGone?: (nodeId: ComputeNodeId) => boolean;
   /** Only for callers that do not pass `open`. A result overrides the node's phase. */
@@ -175,16 +184,16 @@ export type SharedFacts = Pick<
 export type DecisionFacts = Omit<RolloutFacts, 'sightings'> & SharedFacts;
 
 /** `of`: another rollout must take this step first. */
-type PlannedStep = Omit<RolloutStep, 'id'> & {
+export type DecidedStep = Omit<RolloutStep, 'id'> & {
   readonly nodes?: readonly ComputeNodeId[];
   readonly of?: ActiveRollout;
 };
 
 /** A step with its nodes, or what the rollout waits for. */
-export type RolloutDecision = PlannedStep | string;
+export type RolloutDecision = DecidedStep | string;
 
 /** `last`: the rollout's newest entry when the decision began. */
-export const commandOf = (id: number, last: number, { nodes, of, ...step }: PlannedStep): JournalCommand => ({
+export const commandOf = (id: number, last: number, { nodes, of, ...step }: DecidedStep): JournalCommand => ({
   after: of?.last ?? last,
   author: SYSTEM_IDENTITY,
   ...(nodes && { nodes: [...nodes].sort() }),

@@ -18,6 +18,7 @@ export interface RolloutSettings {
   /** The journal records the result of each node, so nodes proceed, fail and time out independently of their wave. */
   readonly tracksNodes: boolean;
   readonly maxDown: number;
+  readonly maxDraining: number;
   readonly maxFailed: number;
   readonly isTogether: boolean;
   readonly limits: TimeLimits;
@@ -30,6 +31,7 @@ export const settingsOf = (
 ): RolloutSettings => ({
   tracksNodes: rolling !== undefined,
   maxDown: Math.min(reboot?.max_down ?? Infinity, rolling?.max_down ?? Infinity),
+  maxDraining: rolling?.max_draining ?? Infinity,
   maxFailed: rolling?.max_failed ?? 0,
   isTogether: rolling !== undefined && (rolling.together ?? hasTogetherItem),
   limits: {

@@ -20,10 +20,11 @@ function withEarlierWarnings(check: Sighting['check'], earlier: Sighting['check'
 /** A failure stays until `isRecorded` returns true for its rollout, so that a reboot of the node cannot hide it. */
 export function nextSighting(
   earlier: Sighting | undefined,
-  { seenMs, check, boot, turn, isOlder, canObserve, lacksSlurm }: Sighting,
+  { seenMs, check, boot, turn, isOlder, canObserve, knowsReservations, lacksSlurm }: Sighting,
   isRecorded: (rollout: number) => boolean,
 ): Sighting {
   const hasFailed = earlier?.check?.state === 'failed' && !isRecorded(earlier.check.rollout);
+  const hasLeft = check === undefined && earlier?.check !== undefined && isRecorded(earlier.check.rollout);
   const [code, blocked] = [codeOf(check), earlier?.blocked];
   const blockedMs =
     blocked !== undefined && (earlier?.turn?.state === 'failed' || seenMs - blocked.lastMs < RETRY_MS_MAX)
@@ -34,13 +35,14 @@ export function nextSighting(
   const accepts = check !== undefined && check.rollout !== earlier?.accepted?.rollout && code !== 'draining';
   return {
     seenMs: Math.max(seenMs, earlier?.seenMs ?? -Infinity),
-    check: hasFailed ? earlier.check : withEarlierWarnings(check, earlier?.check),
+    check: hasFailed ? earlier.check : hasLeft ? undefined : withEarlierWarnings(check, earlier?.check),
     boot: boot ?? earlier?.boot,
     turn,
     turnSinceMs: (isUnchanged ? earlier?.turnSinceMs : undefined) ?? seenMs,
     blocked: turn?.state === 'failed' ? { sinceMs: blockedMs, lastMs: seenMs } : blocked,
     isOlder,
     canObserve,
+    knowsReservations,
     lacksSlurm,
     drainingMs: code === 'draining' ? seenMs : earlier?.drainingMs,
     accepted: accepts ? { rollout: check.rollout, wasUnhealthy: code === 'wasUnhealthy' } : earlier?.accepted,

@@ -52,6 +52,8 @@ function recordedNodes(
   for (const [nodeId, { isHeld }] of waiting ?? []) nodes.set(nodeId, isHeld === true ? WAITS_FOR_JOBS : OFF);
   for (const sequence of [...(record.notes ?? []), record.end]) {
     const { failures = [], step } = stepAt(tables, sequence) ?? {};
+    // This one reports on the undo.
+    if (step === 'observe' && (sequence ?? 0) > (record.end ?? Infinity) && !isCommitted) continue;
     const state = step === 'undo' ? 'failed' : step === 'aside' ? step : 'passed';
     for (const { nodes: named, output } of failures)
       for (const nodeId of named)

@@ -166,6 +166,18 @@ function* nextReverts(
   );
 }
 
+/** A node can still run these values although a newer rollout has taken it over, if that one was undone before its reboot. See `wayBackOf`. */
+function awaitsNewerReboot({ held = [], id, plan }: ActiveRollout, facts: Facts): boolean {
+  const owes = (newer: ActiveRollout, nodeId: ComputeNodeId): boolean => {
+    const { boot, bootBack, result } = newer.reached.get(nodeId) ?? {};
+    return boot !== undefined && bootBack === undefined && result !== 'passed';
+  };
+  return (
+    plan.reboot !== undefined &&
+    facts.returning.some((newer) => newer.id > id && held.some((nodeId) => owes(newer, nodeId)))
+  );
+}
+
 function* decide(rollout: ActiveRollout, facts: Facts): Steps<RolloutDecision | undefined> {
   const { plan, successor, waiting } = rollout;
   const resumed = [...(waiting?.keys() ?? [])].filter((nodeId) => hasJustPassed(rollout, facts, nodeId));
@@ -179,7 +191,8 @@ function* decide(rollout: ActiveRollout, facts: Facts): Steps<RolloutDecision | 
         (nodeId) => reached.get(nodeId)?.wasOff === false && reached.get(nodeId)?.result === undefined,
       ),
   );
-  if (counts.open + (waiting?.size ?? 0) === 0 && !isInUse) return { step: 'settle' };
+  if (counts.open + (waiting?.size ?? 0) === 0 && !isInUse && !awaitsNewerReboot(rollout, facts))
+    return { step: 'settle' };
   // The node's next check for another rollout replaces the report that it is back.
   if (back.length > 0 && plan.rolling && facts.sharesDrains === true) return { nodes: back, step: 'release' };
   const room = (used: number): number => Math.max(0, settingsOf(plan).maxDown - used);

@@ -23,6 +23,8 @@ export interface Place {
   readonly hasDrained?: boolean;
   /** Any failure before it has passed stops the rollout. */
   readonly isCanary?: boolean;
+  /** The node is the reserved canary of a proof. `missed`: it was set aside, so no test job has passed it. @internal */
+  readonly proof?: 'reserved' | 'missed';
   /** Missing during its first check. */
   readonly result?: 'passed' | 'aside';
   /** The summary of its failure, or the vital signs that it could not check. */

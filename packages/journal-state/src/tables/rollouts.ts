@@ -16,6 +16,7 @@ import {
   type Place,
   type NodeTurn,
 } from './rollout-nodes.ts';
+import { awaitsCanary, followReservation, markReservedCanary } from './rollout-reservations.ts';
 import { changeAt, replacedPart } from './rollout-revisions.ts';
 import { entrySeq } from '../parse/fields.ts';
 
@@ -70,7 +71,12 @@ export interface ActiveRollout extends RolloutRecord {
   /** The newest survey, with the entry and the time of its phase. */
   readonly survey?: Survey & { readonly entry: EntrySeq; readonly atMs: number };
   /** The newest pause for an unknown result. It covers all earlier waves, and has a `reason` until a person resumes. */
-  readonly unknown?: { readonly entry: EntrySeq; readonly reason?: string };
+  readonly unknown?: {
+    readonly entry: EntrySeq;
+    readonly reason?: string;
+    /** The pause has ended a proof before its canary got the change. @internal */
+    readonly isBeforeProof?: true;
+  };
 }
 
 /** The change of a rollout, and the nodes that have got it. */
@@ -221,6 +227,8 @@ export class RolloutTable {
     if (rollout.step === 'pause')
       for (const [nodeId, turn] of active.waiting ?? [])
         active.waiting?.set(nodeId, withoutReservation(turn));
+    const isBeforeProof = awaitsCanary(active);
+    followReservation(active, rollout, nodesIn(entry.scope), this.#returning.has(active.id));
     if (!isNodeStep(rollout.step)) active.isPaused = rollout.step === 'pause';
     else if (rollout.failures !== undefined) active.notes = [...(active.notes ?? []), sequence];
     if (rollout.step === 'wave') {
@@ -231,10 +239,16 @@ export class RolloutTable {
       this.#takeOver(active, entry);
     } else if (rollout.step === 'observe' && rollout.survey !== undefined) {
       active.survey = { ...rollout.survey, entry: sequence, atMs: timestampToMs(timestamp) ?? 0 };
+      if (this.#returning.has(active.id)) this.#all.set(active.id, recordOf(active, active.end ?? sequence));
     } else if (rollout.step === 'pause' && rollout.unknown === true) {
-      active.unknown = { entry: sequence, reason: rollout.reason ?? '' };
+      active.unknown = {
+        entry: sequence,
+        reason: rollout.reason ?? '',
+        ...(isBeforeProof && { isBeforeProof }),
+      };
     } else if (rollout.step === 'resume' && active.unknown?.reason !== undefined) {
-      active.unknown = { entry: active.unknown.entry };
+      const { reason: _accepted, ...unknown } = active.unknown;
+      active.unknown = unknown;
     } else if (rollout.step === 'pause' && rollout.reason !== undefined && active.end !== undefined) {
       active.stopped = rollout.reason;
     } else if (rollout.step === 'resume' && active.stopped !== undefined) {
@@ -264,6 +278,7 @@ export class RolloutTable {
       });
     }
     if (active.waiting) followNodes(active.reached, active.waiting, entry, rollout);
+    if (rollout.step === 'wave') markReservedCanary(active, nodesIn(entry.scope));
   }
 
   #stepping(id: number): Mutable | undefined {
@@ -328,7 +343,11 @@ export class RolloutTable {
       undo,
       hasSuccessor,
     );
-    if (waiting.size === 0 && (plan.reboot === undefined || reached.size === 0)) return;
+    if (waiting.size === 0 && (plan.reboot === undefined || reached.size === 0)) {
+      if (rollout.survey?.reviews === true && reached.size > 0)
+        this.#returning.set(id, { ...rollout, plan, end: entry.sequence, waiting });
+      return;
+    }
     const late = waiting.size > 0 && { held: [...waiting.keys()], reverts: [] };
     const undone = {
       ...rollout,

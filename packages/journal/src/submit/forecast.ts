@@ -21,8 +21,6 @@ export type Forecaster = (
   change: Change,
   plan: RolloutPlan,
   message?: string | null,
-  /** The contents that come with the change. The journal does not store them for a plan. */
-  contents?: ReadonlyMap<string, { readonly content?: Uint8Array | undefined }>,
 ) => Promise<Forecast | undefined>;
 
 const SIZES_SHOWN = 8;

@@ -248,7 +248,7 @@ export class Planner {
     const forecast =
       typeof change === 'string' || reader.isLate()
         ? undefined
-        : await this.#forecast?.(change, plan, subject.entry.message, subject.contents);
+        : await this.#forecast?.(change, plan, subject.entry.message);
     return [
       ...notes,
       ...(await runWithPauses(checkNotes(reader.state, compared, contacts))),

@@ -1,5 +1,5 @@
 /** The part of the oracle that follows each drain, and finds the drains and reboots that were avoidable. */
-import { HANDOVER_SECONDS, type MachineEvent } from '../machine.ts';
+import type { MachineEvent } from '../machine.ts';
 import { BOOT_FIELDS, DRAIN_FIELDS, inEffect, type MachineValues } from '../values.ts';
 import { HOUR } from '../workload.ts';
 import type { ModelChange, Model } from './model.ts';
@@ -51,7 +51,7 @@ export class DrainWatch {
     const drain = this.#drains.get(node);
     if (drain === undefined) return;
     // The number only grows until one of these events.
-    if (event === 'resume' || event === 'break' || event === 'emergency') this.countDown(now);
+    if (event === 'resume' || event === 'break' || event === 'emergency') this.countDown();
     drain.hasChanged ||=
       event === 'reboot' || DRAIN_FIELDS.some((field) => node.values[field] !== drain.before[field]);
     if (event === 'break' || event === 'emergency') drain.isInterrupted = true;
@@ -60,11 +60,11 @@ export class DrainWatch {
     else if (event === 'resume') this.#checkResume(drain, now);
   }
 
-  /** Counts the working machines that are drained and have no job, apart from short handovers. */
-  countDown(now: number): void {
+  /** Counts the working machines that are drained and being changed. */
+  countDown(): void {
     const down: Watched[] = [];
-    for (const { isInterrupted, node } of this.#drains.values())
-      if (!isInterrupted && now - node.machine.unusedSince > HANDOVER_SECONDS) down.push(node);
+    for (const { hasChanged, isInterrupted, node } of this.#drains.values())
+      if (!isInterrupted && hasChanged) down.push(node);
     if (down.length <= this.#mostDown) return;
     this.#mostDown = down.length;
     this.#tally.measure('most_down', down.length, this.#maxDown, namesOf(down));
@@ -90,6 +90,7 @@ export class DrainWatch {
   #checkResume({ before, hasChanged, isInterrupted, node, since }: Drain, now: number): void {
     this.#drains.delete(node);
     if (!isInterrupted) this.#tally.figures.drained_hours += (now - since) / HOUR;
+    if (!isInterrupted) this.#tally.figures.idle_hours += Math.max(0, now - node.machine.unusedSince) / HOUR;
     if (!hasChanged) {
       if (!isInterrupted) this.#tally.figures.unchanged_returns += 1;
       if (!isInterrupted && node.machine.unusedSince < now) this.#tally.figures.handovers += 1;

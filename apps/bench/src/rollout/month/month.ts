@@ -99,5 +99,6 @@ export async function simulateMonths(
     good_percent,
     ...figures,
     drained_hours: Math.round(figures.drained_hours),
+    idle_hours: Math.round(figures.idle_hours),
   };
 }

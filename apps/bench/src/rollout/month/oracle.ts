@@ -4,6 +4,7 @@
  */
 import type { MachineEvent } from '../machine.ts';
 import { DRAIN_FIELDS, inEffect } from '../values.ts';
+import { HOUR } from '../workload.ts';
 import { DrainWatch } from './drains.ts';
 import type { ModelChange, Model } from './model.ts';
 import { DELIVERY_SECONDS, type MonthTally, type Watched } from './tally.ts';
@@ -111,11 +112,12 @@ export class Oracle {
   /** Call this once, when the open work has had time to finish. */
   finish(): void {
     const { tally } = this;
-    this.drains.countDown(this.#time.now);
+    this.drains.countDown();
     for (const node of this.#nodes) {
       this.#checkLocks(node);
       if (node.machine.isUp) this.#checkValues(node);
-      if (node.machine.isDrained) tally.add('left_drained', node.name);
+      if (node.machine.isDrained || node.machine.isReserved) tally.add('left_drained', node.name);
+      tally.figures.idle_hours += node.machine.reservedIdleSeconds / HOUR;
     }
     for (const { change, worst } of this.#locks)
       tally.measure('urgent_seconds', worst.seconds, DELIVERY_SECONDS, `${change.name}: ${worst.reason}`);

@@ -7,7 +7,9 @@ export interface Watched extends Configured {
   /** The type of its hardware. */
   readonly type: number;
   readonly isSick: boolean;
-  readonly machine: Readonly<Pick<Machine, 'isDrained' | 'isUp' | 'lostJobs' | 'unusedSince'>>;
+  readonly machine: Readonly<
+    Pick<Machine, 'isDrained' | 'isReserved' | 'isUp' | 'lostJobs' | 'reservedIdleSeconds' | 'unusedSince'>
+  >;
 }
 
 /** A decision of the journal must reach a machine within this time. */
@@ -27,6 +29,7 @@ export const noFigures = () => ({
   unchanged_returns: 0,
   handovers: 0,
   drained_hours: 0,
+  idle_hours: 0,
   changes: 0,
   good: 0,
   good_complete: 0,

@@ -39,7 +39,15 @@ import {
   settle,
 } from './rescue.ts';
 import { askBeforeTurn, noteJobs, takeTurn, withTurnReport } from './turn.ts';
-import { afterUnits, applyWhenIdle, checkWave, judgeWave, noticeChange, recallDrain } from './wave.ts';
+import {
+  afterReservation,
+  afterUnits,
+  applyWhenIdle,
+  checkWave,
+  judgeWave,
+  noticeChange,
+  recallDrain,
+} from './wave.ts';
 
 export interface FollowDecision {
   readonly state: FollowState;
@@ -86,6 +94,8 @@ function actionsAfter(turn: Turn, event: FollowEvent): FollowActions {
       return afterApply(turn, event);
     case 'report':
       return afterReport(turn, event);
+    case 'checkReservation':
+      return afterReservation(turn, event);
     case 'checkUnits':
       return afterUnits(turn, event);
     case 'checkHealth':
@@ -136,6 +146,7 @@ function afterFetch(turn: Turn, { header, stored }: ResultOf<'fetch'>): FollowAc
     delete state.wayBack;
     if (header.turn?.task !== 'prepare') delete state.baseline;
   }
+  if (header.isUntested !== true) delete state.isExposed;
   state.header = header;
   state.applied = stored?.sequence;
   if (state.task !== 'watch') return [{ type: 'apply', task: 'correct' }];

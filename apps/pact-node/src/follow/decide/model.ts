@@ -118,6 +118,8 @@ export interface FollowState {
   readonly undoFailure?: string | undefined;
   /** The rollout that needs no further drain, because the node has become idle for it or already has its change. */
   readonly idleFor?: number | undefined;
+  /** The node is an untested canary whose reservation has ended. */
+  readonly isExposed?: boolean | undefined;
   /** Until then, a contact does not end the trial of a change. */
   readonly trialEnds: number;
   /** Until then, the node must not get jobs, whatever the journal has decided since. */
@@ -168,6 +170,11 @@ interface Signatures {
   checkHealth: [
     { wave?: WaveMemory },
     { failure: string | undefined; unchecked?: readonly string[]; wave: WaveMemory | undefined },
+  ];
+  /** The result has the same `hasRebooted`. `isUnreserved` is undefined if Slurm does not respond. */
+  checkReservation: [
+    { id: number; hasRebooted: boolean },
+    { hasRebooted: boolean; isUnreserved: boolean | undefined },
   ];
   /** Runs the hook `health` before the change of a rollout. The result has the same `id`. */
   recordHealth: [{ id: number }, { id: number; isHealthy: boolean }];

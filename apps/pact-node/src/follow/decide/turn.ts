@@ -1,6 +1,6 @@
 /**
  * What a node does before its wave of a rolling plan: it reports its jobs, drains, or records what works. It has no part of the change
- * yet, so it keeps applying other commits. docs/internals/rollouts.md explains why a drained node can give up its turn.
+ * yet, so it keeps applying other commits. docs/internals/rollouts.md explains how long a drained node keeps its turn.
  */
 import {
   hasEmergency,
@@ -12,7 +12,7 @@ import {
 } from './model.ts';
 
 /** A drained node waits this long for its wave. It then withdraws, but stays drained a little longer for a wave that is on its way. */
-const [OFFER_SECONDS, WITHDRAWAL_SECONDS] = [15, 5];
+const [OFFER_SECONDS, WITHDRAWAL_SECONDS] = [1_800, 5];
 /** How often the node asks for its jobs. While it drains, only their time limits can change. */
 const [JOBS_SECONDS, DRAINING_SECONDS] = [60, 600];
 
@@ -28,7 +28,10 @@ export function currentOrder(turn: Turn): WaitingState['order'] | undefined {
 
 /** Returns true if the node may get jobs again once its own check has passed. */
 export const mayResume = ({ state, facts }: Turn): boolean =>
-  facts.isDrained && state.waiting?.keepsDrain !== true && state.header?.staysDrained !== true;
+  facts.isDrained &&
+  state.waiting?.keepsDrain !== true &&
+  state.header?.staysDrained !== true &&
+  state.isExposed !== true;
 
 /** Returns the question that must come before `takeTurn`, if there is one. */
 export function askBeforeTurn(turn: Turn): FollowActions | undefined {

@@ -111,6 +111,33 @@ function announce({ state }: Turn, id: number): FollowActions | undefined {
 }
 
 export function checkWave(turn: Turn, hasRebooted: boolean): FollowActions {
+  const { isUntested, rollout } = known(turn.state.header);
+  return isUntested === true
+    ? [{ type: 'checkReservation', id: known(rollout).id, hasRebooted }]
+    : checkChange(turn, hasRebooted);
+}
+
+/** A canary whose observer has stopped renewing its reservation drains itself, until the reservation is back or the journal has a result. */
+export function afterReservation(
+  turn: Turn,
+  { hasRebooted, isUnreserved }: ResultOf<'checkReservation'>,
+): FollowActions {
+  const { state, facts } = turn;
+  const { id } = known(state.header?.rollout);
+  const wasExposed = state.isExposed === true;
+  state.isExposed = isUnreserved ?? state.isExposed;
+  const next = checkChange(turn, hasRebooted);
+  // Even a node that has run `idle` can be open, because the observer can have lifted its drain.
+  if (state.isExposed !== true || (wasExposed && facts.idle?.failure === undefined)) return next;
+  const message = `rollout-${String(id)}: this node has no reservation, and takes no job until its change is tested`;
+  return [
+    { type: 'say', message },
+    { type: 'startIdle', id: facts.idle?.id ?? id, isForReboot: false },
+    ...next,
+  ];
+}
+
+function checkChange(turn: Turn, hasRebooted: boolean): FollowActions {
   const { state, facts } = turn;
   const { id, phase } = known(state.header?.rollout);
   // The journal has recorded the failure of a node that is set aside, so it can pass after a repair.

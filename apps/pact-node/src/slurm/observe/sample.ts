@@ -1,21 +1,13 @@
 /** Uses the nodes of a sample as a user would. All test jobs start first, so that logins and steps between nodes can use them. */
 import { attempt, SlurmError } from '../client.ts';
-import type { SlurmNode } from '../nodes.ts';
+import { isDrainedForRollout, listNodes, type SlurmNode } from '../nodes.ts';
 import type { TestAccount } from './account.ts';
 import { logIn, startStepFrom } from './logins.ts';
+import { nodesOf, runsSlurmd, type NamedNodes } from './names.ts';
+import { endWitness, startReserved, startWitness, type ReservedTest } from './reserved-jobs.ts';
 import type { CheckResults } from './results.ts';
-import {
-  awaitPlaceholder,
-  drainAfterFailure,
-  endJob,
-  hasRoom,
-  queuePlaceholder,
-  runNeighbor,
-  startJob,
-  type JobStart,
-  type RunningJob,
-} from './test-job.ts';
-import { nodeIn, type ClusterView } from './view.ts';
+import { drainAfterFailure, endJobs, hasRoom, startJob, type JobStart, type RunningJob } from './test-job.ts';
+import type { ClusterView } from './view.ts';
 
 /** What the test after the change takes over from the one before. */
 export interface SampleNotes {
@@ -23,45 +15,57 @@ export interface SampleNotes {
   readonly open: readonly string[];
   /** The node outside the sample that has run a job. */
   readonly helper?: string | undefined;
+  /** The jobs that run on reserved canaries across the change, by Slurm's names of those. */
+  readonly witnesses?: readonly (readonly [node: string, job: string])[] | undefined;
 }
 
-export interface SampleTest {
+export interface SampleTest extends NamedNodes {
   readonly account: TestAccount;
   readonly results: CheckResults;
   readonly view: ClusterView;
-  /** This test ends a proof, so it does not hand its CPUs back to placeholders. */
-  readonly isLast: boolean;
   readonly earlier: SampleNotes | undefined;
   /** The nodes that are drained if their test job fails. */
   readonly suspects: readonly string[];
+  /** Only for a proof, whose sample and peers are reserved. */
+  readonly reserved: ReservedTest | undefined;
+  readonly peers: readonly string[];
 }
+
+/** A node by the journal's name, which is also its host name. A helper outside the journal's order has none. */
+interface Placed {
+  readonly name: string | undefined;
+  readonly node: SlurmNode;
+  readonly isReserved: boolean;
+}
+
+type Started = Placed & { readonly start: JobStart };
+type Running = Placed & { readonly start: RunningJob };
 
 const NO_ROOM = 'no other compute node has a free CPU';
 
 /** A controller or a login node needs a job on one compute node, and a step between compute nodes needs two. */
-function helperFor(
-  { account, earlier, view }: SampleTest,
-  compute: readonly SlurmNode[],
-  hasOthers: boolean,
-): SlurmNode | undefined {
+function helperFor(test: SampleTest, compute: readonly SlurmNode[], hasOthers: boolean): Placed | undefined {
+  const { account, earlier, peers, reserved, view } = test;
+  const [peer] = peers.flatMap((name) => nodesOf(test, name, view.nodes).slice(0, 1));
+  if (peer !== undefined) return { name: peers[0], node: peer, isReserved: true };
   const free = view.nodes.filter((node) => hasRoom(account.slurm, view, node));
-  const inSample = free.filter((node) => compute.includes(node)).length;
+  const inSample = reserved ? compute.length : free.filter((node) => compute.includes(node)).length;
   if (inSample > 1 || (inSample === 0 && !hasOthers)) return undefined;
   const meritOf = ({ isInDefault, name, state }: SlurmNode): number =>
-    8 * Number(view.held.includes(name)) +
-    4 * Number(name === earlier?.helper) +
-    2 * Number(isInDefault) +
-    Number(state === 'idle');
+    4 * Number(name === earlier?.helper) + 2 * Number(isInDefault) + Number(state === 'idle');
   // The first nodes are the likely canaries of other rollouts.
-  return free
-    .filter((node) => !compute.includes(node))
+  const node = free
+    .filter((each) => !compute.includes(each))
     .sort((a, b) => meritOf(a) - meritOf(b))
     .at(-1);
+  return node && { name: undefined, node, isReserved: false };
 }
 
 async function reachSlurmd({ account: { slurm } }: SampleTest, { address, port }: SlurmNode): Promise<void> {
   await slurm.ask(['bash', '-c', ': <"/dev/tcp/$0/$1"', address, String(port)]);
 }
+
+const hostOf = ({ name, node }: Placed): string => name ?? node.name;
 
 /**
  * Reports the check `step`. Each node starts a step on the next one, as the first node of a parallel job does. A node outside
@@ -69,13 +73,13 @@ async function reachSlurmd({ account: { slurm } }: SampleTest, { address, port }
  */
 async function stepToPeer(
   { account, results }: SampleTest,
-  start: JobStart,
-  running: readonly RunningJob[],
-  helper: SlurmNode | undefined,
+  own: Started,
+  running: readonly Running[],
+  helper: Placed | undefined,
 ): Promise<void> {
-  const { name } = start.node;
-  const peer = running[(running.findIndex((job) => job === start) + 1) % running.length];
-  if (peer === undefined || peer === start) {
+  const [{ start }, name] = [own, hostOf(own)];
+  const peer = running[(running.findIndex((each) => each.start === start) + 1) % running.length];
+  if (peer === undefined || peer.start === start) {
     results.add('unknown', 'step', name, start.result === 'unknown' ? start.reason : NO_ROOM);
     return;
   }
@@ -84,8 +88,8 @@ async function stepToPeer(
     return failure === undefined ? undefined : `srun from ${from} to ${to.node.name}: ${failure}`;
   };
   const failures = await Promise.all([
-    step(name, peer),
-    ...(peer.node === helper && start.result === 'works' ? [step(peer.node.name, start)] : []),
+    step(name, peer.start),
+    ...(peer.node === helper?.node && start.result === 'works' ? [step(hostOf(peer), start)] : []),
   ]);
   const failure = failures.find((each) => each !== undefined);
   results.add(failure === undefined ? 'works' : 'broken', 'step', name, failure);
@@ -94,23 +98,22 @@ async function stepToPeer(
 /** Returns the node's name if it admits the account without a job. */
 async function useComputeNode(
   test: SampleTest,
-  start: JobStart,
-  running: readonly RunningJob[],
-  helper: SlurmNode | undefined,
+  own: Started,
+  running: readonly Running[],
+  helper: Placed | undefined,
 ): Promise<readonly string[]> {
-  const [{ account, earlier, results, view }, { name }] = [test, start.node];
-  const hasJob = start.result === 'works';
+  const [{ account, earlier, results, view }, name] = [test, hostOf(own)];
+  const hasJob = own.start.result === 'works';
   const [isIn] = await Promise.all([
     logIn(account, results, {
       name,
       mayNeedJob: !hasJob && earlier?.open.includes(name) !== true,
       submits: false,
     }),
-    results.check('slurmd', name, reachSlurmd(test, start.node)),
-    hasJob && !view.canPreempt ? attempt(runNeighbor(account, start)) : Promise.resolve(),
+    results.check('slurmd', name, reachSlurmd(test, own.node)),
   ]);
   if (view.nodes.length > 1) {
-    if (isIn) await stepToPeer(test, start, running, helper);
+    if (isIn) await stepToPeer(test, own, running, helper);
     else results.add('unknown', 'step', name, 'it needs a login');
   }
   return isIn && !hasJob ? [name] : [];
@@ -122,65 +125,119 @@ async function useOtherNode(
   name: string,
   job: RunningJob | undefined,
 ): Promise<void> {
+  const shortOf = (host: string): string | undefined => host.split('.')[0];
   const isIn = await logIn(account, results, { name, mayNeedJob: false, submits: true });
-  if (isIn && job !== undefined && name !== account.slurm.host.kernel.hostname().split('.')[0])
+  if (isIn && job !== undefined && shortOf(name) !== shortOf(account.slurm.host.kernel.hostname()))
     results.addOptional('srun', name, await startStepFrom(account, name, job.id));
 }
 
 /** Returns the reason for the result. A waiting job can take the CPU within a second, so this does not wait for the other checks. */
 async function afterFailure(
   { account, suspects }: SampleTest,
-  node: SlurmNode,
+  placed: Placed,
   reason: string,
 ): Promise<string> {
-  if (!suspects.includes(node.name)) return reason;
+  const { node } = placed;
+  if (!suspects.includes(hostOf(placed))) return reason;
   const drain = await attempt(drainAfterFailure(account.slurm, node));
   return drain instanceof SlurmError ? `${reason}; cannot drain ${node.name}: ${drain.message}` : reason;
 }
 
-async function begin(test: SampleTest, node: SlurmNode): Promise<JobStart> {
-  const start = await startJob(test.account, test.view, node);
-  if (start.result !== 'broken' || start.wasRefused === true) return start;
-  return { ...start, reason: await afterFailure(test, node, start.reason) };
+/** `count`: 2 for a node of the sample, and 1 for the helper. */
+async function launch(test: SampleTest, { isReserved, node }: Placed, count: 1 | 2): Promise<JobStart> {
+  const { account, earlier, reserved, view } = test;
+  if (!isReserved || reserved === undefined) return startJob(account, view, node);
+  for (const [name, id] of earlier?.witnesses ?? [])
+    if (name === node.name) await endWitness(reserved, node, id);
+  return startReserved(reserved, node, count);
 }
 
-/** Ends the job, and reports the check `job` for these nodes. */
-async function finish(test: SampleTest, start: JobStart, names: readonly string[]): Promise<void> {
-  const { account, isLast, results, view } = test;
-  const keepsCpu = start.result === 'works' && !isLast && view.held.includes(start.node.name);
-  const placeholder = keepsCpu ? await attempt(queuePlaceholder(account, start.node)) : undefined;
-  const end =
-    start.result === 'works' ? await attempt(endJob(account.slurm, start).then(() => '')) : start.reason;
-  if (typeof placeholder === 'string' && end === '' && names.includes(start.node.name))
-    await attempt(awaitPlaceholder(account, start.node, placeholder));
-  const hasFailed = end instanceof SlurmError;
-  const reason = hasFailed ? await afterFailure(test, start.node, end.message) : end;
-  for (const name of names) results.add(hasFailed ? 'broken' : start.result, 'job', name, reason);
+async function begin(test: SampleTest, placed: Placed, count: 1 | 2): Promise<Started> {
+  const [{ node }, begun] = [placed, await attempt(launch(test, placed, count))];
+  const start: JobStart =
+    begun instanceof SlurmError ? { result: 'broken', node, reason: begun.message } : begun;
+  if (start.result !== 'broken' || start.wasRefused === true) return { ...placed, start };
+  return { ...placed, start: { ...start, reason: await afterFailure(test, placed, start.reason) } };
+}
+
+/** Another rollout can have begun to drain the node during the test. */
+async function end({ account, reserved }: SampleTest, { isReserved, node, start }: Running): Promise<string> {
+  for (const present of isReserved ? await listNodes(account.slurm, [node.name]) : [])
+    if (isDrainedForRollout(present)) await reserved?.drains.lift(present);
+  await endJobs(account, start);
+  return '';
+}
+
+/** Ends the jobs, and reports the check `job` for these nodes. */
+async function finish(test: SampleTest, started: Started, names: readonly string[]): Promise<void> {
+  const { start } = started;
+  const ended = start.result === 'works' ? await attempt(end(test, { ...started, start })) : start.reason;
+  const hasFailed = ended instanceof SlurmError;
+  const reason = hasFailed ? await afterFailure(test, started, ended.message) : ended;
+  for (const name of names) test.results.add(hasFailed ? 'broken' : start.result, 'job', name, reason);
+}
+
+/** Reports the compute nodes that Slurm lacks. Their jobs would run elsewhere, and prove nothing. */
+async function reportUnknown(test: SampleTest, name: string): Promise<void> {
+  test.results.add(
+    'unknown',
+    'job',
+    name,
+    `no partition has ${test.slurmNames?.[name]?.join(' or ') ?? name}`,
+  );
+  await logIn(test.account, test.results, { name, mayNeedJob: true, submits: false });
+}
+
+async function leaveWitnesses(
+  { reserved, results }: SampleTest,
+  compute: readonly Placed[],
+): Promise<SampleNotes['witnesses']> {
+  if (reserved === undefined || reserved.earlier !== undefined) return undefined;
+  const working = compute.filter((each) => results.working.includes(`job ${hostOf(each)}`));
+  const ids = await Promise.all(working.map(({ node }) => startWitness(reserved, node)));
+  return working.flatMap(({ node }, at) => (ids[at] === undefined ? [] : [[node.name, ids[at]] as const]));
 }
 
 export async function testSample(test: SampleTest, sample: readonly string[]): Promise<SampleNotes> {
-  const { results, view } = test;
-  const compute = sample.flatMap((name) => nodeIn(view, name) ?? []);
-  const others = sample.filter((name) => nodeIn(view, name) === undefined);
-  const helper = helperFor(test, compute, others.length > 0);
-  const starts = await Promise.all(
-    [...compute, ...(helper ? [helper] : [])].map((node) => begin(test, node)),
+  const { reserved, results, view } = test;
+  const compute = sample.flatMap((name): readonly Placed[] =>
+    nodesOf(test, name, view.nodes)
+      .slice(0, 1)
+      .map((node) => ({ name, node, isReserved: reserved !== undefined })),
   );
-  const running = starts.filter((start) => start.result === 'works');
-  const [open] = await Promise.all([
-    Promise.all(starts.slice(0, compute.length).map((start) => useComputeNode(test, start, running, helper))),
-    Promise.all(others.map((name) => useOtherNode(test, name, running[0]))),
+  const absent = sample.filter((name) => compute.every((each) => each.name !== name));
+  const others = absent.filter((name) => !runsSlurmd(test, name));
+  const helper = helperFor(
+    test,
+    compute.map(({ node }) => node),
+    others.length > 0,
+  );
+  const starts = await Promise.all([
+    ...compute.map((placed) => begin(test, placed, 2)),
+    ...(helper ? [begin(test, helper, 1)] : []),
   ]);
-  const proxy = running[0] ?? starts.find(({ result }) => result === 'broken');
+  const running = starts.flatMap((each) =>
+    each.start.result === 'works' ? { ...each, start: each.start } : [],
+  );
+  const [open] = await Promise.all([
+    Promise.all(starts.slice(0, compute.length).map((each) => useComputeNode(test, each, running, helper))),
+    Promise.all(others.map((name) => useOtherNode(test, name, running[0]?.start))),
+    Promise.all(absent.filter((name) => runsSlurmd(test, name)).map((name) => reportUnknown(test, name))),
+  ]);
+  const proxy = (
+    running[0] ??
+    starts.find(({ start }) => start.result === 'broken') ??
+    (helper?.isReserved === true ? starts.at(-1) : undefined)
+  )?.start;
   if (proxy === undefined)
     for (const name of others) results.add('unknown', 'job', name, 'no compute node has a free CPU');
   await Promise.all(
-    starts.map((start) =>
-      finish(test, start, [
-        ...(start.node === helper ? [] : [start.node.name]),
-        ...(start === proxy ? others : []),
+    starts.map((each, at) =>
+      finish(test, each, [
+        ...(at < compute.length ? [hostOf(each)] : []),
+        ...(each.start === proxy ? others : []),
       ]),
     ),
   );
-  return { open: open.flat(), helper: helper?.name };
+  return { open: open.flat(), helper: helper?.node.name, witnesses: await leaveWitnesses(test, compute) };
 }

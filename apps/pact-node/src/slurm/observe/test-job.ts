@@ -11,14 +11,16 @@ import {
   listNodes,
   type SlurmNode,
 } from '../nodes.ts';
+import { cancelPlaceholders } from '../reservation.ts';
 import type { TestAccount } from './account.ts';
 import type { ClusterView } from './view.ts';
-import { cancelPlaceholders, placeholderIn } from '../placeholders.ts';
 
 export interface RunningJob {
   readonly result: 'works';
   readonly node: SlurmNode;
   readonly id: string;
+  /** A second job that runs next to it. */
+  readonly neighbor?: string | undefined;
 }
 
 interface FailedStart {
@@ -32,40 +34,37 @@ interface FailedStart {
 export type JobStart = RunningJob | FailedStart;
 
 /** Runs a step, and then waits for SIGURG. */
-const SCRIPT = 'trap go=1 URG; srun --overlap true || exit; until [ "$go" ]; do sleep 0.2 || exit; done';
+export const SCRIPT =
+  'trap go=1 URG; srun --overlap true || exit; until [ "$go" ]; do sleep 0.2 || exit; done';
 /** How long the job waits for a CPU on a node that has other jobs. */
-const QUEUE_SECONDS = 15;
+export const QUEUE_SECONDS = 15;
 /** By default, the scheduler looks at each job within a minute. */
-const SCHEDULER_SECONDS = 130;
+export const SCHEDULER_SECONDS = 130;
 
-export const placedOn = ({ name, partition }: SlurmNode): readonly string[] => [
+const placedOn = ({ name, partitions }: SlurmNode): readonly string[] => [
   `--nodelist=${name}`,
-  `--partition=${partition}`,
+  `--partition=${partitions[0] ?? ''}`,
 ];
 
 /** Returns true if more waiting would not start a pending job. */
-export const isStuck = ({ reason }: SlurmJob): boolean =>
-  /^(?:Partition|Invalid|Bad)|held|PerJob/iu.test(reason);
+const isStuck = ({ reason }: SlurmJob): boolean => /^(?:Partition|Invalid|Bad)|held|PerJob/iu.test(reason);
 
 const isUndecided = ({ state, reason }: SlurmJob): boolean =>
   state === 'PENDING' && ['None', 'Priority'].includes(reason);
 const isActive = ({ state }: SlurmJob): boolean => state === 'RUNNING' || state === 'COMPLETING';
 
+const hasOwnJob = ({ settings }: SlurmClient, { jobs }: ClusterView, { name }: SlurmNode): boolean =>
+  jobs.some((job) => job.nodes === name && job.user === settings.account && isActive(job));
+
 /**
- * Returns true if a test job can start soon. An earlier test job or an epilog makes a node look allocated, but ends within seconds.
- * With preemption, a test job could displace a job on a node that is partly in use.
+ * Returns true if a test job can start soon without a reservation. An earlier test job or an epilog makes a node look allocated, but
+ * ends within seconds. With preemption, a test job could displace a job on a node that is partly in use.
  */
-export function hasRoom(
-  { settings }: SlurmClient,
-  { canPreempt, jobs }: ClusterView,
-  { name, state }: SlurmNode,
-): boolean {
-  if (state === 'idle' || canPreempt) return state === 'idle';
+export function hasRoom(slurm: SlurmClient, view: ClusterView, node: SlurmNode): boolean {
+  const { state } = node;
+  if (state === 'idle' || view.canPreempt) return state === 'idle';
   if (/^(?:mixed-?|planned|completing)$/u.test(state)) return true;
-  return (
-    state.startsWith('allocated') &&
-    jobs.some((job) => job.nodes === name && job.user === settings.account && isActive(job))
-  );
+  return state.startsWith('allocated') && hasOwnJob(slurm, view, node);
 }
 
 export async function readJob(slurm: SlurmClient, id: string): Promise<SlurmJob> {
@@ -75,18 +74,13 @@ export async function readJob(slurm: SlurmClient, id: string): Promise<SlurmJob>
 }
 
 /** A prolog or an epilog that fails drains its node. It can also do that itself, with its own reason. */
-async function assertInService(slurm: SlurmClient, { name }: SlurmNode, when: string): Promise<void> {
+export async function assertInService(slurm: SlurmClient, { name }: SlurmNode, when: string): Promise<void> {
   const drained = (await listNodes(slurm, [name])).filter(isOutOfService);
   if (drained.length > 0) throw new SlurmError(`${when}: ${describeNodes(drained)}`);
 }
 
 /** Waits as long as the scheduler has not looked at the job, or no user's job is in its way. */
-async function awaitStart(
-  slurm: SlurmClient,
-  node: SlurmNode,
-  id: string,
-  isHeld: boolean,
-): Promise<SlurmJob> {
+async function awaitStart(slurm: SlurmClient, node: SlurmNode, id: string): Promise<SlurmJob> {
   const { clock } = slurm.host;
   const began = clock.uptime();
   const isWorthWaiting = async (job: SlurmJob): Promise<boolean> => {
@@ -96,7 +90,7 @@ async function awaitStart(
     if (isStuck(job)) return false;
     const others = await listJobs(slurm, `--nodelist=${node.name}`);
     const waited = clock.uptime() - began;
-    return !isHeld && others.some((other) => isAlive(other) && other.user !== slurm.settings.account)
+    return others.some((other) => isAlive(other) && other.user !== slurm.settings.account)
       ? (isUndecided(job) || others.some(({ state }) => state === 'COMPLETING')) && waited < QUEUE_SECONDS
       : waited < QUEUE_SECONDS + slurm.settings.stepSeconds;
   };
@@ -108,35 +102,56 @@ async function awaitStart(
   return readJob(slurm, id);
 }
 
-/** Queues a placeholder that gets the node's next free CPU, and outlasts this run. Returns its ID. */
-export async function queuePlaceholder(account: TestAccount, node: SlurmNode): Promise<string> {
-  const { options, script } = await placeholderIn(account.slurm, node.partition);
-  const id = await account.submitFirst(script, [...options, ...placedOn(node)]);
-  account.keep(id);
-  return id;
+/** Runs a step in the job. It waits for the prolog, and connects back like an interactive job. */
+export async function assertStep(account: TestAccount, node: SlurmNode, id: string): Promise<void> {
+  const step = await attempt(account.ask(['srun', `--jobid=${id}`, '--overlap', '--chdir=/', 'true']));
+  if (!(step instanceof SlurmError)) return;
+  const { state, reason } = await readJob(account.slurm, id);
+  throw new SlurmError(`${step.message}; job ${id} on ${node.name} is ${state} ${reason}`);
 }
 
-/** This step waits for the prolog, and connects back like an interactive job. */
-const runStep = (account: TestAccount, id: string): Promise<string> =>
-  account.ask(['srun', `--jobid=${id}`, '--overlap', '--chdir=/', 'true']);
+/** Returns the options for the first partition that admits the account. An owner's partition can come before an open one. */
+async function admittedOn(account: TestAccount, node: SlurmNode): Promise<readonly string[]> {
+  for (const partition of node.partitions.length > 1 ? node.partitions : []) {
+    const options = placedOn({ ...node, partitions: [partition] });
+    const trial = await account.slurm.run(
+      account.command([...account.sbatch, ...options, '--test-only', '--wrap=true']),
+    );
+    if (trial.status === 0) return options;
+  }
+  return placedOn(node);
+}
 
-/** Waits until a placeholder has really started. Even a harmless restart of slurmd can requeue a job that is still starting. */
-export async function awaitPlaceholder(account: TestAccount, node: SlurmNode, id: string): Promise<void> {
-  if ((await awaitStart(account.slurm, node, id, true)).state === 'RUNNING') await runStep(account, id);
+/** Starts a second job next to the test job, if the node has a CPU for it. */
+async function startNeighbor(
+  account: TestAccount,
+  node: SlurmNode,
+  options: readonly string[],
+): Promise<string | undefined> {
+  const { slurm } = account;
+  if (!(await listNodes(slurm, [node.name])).some(({ state }) => state.startsWith('mixed'))) return undefined;
+  const id = await account.submitFirst(SCRIPT, options);
+  const job = await slurm.poll(
+    QUEUE_SECONDS,
+    () => readJob(slurm, id),
+    (each) => !isUndecided(each),
+  );
+  if (job.state === 'PENDING') return void (await cancelJobs(slurm, [id]));
+  await assertStep(account, node, id);
+  return id;
 }
 
 async function launch(account: TestAccount, view: ClusterView, node: SlurmNode): Promise<JobStart> {
   const { slurm } = account;
-  const id = await attempt(account.submitFirst(SCRIPT, placedOn(node)));
+  const options = await admittedOn(account, node);
+  const id = await attempt(account.submitFirst(SCRIPT, options));
   if (id instanceof SlurmError) return { result: 'broken', node, reason: id.message, wasRefused: true };
-  const isHeld = view.held.includes(node.name);
-  if (isHeld) await cancelPlaceholders(slurm, node.name);
-  const job = await awaitStart(slurm, node, id, isHeld);
+  if (hasOwnJob(slurm, view, node)) await cancelPlaceholders(slurm, node.name);
+  const job = await awaitStart(slurm, node, id);
   if (job.state === 'PENDING') {
     await cancelJobs(slurm, [id]);
     if (job.reason === 'None') throw new SlurmError(`the scheduler ignores job ${id}`);
     if (isStuck(job)) throw new SlurmError(`job ${id} cannot start: ${job.reason}`);
-    // On a full node, the placeholder is the first job that runs the new epilog.
     const ending = (await listJobs(slurm, `--nodelist=${node.name}`)).find(
       ({ state, user }) => state === 'COMPLETING' && user === slurm.settings.account,
     );
@@ -144,21 +159,19 @@ async function launch(account: TestAccount, view: ClusterView, node: SlurmNode):
       throw new SlurmError(`the epilog hangs: job ${ending.id} on ${node.name} is still COMPLETING`);
     return { result: 'unknown', node, reason: `the test job found no free CPU: ${job.reason}` };
   }
-  const step = await attempt(runStep(account, id));
-  if (!(step instanceof SlurmError)) return { result: 'works', node, id };
-  const { state, reason } = await readJob(slurm, id);
-  throw new SlurmError(`${step.message}; job ${id} on ${node.name} is ${state} ${reason}`);
+  await assertStep(account, node, id);
+  const neighbor = view.canPreempt ? undefined : await attempt(startNeighbor(account, node, options));
+  return { result: 'works', node, id, neighbor: neighbor instanceof SlurmError ? undefined : neighbor };
 }
 
+/** Starts a job on a node that users can get too. Throws a `SlurmError` if the node fails to run it. */
 export async function startJob(account: TestAccount, view: ClusterView, node: SlurmNode): Promise<JobStart> {
-  if (!hasRoom(account.slurm, view, node))
-    return {
-      result: 'unknown',
-      node,
-      reason: `the node is ${node.state}${isOutOfService(node) ? `: ${node.reason}` : ''}`,
-    };
-  const start = await attempt(launch(account, view, node));
-  return start instanceof SlurmError ? { result: 'broken', node, reason: start.message } : start;
+  if (hasRoom(account.slurm, view, node)) return launch(account, view, node);
+  return {
+    result: 'unknown',
+    node,
+    reason: `the node is ${node.state}${isOutOfService(node) ? `: ${node.reason}` : ''}`,
+  };
 }
 
 /** Keeps users' jobs away from a node whose test job has failed. Only the reason of a rollout is replaced, because `resume` would end that drain. */
@@ -169,21 +182,8 @@ export async function drainAfterFailure(slurm: SlurmClient, { name }: SlurmNode)
   });
 }
 
-/** Lets a second job end next to the test job, if the node has a CPU for it. Its epilog must not end the user's other jobs. */
-export async function runNeighbor(account: TestAccount, { node }: RunningJob): Promise<void> {
-  const { slurm } = account;
-  if (!(await listNodes(slurm, [node.name])).some(({ state }) => state.startsWith('mixed'))) return;
-  const id = await account.submitFirst('true', placedOn(node));
-  await slurm.poll(
-    slurm.settings.stepSeconds,
-    () => readJob(slurm, id),
-    (job) => !isUndecided(job) && !isActive(job),
-  );
-  await cancelJobs(slurm, [id]);
-}
-
 /** A job is COMPLETING until its epilog has ended. If the epilog fails, the job still completes. */
-export async function endJob(slurm: SlurmClient, { id, node }: RunningJob): Promise<void> {
+export async function endJob(slurm: SlurmClient, node: SlurmNode, id: string): Promise<void> {
   const signal = async (): Promise<SlurmJob> => {
     const job = await readJob(slurm, id);
     if (job.state === 'RUNNING') await slurm.run(['scancel', '--quiet', '--batch', '--signal=URG', id]);
@@ -192,4 +192,17 @@ export async function endJob(slurm: SlurmClient, { id, node }: RunningJob): Prom
   const { state, reason } = await slurm.poll(slurm.settings.stepSeconds, signal, (job) => !isActive(job));
   if (state !== 'COMPLETED') throw new SlurmError(`job ${id} on ${node.name} is ${state} ${reason}`);
   await assertInService(slurm, node, `after job ${id}`);
+}
+
+/** The neighbor ends first. Its epilog must leave the user's other job in working order. */
+export async function endJobs(account: TestAccount, { id, neighbor, node }: RunningJob): Promise<void> {
+  if (neighbor !== undefined) {
+    await endJob(account.slurm, node, neighbor);
+    await assertStep(account, node, id).catch((error: unknown) => {
+      throw error instanceof SlurmError
+        ? new SlurmError(`after job ${neighbor} has ended next to it: ${error.message}`)
+        : error;
+    });
+  }
+  await endJob(account.slurm, node, id);
 }

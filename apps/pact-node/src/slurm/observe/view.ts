@@ -1,5 +1,6 @@
 /** Compares Slurm's nodes and jobs with those before the wave. A job whose own program fails is no evidence against a change. */
-import { linesOf, type SlurmClient } from '../client.ts';
+import { inBatches } from '../../system/programs.ts';
+import { attempt, SlurmError, type SlurmClient } from '../client.ts';
 import { isAlive, listJobs, type SlurmJob } from '../jobs.ts';
 import {
   describeNodes,
@@ -10,15 +11,16 @@ import {
   listNodes,
   type SlurmNode,
 } from '../nodes.ts';
+import { nodesOf, type NamedNodes } from './names.ts';
 import type { CheckResults } from './results.ts';
-import { listPlaceholders } from '../placeholders.ts';
+import { hostsIn } from '../reservation.ts';
 
 export interface ClusterView {
   readonly nodes: readonly SlurmNode[];
   readonly jobs: readonly SlurmJob[];
-  /** The nodes on which a placeholder runs. */
-  readonly held: readonly string[];
   readonly canPreempt: boolean;
+  /** A job that asks for no memory gets all of its node's. */
+  readonly givesAllMemory: boolean;
   /** How long the controller remembers a finished job. 0 means forever. */
   readonly minJobAgeSeconds: number;
   /** The observer's uptime, in seconds. */
@@ -28,13 +30,13 @@ export interface ClusterView {
 const SETTLE_SECONDS = 15;
 const SUSPECTS_MAX = 200;
 
-export const nodeIn = (view: ClusterView | undefined, name: string): SlurmNode | undefined =>
-  view?.nodes.find((node) => node.name === name);
-
 /** A controller that has just restarted needs a moment to hear from the sample. */
-export async function takeView(slurm: SlurmClient, sample: readonly string[] = []): Promise<ClusterView> {
+export async function takeView(
+  slurm: SlurmClient,
+  isInSample: (node: SlurmNode) => boolean = () => false,
+): Promise<ClusterView> {
   const isUnsettled = (node: SlurmNode): boolean =>
-    sample.includes(node.name) && (isSilent(node) || /^(?:unknown|completing)/u.test(node.state));
+    (isSilent(node) || /^(?:unknown|completing)/u.test(node.state)) && isInSample(node);
   const nodes = await slurm.poll(
     SETTLE_SECONDS,
     () => listNodes(slurm),
@@ -42,12 +44,12 @@ export async function takeView(slurm: SlurmClient, sample: readonly string[] = [
   );
   const config = await slurm.ask(['scontrol', 'show', 'config']);
   const jobs = await listJobs(slurm, '--states=all');
-  const hasOwn = jobs.some(({ state, user }) => state === 'RUNNING' && user === slurm.settings.account);
   return {
     nodes,
     jobs,
-    held: hasOwn ? (await listPlaceholders(slurm)).map((job) => job.nodes) : [],
     canPreempt: !/^PreemptMode += OFF/mu.test(config),
+    givesAllMemory:
+      /^SelectTypeParameters += \S*MEMORY/mu.test(config) && /^DefMemPerNode += UNLIMITED/mu.test(config),
     minJobAgeSeconds: Number(/^MinJobAge += (\d+)/mu.exec(config)?.[1] ?? 0),
     at: slurm.host.clock.uptime(),
   };
@@ -68,10 +70,12 @@ export function compareNode(
   before: ClusterView,
   after: ClusterView,
   name: string,
+  names: NamedNodes,
 ): void {
-  const node = nodeIn(after, name);
+  const [node] = nodesOf(names, name, after.nodes);
   if (node === undefined) {
-    if (nodeIn(before, name)) results.add('broken', 'scheduler', name, `no partition has ${name}`);
+    if (nodesOf(names, name, before.nodes).length > 0)
+      results.add('broken', 'scheduler', name, `no partition has ${name}`);
   } else if (isRejected(node)) results.add('broken', 'scheduler', name, describeNodes([node]));
   else if (node.reason === FAILED_JOB_REASON && isOutOfService(node))
     results.add('unknown', 'scheduler', name, describeNodes([node]));
@@ -109,10 +113,27 @@ function fateOf(job: SlurmJob, now: SlurmJob | undefined): Fate | undefined {
     : undefined;
 }
 
+/** Returns the present jobs by their IDs. squeue merges a requeued task into the line of its array, so a missing job is looked up again. */
+async function withMergedTasks(
+  slurm: SlurmClient,
+  earlier: readonly SlurmJob[],
+  listed: readonly SlurmJob[],
+): Promise<ReadonlyMap<string, SlurmJob>> {
+  const now = new Map(listed.map((job) => [job.id, job]));
+  const missing = earlier.flatMap(({ id }) => (now.has(id) ? [] : id));
+  for (const batch of inBatches(missing)) {
+    // squeue fails for a single ID that it does not know.
+    const found = await attempt(listJobs(slurm, '--states=all', '--array', `--jobs=${batch.join()}`));
+    if (found instanceof SlurmError && !found.message.includes('Invalid job id')) throw found;
+    for (const job of found instanceof SlurmError ? [] : found) now.set(job.id, job);
+  }
+  return now;
+}
+
 /**
  * Reports the check `queue`. It is broken if Slurm has ended a job although its nodes are fine, or has forgotten it sooner than it
- * forgets a finished one. Slurm does not tell who has requeued a job: its user or its exit code can do that too. So only a requeued
- * placeholder on the sample is evidence. Users' jobs make the result unknown, if they ran on the sample or are the majority.
+ * forgets a finished one. Slurm does not tell who has requeued a job: its user or its exit code can do that too. So requeued jobs only
+ * make the result unknown, if they ran on the sample or are the majority. `sample` has Slurm's names.
  */
 export async function compareJobs(
   slurm: SlurmClient,
@@ -120,14 +141,13 @@ export async function compareJobs(
   [before, after]: readonly [ClusterView, ClusterView],
   sample: readonly string[],
 ): Promise<void> {
-  const now = new Map(after.jobs.map((job) => [job.id, job]));
+  const jobs = before.jobs.filter((job) => isAlive(job) && job.user !== slurm.settings.account);
+  const now = await withMergedTasks(slurm, jobs, after.jobs);
   const counts: Readonly<Record<Fate, boolean>> = {
     dropped: true,
     forgotten: after.minJobAgeSeconds === 0 || after.at - before.at < after.minJobAgeSeconds,
     requeued: !after.canPreempt,
   };
-  const isOwn = ({ user }: SlurmJob): boolean => user === slurm.settings.account;
-  const jobs = before.jobs.filter((job) => isAlive(job) && (!isOwn(job) || sample.includes(job.nodes)));
   const suspects = jobs.flatMap((job) => {
     const fate = fateOf(job, now.get(job.id));
     return fate !== undefined && counts[fate] ? { ...job, fate } : [];
@@ -136,14 +156,12 @@ export async function compareJobs(
   const isMass = requeued > 2 && 2 * requeued > jobs.filter(({ state }) => state === 'RUNNING').length;
   const broken = new Set(after.nodes.filter(isRejected).map(({ name }) => name));
   const [lost, doubtful]: [string[], string[]] = [[], []];
-  const isCertain = (job: (typeof suspects)[number]): boolean => job.fate !== 'requeued' || isOwn(job);
+  const isCertain = (job: (typeof suspects)[number]): boolean => job.fate !== 'requeued';
   for (const job of suspects
     .toSorted((a, b) => Number(isCertain(b)) - Number(isCertain(a)))
     .slice(0, SUSPECTS_MAX)) {
     const { fate, id, nodes } = job;
-    const hosts = /[[,]/u.test(nodes)
-      ? linesOf(await slurm.ask(['scontrol', 'show', 'hostnames', nodes]))
-      : [nodes];
+    const hosts = await hostsIn(slurm, nodes);
     if (fate !== 'forgotten' && hosts.some((name) => broken.has(name))) continue;
     if (isCertain(job)) lost.push(`${id} (${fate})`);
     else if (isMass || hosts.some((name) => sample.includes(name))) doubtful.push(id);

@@ -10,6 +10,8 @@ export interface FactRow {
   readonly firstMs: number;
   /** Two reports have differed, so the journal can have an entry. */
   readonly hasVaried: boolean;
+  /** Its header `pact-slurm`: the node's names in Slurm, with commas between them. */
+  readonly slurm?: string | undefined;
 }
 
 /** The form in the file, and between members. `text` and `first` are positions in `texts`. */
@@ -22,6 +24,7 @@ interface Page {
     first: number,
     firstMs: number,
     hasVaried: boolean,
+    slurm?: string,
   ])[];
 }
 
@@ -47,14 +50,17 @@ export class FactTable {
     const { text, atMs } = row.atMs >= other.atMs ? row : other;
     const { first, firstMs } = row.firstMs < other.firstMs ? row : other;
     const hasVaried = row.hasVaried || other.hasVaried || row.text !== other.text;
+    // An older member passes a row on without the names.
+    const slurm = row.atMs >= other.atMs ? (row.slurm ?? other.slurm) : (other.slurm ?? row.slurm);
     if (known === undefined) this.nodes.push(nodeId);
-    if (known?.text !== text || known.first !== first) this.revision += 1;
+    if (known?.text !== text || known.first !== first || known.slurm !== slurm) this.revision += 1;
     this.#rows.set(nodeId, {
       text: this.#texts.memo(text),
       atMs,
       first: this.#texts.memo(first),
       firstMs,
       hasVaried,
+      ...(slurm !== undefined && { slurm }),
     });
   }
 
@@ -64,7 +70,16 @@ export class FactTable {
     const place = (text: string): number => texts.get(text) ?? texts.set(text, texts.size).size - 1;
     const rows = nodeIds.flatMap((nodeId): Page['rows'] => {
       const row = this.#rows.get(nodeId);
-      return row ? [[nodeId, place(row.text), row.atMs, place(row.first), row.firstMs, row.hasVaried]] : [];
+      if (row === undefined) return [];
+      const fields = [
+        nodeId,
+        place(row.text),
+        row.atMs,
+        place(row.first),
+        row.firstMs,
+        row.hasVaried,
+      ] as const;
+      return [row.slurm === undefined ? fields : [...fields, row.slurm]];
     });
     return JSON.stringify({ texts: [...texts.keys()], rows } satisfies Page);
   }
@@ -78,7 +93,7 @@ export class FactTable {
   /** Returns the nodes of the page. Throws if it is damaged. */
   mergePage(line: string): readonly string[] {
     const { texts, rows } = JSON.parse(line) as Page;
-    return rows.map(([nodeId, newest, atMs, earliest, firstMs, hasVaried]) => {
+    return rows.map(([nodeId, newest, atMs, earliest, firstMs, hasVaried, slurm]) => {
       const [text, first] = [texts[newest], texts[earliest]];
       if (
         typeof nodeId !== 'string' ||
@@ -87,7 +102,14 @@ export class FactTable {
         !Number.isFinite(atMs + firstMs)
       )
         throw new Error('a row is incomplete');
-      this.merge(nodeId, { text, atMs, first, firstMs, hasVaried });
+      this.merge(nodeId, {
+        text,
+        atMs,
+        first,
+        firstMs,
+        hasVaried,
+        ...(typeof slurm === 'string' && { slurm }),
+      });
       return nodeId;
     });
   }

@@ -33,15 +33,16 @@ export class Hardware {
     });
   }
 
-  /** Takes the header `pact-facts`. Returns false if it is malformed. Ignores unknown nodes. */
-  report(nodeId: string, header: string): boolean {
+  /** Takes the headers `pact-facts` and `pact-slurm`. Returns false if the first is malformed. Ignores unknown nodes. */
+  report(nodeId: string, header: string, slurmHeader = ''): boolean {
     const facts = factsIn(header);
     if (facts === undefined || this.#options.journal().nodeState(nodeId) === undefined)
       return facts !== undefined;
     const text = formatFacts(facts);
+    const slurm = /^[\w.,-]{1,255}$/u.exec(slurmHeader)?.[0];
     // The clock of another member can be ahead.
     const atMs = Math.max(Math.ceil(this.#options.clock.now()), (this.table.get(nodeId)?.atMs ?? 0) + 1);
-    this.table.merge(nodeId, { text, atMs, first: text, firstMs: atMs, hasVaried: false });
+    this.table.merge(nodeId, { text, atMs, first: text, firstMs: atMs, hasVaried: false, slurm });
     this.#shared.share(nodeId);
     this.#leadership?.unchecked.add(nodeId);
     return true;

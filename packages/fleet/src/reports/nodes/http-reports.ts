@@ -55,7 +55,7 @@ async function store(
     await checkReport(versions, report, request.header(HEADERS.compared) ?? ''),
   );
   const facts = request.header(HEADERS.facts);
-  if (facts !== undefined && !hardware.report(nodeId, facts))
+  if (facts !== undefined && !hardware.report(nodeId, facts, request.header(HEADERS.slurm)))
     throw new RpcError(
       status.INVALID_ARGUMENT,
       'the header pact-facts lacks a fact, or has an impossible number',

@@ -1,15 +1,9 @@
 /** Finds the items of a change that can break the jobs of a node with Slurm support. */
-import { parseUpdates, UPDATES_PATH } from '@pact-journal/boot-files/internal/protocol';
-import {
-  DELTA_KINDS,
-  type Change,
-  type DeltaItem,
-  type JournalState,
-  type StateDelta,
-} from '@pact-journal/journal-state';
+import { UPDATES_PATH } from '@pact-journal/boot-files/internal/protocol';
+import { DELTA_KINDS, type Change, type JournalState, type StateDelta } from '@pact-journal/journal-state';
 import { VARIABLES_FOLDER } from '@pact-journal/journal-state/internal/config';
 import { parseSlurmSettings, SLURM_PATH } from '@pact-journal/journal-state/internal/items';
-import type { NodeKind } from '@pact-journal/journal-state/internal/rollouts';
+import { disruptionBy, type NodeKind } from '@pact-journal/journal-state/internal/rollouts';
 import { usesSlurm } from '../../delivery/slurm-support.ts';
 import { isOn, type RoleKind } from '../servers.ts';
 import { branchesOf } from './branches.ts';
@@ -24,6 +18,8 @@ type ValuedItem = KeyedItem & { readonly value?: string | null };
 
 interface JobItem {
   readonly key: string;
+  /** It changes packages, and not the configuration of Slurm. */
+  readonly isUpdate: boolean;
   /** Differs between nodes on which the item can act differently. */
   readonly variant: unknown;
 }
@@ -31,38 +27,14 @@ interface JobItem {
 /** Slurm, its authentication, its scripts, and the firewalls. */
 const JOB_WORDS = /slurm|munge|prolog|epilog|nftables|\bnft\b|ip6?tables|firewalld|\bufw\b/u;
 
-/** The contents of a change that is only planned, by their hashes. The journal does not have them yet. */
-export type PlannedContents = ReadonlyMap<string, { readonly content?: Uint8Array | undefined }>;
-
-function updatedPackages(
-  contentOf: (hash: string) => Uint8Array | undefined,
-  ...hashes: readonly [string | null, string | null]
-): readonly string[] | undefined {
-  const versionsIn = (hash: string | null): ReadonlyMap<string, string> => {
-    const versions = hash === null ? [] : parseUpdates(new TextDecoder().decode(contentOf(hash))).versions;
-    return new Map(versions.map(({ name, system, version }) => [`${system} ${name} ${version}`, name]));
-  };
-  try {
-    const before = versionsIn(hashes[0]);
-    const after = versionsIn(hashes[1]);
-    return [...before, ...after].flatMap(([line, name]) => (before.has(line) && after.has(line) ? [] : name));
-  } catch {
-    return undefined;
-  }
-}
-
 /** It reads the committed settings, so a change cannot exempt itself. */
 export class JobItems {
   readonly #journal: JournalState;
   readonly #named: NamedPaths;
-  readonly #contentOf: (hash: string) => Uint8Array | undefined;
   /** The files that the change declares for nodes themselves. */
   readonly #ownFiles: ReadonlySet<string>;
-  /** By the hashes of two versions of the adopted updates. */
-  readonly #updated = new Map<string, readonly string[] | undefined>();
 
-  constructor(journal: JournalState, values: Change['values'] = [], planned?: PlannedContents) {
-    this.#contentOf = (hash) => planned?.get(hash)?.content ?? journal.fileContent(hash);
+  constructor(journal: JournalState, values: Change['values'] = []) {
     const own = values.filter(({ scope }) => scope !== 'Global' && ('Node' in scope || 'Nodes' in scope));
     this.#ownFiles = new Set(own.flatMap(({ state_delta }) => state_delta.files.map(({ key }) => key)));
     this.#journal = journal;
@@ -88,6 +60,7 @@ export class JobItems {
     nodeId: string,
     effect: StateDelta,
     templates: readonly ValuedItem[],
+    managesPackages: boolean,
   ): readonly JobItem[] | undefined {
     const journal = this.#journal;
     if (!usesSlurm(journal, nodeId, effect)) return undefined;
@@ -105,22 +78,17 @@ export class JobItems {
         journal.inventory.ownKeys(nodeId, 'files').has(VARIABLES_FOLDER + name),
     };
     const affectsJobs = this.testFor(nodeId);
-    const updates = effect.files.filter(
-      (item) =>
-        item.key === UPDATES_PATH && (this.#packagesIn(item)?.some((key) => affectsJobs({ key })) ?? true),
-    );
+    // Jobs use libraries, drivers and the kernel, so no name tells that a package is harmless.
+    const updates = [
+      ...effect.files.filter(({ key }) => key === UPDATES_PATH),
+      ...effect.packages.filter((item) => disruptionBy('packages', item, managesPackages) !== undefined),
+    ];
     const byKey = new Map([...items.filter(affectsJobs), ...updates].map((item) => [item.key, item]));
     return Array.from(byKey.values(), ({ key, spec = {}, value }) => ({
       key,
+      isUpdate: !affectsJobs({ key, spec }),
       variant: [value, spec, 'template' in spec ? branchesOf(textOf(value), inputs) : []],
     })).sort((a, b) => (a.key < b.key ? -1 : 1));
-  }
-
-  /** Returns the packages whose adopted version changes, or undefined if a version of the file cannot be read. */
-  #packagesIn({ previous, value }: DeltaItem): readonly string[] | undefined {
-    const key = [previous, value].join();
-    if (!this.#updated.has(key)) this.#updated.set(key, updatedPackages(this.#contentOf, previous, value));
-    return this.#updated.get(key);
   }
 
   #prefixesOf(Node: string): readonly string[] {
@@ -135,18 +103,22 @@ export class JobItems {
   }
 }
 
-/** A job proves a change for the nodes that get the same such items, run the same daemons of Slurm, and have the same hardware `model`. */
+/**
+ * A job proves a change for the nodes that get the same such items, run the same daemons of Slurm, and have the same hardware `model`.
+ * A reboot needs a proof too, because it can bring another image or kernel.
+ */
 export function slurmFieldsOf(
   items: readonly JobItem[] | undefined,
   services: RoleKind['services'],
   model: string,
+  reboots: boolean,
 ): Pick<NodeKind, 'jobProof' | 'slurm'> {
   if (items === undefined) return {};
   const daemons = services.flatMap(([unit, state]) => (unit.startsWith('slurm') && isOn(state) ? unit : []));
   // No job reads the settings, and their change can be the repair of the test job.
-  const needsProof = items.some(({ key }) => key !== SLURM_PATH);
+  const needsProof = reboots || items.some(({ key }) => key !== SLURM_PATH);
   return {
-    slurm: items.length > 0 ? 'changed' : 'used',
+    slurm: items.some(({ isUpdate }) => !isUpdate) ? 'changed' : 'used',
     jobProof: needsProof ? JSON.stringify([daemons, model, items]) : undefined,
   };
 }

@@ -5,6 +5,7 @@ import { journal } from '@pact-journal/journal-proto';
 import { invalid } from '@pact-journal/journal/internal/member';
 import { RpcError } from '@pact-journal/rpc-server';
 import { z } from 'zod';
+import type { SlurmNames } from '../../delivery/slurm-names.ts';
 import { slurmWatchers } from '../../delivery/slurm-support.ts';
 import type { FleetHost, NodeRequest } from '../../host.ts';
 import { answerAs, type HttpResponse } from '../../requests/http-response.ts';
@@ -53,13 +54,15 @@ function reportIn(body: string): SlurmReport {
 
 export class SlurmReports {
   readonly #member: FleetHost;
+  readonly #names: Pick<SlurmNames, 'nodeFor'>;
   readonly #onNews: () => void;
   /** Those that this member has received itself, as JSON. */
   readonly #own = new Map<string, string>();
   readonly #all = new Map<string, IndexedReport>();
 
   /** `onNews` is called when a report arrives or becomes outdated. */
-  constructor(member: FleetHost, onNews: () => void) {
+  constructor(member: FleetHost, names: Pick<SlurmNames, 'nodeFor'>, onNews: () => void) {
+    this.#names = names;
     this.#member = member;
     this.#onNews = onNews;
   }
@@ -168,9 +171,9 @@ export class SlurmReports {
     const sent = reportIn(String(await request.body(BODY_BYTES_MAX)));
     const report = {
       ...sent,
-      outages: sent.outages.filter(
-        ({ isForRollout, name }) => isForRollout !== true || !this.#needsDrain(name),
-      ),
+      outages: sent.outages
+        .map((outage) => ({ ...outage, name: this.#names.nodeFor(outage.name, nodeId) }))
+        .filter(({ isForRollout, name }) => isForRollout !== true || !this.#needsDrain(name)),
       observer: nodeId,
       atMs: clock.now(),
     };

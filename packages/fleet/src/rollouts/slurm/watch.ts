@@ -1,5 +1,6 @@
 /** Follows what the observers report about Slurm's nodes, also between rollouts. */
 import type { JournalState } from '@pact-journal/journal-state';
+import type { Followers } from '../../delivery/followers.ts';
 import type { FleetAlarm, FleetFeature, FleetHost } from '../../host.ts';
 import { sleep } from '../../timers.ts';
 import { SlurmReports, type DatedReport } from './reports.ts';
@@ -49,9 +50,9 @@ async function alarmOf(
 
 export function slurmWatch(
   member: FleetHost,
-  onNews: () => void,
+  { news, slurmNames }: Pick<Followers, 'news' | 'slurmNames'>,
 ): FleetFeature & { readonly slurm: SlurmReports } {
-  const slurm = new SlurmReports(member, onNews);
+  const slurm = new SlurmReports(member, slurmNames, news.announce);
   let blamed: readonly Blame[] = [];
   let alarms: readonly FleetAlarm[] = [];
   const run = async (): Promise<void> => {

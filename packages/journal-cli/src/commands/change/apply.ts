@@ -19,6 +19,7 @@ import { checkoutOf } from '../../site/checkout.ts';
 import { aroundValues, policyRightWarnings } from '../../site/policies.ts';
 import { hasSites } from '../../site/present.ts';
 import { addSiteOptions, siteAt, type SiteFlags } from '../../site/read-site.ts';
+import { ignoredLosses } from '../../site/sender.ts';
 import { touchesEmergency } from '../../site/temporary.ts';
 import { addWayOptions, carryOut, wordsOf, type WayFlags } from '../../site/carry-out.ts';
 import { inSiteWords, replacementWords } from '@pact-journal/journal-state/internal/effect';
@@ -180,6 +181,7 @@ export async function apply(
     ...(turnedDown === undefined && flags.now === true ? [UNCHECKED_REPETITION] : []),
     ...(flags.dryRun === true && policies.length > 0 ? await policyRightWarnings(journal) : []),
     ...overrides,
+    ...running.flatMap((sequence) => ignoredLosses(flags.message, sequence)),
     ...(flags.now === true ? running : [])
       .map(rolloutName)
       .map(

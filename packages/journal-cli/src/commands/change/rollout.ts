@@ -42,7 +42,8 @@ export function register(program: Command, context: CliContext): void {
           ended: flags.all === true ? ENDED_MAX : 1,
         });
         const active = found.filter(
-          (status) => isOpen(status) || (status.undo?.rebooting ?? status.undo?.draining),
+          (status) =>
+            isOpen(status) || (status.undo?.rebooting ?? status.undo?.draining ?? status.undo?.testing),
         );
         const shown =
           flags.all === true

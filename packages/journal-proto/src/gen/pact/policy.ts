@@ -157,7 +157,11 @@ export interface RolloutPolicy {
     | string
     | undefined;
   /** How long each node must stay healthy. */
-  healthySeconds?: number | undefined;
+  healthySeconds?:
+    | number
+    | undefined;
+  /** How many nodes can stop accepting jobs at a time, such as `100` or `25%`. It needs feature level 17. */
+  maxDraining?: string | undefined;
 }
 
 /** A role, its members and its rights. */
@@ -980,7 +984,13 @@ export const VClusterPolicy: MessageFns<VClusterPolicy> = {
 };
 
 function createBaseRolloutPolicy(): RolloutPolicy {
-  return { waves: undefined, maxDown: undefined, maxFailed: undefined, healthySeconds: undefined };
+  return {
+    waves: undefined,
+    maxDown: undefined,
+    maxFailed: undefined,
+    healthySeconds: undefined,
+    maxDraining: undefined,
+  };
 }
 
 export const RolloutPolicy: MessageFns<RolloutPolicy> = {
@@ -996,6 +1006,9 @@ export const RolloutPolicy: MessageFns<RolloutPolicy> = {
     }
     if (message.healthySeconds !== undefined) {
       writer.uint32(32).uint32(message.healthySeconds);
+    }
+    if (message.maxDraining !== undefined) {
+      writer.uint32(42).string(message.maxDraining);
     }
     return writer;
   },
@@ -1045,6 +1058,14 @@ export const RolloutPolicy: MessageFns<RolloutPolicy> = {
             message.healthySeconds = reader.uint32();
             continue;
           }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.maxDraining = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1066,6 +1087,7 @@ export const RolloutPolicy: MessageFns<RolloutPolicy> = {
     message.maxDown = object.maxDown ?? undefined;
     message.maxFailed = object.maxFailed ?? undefined;
     message.healthySeconds = object.healthySeconds ?? undefined;
+    message.maxDraining = object.maxDraining ?? undefined;
     return message;
   },
 };

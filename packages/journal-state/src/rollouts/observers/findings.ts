@@ -1,4 +1,5 @@
 /** What the journal asks of an observer, and what its hook reports. */
+import { WAIT_CHECK } from '../../reasons.ts';
 import type { ActiveRollout } from '../../tables/rollouts.ts';
 import type { ComputeNodeId } from '../../types.ts';
 
@@ -6,14 +7,31 @@ import type { ComputeNodeId } from '../../types.ts';
 export interface ObserverOrder {
   readonly entry: number;
   readonly rollout: number;
-  readonly phase: 'before' | 'after';
+  /** Only an observer that knows reservations gets `reserve` and `revert`. */
+  readonly phase: 'reserve' | 'before' | 'after' | 'revert';
   readonly nodes: readonly ComputeNodeId[];
+  /** See `Survey.reserves`. @internal */
+  readonly reserves?: true;
+  /** @internal */
+  readonly peers?: readonly ComputeNodeId[];
+  /** For `revert`: per node, the checks that have worked before the change. @internal */
+  readonly working?: readonly (readonly string[])[];
+  /** For `revert`: the nodes that have had the change, as a host list of Slurm, and since when, in seconds since 1970. @internal */
+  readonly changed?: { readonly nodes: string; readonly since: number };
+  /** The possible names in Slurm of those nodes that are known to run slurmd. @internal */
+  readonly slurmNames?: Readonly<Record<ComputeNodeId, readonly string[]>>;
   /** See `Survey.awaits_job`. @internal */
   readonly awaitsJob?: true;
   /** @internal */
   readonly awaitsStep?: true;
   /** The check `job` is turned off for these nodes, so a failure must not drain them. @internal */
   readonly spared?: readonly ComputeNodeId[];
+}
+
+/** Asks an observer to keep users' jobs off these nodes, for as long as its bundle has this order. */
+export interface ReservationOrder extends Pick<ObserverOrder, 'nodes' | 'rollout' | 'slurmNames'> {
+  /** The entry of the survey. */
+  readonly entry: number;
 }
 
 export interface ObserverFinding {
@@ -25,6 +43,9 @@ export interface ObserverFinding {
 
 /** The check that stands for the hook's exit status. */
 export const HOOK_CHECK = 'hook';
+
+/** In the phase `revert`, the reasons of these checks are sentences for `rollout status`. */
+export const REVIEW_CHECKS: readonly string[] = ['revert', 'failed-jobs', 'held-jobs'];
 
 const SEVERITY = { works: 0, unknown: 1, broken: 2 } as const;
 const MARKS = { works: '', unknown: '?', broken: '!' } as const;
@@ -41,7 +62,7 @@ export const openSample = ({ reached, survey }: ActiveRollout): readonly Compute
 export function orderOf(rollout: ActiveRollout): ObserverOrder | undefined {
   const { id, survey } = rollout;
   if (survey === undefined || survey.phase === 'wave') return undefined;
-  const { entry, nodes, phase } = survey;
+  const { baseline = [], entry, nodes, peers, phase, reserves } = survey;
   return phase === 'after' && openSample(rollout).length === 0
     ? undefined
     : {
@@ -51,7 +72,25 @@ export function orderOf(rollout: ActiveRollout): ObserverOrder | undefined {
         nodes,
         ...(survey.awaits_job && { awaitsJob: true }),
         ...(survey.awaits_step && { awaitsStep: true }),
+        ...(reserves && { reserves, ...(peers && { peers }) }),
+        ...(phase === 'revert' && {
+          working: baseline.map((checks) => checks.match(/(?<!\S)[a-z]\S*/gu) ?? []),
+        }),
       };
+}
+
+export function reservationOf({ id, survey }: ActiveRollout): ReservationOrder | undefined {
+  if (survey?.reserves !== true) return undefined;
+  return { entry: survey.entry, rollout: id, nodes: [...survey.nodes, ...(survey.peers ?? [])] };
+}
+
+/** Returns the findings of the rollout's survey, unless the observer has not finished. */
+export function finalFindings(
+  { survey }: ActiveRollout,
+  observations: ReadonlyMap<number, readonly ObserverFinding[]> | undefined,
+): readonly ObserverFinding[] | undefined {
+  const findings = survey && observations?.get(survey.entry);
+  return findings?.length && findings.every(({ check }) => check === WAIT_CHECK) ? undefined : findings;
 }
 
 /**

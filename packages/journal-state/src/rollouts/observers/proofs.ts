@@ -17,9 +17,6 @@ import { settingsOf } from '../settings.ts';
 export const JOB_CHECK = 'observer:job';
 export const STEP_CHECK = 'observer:step';
 
-/** Time limits do not tell which job really ends first, so the scheduler chooses the canary among this many nodes. */
-const CANDIDATES_MAX = 128;
-
 type ProofFacts = Pick<RolloutFacts, 'acceptedLosses' | 'isTogether' | 'kinds' | 'policyOf' | 'sharesDrains'>;
 
 export const isTurnedOff = (facts: ProofFacts, nodeId: ComputeNodeId, check: string): boolean =>
@@ -46,35 +43,48 @@ export function whyNoProof(
 const canProve = ({ facts, rollout }: Census, nodeId: ComputeNodeId): boolean =>
   !facts.reportOf(nodeId).isImage && whyNoProof(rollout, facts, nodeId) === undefined;
 
+/** Returns true for a canary that was set aside before its test. */
+export const hasMissedTest = ({ rollout }: Census, nodeId: ComputeNodeId): boolean =>
+  rollout.reached.get(nodeId)?.proof === 'missed';
+
 /** Returns the nodes that must wait for a proof. */
 export function unprovenAmong(census: Census, nodes: readonly ComputeNodeId[]): readonly ComputeNodeId[] {
   const proofOf = (nodeId: ComputeNodeId): string | undefined => kindOf(census, nodeId).jobProof;
   if (census.rollout.isResting === true || nodes.every((nodeId) => proofOf(nodeId) === undefined)) return [];
   const proven = new Set<string | undefined>([undefined]);
   for (const nodeId of witnessesIn(census, (kind) => kind?.jobProof))
-    if (!proven.has(proofOf(nodeId)) && canProve(census, nodeId)) proven.add(proofOf(nodeId));
+    if (!proven.has(proofOf(nodeId)) && canProve(census, nodeId) && !hasMissedTest(census, nodeId))
+      proven.add(proofOf(nodeId));
   return nodes.filter((nodeId) => !proven.has(proofOf(nodeId)) && canProve(census, nodeId));
 }
 
-/** Returns the nodes that could give the same proof as `first`. They are spread out, because neighbors often share a job. */
+/** Takes at most `count` nodes. They are spread out, because neighbors often share a job. */
+export function spreadOut(nodes: readonly ComputeNodeId[], count: number): readonly ComputeNodeId[] {
+  const stride = Math.ceil(nodes.length / count);
+  return count < 1 ? [] : nodes.filter((_, at) => at % stride === 0);
+}
+
+/** Returns at most `count` nodes that could give the same proof as `first`. If they must drain, those without a job come first. */
 export function proofCandidates(
   census: Census,
   first: ComputeNodeId,
   observer: ComputeNodeId,
+  count: number,
 ): readonly ComputeNodeId[] {
-  const [{ by, facts }, kind] = [census, kindOf(census, first)];
-  // An older observer would test all of them.
-  if (mustDrain(census, first) || facts.reportOf(observer).lacksSlurm) return [first];
-  const alike = by.ready.filter((nodeId) => {
+  const [{ by, facts, nodes }, kind, drains] = [census, kindOf(census, first), mustDrain(census, first)];
+  const isAlike = (nodeId: ComputeNodeId): boolean => {
     const other = kindOf(census, nodeId);
     return (
       other.jobProof === kind.jobProof &&
       rankOf(other) === rankOf(kind) &&
-      !mustDrain(census, nodeId) &&
+      mustDrain(census, nodeId) === drains &&
       facts.policyOf?.(nodeId)?.observers?.includes(observer) === true &&
       canProve(census, nodeId)
     );
-  });
-  const stride = Math.ceil(alike.length / (CANDIDATES_MAX - 1));
-  return [...new Set([first, ...alike.filter((_, at) => at % stride === 0)])].sort();
+  };
+  const endOf = (nodeId: ComputeNodeId): number => nodes.get(nodeId)?.endsAt ?? Number.MAX_SAFE_INTEGER;
+  const others = drains
+    ? [...by.ready, ...by.idle, ...by.busy.toSorted((a, b) => endOf(a) - endOf(b))].filter(isAlike)
+    : spreadOut(by.ready.filter(isAlike), count);
+  return [...new Set([first, ...others])].slice(0, count).sort();
 }

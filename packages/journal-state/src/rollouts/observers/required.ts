@@ -17,10 +17,12 @@ export const pauseFor = (check: string, detail = ''): RolloutDecision =>
   pause(`the required check ${check} is unknown${detail}`);
 
 function firstUnknown(
-  { facts, nodes, rollout: { survey } }: Census,
+  { facts, nodes, rollout: { reached, survey } }: Census,
   nodeId: ComputeNodeId,
 ): string | undefined {
-  const isProof = survey?.awaits_job === true && survey.nodes.includes(nodeId);
+  const isProof =
+    reached.get(nodeId)?.proof !== undefined ||
+    (survey?.awaits_job === true && survey.nodes.includes(nodeId));
   const required = [
     ...(facts.policyOf?.(nodeId)?.required_checks ?? []),
     ...(isProof ? [JOB_CHECK, STEP_CHECK] : []),

@@ -12,7 +12,9 @@ import { newKindTest, type NextNodes } from '../admission.ts';
 import { kindOf, mustDrain, type Census } from '../census.ts';
 import { hasCome } from '../deadlines.ts';
 import type { NodeKind, RolloutDecision } from '../facts.ts';
-import { baselineOf, openSample, type ObserverFinding } from './findings.ts';
+import { baselineOf, finalFindings, openSample, type ObserverFinding } from './findings.ts';
+import { record, withoutSample } from './record.ts';
+import { canReserve, chooseNodes, pauseBeforeCanary, reserveCandidates, testJobWait } from './reservation.ts';
 import { mayReconnect, observersOf, whyAbsent, whyNoReport } from './presence.ts';
 import { pauseFor } from './required.ts';
 import { AWAITS_OBSERVER } from './verdicts.ts';
@@ -29,33 +31,11 @@ const ROUNDS = { ordinary: 1, canary: 4, server: 8 };
 const CATCH_UP_STAGE = 100;
 /** After a longer pause, the results from before say too little about the present. */
 const BASELINE_MS_MAX = 600_000;
-/** A drained node withdraws after 15 seconds, unless it gets a new invitation. */
+/** A drained node of a released version withdraws after 15 seconds, unless it gets a new invitation. */
 const INVITATION_MS = 8_000;
 const WAITS = 'the observer';
-
-const record = ({
-  awaits_job,
-  awaits_step,
-  baseline,
-  nodes,
-  observer,
-  phase,
-  round,
-  stage,
-}: Survey): RolloutDecision => ({
-  nodes: [observer],
-  step: 'observe',
-  survey: {
-    ...(awaits_job && { awaits_job }),
-    ...(awaits_step && { awaits_step }),
-    ...(baseline && { baseline }),
-    nodes,
-    observer,
-    phase,
-    round,
-    stage,
-  },
-});
+/** An observer that cannot reserve nodes queues a job for any one of this many. */
+const QUEUED_CANDIDATES = 128;
 
 /** Returns true if the next wave is the single first canary. */
 const choosesCanary = ({ nodes, rollout: { plan, waves }, settings }: Census): boolean =>
@@ -71,15 +51,31 @@ function bestOf(nodes: Nodes, findings: readonly ObserverFinding[] = []): Nodes 
   return nodes.toSorted((a, b) => working(b) - working(a)).slice(0, 1);
 }
 
-/** Returns the step that ends the phase `before` or `wave`, once that is due. */
+/** Returns true if a proof has its baseline, but its canary will not join a wave soon. */
+function isAbandoned({ by, facts, rollout: { reached, survey } }: Census): boolean {
+  if (survey?.reserves !== true || survey.nodes.some((nodeId) => reached.has(nodeId))) return false;
+  const isGone = survey.baseline === undefined || survey.nodes.every((nodeId) => by.off.includes(nodeId));
+  return isGone || hasCome(facts, survey.atMs + BASELINE_MS_MAX);
+}
+
+/** Returns the step that ends the phase `reserve`, `before` or `wave`, once that is due. */
 export function continueSurvey(census: Census): RolloutDecision | undefined {
   const { facts, nodes, rollout } = census;
   const { survey } = rollout;
+  if (survey?.phase === 'reserve') return chooseNodes(census, survey);
   if (survey?.phase === 'before') {
-    const findings = facts.observations?.get(survey.entry);
-    const sample = survey.awaits_job || choosesCanary(census) ? bestOf(survey.nodes, findings) : survey.nodes;
+    // The observer has been upgraded since the survey began.
+    if (survey.awaits_job && !survey.reviews && canReserve(census, survey.observer))
+      return record(withoutSample(survey));
+    const findings = finalFindings(rollout, facts.observations);
+    const sample =
+      !survey.reserves && (survey.awaits_job || choosesCanary(census))
+        ? bestOf(survey.nodes, findings)
+        : survey.nodes;
     if (findings === undefined)
       return whyNoReport(census) && record({ ...survey, nodes: sample, phase: 'wave' });
+    const pause = pauseBeforeCanary(census, survey, findings);
+    if (pause !== undefined) return pause;
     return record({
       ...survey,
       baseline: sample.map((nodeId) => baselineOf(findings, nodeId)),
@@ -88,6 +84,7 @@ export function continueSurvey(census: Census): RolloutDecision | undefined {
     });
   }
   if (survey?.phase !== 'wave') return undefined;
+  if (isAbandoned(census)) return record(withoutSample(survey));
   const open = openSample(rollout).filter((nodeId) => nodes.get(nodeId)?.state === 'checking');
   if (open.length === 0 || open.some((nodeId) => nodes.get(nodeId) !== AWAITS_OBSERVER)) return undefined;
   const baseline = open.map((nodeId) => survey.baseline?.[survey.nodes.indexOf(nodeId)] ?? '');
@@ -160,6 +157,8 @@ function beginSurvey(
   const required = served.map((nodeId) => requiredOfObserver(census, nodeId)).find(Boolean);
   if (present.length === 0 && required !== undefined)
     return pauseFor(required, `: ${whyAbsent(census, observer) ?? ''}`);
+  const isReviewed =
+    canReserve(census, observer) && served.some((nodeId) => kindOf(census, nodeId).slurm !== undefined);
   const urgent = new Set(candidates.flatMap(([nodeId, limit]) => (limit > ROUNDS.ordinary ? nodeId : [])));
   return record({
     ...count,
@@ -170,6 +169,7 @@ function beginSurvey(
     ),
     observer,
     phase: present.length === 0 ? 'wave' : 'before',
+    ...(isReviewed && { reviews: true }),
   });
 }
 
@@ -177,21 +177,26 @@ function beginSurvey(
 function beginProof(census: Census, first: ComputeNodeId): RolloutDecision {
   const named = observersOf(census, first);
   const present = named.filter((each) => whyAbsent(census, each) === undefined);
-  const observer = present.find((each) => each !== first) ?? present[0];
+  const others = present.filter((each) => each !== first);
+  const observer = others.find((each) => canReserve(census, each)) ?? others[0] ?? present[0];
   if (observer === undefined)
     return named.some((each) => mayReconnect(census, each))
       ? WAITS
       : pauseFor(JOB_CHECK, `: ${whyAbsent(census, named[0] ?? '') ?? ''}`);
   const { rounds, stage } = stageOf(census);
-  return record({
+  const survey: Survey = {
     awaits_job: true,
     ...(!isTurnedOff(census.facts, first, STEP_CHECK) && { awaits_step: true }),
-    nodes: proofCandidates(census, first, observer),
+    nodes: [first],
     observer,
     phase: 'before',
     round: rounds + 1,
     stage,
-  });
+  };
+  if (canReserve(census, observer)) return record(reserveCandidates(census, survey, first));
+  // An observer without Slurm support would test all candidates.
+  if (mustDrain(census, first) || census.facts.reportOf(observer).lacksSlurm) return record(survey);
+  return record({ ...survey, nodes: proofCandidates(census, first, observer, QUEUED_CANDIDATES) });
 }
 
 /** Keeps the sample's drained nodes from taking another long job while the observer works. */
@@ -208,11 +213,12 @@ function keepDrained(census: Census, sample: Nodes): RolloutDecision {
   if (exposed.length > 0) return { nodes: exposed, step: 'reserve' };
   const nodes = sample.filter(
     (nodeId) =>
+      !facts.reportOf(nodeId).knowsReservations &&
       hasCome(facts, (rollout.waiting?.get(nodeId)?.invited?.atMs ?? Infinity) + INVITATION_MS) &&
       by.ready.includes(nodeId),
   );
   if (nodes.length > 0) return { nodes, step: 'invite' };
-  return rollout.survey?.awaits_job ? 'a test job of the observer' : WAITS;
+  return rollout.survey?.awaits_job ? testJobWait(census) : WAITS;
 }
 
 /** Returns the nodes that can take the change now, because the survey has their results, or no observer could get any. */
@@ -239,6 +245,7 @@ function stageOf({ nodes, passed, rollout: { end, plan, survey } }: Census): {
 }
 
 const isOpen = ({ nodes, rollout, settings }: Census): boolean =>
+  rollout.survey?.reserves === true ||
   openSample(rollout).some((nodeId) => {
     const state = nodes.get(nodeId)?.state;
     return state === 'checking' || (state === 'passed' && settings.tracksNodes);
@@ -264,7 +271,8 @@ function withProof(census: Census, next: NextNodes, stepFor: StepFor): RolloutDe
 /** Puts a survey before the next nodes if they need one. An idle node is tested before its invitation, while it still accepts jobs. */
 export function withSurvey(census: Census, next: NextNodes, stepFor: StepFor): RolloutDecision {
   const { survey } = census.rollout;
-  if (survey?.phase === 'before') return keepDrained(census, survey.nodes);
+  if (survey?.phase === 'before' && !survey.reserves) return keepDrained(census, survey.nodes);
+  if (survey?.reserves && survey.phase !== 'wave' && next.step === 'wait') return testJobWait(census);
   return withProof(census, next, stepFor) ?? withSample(census, next, stepFor);
 }
 

@@ -5,9 +5,9 @@ import type { Survey } from '../../rollout-types.ts';
 import type { ComputeNodeId } from '../../types.ts';
 import { kindOf, type Census } from '../census.ts';
 import type { NodeVerdict } from '../facts.ts';
-import { HOOK_CHECK, openSample, type ObserverFinding } from './findings.ts';
+import { finalFindings, HOOK_CHECK, openSample, type ObserverFinding } from './findings.ts';
 import { whyNoReport } from './presence.ts';
-import { isTurnedOff, JOB_CHECK } from './proofs.ts';
+import { hasMissedTest, isTurnedOff, JOB_CHECK, unprovenAmong } from './proofs.ts';
 
 export const AWAITS_OBSERVER: NodeVerdict = { state: 'checking', output: 'waits for the observer' };
 
@@ -117,12 +117,41 @@ function verdictOf(
   );
 }
 
+/** Tells what becomes of a reserved canary without its observer. */
+function lapseWords({ facts, rollout }: Census, nodeId: ComputeNodeId): string {
+  if (rollout.survey?.reserves !== true) return '';
+  const fate = facts.reportOf(nodeId).knowsReservations
+    ? 'the node drains itself'
+    : "users' jobs can start there";
+  return `, so its reservation ends within ten minutes, and ${fate}`;
+}
+
+/** A canary that has missed its test stays set aside, and so drained, while another node can still prove the change. */
+function awaitProof(census: Census): void {
+  const { by, checking, nodes, passed, remaining, rollout } = census;
+  const recovered = passed.filter(
+    (nodeId) => hasMissedTest(census, nodeId) && rollout.reached.get(nodeId)?.result === 'aside',
+  );
+  for (const nodeId of recovered.length === 0 ? [] : unprovenAmong(census, recovered)) {
+    const canStandIn = (other: ComputeNodeId): boolean =>
+      kindOf(census, other).jobProof === kindOf(census, nodeId).jobProof && !by.off.includes(other);
+    if ([...checking, ...remaining].some(canStandIn)) {
+      passed.splice(passed.indexOf(nodeId), 1);
+      nodes.set(nodeId, { state: 'aside', output: AWAITS_OBSERVER.output });
+    } else
+      nodes.set(
+        nodeId,
+        passedWith([uncheckedLine(JOB_CHECK, 'the node was set aside before its test')], [JOB_CHECK]),
+      );
+  }
+}
+
 /** Replaces the verdicts of the sample's nodes that have passed their own checks. */
 export function addObservations(census: Census): void {
   const { checking, facts, failed, nodes, passed, rollout } = census;
   const { survey } = rollout;
   if (survey === undefined) return;
-  const findings = survey.phase === 'after' ? facts.observations?.get(survey.entry) : undefined;
+  const findings = survey.phase === 'after' ? finalFindings(rollout, facts.observations) : undefined;
   const absence = whyNoReport(census);
   for (const nodeId of openSample(rollout)) {
     const own = nodes.get(nodeId);
@@ -130,7 +159,10 @@ export function addObservations(census: Census): void {
     const unreported =
       absence === undefined
         ? AWAITS_OBSERVER
-        : passedWith([own.output, uncheckedLine('observer', absence)], ['observer']);
+        : passedWith(
+            [own.output, uncheckedLine('observer', absence + lapseWords(census, nodeId))],
+            ['observer'],
+          );
     const verdict = findings === undefined ? unreported : verdictOf(census, survey, findings, nodeId);
     nodes.set(nodeId, verdict);
     if (verdict.state === 'passed') continue;
@@ -138,4 +170,5 @@ export function addObservations(census: Census): void {
     const awaitsPerson = verdict.suspect !== undefined && !isAccepted(census, nodeId);
     (verdict.state === 'failed' && !awaitsPerson ? failed : checking).push(nodeId);
   }
+  awaitProof(census);
 }

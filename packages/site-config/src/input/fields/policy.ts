@@ -47,7 +47,7 @@ function typed(field: string, value: unknown, where: string): unknown {
   }
   if (field.endsWith('_categories')) return categories(value, where);
   if (['required_rollout', 'rollout'].includes(field) && isBoolean(value) && !truthOf(value)) return '';
-  if (['required_rollout', 'rollout', 'max_down', 'max_failed'].includes(field))
+  if (['required_rollout', 'rollout', 'max_down', 'max_draining', 'max_failed'].includes(field))
     return spellingOf(value) ?? value;
   if (!isList(usual) || isList(value)) return value;
   return refuse(value, where, `a list such as ${EXAMPLES[field] ?? '["ps","dmesg"]'}`);
