@@ -57,8 +57,8 @@ while_answering() {
   watch_mounts "$worker" >/dev/null 2>&1 9>&- &
   wait "$worker" 2>/dev/null
   worker_status=$? worker=''
-  kill "$!" 2>/dev/null
-  wait "$!" 2>/dev/null
+  # A subshell of bash that gets TERM just after its start runs our EXIT trap, which would remove $work
+  { kill -KILL "$!"; wait "$!"; } 2>/dev/null
   [ ! -s "$work/errors" ] || cat "$work/errors" >&2
   [ "$worker_status" -gt 128 ] || return 0
   while IFS= read -r point; do is_responsive "$point" || return; done <"$work/used"

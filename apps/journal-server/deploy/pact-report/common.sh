@@ -51,12 +51,14 @@ prepare() {
   # Files can be secret, so they should not reach a disk
   memory=/run
   [ -w "$memory" ] || memory=${TMPDIR:-/tmp}
-  # A process that was killed has left its folder
-  for work in "$memory"/pact-node.*.*; do
-    owner=${work#*/pact-node.}
-    [ -d "/proc/${owner%.*}" ] || rm -rf "$work" 2>/dev/null
+  # A process that was killed has left its folder. A chroot or a container can share $memory with running processes
+  # that it cannot see, so only the folders of this PID namespace are removed, and none without /proc
+  namespace=$(readlink /proc/self/ns/pid 2>/dev/null | tr -cd 0-9)
+  [ -z "$namespace" ] || for work in "$memory/pact-report.$namespace".*.*; do
+    owner=${work#"$memory/pact-report.$namespace."}
+    kill -0 "${owner%.*}" 2>/dev/null || rm -rf "$work" 2>/dev/null
   done
-  work=$(mktemp -d "$memory/pact-node.$$.XXXXXX") || fail 3 "cannot create a directory in $memory"
+  work=$(mktemp -d "$memory/pact-report.${namespace:-unknown}.$$.XXXXXX") || fail 3 "cannot create a directory in $memory"
   worker=''
   trap '[ -z "$worker" ] || kill "$worker" 2>/dev/null; rm -rf "$work"' EXIT
   trap 'exit 143' HUP INT TERM

@@ -164,3 +164,24 @@ it('a later run compares the node with the last download if its tag is still val
     'differs: files /etc/first',
   ]);
 });
+
+it.each([
+  ['pid:[7]', ['8.ended', '7.running']],
+  [undefined, ['7.ended', '8.ended', '7.running']],
+])(
+  'in the PID namespace %s, removes only the folders of runs that it sees have ended',
+  async (link, kept) => {
+    const ended = String(spawnSync('true').pid);
+    const folders = {
+      '7.ended': `/run/pact-report.7.${ended}.abcdef`,
+      '8.ended': `/run/pact-report.8.${ended}.abcdef`,
+      '7.running': `/run/pact-report.7.${String(process.pid)}.abcdef`,
+    };
+    for (const folder of Object.values(folders)) put(`${folder}/download`, '');
+    mkdirSync(join(root, 'proc/self/ns'), { recursive: true });
+    if (link !== undefined) symlinkSync(link, join(root, 'proc/self/ns/pid'));
+    expect(await report()).toEqual([]);
+    const remaining = Object.entries(folders).filter(([, folder]) => existsSync(join(root, folder)));
+    expect(remaining.map(([name]) => name)).toEqual(kept);
+  },
+);
