@@ -118,6 +118,9 @@ export const isRejected = (node: NodeStatus): boolean =>
   isOutOfService(node) &&
   (isMisconfigured(node) || isSilent(node) || isLostAfterRollout(node) || FAULT_REASON.test(node.reason));
 
+/** Returns true if a person or a script has set the node down, which ends all its jobs. */
+export const isSetDown = (node: NodeStatus): boolean => node.state.startsWith('down') && !isRejected(node);
+
 /** Describes the first few. */
 export const describeNodes = (nodes: readonly SlurmNode[]): string =>
   nodes

@@ -120,8 +120,10 @@ describe('the queue', () => {
     [{ task: '100_1', nodes: 'n2' }, REQUEUED, FINE],
     [{ user: ACCOUNT, nodes: 'n2' }, REQUEUED, FINE],
     [{ nodes: 'n2,n3' }, { state: 'NODE_FAIL' }, FINE],
+    [{ nodes: 'n4' }, { state: 'NODE_FAIL' }, FINE],
   ])('with a job %j that changes to %j gives: %s', async (before, after, line) => {
-    const cluster = new Cluster(['n1', 'n2', { name: 'n3', state: 'down*' }]);
+    const setDown = { name: 'n4', state: 'down', reason: 'bad DIMM' };
+    const cluster = new Cluster(['n1', 'n2', { name: 'n3', state: 'down*' }, setDown]);
     const job = cluster.addJob('n1', before);
     expect((await compare(cluster, () => Object.assign(job, after))).queue).toBe(line);
   });

@@ -82,6 +82,31 @@ describe('a witness', () => {
     ]);
   });
 
+  it.each([REQUEUED, { state: 'NODE_FAIL' }])(
+    'does not blame the change if a person sets the canary down: %j',
+    async (fate) => {
+      const cluster = new ReservedCluster();
+      const lines = await cluster.proveAcross(() => {
+        cluster.change('n1', { state: 'down', reason: 'bad DIMM' });
+        alterWitness(cluster, 'n1', fate);
+      });
+      expect([resultsOf('job', lines), cluster.nodeUpdates]).toEqual([
+        ['unknown job n1 a person or a script has set it down: n1 down bad DIMM'],
+        [],
+      ]);
+      expect(lines.filter((line) => line.startsWith('broken'))).toEqual([]);
+    },
+  );
+
+  it('blames the change if Slurm sets the canary down', async () => {
+    const cluster = new ReservedCluster();
+    const lines = await cluster.proveAcross(() => {
+      cluster.change('n1', { state: 'down', reason: 'Not responding' });
+      alterWitness(cluster, 'n1', REQUEUED);
+    });
+    expect(resultsOf('job', lines)).toEqual([expect.stringMatching(/^broken job n1 .* was requeued$/u)]);
+  });
+
   it.each([{}, { state: 'FAILED' }])('with %j does not count against the revert', async (fate) => {
     const cluster = new ReservedCluster({ cpus: 1 });
     await cluster.prove('before');

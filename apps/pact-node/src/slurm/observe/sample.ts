@@ -1,6 +1,6 @@
 /** Uses the nodes of a sample as a user would. All test jobs start first, so that logins and steps between nodes can use them. */
 import { attempt, SlurmError } from '../client.ts';
-import { isDrainedForRollout, listNodes, type SlurmNode } from '../nodes.ts';
+import { describeNodes, isDrainedForRollout, isSetDown, listNodes, type SlurmNode } from '../nodes.ts';
 import type { TestAccount } from './account.ts';
 import { logIn, startStepFrom } from './logins.ts';
 import { nodesOf, runsSlurmd, type NamedNodes } from './names.ts';
@@ -67,16 +67,35 @@ async function reachSlurmd({ account: { slurm } }: SampleTest, { address, port }
 
 const hostOf = ({ name, node }: Placed): string => name ?? node.name;
 
+/** Reports a failed check. It is no evidence against the change if a person has ended the jobs on these nodes. */
+async function reportFailure(
+  { account, results }: SampleTest,
+  nodes: readonly SlurmNode[],
+  [check, name]: readonly [check: string, name: string],
+  reason: string,
+): Promise<void> {
+  const present = await attempt(
+    listNodes(
+      account.slurm,
+      nodes.map((node) => node.name),
+    ),
+  );
+  const down = present instanceof SlurmError ? [] : present.filter(isSetDown);
+  if (down.length === 0) results.add('broken', check, name, reason);
+  else results.add('unknown', check, name, `a person or a script has set it down: ${describeNodes(down)}`);
+}
+
 /**
  * Reports the check `step`. Each node starts a step on the next one, as the first node of a parallel job does. A node outside
  * the sample also starts one in return, so that every node of the sample has had both roles.
  */
 async function stepToPeer(
-  { account, results }: SampleTest,
+  test: SampleTest,
   own: Started,
   running: readonly Running[],
   helper: Placed | undefined,
 ): Promise<void> {
+  const { account, results } = test;
   const [{ start }, name] = [own, hostOf(own)];
   const peer = running[(running.findIndex((each) => each.start === start) + 1) % running.length];
   if (peer === undefined || peer.start === start) {
@@ -92,7 +111,8 @@ async function stepToPeer(
     ...(peer.node === helper?.node && start.result === 'works' ? [step(hostOf(peer), start)] : []),
   ]);
   const failure = failures.find((each) => each !== undefined);
-  results.add(failure === undefined ? 'works' : 'broken', 'step', name, failure);
+  if (failure === undefined) results.add('works', 'step', name);
+  else await reportFailure(test, [own.node, peer.node], ['step', name], failure);
 }
 
 /** Returns the node's name if it admits the account without a job. */
@@ -174,7 +194,10 @@ async function finish(test: SampleTest, started: Started, names: readonly string
   const ended = start.result === 'works' ? await attempt(end(test, { ...started, start })) : start.reason;
   const hasFailed = ended instanceof SlurmError;
   const reason = hasFailed ? await afterFailure(test, started, ended.message) : ended;
-  for (const name of names) test.results.add(hasFailed ? 'broken' : start.result, 'job', name, reason);
+  for (const name of names)
+    if (hasFailed || start.result === 'broken')
+      await reportFailure(test, [started.node], ['job', name], reason);
+    else test.results.add(start.result, 'job', name, reason);
 }
 
 /** Reports the compute nodes that Slurm lacks. Their jobs would run elsewhere, and prove nothing. */

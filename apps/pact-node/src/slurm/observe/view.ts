@@ -7,6 +7,7 @@ import {
   FAILED_JOB_REASON,
   isOutOfService,
   isRejected,
+  isSetDown,
   isSilent,
   listNodes,
   type SlurmNode,
@@ -154,7 +155,9 @@ export async function compareJobs(
   });
   const requeued = suspects.filter(({ fate }) => fate === 'requeued').length;
   const isMass = requeued > 2 && 2 * requeued > jobs.filter(({ state }) => state === 'RUNNING').length;
-  const broken = new Set(after.nodes.filter(isRejected).map(({ name }) => name));
+  const broken = new Set(
+    after.nodes.filter((node) => isRejected(node) || isSetDown(node)).map(({ name }) => name),
+  );
   const [lost, doubtful]: [string[], string[]] = [[], []];
   const isCertain = (job: (typeof suspects)[number]): boolean => job.fate !== 'requeued';
   for (const job of suspects
