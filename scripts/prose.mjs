@@ -1,9 +1,23 @@
-/** Checks the language of what users read, the size of the manual, and the subjects of commits that are not upstream yet. */
+/** Checks the language of what users read, the length of pages, and the subjects of commits that are not upstream yet. */
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { checkPageCount, checkSubject, checkVersions, checkWording, isManual } from './lib/prose.mjs';
+import { checkLength, checkSubject, checkVersions, checkWording } from './lib/prose.mjs';
 import { root } from './lib/workspace.mjs';
+
+/** Files that are older than this check, and that it would refuse. The list only gets shorter. */
+const EXEMPT = [
+  'packages/journal-state/src/apply/approval.ts',
+  'packages/journal-state/src/apply/entry.ts',
+  'packages/journal-state/src/apply/level.ts',
+  'packages/journal-state/src/apply/modify.ts',
+  'packages/journal-state/src/apply/quota.ts',
+  'packages/journal-state/src/apply/stored.ts',
+  'packages/journal-state/src/query/evaluate.ts',
+  'packages/journal-state/src/query/inventory.ts',
+  'packages/journal-state/src/query/operations.ts',
+  'packages/journal-state/src/query/secrets.ts',
+];
 
 /** Files and folders that are checked, and exceptions. `node scripts/prose.mjs PATH...` checks others. */
 const COVERED = [
@@ -17,9 +31,7 @@ const COVERED = [
   ':!.changeset',
   ':!apps/journal-server/deploy',
   ':!docs/api',
-  ':!packages/journal-state/src/apply',
-  ':!packages/journal-state/src/policy',
-  ':!packages/journal-state/src/query',
+  ...EXEMPT.map((file) => `:!${file}`),
   ':!scripts/test/prose.test.ts',
 ];
 const paths = process.argv.length > 2 ? process.argv.slice(2) : COVERED;
@@ -52,8 +64,7 @@ const read = (file) => readFileSync(join(root, file), 'utf8');
 
 const findings = filesIn(...paths)
   .filter((file) => /\.(md|ts|mjs|toml|ya?ml|sh|service|conf)$/.test(file))
-  .flatMap((file) => [checkWording, checkVersions].flatMap((check) => check(file, read(file))));
-findings.push(...checkPageCount(filesIn('docs').filter(isManual).length));
+  .flatMap((file) => [checkWording, checkVersions, checkLength].flatMap((check) => check(file, read(file))));
 for (const subject of newSubjects()) {
   const fault = checkSubject(subject);
   if (fault !== undefined) findings.push(`commit "${subject}": ${fault}`);

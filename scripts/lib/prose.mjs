@@ -3,8 +3,15 @@ import ts from 'typescript';
 
 export const SENTENCE_WORDS_MAX = 40;
 export const SUBJECT_LENGTH_MAX = 72;
-const MANUAL_PAGES_MAX = 55;
-const UPGRADING = 'docs/operations/upgrading.md';
+const GUIDE_WORDS_MAX = 3_000;
+const TOP_PAGE_WORDS_MAX = new Map([
+  ['README.md', 1_600],
+  ['ARCHITECTURE.md', 3_000],
+  ['CONTRIBUTING.md', 1_500],
+  ['CHANGELOG.md', 8_000],
+]);
+const UPGRADE_NOTES = 'docs/operations/upgrade-notes.md';
+const UPGRADE_PAGES = ['docs/operations/upgrading.md', UPGRADE_NOTES];
 
 /** Our own versions begin with 0, unlike the versions of all programs that the manual names. */
 const OLD_VERSIONS = [
@@ -116,20 +123,28 @@ export function checkWording(file, text) {
 }
 
 /** Pages for users. The API pages are generated, and the internals are for developers. */
-export const isManual = (file) => /^docs\/(?!api\/|internals\/|site\/).*\.md$/.test(file);
+const isManual = (file) => /^docs\/(?!api\/|internals\/|site\/).*\.md$/.test(file);
 
-/** Returns the places where a page of the manual, other than the one for upgrades, speaks of a feature level or an old version. */
+/** Returns the places where a page of the manual, other than the pages for upgrades, speaks of a feature level or an old version. */
 export function checkVersions(file, text) {
-  if (!isManual(file) || file === UPGRADING) return [];
+  if (!isManual(file) || UPGRADE_PAGES.includes(file)) return [];
   return markdownPassages(text).flatMap(({ line, text: passage }) => {
     const [found] = OLD_VERSIONS.map((pattern) => pattern.exec(passage)).find(Boolean) ?? [];
-    return found === undefined ? [] : [`${file}:${line}: "${found}": move this to ${UPGRADING}`];
+    return found === undefined ? [] : [`${file}:${line}: "${found}": move this to ${UPGRADE_NOTES}`];
   });
 }
 
-/** Returns a finding if the manual has too many pages. */
-export function checkPageCount(count) {
-  return count > MANUAL_PAGES_MAX ? [`docs: the manual has ${count} pages; at most ${MANUAL_PAGES_MAX}`] : [];
+/** Counts everything between spaces, including code, but not the bars and rules of tables. */
+const countWords = (text) => text.split(/[\s|]+/).filter((word) => !/^(|-{3,}|:-+:?|-+:)$/.test(word)).length;
+
+/** Returns a finding if a guide, or a page at the top of the repository, has too many words. */
+export function checkLength(file, text) {
+  const wordsMax = /^docs\/guides\/.*\.md$/.test(file) ? GUIDE_WORDS_MAX : TOP_PAGE_WORDS_MAX.get(file);
+  if (wordsMax === undefined) return [];
+  const words = countWords(text);
+  return words > wordsMax
+    ? [`${file}: ${words} words; at most ${wordsMax}: move a topic to another page`]
+    : [];
 }
 
 /** Returns what is wrong with a commit subject, or undefined. */

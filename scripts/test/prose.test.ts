@@ -61,23 +61,54 @@ function writePage(path: string, text: string): void {
   writeFileSync(file, text);
 }
 
-it('accepts feature levels and old versions only on the page for upgrades, and in the internals', () => {
+it('accepts feature levels and old versions only on the pages for upgrades, and in the internals', () => {
   const text =
     'It needs [feature level](a.md) 7.\n\nBefore 0.7.0, it failed.\n\nOlder clients fail.\n\nUse 10.0.3.1, 0.5 GB and Node 22.15.\n';
-  for (const page of ['guides/a.md', 'operations/upgrading.md', 'internals/a.md']) writePage(page, text);
+  for (const page of [
+    'guides/a.md',
+    'operations/upgrading.md',
+    'operations/upgrade-notes.md',
+    'internals/a.md',
+  ])
+    writePage(page, text);
   expect(check('docs').findings).toEqual([
-    'docs/guides/a.md:1: "level] 7": move this to docs/operations/upgrading.md',
-    'docs/guides/a.md:3: "0.7.0": move this to docs/operations/upgrading.md',
-    'docs/guides/a.md:5: "Older clients": move this to docs/operations/upgrading.md',
+    'docs/guides/a.md:1: "level] 7": move this to docs/operations/upgrade-notes.md',
+    'docs/guides/a.md:3: "0.7.0": move this to docs/operations/upgrade-notes.md',
+    'docs/guides/a.md:5: "Older clients": move this to docs/operations/upgrade-notes.md',
   ]);
 });
 
-it('limits the pages of the manual, without the API and the internals', () => {
-  for (let page = 0; page < 55; page++) writePage(`guides/${String(page)}.md`, 'Word. '.repeat(1_040));
-  for (const page of ['api/a.md', 'internals/a.md']) writePage(page, 'Word.');
-  expect(check('README.md')).toEqual({ status: 0, findings: [] });
-  writePage('more.md', 'Word.');
-  expect(check('README.md').findings).toEqual(['docs: the manual has 56 pages; at most 55']);
+it.each([
+  ['docs/guides/a.md', 3_000],
+  ['README.md', 1_600],
+  ['ARCHITECTURE.md', 3_000],
+  ['CONTRIBUTING.md', 1_500],
+  ['CHANGELOG.md', 8_000],
+])('limits %s to %i words, without the markup of tables', (file, wordsMax) => {
+  const tableOfFourWords = '| a | b |\n| --- | --: |\n|c|d|\n\n';
+  writePage(join('..', file), tableOfFourWords + 'Word. '.repeat(wordsMax - 4));
+  expect(check(file)).toEqual({ status: 0, findings: [] });
+  writePage(join('..', file), tableOfFourWords + 'Word. '.repeat(wordsMax - 3));
+  expect(check(file)).toEqual({
+    status: 1,
+    findings: [
+      `${file}: ${String(wordsMax + 1)} words; at most ${String(wordsMax)}: move a topic to another page`,
+    ],
+  });
+});
+
+it('limits neither the number of guides nor the length of other pages', () => {
+  for (let page = 0; page < 100; page++) writePage(`guides/${String(page)}.md`, 'Word.');
+  for (const page of ['README.md', 'reference/a.md', 'internals/a.md'])
+    writePage(page, 'Word. '.repeat(3_001));
+  expect(check('docs')).toEqual({ status: 0, findings: [] });
+});
+
+it('skips only the named old files of journal-state', () => {
+  const folder = join(repository, 'packages/journal-state/src/apply');
+  mkdirSync(folder, { recursive: true });
+  for (const file of ['entry.ts', 'new.ts']) writeFileSync(join(folder, file), '/** Ask somebody. */\n');
+  expect(check().findings).toEqual([expect.stringContaining('apply/new.ts:1: "somebody"')]);
 });
 
 it('checks the subjects since the branch left main', () => {

@@ -54,7 +54,7 @@ export class OpenRemovals {
     );
   }
 
-  /** Returns the open removals of earlier changes that a commit only repeats. It changes nothing about them, so it has none of its own. */
+  /** Returns the open removals of earlier changes that a commit only repeats. It changes nothing about them, so it opens no new removal. */
   *repeatedBy(commit: ConfigEntry, nowMs: number): Steps<readonly Removal[]> {
     if (!canRemoveAccess(commit)) return [];
     yield* this.#recent.update();

@@ -179,7 +179,7 @@ export class RecentChanges {
     );
   }
 
-  /** Returns the entries behind the present values, except for those of single nodes. They reveal the sites with skipped entries. */
+  /** Returns the entries behind the present values, except for the values of single nodes. They reveal the sites with skipped entries. */
   #listDeclaring(): ReadonlySet<number> {
     const { scopes } = this.#tables;
     const wide = [

@@ -16,7 +16,7 @@ export interface SiteOwner {
 
 const OPERATOR = /^pact-(?:ops|regulated)-/u;
 
-/** Returns the role if it is that of an operator, and otherwise an empty string. */
+/** Returns the role if it is an operator's role, and otherwise an empty string. */
 export const tenantOf = (role: string): string => (OPERATOR.test(role) ? role : '');
 
 /** Returns the owner that a site would have if this entry were its first one. */

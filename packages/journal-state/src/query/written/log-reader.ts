@@ -284,7 +284,7 @@ export class LogReader {
     return [...new Set(nodes)].filter((Node) => this.#isWanted({ Node }, sequence));
   }
 
-  /** Returns the named groups and those of the new nodes, each with the nodes that the reader can read. */
+  /** Returns the named groups and the groups of the new nodes, each with the nodes that the reader can read. */
   *#groups(
     sequence: number,
     names: readonly string[],
@@ -346,7 +346,7 @@ export class LogReader {
     return returning;
   }
 
-  /** Returns the whole declarations of the groups and nodes whose earlier entries a limited reader may not have got. */
+  /** Returns the whole declarations of the groups and nodes whose earlier entries a limited reader might not have got. */
   *#unseen(
     groups: readonly WrittenGroup[],
     arrived: readonly ComputeNodeId[],
