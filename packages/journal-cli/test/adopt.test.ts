@@ -1,4 +1,4 @@
-/** `updates adopt`, as in "Monthly updates" of docs/guides/packages.md. The journal is real, and the nodes are simulated. */
+/** `updates adopt`, as in docs/guides/updates.md. The journal is real, and the nodes are simulated. */
 import { once } from 'node:events';
 import { connect } from 'node:http2';
 import {

@@ -1,4 +1,4 @@
-/** What `updates adopt` makes of the nodes' reports, as in "How updates work" of docs/guides/packages.md. */
+/** What `updates adopt` makes of the nodes' reports, as in "How updates work" of docs/guides/updates.md. */
 import {
   NO_UPDATES,
   type AdoptedUpdates,

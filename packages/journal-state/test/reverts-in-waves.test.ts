@@ -1,4 +1,4 @@
-/** "TTLs and rollbacks" in docs/guides/rollouts.md, and the fields `drain` and `together` in docs/guides/files.md. */
+/** "TTLs and rollbacks in waves" in docs/guides/configuration.md, and the fields `drain` and `together` in docs/guides/files.md. */
 import { describe, expect, it } from 'vitest';
 import { parseChange } from '../src/parse/change.ts';
 import { asksFor, disruptionBy } from '../src/policy/disruptions.ts';

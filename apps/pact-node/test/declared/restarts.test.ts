@@ -1,4 +1,4 @@
-/** "Restarts and reboots" in docs/guides/packages.md. */
+/** "Restarts and reboots" in docs/guides/updates.md. */
 import { expect, it } from 'vitest';
 import { takeInventory } from '../../src/kinds/updates/inventory.ts';
 import { directory, ROOT, text } from '../paths/disk.ts';

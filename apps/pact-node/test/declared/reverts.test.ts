@@ -1,4 +1,4 @@
-/** "Reverting an adoption" in docs/guides/packages.md. */
+/** "Reverting an adoption" in docs/guides/updates.md. */
 import { existsSync, statSync, truncateSync, utimesSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { takeInventory } from '../../src/kinds/updates/inventory.ts';

@@ -1,4 +1,4 @@
-/** "How updates work" in docs/guides/packages.md. */
+/** "How updates work" in docs/guides/updates.md. */
 import { OR_NEWER, UPDATES_PATH } from '@pact-journal/boot-files/internal/protocol';
 import { describe, expect, it } from 'vitest';
 import { takeInventory } from '../../src/kinds/updates/inventory.ts';

@@ -1,4 +1,4 @@
-/** Whole runs on paths that users control, and on shared storage. The expected results come from docs/guides/files.md. */
+/** Whole runs on paths that users control, and on shared storage. The expected results come from docs/guides/shared-paths.md. */
 import { describe, expect, it } from 'vitest';
 import { file, type Declared } from '../bundles.ts';
 import { OTHER, TOOL } from '../paths/access.ts';

@@ -1,4 +1,4 @@
-/** The table of hooks in docs/guides/rollouts.md, on a watcher whose journal sends one header. `engine/restart-hook.test.ts` has the last row. */
+/** The table of hooks in docs/guides/hooks.md, on a watcher whose journal sends one header. `engine/restart-hook.test.ts` has the last row. */
 import { basename } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import type { BundleHeader } from '@pact-journal/boot-files/internal/protocol';

@@ -1,4 +1,4 @@
-/** The table in "After an undo" of docs/guides/rollouts.md, without a server. */
+/** The table in "After a revert" of docs/guides/rollouts.md, without a server. */
 import { journal } from '@pact-journal/journal-proto';
 import { entrySeq, SYSTEM_IDENTITY } from '@pact-journal/journal-state';
 import type { RolloutStep } from '@pact-journal/journal-state/internal/rollouts';

@@ -1,4 +1,4 @@
-/** The time limits of docs/guides/rollouts.md, and its tables of late nodes, nodes that cannot try a change, and strict rollouts. */
+/** The time limits of docs/guides/rollouts.md, and the tables of the manual for late nodes, nodes that cannot try a change, and strict rollouts. */
 import { describe, expect, test } from 'vitest';
 import {
   BOOT_TIMEOUT,

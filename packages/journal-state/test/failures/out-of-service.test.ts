@@ -1,4 +1,4 @@
-/** "Nodes that are out of service" in docs/guides/observers.md: what such a node proves, and when a rollout stops for lost nodes. */
+/** "Nodes that are out of service" in docs/guides/slurm.md: what such a node proves, and when a rollout stops for lost nodes. */
 import { describe, expect, test } from 'vitest';
 import { checking, OUT_OF_SERVICE, passes, range, SILENT_AFTER, Site, siteOf, WAVE_TIMEOUT } from './site.ts';
 
