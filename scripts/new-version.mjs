@@ -1,7 +1,8 @@
 /**
  * `pnpm new-version`: raises the version of all packages, moves the texts in `.changeset/` to CHANGELOG.md, and records
  * the public surface. The packages that a changeset names decide whether it is listed for operators, library users or both.
- * A paragraph that begins with `Upgrade:` or `Incompatible:` goes under the first or second heading for those readers.
+ * Each paragraph becomes one item. If it begins with `Incompatible:`, it goes under the first heading for those readers.
+ * Upgrade notes belong in docs/operations/upgrade-notes.md, so a paragraph that begins with `Upgrade:` is refused.
  * It first prints the suites that have no pass for the present code.
  * `--no-surface` skips that list and the surface, for a trial in a partial copy of the repository.
  */
@@ -10,12 +11,10 @@ import { join } from 'node:path';
 import { fail, root, runOrExit, scriptArgs } from './lib/workspace.mjs';
 
 const HEADINGS = {
-  upgrade: 'Upgrading',
   major: 'Incompatible changes',
   minor: 'New and changed',
   patch: 'Fixed',
 };
-const MARKS = { Upgrade: 'upgrade', Incompatible: 'major' };
 const PROGRAMS = new Set(['journal-server', 'journal-cli', 'pact-node']);
 const AUDIENCES = {
   operators: 'For operators',
@@ -29,15 +28,17 @@ const files = readdirSync(join(root, '.changeset')).filter((file) => file.endsWi
 if (files.length === 0) fail('there are no changes since the newest version: .changeset has no .md file');
 const changes = files.sort().flatMap((file) => {
   const [, header, text] = read(`.changeset/${file}`).split(/^---\n/m);
+  if (/^Upgrade:/m.test(text))
+    fail(`.changeset/${file} has an upgrade note: move it to docs/operations/upgrade-notes.md`);
   const packages = Array.from(header.matchAll(/@pact-journal\/([\w-]+)/g), ([, name]) => name);
   const bump = Object.keys(HEADINGS).find((type) => header.includes(`: ${type}\n`));
   return text
     .trim()
     .split(/\n{2,}/)
     .map((paragraph) => {
-      const [, mark, rest] = /^(?:(Upgrade|Incompatible):\s+)?(.*)/s.exec(paragraph);
+      const [, mark, rest] = /^(Incompatible:\s+)?(.*)/s.exec(paragraph);
       return {
-        type: MARKS[mark] ?? bump,
+        type: mark === undefined ? bump : 'major',
         audience: audienceOf(packages),
         packages: packages.toSorted().join(', '),
         item: `- ${rest}`.replaceAll('\n', '\n  '),

@@ -1,4 +1,4 @@
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import {
   cpSync,
   existsSync,
@@ -39,11 +39,9 @@ const FIX = `---
 A fix.
 
 Incompatible: A flag is refused.
-
-Upgrade: Restart.
 `;
 
-it('`pnpm new-version` moves the texts in .changeset to CHANGELOG.md, by audience, upgrade steps first', () => {
+function copyOfRepository(): string {
   const copy = mkdtempSync(join(tmpdir(), 'pact-journal-version-'));
   onTestFinished(() => rmSync(copy, { recursive: true }));
   const skipped = new Set(['node_modules', 'src', 'test', 'dist']);
@@ -62,6 +60,22 @@ it('`pnpm new-version` moves the texts in .changeset to CHANGELOG.md, by audienc
       filter: (file) => !skipped.has(basename(file)),
     });
   symlinkSync(join(root, 'node_modules'), join(copy, 'node_modules'));
+  return copy;
+}
+
+it('`pnpm new-version` refuses an upgrade note in a changeset, and changes nothing', () => {
+  const copy = copyOfRepository();
+  writeFileSync(join(copy, '.changeset/server.md'), `${SERVER_FIX}\nUpgrade: Restart.\n`);
+  const args = ['scripts/new-version.mjs', '--no-surface'];
+  const { status, stderr } = spawnSync(process.execPath, args, { cwd: copy, encoding: 'utf8' });
+
+  expect(stderr).toContain('server.md has an upgrade note: move it to docs/operations/upgrade-notes.md');
+  expect(status).not.toBe(0);
+  expect(existsSync(join(copy, '.changeset/server.md'))).toBe(true);
+});
+
+it('`pnpm new-version` moves the texts in .changeset to CHANGELOG.md, by audience, incompatible changes first', () => {
+  const copy = copyOfRepository();
   writeFileSync(join(copy, '.changeset/test.md'), CHANGE);
   writeFileSync(join(copy, '.changeset/a-fix.md'), FIX);
   writeFileSync(join(copy, '.changeset/server.md'), SERVER_FIX);
@@ -79,8 +93,6 @@ it('`pnpm new-version` moves the texts in .changeset to CHANGELOG.md, by audienc
     '#### Fixed',
     '- A server fix.',
     '### For operators and library users',
-    '#### Upgrading',
-    '- Restart.',
     '#### Incompatible changes',
     '- A flag is refused.',
     '#### Fixed',
