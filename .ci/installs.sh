@@ -28,7 +28,7 @@ case $1 in
     [ ! -e only/cli/node_modules/@pact-journal/raft-core ]
     rm -r only
     grep '^  npm install ' "$source" | bash -ex
-    node --input-type=module - "$checkout"/packages/* <<'END'
+    node --input-type=module - "$checkout"/packages/*/ <<'END'
 import { readFileSync } from 'node:fs';
 for (const folder of process.argv.slice(2)) {
   const { name, engines } = JSON.parse(readFileSync(`${folder}/package.json`, 'utf8'));

@@ -75,6 +75,6 @@ function check(against: readonly Release[], today: Surface): void {
   if (problems.length === 0) return;
   console.log(problems.join('\n'));
   fail(
-    `${String(problems.length)} problems with the public surface: see "The public surface" in CONTRIBUTING.md`,
+    `${String(problems.length)} problems with the public surface: see "The public surface" in docs/internals/releasing.md`,
   );
 }

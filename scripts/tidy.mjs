@@ -71,11 +71,13 @@ for (const file of tracked) {
     console.warn(`warning: ${file} has ${lines.length} lines: split it if it has more than one job`);
 }
 
-for (const file of ['ARCHITECTURE.md', 'docs/reference/glossary.md'])
+const internals = ['dependencies', 'member', 'pact-node', 'rules'].map((name) => `docs/internals/${name}.md`);
+for (const file of ['ARCHITECTURE.md', 'docs/reference/glossary.md', ...internals])
   findings.push(...checkNames(file, readFileSync(join(root, file), 'utf8'), words));
 
 // Every package explains itself, and every runtime dependency is named with its reason.
-const architecture = readFileSync(join(root, 'ARCHITECTURE.md'), 'utf8');
+const reasons = readFileSync(join(root, 'docs/internals/dependencies.md'), 'utf8');
+const packageList = readFileSync(join(root, 'packages/README.md'), 'utf8');
 for (const group of ['packages', 'apps']) {
   for (const name of readdirSync(join(root, group))) {
     const directory = join(group, name);
@@ -85,11 +87,15 @@ for (const group of ['packages', 'apps']) {
     const manifest = JSON.parse(readFileSync(manifestFile, 'utf8'));
     for (const dependency of Object.keys(manifest.dependencies ?? {})) {
       if (dependency.startsWith('@pact-journal/')) continue;
-      if (!architecture.includes(`\`${dependency}\``)) {
-        report(join(directory, 'package.json'), `${dependency} has no reason in ARCHITECTURE.md`);
+      if (!reasons.includes(`\`${dependency}\``)) {
+        report(
+          join(directory, 'package.json'),
+          `${dependency} has no reason in docs/internals/dependencies.md`,
+        );
       }
     }
-    if (!architecture.includes(name)) report('ARCHITECTURE.md', `says nothing of ${directory}`);
+    if (!packageList.includes(`${name}/README.md`))
+      report('packages/README.md', `says nothing of ${directory}`);
   }
 }
 

@@ -118,9 +118,9 @@ test('the present version and the names of packages match this release', () => {
   expect([...present, ...packages].filter(({ value }) => !`${version}.`.startsWith(`${value}.`))).toEqual([]);
 });
 
-test('ARCHITECTURE.md names every folder of the server', () => {
+test('the page on members names every folder of the server', () => {
   const folders = new Set(Array.from(readAll(`${SERVER}/*/*.ts`).keys(), (path) => path.split('/').at(-2)));
   expect(
-    [...folders].filter((name) => !read('ARCHITECTURE.md').includes(`\`server/${String(name)}\``)),
+    [...folders].filter((name) => !read('docs/internals/member.md').includes(`\`server/${String(name)}\``)),
   ).toEqual([]);
 });

@@ -1,4 +1,4 @@
-/** `pnpm soak`: plays random years of a site on real members and nodes, and checks the promises of docs/internals/checks.md. */
+/** `pnpm soak`: plays random years of a site on real members and nodes, and checks the promises of docs/internals/testing.md. */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

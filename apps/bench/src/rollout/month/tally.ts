@@ -15,7 +15,7 @@ export interface Watched extends Configured {
 /** A decision of the journal must reach a machine within this time. */
 export const DELIVERY_SECONDS = 10;
 
-/** docs/internals/benchmarks.md explains them. */
+/** apps/bench/README.md explains them. */
 export const noFigures = () => ({
   interfered: 0,
   urgent_seconds: 0,
