@@ -71,7 +71,7 @@ for (const file of tracked) {
     console.warn(`warning: ${file} has ${lines.length} lines: split it if it has more than one job`);
 }
 
-const internals = ['dependencies', 'member', 'pact-node', 'rules'].map((name) => `docs/internals/${name}.md`);
+const internals = ['member', 'pact-node', 'rules'].map((name) => `docs/internals/${name}.md`);
 for (const file of ['ARCHITECTURE.md', 'docs/reference/glossary.md', ...internals])
   findings.push(...checkNames(file, readFileSync(join(root, file), 'utf8'), words));
 
