@@ -33,13 +33,15 @@ start
 echo "ready after $(since) s"
 node_modules/.bin/node scripts/readme-tour.ts
 echo "the README's tour ended after $(since) s"
+# The simplest next step must succeed too, although the test node has no kernel.
+./pact-journal set kernel vm.swappiness 10 --node cpu001 --healthy-for 1s --wait | grep 'complete'
+if ./pact-journal status | grep -iE 'alarm|drifted|failed'; then exit 1; fi
 stop
 
 started=$EPOCHREALTIME
 start
 echo "ready again after $(since) s"
-# The tour has overridden one of the site's accounts on a node.
-[[ $(./pact-journal apply site --plan) == 'nothing to commit'* ]] || { echo 'The entries are gone.'; exit 1; }
+[[ $(./pact-journal boot cpu001) == *'vm.swappiness = 10'* ]] || { echo 'The entries are gone.'; exit 1; }
 rm -r site
 ./pact-journal boot login1 --full | grep /etc/slurm/slurm.conf
 stop

@@ -9,7 +9,7 @@ const steady = (text: string): string =>
   text
     .replaceAll(/ +/gu, ' ')
     .replaceAll(/\d{4}-\d\d-\d\d [\d:]+/gu, 'TIME')
-    .replaceAll(/(?<=rollout-|by entry )\d+|\d+(?= TIME| to node)/gu, 'N');
+    .replaceAll(/(?<=rollout-|by entry |^change |acknowledge )\d+|\d+(?= TIME| to node)/gmu, 'N');
 
 /** A line `...` stands for any number of lines, but never for a warning. */
 export function isAsPrinted(printed: string, output: string, user: string): boolean {

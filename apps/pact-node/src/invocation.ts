@@ -2,6 +2,7 @@
 import { realpathSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { isSignName } from '@pact-journal/boot-files/internal/protocol';
+import { asTestNode } from './apply/test-node.ts';
 import { ExitError } from './messages.ts';
 import { hostAt, type Host } from './system/host.ts';
 
@@ -77,6 +78,7 @@ export function parseArguments(args: readonly string[]): readonly [Subcommand, I
   const [words, accepts]: [string[], string[]] = [[], []];
   let [root, isOffline, wantsHelp] = ['', false, ['--help', '-h', 'help'].includes(name)];
   let prints = false;
+  let isTestNode = false;
   let access: Invocation['access'];
   for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
     if (WITH_VALUE.includes(word)) {
@@ -90,12 +92,15 @@ export function parseArguments(args: readonly string[]): readonly [Subcommand, I
     else if (word === '--no-secret') access = 'public';
     else if (word === '--print' && name === 'commit') prints = true;
     else if (word === '--offline') isOffline = true;
+    // Only `pact-journal dev-node` passes this.
+    else if (word === '--test-node' && name === 'watch') isTestNode = true;
     else words.push(word);
   }
   const paths = words.map(pathOf);
   if (wantsHelp) return undefined;
   const command = commandOf(name, paths);
-  const host = hostAt(root, { isOffline, isBooting: command === 'boot' });
+  const system = hostAt(root, { isOffline, isBooting: command === 'boot' });
+  const host = isTestNode ? asTestNode(system) : system;
   const [config, bundle] = [values.get('--config'), values.get('--bundle')];
   const [message, tokenFile] = [values.get('--message'), values.get('--token-file')];
   return [

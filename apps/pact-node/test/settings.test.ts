@@ -50,6 +50,15 @@ it.each([
   await expect(read(text)).rejects.toThrow(message);
 });
 
+it('only a directory without an operating system can be a test node', () => {
+  const hostOf = (...args: readonly string[]) => parseArguments(['watch', '--test-node', ...args])?.[1].host;
+  expect(hostOf('--root', folderWith({ 'etc/motd': '' }))?.isTestNode).toBe(true);
+  const systems = ['/', folderWith({ 'bin/sh': '' }), folderWith({ 'proc/self/stat': '' })];
+  for (const args of [[], ...systems.map((root) => ['--root', root])])
+    expect(() => hostOf(...args)).toThrow('contains no operating system');
+  expect(() => parseArguments(['apply', '--test-node', '--root', folderWith({})])).toThrow('unknown option');
+});
+
 it('an unusable root never means the running system', () => {
   const folder = folderWith({ file: '' });
   for (const root of ['', `${folder}/file`, `${folder}/missing`, `${folder}/missing/../../..`])

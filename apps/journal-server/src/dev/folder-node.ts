@@ -1,7 +1,7 @@
 /** Runs the real `pact-node` on a folder, for a journal without TLS. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdir, open, rename, rm, writeFile } from 'node:fs/promises';
+import { mkdir, open, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { createServer, request } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
@@ -39,13 +39,19 @@ export async function runFolderNode(
   const log = await open(`${root}.log`, 'w');
   const launcher = join(findPackage()?.path ?? '.', 'deploy/pact-node/pact-node');
   const PATH = `${join(process.execPath, '..')}:${process.env['PATH'] ?? ''}`;
-  const child = spawn('sh', [launcher, 'watch', '--root', root], {
+  const child = spawn('sh', [launcher, 'watch', '--test-node', '--root', root], {
     stdio: ['ignore', log.fd, log.fd],
     env: { ...process.env, PATH },
   });
   ended.signal.addEventListener('abort', () => child.kill());
   process.on('SIGTERM', () => child.kill());
   await once(child, 'exit').finally(() => log.close());
+}
+
+/** Returns the names of the items that the node has only pretended to apply so far. */
+export async function pretendedItems(root: string): Promise<readonly string[]> {
+  const lines = (await readFile(`${root}.log`, 'utf8')).matchAll(/^pretended: (.*)$/gmu);
+  return [...new Set(Array.from(lines, ([, name = '']) => name))].sort();
 }
 
 /** With any certificate, `pact-node` does not try to enroll. */

@@ -27,6 +27,7 @@ import { observe, type ItemFinding } from './observe.ts';
 import type { RunOutcome } from './outcome.ts';
 import { plan, planDue, type PlannedStep, type Situation } from './plan.ts';
 import { runSystemJobs } from './system-jobs.ts';
+import { withoutPretended } from './test-node.ts';
 import { deferredDifferences, isFrozen, updateDeferrals, withoutDeferred } from './upgrade.ts';
 import { outcomeOf } from './verdict.ts';
 import { beforeSteps, withSigns } from './vital-signs.ts';
@@ -381,7 +382,7 @@ export async function converge(host: Host, declared: Bundle, options: ConvergeOp
     const derived = await derive({ ...scene, bundle: declared });
     const late = await deriveFromResult({ ...scene, bundle: derived });
     const whole = { ...scene, bundle: withDerived(derived, late) };
-    const bundle = arrange({ ...scene, bundle: withoutDeferred(whole) });
+    const bundle = withoutPretended(host, arrange({ ...scene, bundle: withoutDeferred(whole) }));
     const answers: boolean[] = [];
     const askAgain = async (): Promise<boolean> => {
       answers.push(

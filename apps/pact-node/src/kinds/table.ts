@@ -73,6 +73,21 @@ const BY_TYPE = new Map(KINDS.map((kind) => [kind.format.type, kind]));
 
 export const kindOf = ({ type }: BundleItem): AnyKind => BY_TYPE.get(type) ?? (unknownKind as AnyKind);
 
+/** These change something else than files. */
+const OF_REAL_SYSTEM: ReadonlySet<unknown> = new Set([
+  commandLineKind,
+  interfaceKind,
+  kernelKind,
+  moduleKind,
+  mountKind,
+  packageKind,
+  sysctlKind,
+  unitKind,
+  updatesKind,
+]);
+
+export const needsRealSystem = (item: BundleItem): boolean => OF_REAL_SYSTEM.has(kindOf(item));
+
 export const ownsPath = (item: BundleItem): boolean => kindOf(item).stage === STAGES.paths;
 
 /** Returns the paths that are declared as directories, including those whose declaration is about to be reverted. */

@@ -19,6 +19,8 @@ export interface Host {
   readonly isBooting: boolean;
   /** This is the system that runs. */
   readonly isLive: boolean;
+  /** A directory that only poses as a node: see apply/test-node.ts. */
+  readonly isTestNode?: boolean;
   readonly hasSystemd: boolean;
   readonly isRoot: boolean;
   readonly programs: Programs;

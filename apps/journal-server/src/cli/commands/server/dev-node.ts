@@ -6,7 +6,7 @@ import { createServer } from 'node:net';
 import { join, resolve } from 'node:path';
 import type { Command } from 'commander';
 import { type CliContext, CliError, withJournal } from '@pact-journal/journal-cli/internal/commands';
-import { runFolderNode } from '../../../dev/folder-node.ts';
+import { pretendedItems, runFolderNode } from '../../../dev/folder-node.ts';
 
 /** The command starts itself again with this variable, as the process that stays. */
 const IN_BACKGROUND = 'PACT_DEV_NODE';
@@ -16,7 +16,8 @@ export function register(program: Command, context: CliContext): void {
     .command('dev-node')
     .description(
       'Run pact-node on the directory .pact-journal/nodes/NODE, in the background, until the journal of "dev" stops. ' +
-        'It starts no services, but runs checks and hooks on this machine, with your permissions.',
+        'It writes files, and only pretends to apply sysctls, services, mounts, networks and packages. ' +
+        'It runs checks and hooks on this machine, with your permissions.',
     )
     .argument('<node>', 'a compute node of the journal')
     .action(async (node: string) => {
@@ -40,8 +41,15 @@ export function register(program: Command, context: CliContext): void {
       child.stderr?.destroy();
       child.channel?.unref();
       child.unref();
-      if (json) context.out.json({ node, folder });
-      else context.out.line(`${node} follows the journal in ${folder}`);
+      const pretended = await pretendedItems(folder);
+      if (json) return context.out.json({ node, folder, pretended });
+      context.out.line(`${node} follows the journal in ${folder}`);
+      if (pretended.length === 0) return;
+      context.out.line(
+        `it writes files, but only pretends to apply these items, and lists later ones in ${node}.log:`,
+      );
+      for (const [kind, names] of Map.groupBy(pretended, (name) => name.slice(0, name.indexOf(' '))))
+        context.out.line(`  ${kind}${names.map((name) => name.slice(kind.length)).join(',')}`);
     });
 }
 
