@@ -9,6 +9,14 @@ export const count = (value: number): string => value.toLocaleString('en');
 export const counted = (value: number, plural: string): string =>
   `${count(value)} ${value === 1 ? plural.replace(/ies$/u, 'y').replace(/s$/u, '') : plural}`;
 
+const FIRST_WORDS = /^.{0,120}/u;
+
+/** Returns as much of a message's first line as a list has room for. */
+export function firstWords(text: string): string {
+  const [start = ''] = FIRST_WORDS.exec(text) ?? [];
+  return start.length < text.trimEnd().length ? `${start}…` : start;
+}
+
 const UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB'];
 
 export function bytes(value: number): string {

@@ -1,6 +1,14 @@
 /** The tests in a real browser need a server, so they are in apps/journal-server/test/console. */
 import { expect, it } from 'vitest';
-import { bytes, counted, duration, scopeName } from '../src/format.ts';
+import { bytes, counted, duration, firstWords, scopeName } from '../src/format.ts';
+
+it('cuts a message at its first line, or after 120 characters', () => {
+  expect(['short\n', 'first\nsecond', '🙂'.repeat(3_000)].map(firstWords)).toEqual([
+    'short',
+    'first…',
+    `${'🙂'.repeat(120)}…`,
+  ]);
+});
 
 it('uses the singular only for one', () => {
   expect([0, 1, 1234].map((count) => counted(count, 'entries'))).toEqual([

@@ -9,7 +9,7 @@ import {
 import type { ConfigEntry, EntriesAnswer } from '../answers.ts';
 import { pathWith, useApi } from '../api.ts';
 import { useRollouts } from '../fleet/rollouts.tsx';
-import { clock, count, scopeName } from '../format.ts';
+import { clock, count, firstWords, scopeName } from '../format.ts';
 import { useNames } from '../names.tsx';
 import { Author, Badge, Loaded, Table, Time } from '../parts.tsx';
 import { linkTo } from '../route.ts';
@@ -53,7 +53,7 @@ export function ChangeTable({ entries }: Pick<EntriesAnswer, 'entries'>): JSX.El
             <td>
               <Badge level={LEVELS[change.state]}>{change.state}</Badge>
             </td>
-            <td class="value">{inSiteWords(change.message)}</td>
+            <td class="value">{firstWords(inSiteWords(change.message))}</td>
             <td>{change.scopes}</td>
             <td>{change.author}</td>
             <td class="value">

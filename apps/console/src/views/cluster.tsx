@@ -10,12 +10,13 @@ import { Name } from '../names.tsx';
 import { Author, Badge, Loaded, ScopeLink, Table, Time } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 import { RequestSummary } from './effect.tsx';
-import { Overview } from './overview.tsx';
+import { Sites, Troubles, useOverview } from './overview.tsx';
 
 const EVERY_MS = 2_000;
 
 export function Cluster(): JSX.Element {
   const reading = useApi<ClusterAnswer>('/api/cluster', EVERY_MS);
+  const overview = useOverview();
   const isOld = useIsOld(reading);
   return (
     <>
@@ -25,13 +26,15 @@ export function Cluster(): JSX.Element {
       <Loaded reading={reading}>
         {(cluster) => (
           <>
-            <Summary cluster={cluster} isOld={isOld} />
+            {/* What needs a person comes first. */}
             <Alarms cluster={cluster} isOld={isOld} />
-            <Overview />
-            <FleetSection />
-            <Rollouts />
+            <Troubles reading={overview} />
             <Emergencies emergencies={cluster.emergencies} />
             <Approvals approvals={cluster.approvals} />
+            <Summary cluster={cluster} isOld={isOld} />
+            <Sites reading={overview} />
+            <FleetSection />
+            <Rollouts />
             <section aria-labelledby="members">
               <h2 id="members">Members</h2>
               <ul class="cards">

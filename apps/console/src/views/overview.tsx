@@ -11,22 +11,46 @@ import {
 } from '../../../../packages/journal-state/src/effect/change-words.ts';
 import { accessWords } from '../../../../packages/journal-state/src/effect/words.ts';
 import { useIsOld } from '../age.ts';
-import { useApi } from '../api.ts';
-import { clock, count } from '../format.ts';
+import { useApi, type Reading } from '../api.ts';
+import { clock, count, firstWords } from '../format.ts';
 import { Badge, Loaded, NodesLink } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 
 const EVERY_MS = 5_000;
 
-export function Overview(): JSX.Element {
-  const reading = useApi<ChangeOverview>('/api/overview', EVERY_MS);
+export const useOverview = (): Reading<ChangeOverview> => useApi<ChangeOverview>('/api/overview', EVERY_MS);
+
+interface OfOverview {
+  readonly reading: Reading<ChangeOverview>;
+}
+
+/** Shows nothing if no change needs a person. */
+export function Troubles({ reading }: OfOverview): JSX.Element | false {
+  const changes = reading.data?.changes ?? [];
+  return (
+    changes.length > 0 && (
+      <section aria-labelledby="troubles">
+        <h2 id="troubles">
+          Changes that need you <Badge level="bad">{changes.length}</Badge>
+        </h2>
+        <ul class="alarms">
+          {changes.toReversed().map((change) => (
+            <Trouble key={change.id} change={change} />
+          ))}
+        </ul>
+      </section>
+    )
+  );
+}
+
+export function Sites({ reading }: OfOverview): JSX.Element {
   const isUnchecked = useIsOld(reading) || reading.error !== undefined;
   return (
     <section aria-labelledby="overview">
       <h2 id="overview">Is my site in effect?</h2>
       {isUnchecked && <p class="age">Sites and changes could not be checked.</p>}
       <Loaded reading={reading}>
-        {({ changes, silent_members: silent, sites }) => (
+        {({ silent_members: silent, sites }) => (
           <>
             {silent.length > 0 && (
               <p class="age">
@@ -35,20 +59,8 @@ export function Overview(): JSX.Element {
             )}
             {sites.length === 0 && <p class="quiet">The journal has no site that you can read.</p>}
             {sites.map((site) => (
-              <Site key={site.name} site={site} />
+              <Site key={site.name} site={site} isUnchecked={isUnchecked} />
             ))}
-            {changes.length > 0 && (
-              <section aria-labelledby="troubles">
-                <h2 id="troubles">
-                  Changes that need you <Badge level="bad">{changes.length}</Badge>
-                </h2>
-                <ul class="alarms">
-                  {changes.toReversed().map((change) => (
-                    <Trouble key={change.id} change={change} />
-                  ))}
-                </ul>
-              </section>
-            )}
           </>
         )}
       </Loaded>
@@ -56,12 +68,29 @@ export function Overview(): JSX.Element {
   );
 }
 
-function Site({ site }: { readonly site: SiteStatus }): JSX.Element {
+interface OfSite {
+  readonly site: SiteStatus;
+  /** Old data must not claim that all is well. */
+  readonly isUnchecked: boolean;
+}
+
+function Reach({ site: { in_effect: inEffect, node_count: nodeCount }, isUnchecked }: OfSite): JSX.Element {
+  if (isUnchecked) return <Badge>unknown</Badge>;
+  if (nodeCount === 0) return <Badge>no nodes</Badge>;
+  if (inEffect === 0) return <Badge level="bad">nowhere</Badge>;
+  return inEffect < nodeCount ? (
+    <Badge level="warning">partly</Badge>
+  ) : (
+    <Badge level="good">everywhere</Badge>
+  );
+}
+
+function Site({ site, isUnchecked }: OfSite): JSX.Element {
   const { others, revision } = site;
   return (
     <div class="fleet rollout">
       <p>
-        <strong>{siteWords(site, clock)}</strong>{' '}
+        <Reach site={site} isUnchecked={isUnchecked} /> <strong>{siteWords(site, clock)}</strong>{' '}
         {revision !== undefined && <a href={linkTo('log', { entry: revision.id })}>Show the change</a>}
       </p>
       <dl class="facts">
@@ -86,7 +115,9 @@ function Trouble({ change }: { readonly change: TroubledChange }): JSX.Element {
   return (
     <li>
       <p>
-        <a href={linkTo('log', { entry: id })}>{inSiteWords(message) || `change ${String(id)}`}</a>{' '}
+        <a href={linkTo('log', { entry: id })}>
+          {firstWords(inSiteWords(message)) || `change ${String(id)}`}
+        </a>{' '}
         <span class="quiet">
           {scopes}, by {author}
         </span>

@@ -120,6 +120,7 @@ it('people see only what their roles allow them to read', async () => {
   expect(await page.locator('main').innerText()).not.toMatch(/vm.secret|climate/u);
   await page.getByRole('link', { name: 'Cluster', exact: true }).click();
   await page.getByText(/^site hpc: .* on 0 of 1 nodes/u).waitFor();
+  await page.getByText('nowhere', { exact: true }).waitFor();
   expect(await page.getByRole('region', { name: 'Is my site in effect?' }).innerText()).not.toContain(
     'node-2',
   );

@@ -100,10 +100,15 @@ it('the first page says whether the site is in effect, in the words of status', 
   await overview.getByText(site).waitFor();
   await expect.poll(() => pact('status'), SLOW).toContain(site);
   expect(await overview.innerText()).toMatch(
-    /1 overridden\s+gpu001 [^]*17 off\s+sim\[199-214,305\][^]*write back earlier[^]*change \d+ is paused since \d{4}-/u,
+    /partly[^]*1 overridden\s+gpu001 [^]*17 off\s+sim\[199-214,305\]/u,
+  );
+  const troubles = page.getByRole('region', { name: 'Changes that need you' });
+  expect(await troubles.innerText()).toMatch(/write back earlier[^]*change \d+ is paused since \d{4}-/u);
+  expect(await page.locator('main').innerText()).toMatch(
+    /Changes that need you[^]*Leader[^]*Is my site in effect/u,
   );
   await page.getByText(/It waits for a person since \d{4}-/u).waitFor();
-  await overview.getByRole('link', { name: 'write back earlier' }).click();
+  await troubles.getByRole('link', { name: 'write back earlier' }).click();
   await page
     .getByText(/in the waves 1,10%,100%/u)
     .first()
