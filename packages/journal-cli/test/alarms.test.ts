@@ -10,7 +10,7 @@ const alarm = (code: string, node_id: number, day: number, message: string) => (
 
 test('the same alarm on several members is one case', () => {
   expect(alarmLines([1, 2].map((id) => alarm('staleEmergency', id, 1, 'end it')))).toEqual([
-    'staleEmergency on members 1, 2 since 2027-01-01T00:00:00.000Z: end it',
+    'staleEmergency on members 1, 2 since 2027-01-01 00:00:00: end it',
   ]);
 });
 
@@ -20,7 +20,7 @@ test('each kind of alarm gets one line, with a count and the newest case', () =>
     alarm('diskLow', id, id, `disk ${id}`),
   ]);
   expect(alarmLines(alarms)).toEqual([
-    'undoUnconfirmed on members 1, 2 (3 cases, see --json), the newest since 2027-01-03T00:00:00.000Z: undo 3',
-    'diskLow on members 1, 2 (2 cases, see --json), the newest on member 2 since 2027-01-02T00:00:00.000Z: disk 2',
+    'undoUnconfirmed on members 1, 2 (3 cases, see --json), the newest since 2027-01-03 00:00:00: undo 3',
+    'diskLow on members 1, 2 (2 cases, see --json), the newest on member 2 since 2027-01-02 00:00:00: disk 2',
   ]);
 });

@@ -1,5 +1,6 @@
 /** The alarms in `status`: one line per kind, so that the state of the cluster does not scroll away. */
 import type { AlarmStatus } from '@pact-journal/journal-client';
+import { formatTime } from './render.ts';
 import { formatCount } from './tables.ts';
 
 /** An alarm about the site is the same on all members, and counts as one case. */
@@ -15,7 +16,7 @@ function lineOf(alarms: readonly AlarmStatus[]): string {
   const newest = alarms.reduce((a, b) => (Date.parse(b.since) > Date.parse(a.since) ? b : a));
   const count = new Set(alarms.map(caseOf)).size;
   const members = membersOf(alarms);
-  const detail = `since ${newest.since}: ${newest.message}`;
+  const detail = `since ${formatTime(newest.since)}: ${newest.message}`;
   if (count === 1) return `${newest.code} on ${members} ${detail}`;
   const ofNewest = membersOf(alarms.filter((alarm) => caseOf(alarm) === caseOf(newest)));
   const where = ofNewest === members ? '' : ` on ${ofNewest}`;

@@ -1,6 +1,7 @@
 /** Shows what compute nodes have reported after their boot. */
 import type { JournalClient } from '@pact-journal/journal-client';
 import type { NodeSummary } from '@pact-journal/journal-state';
+import { formatTime } from './render.ts';
 import type { Cell } from './tables.ts';
 import { inSiteWords } from '@pact-journal/journal-state/internal/effect';
 
@@ -24,7 +25,7 @@ export function reportCells({ booted_version, outdated, drift }: NodeSummary): r
   const version = booted_version === undefined ? '-' : String(booted_version);
   return [
     outdated === true ? `${version}, outdated` : version,
-    drift?.since ?? '-',
+    drift === undefined ? '-' : formatTime(drift.since),
     drift === undefined ? '-' : differencesOf(drift),
   ];
 }
@@ -38,7 +39,7 @@ export function reportFields(node: NodeSummary): readonly (readonly [string, str
     ...(drift === undefined
       ? []
       : ([
-          ['drifted since', drift.since],
+          ['drifted since', formatTime(drift.since)],
           [
             'differs',
             `${[differencesOf(drift)].flat().join(', ')} (see pact-journal show ${String(drift.sequence)})`,

@@ -1,5 +1,6 @@
 /** Formats entries and deltas as text. */
 import {
+  ENTRY_TYPES,
   type Author,
   DELTA_KINDS,
   type ConfigEntry,
@@ -76,8 +77,9 @@ export function describeScope(scope: EntryScope | GroupScope): string {
     : text;
 }
 
+const TYPE_WIDTH = Math.max(...ENTRY_TYPES.map((type) => type.length));
 /** Width of the columns before the message of an entry, and the least useful width of the message. */
-const ENTRY_WIDTH = 93;
+const ENTRY_WIDTH = 79 + TYPE_WIDTH;
 const MESSAGE_WIDTH_MIN = 25;
 
 /** Prints an entry as one line, or as two lines on a narrow terminal. */
@@ -100,7 +102,7 @@ export function printEntryLine(out: Output, entry: ConfigEntry & { readonly coun
     (out.isTerminal && entry.rollout && ['PolicyUpdate', 'ServiceLifecycle'].includes(entry.entry_type)
       ? 'Rollout'
       : entry.entry_type
-    ).padEnd(14),
+    ).padEnd(TYPE_WIDTH),
     (entry.change === undefined ? describeScope(entry.scope) : formatChange(entry.change)).padEnd(22),
   ];
   const room = out.isTerminal ? out.columns - ENTRY_WIDTH : 60;
@@ -136,7 +138,7 @@ export function printEntry(out: Output, entry: ConfigEntry, decision: Effect['de
   const name = out.names.of(author.principal);
   const fields: [string, string][] = [
     ['sequence', String(entry.sequence)],
-    ['time', entry.timestamp],
+    ['time', formatTime(entry.timestamp)],
     ['type', entry.entry_type],
     ['scope', entry.change === undefined ? formatScope(entry.scope) : formatChange(entry.change)],
     ['author', `${name} (${author.principal_type}, ${author.role})`],
@@ -160,7 +162,10 @@ export function printEntry(out: Output, entry: ConfigEntry, decision: Effect['de
   // The first approval of a program's request is a decision and a new request.
   const isDecided = decision !== undefined && decision !== entry.decision;
   if (proposal !== undefined)
-    fields.push(['requests', requestedBy(entry) + (isDecided ? '' : `, until ${proposal.expires_at}`)]);
+    fields.push([
+      'requests',
+      requestedBy(entry) + (isDecided ? '' : `, until ${formatTime(proposal.expires_at)}`),
+    ]);
   if (decision !== undefined) {
     const where =
       'sequence' in decision && decision.sequence !== entry.sequence

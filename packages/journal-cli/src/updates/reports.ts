@@ -9,6 +9,7 @@ import { NOT_INSTALLED } from '@pact-journal/boot-files/internal/translation';
 import type { JournalClient } from '@pact-journal/journal-client';
 import { fromJson, type journal as wire } from '@pact-journal/journal-proto';
 import type { Output } from '../output/output.ts';
+import { formatTime } from '../output/render.ts';
 import { counted, formatCount, formatSpan, printTable } from '../output/tables.ts';
 import { all } from '../site/present.ts';
 
@@ -104,7 +105,7 @@ export function printPackageGroups(out: Output, { groups, nowMs }: Reports<Packa
         group.state,
         group.name,
         group.version ?? '-',
-        group.since?.replace(/\.\d+/u, '') ?? '-',
+        group.since === undefined ? '-' : formatTime(group.since),
         ageOf(group, nowMs),
         group.notes.join('; '),
       ]),
