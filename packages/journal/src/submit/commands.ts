@@ -28,6 +28,8 @@ export type ChangingCommand = CommandOfType<
 
 const LARGE_BYTES = 256 * 1024;
 const HEARTBEAT_PAUSE_MS = 20;
+/** `parseNewEntry` drops the fields that the journal adds. Without one of these, the entry would mean something else. */
+const NOT_IN_NEW_ENTRIES = ['assignment', 'change', 'group', 'policy', 'rollout'];
 /** The author for older clients that send none, without authentication. */
 export const UNNAMED: Identity = { principal: 'unknown', principal_type: 'Human', role: 'unknown' };
 
@@ -39,10 +41,13 @@ export async function submittedCommand(
 ): Promise<ChangingCommand> {
   switch (subject?.$case) {
     case 'entry': {
-      const entry = parseNewEntry(
-        { ...fromJson<object>(subject.value, 'entry'), ...authored(author) },
-        'entry',
-      );
+      const given = { ...fromJson<Readonly<Record<string, unknown>>>(subject.value, 'entry') };
+      const dropped = NOT_IN_NEW_ENTRIES.find((name) => (given[name] ?? undefined) !== undefined);
+      if (dropped !== undefined)
+        throw invalid(
+          `entry.${dropped}: only the journal sets this: send a change, a move, a group or a policy, and ask for a rollout in options`,
+        );
+      const entry = parseNewEntry({ ...given, ...authored(author) }, 'entry');
       // The other types need other roles.
       if (!['Commit', 'Rollback', 'BootConfig'].includes(entry.entry_type))
         throw invalid('entry.entry_type: must be Commit, Rollback or BootConfig');

@@ -4,9 +4,13 @@ import type { Caller } from '@pact-journal/journal-auth/internal/access';
 import type { JournalCommand, JournalState } from '@pact-journal/journal-state';
 import { RpcError } from '@pact-journal/rpc-server';
 import type { JournalMember } from '../member/member.ts';
+import { invalid } from '../rpc/errors.ts';
 import { runWithPauses } from '../rpc/pages.ts';
 
 type SiteEntry = Parameters<JournalState['review']['changes']['usesForeignSite']>[0];
+
+/** A name becomes a label in Prometheus. A site without one is named after its file, with a hash of nine characters. */
+const SITE_NAME = /^\P{Cc}{1,264}$/u;
 
 function entryOf(command: JournalCommand): SiteEntry | undefined {
   if (command.type === 'AppendEntry') return command.entry;
@@ -26,12 +30,14 @@ export const mayReadAll =
       vclusters.map((id) => ({ kind: 'vcluster', id })),
     );
 
-async function refuseForeign(
+async function checkName(
   entry: SiteEntry,
   name: string,
   state: JournalState,
   hasRoles: VClusterTest,
 ): Promise<void> {
+  if (!SITE_NAME.test(name))
+    throw invalid('policy_ref: the name of a site must have 1 to 264 characters, and no control character');
   const { changes } = state.review;
   if (!(await runWithPauses(changes.usesForeignSite(entry))) && hasRoles(changes.vclustersOfSite(entry)))
     return;
@@ -42,7 +48,7 @@ async function refuseForeign(
   );
 }
 
-/** Returns undefined for a command without a site. Otherwise, the promise can reject with `PERMISSION_DENIED`. */
+/** Returns undefined for a command without a site. Otherwise, the promise can reject with `INVALID_ARGUMENT` or `PERMISSION_DENIED`. */
 export function checkSiteName(
   command: JournalCommand,
   journal: () => JournalState,
@@ -50,5 +56,5 @@ export function checkSiteName(
 ): Promise<void> | undefined {
   const entry = entryOf(command);
   if (entry?.policy_ref?.startsWith('site:') !== true) return undefined;
-  return refuseForeign(entry, entry.policy_ref.slice('site:'.length), journal(), hasRoles);
+  return checkName(entry, entry.policy_ref.slice('site:'.length), journal(), hasRoles);
 }
