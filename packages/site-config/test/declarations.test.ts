@@ -33,6 +33,14 @@ test.each<[Format, string, string]>([
   await expect(reading).rejects.toThrow(/^standard input: .*\(line 2\)$/u);
 });
 
+test('an error in a very large file names the key, but no line', async () => {
+  const text = `[users.a]\nuid = "30x3"\n${'# padding\n'.repeat(110_000)}`;
+  const context = { stdin: Readable.from([text]), out: { warn: () => undefined } };
+  const reading = readDelta(context, '-', new NewFiles(), { format: 'toml' });
+  await expect(reading).rejects.toThrow('users a: uid: expected a number');
+  await expect(reading).rejects.not.toThrow('(line');
+});
+
 test('an import keeps the variables that are neither secret nor unresolved', () => {
   const text = `[a]
 n1 sockets=2 ansible_host=10.0.0.1 ansible_user=root rack="{{ other }}"

@@ -11,6 +11,9 @@ interface Key {
   readonly line: number;
 }
 
+/** The parsers with positions need several hundred times the size of a file in memory. An error still names the keys. */
+const LOCATED_LENGTH_MAX = 2 ** 20;
+
 /** Returns the result of `read`. Its errors must name the file, and then the keys that lead to the value. */
 export async function withLines<Result>(
   input: InputText,
@@ -25,9 +28,9 @@ export async function withLines<Result>(
   }
 }
 
-/** Returns the message unchanged if it names no key of the file. */
+/** Returns the message unchanged if it names no key of the file, or if the file is very large. */
 export async function withLine(input: InputText, format: Format, message: string): Promise<string> {
-  if (!message.startsWith(`${input.name}: `)) return message;
+  if (!message.startsWith(`${input.name}: `) || input.text.length > LOCATED_LENGTH_MAX) return message;
   const place = message.slice(input.name.length + 2);
   const keys = await keysIn(withUnixLines(input).text, format).catch(() => []);
   const [best] = keys
