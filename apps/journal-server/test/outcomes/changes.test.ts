@@ -65,6 +65,17 @@ test('a rollback in waves is a change too, and marks the one that it takes back'
   expect(await states('--from 3')).toBe('3 rolled-back, 4 committed, 5 committed');
 });
 
+test('a change is committed again after the revert of its rollback', async () => {
+  await pact('rollback --change 3 --now');
+  expect(await states('--from 3')).toBe('3 rolled-back, 4 committed, 5 committed');
+  await pact('rollback --change 5 --now');
+  expect(await states('--from 3')).toBe('3 committed, 4 committed, 5 rolled-back, 6 committed');
+  await pact('rollback --change 6 --now');
+  expect(await states('--from 3')).toBe(
+    '3 rolled-back, 4 committed, 5 committed, 6 rolled-back, 7 committed',
+  );
+});
+
 test('the policies of a site belong to its change, and an emergency to none', async () => {
   await apply('[vclusters.a]\nnodes = "n[1-2]"\nkernel.vm.b = 1\npolicy.max_down = "2"', '--now');
   await pact('emergency start --node n1 -m test');

@@ -1,5 +1,7 @@
 /** Follows a change from its first entry to its present state. */
 import { bisect } from '../../bisect.ts';
+import type { KeyCell } from '../../config/cell.ts';
+import { sameDeclared, VersionReader } from '../../config/resolve.ts';
 import type { ChangeSummary } from '../../effect/change-words.ts';
 import { entryWords } from '../../effect/words.ts';
 import { placesIn } from '../../intent/remaining-values.ts';
@@ -50,6 +52,16 @@ export function askedIn({ assignment, change, group, policy, scope, state_delta 
 export const isRollback = ({ entry_type, expires, policy_ref }: ConfigEntry): boolean =>
   entry_type === 'Rollback' ? expires === undefined : rollbackTargetIn(policy_ref) !== undefined;
 
+/** Returns true if the newest version of a key comes from a rollback, and has the value of this commit again. */
+function isRestored({ entries }: Tables, cell: KeyCell, commit: number): boolean {
+  const version = cell.versionAt(commit);
+  return (
+    version !== undefined &&
+    isRollback(entries.get(cell.seq)) &&
+    sameDeclared(new VersionReader(entries).read(cell, version), cell.declared)
+  );
+}
+
 /** Returns the rollback that has taken all values of a commit back. */
 function* rollbackOf(tables: Tables, commit: ConfigEntry): Steps<ConfigEntry | undefined> {
   const { sequence } = commit;
@@ -57,7 +69,7 @@ function* rollbackOf(tables: Tables, commit: ConfigEntry): Steps<ConfigEntry | u
   for (const [place] of placesIn(askedIn(commit))) {
     const cell = cellAt(tables, place);
     if (cell?.versionAt(sequence)?.seq !== sequence) continue;
-    if (cell.seq === sequence) return undefined;
+    if (cell.seq === sequence || isRestored(tables, cell, sequence)) return undefined;
     next ??= tables.entries.get(
       sequence + bisect(cell.seq - sequence, (at) => cell.versionAt(sequence + at)?.seq === sequence),
     );
