@@ -505,9 +505,6 @@ importers:
       commander:
         specifier: 'catalog:'
         version: 15.1.0
-      fast-json-stable-stringify:
-        specifier: 'catalog:'
-        version: 2.1.0
       fastest-levenshtein:
         specifier: 'catalog:'
         version: 1.0.16
