@@ -3,7 +3,7 @@ import { journal, policy, policyToWire } from '@pact-journal/journal-proto';
 import { aCommit, aPolicy } from '@pact-journal/journal-state/testing';
 import { describe, expect, test } from 'vitest';
 import { ADMIN, aSite, SYSCTL } from '../site.ts';
-import { DESCRIBE, entry, LAB, notesOf, NOW, send, sysctl, type Subject } from './requests.ts';
+import { DESCRIBE, entry, LAB, notesOf, NOW, send, sysctl, values, type Subject } from './requests.ts';
 
 describe('a policy', () => {
   const policyOf = (fields: object, over = {}): Subject => ({
@@ -101,4 +101,10 @@ describe('the forecast of a plan', () => {
     const planned = await send(site, sysctl('1'), { waves: '1,2,3,4,5,6,7,8,9,100%' }, DESCRIBE);
     expect(notesOf(planned)).toContain('after each wave: 1, 2, 3, 4, 5, 6, 7, …, 10');
   });
+});
+
+test('an entry with a change is refused, because the journal would drop that field', async () => {
+  const site = await aSite();
+  const both = entry({ ...aCommit(LAB, SYSCTL), change: { groups: [], moves: [], ...values() } });
+  await expect(send(site, both)).rejects.toThrow('entry.change: only the journal sets this');
 });
