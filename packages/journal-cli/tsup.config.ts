@@ -13,8 +13,6 @@ export default defineConfig({
     'internal-program': 'src/internal/program.ts',
   }),
   format: ['esm'],
-  // Node reads source maps only on request, and the built code keeps its names.
-  sourcemap: false,
   target: 'node22.15',
   onSuccess: async () => {
     await buildBundle('dist');

@@ -7,6 +7,7 @@
  *
  * The tools, the test frameworks and the other versions of Node come from npm. The last line is `N passed, N failed`.
  */
+import { execFileSync } from 'node:child_process';
 import {
   chmodSync,
   cpSync,
@@ -16,7 +17,6 @@ import {
   readFileSync,
   readdirSync,
   rmSync,
-  statSync,
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -28,7 +28,7 @@ import { writeMachines } from './machines.ts';
 import { startRegistry } from './registry.mjs';
 import { PUBLISHED, manifestIn, publishPackages, stagePackages } from './stage.mjs';
 
-/** The largest download of each package, in KiB. Raise a limit only if the package gets better by it. */
+/** The largest download of each package without its source maps, in KiB. Raise a limit only if the package gets better by it. */
 const SIZE_KIB_MAX = {
   'boot-files': 460,
   'boot-stream': 150,
@@ -161,6 +161,18 @@ function checkFiveLibraries(project) {
   report(code === 0 && hasBooted, 'a journal from the five libraries commits and boots', output);
 }
 
+/** Source maps make stack traces useful, so a limit must give no reason to drop them. */
+function sizeKibWithoutMaps(tarball) {
+  const folder = mkdtempSync(join(tmpdir(), 'pact-size-'));
+  try {
+    execFileSync('tar', ['--extract', '--file', tarball, '--directory', folder, '--exclude=*.map']);
+    const pack = ['--create', '--sort=name', '--use-compress-program=gzip -9', '--directory', folder, '.'];
+    return Math.ceil(execFileSync('tar', pack, { maxBuffer: Infinity }).length / 1024);
+  } finally {
+    rmSync(folder, { recursive: true });
+  }
+}
+
 /** Checks the files that the registry has received, and returns the tarballs of the libraries. */
 function checkFiles(storage) {
   const libraries = [];
@@ -173,11 +185,11 @@ function checkFiles(storage) {
       continue;
     }
     const tarball = join(folder, file);
-    const sizeKib = Math.ceil(statSync(tarball).size / 1024);
+    const sizeKib = sizeKibWithoutMaps(tarball);
     const limit = SIZE_KIB_MAX[name];
     report(
       sizeKib <= limit,
-      `${name} has ${sizeKib} KiB`,
+      `${name} has ${sizeKib} KiB without source maps`,
       `The limit in scripts/publish/dry-run.mjs is ${limit} KiB.`,
     );
     if (path.startsWith('packages/')) libraries.push(tarball);
