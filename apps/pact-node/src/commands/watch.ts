@@ -4,6 +4,7 @@ import { digestOf, isOfKind } from '@pact-journal/boot-files/internal/protocol';
 import { differenceLines, type RunOutcome } from '../apply/outcome.ts';
 import type { Bundle } from '../bundle/bundle.ts';
 import { loadStored, takeFetched } from '../bundle/store.ts';
+import { CanaryGuard } from '../follow/canary-guard.ts';
 import { runBundle } from '../follow/configuration.ts';
 import { known, type FollowAction, type ResultOf } from '../follow/decide/model.ts';
 import { Driver } from '../follow/driver.ts';
@@ -45,6 +46,7 @@ async function isHarmless(host: Host, bundle: Bundle): Promise<boolean> {
 class Watcher extends Driver {
   readonly #observer = new Observer(this.contact);
   readonly #slurm = new SlurmReporter(this.contact);
+  readonly #canary = new CanaryGuard(this.host);
   readonly #updates = new UpdateSchedule(this.host, () => reportUpdates(this.#invocation));
   readonly #invocation: Invocation;
   #recorder: Recorder | undefined;
@@ -60,9 +62,15 @@ class Watcher extends Driver {
   }
 
   async watch(): Promise<number> {
-    this.#record(loadStored(this.host)?.bundle);
+    await this.#beginWith(loadStored(this.host)?.bundle);
     await this.run('watch');
     return 0;
+  }
+
+  /** The journal can be down, so the stored bundle counts until the first fetch. */
+  async #beginWith(bundle: Bundle | undefined): Promise<void> {
+    this.#record(bundle);
+    if (bundle !== undefined) await this.#canary.follow(bundle.header);
   }
 
   override async fetch(action: FollowAction<'fetch'>): Promise<ResultOf<'fetch'>> {
@@ -75,6 +83,7 @@ class Watcher extends Driver {
       this.#record(this.fetched?.download.bundle);
       this.#observer.follow(known(result.header));
       this.#slurm.follow(known(result.header));
+      await this.#canary.follow(known(result.header));
       return result;
     } catch (error) {
       if (error instanceof JournalError) return {};

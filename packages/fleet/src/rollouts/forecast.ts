@@ -49,7 +49,11 @@ function jobRemarks(
     if (facts.policyOf(nodeId)?.observers?.some((each) => reserving.has(each)) !== true)
       return `${waits}; no observer is new enough to reserve the canary, or has Slurm support: ${UNPROTECTED}`;
     const most = Math.min(RESERVED_MAX, Math.max(2, settingsOf(rollout.plan).maxDraining));
-    return `${waits} on a reserved node; at most ${String(most)} nodes of a kind stop accepting jobs until one has room`;
+    const excess =
+      most > settingsOf(rollout.plan).maxDraining
+        ? ', because a test needs two in spite of max_draining'
+        : '';
+    return `${waits} on a reserved node; at most ${String(most)} nodes of a kind stop accepting jobs until one has room${excess}`;
   };
   const remarks: Remarks = new Map();
   for (const [nodeId, { jobProof, slurm, wasProven }] of affected.kinds ?? []) {

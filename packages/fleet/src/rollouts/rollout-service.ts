@@ -124,6 +124,13 @@ export function rolloutService(
         const reason = `${rolloutName(id)} does not exist`;
         throw validationError({ type: 'ValidationError', code: 'rolloutChanged', reason });
       }
+      // A second abort ends the way back. Just after an automatic revert, a person can mean it as the first one.
+      const isTesting = ({ id: other, survey }: ActiveRollout): boolean =>
+        other === id && survey?.reserves === true && survey.reviews === true;
+      if (step === 'undo' && state().rollouts.returning.some(isTesting)) {
+        const reason = `${rolloutName(id)} is already being reverted, and its canary stays reserved until the revert is tested: wait for that, or pause it`;
+        throw validationError({ type: 'ValidationError', code: 'rolloutChanged', reason });
+      }
       // The response would otherwise confirm a guess about another scope.
       const authorize = (change: Change): void => {
         if (readableBy(caller, context)?.({ change, scope: 'Global' }) === false)

@@ -138,7 +138,13 @@ export function* deliveryOf(
         : mustWait
           ? undefined
           : 'no affected node runs pact-node now';
-    if (reason !== undefined)
+    // Nothing would drain or reboot the nodes that return from an emergency, or from the reboot of another rollout.
+    const isRebooting = (id: ComputeNodeId): boolean => state.rollouts.dutyOf(id).reboot !== undefined;
+    const needsTurns =
+      reason !== undefined &&
+      (options.reboot === true || options.drain === true) &&
+      (running.size > 0 || (yield* nodesAmong(nodes, isRebooting)).size > 0);
+    if (reason !== undefined && !needsTurns)
       return { has_policy, note: `this change takes effect at once, without a rollout, because ${reason}` };
   }
   const plan = rollingPlanOf(policies, options, nodes.size);

@@ -27,7 +27,7 @@ export function noticeOrder(turn: Turn): FollowActions {
     facts.bootsWithChanges &&
     facts.appliedRollout !== order.id &&
     // A node that is set aside can have been checked for other rollouts since its reboot.
-    state.header?.rollout?.phase !== 'retry';
+    (state.header?.rollout?.phase !== 'retry' || rebootedFrom !== order.boot);
   if (order.boot === facts.boot || lacksChange)
     return order.phase === 'wait' || rebootDue === order.id ? [] : [{ type: 'noteRebootDue', id: order.id }];
   // Without a disk, the node has forgotten that it is drained.

@@ -5,6 +5,9 @@ import { cancelJobs } from '../jobs.ts';
 /** The plugin priority/basic counts down from almost 2^32, so only the highest value is enough. */
 const HIGHEST_PRIORITY = '4294967293';
 
+export const TEST_JOB = 'pact-test';
+export const TEST_JOB_MINUTES = 4;
+
 export class TestAccount {
   readonly slurm: SlurmClient;
   readonly #group: string;
@@ -30,7 +33,13 @@ export class TestAccount {
 
   /** If the prolog fails for a job that cannot be requeued, slurmd can drain its node again and again, even after the undo. */
   get sbatch(): CommandLine {
-    const options = ['--output=/dev/null', '--requeue', '--job-name=pact-test', '--chdir=/', '--time=4'];
+    const options = [
+      '--output=/dev/null',
+      '--requeue',
+      `--job-name=${TEST_JOB}`,
+      '--chdir=/',
+      `--time=${String(TEST_JOB_MINUTES)}`,
+    ];
     return ['sbatch', '--parsable', ...options, ...this.slurm.settings.jobOptions];
   }
 

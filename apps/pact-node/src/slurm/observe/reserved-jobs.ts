@@ -4,8 +4,9 @@ import { attempt, SlurmError, type SlurmClient } from '../client.ts';
 import { cancelJobs, isAlive, listJobs, type SlurmJob } from '../jobs.ts';
 import { canLift, isDrainedForRollout, isOutOfService, listNodes, type SlurmNode } from '../nodes.ts';
 import { PLACEHOLDER } from '../reservation.ts';
-import type { TestAccount } from './account.ts';
+import { TEST_JOB, type TestAccount } from './account.ts';
 import type { LiftedDrains } from './lifted-drains.ts';
+import { QUEUE_IS_FULL } from './results.ts';
 import {
   assertInService,
   assertStep,
@@ -151,6 +152,12 @@ function mayLift({ earlier, view }: ReservedTest, node: SlurmNode): boolean {
   return isDrainedForRollout(node) || (canLift(node) && wasOut);
 }
 
+/** An observer that was restarted during a test has left its jobs, which would keep the CPUs until their time limit. */
+export async function cancelLeftovers({ account: { slurm }, reservation }: ReservedTest): Promise<void> {
+  const filters = [`--name=${TEST_JOB}`, `--user=${slurm.settings.account}`, `--reservation=${reservation}`];
+  await slurm.run(['scancel', '--quiet', ...filters]);
+}
+
 /** Starts one job, or two that run side by side. */
 export async function startReserved(test: ReservedTest, node: SlurmNode, count: 1 | 2): Promise<JobStart> {
   const { account, drains, earlier, onWait } = test;
@@ -175,7 +182,8 @@ export async function startReserved(test: ReservedTest, node: SlurmNode, count: 
     const { reason, wasRefused } = started;
     // The jobs can have ended just now, so the node gets another attempt without them.
     const isBusy = usersJobs(slurm, jobs).length + completing.length > 0 || round === 1;
-    if (!CLUSTER_IS_BUSY.test(reason) && !(NODE_IS_BUSY.test(reason) && isBusy)) {
+    const isTemporary = CLUSTER_IS_BUSY.test(reason) || QUEUE_IS_FULL.test(reason);
+    if (!isTemporary && !(NODE_IS_BUSY.test(reason) && isBusy)) {
       const result = earlier === undefined || NODE_IS_BUSY.test(reason) ? 'unknown' : 'broken';
       return {
         result,

@@ -3,6 +3,10 @@ import { attempt, SlurmError } from '../client.ts';
 
 export type CheckResult = 'works' | 'broken' | 'unknown';
 
+/** The controller has reached `MaxJobCount`, which any user can cause. A limit on processes gives the same error, but in other words. */
+export const QUEUE_IS_FULL =
+  /(?:allocation failure|job submission failed): Resource temporarily unavailable|temporarily unable to accept job/u;
+
 export class CheckResults {
   readonly lines: string[] = [];
   /** `CHECK NODE` for each check that works. */
@@ -16,7 +20,8 @@ export class CheckResults {
   }
 
   /** The node `*` stands for the whole sample. */
-  add(result: CheckResult, check: string, node: string, reason = ''): void {
+  add(found: CheckResult, check: string, node: string, reason = ''): void {
+    const result = found === 'broken' && QUEUE_IS_FULL.test(reason) ? 'unknown' : found;
     this.lines.push([result, check, node, reason.replaceAll(/\s+/gu, ' ').slice(-280)].join(' ').trimEnd());
     if (result === 'works') this.working.push(`${check} ${node}`);
     if (result === 'broken') this.broken.push(`${check} ${node}`);

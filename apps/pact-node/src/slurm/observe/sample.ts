@@ -1,10 +1,17 @@
 /** Uses the nodes of a sample as a user would. All test jobs start first, so that logins and steps between nodes can use them. */
 import { attempt, SlurmError } from '../client.ts';
+import { cancelJobs } from '../jobs.ts';
 import { describeNodes, isDrainedForRollout, isSetDown, listNodes, type SlurmNode } from '../nodes.ts';
-import type { TestAccount } from './account.ts';
+import { TEST_JOB_MINUTES, type TestAccount } from './account.ts';
 import { logIn, startStepFrom } from './logins.ts';
 import { nodesOf, runsSlurmd, type NamedNodes } from './names.ts';
-import { endWitness, startReserved, startWitness, type ReservedTest } from './reserved-jobs.ts';
+import {
+  cancelLeftovers,
+  endWitness,
+  startReserved,
+  startWitness,
+  type ReservedTest,
+} from './reserved-jobs.ts';
 import type { CheckResults } from './results.ts';
 import { drainAfterFailure, endJobs, hasRoom, startJob, type JobStart, type RunningJob } from './test-job.ts';
 import type { ClusterView } from './view.ts';
@@ -40,6 +47,14 @@ interface Placed {
 
 type Started = Placed & { readonly start: JobStart };
 type Running = Placed & { readonly start: RunningJob };
+
+/** A node that needs test jobs, and the uptime at which it has got them. */
+interface Slot {
+  readonly placed: Placed;
+  readonly count: 1 | 2;
+  started?: Started;
+  since: number;
+}
 
 const NO_ROOM = 'no other compute node has a free CPU';
 
@@ -180,6 +195,33 @@ async function begin(test: SampleTest, placed: Placed, count: 1 | 2): Promise<St
   return { ...placed, start: { ...start, reason: await afterFailure(test, placed, start.reason) } };
 }
 
+/**
+ * Starts the jobs of all these nodes. One of them can wait for days, so a job that has used half of its time limit by then is
+ * replaced. Its expiry would look like harm.
+ */
+async function beginAll(
+  test: SampleTest,
+  wanted: readonly (readonly [Placed, count: 1 | 2])[],
+): Promise<readonly Started[]> {
+  const { slurm } = test.account;
+  const { clock } = slurm.host;
+  const slots = wanted.map(([placed, count]): Slot => ({ placed, count, since: -Infinity }));
+  const isDue = ({ since, started }: Slot): boolean =>
+    started === undefined ||
+    (started.start.result === 'works' && clock.uptime() - since > 30 * TEST_JOB_MINUTES);
+  const fill = async (slot: Slot): Promise<void> => {
+    const old = slot.started?.start;
+    if (old?.result === 'works')
+      await cancelJobs(slurm, [old.id, ...(old.neighbor === undefined ? [] : [old.neighbor])]);
+    // The witness is judged only once.
+    const again = old && test.earlier && { ...test, earlier: { ...test.earlier, witnesses: undefined } };
+    slot.started = await begin(again ?? test, slot.placed, slot.count);
+    slot.since = clock.uptime();
+  };
+  for (let due = slots; due.length > 0; due = slots.filter(isDue)) await Promise.all(due.map(fill));
+  return slots.flatMap(({ started }) => started ?? []);
+}
+
 /** Another rollout can have begun to drain the node during the test. */
 async function end({ account, reserved }: SampleTest, { isReserved, node, start }: Running): Promise<string> {
   for (const present of isReserved ? await listNodes(account.slurm, [node.name]) : [])
@@ -235,9 +277,10 @@ export async function testSample(test: SampleTest, sample: readonly string[]): P
     compute.map(({ node }) => node),
     others.length > 0,
   );
-  const starts = await Promise.all([
-    ...compute.map((placed) => begin(test, placed, 2)),
-    ...(helper ? [begin(test, helper, 1)] : []),
+  if (reserved !== undefined) await cancelLeftovers(reserved);
+  const starts = await beginAll(test, [
+    ...compute.map((placed) => [placed, 2] as const),
+    ...(helper ? [[helper, 1] as const] : []),
   ]);
   const running = starts.flatMap((each) =>
     each.start.result === 'works' ? { ...each, start: each.start } : [],

@@ -79,9 +79,15 @@ export function orderOf(rollout: ActiveRollout): ObserverOrder | undefined {
       };
 }
 
-export function reservationOf({ id, survey }: ActiveRollout): ReservationOrder | undefined {
-  if (survey?.reserves !== true) return undefined;
-  return { entry: survey.entry, rollout: id, nodes: [...survey.nodes, ...(survey.peers ?? [])] };
+export function reservationOf({ id, reached, survey }: ActiveRollout): ReservationOrder | undefined {
+  if (survey === undefined) return undefined;
+  const nodes = new Set(survey.reserves === true ? [...survey.nodes, ...(survey.peers ?? [])] : []);
+  // A canary that was set aside before its test still has the change.
+  for (const [nodeId, { proof, result }] of reached)
+    if (proof === 'missed' && result !== 'passed') nodes.add(nodeId);
+  return nodes.size === 0 && survey.reserves !== true
+    ? undefined
+    : { entry: survey.entry, rollout: id, nodes: [...nodes] };
 }
 
 /** Returns the findings of the rollout's survey, unless the observer has not finished. */

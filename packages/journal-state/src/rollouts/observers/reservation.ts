@@ -210,7 +210,9 @@ export function chooseNodes(census: Census, survey: OpenSurvey): RolloutDecision
       return choosePeer(census, survey, findings, canaries.slice(0, canariesMax(census, survey)));
     return nodes.length < survey.nodes.length ? record({ ...survey, nodes }) : undefined;
   }
-  const obstacle = obstacleFor(findings, survey.nodes);
+  // A controller or a login node needs no room itself. It is only not free for the moment.
+  const isHost = nodesWith(findings, 'host').some((nodeId) => survey.nodes.includes(nodeId));
+  const obstacle = isHost ? undefined : obstacleFor(findings, survey.nodes);
   if (obstacle === undefined && !hasCome(facts, survey.atMs + CANDIDATES_MS)) return undefined;
   const renewed = reserveCandidates(census, survey, first);
   if (renewed.nodes.join() !== survey.nodes.join() || survey.peers !== undefined) return record(renewed);
