@@ -3,6 +3,7 @@ import type { BundleHeader } from '@pact-journal/boot-files/internal/protocol';
 import { expect, test } from 'vitest';
 import { decide, firstState } from '../../src/follow/decide/decide.ts';
 import type { FollowState } from '../../src/follow/decide/model.ts';
+import { noticeOrder } from '../../src/follow/decide/reboot.ts';
 import { MachineModel } from './machine-model.ts';
 
 const { facts, journal } = new MachineModel(() => 1);
@@ -56,4 +57,16 @@ test.each<readonly [string, BundleHeader]>([
   ['is from before a restore', { ...headerOf(7), stamp: headerOf(7).stamp.replace('h-1f', 'h-2e') }],
 ])('the node drains first if its stored bundle %s', (_, stored) => {
   expect(follow(stored, [headerOf(5)]).step).toBe('drains');
+});
+
+test.each([
+  ['has lost power before it got the change', 'unknown', ['noteRebootDue']],
+  ['has rebooted with the change', 'earlier', []],
+])('a node that is set aside and %s', (_, rebootedFrom, actions) => {
+  const header = { ...headerOf(7, 'items.', 'retry'), reboot: { id: 7, phase: 'forward', boot: 'earlier' } };
+  const turn = {
+    state: { ...firstState('watch'), header },
+    facts: { ...facts, boot: 'later', bootsWithChanges: true, appliedRollout: 5, rebootedFrom },
+  };
+  expect(noticeOrder(turn as never).map(({ type }) => type)).toEqual(actions);
 });

@@ -158,6 +158,51 @@ describe('a test job that cannot start', () => {
     return resultsOf('job', lines);
   }
 
+  it('waits while users have filled the queue, which is no evidence against the change', async () => {
+    const cluster = new ReservedCluster();
+    const refusal = 'sbatch: error: Batch job submission failed: Resource temporarily unavailable';
+    const lines = await cluster.proveAcross(() => {
+      const end = cluster.now + 300;
+      cluster.on(/ sbatch /u, () => (cluster.now < end ? [1, '', refusal] : undefined));
+    });
+    expect([resultsOf('job', lines), lines.filter((line) => line.startsWith('broken'))]).toEqual([WORKS, []]);
+    expect(cluster.waits).toContainEqual(expect.stringContaining('Resource temporarily unavailable'));
+  });
+
+  it('is broken by a limit on processes, whose error has the same end', async () => {
+    const cluster = new ReservedCluster();
+    const lines = await cluster.proveAcross(() =>
+      cluster.on(/ sbatch /u, [1, '', 'sh: fork: Resource temporarily unavailable']),
+    );
+    expect(resultsOf('job', lines)).toEqual([expect.stringMatching(/^broken job n1 /u)]);
+  });
+
+  it('does not wait for the jobs that a restarted observer has left', async () => {
+    const cluster = new ReservedCluster();
+    const options = ['--job-name=pact-test', `--reservation=${OWN}`];
+    const lines = await cluster.proveAcross(() => {
+      for (const _ of [1, 2]) cluster.addJob('n1', { user: ACCOUNT, options });
+    });
+    expect([resultsOf('job', lines), cluster.waits, cluster.leftovers]).toEqual([WORKS, [], []]);
+    expect(cluster.witnesses.map(({ state }) => state)).toEqual(['COMPLETED']);
+  });
+
+  it("gets a new job on its peer, because that one's would expire during a long wait", async () => {
+    const cluster = new ReservedCluster({}, 'n2');
+    const onNode = (name: string) =>
+      cluster.testJobs.filter(({ options }) => options.includes(`--nodelist=${name}`));
+    cluster.obstacle = (job) => (onNode('n1').includes(job) && cluster.now < 600 ? 'Licenses' : undefined);
+    const ages: number[] = [];
+    cluster.on(LOGIN, () => {
+      for (const { state, submittedAt } of cluster.testJobs)
+        if (state === 'RUNNING') ages.push(cluster.now - submittedAt);
+      return undefined;
+    });
+    expect(problemsIn(await cluster.prove('before', { peers: ['n2'] }))).toEqual([]);
+    expect(onNode('n2').map(({ state }) => state)).toEqual(['CANCELLED', 'COMPLETED']);
+    expect(Math.max(...ages)).toBeLessThan(120);
+  });
+
   const NODE_REASONS = [
     'Resources',
     'Priority',

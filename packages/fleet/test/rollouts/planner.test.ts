@@ -2,9 +2,9 @@
 import { status } from '@grpc/grpc-js';
 import { VALIDATION_CODE_KEY } from '@pact-journal/journal-proto';
 import type { DeliveryOptions } from '@pact-journal/journal-state/internal/effect';
-import { aCommit, aDelta } from '@pact-journal/journal-state/testing';
+import { aCommit, aDelta, anEmergencyStart } from '@pact-journal/journal-state/testing';
 import { describe, expect, test } from 'vitest';
-import { ADMIN, aSite, SYSCTL } from '../site.ts';
+import { ADMIN, aSite, checks, SYSCTL } from '../site.ts';
 import {
   change,
   DESCRIBE,
@@ -363,4 +363,23 @@ describe('a withdrawn global template', () => {
     await expect(send(site, subject, {}, {}, OPERATOR)).rejects.toMatchObject(denied);
     expect(await send(site, subject)).toMatchObject({ outcome: 'rollout' });
   });
+});
+
+test.each([
+  [{}, 'commit'],
+  [{ reboot: true }, 'rollout'],
+  [{ drain: true }, 'rollout'],
+])('if all nodes have an emergency, a change with %j becomes a %s', async (options, outcome) => {
+  const site = await aSite({ nodes: ['n1'] });
+  await site.commit({ type: 'AppendEntry', entry: anEmergencyStart({ Node: 'n1' }) });
+  expect(await send(site, sysctl('1'), options)).toMatchObject({ outcome });
+});
+
+test('a change with a reboot is rolled out while its only node reboots for another one', async () => {
+  const site = await aSite({ nodes: ['n1'] });
+  site.node('n1').follow(checks('checking'));
+  await site.secondsUntil(await site.submit(SYSCTL, { reboot: true }), 'wave');
+  site.node('n1').switchOff();
+  await site.pass(300);
+  expect(await send(site, sysctl('1', 'vm.b'), { reboot: true })).toMatchObject({ outcome: 'rollout' });
 });

@@ -1,5 +1,5 @@
 /** A change that can break jobs is tested on a canary that is reserved from before the change until its result. */
-import { aCommit } from '@pact-journal/journal-state/testing';
+import { aCommit, anEmergencyStart } from '@pact-journal/journal-state/testing';
 import { describe, expect, test } from 'vitest';
 import { asNode, declare, http } from '../delivery/http.ts';
 import { DESCRIBE, entry, LAB, notesOf, send } from '../rollouts/requests.ts';
@@ -196,6 +196,40 @@ describe('a proof without evidence', () => {
   });
 });
 
+describe('a proof', () => {
+  test('keeps a canary reserved that an emergency has set aside with the change', async () => {
+    const { site, slurm } = await slurmSite();
+    slurm.results['after'] = undefined;
+    site.node('n1').follow(checks('checking'));
+    const id = await slurm.submit('second');
+    await site.secondsUntil(id, 'wave');
+    await site.commit({ type: 'AppendEntry', entry: anEmergencyStart({ Node: 'n1' }) });
+    await site.secondsUntil(id, 'aside');
+    await site.pass(60);
+    expect(site.node('n1').header).toMatchObject({ isUntested: true, mode: 'emergency' });
+    expect(slurm.reserved).toEqual(['n1', 'n2', 'n3']);
+    await site.steer(id, 'abort');
+    await site.secondsUntil(id, 'settle');
+    await site.pass(1);
+    expect(slurm.reserved).toEqual([]);
+  });
+
+  test('of a node without slurmd does not pause while that node is briefly away', async () => {
+    const { site, slurm } = await slurmSite();
+    slurm.room = { n1: BUSY };
+    const change = aCommit({ Node: 'n1' }, { files: { [EPILOG]: await site.store('second') } });
+    const { sequence: id = -1 } = await send(site, entry(change));
+    await site.pass(5);
+    site.node('n1').switchOff();
+    await site.pass(5);
+    slurm.room = { n1: ['works host', 'broken room | the node runs no slurmd'] };
+    await slurm.report();
+    site.node('n1').follow();
+    await site.secondsUntil(id, 'complete');
+    expect(site.steps(id)).not.toContain('pause');
+  });
+});
+
 describe('after a failure', () => {
   async function failed() {
     const { login, site, slurm } = await slurmSite();
@@ -228,6 +262,12 @@ describe('after a failure', () => {
     });
     expect([nodes[0]?.state, slurm.reserved]).toEqual(['failed', []]);
     await site.secondsUntil(id, 'settle');
+  });
+
+  test('an abort that comes too late does not skip that test', async () => {
+    const { id, site, slurm } = await failed();
+    await expect(site.steer(id, 'abort')).rejects.toThrow('is already being reverted');
+    expect(slurm.reserved).toEqual(['n1', 'n2']);
   });
 
   test('the test waits until the canary has reverted', async () => {
