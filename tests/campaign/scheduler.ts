@@ -83,8 +83,11 @@ export class Scheduler {
 
   /** Returns what Slurm has noted since the start of the queue. */
   async evidence(): Promise<Omit<Evidence, 'canaries' | 'cancelled'>> {
-    const [record, log] = [await this.#try(`cat ${JOB_RECORD}`), await this.#try(`cat ${LOG}`)];
-    return { record, log, queued: await this.#listJobs(), held: new Set(this.#held) };
+    // A job can end meanwhile. In this order, each job of the log is in the queue or in the record.
+    const log = await this.#try(`cat ${LOG}`);
+    const queued = await this.#listJobs();
+    const record = await this.#try(`cat ${JOB_RECORD}`);
+    return { record, log, queued, held: new Set(this.#held) };
   }
 
   /** Returns how the nodes and the reservations differ from their state before the rollout. */
