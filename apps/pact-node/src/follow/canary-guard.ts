@@ -14,6 +14,8 @@ const CHECK_SECONDS = 20;
 export class CanaryGuard {
   readonly #host: Host;
   #work = new AbortController();
+  /** The rollout whose untested change the node has. */
+  #untested: number | undefined;
   /** It drains once, so that a person can resume the node. */
   #drain: IdleHook | undefined;
 
@@ -28,8 +30,11 @@ export class CanaryGuard {
     const isEmergency = mode === 'emergency';
     // The rounds take over, and resume the node when it can get jobs.
     if (!isEmergency) await this.#endDrain();
-    if (isUntested === true && rollout !== undefined)
-      this.#watch(rollout.id, isEmergency, this.#work.signal).catch((error: unknown) =>
+    const named = isUntested === true ? rollout?.id : undefined;
+    // In an emergency, the node keeps the change even if the rollout has ended.
+    this.#untested = isEmergency ? (named ?? this.#untested) : named;
+    if (this.#untested !== undefined)
+      this.#watch(this.#untested, isEmergency, this.#work.signal).catch((error: unknown) =>
         say(`cannot check the reservation of this node: ${messageOf(error)}`),
       );
   }

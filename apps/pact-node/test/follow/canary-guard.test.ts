@@ -45,9 +45,17 @@ it('drains at once in an emergency, and repeats a drain that has failed', async 
   expect(node.nodeUpdates).toEqual([DRAIN]);
 });
 
+it('drains if the rollout has ended before the node learns of its emergency', async () => {
+  const { follow, node } = canary();
+  await follow(UNTESTED, 10);
+  await follow({ mode: 'emergency' }, 1);
+  expect(node.nodeUpdates).toEqual([DRAIN]);
+});
+
 it.each([{}, { mode: 'emergency' }])('leaves a tested node alone: %j', async (fields) => {
   const { follow, node } = canary();
   await follow(UNTESTED, 10);
+  await follow({ rollout: UNTESTED.rollout }, 10);
   await follow({ rollout: UNTESTED.rollout, ...fields }, 1_200);
   expect(node.calls).toEqual([]);
 });

@@ -128,7 +128,7 @@ export function rolloutService(
       const isTesting = ({ id: other, survey }: ActiveRollout): boolean =>
         other === id && survey?.reserves === true && survey.reviews === true;
       if (step === 'undo' && state().rollouts.returning.some(isTesting)) {
-        const reason = `${rolloutName(id)} is already being reverted, and its canary stays reserved until the revert is tested: wait for that, or pause it`;
+        const reason = `${rolloutName(id)} is already being reverted, and its canary stays reserved until the revert is tested: wait for that`;
         throw validationError({ type: 'ValidationError', code: 'rolloutChanged', reason });
       }
       // The response would otherwise confirm a guess about another scope.

@@ -209,6 +209,8 @@ describe('a proof', () => {
     expect(site.node('n1').header).toMatchObject({ isUntested: true, mode: 'emergency' });
     expect(slurm.reserved).toEqual(['n1', 'n2', 'n3']);
     await site.steer(id, 'abort');
+    await site.pass(300);
+    expect(slurm.reserved).toContain('n1');
     await site.secondsUntil(id, 'settle');
     await site.pass(1);
     expect(slurm.reserved).toEqual([]);

@@ -34,6 +34,8 @@ function hasReverted(rollout: ActiveRollout, facts: Facts, nodeId: string): bool
   const [report, { proof, wasOff } = { wasOff: true }] = [facts.reportOf(nodeId), reached.get(nodeId)];
   const { bootMs, silentMs } = settingsOf(rollout.plan).limits;
   if (wasOff || isSilentFor(facts, nodeId, proof === undefined ? silentMs : bootMs)) return true;
+  // It applies nothing, and needs its reservation at least until it has drained itself.
+  if (proof !== undefined && facts.isInEmergency(nodeId)) return false;
   // Any other node can keep the change for days, and the held jobs must not wait for that.
   if (waiting?.has(nodeId) === true) return proof === undefined;
   if (owesReboot(rollout, nodeId, report)) return proof === undefined || report.check?.state === 'failed';
