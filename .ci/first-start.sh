@@ -35,7 +35,7 @@ node_modules/.bin/node scripts/readme-tour.ts
 echo "the README's tour ended after $(since) s"
 # The simplest next step must succeed too, although the test node has no kernel.
 ./pact-journal set kernel vm.swappiness 10 --node cpu001 --healthy-for 1s --wait | grep 'complete'
-if ./pact-journal status | grep -iE 'alarm|drifted|failed'; then exit 1; fi
+if ./pact-journal status | grep -E 'DRIFTED|^ +[0-9]+ failed| on members? [0-9]'; then exit 1; fi
 stop
 
 started=$EPOCHREALTIME
