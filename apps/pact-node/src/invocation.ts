@@ -1,8 +1,7 @@
 /** Reads the arguments of the program. */
-import { realpathSync } from 'node:fs';
+import { existsSync, realpathSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { isSignName } from '@pact-journal/boot-files/internal/protocol';
-import { asTestNode } from './apply/test-node.ts';
 import { ExitError } from './messages.ts';
 import { hostAt, type Host } from './system/host.ts';
 
@@ -69,6 +68,9 @@ export interface Invocation {
 
 const WITH_VALUE = ['--config', '--root', '--bundle', '--token-file', '--accept-loss', '-m', '--message'];
 
+/** A running system, and each image that can become one, has at least one of these. */
+const PARTS_OF_A_SYSTEM = ['/proc/self', '/bin/sh', '/usr/bin/sh', '/usr/bin/env'];
+
 const wrong = (what: string): ExitError => new ExitError(2, `${what}: see --help`);
 
 /** Returns undefined if the arguments ask for the usage. */
@@ -119,6 +121,13 @@ export function parseArguments(args: readonly string[]): readonly [Subcommand, I
       access,
     },
   ];
+}
+
+/** Throws for a real node or an image, because those must never report an item as applied that they lack. */
+function asTestNode(host: Host): Host {
+  if (host.root === '' || PARTS_OF_A_SYSTEM.some((path) => existsSync(host.root + path)))
+    throw new ExitError(2, '--test-node needs --root with a directory that contains no operating system');
+  return { ...host, isTestNode: true };
 }
 
 function commandOf(name: string, paths: readonly string[]): Subcommand {

@@ -48,9 +48,19 @@ export function register(program: Command, context: CliContext): void {
       context.out.line(
         `it writes files, but only pretends to apply these items, and lists later ones in ${node}.log:`,
       );
-      for (const [kind, names] of Map.groupBy(pretended, (name) => name.slice(0, name.indexOf(' '))))
-        context.out.line(`  ${kind}${names.map((name) => name.slice(kind.length)).join(',')}`);
+      for (const line of linesPerKind(pretended)) context.out.line(`  ${line}`);
     });
+}
+
+/** Joins names such as `network eth0` and `network ib0` to `network eth0, ib0`. */
+function linesPerKind(names: readonly string[]): readonly string[] {
+  const lines = new Map<string, string>();
+  for (const name of names) {
+    const [kind = ''] = name.split(' ');
+    const earlier = lines.get(kind);
+    lines.set(kind, earlier === undefined ? name : `${earlier},${name.slice(kind.length)}`);
+  }
+  return [...lines.values()];
 }
 
 async function follow(node: string, root: string, endpoint: string): Promise<void> {
