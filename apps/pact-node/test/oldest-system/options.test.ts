@@ -54,6 +54,7 @@ const RECEIVERS: Readonly<Record<string, string>> = {
 
 /** The words of a file that look like an option of a system program, but are none. */
 const LOOKALIKES: Readonly<Record<string, string>> = {
+  'deploy/pact-node': '--test-node',
   'src/follow/network/firewall.ts': '-legacy',
   // The verbs add and remove, with each setting that firewalld itself has listed.
   'src/follow/network/firewalld.ts': '--…-…',
