@@ -33,6 +33,7 @@ export default tseslint.config(
       '**/node_modules/**',
       '**/.turbo/**',
       'coverage/**',
+      'release/**',
       '.pact-journal/**',
     ],
   },
