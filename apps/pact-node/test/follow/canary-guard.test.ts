@@ -1,6 +1,5 @@
 /** An untested canary drains itself even if its rounds cannot look at its reservation. */
 import { mkdirSync } from 'node:fs';
-import type { BundleHeader } from '@pact-journal/boot-files/internal/protocol';
 import { expect, it } from 'vitest';
 import { CanaryGuard } from '../../src/follow/canary-guard.ts';
 import { OUTAGE } from '../slurm/cluster.ts';
@@ -19,7 +18,7 @@ function canary() {
   node.reservations.add('pact-test-7', 'n1', { end: 600 });
   const guard = new CanaryGuard(node.host);
   const follow = async (fields: object, seconds: number) => {
-    await guard.follow({ ...new JournalModel().bundle.header, ...fields } as BundleHeader);
+    await guard.follow({ ...new JournalModel().bundle.header, ...fields });
     await time.pass(seconds);
   };
   return { follow, node, time };
