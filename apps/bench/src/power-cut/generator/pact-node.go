@@ -11,7 +11,7 @@ import (
 
 // The requests of pact-node. A test compares them with the real ones.
 
-const level = "16"
+const level = "17"
 
 const facts = "cpus=2 sockets=1 cores_per_socket=2 threads_per_core=1 memory_mib=499712 gpus=0 cpu_model=EPYC gpu_models=none interfaces=eth0 kernel=6.1.0 image=debian-12"
 

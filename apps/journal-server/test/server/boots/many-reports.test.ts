@@ -82,7 +82,7 @@ it('status shows drifted and outdated nodes', async () => {
   const endpoint = (await cluster.leader()).place.grpc;
   const { stdout } = await runHere(['--endpoint', endpoint, 'status']);
   expect(stdout).toMatch(
-    /DRIFTED NODE +APPLIED +SINCE +DIFFERS\nn0001 +1 +20\S+Z +files \/etc\/motd\n +kernel vm.swappiness\n/,
+    /DRIFTED NODE +APPLIED +SINCE +DIFFERS\nn0001 +1 +20[\d-]+ [\d:]{8} +files \/etc\/motd\n +kernel vm.swappiness\n/,
   );
   expect(stdout).toContain('drifted nodes: 11, see pact-journal node list --state Drifted\n');
   expect(stdout).toContain('outdated nodes: 1, see pact-journal node list --outdated\n');
