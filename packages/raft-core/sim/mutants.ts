@@ -93,7 +93,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'refused-but-in-log',
     bug: 'if reading the log fails during a proposal, the client gets notCommitted although the entry is committed',
-    firstSeed: 1430,
+    firstSeed: 3400,
     file: 'runtime/node-loop.ts',
     find: '      this.fail(reason);\n      throw nodeFailedDuring(doing, reason);\n',
     replace: '      throw reason;\n',
