@@ -56,6 +56,8 @@ interface Slot {
   since: number;
 }
 
+/** Half of a job's time limit, so that the checks have the other half. */
+const JOB_AGE_SECONDS_MAX = (60 * TEST_JOB_MINUTES) / 2;
 const NO_ROOM = 'no other compute node has a free CPU';
 
 /** A controller or a login node needs a job on one compute node, and a step between compute nodes needs two. */
@@ -208,7 +210,7 @@ async function beginAll(
   const slots = wanted.map(([placed, count]): Slot => ({ placed, count, since: -Infinity }));
   const isDue = ({ since, started }: Slot): boolean =>
     started === undefined ||
-    (started.start.result === 'works' && clock.uptime() - since > 30 * TEST_JOB_MINUTES);
+    (started.start.result === 'works' && clock.uptime() - since > JOB_AGE_SECONDS_MAX);
   const fill = async (slot: Slot): Promise<void> => {
     const old = slot.started?.start;
     if (old?.result === 'works')
