@@ -73,7 +73,7 @@ const BY_TYPE = new Map(KINDS.map((kind) => [kind.format.type, kind]));
 
 export const kindOf = ({ type }: BundleItem): AnyKind => BY_TYPE.get(type) ?? (unknownKind as AnyKind);
 
-/** These change something else than files. */
+/** These need a running kernel, systemd or a package manager. */
 const OF_REAL_SYSTEM: ReadonlySet<unknown> = new Set([
   commandLineKind,
   interfaceKind,

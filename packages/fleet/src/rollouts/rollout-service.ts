@@ -124,7 +124,7 @@ export function rolloutService(
         const reason = `${rolloutName(id)} does not exist`;
         throw validationError({ type: 'ValidationError', code: 'rolloutChanged', reason });
       }
-      // A second abort ends the way back. Just after an automatic revert, a person can mean it as the first one.
+      // Aborting a revert would skip the canary's test. An abort that was meant for the change can arrive just after its automatic revert.
       const isTesting = ({ id: other, survey }: ActiveRollout): boolean =>
         other === id && survey?.reserves === true && survey.reviews === true;
       if (step === 'undo' && state().rollouts.returning.some(isTesting)) {
