@@ -226,6 +226,7 @@ export class Administrators {
     const agentsOf = (names: readonly string[]): readonly Agent[] =>
       names.flatMap((name) => byName.get(name) ?? []);
     if (step === 'pass') this.#oracle.pass(change, agentsOf(namesIn(entry)));
+    else if (step === 'enlist') change.drains = true;
     else if (step === 'complete') this.#oracle.model.end(change, 'committed');
     else if (step === 'resume') change.isPaused = false;
     else if (step === 'undo' || step === 'pause') {

@@ -52,8 +52,7 @@ export class DrainWatch {
     if (drain === undefined) return;
     // The number only grows until one of these events.
     if (event === 'resume' || event === 'break' || event === 'emergency') this.countDown();
-    drain.hasChanged ||=
-      event === 'reboot' || DRAIN_FIELDS.some((field) => node.values[field] !== drain.before[field]);
+    drain.hasChanged ||= event === 'reboot' || this.#hasTakenChange(drain);
     if (event === 'break' || event === 'emergency') drain.isInterrupted = true;
     else if (event === 'reboot') drain.reboot = { at: now, from: node.booted };
     else if (event === 'boot') this.#checkBoot(drain);
@@ -68,6 +67,14 @@ export class DrainWatch {
     if (down.length <= this.#mostDown) return;
     this.#mostDown = down.length;
     this.#tally.measure('most_down', down.length, this.#maxDown, namesOf(down));
+  }
+
+  /** Returns true if the machine has got a value that needs a drain. Other values also arrive during a drain that is in vain. */
+  #hasTakenChange({ before, node }: Drain): boolean {
+    const needsDrain = (field: string): boolean =>
+      DRAIN_FIELDS.includes(field) ||
+      (node.machine.job === undefined && this.#model.originOf(field, node.values[field])?.drains === true);
+    return this.#model.fields.some((field) => node.values[field] !== before[field] && needsDrain(field));
   }
 
   #checkBoot(drain: Drain): void {

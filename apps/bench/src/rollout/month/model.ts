@@ -12,6 +12,8 @@ export class ModelChange {
   id: number | undefined;
   state: 'requested' | 'open' | 'committed' | 'undone' | 'replaced' = 'requested';
   isPaused = false;
+  /** Machines drain for it. Even a change of a live field does, if it corrects one that had `--drain`. */
+  drains = false;
   /** Its state when its author was revoked. */
   revokedIn: ModelChange['state'] | undefined;
   /** It was refused or paused, or has never reached all machines. */
