@@ -24,7 +24,14 @@ import { ProvenValues } from './slurm/proven-values.ts';
 
 export type Affected = Pick<
   RolloutFacts,
-  'affected' | 'followers' | 'installsPackages' | 'installsUpdates' | 'isTogether' | 'kinds' | 'trials'
+  | 'affected'
+  | 'followers'
+  | 'installsPackages'
+  | 'installsUpdates'
+  | 'isReturn'
+  | 'isTogether'
+  | 'kinds'
+  | 'trials'
 > & { readonly canBreakJobs?: boolean };
 
 export interface AffectedOptions {
@@ -150,6 +157,7 @@ async function followersIn({ fleet }: AffectedOptions): Promise<ReadonlySet<stri
 export async function affectedBy(options: AffectedOptions, rollout: ActiveRollout): Promise<Affected> {
   if (rollout.isResting === true) return { affected: [] };
   let [installsPackages, installsUpdates] = [false, false];
+  let isReturn = true;
   const trials = new RolloutTrials(rollout.change);
   const kinds = new Kinds(options, rollout);
   const journal = options.journal();
@@ -178,12 +186,10 @@ export async function affectedBy(options: AffectedOptions, rollout: ActiveRollou
     // A move can bring the file too, but its versions have had their own rollout.
     installsUpdates ||=
       moves.length === 0 && effect.files.some(({ key, value }) => key === UPDATES_PATH && value !== null);
-    if (
-      deltaSize(effect) === 0 &&
-      !rollouts.replacesOn(rollout, nodeId) &&
-      !(reachesTemplates && (await options.files.changesOutputs(rollout, nodeId)))
-    )
-      continue;
+    const differs =
+      deltaSize(effect) > 0 || (reachesTemplates && (await options.files.changesOutputs(rollout, nodeId)));
+    if (!differs && !rollouts.replacesOn(rollout, nodeId)) continue;
+    isReturn &&= !differs;
     trials.add(nodeId, vcluster, effect);
     kinds.add(
       nodeId,
@@ -201,6 +207,7 @@ export async function affectedBy(options: AffectedOptions, rollout: ActiveRollou
     trials,
     installsPackages,
     installsUpdates,
+    isReturn,
     kinds: kinds.ofNodes,
     canBreakJobs: [...kinds.ofNodes.values()].some(({ jobProof }) => jobProof !== undefined),
     isTogether: kinds.isTogether,

@@ -1,6 +1,6 @@
 /** How many nodes stop accepting jobs, and in which order they get their places. */
 import { expect, test } from 'vitest';
-import { aSite, checks, SYSCTL, type Site } from '../site.ts';
+import { aSite, checks, hasJob, SYSCTL, type Site } from '../site.ts';
 
 const NODES = ['n1', 'n2', 'n3', 'n4', 'n5'];
 
@@ -23,6 +23,14 @@ async function afterCanary(limits: readonly number[], policy = {}) {
 
 test('nodes with long jobs all drain, and of those with short jobs only as many as get a place', async () => {
   const { site } = await afterCanary([300, 86_400, 400, 86_400]);
+  expect(draining(site)).toEqual(['n2', 'n3', 'n5']);
+});
+
+test('a quick change invites no node that would then wait for a place to reboot for another one', async () => {
+  const { site } = await afterCanary([300, 86_400, 400, 86_400]);
+  const id = await site.submit({ kernel: { 'vm.b': '1' } }, { drain: true, max_down: '1' });
+  await site.secondsUntil(id, 'pass');
+  await site.pass(2);
   expect(draining(site)).toEqual(['n2', 'n3', 'n5']);
 });
 
@@ -50,4 +58,22 @@ test('drained nodes get their places in the order in which their jobs have ended
   expect(site.steps(id).filter((step) => step.startsWith('wave'))).toEqual(
     ['n1', 'n3', 'n5', 'n2', 'n4'].map((name) => `wave ${name}`),
   );
+});
+
+test('a node that is being checked keeps its place after an undo, until it has resumed', async () => {
+  const site = await aSite({ nodes: ['n1', 'n2'] });
+  site.node('n2').follow(hasJob);
+  site.node('n1').follow(checks('checking'));
+  const first = await site.submit(SYSCTL, { drain: true, max_down: '1' });
+  await site.secondsUntil(first, 'wave');
+  const second = await site.submit({ kernel: { 'vm.b': '1' } }, { drain: true, max_down: '1' });
+  // Its report stays the same while it reverts.
+  site.node('n1').follow(() => ({ check: { rollout: first, state: 'checking', output: '' } }));
+  await site.steer(first, 'abort');
+  site.node('n2').follow(checks('passed'));
+  await site.pass(30);
+  expect(site.steps(second)).not.toContain('wave n2');
+  site.node('n1').follow(checks('passed'));
+  await site.secondsUntil(second, 'complete');
+  expect(site.steps(first).at(-1)).toBe('settle');
 });

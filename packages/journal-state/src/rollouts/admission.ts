@@ -253,7 +253,7 @@ function afterTheOthers(census: Census): NextNodes {
   }
   if (end !== undefined) return { step: 'complete' };
   if (by.unsure.length > UNSURE_SHARE * nodes.size) return waitForUnsure(by.unsure);
-  if (passed.length === 0 && nodes.size > 0) return waitForAny(census);
+  if (passed.length === 0 && nodes.size > 0 && facts.isReturn !== true) return waitForAny(census);
   // An invitation makes a node keep the earlier values after the commit.
   const isInvited = (nodeId: ComputeNodeId): boolean => waiting?.get(nodeId)?.invited !== undefined;
   // A node that seems to be off can still run jobs.

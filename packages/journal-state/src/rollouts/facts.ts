@@ -116,6 +116,8 @@ export interface RolloutFacts {
   readonly watchedSinceMs: number;
   /** The nodes whose files the change alters, in the order in which they should get it. */
   readonly affected: readonly ComputeNodeId[];
+  /** The change only returns these nodes to their committed values, so none of them needs to try it. @internal */
+  readonly isReturn?: boolean;
   /** Missing if all of them get the same values. */
   readonly trials?: RolloutTrials;
   /** Nodes are of one kind if they have the same hardware, services and virtual cluster, and the same keys change for them. */

@@ -5,6 +5,7 @@
  * many busy nodes as the places can serve. Long jobs go first: they decide when the rollout ends, and hardly add to the queue.
  */
 import type { RolloutPlan } from '../rollout-types.ts';
+import type { ActiveRollout } from '../tables/rollouts.ts';
 import type { ComputeNodeId } from '../types.ts';
 import type { Census } from './census.ts';
 import { rebootOf, settingsOf } from './settings.ts';
@@ -22,10 +23,14 @@ export function mostDraining(plan: RolloutPlan, count: number): number {
   return Math.min(count, maxDraining, (INVITED_PER_PLACE + 1) * maxDown);
 }
 
+const askingRollouts = ({ facts }: Census): readonly ActiveRollout[] =>
+  [...facts.open, ...facts.returning].filter(({ isPaused }) => !isPaused);
+
 /** Returns the rollout's nodes that any rollout has asked to drain, or keeps out of service. */
-function closedNodes({ by, down, facts, remaining }: Census): Set<ComputeNodeId> {
+function closedNodes(census: Census): Set<ComputeNodeId> {
+  const { by, down, remaining } = census;
   const off = new Set(by.off);
-  const asking = [...facts.open, ...facts.returning].filter(({ isPaused }) => !isPaused);
+  const asking = askingRollouts(census);
   const isInvited = (nodeId: ComputeNodeId): boolean =>
     !off.has(nodeId) && asking.some(({ waiting }) => waiting?.get(nodeId)?.invited !== undefined);
   return new Set([...down, ...remaining.filter(isInvited)]);
@@ -48,21 +53,34 @@ export function withinDraining(census: Census, nodes: Nodes): Nodes {
   );
 }
 
-/** Returns the busy nodes among these that can expect a place when their jobs end. */
+/** Returns the chance that a busy node needs a place within one turn, if its jobs can end at any time until their limit. */
+function loadOf({ facts }: Census, asking: readonly ActiveRollout[], nodeId: ComputeNodeId): number {
+  const plans = asking.filter(({ waiting }) => waiting?.has(nodeId)).map(({ plan }) => plan);
+  const live = plans.filter((plan) => rebootOf(plan, nodeId) === undefined);
+  // One drain serves all rollouts, and one reboot all that need it.
+  const turnSeconds =
+    live.length * TURN_SECONDS.other + (live.length < plans.length ? TURN_SECONDS.reboot : 0);
+  const { endsAt = Infinity } = facts.reportOf(nodeId).turn ?? {};
+  return turnSeconds / Math.max(turnSeconds, endsAt - facts.nowMs / 1_000, 1);
+}
+
+/** Returns the busy nodes among these that can expect a place when their jobs end. All rollouts of these nodes share the places. */
 export function withinPace(census: Census, nodes: Nodes): Nodes {
   if (nodes.length === 0) return nodes;
-  const { by, facts, rollout, settings } = census;
-  /** The chance that the node needs a place within one turn, if its jobs can end at any time until their limit. */
-  const loadOf = (nodeId: ComputeNodeId): number => {
-    const { endsAt = Infinity } = census.nodes.get(nodeId) ?? {};
-    const turnSeconds = TURN_SECONDS[rebootOf(rollout.plan, nodeId) ? 'reboot' : 'other'];
-    return turnSeconds / Math.max(turnSeconds, endsAt - facts.nowMs / 1_000);
-  };
-  const closed = closedNodes(census);
-  const queued = by.ready.filter((nodeId) => closed.has(nodeId)).length;
-  let load = by.busy.reduce((sum, nodeId) => sum + (closed.has(nodeId) ? loadOf(nodeId) : 0), queued);
+  const { by, down, facts, settings } = census;
+  const asking = askingRollouts(census);
+  const invited = new Set<ComputeNodeId>();
+  for (const { waiting = [] } of asking)
+    for (const [nodeId, turn] of waiting) if (turn.invited && census.nodes.has(nodeId)) invited.add(nodeId);
+  const skipped = new Set([...down, ...by.off, ...by.unsure]);
+  let load = 0;
+  for (const nodeId of invited) {
+    const state = skipped.has(nodeId) ? undefined : facts.reportOf(nodeId).turn?.state;
+    if (state === 'drained') load += 1;
+    else if (state === 'busy') load += loadOf(census, asking, nodeId);
+  }
   return nodes
-    .map((nodeId) => ({ nodeId, own: closed.has(nodeId) ? 0 : loadOf(nodeId) }))
+    .map((nodeId) => ({ nodeId, own: invited.has(nodeId) ? 0 : loadOf(census, asking, nodeId) }))
     .sort((a, b) => a.own - b.own)
     .filter(({ own }) => {
       const hasRoom = own === 0 || load < settings.maxDown;

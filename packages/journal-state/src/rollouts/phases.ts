@@ -1,10 +1,10 @@
 /** The one phase of a node across all rollouts, and the table of all phases. docs/internals/rollouts.md explains each of them. */
-import { checkedAs, type NodeTurn, type Place } from '../tables/rollout-nodes.ts';
+import { checkedAs, wasDrained, type NodeTurn, type Place } from '../tables/rollout-nodes.ts';
 import type { ActiveRollout } from '../tables/rollouts.ts';
 import type { ComputeNodeId } from '../types.ts';
 import { hasCome, isConnected, isSilentFor } from './deadlines.ts';
 import type { DecodedReport, SharedFacts } from './facts.ts';
-import { rebootOf, type TimeLimits } from './settings.ts';
+import { rebootOf, settingsOf, type TimeLimits } from './settings.ts';
 
 export type PhaseName =
   | 'serving'
@@ -120,6 +120,28 @@ export function owesReboot(
   return check?.rollout !== end || check?.state !== 'passed';
 }
 
+/** Returns true if a node has drained for a change that is now undone, and has not reported since that it has resumed. */
+export function isStillDrained(
+  { id, partOf = id, plan, reached, waiting }: ActiveRollout,
+  facts: SharedFacts,
+  nodeId: ComputeNodeId,
+): boolean {
+  const place = reached.get(nodeId);
+  if (place === undefined || place.wasOff || !wasDrained(place)) return false;
+  const { bootMs, silentMs } = settingsOf(plan).limits;
+  if (isSilentFor(facts, nodeId, rebootOf(plan, nodeId) ? bootMs : silentMs)) return false;
+  const { check, code, turn } = facts.reportOf(nodeId);
+  const hasNoResult = place.result === undefined;
+  if (hasNoResult && check?.rollout === checkedAs(partOf, place))
+    return check.state !== 'passed' && code !== 'draining';
+  if (waiting?.has(nodeId) === true) return hasNoResult;
+  // The node replaces the report of its turn once it has reverted. With an invitation, that turn can be for another rollout.
+  return (
+    turn?.state === 'drained' &&
+    [...facts.open, ...facts.returning].every((each) => each.waiting?.get(nodeId)?.invited === undefined)
+  );
+}
+
 /** A node that has joined a wave while it was away is occupied only once it reports that check. */
 const isOnTrial = (id: number, { result, wasOff }: Place, report: DecodedReport): boolean =>
   result === undefined && (!wasOff || report.check?.rollout === id);
@@ -223,6 +245,8 @@ export function phaseOf(facts: SharedFacts, limits: TimeLimits, nodeId: ComputeN
     if (!isInService) return phaseSince(facts, limits, 'reverting', seenMs);
   }
   if (facts.isInEmergency(nodeId)) return phaseSince(facts, limits, 'emergency', report.turnSinceMs);
+  if (facts.returning.some((each) => isStillDrained(each, facts, nodeId)))
+    return phaseSince(facts, limits, 'reverting', seenMs);
   if (checkedMs !== undefined)
     return phaseSince(facts, limits, 'checking', checkedMs, orders.reservedMs !== undefined);
   return isSilentFor(facts, nodeId, limits.silentMs)
