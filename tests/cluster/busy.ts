@@ -1,6 +1,7 @@
 /** The default `apply` of the example site, on a cluster with running jobs. Slurm itself says whether a job was lost. */
 import assert from 'node:assert/strict';
 import {
+  assertCanaryReverted,
   assertOn,
   assertRanOn,
   awaitBoot,
@@ -89,7 +90,7 @@ export const BUSY: Checks = {
         cluster,
         addFile('"/etc/pam.d/common-session" = { content = "session required pam_typo.so" }'),
       );
-      assert.match(output, /undone on 1 of 1[^]*root could log in before this change/u);
+      assertCanaryReverted(output, /root could log in before this change/u);
     });
     await assertOn(cluster, NODE_NAMES, 'id -un', 'root');
   },

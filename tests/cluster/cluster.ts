@@ -94,3 +94,8 @@ export function awaitOn(
 export function assertRanOn(output: string, nodes: readonly NodeName[]): void {
   assert.deepEqual(output.match(/^\w+$/gmu)?.sort(), nodes, output);
 }
+
+/** Asserts that a rollout has reached one node, which has confirmed its revert. `cause` must follow in the output. */
+export function assertCanaryReverted(output: string, cause = /(?:)/u): void {
+  assert.match(output, new RegExp(`undone on 1 of 1[^]*${cause.source}`, 'u'));
+}

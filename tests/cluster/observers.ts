@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { addFile, applyBad, assertInService, underJobs } from './busy.ts';
-import { awaitOn, COMPUTE_NODES, WITHOUT_STEP, type Checks } from './cluster.ts';
+import { assertCanaryReverted, awaitOn, COMPUTE_NODES, WITHOUT_STEP, type Checks } from './cluster.ts';
 import { eventually } from './processes.ts';
 
 /** Prints the controller's count of each request, except for sdiag's own requests. */
@@ -17,10 +17,7 @@ export const OBSERVERS: Checks = {
       'ctl1',
       'sbatch --parsable -o /dev/null --array=1-900 --wrap "sleep 8; false"',
     );
-    assert.match(
-      await applyBad(cluster, epilog('false')),
-      /undone on 1 of 1[^]*observer:job: .*Epilog error/u,
-    );
+    assertCanaryReverted(await applyBad(cluster, epilog('false')), /observer:job: .*Epilog error/u);
     const drained = "grep -i 'drain' /var/log/slurm/slurmctld.log | grep -o 'cpu00.' | sort -u | wc -l";
     assert.equal(await admin.on('ctl1', drained), '1');
     assert.match(
@@ -46,7 +43,7 @@ export const OBSERVERS: Checks = {
       cluster,
       `${epilog} && echo Epilog=/etc/slurm/epilog >>site/files/slurm.liquid`,
     );
-    assert.match(output, /undone on 1 of 1[^]*observer:job: .*scratch/u);
+    assertCanaryReverted(output, /observer:job: .*scratch/u);
     await eventually(async () =>
       assert.match(
         (await cluster.admin.try('pact-journal rollout status')).output,
@@ -71,7 +68,7 @@ export const OBSERVERS: Checks = {
         cluster,
         addFile(`"/etc/site.nft" = { content = "${rules};", run = ${load} }`),
       );
-      assert.match(output, /undone on 1 of 1[^]*observer:step: .*srun from cpu/u);
+      assertCanaryReverted(output, /observer:step: .*srun from cpu/u);
     }
     await cluster.admin.on('ctl1', `scancel ${queue}; scontrol update PartitionName=cpu MaxTime=2-0`);
     await assertInService(cluster);
@@ -104,7 +101,7 @@ export const OBSERVERS: Checks = {
       cluster,
       "sed -i 's, .ssh/authorized_keys, .ssh/typo,' site/files/sshd.conf",
     );
-    assert.match(output, /undone on 1 of 1[^]*login:hpcuser: /u);
+    assertCanaryReverted(output, /login:hpcuser: /u);
     await onAll('rm -r ~hpcuser/.ssh');
   },
 
@@ -115,7 +112,7 @@ export const OBSERVERS: Checks = {
         '"/etc/ssh/sshd_config.d/20-deny.conf" = { content = "DenyUsers pact-test@10.0.0.1", reload = "sshd" }',
       ),
     );
-    assert.match(output, /undone on 1 of 1[^]*(?:observer:login|login:pact-test): /u);
+    assertCanaryReverted(output, /(?:observer:login|login:pact-test): /u);
   },
 
   async 'Slurm does not restart with a partition or a spool directory that would drop a job'(cluster) {

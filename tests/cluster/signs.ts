@@ -2,7 +2,15 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { cpuSecondsOf } from './cgroups.ts';
-import { assertOn, awaitOn, commitNow, rollOut, type Checks, type Cluster } from './cluster.ts';
+import {
+  assertCanaryReverted,
+  assertOn,
+  awaitOn,
+  commitNow,
+  rollOut,
+  type Checks,
+  type Cluster,
+} from './cluster.ts';
 import { eventually } from './processes.ts';
 import { startJob } from './rollouts.ts';
 
@@ -31,7 +39,7 @@ async function assertUndone({ admin }: Cluster, values: object, sentence: RegExp
   const { succeeded, output } = await admin.try(roll(values));
   assert.ok(!succeeded, output);
   assert.match(output, sentence);
-  assert.match(output, /undone on 1 of 1/u);
+  assertCanaryReverted(output);
 }
 
 export const SIGNS: Checks = {

@@ -1,6 +1,7 @@
 /** Bad changes whose undo takes more than the old files. Each check leaves the cluster as it was. */
 import assert from 'node:assert/strict';
 import {
+  assertCanaryReverted,
   assertOn,
   awaitBoot,
   awaitMembers,
@@ -165,7 +166,7 @@ async function failRollout({ admin }: Cluster, node: NodeName, values: object): 
   await assert.rejects(admin.run(rollOut(node, values)), new RegExp(`${node}: failed`, 'u'));
   return eventually(async () => {
     const status = await admin.run('pact-journal rollout status');
-    assert.match(status, /undone on 1 of 1/u);
+    assertCanaryReverted(status);
     return status;
   });
 }
