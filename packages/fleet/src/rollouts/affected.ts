@@ -207,7 +207,7 @@ export async function affectedBy(options: AffectedOptions, rollout: ActiveRollou
     trials,
     installsPackages,
     installsUpdates,
-    isReturn,
+    isReturn: isReturn && groups.length + moves.length === 0 && !rollouts.changesScopes(rollout),
     kinds: kinds.ofNodes,
     canBreakJobs: [...kinds.ofNodes.values()].some(({ jobProof }) => jobProof !== undefined),
     isTogether: kinds.isTogether,

@@ -1,6 +1,8 @@
 /** How many nodes stop accepting jobs, and in which order they get their places. */
+import { aCommit } from '@pact-journal/journal-state/testing';
 import { expect, test } from 'vitest';
-import { aSite, checks, hasJob, SYSCTL, type Site } from '../site.ts';
+import { aSite, checks, SYSCTL, type Site } from '../site.ts';
+import { entry, send } from './requests.ts';
 
 const NODES = ['n1', 'n2', 'n3', 'n4', 'n5'];
 
@@ -60,20 +62,21 @@ test('drained nodes get their places in the order in which their jobs have ended
   );
 });
 
-test('a node that is being checked keeps its place after an undo, until it has resumed', async () => {
-  const site = await aSite({ nodes: ['n1', 'n2'] });
-  site.node('n2').follow(hasJob);
+test('an overdue job on a node that has passed does not stop the drains of the others', async () => {
+  const site = await aSite({ nodes: ['n1', 'n2', 'n3', 'n4'] });
+  for (const name of ['n2', 'n3', 'n4']) giveJob(site, name, 3 * 86_400);
   site.node('n1').follow(checks('checking'));
-  const first = await site.submit(SYSCTL, { drain: true, max_down: '1' });
-  await site.secondsUntil(first, 'wave');
-  const second = await site.submit({ kernel: { 'vm.b': '1' } }, { drain: true, max_down: '1' });
-  // Its report stays the same while it reverts.
-  site.node('n1').follow(() => ({ check: { rollout: first, state: 'checking', output: '' } }));
-  await site.steer(first, 'abort');
-  site.node('n2').follow(checks('passed'));
-  await site.pass(30);
-  expect(site.steps(second)).not.toContain('wave n2');
+  const id = await site.submit(SYSCTL, { drain: true, max_down: '1' });
+  await site.secondsUntil(id, 'wave n1');
+  await site.steer(id, 'pause');
   site.node('n1').follow(checks('passed'));
-  await site.secondsUntil(second, 'complete');
-  expect(site.steps(first).at(-1)).toBe('settle');
+  await site.secondsUntil(id, 'pass');
+  giveJob(site, 'n1', -60);
+  const other = await send(site, entry(aCommit({ Node: 'n1' }, { kernel: { 'vm.b': '1' } })), {
+    drain: true,
+  });
+  await site.secondsUntil(other.sequence ?? -1, 'invite');
+  await site.steer(id, 'resume');
+  await site.pass(1_800);
+  expect(site.steps(id)).toContain('invite n2 n3 n4');
 });

@@ -44,20 +44,6 @@ describe('after the commit', () => {
     expect(waves).toContainEqual(expect.objectContaining({ step: 'wave', boots: ['a1'] }));
   });
 
-  test('a return to the committed value needs no canary if only a node that is off lacks that value', async () => {
-    const site = await aSite();
-    site.node('n3').follow(hasJob);
-    await site.secondsUntil(await site.submit(SYSCTL, { drain: true }), 'complete');
-    site.node('n3').switchOff();
-    for (const name of ['n1', 'n2']) site.node(name).follow(hasJob);
-    await site.pass(120);
-    await site.submit({ kernel: { 'vm.a': '2' } });
-    await site.pass(10);
-    const back = await site.submit(SYSCTL);
-    await site.pass(2 * 3_600);
-    expect((await site.status(back)).state).toBe('complete');
-  });
-
   test('a node that runs a replaced kernel reboots, even if the newer one is undone before its reboot', async () => {
     const site = await aSite();
     for (const name of ['n2', 'n3']) site.node(name).follow(hasJob);

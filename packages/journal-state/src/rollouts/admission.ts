@@ -58,6 +58,12 @@ const waitForAny = ({ by, facts }: Census): NextNodes =>
     by.off,
   );
 
+/** No node can join the first wave. A return to the committed values needs none. */
+const withoutCanary = (census: Census): NextNodes =>
+  census.facts.isReturn === true && census.by.off.length === census.remaining.length
+    ? { step: 'wave', nodes: [], off: census.by.off }
+    : waitForAny(census);
+
 const waitForWave = ({ checking, rollout }: Census): NextNodes =>
   wait(`the nodes of wave ${String(rollout.waves.length)}`, checking);
 
@@ -90,7 +96,7 @@ function allAtOnce(census: Census): NextNodes {
   if (soon.length > 0) return wait('the nodes to prepare', soon);
   if (unsure.length > UNSURE_SHARE * census.remaining.length) return waitForUnsure(unsure);
   return ready.length === 0
-    ? waitForAny(census)
+    ? withoutCanary(census)
     : { step: 'wave', nodes: ready, off: [...unsure, ...elsewhere, ...off] };
 }
 
@@ -109,7 +115,7 @@ function* wholeWave(census: Census): Steps<NextNodes> {
   if (ready.length < wanted && by.soon.length + by.elsewhere.length > 0)
     return waitForOthers([...by.soon, ...by.elsewhere]);
   if (ready.length === 0 && by.held.length > 0) return waitForUnsure(unsure);
-  if (ready.length + reached.size === 0) return waitForAny(census);
+  if (ready.length + reached.size === 0) return withoutCanary(census);
   const taken = (yield* withinTrials(census, ready.slice(0, wanted), reached.keys())).slice(
     0,
     census.settings.maxDown,

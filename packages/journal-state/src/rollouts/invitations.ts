@@ -61,7 +61,8 @@ function loadOf({ facts }: Census, asking: readonly ActiveRollout[], nodeId: Com
   const turnSeconds =
     live.length * TURN_SECONDS.other + (live.length < plans.length ? TURN_SECONDS.reboot : 0);
   const { endsAt = Infinity } = facts.reportOf(nodeId).turn ?? {};
-  return turnSeconds / Math.max(turnSeconds, endsAt - facts.nowMs / 1_000, 1);
+  // A job that is long past its limit is stuck, and must not stop the drains of the other nodes.
+  return turnSeconds / Math.max(turnSeconds, Math.abs(endsAt - facts.nowMs / 1_000), 1);
 }
 
 /** Returns the busy nodes among these that can expect a place when their jobs end. All rollouts of these nodes share the places. */

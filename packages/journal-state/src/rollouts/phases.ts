@@ -1,10 +1,11 @@
 /** The one phase of a node across all rollouts, and the table of all phases. docs/internals/rollouts.md explains each of them. */
 import { checkedAs, wasDrained, type NodeTurn, type Place } from '../tables/rollout-nodes.ts';
 import type { ActiveRollout } from '../tables/rollouts.ts';
+import { timestampToMs } from '../timestamp.ts';
 import type { ComputeNodeId } from '../types.ts';
 import { hasCome, isConnected, isSilentFor } from './deadlines.ts';
 import type { DecodedReport, SharedFacts } from './facts.ts';
-import { rebootOf, settingsOf, type TimeLimits } from './settings.ts';
+import { rebootOf, type TimeLimits } from './settings.ts';
 
 export type PhaseName =
   | 'serving'
@@ -120,19 +121,17 @@ export function owesReboot(
   return check?.rollout !== end || check?.state !== 'passed';
 }
 
-/** Returns true if a node has drained for a change that is now undone, and has not reported since that it has resumed. */
-export function isStillDrained(
-  { id, partOf = id, plan, reached, waiting }: ActiveRollout,
+/** Returns true if a node's last report is from its drain for a change that is now undone. So it has not resumed yet. */
+function reportsDrain(
+  { id, reached, waiting }: ActiveRollout,
   facts: SharedFacts,
   nodeId: ComputeNodeId,
 ): boolean {
   const place = reached.get(nodeId);
-  if (place === undefined || place.wasOff || !wasDrained(place)) return false;
-  const { bootMs, silentMs } = settingsOf(plan).limits;
-  if (isSilentFor(facts, nodeId, rebootOf(plan, nodeId) ? bootMs : silentMs)) return false;
-  const { check, code, turn } = facts.reportOf(nodeId);
+  const { check, code, isKnown, turn } = facts.reportOf(nodeId);
+  if (place === undefined || place.wasOff || !wasDrained(place) || !isKnown) return false;
   const hasNoResult = place.result === undefined;
-  if (hasNoResult && check?.rollout === checkedAs(partOf, place))
+  if (hasNoResult && check?.rollout === checkedAs(id, place))
     return check.state !== 'passed' && code !== 'draining';
   if (waiting?.has(nodeId) === true) return hasNoResult;
   // The node replaces the report of its turn once it has reverted. With an invitation, that turn can be for another rollout.
@@ -141,6 +140,12 @@ export function isStillDrained(
     [...facts.open, ...facts.returning].every((each) => each.waiting?.get(nodeId)?.invited === undefined)
   );
 }
+
+/** A node keeps its place while it reverts, but only briefly: a stale report must not hold up the other rollouts. */
+const isStillDrained = (undone: ActiveRollout, facts: SharedFacts, nodeId: ComputeNodeId): boolean =>
+  undone.partOf === undefined &&
+  reportsDrain(undone, facts, nodeId) &&
+  !hasCome(facts, (timestampToMs(undone.since) ?? 0) + undone.plan.silent_seconds * 1000);
 
 /** A node that has joined a wave while it was away is occupied only once it reports that check. */
 const isOnTrial = (id: number, { result, wasOff }: Place, report: DecodedReport): boolean =>

@@ -11,6 +11,7 @@ import {
   type Staged,
 } from '../moment/staged.ts';
 import { deltaSize, EMPTY_DELTA, mapKinds, compareKeys } from '../parse/delta.ts';
+import { isNodeList } from '../parse/scope.ts';
 import { toEnd, type Steps } from '../steps.ts';
 import type { Tables } from '../tables/tables.ts';
 import {
@@ -177,6 +178,14 @@ export class RolloutQueries {
   changeFor(rollout: ActiveRollout, nodeId: ComputeNodeId, vclusterId: VClusterId | null = null): StateDelta {
     const [plain, staged] = this.momentsOf(rollout);
     return plain.difference(staged, { Node: nodeId }, vclusterId, true);
+  }
+
+  /** Returns true if a rollout changes a committed value of a scope, even if narrower scopes hide it from all nodes. @internal */
+  changesScopes(rollout: ActiveRollout): boolean {
+    const [plain, staged] = this.momentsOf(rollout);
+    return rollout.change.values.some(
+      ({ scope }) => !isNodeList(scope) && deltaSize(plain.difference(staged, scope, null, true)) > 0,
+    );
   }
 
   /** Returns true if the rollout replaces values that a node keeps. The node then takes part even if no committed value changes. @internal */

@@ -12,7 +12,7 @@ import {
   type RolloutDecision,
   type RolloutFacts,
 } from './facts.ts';
-import { isStillDrained, owesReboot, phaseOf, PHASES, type NodePhase } from './phases.ts';
+import { owesReboot, phaseOf, PHASES, type NodePhase } from './phases.ts';
 import { rebootOf, settingsOf } from './settings.ts';
 import { checkedAs, wasDrained } from '../tables/rollout-nodes.ts';
 
@@ -52,8 +52,6 @@ function* revertedNodes(rollout: ActiveRollout, facts: Facts): Steps<Reverted> {
     if (rebootOf(plan, nodeId) === undefined) {
       // The node replaces this report once it has reverted and resumed.
       if (turn?.state === 'drained' && !isUnseenFor(facts, report, silentMs)) counts.down += 1;
-      // Other rollouts count it as down only until this one settles.
-      if (facts.open.length > 0 && isStillDrained(rollout, facts, nodeId)) counts.open += 1;
       continue;
     }
     if (plan.rolling && isSilentFor(facts, nodeId, bootMs)) continue;

@@ -1,0 +1,51 @@
+/** Which nodes count toward `max_down` while a change is reverted or replaced. */
+import { expect, test } from 'vitest';
+import { aSite, checks, hasJob, SYSCTL } from '../site.ts';
+
+const DRAIN = { drain: true, max_down: '1' };
+
+test('a node that is being checked keeps its place after an undo, until it has resumed', async () => {
+  const site = await aSite({ nodes: ['n1', 'n2'] });
+  site.node('n2').follow(hasJob);
+  site.node('n1').follow(checks('checking'));
+  const first = await site.submit(SYSCTL, DRAIN);
+  await site.secondsUntil(first, 'wave');
+  const second = await site.submit({ kernel: { 'vm.b': '1' } }, DRAIN);
+  // Its report stays the same while it reverts.
+  site.node('n1').follow(() => ({ check: { rollout: first, state: 'checking', output: '' } }));
+  await site.steer(first, 'abort');
+  site.node('n2').follow(checks('passed'));
+  await site.pass(30);
+  expect(site.steps(second)).not.toContain('wave n2');
+  site.node('n1').follow(checks('passed'));
+  await site.secondsUntil(second, 'complete');
+  expect(site.steps(first).at(-1)).toBe('settle');
+});
+
+test('a node that is set aside has no place, even if a part of its change was replaced during its check', async () => {
+  const site = await aSite({ nodes: ['n1', 'n2', 'n3', 'n4'] });
+  site.node('n2').follow(checks('checking'));
+  for (const name of ['n3', 'n4']) site.node(name).follow(hasJob);
+  const id = await site.submit({ kernel: { 'vm.a': '1', 'vm.c': '1' } }, DRAIN);
+  await site.secondsUntil(id, 'wave n2');
+  await site.submit({ kernel: { 'vm.c': '2' } }, DRAIN);
+  await site.pass(5);
+  site.node('n2').follow((header) => checks(header.rollout?.id === id ? 'failed' : 'passed')(header));
+  await site.secondsUntil(id, 'aside n2');
+  for (const name of ['n3', 'n4']) site.node(name).follow(checks('passed'));
+  expect(await site.secondsUntil(id, 'complete', 600)).toBeLessThan(60);
+});
+
+test('a new leader takes an aborted kernel from a node that is down after --silent-after', async () => {
+  const site = await aSite({ nodes: ['n1', 'n2'] });
+  site.node('n1').follow(checks('checking'));
+  const id = await site.submit(SYSCTL, { reboot: true, max_down: '1' });
+  await site.secondsUntil(id, 'wave n1');
+  for (const name of ['n1', 'n2']) site.node(name).switchOff();
+  await site.group.restart(1);
+  await site.group.awaitLeader();
+  site.node('n2').follow();
+  await site.steer(id, 'abort');
+  const seconds = await site.secondsUntil(id, 'revert', 3600);
+  expect(seconds).toBeLessThan(120);
+});
