@@ -49,3 +49,22 @@ test('a new leader takes an aborted kernel from a node that is down after --sile
   const seconds = await site.secondsUntil(id, 'revert', 3600);
   expect(seconds).toBeLessThan(120);
 });
+
+test('the reverts of a kernel and of the one that has replaced it share their places', async () => {
+  const reboot = { reboot: true, max_down: '1' };
+  const site = await aSite({ nodes: ['n1', 'n2', 'n3', 'n4'] });
+  for (const name of ['n2', 'n3', 'n4']) site.node(name).follow(hasJob);
+  const older = await site.submit(SYSCTL, reboot);
+  await site.secondsUntil(older, 'pass n1');
+  site.node('n1').follow(hasJob);
+  const newer = await site.submit({ kernel: { 'vm.a': '2' } }, reboot);
+  site.node('n2').follow(checks('passed'));
+  await site.secondsUntil(newer, 'pass n2');
+  site.node('n2').follow(hasJob);
+  await site.steer(newer, 'abort');
+  await site.pass(5);
+  for (const name of ['n1', 'n2']) site.node(name).follow(checks('passed'));
+  await site.pass(60);
+  const steps = [...site.steps(older), ...site.steps(newer)];
+  expect(steps.filter((step) => step.startsWith('revert'))).toHaveLength(1);
+});

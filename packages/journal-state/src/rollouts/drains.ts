@@ -62,6 +62,12 @@ function remembered<Key, Value>(compute: (key: Key) => Value): (key: Key) => Val
   };
 }
 
+const nodesOf = ({ held = [], reached, waiting }: ActiveRollout): Nodes => [
+  ...held,
+  ...reached.keys(),
+  ...(waiting?.keys() ?? []),
+];
+
 export const isReservedFor = ({ waiting }: ActiveRollout, nodeId: ComputeNodeId): boolean =>
   waiting?.get(nodeId)?.reservedMs !== undefined;
 
@@ -79,13 +85,17 @@ export class Drains {
   );
 
   /** Returns how many more nodes of a rollout can be out of service. */
-  readonly placesOf: (rollout: ActiveRollout) => number = remembered(
-    ({ held = [], plan, reached, waiting }) => {
-      const { limits, maxDown } = settingsOf(plan);
-      const nodes = new Set([...held, ...reached.keys(), ...(waiting?.keys() ?? [])]);
-      return maxDown - [...nodes].filter((nodeId) => phaseOf(this.#facts, limits, nodeId).isDown).length;
-    },
-  );
+  readonly placesOf: (rollout: ActiveRollout) => number = remembered((rollout) => {
+    const { limits, maxDown } = settingsOf(rollout.plan);
+    // One undo also sends back the nodes of the rollout that it has replaced, so both share their places.
+    const partners = this.#facts.returning.includes(rollout)
+      ? this.#facts.returning.filter(
+          ({ id, successor }) => id === rollout.successor || successor === rollout.id,
+        )
+      : [];
+    const nodes = new Set([rollout, ...partners].flatMap(nodesOf));
+    return maxDown - [...nodes].filter((nodeId) => phaseOf(this.#facts, limits, nodeId).isDown).length;
+  });
 
   /** The newer rollouts that change a key of a committed one. They go first, so that a waiting node never gets the replaced value. */
   readonly #successorsOf: (rollout: ActiveRollout) => readonly ActiveRollout[] = remembered(
