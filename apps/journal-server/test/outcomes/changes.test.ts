@@ -36,6 +36,14 @@ test('a request keeps its ID through approval, rollout, commit and rollback', as
   expect(committed()).toBe('1');
 });
 
+test('show counts the items of each entry as log does', async () => {
+  await pact(SET);
+  await finish('complete');
+  const row = /^ +5 .*$/mu;
+  expect(await pact('log')).toMatch(/^ +5 .* ~1 /mu);
+  expect(row.exec(await pact('show 5'))?.[0]).toBe(row.exec(await pact('log'))?.[0]);
+});
+
 test.each([
   ['5 reverted', () => finish('undo')],
   ['5 aborted', () => pact('rollout abort')],

@@ -79,7 +79,7 @@ export async function printStory(
 ): Promise<void> {
   const entries: ConfigEntry[] = [];
   let change: ChangeSummary | undefined;
-  for await (const entry of journal.search.entries({}, undefined, { ofChange: sequence })) {
+  for await (const entry of journal.search.entries({}, true, { ofChange: sequence })) {
     // An older server ignores the condition.
     if ((change ??= entry.summary) === undefined) break;
     entries.push(entry);
