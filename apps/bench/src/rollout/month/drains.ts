@@ -2,6 +2,7 @@
 import type { MachineEvent } from '../machine.ts';
 import { BOOT_FIELDS, DRAIN_FIELDS, inEffect, type MachineValues } from '../values.ts';
 import { HOUR } from '../workload.ts';
+import { LIVE_FIELDS } from './agenda.ts';
 import type { ModelChange, Model } from './model.ts';
 import { DELIVERY_SECONDS, type MonthTally, type Watched } from './tally.ts';
 
@@ -71,10 +72,12 @@ export class DrainWatch {
 
   /** Returns true if the machine has got a value that needs a drain. Other values also arrive during a drain that is in vain. */
   #hasTakenChange({ before, node }: Drain): boolean {
-    const needsDrain = (field: string): boolean =>
-      DRAIN_FIELDS.includes(field) ||
-      (node.machine.job === undefined && this.#model.originOf(field, node.values[field])?.drains === true);
-    return this.#model.fields.some((field) => node.values[field] !== before[field] && needsDrain(field));
+    // Accounts are left out, because a lock brings the whole account to a node that still waits for its turn.
+    const inherited = LIVE_FIELDS.filter(
+      (field) =>
+        node.machine.job === undefined && this.#model.originOf(field, node.values[field])?.drains === true,
+    );
+    return [...DRAIN_FIELDS, ...inherited].some((field) => node.values[field] !== before[field]);
   }
 
   #checkBoot(drain: Drain): void {
