@@ -11,7 +11,6 @@ import {
   type Staged,
 } from '../moment/staged.ts';
 import { deltaSize, EMPTY_DELTA, mapKinds, compareKeys } from '../parse/delta.ts';
-import { isNodeList } from '../parse/scope.ts';
 import { toEnd, type Steps } from '../steps.ts';
 import type { Tables } from '../tables/tables.ts';
 import {
@@ -184,7 +183,9 @@ export class RolloutQueries {
   changesScopes(rollout: ActiveRollout): boolean {
     const [plain, staged] = this.momentsOf(rollout);
     return rollout.change.values.some(
-      ({ scope }) => !isNodeList(scope) && deltaSize(plain.difference(staged, scope, null, true)) > 0,
+      ({ scope }) =>
+        (scope === 'Global' || !('Nodes' in scope)) &&
+        deltaSize(plain.difference(staged, scope, null, true)) > 0,
     );
   }
 

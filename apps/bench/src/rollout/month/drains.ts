@@ -75,7 +75,8 @@ export class DrainWatch {
     // Accounts are left out, because a lock brings the whole account to a node that still waits for its turn.
     const inherited = LIVE_FIELDS.filter(
       (field) =>
-        node.machine.job === undefined && this.#model.originOf(field, node.values[field])?.drains === true,
+        node.machine.unusedSince < Infinity &&
+        this.#model.originOf(field, node.values[field])?.drains === true,
     );
     return [...DRAIN_FIELDS, ...inherited].some((field) => node.values[field] !== before[field]);
   }
