@@ -1,6 +1,8 @@
 /** Which nodes count toward `max_down` while a change is reverted or replaced. */
+import { aCommit } from '@pact-journal/journal-state/testing';
 import { expect, test } from 'vitest';
 import { aSite, checks, hasJob, SYSCTL } from '../site.ts';
+import { entry, send } from './requests.ts';
 
 const DRAIN = { drain: true, max_down: '1' };
 
@@ -67,4 +69,22 @@ test('the reverts of a kernel and of the one that has replaced it share their pl
   await site.pass(60);
   const steps = [...site.steps(older), ...site.steps(newer)];
   expect(steps.filter((step) => step.startsWith('revert'))).toHaveLength(1);
+});
+
+test('a node that never reports its revert holds up a live change only for --silent-after', async () => {
+  const site = await aSite();
+  for (const name of ['n2', 'n3']) site.node(name).follow(hasJob);
+  const first = await site.submit(SYSCTL, DRAIN);
+  await site.secondsUntil(first, 'pass n1');
+  // The revert stays open, because n1 has the change and a new job.
+  site.node('n1').follow(hasJob);
+  site.node('n2').follow(checks('checking'));
+  await site.secondsUntil(first, 'wave n2');
+  site.node('n2').follow(() => ({ check: { rollout: first, state: 'checking', output: '' } }));
+  await site.steer(first, 'abort');
+  await site.secondsUntil(first, 'revert n2');
+  const live = await send(site, entry(aCommit({ Node: 'n2' }, { kernel: { 'vm.b': '1' } })));
+  const seconds = await site.secondsUntil(live.sequence ?? -1, 'wave n2', 600);
+  expect(seconds).toBeGreaterThan(60);
+  expect(seconds).toBeLessThan(120);
 });
