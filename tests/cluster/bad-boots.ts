@@ -37,7 +37,7 @@ export const badBootInRollout = (node: NodeName): Checks => ({
     await admin.run(`${BAD_LINE} --node ${node} ${PATIENT} --reboot --boot-timeout 30m`);
     const status = await eventually(async () => {
       const output = await admin.run('pact-journal rollout status || :');
-      assert.match(output, /undone on 1 of 1/u);
+      assert.match(output, /reverted on 1 of 1/u);
       return output;
     }, 3 * machines[node].bootPatienceMs);
     assert.match(status, new RegExp(`${node}: failed: .*${WENT_BACK.source}`, 'u'));

@@ -97,5 +97,5 @@ export function assertRanOn(output: string, nodes: readonly NodeName[]): void {
 
 /** Asserts that a rollout has reached one node, which has confirmed its revert. `cause` must follow in the output. */
 export function assertCanaryReverted(output: string, cause = /(?:)/u): void {
-  assert.match(output, new RegExp(`undone on 1 of 1[^]*${cause.source}`, 'u'));
+  assert.match(output, new RegExp(`reverted on 1 of 1[^]*${cause.source}`, 'u'));
 }

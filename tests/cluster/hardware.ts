@@ -88,12 +88,12 @@ export const REBOOTS: Checks = {
     await admin.run(`pact-journal set network eth0 mtu=1300 --vcluster compute ${PATIENT} --reboot`);
     // The first reboot ends with the undo, and the second one confirms it.
     await eventually(async () =>
-      assert.match(await admin.run('pact-journal rollout status'), /undone by entry/u),
+      assert.match(await admin.run('pact-journal rollout status'), /reverted by entry/u),
     );
     const { output } = await admin.try('pact-journal rollout status --wait');
     assert.match(
       output,
-      /undone on 1 of 1\n +the revert has passed the test on cpu001\n[^]*cpu001: failed: the hook health/u,
+      /reverted on 1 of 1\n +the revert has passed the test on cpu001\n[^]*cpu001: failed: the hook health/u,
     );
     await assertOn(cluster, COMPUTE_NODES, MTU, good);
     assertRanOn(await admin.on('ctl1', 'srun -N3 hostname'), COMPUTE_NODES);

@@ -28,7 +28,7 @@ export const OPT_OUT: Checks = {
 
       await assert.rejects(
         admin.run(`${SET} --content 3 --restart slurmdd ${STRICT} --wait`),
-        /undone on 1 of 1\s+cpu002: failed: .*slurmdd/u,
+        /reverted on 1 of 1\s+cpu002: failed: .*slurmdd/u,
       );
       await assertOn(cluster, [NODE], 'cat /etc/plain', '2');
       await eventually(() => assertReason(''));

@@ -146,7 +146,7 @@ async function checkUndone(cluster: Cluster, start: () => Promise<unknown>): Pro
   const { output, succeeded } = await admin.try('pact-journal rollout status --wait');
   assert.ok(!succeeded, output);
   assert.match(output, /^ +cpu001: failed: slurmd\.service does not run\n(?: {4}.*\n)*? {4}.*SlurmdTimeot/mu);
-  const entry = /undone by entry (\d+): wave 1 failed/u.exec(output)?.[1] ?? assert.fail(output);
+  const entry = /reverted by entry (\d+): wave 1 failed/u.exec(output)?.[1] ?? assert.fail(output);
   assert.match(
     await admin.run(`pact-journal show ${entry}`),
     /Rollback[^]*cpu001: slurmd\.service does not run/u,

@@ -94,9 +94,9 @@ export const CHANGES: Checks = {
     const { admin } = cluster;
     const before = await Promise.all(COMPUTE_NODES.map((node) => admin.on(node, VENDOR_STATE)));
     assert.doesNotMatch(before.join('\n'), /^(?:8192|1|vendor)$/mu);
-    await admin.follow('Undo a change #1');
+    await admin.follow('Revert a change #1');
     await assertOn(cluster, COMPUTE_NODES, VENDOR_STATE, '8192\n1\nREADME\nvendor');
-    await admin.follow('Undo a change #2');
+    await admin.follow('Revert a change #2');
     await eventually(async () => {
       assert.deepEqual(await Promise.all(COMPUTE_NODES.map((node) => admin.on(node, VENDOR_STATE))), before);
     });

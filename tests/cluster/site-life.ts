@@ -152,7 +152,7 @@ export const SITE_LIFE: Checks = {
       await set('set packages site-agent 1 --now');
       await assert.rejects(
         set(`set packages site-agent 2 ${PATIENT}`),
-        /undone on 1 of 1\s+the revert has passed the test on cpu001\n[^]*cpu001: failed: site-agent\.service does not run/u,
+        /reverted on 1 of 1\s+the revert has passed the test on cpu001\n[^]*cpu001: failed: site-agent\.service does not run/u,
       );
       assert.equal(requests.filter((name) => name === 'site-agent_2.deb').length, 1);
       await reboot(cluster, 'cpu002');

@@ -76,7 +76,7 @@ async function checkReverted(cluster: Cluster, edit: string, failure: RegExp): P
   await underJobs(cluster, ['cpu003'], async () => {
     const { output, succeeded } = await admin.try('pact-journal updates adopt --wait');
     assert.ok(!succeeded, output);
-    assert.match(output, /undone by entry/u);
+    assert.match(output, /reverted by entry/u);
     assert.match(output, failure);
     await eventually(async () => assert.deepEqual(await traces(), before));
   });
@@ -91,8 +91,11 @@ async function assertNoUndoAfter({ admin }: Cluster, replaced: number, count: nu
   const later = [...all.matchAll(/^rollout-(\d+): .*/gmu)].filter(([, number]) => Number(number) > replaced);
   const status = await admin.run('pact-journal status');
   assert.equal(later.length, count, all);
-  for (const [headline] of later) assert.doesNotMatch(headline, /undone/u);
-  assert.doesNotMatch(status.replace(new RegExp(`rollout-${replaced}: undone.*`, 'u'), ''), /undo/u);
+  for (const [headline] of later) assert.doesNotMatch(headline, /reverted by entry/u);
+  assert.doesNotMatch(
+    status.replace(new RegExp(`rollout-${replaced}: reverted.*`, 'u'), ''),
+    /undo|reverted (?:by|on) |the revert /u,
+  );
 }
 
 export const OLD_IMAGE: Checks = {

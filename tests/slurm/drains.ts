@@ -153,7 +153,7 @@ export const DRAIN_CHECKS: Readonly<Record<string, (site: SlurmSite) => Promise<
     const status = await site.pact('rollout', 'status', '--wait').catch(String);
     assert.match(
       status,
-      /undone on 1 of 1\n +the revert has passed the test on n2[^]*n2: failed: observer:job/u,
+      /reverted on 1 of 1\n +the revert has passed the test on n2[^]*n2: failed: observer:job/u,
     );
     assert.doesNotMatch(status, /: passed/u);
     assert.equal(await site.run('head -c 4 /usr/sbin/slurmstepd | tail -c 3'), 'ELF');

@@ -86,7 +86,7 @@ async function assertProtected(site: SlurmSite, canary: TestNode): Promise<void>
 async function assertBadEpilogIsReverted(site: SlurmSite, canary: TestNode): Promise<void> {
   await startChange(site, canary, script('epilog', 'exit 1'));
   const status = await awaitEnd(site);
-  assert.match(status, /undone on 1 of 1[^]*Epilog error/u);
+  assert.match(status, /reverted on 1 of 1[^]*Epilog error/u);
   assert.match(status, /the revert has passed the test on n2/u);
 }
 

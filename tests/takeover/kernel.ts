@@ -50,7 +50,7 @@ async function check(member: Member): Promise<void> {
   assert.match(output, /the hook health/u);
   await eventually(
     async () =>
-      assert.match(await member.command(['rollout', 'status', rollout]).catch(String), /undone on 1 of 1/u),
+      assert.match(await member.command(['rollout', 'status', rollout]).catch(String), /reverted on 1 of 1/u),
     5 * PATIENCE_MS,
   );
   assert.ok(

@@ -127,12 +127,12 @@ export class Trial {
       status = await this.member.command(['rollout', 'status']);
       return !/: (?:still applying|not connected)$/mu.test(status);
     }).finally(() => this.note(status));
-    if (isLast && status.includes('undone on 1 of 1')) this.#confirmed = await recordOf(this.node);
+    if (isLast && status.includes('reverted on 1 of 1')) this.#confirmed = await recordOf(this.node);
   }
 
   /** Judges the node after the end of the change. Only a mount in use may stay, and the journal must name it. */
   async checkUndone(first: NodeRecord): Promise<'equal' | 'named'> {
-    assertNone('the rollout says "undone on 1 of 1", but:', differences(first, this.#confirmed ?? first));
+    assertNone('the rollout says "reverted on 1 of 1", but:', differences(first, this.#confirmed ?? first));
     const { state, problem } = await this.settled(this.#busy === undefined);
     const lines = differences(first, await recordOf(this.node));
     const title = `after the end, the journal says "${problem || state}", and the node differs from its first record:`;

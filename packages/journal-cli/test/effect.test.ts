@@ -106,9 +106,12 @@ test('the request for a rollout shows its times, and the log of its scope shows 
     /^rollout +starts rollout-\d+ in the waves 1.*^rollout-\d+ is running/msu,
   );
   await printed('rollout abort');
-  expect(await printed(`show ${id}`)).toContain(`rollout-${start} was undone by entry`);
-  expect(await printed('log --vcluster lab -n 2')).toMatch(/~1 +starts rollout-\d+.*\n.*rollout-\d+ undone/u);
-  expect(await printed('log --vcluster lab --inherited --grep undone')).toMatch(/rollout-\d+ undone/u);
+  expect(await printed(`show ${id}`)).toContain(`rollout-${start} was reverted by entry`);
+  expect(await printed('log --vcluster lab -n 2')).toMatch(
+    /~1 +starts rollout-\d+.*\n.*rollout-\d+ reverted/u,
+  );
+  for (const word of ['reverted', 'undone'])
+    expect(await printed(`log --vcluster lab --inherited --grep ${word}`)).toMatch(/rollout-\d+ reverted/u);
 });
 
 test('status names a running rollout, and a plan says what it replaces', async () => {

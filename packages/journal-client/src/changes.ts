@@ -125,7 +125,7 @@ export class ChangeCalls {
 
   /** Returns the change that undoes an entry. */
   async inverse(sequence: EntrySeq, options: CallOptions = {}): Promise<Change> {
-    const call = { ...options, doing: `undoing entry ${String(sequence)}`, repeat: 'read' } as const;
+    const call = { ...options, doing: `reverting entry ${String(sequence)}`, repeat: 'read' } as const;
     return await this.#calls.unary(changes.getInverse, { sequence }, call, ({ change }) =>
       fromJson<Change>(change, 'change'),
     );

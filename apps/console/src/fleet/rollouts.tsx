@@ -8,6 +8,7 @@ import { Name } from '../names.tsx';
 import { Badge, Loaded, NodesLink, Time } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 import { inSiteWords } from '../../../../packages/journal-state/src/config/site-kinds.ts';
+import { stateWords } from '../../../../packages/journal-state/src/effect/change-words.ts';
 import {
   catchUpWords,
   isQueued,
@@ -93,7 +94,7 @@ function Rollout({ rollout }: { readonly rollout: RolloutStatus }): JSX.Element 
           <strong>{name}</strong>
         </a>{' '}
         <Badge level={LEVELS[rollout.catch_up === 'paused' ? 'paused' : state]}>
-          {isQueued(rollout) ? 'queued' : state}
+          {isQueued(rollout) ? 'queued' : stateWords(state)}
         </Badge>{' '}
         {inSiteWords(message)}{' '}
         <span class="quiet">
@@ -128,7 +129,7 @@ function Rollout({ rollout }: { readonly rollout: RolloutStatus }): JSX.Element 
           nodes.length > 0 &&
           `${count(passed)} of ${count(sum(nodes))} nodes have passed.`}
         {undo !== undefined && (
-          <strong>{` Undone on ${count(undo.confirmed)} of ${count(undo.total)}.`}</strong>
+          <strong>{` Reverted on ${count(undo.confirmed)} of ${count(undo.total)}.`}</strong>
         )}
         {undo?.since !== undefined && ` It waits for the others since ${clock(undo.since)}.`}
         {undo?.testing && ' The observer has yet to test the revert.'}

@@ -3,6 +3,7 @@ import type { JSX } from 'preact';
 import { inSiteWords } from '../../../../packages/journal-state/src/config/site-kinds.ts';
 import {
   progressWords,
+  stateWords,
   type ChangeState,
   type ChangeSummary,
 } from '../../../../packages/journal-state/src/effect/change-words.ts';
@@ -51,7 +52,7 @@ export function ChangeTable({ entries }: Pick<EntriesAnswer, 'entries'>): JSX.El
               <Time at={change.requested_at} full />
             </td>
             <td>
-              <Badge level={LEVELS[change.state]}>{change.state}</Badge>
+              <Badge level={LEVELS[change.state]}>{stateWords(change.state)}</Badge>
             </td>
             <td class="value">{firstWords(inSiteWords(change.message))}</td>
             <td>{change.scopes}</td>
@@ -98,7 +99,7 @@ export function Story({ sequence }: { readonly sequence: number }): JSX.Element 
           <div class="story">
             <p>
               <strong>Change {count(first.summary.id)}</strong>{' '}
-              <Badge level={LEVELS[first.summary.state]}>{first.summary.state}</Badge>{' '}
+              <Badge level={LEVELS[first.summary.state]}>{stateWords(first.summary.state)}</Badge>{' '}
               <Progress change={first.summary} />
             </p>
             <Steps first={first} />

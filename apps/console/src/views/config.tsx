@@ -1,5 +1,6 @@
 /** The effective configuration of a node or virtual cluster, now or after an earlier change. */
 import type { JSX } from 'preact';
+import { inRevertWords } from '../../../../packages/journal-state/src/config/revert-words.ts';
 import type { ChangesAnswer, ConfigAnswer } from '../answers.ts';
 import { pathWith, useApi } from '../api.ts';
 import { clock, count, counted, scopeName } from '../format.ts';
@@ -191,7 +192,7 @@ function Timeline({
           <span class="quiet">
             {' '}
             {scopeName(change.scope)}
-            {change.message !== undefined && `: ${change.message}`}
+            {change.message !== undefined && `: ${inRevertWords(change.message)}`}
           </span>
         )}
       </p>

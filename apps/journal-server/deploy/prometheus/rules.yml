@@ -412,7 +412,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: '{{ $value }} rollouts are not undone on all of their nodes'
+          summary: '{{ $value }} rollouts are not reverted on all of their nodes'
           description: 'These nodes can still have the change, or its damage.'
           runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/operations/runbooks.md#pactundounconfirmed'
       - alert: PactDrainedAfterChange

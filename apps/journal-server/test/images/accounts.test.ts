@@ -365,7 +365,7 @@ it('neither an undone rollout nor a conflict drops a former membership', async (
   image().watch();
   const flags = [`--vcluster=${name()}`, '--rollout=1', '--healthy-for=1s', '--wait'];
   const { stdout, stderr } = await attempt('commit', '-f', image().at('/run/bad.json'), ...flags);
-  expect(stdout + stderr).toContain('undone on 1 of 1');
+  expect(stdout + stderr).toContain('reverted on 1 of 1');
   await image().stop();
   await applies({ users: { dave: { uid: 2050 } } });
   expect(on('id -Gn dave')).toBe('dave sudo');

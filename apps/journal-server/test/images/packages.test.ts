@@ -174,7 +174,7 @@ describe.each(MANAGERS)('%s', { timeout: 240_000 }, (manager) => {
           )
         ).stdout;
       expect(await roll('tool', '2-1')).toMatch(
-        /undone on 1 of 1[^]*packages libtool9: failed: no repository has the installed version.*: 1-1\. Add it, or pass --accept-loss package:libtool9/u,
+        /reverted on 1 of 1[^]*packages libtool9: failed: no repository has the installed version.*: 1-1\. Add it, or pass --accept-loss package:libtool9/u,
       );
       expect(installed()).toBe('libtool9 1-1, spare 1-1, tool 1-1');
       expect(await roll('spare', '2-1')).toContain('complete');

@@ -81,7 +81,7 @@ test('a TTL that ends before the commit undoes the rollout, even a paused one', 
   await pact('rollout pause');
   await journal.pass(60);
   expect(values()).toBe('1,1');
-  expect(await pact(`rollout status rollout-${String(id)}`)).toMatch(/undone.*its TTL has ended/u);
+  expect(await pact(`rollout status rollout-${String(id)}`)).toMatch(/reverted.*its TTL has ended/u);
 });
 
 test('a node that keeps an undone change for its job loses it with the TTL', async () => {

@@ -61,7 +61,7 @@ it('commits the first site at once, and later reverts a bad change without any f
   expect(await pact(`${site('bad')} --plan`, 6)).toMatch(
     /a rollout in the waves 1,100%.*at most 2 nodes out of service, and 0 set aside.*no node will drain.*loss of login:root/su,
   );
-  expect(await pact(`${site('bad')} --wait`, 1)).toContain('was undone');
+  expect(await pact(`${site('bad')} --wait`, 1)).toContain('was reverted');
   await vi.waitFor(() => expect(texts()).toEqual(['old', 'old']), 60_000);
 
   const done = await pact(`${site('new')} --wait`);
@@ -141,9 +141,9 @@ it('reverts a file with `drain` only after the job that has started since', asyn
 
   await pact('set files /etc/note --content 3 --vcluster e --now');
   first.put('/etc/job', '');
-  await shows(`rollout status ${name}`, 'undone on 1 of 1');
+  await shows(`rollout status ${name}`, 'reverted on 1 of 1');
   expect([first.read('/etc/driver'), first.read('/etc/seen')]).toEqual(['1', '1']);
-  const revert = /(\d+) .*undone after a drain/u.exec(await pact('history files /etc/driver --node e1'));
+  const revert = /(\d+) .*reverted after a drain/u.exec(await pact('history files /etc/driver --node e1'));
   expect(await pact(`show ${String(revert?.[1])}`)).toMatch(/files \(1\)\s+~ \/etc\/driver.*-2\s+\+1/su);
 });
 

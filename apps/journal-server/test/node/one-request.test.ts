@@ -111,7 +111,7 @@ it('applies a git revert while the change waits for a job', async () => {
   expect(await pact(`apply ${cwd} --wait-timeout 1m`, 'bob')).toContain(
     `replaces files /etc/driver (vcluster d) of ${unwanted} by ann`,
   );
-  expect(await pact(`rollout status ${unwanted}`)).toContain('undone');
+  expect(await pact(`rollout status ${unwanted}`)).toContain('reverted by entry');
   expect(node.read('/etc/driver')).toBe('old');
 });
 

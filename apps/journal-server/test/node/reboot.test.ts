@@ -89,7 +89,7 @@ it('reboots one node at a time, into a bad change and back, also across a restar
   await goesDown(first);
   expect([first, second].map(isDrained)).toEqual([true, false]);
   await boot(first, { hasDisk: false });
-  expect((await attempt('rollout status --wait')).stdout).toContain('undone on 2 of 2');
+  expect((await attempt('rollout status --wait')).stdout).toContain('reverted on 2 of 2');
   expect([isDrained(first), first.read('/etc/option'), second.read('/etc/option')]).toEqual([
     false,
     undefined,
@@ -104,7 +104,7 @@ it('needs no reboot for an abort during the drain, and a crash does not count as
   await pact(change('b'));
   await shows('b1: checking: waits until it is idle');
   await pact('rollout abort');
-  expect((await attempt('rollout status --wait')).stdout).toContain('undone on 1 of 1');
+  expect((await attempt('rollout status --wait')).stdout).toContain('reverted on 1 of 1');
   expect(isDrained(image)).toBe(false);
 
   await pact(change('b'));
@@ -159,7 +159,7 @@ it('an adoption and its undo reboot only the node that needs it', async () => {
   await boot(rebooted);
   await goesDown(rebooted);
   await boot(rebooted);
-  expect((await attempt('rollout status --wait')).stdout).toContain('undone on 2 of 2');
+  expect((await attempt('rollout status --wait')).stdout).toContain('reverted on 2 of 2');
   expect(spared.read('/etc/pact/updates')).toBeUndefined();
   await expect.poll(() => [spared, rebooted].map(isDrained), PATIENCE).toEqual([false, false]);
 });

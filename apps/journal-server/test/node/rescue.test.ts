@@ -108,7 +108,7 @@ it('a lockout fails its rollout, and the node confirms the undo', async () => {
   await watching();
   const { stdout } = await set(CONFIG, NOWHERE, '--rollout', '1', '--wait');
   expect(stdout).toContain('has cut the node off');
-  expect(stdout).toContain('undone on 1 of 1');
+  expect(stdout).toContain('reverted on 1 of 1');
   expect(image.read(CONFIG)).toBe(good);
 });
 

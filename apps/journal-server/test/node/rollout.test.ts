@@ -115,7 +115,7 @@ it('the reader of one node does not get the output of a node in another virtual 
   for (const line of ['log', 'log --inherited', 'history files /etc/motd'])
     await vi.waitFor(async () => {
       const last = (await read(line)).trim().split('\n').at(-1);
-      expect(last).toContain('undone: wave 2 failed');
+      expect(last).toContain('reverted: wave 2 failed');
       expect(last).not.toMatch(/swordfish|"e1"/u);
     }, PATIENCE_MS);
   expect(await read('history files /etc/motd --own')).not.toContain('swordfish');
@@ -177,7 +177,7 @@ it('boots and subscriptions follow the wave and its undoing, and a silent node f
   };
   await vi.waitFor(async () => expect(await booted('c1')).toEqual({ nhc: { value: '1.4' } }), PATIENCE_MS);
   expect(await booted('c2')).toEqual({});
-  expect(await pact('rollout', 'abort', '-m', 'too slow')).toContain('undone');
+  expect(await pact('rollout', 'abort', '-m', 'too slow')).toContain('reverted');
   await vi.waitFor(async () => expect(await booted('c1')).toEqual({}), PATIENCE_MS);
   const watcher = startCli([
     ...(await access('pact-ops-c')),

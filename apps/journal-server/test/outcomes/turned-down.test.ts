@@ -21,7 +21,7 @@ beforeEach(async () => {
 
 describe.each([
   ['reverted', () => finish('undo')],
-  ['aborted', () => pact('rollout abort')],
+  ['reverted', () => pact('rollout abort')],
   ['replaced', () => pact('set files /etc/epilog --content false --vcluster a --now')],
   ['rolled back', () => rollBack('--now')],
   [

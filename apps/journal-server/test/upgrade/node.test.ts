@@ -231,7 +231,7 @@ it('the released pact-node takes part in the rollouts of the policy', async () =
   await set('old');
   await admin(cluster, 'policy', 'set', 'mixed', '--set', 'rollout=1,100%', '--set', 'healthy_seconds=0');
   expect(await set('good')).toContain('mixed[1-2]: passed');
-  await expect(set('bad', '--max-failed', '0')).rejects.toThrow('undone');
+  await expect(set('bad', '--max-failed', '0')).rejects.toThrow('was reverted');
   expect([released.read('/etc/motd'), present.read('/etc/motd')]).toEqual(['good', 'good']);
   // Only this level has both the warnings of rolling plans and no Slurm support.
   if ((await loadRelease()).level === 15) {

@@ -173,7 +173,7 @@ export function loadRecords({ state, clock }: Host, canWrite: boolean): NodeReco
   makeDirectory(aside);
   for (const name of ['originals', 'records.json'])
     if (exists(`${state}/${name}`)) rename(`${state}/${name}`, `${aside}/${name}`);
-  say(`${path} is damaged, so earlier changes cannot be undone. The former files are now in ${aside}`);
+  say(`${path} is damaged, so earlier changes cannot be reverted. The former files are now in ${aside}`);
   return recordsOf({});
 }
 

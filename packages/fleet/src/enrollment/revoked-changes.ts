@@ -79,7 +79,7 @@ async function stopRollout(
 function outcomeOf(state: JournalState, id: EntrySeq): string {
   const status = state.rollouts.status(id);
   const [name, end] = [`${rolloutName(id)} (${status?.scopes ?? ''})`, String(status?.ended_by)];
-  if (status?.state === 'undone') return `${name} is undone with entry ${end}`;
+  if (status?.state === 'undone') return `${name} is reverted with entry ${end}`;
   const paused = status?.catch_up === 'paused' ? ', and its catch-up is paused' : '';
   return `${name} is committed already${paused}: revert it with "pact-journal rollback --change ${end}"`;
 }

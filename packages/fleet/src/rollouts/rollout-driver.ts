@@ -277,7 +277,8 @@ export class RolloutDriver {
     const fields = { rollout: rolloutName(command.rollout.id), step: command.rollout.step };
     return outputs.submit(command).then(
       ({ sequence }) => {
-        if (fields.step === 'undo') log.warn({ ...fields, sequence }, 'a rollout has failed and was undone');
+        if (fields.step === 'undo')
+          log.warn({ ...fields, sequence }, 'a rollout has failed and was reverted');
         else if (fields.step === 'pause')
           log.warn(
             { ...fields, sequence },

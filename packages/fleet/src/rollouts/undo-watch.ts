@@ -57,7 +57,7 @@ export class UndoWatch {
       const startedMs = timers.now();
       await this.#round().catch((err: unknown) => {
         if (!signal.aborted)
-          this.#options.log.warn({ err }, 'cannot check the undone rollouts; trying again');
+          this.#options.log.warn({ err }, 'cannot check the reverted rollouts; trying again');
       });
       const restMs = Math.max(REST_MS_MIN, REST_FACTOR * (timers.now() - startedMs));
       await sleep(timers, Math.min(restMs, REST_MS_MAX));
@@ -167,6 +167,6 @@ function* judge(
 /** Alarms have more readers than nodes, so the message has no names and no output. */
 function alarmOf({ id, atMs }: Undo, count: number): FleetAlarm {
   const [name, nodes] = [rolloutName(id), count === 1 ? '1 node' : `${String(count)} nodes`];
-  const message = `the undo of ${name} has failed or is not confirmed on ${nodes}: repair or reboot the nodes that "pact-journal rollout status ${name}" names`;
+  const message = `the revert of ${name} has failed or is not confirmed on ${nodes}: repair or reboot the nodes that "pact-journal rollout status ${name}" names`;
   return { code: 'undoUnconfirmed', message, since: new Date(atMs) };
 }

@@ -55,7 +55,7 @@ test('the open rollout of the user is undone, which releases the one behind it',
   const { ended_by, state } = await site.status(id);
   expect(state).toBe('undone');
   expect(lines).toEqual([
-    `rollout-${String(id)} (vcluster lab) is undone with entry ${String(ended_by)}`,
+    `rollout-${String(id)} (vcluster lab) is reverted with entry ${String(ended_by)}`,
     `this releases the queued rollout-${String(queued)} of another user`,
   ]);
 });

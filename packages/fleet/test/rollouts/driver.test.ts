@@ -24,7 +24,7 @@ test('a change that fails on its canary is undone, and no other node gets it', a
   const id = await site.submit();
   await site.pass(10);
   expect(site.steps(id)).toEqual(['wave n1', 'undo n1']);
-  expect(site.warnings).toEqual(['a rollout has failed and was undone']);
+  expect(site.warnings).toEqual(['a rollout has failed and was reverted']);
 });
 
 test('the log names each step with its rollout and its entry', async () => {

@@ -122,7 +122,7 @@ describe('under the policy rollout', () => {
     const site = await aSite({ policy: { manage_packages: true } });
     site.node('n2').follow(() => ({ level: undefined }));
     const notes = notesOf(await send(site, entry(aCommit(LAB, { packages: { htop: '3' } })), {}, DESCRIBE));
-    expect(notes).toContain('an undo cannot take back what package scripts have done');
+    expect(notes).toContain('a revert cannot take back what package scripts have done');
     expect(notes).toContain('an older pact-node cannot compare or manage packages htop');
     expect(notes).toContain('this will be a rollout in');
   });

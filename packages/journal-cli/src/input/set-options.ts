@@ -28,7 +28,7 @@ export function addManagedOptions(command: Command): Command {
       'must accept the new file %s first; words or a JSON list',
       commandIn('--check'),
     )
-    .option('--run <command>', 'runs after a change and after its undo', commandIn('--run'))
+    .option('--run <command>', 'runs after a change and after its revert', commandIn('--run'))
     .option('--timeout <seconds>', 'time limit of --check and of --run, default 60')
     .option('--wait-for <units>', '--run follows the start of these units, separated by commas')
     .option('--initial', 'the node keeps later changes of the content')

@@ -7,6 +7,7 @@ import {
   inSiteWords,
   progressWords,
   siteWords,
+  stateWords,
   troubleWords,
   type ChangeOverview,
   type ChangeSummary,
@@ -61,7 +62,7 @@ export function printChangeLine(out: Output, change: ChangeSummary, progress: st
   const { author, id, requested_at, scopes, state } = change;
   const columns = [
     formatTime(requested_at),
-    state.padEnd(11),
+    stateWords(state).padEnd(11),
     scopes.padEnd(18),
     markSpaces(author).padEnd(12),
     titleOf(change),
@@ -86,7 +87,9 @@ export async function printStory(
   }
   if (change === undefined || (entries.length === 1 && change.state === 'committed')) return;
   out.line('');
-  out.line(`change ${String(change.id)} is ${change.state}: ${await progressReader(out, journal)(change)}`);
+  out.line(
+    `change ${String(change.id)} is ${stateWords(change.state)}: ${await progressReader(out, journal)(change)}`,
+  );
   let routine = 0;
   for (const entry of entries)
     if (isFull || !ROUTINE.has(entry.rollout?.step ?? '') || (routine += 1) <= ROUTINE_SHOWN)

@@ -16,7 +16,7 @@ import { formatTime } from './render.ts';
 /** Returns the state and the progress in one line. */
 export function rolloutHeadline(status: RolloutStatus): string {
   const { name, state, wave, wave_count, reason, ended_by, nodes, plan } = status;
-  if (state === 'undone') return `${name}: undone by entry ${String(ended_by)}: ${inSiteWords(reason)}`;
+  if (state === 'undone') return `${name}: reverted by entry ${String(ended_by)}: ${inSiteWords(reason)}`;
   if (state === 'complete') {
     const catchUp = catchUpWords(status);
     return `${name}: complete, committed as entry ${String(ended_by)}${catchUp === undefined ? '' : `; ${passedWords(status)}; ${catchUp}`}`;
@@ -33,7 +33,7 @@ export const withoutSigns = (names: string): string =>
   `${names}: cannot check its vital signs: needs a newer pact-node`;
 
 export const restoredAccessWords = (access: readonly string[]): string =>
-  `the undo gives access back: ${accessWords(access)}`;
+  `the revert gives access back: ${accessWords(access)}`;
 
 export function printRollout({ globals, out }: CliContext, status: ListedRollout): void {
   if (globals.json) return out.json(status);
@@ -50,7 +50,7 @@ export function printRollout({ globals, out }: CliContext, status: ListedRollout
       `  reboots ${status.plan.reboot.nodes ? `${formatCount(status.plan.reboot.nodes.length)} of ` : ''}its nodes${undo ? ' again' : ''}, at most ${formatCount(status.plan.reboot.max_down)} at a time`,
     );
   if (undo !== undefined)
-    out.line(`  undone on ${formatCount(undo.confirmed)} of ${formatCount(undo.total)}`);
+    out.line(`  reverted on ${formatCount(undo.confirmed)} of ${formatCount(undo.total)}`);
   for (const { names, reason } of undo?.others ?? []) out.line(`    ${names}: ${inSiteWords(reason)}`);
   if (undo?.since !== undefined) out.line(`  waits for these nodes since ${formatTime(undo.since)}`);
   if (undo?.testing) out.line("  waits for the observer to test the revert, and to look at users' jobs");

@@ -210,7 +210,7 @@ export async function followRollout(
     const codes = others.map(({ reason }) => reasonIn(reason).code);
     if (!isLate && (rebooting || draining || testing || codes.some((code) => TRANSIENT.includes(code)))) {
       if (undoneMs === undefined && !context.globals.json)
-        context.out.line(`${name}: waits for the nodes to confirm the undo${sinceWords(since)}`);
+        context.out.line(`${name}: waits for the nodes to confirm the revert${sinceWords(since)}`);
       if (undoneMs === undefined || codes.includes('rebooting')) undoneMs = performance.now();
       if (performance.now() - undoneMs < (testing ? REVIEW_MS_MAX : UNDO_MS_MAX)) continue;
     }
@@ -220,7 +220,7 @@ export async function followRollout(
       if (state === 'complete') return checkAccessRemoved(journal, sequence);
       throw new CliError(
         'failed',
-        hasEnded ? `${name} was undone: ${status.reason}` : `${name} has not ended yet`,
+        hasEnded ? `${name} was reverted: ${status.reason}` : `${name} has not ended yet`,
       );
     }
     const headline = rolloutHeadline(status);

@@ -1,7 +1,12 @@
 /** Keeps `apply` from committing, without a rollout, the values that the journal or a person has turned down and that the site still has. */
 import { formatScope, type DeltaItem } from '@pact-journal/journal-state';
 import type { TurnedDown } from '@pact-journal/journal-state/internal/commands';
-import { accessWords, accessLostBy, wantWords } from '@pact-journal/journal-state/internal/effect';
+import {
+  accessWords,
+  accessLostBy,
+  stateWords,
+  wantWords,
+} from '@pact-journal/journal-state/internal/effect';
 import { deltaFrom, itemsIn, nameOfKey, type Plan } from '@pact-journal/site-config/internal/plan';
 import { CliError } from '../errors.ts';
 import type { ContentCache } from '../output/contents.ts';
@@ -166,7 +171,7 @@ export async function repetitionIn(
     rest,
     words: Array.from(byChange, ([change, values]) => {
       const names = accessWords(values.map(({ want }) => wantWords(want)));
-      return `${names} of change ${String(change)}, which was ${values[0]?.state ?? ''}`;
+      return `${names} of change ${String(change)}, which was ${stateWords(values[0]?.state ?? '')}`;
     }),
     flags: Array.from(byChange.keys(), (change) => `--repeat ${String(change)}`).join(' '),
     access: [...repeated.found].flatMap(([{ present, want }, item]) =>

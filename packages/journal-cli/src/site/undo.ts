@@ -34,7 +34,7 @@ export async function undo(
   if (flags.dryRun !== true) printLines(context, notes);
   const plan = { ...change, parts: [...partsOf(change)] };
   if (plan.parts.length + plan.moves.length + plan.groups.length === 0 && change.policies === undefined)
-    throw new CliError('refused', `nothing to undo: entry ${String(sequence)} has no effect that is left`);
+    throw new CliError('refused', `nothing to revert: entry ${String(sequence)} has no effect that is left`);
   await warnAboutPlan(context, journal, plan);
   await carryOut(context, journal, flags, {
     steps: [changeStep(change, wordsOf(flags))],

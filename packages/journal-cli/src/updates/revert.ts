@@ -128,7 +128,7 @@ export async function planAdoptionRevert(
   if (files.size === 0)
     throw new CliError(
       'refused',
-      `nothing to undo: the adoption of entry ${String(commit)} is already reverted`,
+      `nothing to revert: the adoption of entry ${String(commit)} is already reverted`,
     );
   await checkNoRequestedAdoption(journal, [...files.keys()]);
   const flags = await inheritedFlags(journal, entry, given);

@@ -1,4 +1,5 @@
 /** The tables of a site file. The journal stores three of them as files below `/etc/pact`. */
+import { inRevertWords } from './revert-words.ts';
 import { VARIABLES_FOLDER } from './template.ts';
 import { DELTA_KINDS, type DeltaKind } from '../types.ts';
 
@@ -45,9 +46,9 @@ const lossWords = (sign: string): string =>
     login === undefined ? `${name} has stopped working${end}` : `${name} can no longer log in${end}`,
   );
 
-/** Replaces the stored names of items, such as `files /etc/pact/users/ada`, in the text of a node or a member. */
+/** Replaces the stored names of items, such as `files /etc/pact/users/ada`, and the stored words for a revert, in the text of a node or a member. */
 export const inSiteWords = (text: string): string =>
-  text
+  inRevertWords(text)
     .replaceAll(/services:? pact-node\.service: misses (\S+)(?: differs)?/gu, (_, sign: string) =>
       lossWords(sign),
     )

@@ -89,6 +89,10 @@ type TimeFormat = (timestamp: string) => string;
 
 const formatted = (count: number): string => count.toLocaleString('en-US');
 
+/** Returns the state of a change or a rollout for people. JSON has three words for a revert, and the reason names an abort. */
+export const stateWords = (state: string): string =>
+  state === 'aborted' || state === 'undone' ? 'reverted' : state;
+
 /** Returns text such as `3 of 5 nodes have passed, 2 waiting for a job`. */
 export function passedWords({ nodes, plan }: RolloutStatus): string {
   const count = (state?: string): number =>
@@ -120,7 +124,7 @@ export function progressWords(change: ChangeSummary, time: TimeFormat, status?: 
     request !== undefined && `waits for approval ${String(request)} since ${time(since)}`,
     rollout !== undefined && isOpen && rolloutName(rollout),
     commit !== undefined && (commit === id ? 'at once' : `as entry ${String(commit)}`),
-    ended_by !== undefined && `${commit === undefined ? '' : 'undone '}by entry ${String(ended_by)}`,
+    ended_by !== undefined && `${commit === undefined ? '' : 'reverted '}by entry ${String(ended_by)}`,
     isOpen && status?.nodes.length && passedWords(status),
     reason ? inSiteWords(reason) : isOpen && status?.reason && waitWords(status, time),
     state === 'paused' && `waits for a person since ${time(since)}`,
@@ -142,7 +146,7 @@ function remedyOf({ commit, restores_access, site }: TroubledChange): string {
 export function troubleWords(change: TroubledChange, time: TimeFormat): string {
   const { commit, ended_by, id, reason, rollout = id, since, state, trouble } = change;
   const extent = commit === undefined && ended_by !== undefined ? '' : 'fully ';
-  const what = `change ${String(id)} is ${trouble === 'reverted' ? `not ${extent}in effect: ${state} at` : `${trouble} since`} ${time(since)}`;
+  const what = `change ${String(id)} is ${trouble === 'reverted' ? `not ${extent}in effect: ${stateWords(state)} at` : `${trouble} since`} ${time(since)}`;
   const advice =
     trouble === 'reverted'
       ? `${remedyOf(change)}, or run "pact-journal rollout acknowledge ${String(id)}"`
@@ -157,7 +161,7 @@ export function siteWords(
   const version = (confirmed ?? revision)?.git_version?.replace(/(?<=^.{8})[\da-f]+/u, '');
   const origin = confirmed
     ? `applied without changes at ${time(confirmed.at)}`
-    : revision && `change ${String(revision.id)}, ${revision.state}`;
+    : revision && `change ${String(revision.id)}, ${stateWords(revision.state)}`;
   const which = `${version ? `revision ${version}` : 'the newest revision'}${origin ? ` (${origin})` : ''}`;
   return `site ${name}: ${which} is in effect on ${formatted(in_effect)} of ${formatted(node_count)} nodes`;
 }

@@ -18,6 +18,7 @@ import type {
   RolloutEffect,
 } from './types.ts';
 import { isSaidInFull, itemWords, line, type EffectLine, type Wording } from './item-words.ts';
+import { inRevertWords } from '../config/revert-words.ts';
 import { inSiteWords, itemName, SITE_KINDS, siteKey } from '../config/site-kinds.ts';
 import type { ReplacedRollout } from '../submission-types.ts';
 
@@ -138,7 +139,7 @@ function outcomeWords({ ended_by, name, node_count, nodes, state }: RolloutEffec
   if (state === 'complete') return `${name} is complete, and was committed as entry ${String(ended_by)}`;
   const reached = node_count === 0 ? 'no node' : `${counted(node_count, 'node')}: ${nodes}`;
   return state === 'undone'
-    ? `${name} was undone by entry ${String(ended_by)}; its waves reached ${reached}`
+    ? `${name} was reverted by entry ${String(ended_by)}; its waves reached ${reached}`
     : `${name} is ${state}; its waves have reached ${reached}`;
 }
 
@@ -239,6 +240,7 @@ export function messageOf(entry: ConfigEntry, { mark = String }: Wording = {}): 
   const type = proposal?.entry_type ?? entry_type;
   // Without a message of its author, the journal has stored the first keys of a rollout.
   if (entry.rollout !== undefined && message !== undefined) return inSiteWords(message);
+  if (entry.change?.undoes !== undefined && message !== undefined) return inRevertWords(message);
   if (isRestoreNote(entry)) return message ?? '';
   if (type === 'Rollback') return message ?? rollbackWords(entry, mark);
   // The Rust agent stores its command as the policy.

@@ -1,6 +1,7 @@
 /** Searches the log and the audit log with conditions that no index answers. */
 import { entryIn } from '../parse/change-parts.ts';
 import { layersOf } from '../config/layers-of.ts';
+import { inRevertWords } from '../config/revert-words.ts';
 import { lowerBound } from '../past/sorted.ts';
 import { deltaSize } from '../parse/delta.ts';
 import { changesConfiguration, RECORD_TYPES } from '../parse/entry.ts';
@@ -178,7 +179,8 @@ function* textsOf({
   policy_ref,
   state_delta,
 }: ConfigEntry): Generator<string | null | undefined> {
-  yield* [message, emergency_reason];
+  // A search finds a revert by its stored words, and by those that lists show.
+  yield* [message, message && inRevertWords(message), emergency_reason];
   if (RECORD_TYPES.includes(entry_type)) yield policy_ref;
   for (const { node_values = [], state_delta: delta } of [
     { node_values: [], state_delta },

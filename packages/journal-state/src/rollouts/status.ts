@@ -111,7 +111,7 @@ export function* statusSteps(
     wave: waves.length,
     wave_count: waves.length + (active ? laterWaves(active, nodes.size) : 0),
     reason: undo
-      ? `${undo.reason ?? 'aborted'}${decision === undefined ? '' : `; the undo waits for ${decision}`}`
+      ? `${undo.reason ?? 'aborted'}${decision === undefined ? '' : `; the revert waits for ${decision}`}`
       : (decision ?? late?.stopped ?? (active ?? late)?.unknown?.reason ?? waitsFor ?? ''),
     ...(end === undefined ? {} : { ended_by: end }),
     ...(blocker !== undefined && { blocked_by: blocker }),

@@ -29,13 +29,13 @@ const IDLE_HOOK = '/etc/pact/hooks/idle';
 const CANNOT_DRAIN = `no way to drain: the rollout fails unless you declare ${IDLE_HOOK}, or the image has it`;
 
 const LASTING: Readonly<Partial<Record<Need, string>>> = {
-  run: 'an undo runs a command again, but cannot take back what it has done',
+  run: 'a revert runs a command again, but cannot take back what it has done',
   sudo: 'another rule of sudo that a node had at that path needs `absent` to go',
-  tmpfiles: 'an undo cannot take back the contents, ACLs and whole trees that tmpfiles.d has changed',
-  udev: 'an undo cannot take back what a udev rule has set',
+  tmpfiles: 'a revert cannot take back the contents, ACLs and whole trees that tmpfiles.d has changed',
+  udev: 'a revert cannot take back what a udev rule has set',
   package:
-    'an undo cannot take back what package scripts have done, or install a version that has left the repository',
-  home: 'a home directory stays after an undo, and after its user is removed. An account that a node had before needs `absent` to go',
+    'a revert cannot take back what package scripts have done, or install a version that has left the repository',
+  home: 'a home directory stays after a revert, and after its user is removed. An account that a node had before needs `absent` to go',
 };
 
 const CANNOT: Readonly<Partial<Record<Need, string>>> = {
@@ -116,7 +116,7 @@ export function* notesOf(
         : undefined;
     })),
     ...(yield* notesBy('reboot', findings.needs, (need) =>
-      need === 'reboot' ? 'each node drains and reboots, and once more after an undo' : undefined,
+      need === 'reboot' ? 'each node drains and reboots, and once more after a revert' : undefined,
     )),
     ...(yield* notesBy('reboot', findings.needs, (need, id) =>
       need === 'reboot' ? whyNoDrain(after, id) : undefined,

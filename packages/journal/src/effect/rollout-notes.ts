@@ -24,7 +24,7 @@ export function summaryOf({ note, plan }: Pick<ChangeDelivery, 'note' | 'plan'>)
   return text === undefined ? [] : [generalNote(text)];
 }
 
-const STRICT = `this rollout is strict: each wave drains as a whole and waits for all of its jobs, and one failure undoes the change. To keep jobs running, ${POLICY_ADVICE}`;
+const STRICT = `this rollout is strict: each wave drains as a whole and waits for all of its jobs, and one failure reverts the change. To keep jobs running, ${POLICY_ADVICE}`;
 
 /** New and retired nodes take no part in a rollout. */
 const takesPart = ({ before, after }: Compared, id: ComputeNodeId): boolean =>

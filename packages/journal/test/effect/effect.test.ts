@@ -132,7 +132,7 @@ test('the entries of a rollout show its change on their nodes', () => {
   );
   const end = site.journal.entryCount - 1;
   expect(textOf(site.stored(id))).toBe(
-    `rollout-${String(id)} was undone by entry ${String(end)}; its waves reached 1 node: n2\n` +
+    `rollout-${String(id)} was reverted by entry ${String(end)}; its waves reached 1 node: n2\n` +
       'nodes n[1-3]\nkernel (1)\n+ vm.new = 2\nthe whole change would reach 3 nodes: n[1-3]',
   );
   const scope = vcluster('a');

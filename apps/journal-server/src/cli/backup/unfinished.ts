@@ -29,7 +29,7 @@ export function unfinishedWarnings(state: JournalState, arePaused: boolean): rea
     const stop = isCommitted ? `rollback --change ${String(end)}` : `rollout abort ${name}`;
     const subject = `${name} by ${unfinished.authorOf(rollout).principal} (${state.entry(id)?.message ?? ''})`;
     return [
-      `${isUndone ? 'the undo of ' : ''}${subject} is unfinished at this point${plan.reboot ? ', and reboots nodes' : ''}`,
+      `${isUndone ? 'the revert of ' : ''}${subject} is unfinished at this point${plan.reboot ? ', and reboots nodes' : ''}`,
       ...(isCommitted ? ['Its change is committed'] : []),
       ...(!isCommitted && changed.length > 0 ? [`Its change stays in effect on ${foldNames(changed)}`] : []),
       arePaused

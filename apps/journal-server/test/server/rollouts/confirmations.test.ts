@@ -91,7 +91,7 @@ it('names the nodes that have not confirmed an undo, also with another leader an
   await pact('member transfer');
   await shows(
     'rollout status',
-    `  undone on 1 of 3\n    a2: ${DEAD}\n    a3: not connected\n  waits for these nodes since 20`,
+    `  reverted on 1 of 3\n    a2: ${DEAD}\n    a3: not connected\n  waits for these nodes since 20`,
   );
   await expectAlarms(1);
 
@@ -105,7 +105,7 @@ it('names the nodes that have not confirmed an undo, also with another leader an
   await applies(broken, end);
   await expectOthers('a3: not connected');
   await pact('node remove a3');
-  await shows('rollout status', 'undone on 2 of 2');
+  await shows('rollout status', 'reverted on 2 of 2');
   await expectAlarms(0);
 });
 
@@ -116,7 +116,7 @@ it('--wait ends with the confirmation of the undo', async () => {
   await applies(node, end);
   expect(await waiting).toMatchObject({
     code: 1,
-    stdout: expect.stringContaining('undone on 1 of 1') as string,
+    stdout: expect.stringContaining('reverted on 1 of 1') as string,
   });
 });
 

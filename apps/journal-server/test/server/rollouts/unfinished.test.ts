@@ -54,7 +54,7 @@ test("a revocation ends and lists the user's rollouts and requests, and no other
   await pact('emergency start --node p1 -m repair --author cert:bob');
 
   const output = await pact('certs revoke bob --force');
-  for (const name of [running, queued]) expect(output).toContain(`${name} (vcluster lab) is undone`);
+  for (const name of [running, queued]) expect(output).toContain(`${name} (vcluster lab) is reverted`);
   expect(output).toContain(`request ${pending} is denied`);
   expect(output).toContain(`releases the queued ${other}`);
   await pact(/emergency end [^"]+/u.exec(output)?.[0] ?? '');
@@ -123,5 +123,5 @@ test("the manual's CI recipe fails if its change is reverted", async () => {
   await expect.poll(() => pact('rollout status'), PATIENCE).toContain('$subject');
   await pact(`rollout abort ${/rollout-\d+/u.exec(await pact('rollout status'))?.[0] ?? ''}`);
   const { code, stderr } = await job;
-  expect([code, stderr]).toEqual([1, expect.stringContaining('was undone')]);
+  expect([code, stderr]).toEqual([1, expect.stringContaining('was reverted')]);
 });

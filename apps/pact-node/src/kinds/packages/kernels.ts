@@ -126,7 +126,7 @@ export async function eraseKernels(host: Host, labels: readonly string[]): Promi
   // The status is the number of missing packages.
   if ((await host.programs.run('rpm', rpm('--query'))).status !== labels.length)
     throw new Error(
-      `cannot remove the kernel of the undone change: ${output.replaceAll(/\s+/gu, ' ').slice(-300)}`,
+      `cannot remove the kernel of the reverted change: ${output.replaceAll(/\s+/gu, ' ').slice(-300)}`,
     );
 }
 
@@ -202,7 +202,7 @@ export const kernelKind: ItemKind<
               : `the boot loader starts the kernel ${loader.next}`,
           ) ??
           unless(!isOther(wanted, running), needsReboot(running)) ??
-          unless(surplus.length === 0, 'the kernel of an undone change is installed')),
+          unless(surplus.length === 0, 'the kernel of a reverted change is installed')),
   },
   circumstances({ observed: { all, wanted, own, running, loader }, scene }) {
     if (scene.host.isOffline) return { obstacle: LATER };

@@ -69,7 +69,7 @@ export function register(program: Command, context: CliContext): void {
     .option('--restore-secrets', 'let an earlier version of a secret file replace the present one')
     .option(
       '--repeat <change>',
-      'commit the values of a reverted, aborted or rolled-back change again, even without a rollout; repeatable, or all',
+      'commit the values of a reverted or rolled-back change again, even without a rollout; repeatable, or all',
       (text, earlier: ApplyFlags['repeat'] = []) => [
         ...earlier,
         text === 'all' ? ('all' as const) : parseCount('--repeat', 0)(text),

@@ -66,7 +66,7 @@ export function register(program: Command, context: CliContext): void {
     if (to === undefined)
       throw new CliError(
         'usage',
-        "required option '--to <sequence>' not specified; --change undoes one entry",
+        "required option '--to <sequence>' not specified; --change reverts one entry",
       );
     const entryFor = (scope: EntryScope, keys: readonly NamedKey[] | undefined): NewConfigEntry =>
       checkedEntry({
@@ -123,7 +123,7 @@ async function scopeOfEntry(journal: JournalClient, sequence: EntrySeq): Promise
   if (change === undefined) return scope;
   throw new CliError(
     'usage',
-    `entry ${String(sequence)} has several scopes: pass one of them, or undo a later entry with --change`,
+    `entry ${String(sequence)} has several scopes: pass one of them, or revert a later entry with --change`,
   );
 }
 

@@ -13,12 +13,12 @@ import { followRollout } from '../../site/rollout.ts';
 const ENDED_MAX = 100;
 
 const ACTIONS = [
-  ['pause', 'paused', 'Give the change to no further node. A node that fails still undoes the change.'],
+  ['pause', 'paused', 'Give the change to no further node. A node that fails still reverts the change.'],
   ['resume', 'resumed', 'Continue a paused rollout.'],
   [
     'abort',
-    'undone',
-    'Stop the rollout, and revert the change on all nodes that have it. After an undo, cancel the remaining drains and reboots.',
+    'reverted',
+    'Stop the rollout, and revert the change on all nodes that have it. After a revert, cancel the remaining drains and reboots.',
   ],
 ] as const;
 
@@ -34,7 +34,7 @@ export function register(program: Command, context: CliContext): void {
     .description('Show the unfinished rollouts, or else the newest one, with the state of each node.')
     .argument('[name]', 'only this rollout, such as rollout-131', parseName)
     .option('--all', `also show the ${String(ENDED_MAX)} newest finished ones`)
-    .option('--wait', 'wait for the result; exit with 1 if the change is undone')
+    .option('--wait', 'wait for the result; exit with 1 if the change is reverted')
     .action((sequence: number | undefined, flags: { readonly all?: boolean; readonly wait?: boolean }) =>
       withJournal(context, async (journal) => {
         const found = await journal.changes.rollouts.list({

@@ -1,5 +1,11 @@
 /** Answers "is my site in effect?". `status`, the console and the metrics all use this. */
-import type { ChangeOverview, SiteGap, SiteStatus, TroubledChange } from '../../effect/change-words.ts';
+import {
+  stateWords,
+  type ChangeOverview,
+  type SiteGap,
+  type SiteStatus,
+  type TroubledChange,
+} from '../../effect/change-words.ts';
 import { foldNames } from '../../parse/fold-names.ts';
 import { rolloutName } from '../../parse/step-in.ts';
 import { nodesSeeing } from '../../policy/reach.ts';
@@ -116,7 +122,7 @@ function* gapsBy(
   const name = `change ${String(first.sequence)}`;
   const all = (part: Change, gap: SiteGap): readonly (readonly [string, SiteGap])[] =>
     nodesSeeing(tables, part).map((id) => [id, gap]);
-  if (hasFailed) yield* all(asked, { reason: 'reverted', detail: `${name} is ${state}`, since });
+  if (hasFailed) yield* all(asked, { reason: 'reverted', detail: `${name} is ${stateWords(state)}`, since });
   if (request !== undefined)
     yield* all(asked, { reason: 'waiting', detail: `for approval ${String(request)}`, since });
   for (const id of tables.rollouts.returning.get(rollout)?.waiting?.keys() ?? [])
