@@ -115,7 +115,7 @@ it('the reader of one node does not get the output of a node in another virtual 
   for (const line of ['log', 'log --inherited', 'history files /etc/motd'])
     await vi.waitFor(async () => {
       const last = (await read(line)).trim().split('\n').at(-1);
-      expect(last).toContain('reverted: wave 2 failed');
+      expect(last).toContain('undone: wave 2 failed');
       expect(last).not.toMatch(/swordfish|"e1"/u);
     }, PATIENCE_MS);
   expect(await read('history files /etc/motd --own')).not.toContain('swordfish');
