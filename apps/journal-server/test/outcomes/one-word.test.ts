@@ -47,7 +47,8 @@ test('rollback --change says revert in its refusals and in its entry', async () 
   await finish('undo');
   expect(await pact('rollback --change 5', 4)).toContain('has already reverted');
   await pact('rollback --change 3 --now');
-  expect(await pact('log -n 1')).toContain('reverts 3');
+  for (const command of ['log -n 1', 'history kernel vm.a --vcluster a', 'timeline n1'])
+    expect(await pact(command)).toContain('reverts 3');
   expect(await pact('log -n 1 --json')).toContain('"message":"undoes 3"');
 });
 

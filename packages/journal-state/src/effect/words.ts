@@ -240,7 +240,7 @@ export function messageOf(entry: ConfigEntry, { mark = String }: Wording = {}): 
   const type = proposal?.entry_type ?? entry_type;
   // Without a message of its author, the journal has stored the first keys of a rollout.
   if (entry.rollout !== undefined && message !== undefined) return inSiteWords(message);
-  if (entry.change?.undoes !== undefined && message !== undefined) return inRevertWords(message);
+  if (message?.startsWith('undoes ') === true) return inRevertWords(message);
   if (isRestoreNote(entry)) return message ?? '';
   if (type === 'Rollback') return message ?? rollbackWords(entry, mark);
   // The Rust agent stores its command as the policy.
