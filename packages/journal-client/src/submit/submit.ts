@@ -1,7 +1,7 @@
 /** Sends a change with `SubmitChange`. */
 import { status } from '@grpc/grpc-js';
 import { fromJson, identityToWire, journal, toJson } from '@pact-journal/journal-proto';
-import { parseNewEntry } from '@pact-journal/journal-state';
+import { parseNewEntry, type ConfigEntry } from '@pact-journal/journal-state';
 import type { Calls } from '../calls.ts';
 import { LONG_CALL } from '../changes.ts';
 import { isJournalClientError, JournalClientError } from '../errors.ts';
@@ -14,8 +14,19 @@ import type { ChangeRequest, SubmitOptions, SubmitResult } from './types.ts';
 
 const { submitChange } = journal.ChangeServiceDefinition;
 
+function entryToWire(entry: unknown): Uint8Array {
+  const parsed = parseNewEntry(entry, 'entry');
+  // The parser drops the fields that the journal adds, but without this one the entry would mean something else.
+  if ((entry as Partial<ConfigEntry>).change)
+    throw new JournalClientError(
+      'malformed',
+      'entry.change: only the journal sets this: submit it as a change',
+    );
+  return toJson(parsed);
+}
+
 function subjectOf(request: ChangeRequest): NonNullable<journal.SubmitChangeRequest['subject']> {
-  if ('entry' in request) return { $case: 'entry', value: toJson(parseNewEntry(request.entry, 'entry')) };
+  if ('entry' in request) return { $case: 'entry', value: entryToWire(request.entry) };
   const { author, message } = request;
   const words = { author: identityToWire(author), message };
   if ('change' in request)

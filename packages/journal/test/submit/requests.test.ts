@@ -102,6 +102,15 @@ describe('a submitted change is refused', () => {
     );
   });
 
+  it('by the client if its entry has a change that would be dropped', async () => {
+    const { admin, state } = await site();
+    const { entryCount } = state;
+    await expect(admin.submit({ entry: { ...entry, change } })).rejects.toThrow(
+      'entry.change: only the journal',
+    );
+    expect(state.entryCount).toBe(entryCount);
+  });
+
   it.each(['', 'x'.repeat(900), 'a\nb', 'a\u001B[2J'])('if its site has the name %j', async (name) => {
     const { admin } = await site();
     const policyRef = `site:${name}`;
