@@ -41,15 +41,28 @@ describe.each([
 });
 
 test('rollback --change says revert in its refusals and in its entry', async () => {
-  expect(await pact('rollback --change 5', 4)).toContain(
-    'revert it with "pact-journal rollout abort rollout-5"',
-  );
+  const refusal = await pact('rollback --change 5', 4);
+  expect(refusal).toContain('revert it with "pact-journal rollout abort rollout-5"');
+  expect(refusal).not.toMatch(OTHER_WORDS);
   await finish('undo');
   expect(await pact('rollback --change 5', 4)).toContain('has already reverted');
   await pact('rollback --change 3 --now');
   for (const command of ['log -n 1', 'history kernel vm.a --vcluster a', 'timeline n1'])
     expect(await pact(command)).toContain('reverts 3');
   expect(await pact('log -n 1 --json')).toContain('"message":"undoes 3"');
+});
+
+test('an abort says revert for the queued rollback that it releases', async () => {
+  await pact('rollback --change 3 --queue');
+  expect(await pact('rollout abort rollout-5')).toMatch(/releases the queued rollout-\d+: .*: reverts 3/u);
+});
+
+test("the journal's own entries keep the columns of log aligned", async () => {
+  await finish('undo');
+  const lines = (await pact('log --steps')).split('\n').filter((line) => line.includes('rollout-5'));
+  expect(lines.some((line) => line.includes('system:journal'))).toBe(true);
+  expect(lines.some((line) => !line.includes('system:journal'))).toBe(true);
+  expect(new Set(lines.map((line) => line.search(/(?:starts )?rollout-5/u))).size).toBe(1);
 });
 
 test("an author's message keeps its words", async () => {

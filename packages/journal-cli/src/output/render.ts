@@ -78,8 +78,10 @@ export function describeScope(scope: EntryScope | GroupScope): string {
 }
 
 const TYPE_WIDTH = Math.max(...ENTRY_TYPES.map((type) => type.length));
+/** The journal is the author of each rollout's steps, so its name must fit. */
+const AUTHOR_WIDTH = 'system:journal'.length;
 /** Width of the columns before the message of an entry, and the least useful width of the message. */
-const ENTRY_WIDTH = 79 + TYPE_WIDTH;
+const ENTRY_WIDTH = 67 + TYPE_WIDTH + AUTHOR_WIDTH;
 const MESSAGE_WIDTH_MIN = 25;
 
 /** Prints an entry as one line, or as two lines on a narrow terminal. */
@@ -107,7 +109,7 @@ export function printEntryLine(out: Output, entry: ConfigEntry & { readonly coun
   ];
   const room = out.isTerminal ? out.columns - ENTRY_WIDTH : 60;
   if (room >= MESSAGE_WIDTH_MIN) {
-    columns.push(author.padEnd(12), change.padEnd(10), shorten(words, room));
+    columns.push(author.padEnd(AUTHOR_WIDTH), change.padEnd(10), shorten(words, room));
     out.line(columns.join('  ').trimEnd());
   } else {
     out.line([...columns, change].join('  ').trimEnd());

@@ -11,6 +11,7 @@ const REWORDINGS: readonly (readonly [RegExp, string])[] = [
   [/^(rollout-\d+): the review of its undo has ended/gu, '$1: the review of its revert has ended'],
   [/^undoes (\d+)(?=$| \[)/gu, 'reverts $1'],
   // Refusals.
+  [/\bchange\.undoes: (?=entry \d+ (?:belongs to|is not a commit) )/gu, ''],
   [/\bundo(?=(?: it)? with "pact-journal rollout abort )/gu, 'revert'],
   [/(was committed as entry \d+): undo that one/gu, '$1: revert that one'],
   [/(which entry \d+) has undone already/gu, '$1 has already reverted'],

@@ -2,6 +2,7 @@
 import type { Target } from '@pact-journal/journal-backup/internal/backup';
 import { CliError } from '@pact-journal/journal-cli/internal/commands';
 import { entrySeq, foldNames, type JournalState } from '@pact-journal/journal-state';
+import { inSiteWords } from '@pact-journal/journal-state/internal/effect';
 import { rolloutName } from '@pact-journal/journal-state/internal/rollouts';
 
 /** A change writes its policies as entries right before its own, and a restore cannot separate them. */
@@ -27,7 +28,8 @@ export function unfinishedWarnings(state: JournalState, arePaused: boolean): rea
     const isCommitted = end !== undefined && !isUndone;
     const changed = [...((isUndone ? waiting : reached)?.keys() ?? [])].sort();
     const stop = isCommitted ? `rollback --change ${String(end)}` : `rollout abort ${name}`;
-    const subject = `${name} by ${unfinished.authorOf(rollout).principal} (${state.entry(id)?.message ?? ''})`;
+    const message = inSiteWords(state.entry(id)?.message ?? '');
+    const subject = `${name} by ${unfinished.authorOf(rollout).principal} (${message})`;
     return [
       `${isUndone ? 'the revert of ' : ''}${subject} is unfinished at this point${plan.reboot ? ', and reboots nodes' : ''}`,
       ...(isCommitted ? ['Its change is committed'] : []),

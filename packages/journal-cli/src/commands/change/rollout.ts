@@ -1,5 +1,6 @@
 /** `pact-journal rollout`: shows, pauses, resumes and aborts staged rollouts. */
 import type { JournalClient } from '@pact-journal/journal-client';
+import { inSiteWords } from '@pact-journal/journal-state/internal/effect';
 import { isQueued, rolloutName, type RolloutStatus } from '@pact-journal/journal-state/internal/rollouts';
 import type { Command } from 'commander';
 import { withJournal } from '../../connection/journal.ts';
@@ -109,7 +110,7 @@ export function register(program: Command, context: CliContext): void {
           if (released.length > 0) await context.out.names.load(journal);
           for (const { author, message, name, scopes } of released)
             context.out.line(
-              `  this releases the queued ${name}: ${scopes}, by ${context.out.names.of(author)}: ${message}`,
+              `  this releases the queued ${name}: ${scopes}, by ${context.out.names.of(author)}: ${inSiteWords(message)}`,
             );
         }),
     );
