@@ -288,6 +288,25 @@ describe('after a failure', () => {
     expect(slurm.order?.phase).toBe('revert');
   });
 
+  test('the test waits for the reboot of the revert, also if the canary has reported the failure itself', async () => {
+    const { site, slurm } = await slurmSite();
+    Object.assign(slurm.results, { after: undefined, revert: undefined });
+    const canary = site.node('n1').follow(checks('checking'));
+    const id = await site.submit(SYSCTL, { reboot: true });
+    await site.secondsUntil(id, 'wave n1');
+    await site.pass(1);
+    canary.follow(() => ({ boot: 'b2', check: { rollout: id, state: 'failed', output: 'no mount' } }));
+    await site.secondsUntil(id, 'undo');
+    await site.pass(60);
+    expect([slurm.order, slurm.reserved]).toEqual([undefined, ['n1', 'n2']]);
+    canary.follow(({ reboot }) => ({
+      boot: 'c3',
+      check: reboot && { rollout: reboot.id, state: 'passed', output: '' },
+    }));
+    await site.pass(2);
+    expect(slurm.order?.phase).toBe('revert');
+  });
+
   test('the test begins after a long revert, also on a canary that has had warnings', async () => {
     const { site, slurm } = await slurmSite();
     Object.assign(slurm.results, { after: undefined, revert: undefined });

@@ -38,7 +38,8 @@ function hasReverted(rollout: ActiveRollout, facts: Facts, nodeId: string): bool
   if (proof !== undefined && facts.isInEmergency(nodeId)) return false;
   // Any other node can keep the change for days, and the held jobs must not wait for that.
   if (waiting?.has(nodeId) === true) return proof === undefined;
-  if (owesReboot(rollout, nodeId, report)) return proof === undefined || report.check?.state === 'failed';
+  // A test during the canary's reboot could restore its drain after the node has resumed.
+  if (owesReboot(rollout, nodeId, report)) return proof === undefined;
   return isConnected(facts, report) && report.check?.rollout !== id;
 }
 
