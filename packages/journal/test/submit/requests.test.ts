@@ -105,9 +105,8 @@ describe('a submitted change is refused', () => {
   it('by the client if its entry has a change that would be dropped', async () => {
     const { admin, state } = await site();
     const { entryCount } = state;
-    await expect(admin.submit({ entry: { ...entry, change } })).rejects.toThrow(
-      'entry.change: only the journal',
-    );
+    const mixedUp = { ...entry, change };
+    await expect(admin.submit({ entry: mixedUp })).rejects.toThrow('entry.change: only the journal');
     expect(state.entryCount).toBe(entryCount);
   });
 
