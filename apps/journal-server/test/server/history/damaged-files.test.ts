@@ -28,7 +28,8 @@ test('a member fills another one although its snapshot is damaged, and starts ag
   await learner.ready();
   await expect.poll(async () => (await learner.health())?.applied_index, WAIT).toBeGreaterThan(0);
   await learner.kill('SIGKILL');
-  for (let at = 0; at < 5; at++) await client.recordOperation(largeOperation(at));
+  // The leader keeps up to ten entries for a learner that still seems to catch up, so the learner must miss more.
+  for (let at = 0; at < 12; at++) await client.recordOperation(largeOperation(at));
   expect((await runHere(['--endpoint', one.grpc, 'snapshot'])).code).toBe(0);
   const { applied_index: applied } = await client.status();
   const filesIn = (folder: string): readonly string[] => {
@@ -45,7 +46,7 @@ test('a member fills another one although its snapshot is damaged, and starts ag
   expect((await client.status()).alarms).toContainEqual(expect.objectContaining({ code: 'historyDamaged' }));
 
   for (const path of filesIn('wal')) rmSync(path);
-  const { index } = await client.recordOperation(largeOperation(5));
+  const { index } = await client.recordOperation(largeOperation(12));
   await cluster.stopAll('SIGTERM');
   await cluster.startNode(1).ready();
   await expect
