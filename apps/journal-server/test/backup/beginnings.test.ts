@@ -1,16 +1,17 @@
 /** Tests the start of an export: the first restore points, a change of the leader, and errors. */
 import { mkdirSync, mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
+import type { CommandResult } from '@pact-journal/journal-state';
 import { aCommit, vcluster } from '@pact-journal/journal-state/testing';
 import { RaftError, RaftNode, systemClock, toNodeId } from '@pact-journal/raft-core';
 import { MemoryLogStore, MemoryNetwork, MemorySnapshotStore } from '@pact-journal/raft-core/testing';
 import { pino } from 'pino';
-import { expect, test, vi } from 'vitest';
-import { LagClock } from '@pact-journal/journal-backup/internal/backup';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { LagClock, openStore, readTimeline, Repository } from '@pact-journal/journal-backup/internal/backup';
 import { loadConfig } from '../../src/config/index.ts';
 import { Alarms } from '../../src/server/alarms/alarms.ts';
 import { JournalMachine } from '@pact-journal/journal/internal/member';
-import { BackupExport } from '../../src/server/data-protection/backup-export.ts';
+import { BackupExport, type ExportedGroup } from '../../src/server/data-protection/backup-export.ts';
 import { failureLine, runHere } from '../cli/run-cli.ts';
 import { startedOver, usePlaces, verified, WAIT, withCluster } from './exporting-cluster.ts';
 
@@ -110,7 +111,11 @@ test("a backup ends with its last command even if a new leader's empty entry fol
   });
 });
 
-test('a leader that cannot start the export reports the reason and retries', async () => {
+/** Starts a member in memory that exports to `place`. The export calls the methods from `override` instead of the node's. */
+async function exportingMember(
+  place: string,
+  override: (node: RaftNode<CommandResult>) => Partial<ExportedGroup['node']>,
+) {
   const id = toNodeId(1);
   const machine = new JournalMachine();
   const [logStore, snapshots] = [new MemoryLogStore(), new MemorySnapshotStore()];
@@ -122,37 +127,62 @@ test('a leader that cannot start the export reports the reason and retries', asy
     snapshotStore: snapshots,
     transport: new MemoryNetwork({ clock: systemClock }).transport(id),
   });
-  let busy = 2;
-  const reading = {
+  const seen = {
     on: node.on.bind(node),
     whileLeading: node.whileLeading.bind(node),
     status: node.status.bind(node),
     snapshot: node.snapshot.bind(node),
-    linearizableRead: () => {
-      busy -= 1;
-      return busy < 0
-        ? node.linearizableRead()
-        : Promise.reject(new RaftError('readTimeout', 'no leader confirmed the read in time'));
-    },
+    linearizableRead: node.linearizableRead.bind(node),
+    ...override(node),
   };
-  const place = mkdtempSync(join(directory, 'busy-'));
   const { config } = await loadConfig({ environment: {}, flags: { 'backup-url': place } });
   const alarms = new Alarms();
   const backup = new BackupExport({
     config,
-    group: { node: reading, snapshots, logStore },
+    group: { node: seen, snapshots, logStore },
     machine,
     alarms,
     log: pino({ level: 'silent' }),
     moveCursor: () => Promise.resolve(),
     refusal: () => undefined,
   });
+  onTestFinished(async () => {
+    await backup.stop(WAIT.timeout);
+    await node.stop();
+  });
+  return { backup, alarms };
+}
+
+test('a leader that cannot start the export reports the reason and retries', async () => {
+  let busy = 2;
+  const { backup, alarms } = await exportingMember(mkdtempSync(join(directory, 'busy-')), (node) => ({
+    linearizableRead: () => {
+      busy -= 1;
+      return busy < 0
+        ? node.linearizableRead()
+        : Promise.reject(new RaftError('readTimeout', 'no leader confirmed the read in time'));
+    },
+  }));
   await vi.waitFor(() => expect(alarms.list().map(({ code }) => code)).toEqual(['backupFailing']), WAIT);
   expect(alarms.list()[0]?.message).toContain('no leader confirmed the read in time');
   await vi.waitFor(() => expect(backup.status()).toMatchObject({ exporting: true, lagEntries: 0 }), WAIT);
   expect(alarms.list()).toEqual([]);
-  await backup.stop(WAIT.timeout);
-  await node.stop();
+});
+
+test('a leader that is replaced during its first snapshot starts no log beside that of its successor', async () => {
+  const place = mkdtempSync(join(directory, 'replaced-'));
+  const repository = new Repository(await openStore(place));
+  onTestFinished(() => repository.store.close());
+  const { backup } = await exportingMember(place, (node) => ({
+    snapshot: async () => {
+      const stored = await node.snapshot();
+      await repository.announceWriter(1_000, 2, '2026-01-01T00:00:00.000Z');
+      await node.propose(Buffer.from('{}'));
+      return stored;
+    },
+  }));
+  await expect.poll(() => backup.status().failure, WAIT).toContain('the leader of term 1000 writes to');
+  expect((await readTimeline(repository)).batches).toEqual([]);
 });
 
 test('the lag of a new leader starts when an entry was committed, not when the leader applied it', () => {

@@ -364,7 +364,7 @@ export class Exporter {
     );
     const key = logKey(firstIndex);
     try {
-      await this.#create(key, bytes);
+      await this.#create(key, bytes, cursor);
     } catch (error) {
       if (!isBackupError(error, 'exists')) throw error;
       return this.#adopt(key);
@@ -375,14 +375,16 @@ export class Exporter {
   }
 
   /**
-   * Creates an object. Some stores let two writers succeed at the same time. For them, this checks for a later writer
-   * before and after. The check before protects the objects of that writer. The check after prevents a report of an
-   * object that the later writer has not seen.
+   * Creates the object after the cursor. Two writers usually compete for the same key, and only one succeeds. But some
+   * stores let both succeed, and each writer starts a run at its own snapshot, with another key. In these cases, this
+   * checks for a later writer before and after. The check before protects the objects of that writer. The check after
+   * prevents a report of an object that the later writer has not seen.
    */
-  async #create(key: string, bytes: Uint8Array): Promise<void> {
+  async #create(key: string, bytes: Uint8Array, cursor: Cursor): Promise<void> {
     const { repository } = this.#options;
+    const keyDecides = repository.store.exclusive && cursor.key !== undefined;
     const checkWriter = async (): Promise<void> => {
-      if (!repository.store.exclusive) await repository.checkWriter(this.#term);
+      if (!keyDecides) await repository.checkWriter(this.#term);
     };
     await checkWriter();
     await repository.store.create(key, bytes, this.#signal);
