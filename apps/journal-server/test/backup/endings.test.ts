@@ -1,7 +1,8 @@
 /** Tests that the backup has every acknowledged commit after each planned end of an export. */
 import { mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, test, vi } from 'vitest';
+import { openStore, readTimeline, Repository } from '@pact-journal/journal-backup/internal/backup';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { startedOver, usePlaces, verified, WAIT } from './exporting-cluster.ts';
 import { LocalCluster } from './local-cluster.ts';
 
@@ -15,6 +16,20 @@ test('a single member exports everything before it stops', async () => {
   await cluster.commit(20);
   await cluster.stop();
   expect(await verified(place)).toMatchObject(COMPLETE);
+});
+
+test('the last export adds nothing after a later leader has begun, whose log can start at another entry', async () => {
+  const place = newPlace();
+  const repository = new Repository(await openStore(place));
+  onTestFinished(() => repository.store.close());
+  const batches = async () => (await readTimeline(repository)).batches;
+  const cluster = await LocalCluster.start(1, place);
+  await cluster.commit(1);
+  await expect.poll(batches, WAIT).toHaveLength(1);
+  await repository.announceWriter(1_000, 2, '2026-01-01T00:00:00.000Z');
+  await cluster.commit(20);
+  await cluster.stop();
+  expect(await batches()).toHaveLength(1);
 });
 
 test('the last export repeats failed requests, and includes the first snapshot', async () => {

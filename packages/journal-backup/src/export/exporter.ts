@@ -375,14 +375,16 @@ export class Exporter {
   }
 
   /**
-   * Creates the object after the cursor. Two writers usually compete for the same key, and only one succeeds. But some
-   * stores let both succeed, and each writer starts a run at its own snapshot, with another key. In these cases, this
-   * checks for a later writer before and after. The check before protects the objects of that writer. The check after
-   * prevents a report of an object that the later writer has not seen.
+   * Creates the object after the cursor. Two writers usually compete for the same key, and only one succeeds. That is
+   * not enough if the store lets both succeed, or if one of them starts a run, at its own snapshot and so with another
+   * key. A replaced leader, which flushes, cannot know whether its successor does that.
+   *
+   * In these cases, this checks for a later writer before and after. The check before protects the objects of that
+   * writer. The check after prevents a report of an object that the later writer has not seen.
    */
   async #create(key: string, bytes: Uint8Array, cursor: Cursor): Promise<void> {
     const { repository } = this.#options;
-    const keyDecides = repository.store.exclusive && cursor.key !== undefined;
+    const keyDecides = repository.store.exclusive && cursor.key !== undefined && !this.#flushes.isWaiting;
     const checkWriter = async (): Promise<void> => {
       if (!keyDecides) await repository.checkWriter(this.#term);
     };
