@@ -169,7 +169,7 @@ test('a leader that cannot start the export reports the reason and retries', asy
   expect(alarms.list()).toEqual([]);
 });
 
-test('a leader that is replaced during its first snapshot starts no log beside that of its successor', async () => {
+test('a leader that is replaced during its first snapshot starts no second log', async () => {
   const place = mkdtempSync(join(directory, 'replaced-'));
   const repository = new Repository(await openStore(place));
   onTestFinished(() => repository.store.close());
