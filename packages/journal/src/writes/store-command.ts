@@ -1,5 +1,5 @@
 /** Hashes and encrypts a content in the thread pool, because it can have 16 MiB. */
-import { subtle } from 'node:crypto';
+import { createHash, subtle } from 'node:crypto';
 import type { Identity, JournalCommand, JournalState } from '@pact-journal/journal-state';
 
 /** The keys for secret contents. */
@@ -16,8 +16,16 @@ interface NewContent {
   readonly secret: boolean;
 }
 
-export const hashOf = async (content: Uint8Array): Promise<string> =>
-  `sha256:${Buffer.from(await subtle.digest('SHA-256', content)).toString('hex')}`;
+/** Up to this size, the hash is quicker than a turn in the thread pool. Simulated time cannot wait for that pool either. */
+const INLINE_BYTES_MAX = 65_536;
+
+export async function hashOf(content: Uint8Array): Promise<string> {
+  const digest =
+    content.length <= INLINE_BYTES_MAX
+      ? createHash('sha256').update(content).digest()
+      : Buffer.from(await subtle.digest('SHA-256', content));
+  return `sha256:${digest.toString('hex')}`;
+}
 
 /** Returns the command that stores a content. Rejects with UNAVAILABLE if this member lacks the key for a secret. */
 export async function storeCommand(
