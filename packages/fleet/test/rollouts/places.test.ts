@@ -71,6 +71,34 @@ test('the reverts of a kernel and of the one that has replaced it share their pl
   expect(steps.filter((step) => step.startsWith('revert'))).toHaveLength(1);
 });
 
+test('so do the reverts of three kernels that have replaced each other', async () => {
+  const nodes = ['n1', 'n2', 'n3', 'n4', 'n5', 'n6'];
+  const site = await aSite({ nodes });
+  for (const name of nodes) site.node(name).follow(hasJob);
+  const ids: number[] = [];
+  for (const name of nodes.slice(0, 3)) {
+    const id = await site.submit({ kernel: { 'vm.a': name.slice(1) } }, { reboot: true, max_down: '1' });
+    site.node(name).follow(checks('passed'));
+    await site.secondsUntil(id, `pass ${name}`);
+    site.node(name).follow(hasJob);
+    ids.push(id);
+  }
+  await site.steer(ids[2] ?? -1, 'abort');
+  await site.pass(5);
+  const output = 'is drained, and waits for its reboot';
+  for (const name of nodes.slice(0, 3))
+    site
+      .node(name)
+      .follow((header) =>
+        header.reboot
+          ? { check: { rollout: header.reboot.id, state: 'checking', output } }
+          : checks('passed')(header),
+      );
+  await site.pass(60);
+  const steps = ids.flatMap((id) => site.steps(id));
+  expect(steps.filter((step) => step.startsWith('reboot'))).toEqual(['reboot n1']);
+});
+
 test('a node that never reports its revert holds up a live change only for --silent-after', async () => {
   const site = await aSite();
   for (const name of ['n2', 'n3']) site.node(name).follow(hasJob);

@@ -87,11 +87,10 @@ export class Drains {
   /** Returns how many more nodes of a rollout can be out of service. */
   readonly placesOf: (rollout: ActiveRollout) => number = remembered((rollout) => {
     const { limits, maxDown } = settingsOf(rollout.plan);
-    // One undo also sends back the nodes of the rollout that it has replaced, so both share their places.
+    // One undo also sends back the nodes of the rollouts that it has replaced, so all of them share their places.
+    const newestOf = ({ id, successor = id }: ActiveRollout): number => successor;
     const partners = this.#facts.returning.includes(rollout)
-      ? this.#facts.returning.filter(
-          ({ id, successor }) => id === rollout.successor || successor === rollout.id,
-        )
+      ? this.#facts.returning.filter((each) => newestOf(each) === newestOf(rollout))
       : [];
     const nodes = new Set([rollout, ...partners].flatMap(nodesOf));
     return maxDown - [...nodes].filter((nodeId) => phaseOf(this.#facts, limits, nodeId).isDown).length;
