@@ -67,13 +67,13 @@ function jobRemarks(
 }
 
 /** Tells how many nodes stop accepting jobs, which can be far more than are out of service. */
-function drainRemarks(plan: RolloutPlan, { kinds }: Affected): Remarks {
+function drainRemarks(plan: RolloutPlan, { affected, kinds }: Affected): Remarks {
   if (plan.rolling === undefined) return new Map();
   const draining = [...(kinds ?? [])].flatMap(([nodeId, { drains }]) =>
     drains || (plan.rolling?.drain ?? rebootOf(plan, nodeId)) !== undefined ? nodeId : [],
   );
   const advice = plan.rolling.max_draining === undefined ? '; the policy max_draining limits that' : '';
-  const count = String(mostDraining(plan, draining.length));
+  const count = String(mostDraining(plan, draining.length, affected.length));
   return new Map([[`at most ${count} of them at a time stop accepting jobs${advice}`, draining]]);
 }
 

@@ -2,7 +2,7 @@
 import { aCommit } from '@pact-journal/journal-state/testing';
 import { expect, test } from 'vitest';
 import { aSite, checks, SYSCTL, type Site } from '../site.ts';
-import { entry, send } from './requests.ts';
+import { DESCRIBE, entry, LAB, notesOf, send } from './requests.ts';
 
 const NODES = ['n1', 'n2', 'n3', 'n4', 'n5'];
 
@@ -79,4 +79,16 @@ test('an overdue job on a node that has passed does not stop the drains of the o
   await site.steer(id, 'resume');
   await site.pass(1_800);
   expect(site.steps(id)).toContain('invite n2 n3 n4');
+});
+
+test('the plan counts the nodes that the commit invites', async () => {
+  const nodes = Array.from({ length: 70 }, (_, at) => `n${100 + at}`);
+  const site = await aSite({ nodes });
+  for (const name of nodes.slice(35)) giveJob(site, name, 86_400);
+  const options = { drain: true, max_down: '1' };
+  const plan = notesOf(await send(site, entry(aCommit(LAB, SYSCTL)), options, DESCRIBE));
+  await site.secondsUntil(await site.submit(SYSCTL, options), 'complete');
+  await site.pass(5);
+  expect(nodes.filter((name) => site.node(name).header?.turn?.task === 'drain')).toHaveLength(35);
+  expect(plan).toContain('at most 35 of them at a time');
 });

@@ -17,10 +17,13 @@ export const INVITED_PER_PLACE = 32;
 /** How long a node usually keeps its place. */
 const TURN_SECONDS = { reboot: 600, other: 60 };
 
-/** Returns the most nodes that stop accepting jobs at a time, if `count` of them must drain. */
-export function mostDraining(plan: RolloutPlan, count: number): number {
+/** Returns the most nodes that stop accepting jobs at a time, if `count` of the rollout's `total` nodes must drain. */
+export function mostDraining(plan: RolloutPlan, count: number, total: number): number {
   const { maxDown, maxDraining } = settingsOf(plan);
-  return Math.min(count, maxDraining, (INVITED_PER_PLACE + 1) * maxDown);
+  const beforeCommit = (INVITED_PER_PLACE + 1) * maxDown;
+  // The commit comes when half of the nodes have passed, and invites all others.
+  const afterCommit = Math.floor(total / 2);
+  return Math.min(count, maxDraining, Math.max(beforeCommit, afterCommit));
 }
 
 const askingRollouts = ({ facts }: Census): readonly ActiveRollout[] =>
