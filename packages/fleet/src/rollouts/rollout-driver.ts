@@ -20,7 +20,7 @@ import { permittedStep } from './permitted-step.ts';
 import { RoundSchedule, type RoundScheduleOptions } from './round-schedule.ts';
 import { named, Sightings, type SightingsOptions } from './sightings.ts';
 import type { SlurmReports } from './slurm/reports.ts';
-import { withReview } from './slurm/review.ts';
+import { reviewWait, withReview } from './slurm/review.ts';
 
 export interface RolloutDriverOptions
   extends RoundScheduleOptions, Omit<SightingsOptions, 'clock' | 'news'>, AffectedOptions {
@@ -43,6 +43,7 @@ interface Watched
 /** What one leadership knows. */
 interface Memory {
   readonly watched: WeakMap<ActiveRollout, Watched>;
+  readonly reviewWaits: WeakMap<ActiveRollout, string | undefined>;
   readonly sightings: Sightings;
   readonly schedule: RoundSchedule;
   readonly ended: AbortController;
@@ -98,6 +99,7 @@ export class RolloutDriver {
     if (this.#memory !== undefined) return;
     this.#memory = {
       watched: new WeakMap(),
+      reviewWaits: new WeakMap(),
       sightings: new Sightings(this.#options),
       schedule: new RoundSchedule(this.#options),
       ended: new AbortController(),
@@ -118,6 +120,11 @@ export class RolloutDriver {
   /** Returns undefined until this leader has looked at the rollout. */
   verdictOf(rollout: ActiveRollout): RolloutVerdict | undefined {
     return this.#memory?.watched.get(rollout)?.verdict;
+  }
+
+  /** Returns Slurm's reason while the observer waits to test the revert of this rollout. */
+  reviewWaitOf(rollout: ActiveRollout): string | undefined {
+    return this.#memory?.reviewWaits.get(rollout);
   }
 
   /** Returns when the last job on these waiting nodes ends, or undefined if none of them has reported a job. */
@@ -177,6 +184,7 @@ export class RolloutDriver {
         isReplaced: rollouts.isReplaced(rollout),
         watchedSinceMs,
       };
+      memory.reviewWaits.set(rollout, reviewWait(rollout, current));
       const wayBack = await runWithPauses(wayBackSteps(rollout, current));
       await this.#submit(memory, withReview(rollout, current, wayBack));
     }

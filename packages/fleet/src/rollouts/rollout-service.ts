@@ -63,7 +63,7 @@ const STEPS: ReadonlyMap<string, 'pause' | 'resume' | 'undo' | 'acknowledge'> = 
 ] as const);
 
 export interface RolloutServiceOptions {
-  readonly driver: Pick<RolloutDriver, 'jobsEndOf' | 'verdictOf'>;
+  readonly driver: Pick<RolloutDriver, 'jobsEndOf' | 'reviewWaitOf' | 'verdictOf'>;
   readonly waits: Pick<ChangeWaits, 'contacts'>;
   readonly contacts: Pick<Contacts, 'subscribers'>;
   readonly news: Pick<News, 'revision'>;
@@ -186,8 +186,10 @@ export function rolloutService(
         const undo = status?.state === 'undone' ? await undos.statusOf(id, isShown, filter) : undefined;
         const older = status?.state === 'undone' ? [] : (await withoutSigns(id, active)).filter(isShown);
         const jobsEnd = returning?.waiting && driver.jobsEndOf([...returning.waiting.keys()].filter(isShown));
+        const review =
+          undo && reviewStatus(state(), id, isShown, outputOf, (rollout) => driver.reviewWaitOf(rollout));
         const notes = {
-          ...(undo && { undo: { ...undo, ...reviewStatus(state(), id, isShown, outputOf) } }),
+          ...(undo && { undo: { ...undo, ...review } }),
           ...outOfServiceAfter(state(), slurm, id, { filter, isShown }),
           ...(jobsEnd !== undefined && { jobs_end_by: jobsEnd }),
           ...(older.length > 0 && { without_signs: foldNames(older) }),

@@ -109,6 +109,8 @@ function mustRevertNow(
   const isBeingChecked =
     facts.open.some((rest) => rest.id === partOf) && name !== 'off' && code !== 'draining';
   if (reached.get(nodeId)?.result === undefined && hasReported && !isBeingChecked) return true;
+  // No user's job has started on a reserved canary since its change, and the observer waits to test its revert.
+  if (reached.get(nodeId)?.proof === 'reserved' && partOf === id && hasReported) return true;
   if (awaitsSuccessor(rollout, facts, nodeId)) return false;
   const isHarmless =
     !wasDrained(reached.get(nodeId)) || (facts.isReplaced === true && !rebootOf(plan, nodeId));

@@ -2,7 +2,8 @@
  * Finds out whether a change only returns to values that a proof has tested. Such a change is often a repair, which must not wait
  * for a test job on a cluster that can run none.
  *
- * A proof tests two configurations: the committed one before its wave, and the one that its rollout commits.
+ * A proof tests two configurations: the committed one before its wave, and the one that its rollout commits. The second one counts
+ * only if no other commit has changed an item that can break jobs between the test and that commit.
  */
 import { UPDATES_PATH } from '@pact-journal/boot-files/internal/protocol';
 import {
@@ -19,6 +20,8 @@ import type { JobItems, KeyedItem } from './items.ts';
 interface Evidence {
   readonly nodeId: string;
   readonly at: number;
+  /** The entry that has begun the test. Other commits between it and `at` were not tested. */
+  readonly testedAt: number;
 }
 
 interface NodeChange {
@@ -47,16 +50,22 @@ function commitAfter(journal: JournalState, id: number, test: number): number | 
 
 function evidenceIn(journal: JournalState, { rollout, sequence }: ConfigEntry): readonly Evidence[] {
   if (rollout?.step !== 'observe' || rollout.survey?.awaits_job !== true) return [];
-  const { baseline = [], nodes, phase } = rollout.survey;
+  const { awaits_step, baseline = [], nodes, phase } = rollout.survey;
   if (phase === 'after') {
     const at = commitAfter(journal, rollout.id, sequence);
-    return at === undefined ? [] : nodes.map((nodeId) => ({ nodeId, at }));
+    return at === undefined ? [] : nodes.map((nodeId) => ({ nodeId, at, testedAt: sequence }));
   }
-  const hasWorked = (position: number): boolean => baseline[position]?.split(' ').includes('job') === true;
+  const hasWorked = (position: number): boolean => {
+    const checks = baseline[position]?.split(' ') ?? [];
+    const lacksStep = checks.includes('!step') || (awaits_step === true && checks.includes('?step'));
+    return checks.includes('job') && !lacksStep;
+  };
   const isCommitted = (Node: string): boolean =>
     journal.rollouts.proposalsAt({ Node }, sequence).length === 0;
   return nodes.flatMap((nodeId, position) =>
-    phase === 'wave' && hasWorked(position) && isCommitted(nodeId) ? { nodeId, at: sequence } : [],
+    phase === 'wave' && hasWorked(position) && isCommitted(nodeId)
+      ? { nodeId, at: sequence, testedAt: sequence }
+      : [],
   );
 }
 
@@ -83,7 +92,7 @@ export class ProvenValues {
       this.#evidenceFor(nodeId)
         .filter((each) => this.#scopesOf(each.nodeId) === scopes)
         .slice(0, COMPARED_MAX)
-        .some(({ at }) => this.#returnsTo(at, nodeId, change));
+        .some((evidence) => this.#returnsTo(evidence, nodeId, change));
     this.#known.set(key, isProven);
     return isProven;
   }
@@ -113,16 +122,18 @@ export class ProvenValues {
   }
 
   /** All items that can break jobs must be as they were then, because an earlier slurm.conf can name a script that is gone. */
-  #returnsTo(at: number, Node: string, { effect, reboots, templates }: NodeChange): boolean {
+  #returnsTo({ at, testedAt }: Evidence, Node: string, { effect, reboots, templates }: NodeChange): boolean {
     // The output of a template can depend on other nodes.
     if (templates.some(({ key }) => effect.files.every((item) => item.key !== key))) return false;
     const [since, affectsJobs] = [this.#journal.diff({ Node }, at), this.#items.testFor(Node)];
+    const untested = testedAt < at ? this.#journal.diff({ Node }, testedAt, at - 1) : undefined;
     return DELTA_KINDS.every((kind) => {
       const counts = (item: KeyedItem): boolean =>
         kind === 'packages' ||
         item.key === UPDATES_PATH ||
         item.key.startsWith(VARIABLES_FOLDER) ||
         affectsJobs(item);
+      if (untested?.[kind].some((item) => reboots || counts(item))) return false;
       const changed = effect[kind].filter((item) => reboots || counts(item));
       const earlier = new Map(
         since[kind].map((item) => [item.key, JSON.stringify([item.previous, item.previous_spec])]),

@@ -2,6 +2,7 @@
  * The review of an undo. Once the nodes have reverted, the observer repeats the test of a reserved canary, lists the users' jobs that
  * have failed meanwhile, and releases those that Slurm has held. The reservation ends with the step that records its report.
  */
+import { WAIT_CHECK } from '@pact-journal/boot-files/internal/protocol';
 import { entrySeq, timestampToMs, type JournalCommand, type JournalState } from '@pact-journal/journal-state';
 import {
   commandOf,
@@ -25,7 +26,7 @@ import {
 type Facts = SharedFacts & Pick<RolloutFacts, 'observations'>;
 type Survey = NonNullable<ActiveRollout['survey']>;
 
-/** A canary with jobs can take long to drain for its reboot, but the test itself has short steps. */
+/** The limit for a review that only looks at the jobs. Test jobs wait for Slurm without a limit, as they do before the revert. */
 const REPORT_MS_MAX = 1_800_000;
 
 /** A node sends its next request only after it has applied the undo, and has run its hooks. */
@@ -70,8 +71,12 @@ function reviewStep(rollout: ActiveRollout, facts: Facts, survey: Survey): Decid
     return ending(survey, [...new Set(own.map(({ reason }) => reason))].filter(Boolean));
   }
   const isSilent = isSilentFor(facts, survey.observer, silentMs);
-  if (!isSilent && !hasCome(facts, Math.max(survey.atMs, facts.watchedSinceMs) + REPORT_MS_MAX))
-    return undefined;
+  const canTest =
+    survey.reserves === true &&
+    facts.reportOf(survey.observer).knowsReservations &&
+    !facts.isInEmergency(survey.observer);
+  const isOverdue = !canTest && hasCome(facts, Math.max(survey.atMs, facts.watchedSinceMs) + REPORT_MS_MAX);
+  if (!isSilent && !isOverdue) return undefined;
   const cause = `${survey.observer} ${isSilent ? 'is not connected' : 'did not report in time'}`;
   return ending(survey, [
     ...(survey.reserves
@@ -96,16 +101,26 @@ export function withReview(
   return step && commandOf(id, last, step);
 }
 
+/** Returns Slurm's reason while the test jobs of a review wait. */
+export function reviewWait({ survey }: ActiveRollout, { observations }: Facts): string | undefined {
+  if (survey?.phase !== 'revert') return undefined;
+  return observations?.get(survey.entry)?.find(({ check }) => check === WAIT_CHECK)?.reason;
+}
+
 /** Returns what `rollout status` shows of the review. */
 export function reviewStatus(
   journal: JournalState,
   id: number,
   isShown: (nodeId: string) => boolean,
   outputOf: (nodeId: string, output: string) => string,
+  waitOf: (rollout: ActiveRollout) => string | undefined,
 ): Pick<NonNullable<RolloutStatus['undo']>, 'findings' | 'testing'> {
   const { rollouts } = journal;
-  if (rollouts.returning.some((each) => each.id === id && each.survey?.reviews === true))
-    return { testing: true };
+  const open = rollouts.returning.find((each) => each.id === id && each.survey?.reviews === true);
+  if (open !== undefined) {
+    const reason = waitOf(open);
+    return { testing: true, ...(reason && { findings: [`the test job waits (Slurm: ${reason})`] }) };
+  }
   const findings = rollouts
     .notesOf(id)
     .filter((sequence) => sequence > (rollouts.endOf(id) ?? Infinity))
