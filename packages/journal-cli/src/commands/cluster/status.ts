@@ -200,7 +200,9 @@ function certificateFields({ members }: ClusterReport): readonly (readonly [stri
   const first = all.sort((a, b) => (a.not_after < b.not_after ? -1 : 1))[0];
   if (first === undefined) return [];
   const { id, purpose, subject, not_after: notAfter } = first;
-  return [['certificates', `valid until ${notAfter} (${purpose} of ${subject}, member ${String(id)})`]];
+  return [
+    ['certificates', `valid until ${formatTime(notAfter)} (${purpose} of ${subject}, member ${String(id)})`],
+  ];
 }
 
 /** Shows members that run with `--insecure`. */
