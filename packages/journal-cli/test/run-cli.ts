@@ -14,7 +14,10 @@ export interface CliResult {
   readonly stderr: string;
 }
 
-export interface CliOptions extends Pick<LaunchOptions, 'env' | 'program' | 'isBuilt' | 'openFilesMax'> {
+export interface CliOptions extends Pick<
+  LaunchOptions,
+  'cwd' | 'env' | 'program' | 'isBuilt' | 'openFilesMax'
+> {
   readonly stdin?: string;
   /** For `runHere`: simulates a terminal on stdout and stderr. */
   readonly terminal?: boolean;

@@ -10,25 +10,34 @@ import { initCerts } from '@pact-journal/journal-auth';
 import { findPackage } from '../package-folder.ts';
 
 /**
- * Resolves when the member or `pact-node` has ended. Calls `onApplied` whenever the node waits for a commit.
+ * Resolves when all members or `pact-node` have ended. Calls `onApplied` whenever the node waits for a commit.
  * Such a journal cannot identify a node, so a local proxy puts the name into each request.
  */
 export async function runFolderNode(
   name: string,
   root: string,
-  endpoint: string,
+  endpoints: readonly string[],
   onApplied: () => void,
 ): Promise<void> {
   const ended = new AbortController();
+  /** The members that have refused a connection since the last response. */
+  const refused = new Set<string>();
+  let current = endpoints[0] ?? '';
   const proxy = createServer((incoming, outgoing) => {
+    const endpoint = current;
     const { url = '', method, headers } = incoming;
     const path = url.replace('/self/', `/${encodeURIComponent(name)}/`);
     const passed = request(`http://${endpoint}`, { path, method, headers }, (answer) => {
+      refused.clear();
       answer.on('error', () => outgoing.destroy());
       answer.pipe(outgoing.writeHead(answer.statusCode ?? 502, answer.headers));
     });
     incoming.pipe(passed).on('error', ({ code }: NodeJS.ErrnoException) => {
-      if (code === 'ECONNREFUSED') ended.abort();
+      if (code === 'ECONNREFUSED') refused.add(endpoint);
+      // pact-node repeats its request, which then goes to another member.
+      const next = [current, ...endpoints].find((each) => !refused.has(each));
+      if (next === undefined) ended.abort();
+      else current = next;
       outgoing.destroy();
     });
     outgoing.on('close', () => passed.destroy());

@@ -1,5 +1,5 @@
 /** Tests the start and the end of `pact-journal dev`. */
-import { access, mkdtemp, rm } from 'node:fs/promises';
+import { access, mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
@@ -161,6 +161,21 @@ describe('a local cluster', () => {
     child.kill('SIGINT');
     expect(await new Promise((resolve) => child.once('close', resolve))).toBe(0);
   });
+});
+
+test('dev-node passes over a dead member, and calls no pretended item applied', async () => {
+  const base = await freePorts(4);
+  const dataDir = join(folder, 'with-node');
+  const dev = await startDev('--nodes', '1', '--base-port', String(base), '--data-dir', dataDir);
+  const env = { PACT_ENDPOINT: `127.0.0.1:${String(base + 3)},127.0.0.1:${String(base)}` };
+  for (const command of ['init site', 'apply site', 'dev-node cpu001'])
+    expect(await runCli(command.split(' '), { cwd: folder, env })).toMatchObject({ code: 0 });
+  const log = await readFile(join(folder, '.pact-journal/nodes/cpu001.log'), 'utf8');
+  expect(log).toContain('pretended: mounts /home');
+  expect(log).toContain('applied: files ');
+  expect(log).not.toContain('applied: mounts');
+  dev.child.kill('SIGTERM');
+  expect(await dev.exited).toBe(0);
 });
 
 test.each([

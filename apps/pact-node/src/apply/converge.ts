@@ -27,7 +27,7 @@ import { observe, type ItemFinding } from './observe.ts';
 import type { RunOutcome } from './outcome.ts';
 import { plan, planDue, type PlannedStep, type Situation } from './plan.ts';
 import { runSystemJobs } from './system-jobs.ts';
-import { withoutPretended } from './test-node.ts';
+import { isPretended, withoutPretended } from './test-node.ts';
 import { deferredDifferences, isFrozen, updateDeferrals, withoutDeferred } from './upgrade.ts';
 import { outcomeOf } from './verdict.ts';
 import { beforeSteps, withSigns } from './vital-signs.ts';
@@ -301,7 +301,7 @@ class Run {
           finding: { item },
         },
       ]) => {
-        if (item.name === '' || this.#executor.failures.has(id)) return [];
+        if (item.name === '' || this.#executor.failures.has(id) || isPretended(item.name)) return [];
         if (action === 'restore') return kindOf(item).restore === undefined ? [] : `restored: ${item.name}`;
         return this.#findings.get(id)?.difference === undefined ? `applied: ${item.name}` : [];
       },

@@ -22,12 +22,12 @@ export function register(program: Command, context: CliContext): void {
     .argument('<node>', 'a compute node of the journal')
     .action(async (node: string) => {
       const { endpoints, tls, json } = context.globals;
-      const [endpoint = ''] = endpoints;
-      if (tls !== undefined || !/^(?:127\.0\.0\.1|localhost):/u.test(endpoint))
+      const local = endpoints.filter((endpoint) => /^(?:127\.0\.0\.1|localhost):/u.test(endpoint));
+      if (tls !== undefined || local.length === 0 || local[0] !== endpoints[0])
         throw new CliError('usage', 'dev-node needs the local journal of "pact-journal dev"');
       if (!/^\w[\w.-]*$/u.test(node)) throw new CliError('usage', 'pass one node, such as cpu001');
       const folder = join('.pact-journal/nodes', node);
-      if (context.env[IN_BACKGROUND] === '1') return follow(node, resolve(folder), endpoint);
+      if (context.env[IN_BACKGROUND] === '1') return follow(node, resolve(folder), local);
       await withJournal(context, (journal) => journal.node(node));
       const child = spawn(process.execPath, [...process.execArgv, ...process.argv.slice(1)], {
         detached: true,
@@ -63,9 +63,9 @@ function linesPerKind(names: readonly string[]): readonly string[] {
   return [...lines.values()];
 }
 
-async function follow(node: string, root: string, endpoint: string): Promise<void> {
+async function follow(node: string, root: string, endpoints: readonly string[]): Promise<void> {
   const announce = (): void => void process.send?.('applied', () => undefined);
   // One process per folder. The kernel frees this name when the process ends.
   const lock = createServer().listen(`\0pact-${hash('sha256', root)}`);
-  await once(lock.unref(), 'listening').then(() => runFolderNode(node, root, endpoint, announce), announce);
+  await once(lock.unref(), 'listening').then(() => runFolderNode(node, root, endpoints, announce), announce);
 }
