@@ -20,6 +20,8 @@ const LOOK_SECONDS_MAX = 10;
 /** A wait for room survives a restart of the controller. */
 const OUTAGE_SECONDS = 120;
 const [REVERT_ATTEMPTS, REVERT_PAUSE_SECONDS] = [3, 15];
+/** The leader ends a review after 30 minutes, so a canary whose test job still waits must be drained before that. */
+const REVERT_WAIT_MINUTES = 20;
 const REPORT_LENGTH_MAX = 128 * 1024;
 const LINE_LENGTH_MAX = 600;
 const DIRECTORIES_KEPT = 32;
@@ -76,6 +78,8 @@ async function observe(
 
 /** Replaces the report that the member has. */
 type Publish = (lines: string) => void;
+
+const waitLine = (reason: string): string => `unknown ${WAIT_CHECK} * ${reason}`;
 
 interface TakenOrder {
   readonly order: Order;
@@ -136,14 +140,14 @@ export class Observer {
     }
   }
 
-  async #test(order: Order, publish: Publish, signal: AbortSignal): Promise<string> {
+  async #test(order: Order, onWait: (reason: string) => void, signal: AbortSignal): Promise<string> {
     const { host } = this.#contact;
     if (order.reserves) {
       const failure = await this.#reservations.update(order.rollout);
       // A lease that is still running does not depend on this renewal, and the change can have broken the controller.
       if (failure !== undefined && order.phase === 'before')
         return `unknown job * cannot reserve the node: ${failure.replaceAll(/\s+/gu, ' ')}`;
-      return observe(host, order, signal, (reason) => publish(`unknown ${WAIT_CHECK} * ${reason}`));
+      return observe(host, order, signal, onWait);
     }
     // An older leader lists the candidates for a proof.
     const nodes = order.awaitsJob ? order.nodes.slice(0, 1) : order.nodes;
@@ -159,14 +163,23 @@ export class Observer {
     const { host } = this.#contact;
     const { whyNotReturned } = await import('../slurm/observe/review.ts');
     const failures = new Map<string, string>();
+    const deadline = host.clock.uptime() + 60 * REVERT_WAIT_MINUTES;
+    const patience = new AbortController();
+    const onWait = (reason: string): void => {
+      publish(waitLine(reason));
+      if (host.clock.uptime() > deadline)
+        patience.abort(`job: the test job has waited for ${String(REVERT_WAIT_MINUTES)} minutes: ${reason}`);
+    };
     for (let left = order.reserves ? REVERT_ATTEMPTS : 0; left > 0 && !signal.aborted; left -= 1) {
-      const lines = (await this.#test(order, publish, signal)).split('\n');
+      const lines = (await this.#test(order, onWait, AbortSignal.any([signal, patience.signal]))).split('\n');
       failures.clear();
       for (const canary of order.nodes) {
-        const failure = whyNotReturned(order, canary, lines);
+        const failure = patience.signal.aborted
+          ? String(patience.signal.reason)
+          : whyNotReturned(order, canary, lines);
         if (failure !== undefined) failures.set(canary, failure);
       }
-      if (failures.size === 0) break;
+      if (failures.size === 0 || patience.signal.aborted) break;
       if (left > 1) await host.clock.sleep(REVERT_PAUSE_SECONDS, signal);
     }
     return signal.aborted
@@ -187,7 +200,7 @@ export class Observer {
         ? this.#watchRoom(order, publish, signal)
         : (order.phase === 'revert'
             ? this.#review(order, publish, signal)
-            : this.#test(order, publish, signal)
+            : this.#test(order, (reason) => publish(waitLine(reason)), signal)
           ).then(publish);
     const ended = work.catch((error: unknown) => publish(`unknown hook * ${messageOf(error)}`));
     while (!signal.aborted) {

@@ -209,6 +209,20 @@ describe('in the phase `revert`', () => {
     ]);
   });
 
+  it('a canary whose test job keeps waiting is drained before the leader ends the review', async () => {
+    const { cluster, observer } = setUp();
+    const held = cluster.addJob('', { state: 'PENDING', reason: 'launch failed requeued held' });
+    cluster.obstacle = () => 'AssocGrpCpuLimit';
+    await observer.follow(proof('revert', REVERT), 1_100);
+    expect([observer.lastLines, cluster.nodeUpdates]).toEqual([['unknown waiting * AssocGrpCpuLimit'], []]);
+    await observer.pass(300);
+    expect(observer.lastLines?.[0]).toMatch(
+      /^broken revert n1 .* stays out of service .* has waited for 20 minutes: AssocGrpCpuLimit$/u,
+    );
+    expect([cluster.nodes[0]?.state, held.reason]).toEqual(['drained', 'None']);
+    expect(cluster.jobs.filter(({ state }) => state === 'PENDING')).toEqual([held]);
+  });
+
   it('of two canaries, only the one that fails is drained', async () => {
     const { cluster, observer } = setUp();
     const nodes = ['n1', 'n2'];

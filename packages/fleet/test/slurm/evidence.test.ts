@@ -1,16 +1,17 @@
-/** A proof covers only the values and the nodes that its test jobs have seen. */
+/** A proof covers only the values that its test jobs have seen. */
 import { describe, expect, test } from 'vitest';
 import { declare } from '../delivery/http.ts';
 import { LAB } from '../rollouts/requests.ts';
 import { checks } from '../site.ts';
-import { slurmSite } from './slurm-site.ts';
+import { EPILOG, slurmSite } from './slurm-site.ts';
 
+const PROLOG = '/etc/slurm/prolog';
 const NO_CPU = 'unknown job * no free CPU\nunknown step * no free CPU';
 const BUSY = ['unknown room | the node is allocated'];
 
 describe('a return needs a new proof', () => {
   test.each([
-    ['/etc/slurm/prolog', 'paused'],
+    [PROLOG, 'paused'],
     ['/etc/motd', 'complete'],
   ])('if a commit of %s came between the test and its commit: %s', async (path, state) => {
     const { site, slurm } = await slurmSite();
@@ -28,6 +29,39 @@ describe('a return needs a new proof', () => {
     expect((await site.status(id)).state).toBe(state);
   });
 
+  test('if the values were committed during the test before a wave', async () => {
+    const { site, slurm } = await slurmSite();
+    const prolog = async (text: string) => ({ files: { [PROLOG]: await site.store(text) } });
+    Object.assign(slurm.results, { before: undefined, after: 'broken job * Prolog error' });
+    const tested = await slurm.submit('second');
+    await site.pass(30);
+    await site.submit(await prolog('bad'), { now: true });
+    slurm.results['before'] = 'works job *\nworks step *';
+    await slurm.report();
+    await site.secondsUntil(tested, 'settle');
+    await site.submit(await prolog('good'), { now: true });
+    Object.assign(slurm.results, { before: NO_CPU, after: NO_CPU });
+    const id = await site.submit(await prolog('bad'));
+    await site.pass(300);
+    expect((await site.status(id)).state).toBe('paused');
+  });
+
+  test('if the rollout has lost a part after its test', async () => {
+    const { site, slurm } = await slurmSite();
+    site.node('n3').follow(checks('checking'));
+    const files = { [EPILOG]: await site.store('second'), [PROLOG]: await site.store('needed') };
+    const tested = await site.submit({ files });
+    await site.secondsUntil(tested, 'wave n2');
+    await site.steer(await site.submit({ files: { [PROLOG]: await site.store('other') } }), 'abort');
+    site.node('n3').follow(checks('passed'));
+    await site.secondsUntil(tested, 'complete');
+    await slurm.submit('third', { now: true });
+    Object.assign(slurm.results, { before: NO_CPU, after: NO_CPU });
+    const id = await slurm.submit('second');
+    await site.pass(300);
+    expect((await site.status(id)).state).toBe('paused');
+  });
+
   test.each(['broken', 'unknown'])('if the check step was %s with those values', async (result) => {
     const { site, slurm } = await slurmSite();
     await slurm.submit('breaks steps', { now: true });
@@ -40,54 +74,14 @@ describe('a return needs a new proof', () => {
   });
 });
 
-describe('after a commit without some nodes', () => {
-  async function committedWithout(off: readonly string[], options: object) {
-    const nodes = ['a1', 'a2', 'a3', 'b1', 'b2'];
-    const { site, slurm } = await slurmSite({ nodes });
-    for (const name of nodes) await slurm.name(name, name, `cpu_model=${name.slice(0, 1)}`);
-    for (const name of off) site.node(name).switchOff();
-    await site.pass(600);
-    const id = await slurm.submit('second', options);
-    await site.secondsUntil(id, 'complete');
-    await site.pass(60);
-    return { id, site, slurm };
-  }
-
-  test.each([{ drain: true }, { reboot: true }])(
-    'a class that returns gets its own proof: %j',
-    async (options) => {
-      const { id, site, slurm } = await committedWithout(['b1', 'b2'], options);
-      const earlier = site.steps(id).length;
-      slurm.results['after'] = undefined;
-      for (const name of ['b1', 'b2']) site.node(name).follow(checks('passed'));
-      await site.pass(600);
-      const waves = site
-        .steps(id)
-        .slice(earlier)
-        .filter((step) => step.startsWith('wave'));
-      expect(waves).toEqual(['wave b1']);
-      expect(slurm.reserved).toContain('b1');
-      slurm.results['after'] = 'works job *\nworks step *';
-      await slurm.report();
-      await site.secondsUntil(id, 'settle');
-      expect(slurm.reserved).toEqual([]);
-    },
-  );
-
-  test('the catch-up rests if the class of each late node has a proof', async () => {
-    const { id, site } = await committedWithout(['b2'], { drain: true });
-    expect((await site.status(id)).catch_up).toBe('resting');
-  });
-});
-
 describe('the test of a revert', () => {
-  test("keeps the canary reserved for as long as its job waits, and shows Slurm's reason", async () => {
+  test("shows Slurm's reason while its job waits", async () => {
     const { site, slurm } = await slurmSite();
     slurm.results['after'] = 'broken job * Epilog error';
     slurm.results['revert'] = 'unknown waiting * AssocGrpCpuLimit';
     const id = await slurm.submit('second');
     await site.secondsUntil(id, 'undo');
-    await site.pass(3_600);
+    await site.pass(1_500);
     expect(slurm.reserved).toContain('n1');
     expect((await site.status(id)).undo).toMatchObject({
       testing: true,
@@ -96,6 +90,21 @@ describe('the test of a revert', () => {
     slurm.results['revert'] = 'works revert * it has passed';
     await slurm.report();
     expect([slurm.reserved, (await site.status(id)).undo?.findings]).toEqual([[], ['it has passed']]);
+  });
+
+  test('also waits for a part that a correction has replaced', async () => {
+    const { site, slurm } = await slurmSite();
+    slurm.results['after'] = 'works job *\nunknown step * no route';
+    const files = { [EPILOG]: await site.store('untested'), [PROLOG]: await site.store('new') };
+    const id = await site.submit({ files });
+    await site.secondsUntil(id, 'pause');
+    await site.pass(60);
+    slurm.room = { n1: BUSY, n2: BUSY, n3: BUSY };
+    await slurm.submit('correction');
+    await site.pass(60);
+    await site.steer(id, 'abort');
+    await site.secondsUntil(id, 'settle');
+    expect(site.state.rollouts.proposalsAt({ Node: 'n1' }, site.state.entryCount - 1)).toEqual([]);
   });
 
   test('comes after the revert, also if a correction has replaced a paused change', async () => {

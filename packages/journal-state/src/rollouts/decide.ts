@@ -30,7 +30,6 @@ import {
 } from './facts.ts';
 import { holdBack, pauseForLostNodes } from './in-service.ts';
 import { SKIPPED, SUBSCRIBER, TOO_SLOW, UNCHECKED } from './judge.ts';
-import { unprovenAmong } from './observers/proofs.ts';
 import { pauseForUnknown } from './observers/required.ts';
 import { continueSurvey, withSurvey } from './observers/survey.ts';
 import { addObservations } from './observers/verdicts.ts';
@@ -234,10 +233,7 @@ function stepFor(census: Census, next: NextNodes): RolloutDecision {
   if (next.step === 'complete') {
     if (rollout.end === undefined)
       return { ...(!settings.tracksNodes && warningsOf(census, passed)), step: 'complete' };
-    if (rollout.isResting === true || by.unsure.length > 0) return '';
-    // A resting catch-up forgets which kinds have a proof, so it could not ask for one when these nodes return.
-    const absent = by.off.filter((nodeId) => mustDrain(census, nodeId));
-    return unprovenAmong(census, absent).length > 0 ? '' : { step: 'rest' };
+    return rollout.isResting === true || by.unsure.length > 0 ? '' : { step: 'rest' };
   }
   if (next.step !== 'wave') return next;
   const { canaries = [], nodes, off, shared = [] } = next;

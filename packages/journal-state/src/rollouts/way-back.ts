@@ -110,7 +110,8 @@ function mustRevertNow(
     facts.open.some((rest) => rest.id === partOf) && name !== 'off' && code !== 'draining';
   if (reached.get(nodeId)?.result === undefined && hasReported && !isBeingChecked) return true;
   // No user's job has started on a reserved canary since its change, and the observer waits to test its revert.
-  if (reached.get(nodeId)?.proof === 'reserved' && partOf === id && hasReported) return true;
+  const whole = facts.returning.find((each) => each.id === partOf);
+  if (whole?.reached.get(nodeId)?.proof === 'reserved' && hasReported) return true;
   if (awaitsSuccessor(rollout, facts, nodeId)) return false;
   const isHarmless =
     !wasDrained(reached.get(nodeId)) || (facts.isReplaced === true && !rebootOf(plan, nodeId));

@@ -2,9 +2,10 @@
  * Finds out whether a change only returns to values that a proof has tested. Such a change is often a repair, which must not wait
  * for a test job on a cluster that can run none.
  *
- * A proof tests two configurations: the committed one before its wave, and the one that its rollout commits. The second one counts
- * only if no other commit has changed an item that can break jobs between the test and that commit.
+ * A proof tests two configurations: the committed one before its wave, and the one that its rollout commits. Each counts only
+ * if no other commit has changed an item that can break jobs since its test began.
  */
+import { isDeepStrictEqual } from 'node:util';
 import { UPDATES_PATH } from '@pact-journal/boot-files/internal/protocol';
 import {
   DELTA_KINDS,
@@ -39,6 +40,9 @@ function commitAfter(journal: JournalState, id: number, test: number): number | 
   const end = journal.rollouts.endOf(id);
   if (end === undefined || end < test || journal.entry(entrySeq(end))?.rollout?.step !== 'complete')
     return undefined;
+  // A newer change can have replaced a part of what the canary had.
+  if (!isDeepStrictEqual(journal.entry(entrySeq(id))?.change, journal.entry(entrySeq(end))?.change))
+    return undefined;
   for (let at = test + 1; at < end; at += 1) {
     const mark = journal.entry(entrySeq(at))?.rollout;
     if (mark?.step === 'start' || mark?.id !== id) continue;
@@ -48,13 +52,31 @@ function commitAfter(journal: JournalState, id: number, test: number): number | 
   return end;
 }
 
-function evidenceIn(journal: JournalState, { rollout, sequence }: ConfigEntry): readonly Evidence[] {
+/** Returns the order for the test whose results the entry `sequence` records, if it is among the observer's `entries`. */
+function orderBefore(id: number, sequence: number, entries: readonly ConfigEntry[]): number | undefined {
+  const orders = entries.filter(
+    (each) =>
+      each.sequence < sequence &&
+      each.rollout?.step === 'observe' &&
+      each.rollout.id === id &&
+      each.rollout.survey?.phase === 'before',
+  );
+  return orders.length === 0 ? undefined : Math.max(...orders.map((each) => each.sequence));
+}
+
+function evidenceIn(
+  journal: JournalState,
+  { rollout, sequence }: ConfigEntry,
+  entries: readonly ConfigEntry[],
+): readonly Evidence[] {
   if (rollout?.step !== 'observe' || rollout.survey?.awaits_job !== true) return [];
   const { awaits_step, baseline = [], nodes, phase } = rollout.survey;
   if (phase === 'after') {
     const at = commitAfter(journal, rollout.id, sequence);
     return at === undefined ? [] : nodes.map((nodeId) => ({ nodeId, at, testedAt: sequence }));
   }
+  const testedAt = phase === 'wave' ? orderBefore(rollout.id, sequence, entries) : undefined;
+  if (testedAt === undefined) return [];
   const hasWorked = (position: number): boolean => {
     const checks = baseline[position]?.split(' ') ?? [];
     const lacksStep = checks.includes('!step') || (awaits_step === true && checks.includes('?step'));
@@ -63,9 +85,7 @@ function evidenceIn(journal: JournalState, { rollout, sequence }: ConfigEntry): 
   const isCommitted = (Node: string): boolean =>
     journal.rollouts.proposalsAt({ Node }, sequence).length === 0;
   return nodes.flatMap((nodeId, position) =>
-    phase === 'wave' && hasWorked(position) && isCommitted(nodeId)
-      ? { nodeId, at: sequence, testedAt: sequence }
-      : [],
+    hasWorked(position) && isCommitted(nodeId) ? { nodeId, at: sequence, testedAt } : [],
   );
 }
 
@@ -115,7 +135,7 @@ export class ProvenValues {
         .flatMap((Node) => [
           ...journal.entries({ scope: { Node }, entry_types: ['ServiceLifecycle'], limit: ENTRIES_MAX }),
         ])
-        .flatMap((entry) => evidenceIn(journal, entry))
+        .flatMap((entry, _, entries) => evidenceIn(journal, entry, entries))
         .sort((a, b) => b.at - a.at);
     this.#evidence.set(observers.join(), found);
     return found;
@@ -126,15 +146,17 @@ export class ProvenValues {
     // The output of a template can depend on other nodes.
     if (templates.some(({ key }) => effect.files.every((item) => item.key !== key))) return false;
     const [since, affectsJobs] = [this.#journal.diff({ Node }, at), this.#items.testFor(Node)];
-    const untested = testedAt < at ? this.#journal.diff({ Node }, testedAt, at - 1) : undefined;
+    const untested = this.#journal.diff({ Node }, testedAt, at - 1);
     return DELTA_KINDS.every((kind) => {
       const counts = (item: KeyedItem): boolean =>
         kind === 'packages' ||
         item.key === UPDATES_PATH ||
         item.key.startsWith(VARIABLES_FOLDER) ||
         affectsJobs(item);
-      if (untested?.[kind].some((item) => reboots || counts(item))) return false;
       const changed = effect[kind].filter((item) => reboots || counts(item));
+      const matters = (item: KeyedItem): boolean =>
+        counts(item) || changed.some(({ key }) => key === item.key);
+      if (untested[kind].some(matters)) return false;
       const earlier = new Map(
         since[kind].map((item) => [item.key, JSON.stringify([item.previous, item.previous_spec])]),
       );

@@ -26,7 +26,7 @@ import {
 type Facts = SharedFacts & Pick<RolloutFacts, 'observations'>;
 type Survey = NonNullable<ActiveRollout['survey']>;
 
-/** The limit for a review that only looks at the jobs. Test jobs wait for Slurm without a limit, as they do before the revert. */
+/** An observer whose test job cannot start gives up before this, and drains the canary. */
 const REPORT_MS_MAX = 1_800_000;
 
 /** A node sends its next request only after it has applied the undo, and has run its hooks. */
@@ -71,12 +71,8 @@ function reviewStep(rollout: ActiveRollout, facts: Facts, survey: Survey): Decid
     return ending(survey, [...new Set(own.map(({ reason }) => reason))].filter(Boolean));
   }
   const isSilent = isSilentFor(facts, survey.observer, silentMs);
-  const canTest =
-    survey.reserves === true &&
-    facts.reportOf(survey.observer).knowsReservations &&
-    !facts.isInEmergency(survey.observer);
-  const isOverdue = !canTest && hasCome(facts, Math.max(survey.atMs, facts.watchedSinceMs) + REPORT_MS_MAX);
-  if (!isSilent && !isOverdue) return undefined;
+  if (!isSilent && !hasCome(facts, Math.max(survey.atMs, facts.watchedSinceMs) + REPORT_MS_MAX))
+    return undefined;
   const cause = `${survey.observer} ${isSilent ? 'is not connected' : 'did not report in time'}`;
   return ending(survey, [
     ...(survey.reserves
