@@ -26,11 +26,13 @@ export const OBSERVERS: Checks = {
     );
     assert.match(await admin.run('pact-journal apply site --wait'), /works from ctl1: .*job, .*step/u);
     await admin.run(
-      "sed -i '/^Epilog=/s/true/false/' site/files/slurm.liquid && pact-journal apply site --now --repeat all",
+      "sed -i '/^Epilog=/s/true/false/' site/files/slurm.liquid && pact-journal apply site --now --repeat all --wait",
     );
     await eventually(async () =>
       assert.match((await admin.try('pact-journal status')).output, /drained or lost 3 nodes since entry/u),
     );
+    // The change has restarted the controller, which refuses to resume a node that has not registered again.
+    await awaitOn(cluster, ['ctl1'], 'scontrol show nodes | grep -c State=UNKNOWN || :', '0');
     await admin.on('ctl1', `scancel ${queue}; scontrol update 'NodeName=cpu[001-003]' State=RESUME`);
     await admin.run('sed -i /^Epilog=/d site/files/slurm.liquid && pact-journal apply site --now --wait');
     await assertInService(cluster);
