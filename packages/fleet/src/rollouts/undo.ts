@@ -48,6 +48,8 @@ export class Undo {
   #skipped: ReadonlySet<string> | undefined;
   /** The last result for each node with problems, because it reads the history. */
   readonly #known = new Map<string, { readonly key: string; readonly problem: string | undefined }>();
+  /** The nodes whose last full report has confirmed the undo. */
+  readonly #confirmed = new Set<string>();
 
   /** Returns undefined unless the rollout was undone after its first wave had begun. */
   static of(state: JournalState, id: number): Undo | undefined {
@@ -111,13 +113,16 @@ export class Undo {
     const hadChange = !wasOff || reported >= wave || this.#failed.has(nodeId);
     const weight = hadChange ? 'open' : 'harmless';
     const [poll, end] = [lastPollOf(contact), this.#endFor(nodeId)];
+    // A node that takes long to apply a later commit only shows that it is alive, and names no entry.
+    if (poll?.entryCount === 0 && this.#confirmed.has(nodeId)) return undefined;
+    this.#confirmed.delete(nodeId);
     if (poll !== undefined && poll.entryCount > end) {
       const held = poll.problems.find(({ text }) => isHeldBack(text));
       if (held !== undefined && reported < end) return { reason: held.text, weight };
       const reason = this.#problemIn(poll, facts);
-      return reason === undefined
-        ? undefined
-        : { reason, weight: isFailure(reasonIn(reason)) ? 'failed' : 'open' };
+      if (reason !== undefined) return { reason, weight: isFailure(reasonIn(reason)) ? 'failed' : 'open' };
+      this.#confirmed.add(nodeId);
+      return undefined;
     }
     if (contact?.follows === true) return doubt('applying', end > this.#end ? 'harmless' : weight);
     if (reported >= end) return this.#leftOver(facts);

@@ -36,6 +36,25 @@ test('a silent node raises the alarm after its limit, until it confirms the undo
   expect(await after(3)).toEqual([1, '', 0]);
 });
 
+test.each([
+  ['a later commit raises no alarm', 65, [1, '', 0]],
+  ['the undo itself raises the alarm', 0, [0, 'still applying', 1]],
+])('a node that takes long to apply %s', async (_, confirmedSeconds, expected) => {
+  const { after, id, node, site } = await inWave();
+  if (confirmedSeconds === 0) node.switchOff();
+  await site.steer(id, 'abort');
+  await site.pass(confirmedSeconds);
+  node.switchOff();
+  await site.submit({ kernel: { 'vm.a': '2' } }, { now: true });
+  // These requests only show that the node is alive.
+  const sign = { stamp: `old${node.requests.fetch().header.stamp}`, applied: undefined, problems: [] };
+  for (let count = 0; count < 8; count += 1) {
+    node.requests.wait(sign, () => undefined);
+    await site.pass(8);
+  }
+  expect(await after(1)).toEqual(expected);
+});
+
 test('the revocation of a silent node ends the alarm', async () => {
   const { after, id, node, site } = await inWave();
   node.switchOff();
