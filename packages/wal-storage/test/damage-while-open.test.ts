@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { toLogIndex, toNodeId, toTerm } from '@pact-journal/raft-core';
 import type { Entry, SnapshotContent, SnapshotMeta } from '@pact-journal/raft-core';
 import { expect, it, onTestFinished } from 'vitest';
+import { DiskFileSystem } from '../src/fs/disk.ts';
 import { openWalStorage } from '../src/index.ts';
 import type { WalStorage, WalStorageOptions } from '../src/index.ts';
 
@@ -74,6 +75,23 @@ it.for([1, 2])(
     expect(warnings).toEqual(['fileDamaged']);
   },
 );
+
+it('a compaction that makes bounds.json longer during a scrub is no damage', async () => {
+  const fileSystem = new DiskFileSystem();
+  const { storage, warnings, termsAfterStart } = await prepare({ fileSystem });
+  await append(storage, entriesOf(7, 12));
+  await storage.snapshots.save(metaAt(11), content);
+  const sizeOf = fileSystem.size.bind(fileSystem);
+  fileSystem.size = async (path) => {
+    const size = await sizeOf(path);
+    if (path.endsWith('bounds.json') && storage.log.firstIndex() === 1)
+      await storage.log.compact(toLogIndex(11));
+    return size;
+  };
+  await storage.log.scrub();
+  expect(warnings).toEqual([]);
+  expect(await termsAfterStart()).toBe('12: 1');
+});
 
 it('a start refuses a log that was not rewritten yet', async () => {
   const { storage, termsAfterStart, raft } = await prepare();

@@ -9,6 +9,7 @@ import type { FileSystem } from '../fs/file-system.ts';
 
 /** The next start deletes all files with this suffix. */
 export const TEMPORARY_SUFFIX = '.tmp';
+const SPARE_BYTES = 4_096;
 
 /**
  * Writes a file under a temporary name and renames it. When this resolves, the contents are durable, but the name is
@@ -60,14 +61,16 @@ export async function readWholeFile(
   path: string,
   sizeBytesMax: number,
 ): Promise<Uint8Array | undefined> {
-  const size = await fileSystem.size(path);
+  let size = await fileSystem.size(path);
   if (size === undefined) return undefined;
-  if (size > sizeBytesMax) {
-    throw Object.assign(new Error(`${path} has ${size} bytes; expected at most ${sizeBytesMax}`), {
-      code: 'EFBIG',
-    });
+  if (size === 0) return Buffer.alloc(0);
+  while (size <= sizeBytesMax) {
+    // A longer file can have replaced this one since its size was read. It then fills the spare room.
+    const into = Buffer.alloc(Math.min(size + SPARE_BYTES, sizeBytesMax + 1));
+    size = fileSystem.readSync(path, into, 0);
+    if (size < into.length) return into.subarray(0, size);
   }
-  const into = Buffer.alloc(size);
-  const count = size === 0 ? 0 : fileSystem.readSync(path, into, 0);
-  return into.subarray(0, count);
+  throw Object.assign(new Error(`${path} has ${size} bytes; expected at most ${sizeBytesMax}`), {
+    code: 'EFBIG',
+  });
 }
