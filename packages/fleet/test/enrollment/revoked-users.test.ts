@@ -60,6 +60,18 @@ test('the open rollout of the user is undone, which releases the one behind it',
   ]);
 });
 
+test('a queued rollout of the user is undone too', async () => {
+  const site = await slowSite();
+  const ids = [
+    await site.submit(SYSCTL, {}, EVE),
+    await site.submit({ kernel: { 'vm.a': '2' } }, { queue: true }, EVE),
+    await site.submit({ kernel: { 'vm.a': '3' } }, { queue: true }),
+  ];
+  await revoke(site);
+  const states = await Promise.all(ids.map(async (id) => (await site.status(id)).state));
+  expect(states).toEqual(['undone', 'undone', 'running']);
+});
+
 test('a committed rollout of the user reaches no further nodes', async () => {
   const site = await aSite();
   site.node('n3').follow(hasJob);

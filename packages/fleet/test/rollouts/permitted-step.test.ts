@@ -4,14 +4,12 @@ import { parseChange } from '@pact-journal/journal-state/internal/commands';
 import type { RolloutStep } from '@pact-journal/journal-state/internal/rollouts';
 import {
   aDelta,
-  anEmergencyStart,
   anIdentity,
   aPolicy,
   JournalFixture,
   restoreFrom,
 } from '@pact-journal/journal-state/testing';
 import { expect, test } from 'vitest';
-import { endChangesOf } from '../../src/enrollment/revoked-changes.ts';
 import { permittedStep } from '../../src/rollouts/permitted-step.ts';
 
 const admin = anIdentity({ principal: 'ann', role: 'pact-platform-admin' });
@@ -105,42 +103,6 @@ test('an approved change starts, and an administrator may reach any node', () =>
   widened.start(admin);
   widened.group('a1', 'b1');
   expect([approved.next(), widened.next()]).toEqual(['wave', 'wave']);
-});
-
-function revokeBob(site: Site) {
-  const writer = { submitOwn: (command: JournalCommand) => Promise.resolve(site.must(command)) };
-  const member = { journal: () => site.journal, now: () => site.journal.clock, writer };
-  return endChangesOf(member as never, { author: admin, earlier: [], queued: [], principal: bob.principal });
-}
-
-test("a revocation undoes the user's running and queued rollouts, and no others", async () => {
-  const site = new Site();
-  const queued = { rolling: { ...rolling, queue: true } };
-  const ids = [site.start(), site.start(bob, queued), site.start(admin, queued)];
-  await revokeBob(site);
-  expect(ids.map((id) => site.journal.rollouts.status(id)?.state)).toEqual(['undone', 'undone', 'running']);
-});
-
-test("a revocation denies the user's requests, and only lists the emergencies", async () => {
-  const site = new Site();
-  site.require({ two_person_approval: true, emergency_allowed: true });
-  const [own, other] = [site.start(), site.start(admin)];
-  site.must({ type: 'AppendEntry', entry: anEmergencyStart({ Node: 'a3' }, { author: bob }) });
-  expect(await revokeBob(site)).toEqual([
-    `request ${own} is denied`,
-    expect.stringContaining('node a3 continues'),
-  ]);
-  expect(site.journal.approvals(site.time).map(({ sequence }) => sequence)).toEqual([other]);
-  expect(site.journal.nodeState('a3')).toBe('Emergency');
-});
-
-test('a revocation pauses the catch-up of a committed change, and names the revert', async () => {
-  const site = new Site();
-  const id = site.start();
-  site.step({ id, step: 'invite' }, 'a2');
-  const end = site.step({ id, step: 'complete' });
-  expect(await revokeBob(site)).toEqual([expect.stringContaining(`rollback --change ${String(end)}`)]);
-  expect(site.journal.rollouts.status(id)?.catch_up).toBe('paused');
 });
 
 test.each(['pause', 'complete', 'undo'] as const)('a restore holds the reboots after the step %s', (step) => {
