@@ -218,6 +218,20 @@ describe('a test job', () => {
     expect(resultsOf('job', await observe(cluster, 'before', ['n1']))).toEqual([line]);
   });
 
+  it.each([
+    ['REQUEUE', 'Resources', 'unknown job n1 it could preempt a job from the queue'],
+    ['REQUEUE', 'JobHeldUser', 'works job n1'],
+    ['OFF', 'Resources', 'works job n1'],
+  ])(
+    'on an idle node, with PreemptMode=%s and a job that waits for %s, gives: %s',
+    async (mode, reason, line) => {
+      const cluster = new Cluster(['n1']);
+      cluster.config = `PreemptMode             = ${mode}\n`;
+      cluster.addJob('', { state: 'PENDING', reason });
+      expect(resultsOf('job', await observe(cluster, 'before', ['n1']))).toEqual([line]);
+    },
+  );
+
   it('does not wait for a full or a draining node because of other test jobs', async () => {
     const cluster = new Cluster(['n1', { name: 'n2', state: 'draining', reason: 'fan' }]);
     cluster.addJob('n1');

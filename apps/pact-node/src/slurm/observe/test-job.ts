@@ -56,14 +56,21 @@ const isActive = ({ state }: SlurmJob): boolean => state === 'RUNNING' || state 
 const hasOwnJob = ({ settings }: SlurmClient, { jobs }: ClusterView, { name }: SlurmNode): boolean =>
   jobs.some((job) => job.nodes === name && job.user === settings.account && isActive(job));
 
+/** Returns true if a job takes the next free node, such as one that has just resumed. */
+const hasQueue = ({ jobs }: ClusterView): boolean =>
+  jobs.some(
+    ({ reason, state }) => state === 'PENDING' && /^(?:None|Priority|Resources|Nodes.required)/u.test(reason),
+  );
+
 /**
  * Returns true if a test job can start soon without a reservation. An earlier test job or an epilog makes a node look allocated, but
- * ends within seconds. With preemption, a test job could displace a job on a node that is partly in use.
+ * ends within seconds. With preemption, a test job could displace a job on a node that is partly in use, or that the queue
+ * is about to fill.
  */
 export function hasRoom(slurm: SlurmClient, view: ClusterView, node: SlurmNode): boolean {
   const { state } = node;
-  if (state === 'idle' || view.canPreempt) return state === 'idle';
-  if (/^(?:mixed-?|planned|completing)$/u.test(state)) return true;
+  if (view.canPreempt) return state === 'idle' && !hasQueue(view);
+  if (/^(?:idle|mixed-?|planned|completing)$/u.test(state)) return true;
   return state.startsWith('allocated') && hasOwnJob(slurm, view, node);
 }
 
@@ -167,6 +174,8 @@ async function launch(account: TestAccount, view: ClusterView, node: SlurmNode):
 /** Starts a job on a node that users can get too. Throws a `SlurmError` if the node fails to run it. */
 export async function startJob(account: TestAccount, view: ClusterView, node: SlurmNode): Promise<JobStart> {
   if (hasRoom(account.slurm, view, node)) return launch(account, view, node);
+  if (node.state === 'idle')
+    return { result: 'unknown', node, reason: 'it could preempt a job from the queue' };
   return {
     result: 'unknown',
     node,
