@@ -46,6 +46,21 @@ describe('a return needs a new proof', () => {
     expect((await site.status(id)).state).toBe('paused');
   });
 
+  test('if it reboots into a kernel setting that was committed after the test', async () => {
+    const { site, slurm } = await slurmSite();
+    site.node('n3').follow(checks('checking'));
+    const tested = await slurm.submit('second');
+    await site.secondsUntil(tested, 'wave n2');
+    await site.submit({ kernel: { 'vm.a': 'untested' } }, { now: true });
+    site.node('n3').follow(checks('passed'));
+    await site.secondsUntil(tested, 'complete');
+    await site.submit({ kernel: { 'vm.a': 'later' } }, { now: true });
+    Object.assign(slurm.results, { before: NO_CPU, after: NO_CPU });
+    const id = await site.submit({ kernel: { 'vm.a': 'untested' } }, { reboot: true });
+    await site.pass(300);
+    expect((await site.status(id)).state).toBe('paused');
+  });
+
   test('if the rollout has lost a part after its test', async () => {
     const { site, slurm } = await slurmSite();
     site.node('n3').follow(checks('checking'));
