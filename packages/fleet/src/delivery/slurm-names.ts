@@ -25,10 +25,12 @@ export class SlurmNames {
 
   /** Returns the possible names of those nodes that are known to run slurmd. No other node's job can prove them. */
   of(nodeIds: readonly string[]): Readonly<Record<string, readonly string[]>> {
-    const compute = nodeIds.filter(
-      (nodeId) => this.#reported(nodeId).length > 0 || this.#declaresSlurmd(nodeId),
-    );
+    const compute = nodeIds.filter((nodeId) => this.hasReportedNames(nodeId) || this.#declaresSlurmd(nodeId));
     return Object.fromEntries(compute.map((nodeId) => [nodeId, this.namesOf(nodeId)]));
+  }
+
+  hasReportedNames(nodeId: string): boolean {
+    return this.#reported(nodeId).length > 0;
   }
 
   /** Returns the names that the node has reported. A released pact-node reports none, so it can have its full or its short name. */
@@ -74,7 +76,7 @@ export class SlurmNames {
     if (this.#index?.key === key) return this.#index.byName;
     const byName = new Map<string, readonly string[]>();
     for (const nodeId of journal.inventory.nodes()) {
-      const isReported = this.#reported(nodeId).length > 0;
+      const isReported = this.hasReportedNames(nodeId);
       for (const name of this.namesOf(nodeId)) {
         const others = byName.get(name) ?? [];
         byName.set(name, isReported ? [nodeId, ...others] : [...others, nodeId]);

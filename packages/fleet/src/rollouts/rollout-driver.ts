@@ -225,6 +225,11 @@ export class RolloutDriver {
       isOutOfService: (nodeId) => slurm.isOutOfService(nodeId),
       mayReserve: (observer) => mayReserve(state, observer),
       computeNodesOf: (observer) => this.#options.slurmNames.computeNodesOf(observer),
+      runsSlurmd: (nodeId) => this.#options.slurmNames.hasReportedNames(nodeId),
+      reasonOf: (sequence) => {
+        const step = journal().entry(entrySeq(sequence))?.rollout;
+        return step?.step === 'start' ? undefined : step?.reason;
+      },
       knownAbout: (rollout) => watched.get(rollout),
     };
   }

@@ -16,6 +16,8 @@ import { hasCome, isUnseenFor } from './deadlines.ts';
 import { isReservedFor } from './drains.ts';
 import { countedPasses, witnessesIn } from './in-service.ts';
 import { INVITED_PER_PLACE, withinDraining, withinPace } from './invitations.ts';
+import { pauseForAbsentClasses, untestedAmong } from './observers/absent-classes.ts';
+import type { Pause } from './observers/required.ts';
 import { limitPerKind } from './order.ts';
 import { rebootOf } from './settings.ts';
 import { isOccupied } from './phases.ts';
@@ -33,7 +35,8 @@ export type NextNodes =
     }
   | { readonly step: 'enlist' | 'prepare' | 'invite' | 'reserve'; readonly nodes: Nodes }
   | { readonly step: 'wait'; readonly waitsFor: string; readonly awaited: WaitCause }
-  | { readonly step: 'complete' };
+  | { readonly step: 'complete' }
+  | Pause;
 
 /** The first wave waits this long for a node that is between two requests, so that it always begins with the same node. */
 const BUSY_MS_MAX = 15_000;
@@ -258,7 +261,8 @@ function afterTheOthers(census: Census): NextNodes {
     return by.busy.length === 0 ? waitForOthers(late) : wait('a node that can drain', by.busy);
   }
   if (end !== undefined) return { step: 'complete' };
-  if (by.unsure.length > UNSURE_SHARE * nodes.size) return waitForUnsure(by.unsure);
+  if (by.unsure.length > UNSURE_SHARE * nodes.size || untestedAmong(census, by.unsure).length > 0)
+    return waitForUnsure(by.unsure);
   if (passed.length === 0 && nodes.size > 0 && facts.isReturn !== true) return waitForAny(census);
   // An invitation makes a node keep the earlier values after the commit.
   const isInvited = (nodeId: ComputeNodeId): boolean => waiting?.get(nodeId)?.invited !== undefined;
@@ -271,6 +275,8 @@ function afterTheOthers(census: Census): NextNodes {
   const uninvited = [...draining, ...absent].filter((nodeId) => !isInvited(nodeId));
   const connected = draining.filter((nodeId) => !isInvited(nodeId));
   if (withinDraining(census, connected).length < connected.length) return wait('running jobs', withJobs);
+  const pause = pauseForAbsentClasses(census);
+  if (pause !== undefined) return pause;
   if (uninvited.length > 0) return { step: 'invite', nodes: uninvited };
   const keepsTurn = (nodeId: ComputeNodeId): boolean =>
     mustDrain(census, nodeId) &&

@@ -138,6 +138,10 @@ export interface RolloutFacts {
   readonly mayReserve?: (observer: ComputeNodeId) => boolean;
   /** Returns the nodes that can run jobs in the Slurm of this observer. @internal */
   readonly computeNodesOf?: (observer: ComputeNodeId) => readonly ComputeNodeId[];
+  /** Returns true if the node itself has reported that it runs slurmd. @internal */
+  readonly runsSlurmd?: (nodeId: ComputeNodeId) => boolean;
+  /** Returns the reason in the entry of a step. @internal */
+  readonly reasonOf?: (entry: number) => string | undefined;
   /** Returns true for a removed or decommissioned node. */
   readonly isGone?: (nodeId: ComputeNodeId) => boolean;
   /** Only for callers that do not pass `open`. A result overrides the node's phase. */

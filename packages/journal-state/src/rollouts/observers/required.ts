@@ -11,9 +11,15 @@ import { JOB_CHECK, STEP_CHECK } from './proofs.ts';
 /** These warnings name no check that the hook `health` has skipped. */
 const OUTAGES: readonly string[] = Object.values(SERVICE_CHECKS);
 
-const pause = (reason: string): RolloutDecision => ({ reason, step: 'pause', unknown: true });
+export interface Pause {
+  readonly step: 'pause';
+  readonly reason: string;
+  readonly unknown: true;
+}
 
-export const pauseFor = (check: string, detail = ''): RolloutDecision =>
+const pause = (reason: string): Pause => ({ reason, step: 'pause', unknown: true });
+
+export const pauseFor = (check: string, detail = ''): Pause =>
   pause(`the required check ${check} is unknown${detail}`);
 
 function firstUnknown(

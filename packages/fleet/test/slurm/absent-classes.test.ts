@@ -1,0 +1,79 @@
+/** A class of compute nodes that is wholly off has had no test job, so the commit needs a person. */
+import { expect, test } from 'vitest';
+import { SYSCTL } from '../site.ts';
+import { slurmSite } from './slurm-site.ts';
+
+const NODES = ['a1', 'a2', 'a3', 'b1', 'b2', 'c1'];
+const reasonFor = (names: string) =>
+  `the required check observer:job is unknown: no node of the same class as ${names} is available for a test job`;
+
+/** The first letter of a name is the node's model. */
+async function siteWithout(off: readonly string[], headerOf = (name: string) => name, policy = {}) {
+  const parts = await slurmSite({ nodes: NODES, policy });
+  for (const name of NODES) await parts.slurm.name(name, headerOf(name), `cpu_model=${name[0]}`);
+  for (const name of off) parts.site.node(name).switchOff();
+  return parts;
+}
+
+test.each([{}, { drain: true }])(
+  'pauses before the commit, and tests a node that returns: %j',
+  async (how) => {
+    const { site, slurm } = await siteWithout(['b1', 'b2']);
+    const id = await slurm.submit('second', how);
+    await site.secondsUntil(id, 'pause');
+    expect(await site.status(id)).toMatchObject({ state: 'paused', reason: reasonFor('b[1-2]') });
+    site.node('b2').follow();
+    slurm.results['after'] = undefined;
+    await site.steer(id, 'resume');
+    await site.pass(60);
+    expect([site.node('b2').header?.isUntested, site.steps(id).includes('complete')]).toEqual([true, false]);
+    slurm.results['after'] = 'works job *\nworks step *';
+    await slurm.report();
+    await site.secondsUntil(id, 'complete');
+  },
+);
+
+test.each([{}, { drain: true }, { reboot: true }])('commits after one resume: %j', async (how) => {
+  const { site, slurm } = await siteWithout(['a3', 'b1', 'b2', 'c1']);
+  const id = await ('reboot' in how ? site.submit(SYSCTL, how) : slurm.submit('second', how));
+  await site.secondsUntil(id, 'pause');
+  expect((await site.status(id)).reason).toBe(reasonFor('b[1-2],c1'));
+  await site.steer(id, 'resume');
+  await site.secondsUntil(id, 'complete');
+});
+
+test('a resume for another unknown result does not accept the class', async () => {
+  const { site, slurm } = await siteWithout(['b1', 'b2', 'c1']);
+  slurm.results['after'] = 'works job *\nunknown step * no route';
+  const id = await slurm.submit('second');
+  await site.secondsUntil(id, 'pause');
+  await site.steer(id, 'resume');
+  await site.pass(900);
+  expect(await site.status(id)).toMatchObject({ state: 'paused', reason: reasonFor('b[1-2],c1') });
+});
+
+test('does not pause for a class that Slurm has out of service', async () => {
+  const { login, site, slurm } = await siteWithout(['c1']);
+  await site.pass(900);
+  const outages = [{ name: 'c1', state: 'down', reason: 'repair', since: 0, isAutomatic: false }];
+  const id = await slurm.submit('second');
+  for (let minute = 0; minute < 10; minute += 1) {
+    await login.requests.post('slurm', JSON.stringify({ total: 6, outages, isStale: false }));
+    await site.pass(60);
+  }
+  expect((await site.status(id)).state).toBe('complete');
+});
+
+test.each([
+  ['a node without slurmd', ['c1'], (name: string) => (name === 'c1' ? '-' : name), {}],
+  ['a class with a tested node', ['a3', 'b2'], undefined, {}],
+  ['a site without an observer', ['c1'], undefined, { observers: undefined }],
+])('does not pause for %s', async (_, off, headerOf, policy) => {
+  const { site, slurm } = await siteWithout(off, headerOf, policy);
+  await site.secondsUntil(await slurm.submit('second'), 'complete');
+});
+
+test('does not pause for a change that cannot break jobs', async () => {
+  const { site } = await siteWithout(['b1', 'b2']);
+  await site.secondsUntil(await site.submit(), 'complete');
+});
