@@ -220,6 +220,11 @@ describe('a test job', () => {
 
   it.each([
     ['REQUEUE', 'Resources', 'unknown job n1 it could preempt a job from the queue'],
+    [
+      'REQUEUE',
+      'ReqNodeNotAvail, UnavailableNodes:n1',
+      'unknown job n1 it could preempt a job from the queue',
+    ],
     ['REQUEUE', 'JobHeldUser', 'works job n1'],
     ['OFF', 'Resources', 'works job n1'],
   ])(

@@ -5,7 +5,7 @@ import { slurmSite } from './slurm-site.ts';
 
 const NODES = ['a1', 'a2', 'a3', 'b1', 'b2', 'c1'];
 const reasonFor = (names: string) =>
-  `the required check observer:job is unknown: no node of the same class as ${names} is available for a test job`;
+  `the required check observer:job is unknown: all nodes are off or in an emergency in the class of ${names}`;
 
 /** The first letter of a name is the node's model. */
 async function siteWithout(off: readonly string[], headerOf = (name: string) => name, policy = {}) {
@@ -21,7 +21,7 @@ test.each([{}, { drain: true }])(
     const { site, slurm } = await siteWithout(['b1', 'b2']);
     const id = await slurm.submit('second', how);
     await site.secondsUntil(id, 'pause');
-    expect(await site.status(id)).toMatchObject({ state: 'paused', reason: reasonFor('b[1-2]') });
+    expect(await site.status(id)).toMatchObject({ state: 'paused', reason: reasonFor('b1') });
     site.node('b2').follow();
     slurm.results['after'] = undefined;
     await site.steer(id, 'resume');
@@ -37,9 +37,35 @@ test.each([{}, { drain: true }, { reboot: true }])('commits after one resume: %j
   const { site, slurm } = await siteWithout(['a3', 'b1', 'b2', 'c1']);
   const id = await ('reboot' in how ? site.submit(SYSCTL, how) : slurm.submit('second', how));
   await site.secondsUntil(id, 'pause');
-  expect((await site.status(id)).reason).toBe(reasonFor('b[1-2],c1'));
+  expect((await site.status(id)).reason).toBe(reasonFor('b1,c1'));
   await site.steer(id, 'resume');
   await site.secondsUntil(id, 'complete');
+});
+
+test('does not revert the change if nodes that have passed are powered down meanwhile', async () => {
+  const { site, slurm } = await siteWithout(['b1', 'b2']);
+  const id = await slurm.submit('second');
+  await site.secondsUntil(id, 'pause');
+  for (const name of ['a1', 'a2', 'c1']) site.node(name).switchOff();
+  await site.pass(300);
+  site.node('b2').follow();
+  await site.steer(id, 'resume');
+  await site.secondsUntil(id, 'complete');
+});
+
+test('pauses again if the node that has returned goes off before its test', async () => {
+  const { site, slurm } = await siteWithout(['b1', 'b2']);
+  const id = await slurm.submit('second', { drain: true });
+  await site.secondsUntil(id, 'pause');
+  site.node('b2').follow();
+  slurm.results['before'] = undefined;
+  await site.steer(id, 'resume');
+  await site.pass(20);
+  expect(slurm.reserved).toContain('b2');
+  site.node('b2').switchOff();
+  slurm.results['before'] = 'works job *\nworks step *';
+  await slurm.report(1_500);
+  expect(await site.status(id)).toMatchObject({ state: 'paused', reason: reasonFor('b1') });
 });
 
 test('a resume for another unknown result does not accept the class', async () => {
@@ -49,7 +75,7 @@ test('a resume for another unknown result does not accept the class', async () =
   await site.secondsUntil(id, 'pause');
   await site.steer(id, 'resume');
   await site.pass(900);
-  expect(await site.status(id)).toMatchObject({ state: 'paused', reason: reasonFor('b[1-2],c1') });
+  expect(await site.status(id)).toMatchObject({ state: 'paused', reason: reasonFor('b1,c1') });
 });
 
 test('does not pause for a class that Slurm has out of service', async () => {

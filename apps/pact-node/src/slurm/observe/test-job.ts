@@ -59,7 +59,8 @@ const hasOwnJob = ({ settings }: SlurmClient, { jobs }: ClusterView, { name }: S
 /** Returns true if a job takes the next free node, such as one that has just resumed. */
 const hasQueue = ({ jobs }: ClusterView): boolean =>
   jobs.some(
-    ({ reason, state }) => state === 'PENDING' && /^(?:None|Priority|Resources|Nodes.required)/u.test(reason),
+    ({ reason, state }) =>
+      state === 'PENDING' && /^(?:None|Priority|Resources|ReqNodeNotAvail|Nodes.required)/u.test(reason),
   );
 
 /**

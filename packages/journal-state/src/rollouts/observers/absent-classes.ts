@@ -5,8 +5,12 @@
 import { foldNames } from '../../parse/fold-names.ts';
 import type { ComputeNodeId } from '../../types.ts';
 import type { Census } from '../census.ts';
-import { JOB_CHECK, unprovenAmong } from './proofs.ts';
+import { JOB_CHECK, onePerProof, unprovenAmong } from './proofs.ts';
 import { pauseFor, type Pause } from './required.ts';
+
+const CAUSE = ': all nodes are off or in an emergency in the class of ';
+/** The reason of a step has at most 4,096 characters. */
+const NAMES_LENGTH_MAX = 3_000;
 
 /** Returns those of these nodes that still need a proof. One that Slurm has out of service gets no job, and can be broken for months. */
 export function untestedAmong(census: Census, nodes: readonly ComputeNodeId[]): readonly ComputeNodeId[] {
@@ -16,14 +20,16 @@ export function untestedAmong(census: Census, nodes: readonly ComputeNodeId[]): 
   );
 }
 
-/** Returns undefined if a person has resumed the rollout after a pause for the same nodes. */
+/** Returns undefined if a person has resumed the rollout after a pause for the same classes, and no test has begun since. */
 export function pauseForAbsentClasses(census: Census): Pause | undefined {
   const { by, facts, rollout } = census;
-  const absent = untestedAmong(census, by.off);
+  const absent = onePerProof(census, untestedAmong(census, by.off).toSorted());
   if (absent.length === 0) return undefined;
-  const names = foldNames(absent.toSorted()).slice(0, 200);
-  const pause = pauseFor(JOB_CHECK, `: no node of the same class as ${names} is available for a test job`);
-  const isAccepted =
-    rollout.unknown !== undefined && facts.reasonOf?.(rollout.unknown.entry) === pause.reason;
+  const pause = pauseFor(JOB_CHECK, CAUSE + foldNames(absent).slice(0, NAMES_LENGTH_MAX));
+  const pausedAt = rollout.unknown?.entry ?? 0;
+  const isAccepted = pausedAt > (rollout.survey?.entry ?? 0) && facts.reasonOf?.(pausedAt) === pause.reason;
   return isAccepted ? undefined : pause;
 }
+
+export const isPausedForAbsentClasses = ({ rollout }: Census): boolean =>
+  rollout.unknown?.reason?.includes(CAUSE) === true;

@@ -47,15 +47,24 @@ const canProve = ({ facts, rollout }: Census, nodeId: ComputeNodeId): boolean =>
 export const hasMissedTest = ({ rollout }: Census, nodeId: ComputeNodeId): boolean =>
   rollout.reached.get(nodeId)?.proof === 'missed';
 
+export const proofOf = (census: Census, nodeId: ComputeNodeId): string | undefined =>
+  kindOf(census, nodeId).jobProof;
+
+/** Keeps the first node for each proof. */
+export function onePerProof(census: Census, nodes: readonly ComputeNodeId[]): readonly ComputeNodeId[] {
+  const seen = new Set<string | undefined>();
+  return nodes.filter((nodeId) => seen.size < seen.add(proofOf(census, nodeId)).size);
+}
+
 /** Returns the nodes that must wait for a proof. */
 export function unprovenAmong(census: Census, nodes: readonly ComputeNodeId[]): readonly ComputeNodeId[] {
-  const proofOf = (nodeId: ComputeNodeId): string | undefined => kindOf(census, nodeId).jobProof;
-  if (census.rollout.isResting === true || nodes.every((nodeId) => proofOf(nodeId) === undefined)) return [];
+  if (census.rollout.isResting === true || nodes.every((nodeId) => proofOf(census, nodeId) === undefined))
+    return [];
   const proven = new Set<string | undefined>([undefined]);
   for (const nodeId of witnessesIn(census, (kind) => kind?.jobProof))
-    if (!proven.has(proofOf(nodeId)) && canProve(census, nodeId) && !hasMissedTest(census, nodeId))
-      proven.add(proofOf(nodeId));
-  return nodes.filter((nodeId) => !proven.has(proofOf(nodeId)) && canProve(census, nodeId));
+    if (!proven.has(proofOf(census, nodeId)) && canProve(census, nodeId) && !hasMissedTest(census, nodeId))
+      proven.add(proofOf(census, nodeId));
+  return nodes.filter((nodeId) => !proven.has(proofOf(census, nodeId)) && canProve(census, nodeId));
 }
 
 /** Takes at most `count` nodes. They are spread out, because neighbors often share a job. */

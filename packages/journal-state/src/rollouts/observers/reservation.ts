@@ -18,7 +18,7 @@ import { rankOf, RANKS } from '../order.ts';
 import { phaseOf, PHASES } from '../phases.ts';
 import type { ObserverFinding } from './findings.ts';
 import { whyNoReport } from './presence.ts';
-import { JOB_CHECK, proofCandidates, spreadOut, unprovenAmong } from './proofs.ts';
+import { JOB_CHECK, onePerProof, proofCandidates, proofOf, spreadOut, unprovenAmong } from './proofs.ts';
 import { record, withoutSample } from './record.ts';
 import { pauseFor } from './required.ts';
 
@@ -42,15 +42,6 @@ export const canReserve = ({ facts, settings }: Census, observer: ComputeNodeId)
 /** Even the smallest `max_draining` leaves a proof its canary and its peer. */
 const countFor = (census: Census, kinds = 1): number =>
   Math.max(1, Math.min(RESERVED_MAX, Math.floor(drainingRoom(census) / kinds)));
-
-const proofOf = (census: Census, nodeId: ComputeNodeId): string | undefined =>
-  kindOf(census, nodeId).jobProof;
-
-/** Keeps the first node for each proof. */
-const onePerProof = (census: Census, nodes: Nodes): Nodes => {
-  const seen = new Set<string | undefined>();
-  return nodes.filter((nodeId) => seen.size < seen.add(proofOf(census, nodeId)).size);
-};
 
 /** Returns `first`, and one node for each further proof that could be given at the same time. */
 function firstsBeside(census: Census, first: ComputeNodeId, observer: ComputeNodeId): Nodes {
