@@ -1,11 +1,11 @@
 /** A class of compute nodes that is wholly off has had no test job, so the commit needs a person. */
 import { expect, test } from 'vitest';
-import { SYSCTL } from '../site.ts';
+import { checks, SYSCTL } from '../site.ts';
 import { slurmSite } from './slurm-site.ts';
 
 const NODES = ['a1', 'a2', 'a3', 'b1', 'b2', 'c1'];
 const reasonFor = (names: string) =>
-  `the required check observer:job is unknown: all nodes are off or in an emergency in the class of ${names}`;
+  `the required check observer:job is unknown: all nodes are off, set aside or in an emergency in the class of ${names}`;
 
 /** The first letter of a name is the node's model. */
 async function siteWithout(off: readonly string[], headerOf = (name: string) => name, policy = {}) {
@@ -42,15 +42,59 @@ test.each([{}, { drain: true }, { reboot: true }])('commits after one resume: %j
   await site.secondsUntil(id, 'complete');
 });
 
-test('does not revert the change if nodes that have passed are powered down meanwhile', async () => {
-  const { site, slurm } = await siteWithout(['b1', 'b2']);
+test.each([
+  ['long before the resume', 300, []],
+  ['just before the resume', 10, ['b2']],
+])('commits if all tested nodes are powered down %s', async (_, seconds, returning) => {
+  const { site, slurm } = await siteWithout(['a3', 'b1', 'b2']);
   const id = await slurm.submit('second');
   await site.secondsUntil(id, 'pause');
   for (const name of ['a1', 'a2', 'c1']) site.node(name).switchOff();
+  for (const name of returning) site.node(name).follow();
+  await site.pass(seconds);
+  slurm.room = { b2: ['unknown room | the node is allocated'] };
+  await site.steer(id, 'resume');
+  await site.pass(120);
+  slurm.room = {};
+  await slurm.report(600);
+  expect((await site.status(id)).state).toBe('complete');
+});
+
+test('reverts if nodes wake up during the pause, and fail their checks', async () => {
+  const { site, slurm } = await siteWithout(['b1', 'b2']);
+  const id = await slurm.submit('second');
+  await site.secondsUntil(id, 'pause');
+  for (const name of ['a1', 'a2']) site.node(name).switchOff();
   await site.pass(300);
-  site.node('b2').follow();
+  for (const name of ['a1', 'a2']) site.node(name).follow(checks('failed', 'slurmd does not start'));
+  await site.secondsUntil(id, 'undo');
+});
+
+test('pauses if the only node of a class goes off as its wave begins', async () => {
+  const { site, slurm } = await siteWithout([]);
+  const node = site.node('c1').follow((header) => {
+    if (header.rollout === undefined) return checks('passed')(header);
+    queueMicrotask(() => node.switchOff());
+    return {};
+  });
+  const id = await slurm.submit('second');
+  await site.secondsUntil(id, 'pause');
+  expect((await site.status(id)).reason).toBe(reasonFor('c1'));
   await site.steer(id, 'resume');
   await site.secondsUntil(id, 'complete');
+});
+
+test('keeps the proofs from before the pause for a later return', async () => {
+  const { site, slurm } = await siteWithout(['b1', 'b2']);
+  const tested = await slurm.submit('second');
+  await site.secondsUntil(tested, 'pause');
+  await site.steer(tested, 'resume');
+  await site.secondsUntil(tested, 'complete');
+  await slurm.submit('third', { now: true });
+  slurm.results['before'] = 'unknown job * no free CPU';
+  const id = await slurm.submit('second');
+  await site.secondsUntil(id, 'pause');
+  expect((await site.status(id)).reason).toBe(reasonFor('b1'));
 });
 
 test('pauses again if the node that has returned goes off before its test', async () => {

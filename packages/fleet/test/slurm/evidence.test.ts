@@ -61,6 +61,17 @@ describe('a return needs a new proof', () => {
     expect((await site.status(id)).state).toBe('paused');
   });
 
+  test('if its reboot also brings another kernel setting that no test has seen', async () => {
+    const { site, slurm } = await slurmSite();
+    await site.submit({ kernel: { 'vm.b': 'tested' } }, { now: true });
+    await site.secondsUntil(await slurm.submit('second'), 'complete');
+    await site.submit({ kernel: { 'vm.a': 'untested', 'vm.b': 'later' } }, { now: true });
+    Object.assign(slurm.results, { before: NO_CPU, after: NO_CPU });
+    const id = await site.submit({ kernel: { 'vm.b': 'tested' } }, { reboot: true });
+    await site.pass(300);
+    expect((await site.status(id)).state).toBe('paused');
+  });
+
   test('if the rollout has lost a part after its test', async () => {
     const { site, slurm } = await slurmSite();
     site.node('n3').follow(checks('checking'));

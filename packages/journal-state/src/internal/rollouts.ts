@@ -43,3 +43,4 @@ export { forecastOf, orderNodes, type RolloutForecast } from '../rollouts/order.
 export { withoutSlurm } from '../rollouts/without-slurm.ts';
 export { isTurnedOff, JOB_CHECK, whyNoProof } from '../rollouts/observers/proofs.ts';
 export type { Precaution } from '../query/changes/precautions.ts';
+export { namesAbsentClasses } from '../rollouts/observers/absent-reason.ts';

@@ -2,7 +2,6 @@
 import type { ComputeNodeId } from '../types.ts';
 import { kindOf, type Census } from './census.ts';
 import type { NodeKind } from './facts.ts';
-import { isPausedForAbsentClasses } from './observers/absent-classes.ts';
 import { isOccupied } from './phases.ts';
 import { codeOf, warnsOfOutage } from './reports.ts';
 
@@ -13,12 +12,8 @@ const PATTERN = { count: 5, share: 0.2 };
 /** If this many canaries could not try the change, further ones are unlikely to. */
 const EXCUSED_CANARIES_MAX = 3;
 
-/**
- * Excuses the silence of nodes that have passed, if nodes without the change have just lost contact at a similar rate. A pause for a class
- * that is off excuses it too, because that pause can last for days on a site that powers idle nodes down.
- */
-export function excuseOutage(census: Census): void {
-  const { facts, failed, nodes, passed, phases, remaining, rollout } = census;
+/** Excuses the silence of nodes that have passed, if nodes without the change have just lost contact at a similar rate. */
+export function excuseOutage({ facts, failed, nodes, passed, phases, remaining, rollout }: Census): void {
   const silentMs = rollout.plan.silent_seconds * 1000;
   const isOnTrial = (nodeId: ComputeNodeId): boolean =>
     rollout.reached.has(nodeId) && rollout.reached.get(nodeId)?.result === undefined;
@@ -29,9 +24,8 @@ export function excuseOutage(census: Census): void {
     );
   };
   const [controls, changed] = [remaining.filter(isJustLost).length, [...passed, ...failed]];
-  const isOutage =
-    controls >= 2 && controls / remaining.length >= changed.filter(isJustLost).length / changed.length / 2;
-  if (!isOutage && !isPausedForAbsentClasses(census)) return;
+  if (controls < 2 || controls / remaining.length < changed.filter(isJustLost).length / changed.length / 2)
+    return;
   for (const nodeId of failed)
     if (nodes.get(nodeId)?.state === 'silent' && rollout.reached.get(nodeId)?.result === 'passed')
       nodes.set(nodeId, {

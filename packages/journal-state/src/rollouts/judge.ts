@@ -5,6 +5,7 @@ import type { ActiveRollout } from '../tables/rollouts.ts';
 import type { ComputeNodeId } from '../types.ts';
 import { isSilentFor, isUnseenFor } from './deadlines.ts';
 import { CANNOT_TAKE_PART, NOT_REBOOTED, type DecisionFacts, type NodeVerdict } from './facts.ts';
+import { namesAbsentClasses } from './observers/absent-reason.ts';
 import { rebootOf, type RolloutSettings, type TimeLimits } from './settings.ts';
 import { isOccupied, isOverdue, type NodePhase } from './phases.ts';
 import { codeOf, recordedCodeOf } from './reports.ts';
@@ -62,6 +63,10 @@ function lacksChange(
   return wasDraining || (seenMs > 0 && facts.watchedSinceMs <= sinceMs);
 }
 
+/** A pause for a class that is off can last for days, on a site that powers idle nodes down. So the nodes before it can go silent. */
+const maySleep = ({ unknown }: ActiveRollout, facts: DecisionFacts, { wave }: Place): boolean =>
+  unknown !== undefined && wave < unknown.entry && namesAbsentClasses(facts.reasonOf?.(unknown.entry));
+
 /** Returns `failed` or `silent` only for a failure that the journal has not recorded yet. */
 export function judge(
   rollout: ActiveRollout,
@@ -87,7 +92,8 @@ export function judge(
   const { accepted, check, drainingMs, isOlder } = facts.reportOf(nodeId);
   const hasFailed = seen.state === 'failed' || seen.state === 'silent';
   if (result === 'passed') {
-    const isWatched = hasFailed && rollout.isResting !== true && !isOccupied(phase);
+    const isAsleep = seen.state === 'silent' && maySleep(rollout, facts, place);
+    const isWatched = hasFailed && !isAsleep && rollout.isResting !== true && !isOccupied(phase);
     if (!isWatched) return { state: 'passed', output };
     // The node was lost during the check of another change.
     const isOthers =

@@ -15,6 +15,7 @@ import {
   type StateDelta,
 } from '@pact-journal/journal-state';
 import { VARIABLES_FOLDER } from '@pact-journal/journal-state/internal/config';
+import { namesAbsentClasses } from '@pact-journal/journal-state/internal/rollouts';
 import type { JobItems, KeyedItem } from './items.ts';
 
 /** Test jobs have worked on this node with its committed values of this entry. */
@@ -46,8 +47,8 @@ function commitAfter(journal: JournalState, id: number, test: number): number | 
   for (let at = test + 1; at < end; at += 1) {
     const mark = journal.entry(entrySeq(at))?.rollout;
     if (mark?.step === 'start' || mark?.id !== id) continue;
+    if (mark.step === 'observe' || namesAbsentClasses(mark.reason)) break;
     if (mark.step === 'pause' || mark.step === 'aside') return undefined;
-    if (mark.step === 'observe') break;
   }
   return end;
 }
@@ -150,6 +151,7 @@ export class ProvenValues {
     return DELTA_KINDS.every((kind) => {
       const counts = (item: KeyedItem): boolean =>
         kind === 'packages' ||
+        (reboots && kind === 'kernel') ||
         item.key === UPDATES_PATH ||
         item.key.startsWith(VARIABLES_FOLDER) ||
         affectsJobs(item);
