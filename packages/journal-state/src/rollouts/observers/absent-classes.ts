@@ -8,7 +8,7 @@ import { absenceOf } from './absent-reason.ts';
 import { hasMissedTest, JOB_CHECK, onePerProof, unprovenAmong } from './proofs.ts';
 import { pauseFor, type Pause } from './required.ts';
 
-/** Returns those of these nodes that still need a proof. One that Slurm has out of service gets no job, and can be broken for months. */
+/** Returns the nodes that still need a proof. A node that Slurm has out of service gets no job, and can be broken for months. */
 export function untestedAmong(census: Census, nodes: readonly ComputeNodeId[]): readonly ComputeNodeId[] {
   const { isOutOfService, runsSlurmd } = census.facts;
   return unprovenAmong(census, nodes).filter(
