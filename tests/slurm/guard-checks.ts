@@ -55,6 +55,18 @@ export const GUARD_CHECKS: Readonly<Record<string, (site: SlurmSite) => Promise<
     await eventually(async () => assert.equal(await site.run('squeue -h -t RUNNING,PENDING'), ''));
   },
 
+  async 'a topology in which the controller would refuse new jobs is refused'(site) {
+    const topology = (nodes: string): string => own('topology.conf', `SwitchName=leaf Nodes=${nodes}`);
+    await assertAccepted(site, topology('n1,n2'));
+    for (const nodes of ['n1.example.org,n2.example.org', 'n2'])
+      await assertRefused(site, topology(nodes), /would refuse new jobs for long,/u);
+    await site.apply(topology('n2'), '--accept-loss=unit:slurmctld.service');
+    await assertSurvivesReconfigure(site);
+    await assert.rejects(site.run('sbatch -p long --wrap true'), /configuration is not available/u);
+    await assertAccepted(site, site.config(PARTITION, `${PARTITION} MaxTime=9-0`));
+    await assertAccepted(site, topology('n1'));
+  },
+
   async 'a file that SlurmUser cannot read is refused'(site) {
     const part = (fields: string): string => own('long.conf', PARTITION, `${fields}, restart = "slurmctld"`);
     const include = site.config(PARTITION, 'Include long.conf');

@@ -36,6 +36,18 @@ describe('a controller that responds', () => {
     expect(await machine.propose('')).toBe(expected);
   });
 
+  it.each([
+    ['only the new files', ['changed'], /^1 the controller would refuse new jobs for long, short, because/u],
+    ['the present files too', ['changed', LONG], /^0$/u],
+  ])('asks for a new job, which it refuses with %s', async (_, refusing, expected) => {
+    const machine = new GuardedMachine();
+    machine.on(/^unshare/u, () => {
+      const refuses = refusing.some((text) => machine.trials.at(-1)?.input.includes(text));
+      return [0, `${JOB}\n${refuses ? 'refusing short\nrefusing long\n' : ''}`];
+    });
+    expect(await machine.propose('changed')).toMatch(expected);
+  });
+
   it('gets time to save a job that has just begun', async () => {
     const machine = new GuardedMachine();
     machine.on(/^unshare/u, () => (machine.now < 5 ? OK : undefined));

@@ -1,10 +1,10 @@
-/** Finds the jobs that a restarted controller would drop. Each function returns the loss, and throws a `SlurmError` if it cannot tell. */
+/** Finds the jobs that a restarted controller would drop or refuse. Each function returns the loss, and throws a `SlurmError` if it cannot tell. */
 import { bestEffort, exists } from '../../system/files.ts';
 import { attempt, SlurmError, succeeds, type SlurmClient } from '../client.ts';
 import { isAlive, listJobs, type SlurmJob } from '../jobs.ts';
 import { readSlurmConfig, type SlurmConfig } from './config.ts';
 import { clearsState } from './options.ts';
-import { missingError, runTrial } from './trial.ts';
+import { missingError, runTrial, type TrialJobs } from './trial.ts';
 
 type Jobs = readonly SlurmJob[];
 
@@ -36,17 +36,29 @@ async function queueOf(slurm: SlurmClient): Promise<Jobs | undefined> {
     : jobs.filter((job) => isAlive(job) && job.user !== slurm.settings.account);
 }
 
+/** A partition can also refuse the default options on purpose, so only a difference from the present files counts. */
+async function newRefusals(slurm: SlurmClient, { refusing }: TrialJobs): Promise<string | undefined> {
+  if (refusing.length === 0) return undefined;
+  const present = await attempt(runTrial(slurm, readSlurmConfig(slurm)));
+  const names = refusing.filter((name) => present instanceof SlurmError || !present.refusing.includes(name));
+  if (names.length === 0) return undefined;
+  return `the controller would refuse new jobs for ${names.slice(0, 5).join(', ')}, because no node would fit: correct the nodes or the topology`;
+}
+
 async function compareWithQueue(
   slurm: SlurmClient,
   config: SlurmConfig,
   queue: Jobs,
 ): Promise<string | undefined> {
-  if (lost(queue, (await runTrial(slurm, config)).kept).length === 0) return undefined;
+  const first = await runTrial(slurm, config);
+  if (lost(queue, first.kept).length === 0) return newRefusals(slurm, first);
   // A job can also be missing because it has just begun or ended.
   await slurm.sleep(SAVE_SECONDS);
-  const { kept } = await runTrial(slurm, config);
+  const second = await runTrial(slurm, config);
   const ended = new Set(lost(queue, (await queueOf(slurm)) ?? queue));
-  return describeLoss(lost(queue, kept).filter((job) => !ended.has(job)));
+  return (
+    describeLoss(lost(queue, second.kept).filter((job) => !ended.has(job))) ?? newRefusals(slurm, second)
+  );
 }
 
 async function hasSaved(slurm: SlurmClient, config: SlurmConfig, name = 'job_state'): Promise<boolean> {

@@ -9,13 +9,15 @@ export interface TrialJobs {
   readonly kept: readonly SlurmJob[];
   /** The jobs that the start itself has ended. */
   readonly dropped: readonly SlurmJob[];
+  /** The partitions that have jobs, but whose nodes cannot run a new job with the default options. */
+  readonly refusing: readonly string[];
 }
 
 /** The settings that reach outside the trial. */
 const OUTSIDE = [
   String.raw`Slurmctld(?:Host|Addr|PidFile|LogFile|Primary\w+)|Control(?:Machine|Addr)|Backup\w+|StateSaveLocation`,
   String.raw`SlurmSchedLog\w+|\w+Slurmctld|Resv(?:Pro|Epi)log|(?:Suspend|Resume|ResumeFail|Reboot)Program|MailProg`,
-  String.raw`JobComp\w+|JobSubmitPlugins|BurstBufferType|AuthInfo|AuthAlt\w+|AccountingStorage\w*Host`,
+  String.raw`JobComp\w+|JobSubmitPlugins|CliFilterPlugins|PlugStackConfig|BurstBufferType|AuthInfo|AuthAlt\w+|AccountingStorage\w*Host`,
 ].join('|');
 
 /** The settings that need slurmdbd, or the controller's copy of its data. With them, Slurm can hold a job, but drops none. */
@@ -40,9 +42,13 @@ AuthInfo=socket=/run/munge/socket
 
 const NAMESPACES = ['--mount', '--net', '--ipc', '--pid', '--fork', '--kill-child', '--mount-proc'];
 
+/** Begins each line of the output that names a partition instead of a job. */
+const REFUSING = 'refusing ';
+
 /**
  * Runs in those namespaces, and can write only to an empty directory, which becomes its /run. It starts a controller with the
- * configuration from its input, and repeats the command in its last arguments until that succeeds.
+ * configuration from its input, and repeats the command in its last arguments until that succeeds. It then submits a job to each
+ * partition that is in use.
  */
 const SANDBOX = String.raw`
 work=$1 etc=$2 state=$3 user=$4 seconds=$5
@@ -82,7 +88,7 @@ for service in nscd nslcd samba systemd/userdb; do
 done
 # The trial's own /run would hide the files of a candidate.
 case $etc in /run/*) cp -a "$etc"/* etc ;; *) ln -s "$etc"/* etc ;; esac &&
-  chown -h "$user" etc/* && rm -f etc/slurm.conf && cat >etc/slurm.conf && mount --no-mtab --rbind "$work" /run && cd /run || exit
+  chown -h "$user" etc/* && rm -f etc/slurm.conf etc/plugstack.conf && cat >etc/slurm.conf && mount --no-mtab --rbind "$work" /run && cd /run || exit
 export SLURM_CONF=/run/etc/slurm.conf TMPDIR=/run
 # The machine's own munged can be down.
 if command -v munged >/dev/null; then
@@ -98,7 +104,15 @@ until [ -n "$(ss -Hlt)" ] && "$@" >jobs; do
   if [ $SECONDS -ge "$seconds" ]; then echo "no response within $seconds seconds" >&2; exit 1; fi
   sleep 0.1
 done
-cat jobs`;
+cat jobs
+# Slurm checks the topology only for a real job, so neither a held job nor a dry run would do. No node can receive it.
+squeue --all --local --noheader --format=%P | tr , '\n' | sort -u | {
+  while read -r partition; do
+    timeout 10 sbatch --partition="$partition" --chdir=/ --output=/dev/null --wrap=true 2>&1 </dev/null |
+      grep -E -q 'Requested (node|topology) configuration is not available' && echo "${REFUSING}$partition" &
+  done
+  wait
+}`;
 
 export const missingError = (path: string): SlurmError => new SlurmError(`Slurm could not read ${path}`);
 
@@ -138,8 +152,10 @@ export async function runTrial(slurm: SlurmClient, config: SlurmConfig): Promise
     throw new SlurmError(
       `a trial controller has failed with status ${String(status)}: ${linesOf(output).slice(-2).join(' ')}`,
     );
-  const jobs = jobsIn(stdout);
+  const lines = linesOf(stdout);
+  const jobs = jobsIn(lines.filter((line) => !line.startsWith(REFUSING)).join('\n'));
   return {
+    refusing: lines.flatMap((line) => (line.startsWith(REFUSING) ? line.slice(REFUSING.length) : [])).sort(),
     kept: jobs.filter(isAlive),
     dropped: jobs.filter(
       ({ state, endsAt = 0 }) => ['NODE_FAIL', 'FAILED', 'COMPLETING'].includes(state) && endsAt >= began,
