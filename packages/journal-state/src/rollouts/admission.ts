@@ -17,7 +17,7 @@ import { isReservedFor } from './drains.ts';
 import { countedPasses, witnessesIn } from './in-service.ts';
 import { INVITED_PER_PLACE, withinDraining, withinPace } from './invitations.ts';
 import { pauseForAbsentClasses, untestedAmong } from './observers/absent-classes.ts';
-import type { Pause } from './observers/required.ts';
+import type { UnknownPause } from './observers/required.ts';
 import { limitPerKind } from './order.ts';
 import { rebootOf } from './settings.ts';
 import { isOccupied } from './phases.ts';
@@ -36,7 +36,7 @@ export type NextNodes =
   | { readonly step: 'enlist' | 'prepare' | 'invite' | 'reserve'; readonly nodes: Nodes }
   | { readonly step: 'wait'; readonly waitsFor: string; readonly awaited: WaitCause }
   | { readonly step: 'complete' }
-  | Pause;
+  | UnknownPause;
 
 /** The first wave waits this long for a node that is between two requests, so that it always begins with the same node. */
 const BUSY_MS_MAX = 15_000;

@@ -6,7 +6,7 @@ import type { ComputeNodeId } from '../../types.ts';
 import type { Census } from '../census.ts';
 import { absenceOf } from './absent-reason.ts';
 import { hasMissedTest, JOB_CHECK, onePerProof, unprovenAmong } from './proofs.ts';
-import { pauseFor, type Pause } from './required.ts';
+import { pauseFor, type UnknownPause } from './required.ts';
 
 /** Returns the nodes that still need a proof. A node that Slurm has out of service gets no job, and can be broken for months. */
 export function untestedAmong(census: Census, nodes: readonly ComputeNodeId[]): readonly ComputeNodeId[] {
@@ -17,7 +17,7 @@ export function untestedAmong(census: Census, nodes: readonly ComputeNodeId[]): 
 }
 
 /** Returns undefined if a person has resumed the rollout after a pause for the same classes, and no test has begun since. */
-export function pauseForAbsentClasses(census: Census): Pause | undefined {
+export function pauseForAbsentClasses(census: Census): UnknownPause | undefined {
   const { by, facts, nodes, rollout } = census;
   const lostCanaries = [...rollout.reached.keys()].filter(
     (nodeId) => hasMissedTest(census, nodeId) && nodes.get(nodeId)?.state === 'aside',

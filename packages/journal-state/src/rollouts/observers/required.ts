@@ -11,15 +11,15 @@ import { JOB_CHECK, STEP_CHECK } from './proofs.ts';
 /** These warnings name no check that the hook `health` has skipped. */
 const OUTAGES: readonly string[] = Object.values(SERVICE_CHECKS);
 
-export interface Pause {
+export interface UnknownPause {
   readonly step: 'pause';
   readonly reason: string;
   readonly unknown: true;
 }
 
-const pause = (reason: string): Pause => ({ reason, step: 'pause', unknown: true });
+const pause = (reason: string): UnknownPause => ({ reason, step: 'pause', unknown: true });
 
-export const pauseFor = (check: string, detail = ''): Pause =>
+export const pauseFor = (check: string, detail = ''): UnknownPause =>
   pause(`the required check ${check} is unknown${detail}`);
 
 function firstUnknown(
