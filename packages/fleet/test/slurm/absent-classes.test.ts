@@ -112,6 +112,26 @@ test('pauses again if the node that has returned goes off before its test', asyn
   expect(await site.status(id)).toMatchObject({ state: 'paused', reason: reasonFor('b1') });
 });
 
+test("does not take Slurm's reason for this pause, even if it quotes its words", async () => {
+  const { site, slurm } = await siteWithout([]);
+  slurm.room = { c1: [`broken room | drained: ${reasonFor('c1')}`] };
+  const id = await slurm.submit('second');
+  await site.secondsUntil(id, 'pause');
+  for (const name of ['a1', 'a2', 'a3']) site.node(name).switchOff();
+  await site.secondsUntil(id, 'undo');
+});
+
+test('waits until a single absent node counts as off, however many others have passed', async () => {
+  const nodes = [...Array.from({ length: 100 }, (_, at) => `a${at}`), 'c1'];
+  const { site, slurm } = await slurmSite({ nodes });
+  await slurm.name('c1', 'c1', 'cpu_model=c');
+  site.node('c1').switchOff();
+  await site.pass(2);
+  const id = await slurm.submit('second');
+  await site.pass(300);
+  expect(await site.status(id)).toMatchObject({ state: 'paused', reason: reasonFor('c1') });
+});
+
 test('a resume for another unknown result does not accept the class', async () => {
   const { site, slurm } = await siteWithout(['b1', 'b2', 'c1']);
   slurm.results['after'] = 'works job *\nunknown step * no route';

@@ -5,8 +5,8 @@
 import type { ComputeNodeId } from '../../types.ts';
 import type { Census } from '../census.ts';
 import { absenceOf } from './absent-reason.ts';
-import { hasMissedTest, JOB_CHECK, onePerProof, unprovenAmong } from './proofs.ts';
-import { pauseFor, type UnknownPause } from './required.ts';
+import { hasMissedTest, onePerProof, unprovenAmong } from './proofs.ts';
+import { pause, type UnknownPause } from './required.ts';
 
 /** Returns the nodes that still need a proof. A node that Slurm has out of service gets no job, and can be broken for months. */
 export function untestedAmong(census: Census, nodes: readonly ComputeNodeId[]): readonly ComputeNodeId[] {
@@ -24,8 +24,8 @@ export function pauseForAbsentClasses(census: Census): UnknownPause | undefined 
   );
   const absent = onePerProof(census, untestedAmong(census, [...by.off, ...lostCanaries]).toSorted());
   if (absent.length === 0) return undefined;
-  const pause = pauseFor(JOB_CHECK, absenceOf(absent));
+  const reason = absenceOf(absent);
   const pausedAt = rollout.unknown?.entry ?? 0;
-  const isAccepted = pausedAt > (rollout.survey?.entry ?? 0) && facts.reasonOf?.(pausedAt) === pause.reason;
-  return isAccepted ? undefined : pause;
+  const isAccepted = pausedAt > (rollout.survey?.entry ?? 0) && facts.reasonOf?.(pausedAt) === reason;
+  return isAccepted ? undefined : pause(reason);
 }

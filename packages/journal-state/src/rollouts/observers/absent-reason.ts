@@ -2,12 +2,15 @@
 import { foldNames } from '../../parse/fold-names.ts';
 import type { ComputeNodeId } from '../../types.ts';
 
-const CAUSE = ': all nodes are off, set aside or in an emergency in the class of ';
+const BEGINNING =
+  'the required check observer:job is unknown: all nodes are off, set aside or in an emergency in the class of ';
 /** The reason of a step has at most 4,096 characters. */
 const NAMES_LENGTH_MAX = 3_000;
 
 /** `nodes`: one of each class. */
 export const absenceOf = (nodes: readonly ComputeNodeId[]): string =>
-  CAUSE + foldNames(nodes).slice(0, NAMES_LENGTH_MAX);
+  BEGINNING + foldNames(nodes).slice(0, NAMES_LENGTH_MAX);
 
-export const namesAbsentClasses = (reason: string | undefined): boolean => reason?.includes(CAUSE) === true;
+/** Other pauses quote Slurm's reasons, which can contain any words. */
+export const namesAbsentClasses = (reason: string | undefined): boolean =>
+  reason?.startsWith(BEGINNING) === true;

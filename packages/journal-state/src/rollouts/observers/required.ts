@@ -17,7 +17,7 @@ export interface UnknownPause {
   readonly unknown: true;
 }
 
-const pause = (reason: string): UnknownPause => ({ reason, step: 'pause', unknown: true });
+export const pause = (reason: string): UnknownPause => ({ reason, step: 'pause', unknown: true });
 
 export const pauseFor = (check: string, detail = ''): UnknownPause =>
   pause(`the required check ${check} is unknown${detail}`);
