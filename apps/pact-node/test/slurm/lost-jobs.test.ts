@@ -48,6 +48,18 @@ describe('a controller that responds', () => {
     expect(await machine.propose('changed')).toMatch(expected);
   });
 
+  it.each([
+    ['the present files do not start', (trial: number) => (trial === 2 ? OUTAGE : undefined)],
+    ['the first trial lacks a job that has just begun', (trial: number) => (trial === 1 ? OK : undefined)],
+  ])('still reports a refused job if %s', async (_, outcomeOf) => {
+    const machine = new GuardedMachine();
+    machine.on(/^unshare/u, () => {
+      const refusal = machine.trials.at(-1)?.input.includes('changed') === true ? 'refusing long\n' : '';
+      return outcomeOf(machine.trials.length) ?? [0, `${JOB}\n${refusal}`];
+    });
+    expect(await machine.propose('changed')).toMatch(/^1 the controller would refuse new jobs for long,/u);
+  });
+
   it('gets time to save a job that has just begun', async () => {
     const machine = new GuardedMachine();
     machine.on(/^unshare/u, () => (machine.now < 5 ? OK : undefined));
