@@ -13,7 +13,8 @@ export function home(name: string): string {
   if (existsSync(directory)) return directory;
   const clone = join(directory, 'pact-journal');
   mkdirSync(directory, { recursive: true });
-  command('git', ['clone', '--quiet', '--no-hardlinks', '.', clone]);
+  // This checkout can borrow its objects from another one, which the machine does not see.
+  command('git', ['clone', '--quiet', '--no-hardlinks', '--dissociate', '.', clone]);
   command('git', ['-C', clone, 'reset', '--quiet', '--hard', setting('COMMIT')]);
   // The user gets only this host's source of packages, and none of its build settings.
   const npmrc = join(homedir(), '.npmrc');
