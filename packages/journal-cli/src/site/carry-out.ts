@@ -126,7 +126,7 @@ export async function carryOut(
   for (const warning of await downgradeWarnings(journal, describedBy(steps), contents))
     context.out.warn(warning);
   await storeContents(journal, contents, authorOf(flags));
-  const sender = new Sender(context, journal, flags);
+  const sender = new Sender(context, journal, flags, planned);
   try {
     if (whole && (planned?.rollout ?? planned?.containedIn) !== undefined) await sender.sendAll([whole]);
     else await (change.commit?.(sender) ?? sender.sendAll(steps));

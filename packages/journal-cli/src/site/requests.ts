@@ -38,7 +38,12 @@ export interface DryRun {
   readonly containedIn?: number | undefined;
   /** Only with `--plan`, and if the server describes the change. */
   readonly effect?: Effect | undefined;
+  /** The leader needed long. It repeats that work for the real request. */
+  readonly wasSlow?: boolean;
 }
+
+/** A real request usually has ten seconds for each member, which leaves room for a leader that is five times as slow by then. */
+const SLOW_DRY_RUN_MS = 2_000;
 
 /** PERMISSION_DENIED, RESOURCE_EXHAUSTED and UNIMPLEMENTED. */
 const ONLY_IN_STEPS: readonly unknown[] = [7, 8, 12];
@@ -68,7 +73,7 @@ export async function planRequests(
   flags: RolloutFlags & { readonly dryRun?: boolean },
   { contents, steps, whole }: Requests,
 ): Promise<DryRun> {
-  const isShown = flags.dryRun === true;
+  const [isShown, startedMs] = [flags.dryRun === true, performance.now()];
   const tryOut = ({ request }: Step, withEffect: boolean): Promise<SubmitResult> =>
     submit(journal, request, flags, {
       dryRun: true,
@@ -98,6 +103,7 @@ export async function planRequests(
   const only = results.length === 1 ? results[0] : undefined;
   return {
     rollout: only?.plan,
+    wasSlow: performance.now() - startedMs > SLOW_DRY_RUN_MS,
     isWaiting: results.some(({ outcome }) => outcome === 'approval'),
     containedIn: only?.outcome === 'contained' ? only.sequence : undefined,
     effect: isShown

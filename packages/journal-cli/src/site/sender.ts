@@ -1,12 +1,12 @@
 /** Sends the steps of a command, and prints what has become of them. */
-import type { JournalClient, SubmitResult } from '@pact-journal/journal-client';
+import type { JournalClient, SubmitOptions, SubmitResult } from '@pact-journal/journal-client';
 import { replacementWords } from '@pact-journal/journal-state/internal/effect';
 import { rolloutName } from '@pact-journal/journal-state/internal/rollouts';
 import { acceptedLossesIn } from '@pact-journal/journal-state/internal/signs';
 import type { CliContext } from '../context.ts';
 import { counted } from '../output/tables.ts';
 import { printPending } from '../policy/approvals.ts';
-import { submit, type Step } from './requests.ts';
+import { submit, type DryRun, type Step } from './requests.ts';
 import type { RolloutFlags } from './rollout.ts';
 import type { WaitedEntry } from './wait.ts';
 
@@ -37,23 +37,33 @@ export function printContained(
   return receipt;
 }
 
+/** As long as a dry run can take. Sending a request to the next member would only add to the leader's work. */
+const SLOW_REQUEST: SubmitOptions = { attemptTimeoutMs: 60_000, deadlineMs: 120_000 };
+
 export class Sender {
   readonly receipts: StepReceipt[] = [];
   readonly #context: CliContext;
   readonly #journal: JournalClient;
   readonly #flags: SenderFlags;
+  readonly #timeouts: SubmitOptions;
   readonly #notes = new Set<string>();
 
-  constructor(context: CliContext, journal: JournalClient, flags: SenderFlags) {
+  constructor(context: CliContext, journal: JournalClient, flags: SenderFlags, planned?: DryRun) {
     this.#context = context;
     this.#journal = journal;
     this.#flags = flags;
+    this.#timeouts = planned?.wasSlow === true ? SLOW_REQUEST : {};
   }
 
   /** Returns the receipt of a commit or of a request for approval, which the caller prints. Prints a rollout itself, and returns undefined. */
   async send({ request, where }: Step): Promise<StepReceipt | undefined> {
     const { globals, out } = this.#context;
-    const { notes, outcome, replaces, ...position } = await submit(this.#journal, request, this.#flags);
+    const { notes, outcome, replaces, ...position } = await submit(
+      this.#journal,
+      request,
+      this.#flags,
+      this.#timeouts,
+    );
     const { sequence = 0 } = position;
     for (const note of notes) this.#notes.add(note);
     const receipt: StepReceipt =
