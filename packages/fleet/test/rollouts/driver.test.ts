@@ -229,6 +229,19 @@ test('the time in which a node waits for its job does not count toward its check
   expect(await site.secondsUntil(id, 'undo')).toBeCloseTo(600, -1);
 });
 
+test('a node whose shutdown has cut off its report does not seem to wait for a job', async () => {
+  const site = await aSite({ nodes: ['n1'] });
+  const node = site.node('n1').follow(checks('checking', textOf({ code: 'accepted' })));
+  const id = await site.submit(SYSCTL, { reboot: true });
+  await site.secondsUntil(id, 'wave');
+  await site.pass(1);
+  node.follow(checks('checking', textOf({ code: 'draining' })));
+  await site.pass(1);
+  node.switchOff();
+  await site.pass(180);
+  expect((await site.status(id)).nodes).toMatchObject([{ state: 'checking', output: 'not connected' }]);
+});
+
 describe('a problem of the leader', () => {
   test('with a step is logged, and the step is tried again without further news', async () => {
     const site = await aSite();

@@ -20,6 +20,8 @@ export const TOO_SLOW = 'did not pass in time';
 /** The node was off during a rollout with reboots. */
 export const SKIPPED: NodeVerdict = { state: 'off', output: NOT_REBOOTED };
 
+const NOT_CONNECTED: NodeVerdict = { state: 'checking', output: 'not connected' };
+
 const excused = (output: string): NodeVerdict => ({ state: 'failed', output, isExcused: true });
 
 /** Returns what the reports of a node show. */
@@ -44,7 +46,7 @@ function observe(
   if (wasOff && check === undefined && (!report.isKnown || isSilent)) return OFF;
   if (isSilent) return { state: 'silent', output: `silent for ${String(silentMs / 1000)} s` };
   // An earlier success does not count while the node may be about to go silent.
-  if (isUnseenFor(facts, report, silentMs / 2)) return { state: 'checking', output: 'not connected' };
+  if (isUnseenFor(facts, report, silentMs / 2)) return NOT_CONNECTED;
   return check ?? { state: 'checking', output: 'applies the change' };
 }
 
@@ -117,6 +119,8 @@ export function judge(
     return excused('never got the change');
   if (seen.state !== 'checking') return seen;
   if (facts.isInEmergency(nodeId)) return excused(seen.output);
+  // A shutdown can stop the node before it has reported the end of its drain.
+  if (code === 'draining' && isSilentFor(facts, nodeId, limits.silentMs)) return NOT_CONNECTED;
   if (code === 'draining') return isOverdue(facts, limits, 'draining', sinceMs) ? WAITS_FOR_JOBS : seen;
   const startedMs = Math.max(sinceMs, facts.watchedSinceMs, drainingMs);
   return isOverdue(facts, limits, drains === true ? 'updating' : 'checking', startedMs)
