@@ -94,8 +94,12 @@ export class AlertWatch {
     });
   }
 
+  /** A scrape that has timed out does not count, because a rate misses what a counter has counted before its first sample. */
   async #scraped(): Promise<boolean> {
-    const samples = await this.#prometheus.query('up').catch(() => []);
-    return samples.length > 0;
+    const targets = await this.#prometheus.targets().catch(() => []);
+    return (
+      targets.length > 0 &&
+      targets.every(({ health, lastError }) => health === 'up' || lastError.includes('connection refused'))
+    );
   }
 }

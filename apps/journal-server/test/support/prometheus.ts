@@ -31,6 +31,11 @@ export interface Sample {
   readonly value: readonly [number, string];
 }
 
+export interface Target {
+  readonly health: string;
+  readonly lastError: string;
+}
+
 export interface Rule {
   readonly name: string;
   readonly health: string;
@@ -93,6 +98,10 @@ export class PrometheusServer {
   async rules(): Promise<readonly Rule[]> {
     const { groups } = await this.#get<{ groups: readonly { rules: readonly Rule[] }[] }>('/api/v1/rules');
     return groups.flatMap(({ rules }) => rules);
+  }
+
+  async targets(): Promise<readonly Target[]> {
+    return (await this.#get<{ activeTargets: readonly Target[] }>('/api/v1/targets')).activeTargets;
   }
 
   async stop(): Promise<void> {
