@@ -230,16 +230,18 @@ test('the time in which a node waits for its job does not count toward its check
 });
 
 test('a node whose shutdown has cut off its report does not seem to wait for a job', async () => {
-  const site = await aSite({ nodes: ['n1'] });
-  const node = site.node('n1').follow(checks('checking', textOf({ code: 'accepted' })));
+  const site = await aSite({ nodes: ['n1', 'n2'] });
+  const node = site.node('n2').follow(checks('checking', textOf({ code: 'accepted' })));
   const id = await site.submit(SYSCTL, { reboot: true });
-  await site.secondsUntil(id, 'wave');
+  await site.secondsUntil(id, 'wave n2');
   await site.pass(1);
   node.follow(checks('checking', textOf({ code: 'draining' })));
-  await site.pass(1);
+  await site.pass(30);
   node.switchOff();
-  await site.pass(180);
-  expect((await site.status(id)).nodes).toMatchObject([{ state: 'checking', output: 'not connected' }]);
+  expect(await site.secondsUntil(id, 'complete', 300)).toBe(Infinity);
+  expect((await site.status(id)).nodes).toContainEqual(
+    expect.objectContaining({ names: 'n2', state: 'checking', output: 'not connected' }),
+  );
 });
 
 describe('a problem of the leader', () => {

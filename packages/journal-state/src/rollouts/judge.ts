@@ -3,7 +3,7 @@ import { textOf } from '../reasons.ts';
 import { checkedAs, type Place } from '../tables/rollout-nodes.ts';
 import type { ActiveRollout } from '../tables/rollouts.ts';
 import type { ComputeNodeId } from '../types.ts';
-import { isSilentFor, isUnseenFor } from './deadlines.ts';
+import { isConnected, isSilentFor, isUnseenFor } from './deadlines.ts';
 import { CANNOT_TAKE_PART, NOT_REBOOTED, type DecisionFacts, type NodeVerdict } from './facts.ts';
 import { namesAbsentClasses } from './observers/absent-reason.ts';
 import { rebootOf, type RolloutSettings, type TimeLimits } from './settings.ts';
@@ -120,7 +120,8 @@ export function judge(
   if (seen.state !== 'checking') return seen;
   if (facts.isInEmergency(nodeId)) return excused(seen.output);
   // A shutdown can stop the node before it has reported the end of its drain.
-  if (code === 'draining' && isSilentFor(facts, nodeId, limits.silentMs)) return NOT_CONNECTED;
+  if (code === 'draining' && rebootOf(rollout.plan, nodeId) && !isConnected(facts, facts.reportOf(nodeId)))
+    return NOT_CONNECTED;
   if (code === 'draining') return isOverdue(facts, limits, 'draining', sinceMs) ? WAITS_FOR_JOBS : seen;
   const startedMs = Math.max(sinceMs, facts.watchedSinceMs, drainingMs);
   return isOverdue(facts, limits, drains === true ? 'updating' : 'checking', startedMs)
