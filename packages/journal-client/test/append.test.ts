@@ -245,13 +245,14 @@ describe('the leader', () => {
     await client.append(entry);
     shared.leaderId = 2;
     shared.term = 2;
+    // The new stream opens before its server has responded, so only an append shows that the client has moved.
     await vi.waitFor(async () => {
       await client.append(entry);
-      expect(two.streams).toBe(1);
+      expect(two.itemsSeen).toBeGreaterThan(0);
     }, 60_000);
     const before = one.itemsSeen;
     await client.append(entry);
-    expect(one.itemsSeen).toBe(before);
+    expect([one.itemsSeen, two.streams]).toEqual([before, 1]);
   });
 
   it('gets no appends until it responds, so they continue through the old one', async () => {
