@@ -1,5 +1,5 @@
-/** Finds the files that a check must read again, because the newest release has passed it with all others. */
-import { NEWEST_RELEASE } from './release-setup.ts';
+/** Finds the files that a check must read again, because all others have passed it at the last landing. */
+import { lastLanding } from '../../tests/ci/landing.ts';
 import { capture } from './workspace.mjs';
 
 const linesOf = (...args: string[]): string[] | undefined => {
@@ -11,12 +11,13 @@ const linesOf = (...args: string[]): string[] | undefined => {
 const AFFECTS_ALL = /^(?:eslint\.config\.mjs|\.prettier.*|\.editorconfig|tsconfig\.base\.json)$/u;
 const TOOL = /^[+-] +(?:prettier|eslint|typescript)[\w-]*:/mu;
 
-/** Returns `.` if any file can have a new finding, or if git does not have the release. */
+/** Returns `.` if any file can have a new finding, or if git does not have the last landing. */
 export function changedFiles(): string[] {
-  const changed = linesOf('diff', '--name-only', '--no-renames', '--diff-filter=d', NEWEST_RELEASE);
+  const { commit } = lastLanding();
+  const changed = linesOf('diff', '--name-only', '--no-renames', '--diff-filter=d', commit);
   const added = linesOf('ls-files', '--others', '--exclude-standard');
   if (changed === undefined || added === undefined || changed.some((file) => AFFECTS_ALL.test(file)))
     return ['.'];
-  const { stdout } = capture('git', ['diff', NEWEST_RELEASE, '--', 'pnpm-workspace.yaml']);
+  const { stdout } = capture('git', ['diff', commit, '--', 'pnpm-workspace.yaml']);
   return TOOL.test(stdout) ? ['.'] : [...changed, ...added];
 }

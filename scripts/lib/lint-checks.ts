@@ -12,7 +12,7 @@ const ESLINT_OPTIONS = ['--max-warnings=0', '--no-warn-ignored', '--no-error-on-
 export interface PathSelection {
   /** The paths on the command line, or else the current directory, relative to the root. */
   readonly scope: readonly string[];
-  /** The same paths, or with `--changed` the files in them that differ from the newest release. */
+  /** The same paths, or with `--changed` the files in them that have changed since the last landing. */
   readonly paths: readonly string[];
 }
 

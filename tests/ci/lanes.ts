@@ -27,11 +27,28 @@ export type Lane = keyof typeof PLACES;
 
 const RETRY_MS = 500;
 
+/** Returns the sockets that hold `count` places. If fewer are free, it takes none, so that two tasks never wait for each other. */
+async function takePlaces(directory: string, lane: Lane, count: number): Promise<Server[]> {
+  const sockets: Server[] = [];
+  for (let place = 0; place < PLACES[lane] && sockets.length < count; place += 1) {
+    const socket = createServer().listen(`\0${basename(directory)}/${lane}/${place}`);
+    if (await once(socket, 'listening').catch(() => false)) sockets.push(socket.unref());
+  }
+  if (sockets.length === count) return sockets;
+  for (const socket of sockets) socket.close();
+  return [];
+}
+
 /**
- * Waits for a place, and returns the socket that holds it. The kernel frees it even if this process is killed. Among the
- * tasks that wait in `directory`, the lowest `rank` goes first.
+ * Waits for one place or for all, and returns the function that frees them. The kernel frees them even if this process
+ * is killed. Among the tasks that wait in `directory`, the lowest `rank` goes first.
  */
-export async function enterLane(directory: string, lane: Lane, rank: number): Promise<Server> {
+export async function enterLane(
+  directory: string,
+  lane: Lane,
+  rank: number,
+  places: 'one' | 'all' = 'one',
+): Promise<() => void> {
   const queue = join(directory, 'lanes', lane);
   const ticket = join(queue, `${rank}-${process.pid}`);
   mkdirSync(queue, { recursive: true });
@@ -43,11 +60,9 @@ export async function enterLane(directory: string, lane: Lane, rank: number): Pr
   for (;;) {
     await setTimeout(RETRY_MS);
     if (readdirSync(queue).some(isAhead)) continue;
-    for (let place = 0; place < PLACES[lane]; place += 1) {
-      const socket = createServer().listen(`\0${basename(directory)}/${lane}/${place}`);
-      if (!(await once(socket, 'listening').catch(() => false))) continue;
-      rmSync(ticket);
-      return socket.unref();
-    }
+    const sockets = await takePlaces(directory, lane, places === 'all' ? PLACES[lane] : 1);
+    if (sockets.length === 0) continue;
+    rmSync(ticket);
+    return () => sockets.forEach((socket) => socket.close());
   }
 }

@@ -19,6 +19,11 @@ import { bundleProgram, compileZstd, installPrograms, onTestMachine } from './te
 
 export interface Suite {
   readonly lane: Lane;
+  /**
+   * No other suite with real servers runs at the same time. This is for a suite that can use both cores, and whose servers
+   * and clients keep working while a test waits: each delay also raises its CPU time.
+   */
+  readonly runsAlone?: boolean;
   /** Prepares what the suite needs, and returns its shell command. */
   readonly command: () => string;
   /** The Debian packages that it needs on this host. */
@@ -47,6 +52,7 @@ const PREREQUISITES = '. .ci/machine.sh && . .ci/missing-prerequisites.sh';
 
 /** Two suites run side by side in the lane `members`. */
 const WORKERS = '--maxWorkers=2';
+const LINT_TOOLS = ['golang-go', 'python3', 'shellcheck'];
 const IMAGE_TOOLS = ['bindfs', 'createrepo-c', 'curl', 'dnf', 'dnf-plugins-core', 'gnupg', 'rpm'];
 const CLUSTER_TOOLS = ['clustershell', 'dnsmasq-base', 'openssh-client', 'rsync'];
 
@@ -126,7 +132,7 @@ export const SUITES: Readonly<Record<string, Suite>> = {
   lint: {
     lane: 'setup',
     command: () => 'CI=true npm run --silent lint -- --changed',
-    packages: ['golang-go', 'python3', 'shellcheck'],
+    packages: LINT_TOOLS,
   },
   types: { lane: 'setup', command: npm('typecheck') },
   debian: {
@@ -157,8 +163,23 @@ export const SUITES: Readonly<Record<string, Suite>> = {
 
   cluster: {
     lane: 'containers',
+    runsAlone: true,
     command: npm('test:cluster -- --essential'),
     packages: CLUSTER_TOOLS,
+  },
+  upgrade: {
+    lane: 'members',
+    runsAlone: true,
+    command: () => onTestMachine(`npm run test:upgrade -- ${WORKERS}`),
+  },
+  // Six of these seeds each find one of the injected bugs. tests/test/soak.test.ts names what else they must contain.
+  soak: {
+    lane: 'members',
+    runsAlone: true,
+    command: () =>
+      onTestMachine(
+        'npm run --silent soak -- --seed 703,1726,623,558,34,36,241,253,374,2444 --steps 40 --shorten 60',
+      ),
   },
   images: {
     lane: 'containers',
@@ -196,15 +217,6 @@ export const SUITES: Readonly<Record<string, Suite>> = {
   },
 
   quick: { lane: 'members', command: () => offline(asUser(pristine('user'), 'npm test')) },
-  upgrade: { lane: 'members', command: () => onTestMachine(`npm run test:upgrade -- ${WORKERS}`) },
-  // Six of these seeds each find one of the injected bugs. tests/test/soak.test.ts names what else they must contain.
-  soak: {
-    lane: 'members',
-    command: () =>
-      onTestMachine(
-        'npm run --silent soak -- --seed 703,1726,623,558,34,36,241,253,374,2444 --steps 40 --shorten 60',
-      ),
-  },
   published: { lane: 'members', partOf: 'slow-published', command: () => publishDryRun('--essential') },
   'slow-published': {
     lane: 'members',
@@ -241,6 +253,13 @@ export const SUITES: Readonly<Record<string, Suite>> = {
   conformance: conformance(''),
   'conformance-exact': conformance('--exact'),
 
+  // A changed type can cause a finding in an unchanged file.
+  'slow-lint': {
+    lane: 'background',
+    kind: 'long',
+    command: () => 'CI=true npm run --silent lint',
+    packages: LINT_TOOLS,
+  },
   kubernetes: { lane: 'containers', kind: 'long', command: npm('test:kubernetes'), packages: ['golang-go'] },
   slurm: { lane: 'containers', kind: 'long', command: npm('test:slurm') },
   takeover: {

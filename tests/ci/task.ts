@@ -20,8 +20,9 @@ const earlier = resultOf(name);
 if (earlier !== undefined) process.exit(earlier.failed === 0 ? 0 : 1);
 
 const rank = Object.keys(SUITES).indexOf(name);
-await enterLane(inRun(), suite.lane, rank);
-if (suite.lane === 'containers') await enterLane(inRun(), 'members', rank);
+if (suite.lane !== 'members') await enterLane(inRun(), suite.lane, rank);
+if (suite.lane === 'members' || suite.lane === 'containers')
+  await enterLane(inRun(), 'members', rank, suite.runsAlone === true ? 'all' : 'one');
 console.log(`=== ${name}`);
 const fingerprint = (JSON.parse(setting('FINGERPRINTS')) as Fingerprints)[name];
 // A suite that hangs until it is interrupted has failed too.

@@ -70,15 +70,40 @@ it.runIf(process.platform === 'linux')(
     onTestFinished(() => rmSync(directory, { recursive: true }));
     const events: string[] = [];
     const task = async (rank: number) => {
-      const place = await enterLane(directory, 'containers', rank);
+      const leave = await enterLane(directory, 'containers', rank);
       events.push(`${rank} enters`);
       // Another lane stays open. Meanwhile, the other task tries again.
-      (await enterLane(directory, 'background', rank)).close();
+      (await enterLane(directory, 'background', rank))();
       events.push(`${rank} leaves`);
-      place.close();
+      leave();
     };
     await Promise.all([10, 9].map(task));
     expect(events).toEqual(['9 enters', '9 leaves', '10 enters', '10 leaves']);
+  },
+);
+
+it.runIf(process.platform === 'linux')(
+  'a task that runs alone waits for all places, and a later task does not take the free one',
+  async () => {
+    const directory = mkdtempSync(join(tmpdir(), 'pact-lanes-'));
+    onTestFinished(() => rmSync(directory, { recursive: true }));
+    const events: string[] = [];
+    const stay = async (name: string, leave: () => void) => {
+      events.push(`${name} enters`);
+      // Meanwhile, the other tasks try again.
+      (await enterLane(directory, 'background', 0))();
+      events.push(`${name} leaves`);
+      leave();
+    };
+    const first = await enterLane(directory, 'members', 1);
+    await Promise.all([
+      enterLane(directory, 'members', 2, 'all').then((leave) => stay('alone', leave)),
+      enterLane(directory, 'members', 3).then((leave) => stay('later', leave)),
+      stay('first', first),
+    ]);
+    expect(events).toEqual(
+      ['first', 'alone', 'later'].flatMap((name) => [`${name} enters`, `${name} leaves`]),
+    );
   },
 );
 
