@@ -1,6 +1,6 @@
 /** The checks of `pnpm verify`. scripts/verify.mjs installs the workspace first, and describes the options. */
 import { runChecks, type Checks } from './lib/checks.ts';
-import { lintChecks, selectPaths } from './lib/lint-checks.ts';
+import { lintChecks } from './lib/lint-checks.ts';
 import { scriptArgs } from './lib/workspace.mjs';
 
 const TYPES_AND_BUILD: Checks = {
@@ -29,8 +29,6 @@ const REST: Checks = {
 };
 
 const args = scriptArgs();
-const only = args.find((arg) => arg !== '--changed' && arg !== '--rest');
-const lanes = args.includes('--rest')
-  ? [REST]
-  : [lintChecks(selectPaths(args.filter((arg) => arg === '--changed'))), { ...TYPES_AND_BUILD, ...REST }];
+const only = args.find((arg) => arg !== '--rest');
+const lanes = args.includes('--rest') ? [REST] : [lintChecks(['.']), { ...TYPES_AND_BUILD, ...REST }];
 await runChecks(lanes, only);

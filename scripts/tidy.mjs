@@ -34,7 +34,7 @@ const FORBIDDEN_CODE = [
     what: 'a test that does not test',
   },
   {
-    pattern: /@ts-(ig[n]ore|no[c]heck|expect-err[o]r)|eslint-dis[a]ble/,
+    pattern: /@ts-(ig[n]ore|no[c]heck|expect-err[o]r)|(es|ox)lint-dis[a]ble/,
     what: 'an escape from the checks',
     // It writes such a comment into the published declarations, for an optional dependency.
     allowed: /^scripts\/build\/finish-types\.ts$/,

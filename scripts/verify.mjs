@@ -1,8 +1,7 @@
 /**
- * `pnpm verify [--changed] [--rest] [NAME]`: runs every read-only check, or those whose name contains NAME.
+ * `pnpm verify [--rest] [NAME]`: runs every read-only check, or those whose name contains NAME.
  *
- * `--changed` lints only the files that have changed since the last landing. `--rest` leaves out what `pnpm lint`,
- * `pnpm typecheck` and `pnpm build` do, and needs a built workspace.
+ * `--rest` leaves out what `pnpm lint`, `pnpm typecheck` and `pnpm build` do, and needs a built workspace.
  */
 import { ensureInstalled, pinnedNode, runOrExit, scriptArgs } from './lib/workspace.mjs';
 

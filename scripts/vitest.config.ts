@@ -2,7 +2,7 @@ import { packageConfig, type SuiteRules } from '../vitest.base.ts';
 
 /** All other tests are quick. */
 export const suites: SuiteRules = {
-  'system-libraries': ['bootstrap', 'changed-files', 'contributing', 'fuzz', 'prose', 'surface'],
+  'system-libraries': ['bootstrap', 'contributing', 'fuzz', 'prose', 'surface'],
   'system-slow': ['suites'],
 };
 

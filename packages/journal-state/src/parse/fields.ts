@@ -73,7 +73,7 @@ export function textOrNull(value: unknown, path: string, limit: number): string 
   return text(value, path, limit);
 }
 
-// This avoids a regular expression with control characters, which ESLint forbids.
+// This avoids a regular expression with control characters, which the linter forbids.
 const hasControlCharacter = (value: string): boolean => {
   for (let i = 0; i < value.length; i += 1) {
     const code = value.charCodeAt(i);

@@ -1,15 +1,18 @@
-import js from '@eslint/js';
-import prettier from 'eslint-config-prettier';
-import tseslint from 'typescript-eslint';
+/**
+ * The rules for purity, clocks and imports. If two overrides match a file and set the same rule, the later one replaces
+ * the options of the earlier one.
+ */
+import type { OxlintOverride } from 'oxlint';
+import { SKIPPED_TESTS } from './general.ts';
 
-/** Where nothing may depend on time, chance or the machine: the same input gives the same output, everywhere. */
+/** These folders must not depend on time, chance or the machine: the same input always gives the same output. */
 const PURE = [
   'packages/raft-core/src/core/**/*.ts',
   'packages/raft/src/coordination/state/**/*.ts',
   'packages/journal-state/src/**/*.ts',
   'apps/pact-node/src/follow/decide/**/*.ts',
 ];
-/** Entries of their own, which no pure file imports. */
+/** Separate entry points, which no pure file imports. */
 const ONLY_ON_NODE = ['packages/journal-state/src/node/**/*.ts'];
 const IMPURE_GLOBALS = [
   'process',
@@ -25,85 +28,23 @@ const IMPURE_GLOBALS = [
   'globalThis',
 ];
 
-export default tseslint.config(
-  {
-    ignores: [
-      '**/dist/**',
-      '**/gen/**',
-      '**/node_modules/**',
-      '**/.turbo/**',
-      'coverage/**',
-      'release/**',
-      '.pact-journal/**',
-    ],
-  },
-  js.configs.recommended,
-  {
-    files: ['**/*.ts', '**/*.tsx'],
-    extends: [...tseslint.configs.recommendedTypeChecked],
-    languageOptions: { parserOptions: { project: './tsconfig.json', tsconfigRootDir: import.meta.dirname } },
-    rules: {
-      '@typescript-eslint/consistent-type-imports': ['error', { fixStyle: 'separate-type-imports' }],
-      '@typescript-eslint/no-explicit-any': 'error',
-      '@typescript-eslint/no-non-null-assertion': 'error',
-      '@typescript-eslint/no-floating-promises': 'error',
-      '@typescript-eslint/switch-exhaustiveness-check': [
-        'error',
-        { considerDefaultExhaustiveForUnions: true, requireDefaultForNonUnion: false },
-      ],
-      '@typescript-eslint/no-unnecessary-condition': 'off',
-      '@typescript-eslint/no-unused-vars': ['error', { argsIgnorePattern: '^_', varsIgnorePattern: '^_' }],
-      '@typescript-eslint/prefer-promise-reject-errors': 'error',
-      '@typescript-eslint/require-await': 'off',
-      '@typescript-eslint/restrict-template-expressions': [
-        'error',
-        { allowNumber: true, allowBoolean: true },
-      ],
-      '@typescript-eslint/ban-ts-comment': 'error',
-      eqeqeq: 'error',
-      'no-console': 'off',
-      'no-constant-condition': ['error', { checkLoops: false }],
-      'no-restricted-syntax': [
-        'error',
-        { selector: 'TSEnumDeclaration', message: 'Use a union of string literals.' },
-        {
-          selector:
-            'CallExpression[callee.property.name=/^(skip|only|todo)$/][callee.object.name=/^(it|test|describe)$/]',
-          message: 'A test runs, always and with all others.',
-        },
-      ],
-    },
-  },
-  {
-    files: ['apps/console/src/**'],
-    languageOptions: {
-      parserOptions: { project: './apps/console/tsconfig.json', tsconfigRootDir: import.meta.dirname },
-    },
-    rules: {
-      // Event handlers of elements are short functions.
-      '@typescript-eslint/no-confusing-void-expression': 'off',
-    },
-  },
-  {
-    // The wiring of the server reads from top to bottom.
-    files: ['apps/journal-server/src/server/{parts,wiring/*}.ts'],
-    rules: { '@typescript-eslint/no-use-before-define': ['error', { functions: false }] },
-  },
+export const RESTRICTIONS: OxlintOverride[] = [
   {
     files: ['apps/pact-node/src/**/*.ts'],
     rules: {
       'no-restricted-properties': [
         'error',
+        ...SKIPPED_TESTS,
         { object: 'process', property: 'uptime', message: 'The time comes from host.clock.' },
         { object: 'Date', property: 'now', message: 'The time comes from host.clock.' },
       ],
     },
-    ignores: ['apps/pact-node/src/system/clock.ts'],
+    excludeFiles: ['apps/pact-node/src/system/clock.ts'],
   },
   {
     // Each directory reaches the machine through `Host`, except those that implement it, set it up or connect to the journal.
     files: ['apps/pact-node/src/*/**/*.ts'],
-    ignores: ['apps/pact-node/src/{commands,identity,journal,system}/**'],
+    excludeFiles: ['apps/pact-node/src/{commands,identity,journal,system}/**'],
     rules: {
       'no-restricted-globals': [
         'error',
@@ -124,13 +65,12 @@ export default tseslint.config(
           message: 'Use host.network.',
         },
       ],
-      'no-restricted-syntax': [
+      'pact/no-restricted-syntax': [
         'error',
         {
           selector: 'MemberExpression[object.name="process"][property.name=/^(arch|hrtime)$/]',
           message: 'Use host.kernel.',
         },
-        { selector: 'TSEnumDeclaration', message: 'Use a union of string literals.' },
         { selector: 'NewExpression[callee.name="Date"][arguments.length=0]', message: 'Use host.clock.' },
         {
           selector: `CallExpression[callee.name=/Sync$|^read|^listFolder$|^statOf$|^targetOf$/]:matches(${[
@@ -147,7 +87,7 @@ export default tseslint.config(
   {
     // The simulated timers need the real event loop.
     files: ['packages/fleet/src/**/*.ts'],
-    ignores: ['packages/fleet/src/testing/simulated-timers.ts'],
+    excludeFiles: ['packages/fleet/src/testing/simulated-timers.ts'],
     rules: {
       'no-restricted-globals': [
         'error',
@@ -158,8 +98,9 @@ export default tseslint.config(
       ],
       'no-restricted-properties': [
         'error',
+        ...SKIPPED_TESTS,
         ...['Date.now', 'process.hrtime', 'process.uptime', 'AbortSignal.timeout'].map((name) => {
-          const [object, property] = name.split('.');
+          const [object, property] = name.split('.') as [string, string];
           return { object, property, message: 'Use host.timers.' };
         }),
       ],
@@ -179,9 +120,8 @@ export default tseslint.config(
           message: 'Use timers.ts.',
         },
       ],
-      'no-restricted-syntax': [
+      'pact/no-restricted-syntax': [
         'error',
-        { selector: 'TSEnumDeclaration', message: 'Use a union of string literals.' },
         { selector: 'NewExpression[callee.name="Date"][arguments.length=0]', message: 'Use host.timers.' },
         {
           selector: ':matches(CallExpression, Property, VariableDeclarator) > Identifier[name="Date"]',
@@ -191,13 +131,8 @@ export default tseslint.config(
     },
   },
   {
-    // Only `require` loads one of two modules at once in a bundle.
-    files: ['packages/raft/src/bundlers/node-cron.ts'],
-    rules: { '@typescript-eslint/no-require-imports': 'off' },
-  },
-  {
     files: PURE,
-    ignores: ONLY_ON_NODE,
+    excludeFiles: ONLY_ON_NODE,
     rules: {
       'no-restricted-globals': [
         'error',
@@ -205,15 +140,15 @@ export default tseslint.config(
       ],
       'no-restricted-properties': [
         'error',
+        ...SKIPPED_TESTS,
         { object: 'Math', property: 'random', message: 'Chance comes in as a seeded generator.' },
       ],
       'no-restricted-imports': [
         'error',
-        { patterns: [{ group: ['node:*'], message: 'This folder is pure.' }] },
+        { patterns: [{ regex: '^node:', message: 'This folder is pure.' }] },
       ],
-      'no-restricted-syntax': [
+      'pact/no-restricted-syntax': [
         'error',
-        { selector: 'TSEnumDeclaration', message: 'Use a union of string literals.' },
         {
           selector:
             "NewExpression[callee.name='Date'], CallExpression[callee.object.name='Date'][callee.property.name='now']",
@@ -227,26 +162,4 @@ export default tseslint.config(
       ],
     },
   },
-  {
-    files: ['**/test/**/*.ts', '**/conformance/**/*.ts', '**/sim/**/*.ts'],
-    rules: {
-      '@typescript-eslint/no-unsafe-assignment': 'off',
-      '@typescript-eslint/no-unsafe-member-access': 'off',
-      '@typescript-eslint/unbound-method': 'off',
-    },
-  },
-  {
-    files: ['**/*.mjs', '**/*.cjs', '**/bin/*.js'],
-    languageOptions: {
-      globals: {
-        process: 'readonly',
-        console: 'readonly',
-        performance: 'readonly',
-        URL: 'readonly',
-        setTimeout: 'readonly',
-        Buffer: 'readonly',
-      },
-    },
-  },
-  prettier,
-);
+];
