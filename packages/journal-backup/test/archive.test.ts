@@ -1,0 +1,122 @@
+/** Archived audit records exist only in the backup, so each way to lose or change one must show. */
+import { Readable } from 'node:stream';
+import { anOperation, at } from '@pact-journal/journal-state/testing';
+import { describe, expect, test } from 'vitest';
+import {
+  archivedOperations,
+  archiveSegment,
+  CHAIN_START,
+  listArchive,
+  segmentOf,
+  verifyArchiveEnds,
+  Repository,
+} from '../src/internal/backup.ts';
+import { CLUSTER, ModelMember } from './member.ts';
+import { MemoryStore } from './memory-store.ts';
+import { aBackup, NEVER } from './writer.ts';
+
+/** Returns the encoded audit records of a member, by the key of their section. */
+function sectionsOf({ state }: ModelMember): Map<string, Uint8Array[]> {
+  const { sections } = state.snapshot();
+  const audit = sections.filter(({ key }) => key.startsWith('operations/'));
+  return new Map(
+    audit.map((section) => [section.key, Array.from(section.records(), (each) => each.slice())]),
+  );
+}
+
+function sixRecords(detail = 'uptime'): Uint8Array[] {
+  const member = new ModelMember();
+  for (const id of 'abcdef')
+    member.submit({ type: 'RecordOperation', operation: anOperation(id, { detail }) });
+  return [...sectionsOf(member).values()].flat();
+}
+
+/** Archives the records in three objects. */
+async function anArchive(records = sixRecords()) {
+  const store = new MemoryStore();
+  let chain = CHAIN_START;
+  for (const first of [0, 2, 4])
+    chain = await archiveSegment(store, chain, records.slice(first, first + 2), NEVER);
+  return { store, chain };
+}
+
+async function idsIn(store: MemoryStore): Promise<string> {
+  const operations = archivedOperations(store, await listArchive(store));
+  return (
+    await Readable.from(operations)
+      .map(({ operation_id }: { operation_id: string }) => operation_id)
+      .toArray()
+  ).join('');
+}
+
+describe('archiving', () => {
+  test('is idempotent, and keeps the records in order', async () => {
+    const { store } = await anArchive();
+    await archiveSegment(store, CHAIN_START, sixRecords().slice(0, 2), NEVER);
+    expect(await idsIn(store)).toBe('abcdef');
+  });
+
+  test('neither accepts nor replaces other records at the same position', async () => {
+    const { store } = await anArchive();
+    const before = new Map(store.objects);
+    const archiving = archiveSegment(store, CHAIN_START, sixRecords('reboot').slice(0, 2), NEVER);
+    await expect(archiving).rejects.toMatchObject({ code: 'damaged' });
+    expect(store.objects).toEqual(before);
+  });
+
+  test('fails if the store changes the object, or if the records do not continue the chain', async () => {
+    const store = new MemoryStore();
+    const records = sixRecords();
+    await expect(archiveSegment(store, CHAIN_START, records.slice(1), NEVER)).rejects.toMatchObject({
+      code: 'damaged',
+    });
+    store.afterWrite = (key) => store.damage(key);
+    await expect(archiveSegment(store, CHAIN_START, records, NEVER)).rejects.toMatchObject({
+      code: 'damaged',
+    });
+  });
+});
+
+test('a reader fails at a missing object, and at one of another history', async () => {
+  const { store } = await anArchive();
+  const other = await anArchive(sixRecords('reboot'));
+  const key = store.keyAt('archive/', 1);
+  store.objects.delete(key);
+  await expect(idsIn(store)).rejects.toMatchObject({ code: 'damaged' });
+  await store.create(key, await other.store.get(key, Infinity));
+  await expect(idsIn(store)).rejects.toMatchObject({ code: 'damaged' });
+});
+
+test('the journal exposes an archive that was cut short, or rewritten as a whole', async () => {
+  const { store, chain } = await anArchive();
+  const parts = [{ ...chain, backup_created_at: at(0), timestamp: at(0), url: store.url }];
+  const verify = async (candidate: MemoryStore): Promise<void> => {
+    const repository = new Repository(candidate);
+    await repository.claim(CLUSTER, at(0));
+    await verifyArchiveEnds(repository, await listArchive(candidate), parts, 0);
+  };
+  await verify(store);
+  store.objects.delete(store.keyAt('archive/', -1));
+  for (const candidate of [store, new MemoryStore(), (await anArchive(sixRecords('reboot'))).store])
+    await expect(verify(candidate)).rejects.toMatchObject({ code: 'damaged' });
+});
+
+test('verify and a scrub report the loss of records that the journal has archived', async () => {
+  const writer = await aBackup();
+  const { member, store } = writer;
+  // A segment is sealed at 1 MiB.
+  const detail = 'x'.repeat(60_000);
+  for (let count = 0; count < 19; count += 1)
+    member.submit({ type: 'RecordOperation', operation: anOperation(`op-${count}`, { detail }) }, at(100));
+  const [, records = []] = [...sectionsOf(member)].find(([key]) => segmentOf('operations', key)) ?? [];
+  const chain = await archiveSegment(store, CHAIN_START, records, NEVER);
+  const { createdAt } = await writer.repository.requireIdentity();
+  const part = { ...chain, backup_created_at: createdAt, timestamp: at(100), url: store.url };
+  member.submit({ type: 'ArchiveOperations', part }, '2100-01-01T00:00:00.000Z');
+  member.compact();
+  await writer.flush();
+  expect([await writer.findings(), await writer.scrub()]).toEqual([[], []]);
+  store.objects.delete(store.keyAt('archive/', 0));
+  expect(await writer.findings()).toHaveLength(1);
+  for (const depth of ['recent', 'all'] as const) expect(await writer.scrub(depth)).toHaveLength(1);
+});
