@@ -1,0 +1,89 @@
+/** The commands that restore, delete or give up a journal. */
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { verifyDataDirectory } from '@pact-journal/journal-backup/internal/backup';
+import { entrySeq } from '@pact-journal/journal-state';
+import { parseChange } from '@pact-journal/journal-state/internal/commands';
+import { aDelta, anIdentity } from '@pact-journal/journal-state/testing';
+import { describe, expect, test } from 'vitest';
+import { runHere } from '../../../../../packages/journal-cli/test/run-cli.ts';
+import { SERVER_COMMANDS } from '../../../src/cli/registry.ts';
+import { aLeader, HOUR_MS, LEADER_ADDRESS, NEVER } from './leader.ts';
+import { addFile, scratchDirectory } from './scratch.ts';
+
+const USAGE = 2;
+const REFUSED = 4;
+const DAMAGED = 5;
+
+const exitCodeOf = async (...args: string[]): Promise<number | null> =>
+  (await runHere(args, {}, SERVER_COMMANDS)).code;
+
+type Leader = Awaited<ReturnType<typeof aLeader>>;
+
+/** Returns a backup with sequence 0, and with what `fill` adds. */
+async function aBackup(fill: (leader: Leader) => unknown = () => undefined) {
+  const store = scratchDirectory();
+  const leader = await aLeader(store);
+  await leader.isExported();
+  await fill(leader);
+  await leader.backup.stop(HOUR_MS);
+  const dataDir = join(scratchDirectory(), 'data');
+  const restore = (...flags: string[]) =>
+    exitCodeOf('restore', '--from', store, '--data-dir', dataDir, ...flags);
+  return { store, dataDir, restore };
+}
+
+describe('restore', () => {
+  test('writes nothing in a dry run, for another cluster, or for a member that joins', async () => {
+    const { dataDir, restore } = await aBackup();
+    expect(await restore('--dry-run')).toBe(0);
+    expect(await restore('--from-cluster', 'other')).toBe(REFUSED);
+    expect(await restore('--join', LEADER_ADDRESS)).toBe(USAGE);
+    expect(existsSync(dataDir)).toBe(false);
+  });
+
+  test('refuses any damage without --only-needed, and keeps the name and the former members', async () => {
+    const { store, dataDir, restore } = await aBackup();
+    addFile(join(store, 'chunks', '0'.repeat(64)), 'damaged');
+    expect([await exitCodeOf('backup', 'verify', store), await restore()]).toEqual([DAMAGED, DAMAGED]);
+    expect(await restore('--only-needed')).toBe(0);
+    expect(await verifyDataDirectory(dataDir)).toMatchObject({ findings: [], clusterId: 'site' });
+    expect(readFileSync(join(dataDir, 'raft/former-members'), 'utf8')).toContain(LEADER_ADDRESS);
+  });
+
+  test('to an earlier point pauses the rollouts, and does not split a change', async () => {
+    const author = anIdentity();
+    const { dataDir, restore } = await aBackup(async ({ submit }) => {
+      const values = [{ scope: 'Global', state_delta: aDelta({ kernel: { 'vm.b': 1 } }) }];
+      const rollout = { healthy_seconds: 30, silent_seconds: 90, timeout_seconds: 600, waves: '100%' };
+      await submit({ type: 'CommitChange', author, change: parseChange({ values }), rollout });
+      const policies = [{ vcluster_id: 'lab', fields: { two_person_approval: true } }];
+      await submit({ type: 'CommitChange', author, change: parseChange({ policies }) });
+    });
+    expect(await restore('--to-sequence', '2')).toBe(REFUSED);
+    expect(await restore('--to-sequence', '1')).toBe(0);
+    const { state } = await verifyDataDirectory(dataDir);
+    expect(state?.rollouts.status(entrySeq(1))).toMatchObject({ state: 'paused' });
+  });
+});
+
+test('start-over refuses a directory with a journal', async () => {
+  const { dataDir, restore } = await aBackup();
+  await restore();
+  expect(await exitCodeOf('start-over', '--data-dir', dataDir)).toBe(REFUSED);
+  expect(readdirSync(dataDir)).toEqual(['raft']);
+});
+
+test('prune deletes a restore point only beyond both limits, and none in a dry run', async () => {
+  const { store } = await aBackup(async ({ commit, backup }) => {
+    await commit(1);
+    await backup.create(NEVER);
+  });
+  const pointsAfter = async (flags: string): Promise<number> => {
+    expect(await exitCodeOf('backup', 'prune', store, ...flags.split(' '))).toBe(0);
+    return readdirSync(join(store, 'snapshots')).length;
+  };
+  for (const flags of ['--keep-age 0s', '--keep-count 1', '--keep-count 1 --keep-age 0s --dry-run'])
+    expect(await pointsAfter(flags)).toBe(2);
+  expect(await pointsAfter('--keep-count 1 --keep-age 0s')).toBe(1);
+});
