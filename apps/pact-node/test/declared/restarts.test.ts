@@ -64,6 +64,14 @@ it('no service restarts if the site has disabled restarts', async () => {
   expect(loaded).toEqual({ cron: 'lib=1' });
 });
 
+it("no service restarts if the site's exclusions cannot be read", async () => {
+  const { node, loaded } = running('cron');
+  const others = node.respond;
+  node.programs.add('needrestart');
+  node.respond = (words, input) => (words.join().includes('needrestart') ? '' : others(words, input));
+  expect([await node.apply([UPDATE]), loaded]).toEqual([NEEDS_REBOOT, { cron: 'lib=1' }]);
+});
+
 it.each([
   ['replaces the running one', 'linux-image-6.1=2', '6.1'],
   ['is installed next to the running one', 'linux-image-amd64=2', '6.2'],

@@ -81,6 +81,7 @@ async function watch(
   }
   const host = {
     ...node.host,
+    hasSystemd: header.reboot !== undefined,
     clock: { ...node.host.clock, uptime: () => now },
     programs: { ...node.host.programs, run },
   };
@@ -107,6 +108,10 @@ describe('jobs', () => {
       '600 jobs',
       '1200 jobs',
     ]);
+  });
+
+  it('keeps a node without idle waiting while it has a job', async () => {
+    expect(await watch(120, turn('drain'), { jobs: '900' })).toMatchObject({ turn: { state: 'busy' } });
   });
 
   it('leaves the decision to idle if it fails', async () => {
@@ -197,6 +202,24 @@ describe('recover', () => {
     ['is retried after a failure', {}, FRESH, FAILS, ['0 recover', '4 recover']],
   ])('%s', async (_, header, layout, recover, events) => {
     expect((await watch(6, header, { idle: '', resume: '', recover }, layout)).events).toEqual(events);
+  });
+});
+
+describe('a reboot', () => {
+  const ORDER = { reboot: { id: ID, phase: 'back', boot: 'b1' } } as const;
+  const booted = (id: string): Layout => ({ '/proc/sys/kernel/random/boot_id': text(id) });
+
+  it('follows idle, and is requested once', async () => {
+    expect((await watch(60, ORDER, { idle: '' }, booted('b1'))).events).toEqual(['0 idle', '0 systemctl']);
+  });
+
+  it.each([
+    ['while idle waits for a job', { idle: 'waits' }, 'b1'],
+    ['if idle fails', { idle: FAILS }, 'b1'],
+    ['on a node without idle', {}, 'b1'],
+    ['if the boot that must end has already ended', { idle: '' }, 'b2'],
+  ])('does not happen %s', async (_, hooks, boot) => {
+    expect((await watch(60, ORDER, hooks, booted(boot))).events.join()).not.toContain('systemctl');
   });
 });
 

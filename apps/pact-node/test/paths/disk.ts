@@ -7,7 +7,7 @@ import { hostAt } from '../../src/system/host.ts';
 
 export const [ROOT, BOB, ADA, PROJECT] = [0, 4321, 4322, 5000];
 
-type Simulated = Partial<Pick<Stats, 'uid' | 'gid' | 'dev' | 'ino' | 'birthtimeMs' | 'ctimeMs'>>;
+type Simulated = Partial<Pick<Stats, 'uid' | 'gid' | 'dev' | 'ino' | 'birthtimeMs' | 'ctimeMs' | 'mtimeMs'>>;
 type Entry = Simulated & { readonly mode?: number; readonly content?: string; readonly target?: string };
 export type Layout = Readonly<Record<string, Entry>>;
 
