@@ -13,12 +13,12 @@ import { JournalClock } from '../src/cluster/journal-clock.ts';
 import { createMember } from '../src/create-member.ts';
 import { GroupLevel } from '../src/levels/group-level.ts';
 import { JournalMachine } from '../src/machine/journal-machine.ts';
-import type { JournalMember } from '../src/member/member.ts';
+import type { JournalMember, MemberHost } from '../src/member/member.ts';
 import { log } from './support.ts';
 
 const ignore = (): undefined => undefined;
 
-export async function aMember(): Promise<JournalMember> {
+export async function aMember(host: Partial<MemberHost> = {}): Promise<JournalMember> {
   const id = toNodeId(1);
   const clock = new ManualClock();
   const machine = new JournalMachine();
@@ -31,7 +31,9 @@ export async function aMember(): Promise<JournalMember> {
     transport: new MemoryNetwork({ clock }).transport(id),
     bootstrap: { members: [{ id, address: '1' }] },
   });
-  await clock.settle();
+  await clock.until(() => node.status().role === 'leader', 60_000, 500);
+  // A single member commits without time, but not without its deferred work.
+  clock.defer = (callback) => void setImmediate(callback);
   const level = new GroupLevel({ id, version: '', holds: false }, machine, () => 'named');
   const member = createMember({
     group: new JournalGroup(node, level, 'memory'),
@@ -51,6 +53,7 @@ export async function aMember(): Promise<JournalMember> {
     rendererFor: ignore,
     observer: ignore,
     onOverlay: ignore,
+    ...host,
   });
   onTestFinished(async () => {
     await member.close();

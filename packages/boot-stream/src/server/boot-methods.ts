@@ -37,8 +37,8 @@ export interface BootMethodsOptions<Identity = unknown> {
   /** Answers the calls. */
   readonly bootServer: BootServer;
   /**
-   * Throws a BootStreamError or an RpcError to refuse a boot or subscription. Called again for an open subscription
-   * when its node has moved to another virtual cluster.
+   * Throws a BootStreamError or an RpcError to refuse a boot or subscription. Called again after a call has waited,
+   * and for an open subscription when its node has moved to another virtual cluster.
    */
   readonly authorize?: (call: BootCall<Identity>) => void;
   /** Returns a promise if the call must wait before it is authorized. A rejection ends the call. @internal */
@@ -101,9 +101,11 @@ export function bootMethods<Identity = unknown>(options: BootMethodsOptions<Iden
   const boot: Serve<Identity, wire.BootConfigRequest> = (request, call, response) => {
     const { nodeId, vclusterId } = request;
     const { address, identity } = call;
-    authorize?.({ method: 'StreamBootConfig', nodeId, vclusterId, identity, address });
+    const check = (): void =>
+      authorize?.({ method: 'StreamBootConfig', nodeId, vclusterId, identity, address });
+    check();
     const conditions = parseConditions((name) => call.header(name));
-    bootServer.boot(response, request, conditions);
+    bootServer.boot(response, request, { ...conditions, authorize: check });
   };
   const subscribe: Serve<Identity, wire.SubscribeRequest> = (request, call, response) => {
     const mayHave = authorizer(call.identity, response);

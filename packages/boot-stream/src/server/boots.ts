@@ -61,7 +61,9 @@ export class Boots {
 
   /** Answers the call, now or later. */
   serve(call: BootResponse, request: stream.BootConfigRequest, conditions: BootConditions): void {
-    inTurn(this.#queue, call, () => this.#serve(call, request, conditions));
+    let hasWaited = false;
+    inTurn(this.#queue, call, () => this.#serve(call, request, conditions, hasWaited));
+    hasWaited = true;
   }
 
   /** Queues a boot that does not use gRPC. */
@@ -74,10 +76,16 @@ export class Boots {
     checkSource(this.#source);
   }
 
-  #serve(call: BootResponse, request: stream.BootConfigRequest, conditions: BootConditions): void {
+  #serve(
+    call: BootResponse,
+    request: stream.BootConfigRequest,
+    conditions: BootConditions,
+    hasWaited: boolean,
+  ): void {
     const { minSequence } = conditions;
     call.sendHeaders();
     try {
+      if (hasWaited) conditions.authorize?.();
       checkSource(this.#source);
       checkId(request.nodeId, 'node_id');
       checkId(request.vclusterId, 'vcluster_id');
@@ -102,6 +110,7 @@ export class Boots {
     call.onceClosed(() => waiting.abort());
     try {
       await this.#source.waitForSequence(minSequence, waiting.signal);
+      conditions.authorize?.();
       if (!call.closed) this.#send(call, this.#content(request, conditions), conditions);
     } catch (error) {
       call.end(statusOf(this.#behind(minSequence, error)));

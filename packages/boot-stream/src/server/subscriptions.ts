@@ -156,6 +156,8 @@ export class Subscriptions {
       checkSource(this.#source);
       if (request.fromSequence > this.#source.view().entryCount) throw historyChanged(request);
       checkFollows(request, terms.follows, this.#hashBefore(request.fromSequence));
+      // The node can have moved during the wait, and `#assigned` checks only the subscriptions that have begun.
+      terms.authorize?.(this.#interestOf(request));
       if (!call.closed) this.#begin(call, request, terms);
     } catch (error) {
       call.end(statusOf(error));

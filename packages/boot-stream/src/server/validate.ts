@@ -26,6 +26,8 @@ export function checkId(id: string, field: string): void {
 export interface BootConditions {
   /** The client is the Rust agent. @internal */
   readonly isAgent?: boolean;
+  /** Throws if the caller has lost its permission. Called after each wait of the boot. @internal */
+  readonly authorize?: () => void;
   /** The state must contain this sequence. Undefined if any state is enough. */
   readonly minSequence: number | undefined;
   /** The checksum of the overlay that the client already has. Undefined if it has none. */

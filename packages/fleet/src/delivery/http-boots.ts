@@ -128,8 +128,17 @@ export class HttpBoots {
           )
           .catch(fail);
       };
+      // The journal can have changed while the boot waited for its turn.
+      const startInTurn = (): void => {
+        try {
+          check();
+          start();
+        } catch (error) {
+          fail(error);
+        }
+      };
       // Waiting nodes take turns already, and their configuration is at hand.
-      bootServer.admit(boot, waiter === undefined ? start : () => undefined);
+      bootServer.admit(boot, waiter === undefined ? startInTurn : () => undefined);
       if (waiter !== undefined) start();
     } catch (error) {
       fail(error);

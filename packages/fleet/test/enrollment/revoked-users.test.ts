@@ -1,4 +1,5 @@
 /** A revocation ends what its user has left unfinished, and nothing of other users. */
+import { Readable } from 'node:stream';
 import { journal } from '@pact-journal/journal-proto';
 import { certifiedPrincipal } from '@pact-journal/journal-state/internal/names';
 import { anEmergencyStart, anIdentity } from '@pact-journal/journal-state/testing';
@@ -35,6 +36,20 @@ test('a revoked user loses their connections and can no longer commit', async ()
     'lost laptop',
   );
   await expect(site.submit(SYSCTL, {}, EVE)).rejects.toThrow('revoked');
+});
+
+test('a revocation that arrives in a snapshot ends the connections too', async () => {
+  const [leader, follower] = [await aSite({ nodes: [] }), await aSite({ nodes: [] })];
+  await revoke(leader);
+  const { host } = follower.group.leader;
+  const revokedAtEnd: boolean[] = [];
+  host.security.endRevoked = () =>
+    void revokedAtEnd.push(follower.state.registry.isRevokedUser(EVE.principal));
+  const { sections } = leader.group.leader.host.machine.snapshot();
+  await host.machine.restore(
+    Readable.from(sections.map((each) => ({ key: each.key, records: Readable.from([...each.records()]) }))),
+  );
+  expect(revokedAtEnd).toEqual([true]);
 });
 
 test.each([
