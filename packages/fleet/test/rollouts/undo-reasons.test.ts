@@ -30,6 +30,7 @@ const step = (rollout: Omit<RolloutStep, 'id'>, nodes?: string[]) =>
     ...(nodes && { nodes }),
   });
 step({ step: 'invite' }, ['drained']);
+const wave = site.journal.entryCount;
 step({ step: 'wave', off: ['off'] }, ['drained', 'live', 'off']);
 step({ step: 'pass' }, ['drained']);
 const end = site.journal.entryCount;
@@ -74,4 +75,14 @@ test.each([
     contact: contact && journal.NodeContact.fromPartial(contact),
   };
   expect(undo.doubtAbout(facts)).toEqual(doubt);
+});
+
+test.each([
+  ['the configuration before its wave took no part', wave - 1, 'took no part in the rollout', 'harmless'],
+  ['the change later must confirm the undo', wave, 'not connected', 'open'],
+])('a node that was off in its wave and has reported %s', (_, booted_version, reason, weight) => {
+  const undo = Undo.of(site.journal, id) ?? expect.unreachable('the rollout is not undone');
+  const summary = { node_id: 'off', booted_version } as never;
+  const facts = { summary, version: end, isDecommissioned: false, contact: undefined };
+  expect(undo.doubtAbout(facts)).toEqual({ reason, weight });
 });
