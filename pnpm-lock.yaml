@@ -521,30 +521,9 @@ importers:
         specifier: 'catalog:'
         version: 4.6.7
     devDependencies:
-      '@pact-journal/host-capture':
-        specifier: workspace:*
-        version: link:../../packages/host-capture
-      '@pact-journal/journal-client':
-        specifier: workspace:*
-        version: link:../../packages/journal-client
-      '@types/oidc-provider':
-        specifier: 'catalog:'
-        version: 9.12.1
-      diff:
-        specifier: 'catalog:'
-        version: 10.0.1
-      fauxqs:
-        specifier: 'catalog:'
-        version: 2.4.1(typescript@7.1.2)
       jose:
         specifier: 'catalog:'
         version: 6.2.18
-      oidc-provider:
-        specifier: 'catalog:'
-        version: 9.13.3
-      yaml:
-        specifier: 'catalog:'
-        version: 2.9.1
       zstd-napi:
         specifier: 'catalog:'
         version: 0.0.13
@@ -739,6 +718,9 @@ importers:
       '@pact-journal/journal-client':
         specifier: workspace:*
         version: link:../journal-client
+      '@pact-journal/site-config':
+        specifier: workspace:*
+        version: link:../site-config
       diff:
         specifier: 'catalog:'
         version: 10.0.1
@@ -867,6 +849,12 @@ importers:
         specifier: 'catalog:'
         version: 6.9.1
     devDependencies:
+      '@grpc/proto-loader':
+        specifier: 'catalog:'
+        version: 0.8.1
+      '@pact-journal/fleet':
+        specifier: workspace:*
+        version: link:../fleet
       '@types/cli-progress':
         specifier: 'catalog:'
         version: 3.11.6
@@ -1088,7 +1076,107 @@ importers:
         specifier: 'catalog:'
         version: 0.0.13
 
-  tests: {}
+  tests:
+    devDependencies:
+      '@bufbuild/protobuf':
+        specifier: 'catalog:'
+        version: 2.17.0
+      '@grpc/grpc-js':
+        specifier: 'catalog:'
+        version: 1.14.7
+      '@grpc/proto-loader':
+        specifier: 'catalog:'
+        version: 0.8.1
+      '@grpc/reflection':
+        specifier: 'catalog:'
+        version: 1.0.4(@grpc/grpc-js@1.14.7)
+      '@pact-journal/boot-files':
+        specifier: workspace:*
+        version: link:../packages/boot-files
+      '@pact-journal/boot-stream':
+        specifier: workspace:*
+        version: link:../packages/boot-stream
+      '@pact-journal/fleet':
+        specifier: workspace:*
+        version: link:../packages/fleet
+      '@pact-journal/host-capture':
+        specifier: workspace:*
+        version: link:../packages/host-capture
+      '@pact-journal/journal':
+        specifier: workspace:*
+        version: link:../packages/journal
+      '@pact-journal/journal-auth':
+        specifier: workspace:*
+        version: link:../packages/journal-auth
+      '@pact-journal/journal-backup':
+        specifier: workspace:*
+        version: link:../packages/journal-backup
+      '@pact-journal/journal-cli':
+        specifier: workspace:*
+        version: link:../packages/journal-cli
+      '@pact-journal/journal-client':
+        specifier: workspace:*
+        version: link:../packages/journal-client
+      '@pact-journal/journal-proto':
+        specifier: workspace:*
+        version: link:../packages/journal-proto
+      '@pact-journal/journal-state':
+        specifier: workspace:*
+        version: link:../packages/journal-state
+      '@pact-journal/raft':
+        specifier: workspace:*
+        version: link:../packages/raft
+      '@pact-journal/raft-core':
+        specifier: workspace:*
+        version: link:../packages/raft-core
+      '@pact-journal/raft-grpc':
+        specifier: workspace:*
+        version: link:../packages/raft-grpc
+      '@pact-journal/rpc-server':
+        specifier: workspace:*
+        version: link:../packages/rpc-server
+      '@pact-journal/site-config':
+        specifier: workspace:*
+        version: link:../packages/site-config
+      '@pact-journal/utilities':
+        specifier: workspace:*
+        version: link:../packages/utilities
+      '@pact-journal/wal-storage':
+        specifier: workspace:*
+        version: link:../packages/wal-storage
+      '@pact-journal/zstd':
+        specifier: workspace:*
+        version: link:../packages/zstd
+      '@types/oidc-provider':
+        specifier: 'catalog:'
+        version: 9.12.1
+      '@types/pg':
+        specifier: 'catalog:'
+        version: 8.23.1
+      commander:
+        specifier: 'catalog:'
+        version: 15.1.0
+      fauxqs:
+        specifier: 'catalog:'
+        version: 2.4.1(typescript@7.1.2)
+      grpc-health-check:
+        specifier: 'catalog:'
+        version: 2.1.0
+      jose:
+        specifier: 'catalog:'
+        version: 6.2.18
+      oidc-provider:
+        specifier: 'catalog:'
+        version: 9.13.3
+      pg:
+        specifier: 'catalog:'
+        version: 8.23.1
+      pino:
+        specifier: 'catalog:'
+        version: 10.4.0
+      yaml:
+        specifier: 'catalog:'
+        version: 2.9.1
 
 packages:
 

@@ -1,11 +1,9 @@
 /** The vitest settings of the workspace and of each package. */
 import { existsSync, readFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { dirname, join, relative } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { ViteUserConfig } from 'vitest/config';
-import { filesOfPackage, type SuiteFiles, type SuiteRules } from './scripts/testing/suite-files.ts';
-
-export type { SuiteRules };
+import { testFiles, tierOf } from './scripts/testing/tiers.ts';
 
 const root = import.meta.dirname;
 
@@ -30,8 +28,13 @@ const PROJECTS = {
   shared: { ...LOADED_BY_NODE, isolate: false },
   isolated: LOADED_BY_NODE,
   mocks: {},
-  // The release is built once for all files. Each test restarts members many times.
-  upgrade: { ...LOADED_BY_NODE, globalSetup: ['scripts/lib/release-setup.ts'], testTimeout: 600_000 },
+  // The release is built once for all files. Each test restarts members many times. vitest starts the projects in
+  // alphabetical order, so these long files do not come last.
+  'earlier-release': {
+    ...LOADED_BY_NODE,
+    globalSetup: ['scripts/lib/release-setup.ts'],
+    testTimeout: 600_000,
+  },
 };
 
 /**
@@ -43,9 +46,6 @@ const RARE_COLLECTIONS = [
   '--min-semi-space-size=32',
   '--external-memory-accounted-in-global-limit',
 ];
-
-/** In the other suites, servers run inside the tests and leave signal handlers and timers behind. */
-const SHARING_SUITES = ['quick', 'system-simulations'];
 
 /**
  * A file gets its own process if it measures or patches that process, or if a comment says `@isolated`. Fake timers
@@ -65,25 +65,25 @@ function textWithHelpers(path: string, seen = new Set<string>()): string {
   return text + helpers.map((helper) => textWithHelpers(join(dirname(path), helper), seen)).join('');
 }
 
-function projectOf(file: string, suite: string): keyof typeof PROJECTS {
-  if (suite === 'upgrade') return 'upgrade';
+function projectOf(file: string): keyof typeof PROJECTS {
+  if (file.includes('/upgrade/')) return 'earlier-release';
   const text = textWithHelpers(join(root, file));
   if (/\bvi\.(?:mock|doMock)\(/u.test(text)) return 'mocks';
-  return SHARING_SUITES.includes(suite) && !NEEDS_OWN_PROCESS.test(text) ? 'shared' : 'isolated';
+  // In the other tiers, servers run inside the tests and leave signal handlers and timers behind.
+  return tierOf(file) === 'quick' && !NEEDS_OWN_PROCESS.test(text) ? 'shared' : 'isolated';
 }
 
-/** Returns the configuration for the files whose suite begins with `prefix`. */
-export function testConfig(files: SuiteFiles, prefix: string): ViteUserConfig {
-  const selected = [...files]
-    .filter(([, suite]) => suite.startsWith(prefix))
-    .map(([file, suite]) => ({ file, project: projectOf(file, suite) }));
+/** Returns the configuration for these files, whose paths start at the root of the repository. */
+export function testConfig(files: readonly string[]): ViteUserConfig {
+  const selected = files.map((file) => ({ file, project: projectOf(file) }));
+  const isQuick = files.every((file) => tierOf(file) === 'quick');
   const projects = Object.entries(PROJECTS).flatMap(([name, settings]) => {
     const include = selected.filter(({ project }) => project === name).map(({ file }) => file);
     return include.length === 0
       ? []
       : [{ extends: true as const, test: { name, root, include, ...settings } }];
   });
-  if (projects.length === 0) throw new Error(`no test file belongs to the suite ${prefix}`);
+  if (projects.length === 0) throw new Error('this tier has no test file');
   return {
     root,
     resolve: { conditions },
@@ -109,7 +109,7 @@ export function testConfig(files: SuiteFiles, prefix: string): ViteUserConfig {
       execArgv: [
         '--conditions=@pact-journal/source',
         `--import=${pathToFileURL(join(root, 'scripts/testing/fast-resolve.ts')).href}`,
-        ...(prefix === 'quick' ? [] : RARE_COLLECTIONS),
+        ...(isQuick ? [] : RARE_COLLECTIONS),
       ],
       passWithNoTests: false,
     },
@@ -117,7 +117,7 @@ export function testConfig(files: SuiteFiles, prefix: string): ViteUserConfig {
 }
 
 /** Returns the configuration with which `vitest` runs the quick tests of the package in `directory`. */
-export const packageConfig =
-  (directory: string, rules: SuiteRules = {}) =>
-  (): ViteUserConfig =>
-    testConfig(filesOfPackage(directory, rules), 'quick');
+export const packageConfig = (directory: string) => (): ViteUserConfig => {
+  const files = testFiles().filter((file) => file.startsWith(`${relative(root, directory)}/`));
+  return testConfig(files.filter((file) => tierOf(file) === 'quick'));
+};

@@ -1,4 +1,4 @@
-# Sourced after .ci/machine.sh.
+# Sourced by .ci/tasks.sh.
 #
 # Takes the prerequisites of `npm start` away one after the other, for real, in ~/pact-journal on a machine. Each time
 # the user must get one line that says what to do.

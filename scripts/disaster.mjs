@@ -4,4 +4,4 @@
  */
 import { runSource } from './lib/workspace.mjs';
 
-runSource('apps/journal-server/test/backup/disaster-rounds.ts');
+runSource('tests/system/backup/disaster-rounds.ts');

@@ -1,4 +1,4 @@
-/** `npm run docs`: builds the website with the documentation in docs/site/dist. */
+/** `node scripts/docs.mjs`: builds the website with the documentation in docs/site/dist. */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { command, ensureInstalled, pinnedNode, root, runOrExit, sourceArgs } from './lib/workspace.mjs';

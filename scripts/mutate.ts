@@ -1,4 +1,4 @@
-/** `pnpm mutate`: lets Stryker change the sources in small ways, and lists the changes that no quick test notices. */
+/** `node scripts/mutate.ts`: lets Stryker change the sources in small ways, and lists the changes that no quick test notices. */
 import { hash } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -7,9 +7,9 @@ import { command, fail, pinnedNode, root, scriptArgs } from './lib/workspace.mjs
 import { onlyKills, summarize, type Report } from './mutation/report.ts';
 import { runInSandbox } from './mutation/sandbox.ts';
 import { select, type Selection } from './mutation/selection.ts';
-import { filesOfWorkspace } from './testing/suite-files.ts';
+import { testFiles } from './testing/tiers.ts';
 
-const USAGE = `usage: pnpm mutate SOURCE... [--tests PATH]... [--workers N] [--force] [--isolate]
+const USAGE = `usage: node scripts/mutate.ts SOURCE... [--tests PATH]... [--workers N] [--force] [--isolate]
 
   SOURCE        a file, a directory, or some lines of a file, such as FILE:10-40.
   --tests PATH  runs only the quick tests in this file or directory, instead of all in the package.
@@ -46,7 +46,7 @@ async function readArguments(): Promise<Arguments> {
     process.exit(0);
   }
   if (!/^[1-9]\d*$/u.test(values.workers)) throw new Error('--workers needs a positive number');
-  const selection = select(positionals, values.tests, await filesOfWorkspace());
+  const selection = select(positionals, values.tests, testFiles());
   return { ...selection, workers: Number(values.workers), force: values.force, isolate: values.isolate };
 }
 

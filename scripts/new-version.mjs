@@ -1,5 +1,5 @@
 /**
- * `pnpm new-version`: raises the version of all packages, moves the texts in `.changeset/` to CHANGELOG.md, and records
+ * `node scripts/new-version.mjs`: raises the version of all packages, moves the texts in `.changeset/` to CHANGELOG.md, and records
  * the public surface. The packages that a changeset names decide whether it is listed for operators, library users or both.
  * Each paragraph becomes one item. If it begins with `Incompatible:`, it goes under the first heading for those readers.
  * Upgrade notes belong in docs/operations/upgrade-notes.md, so a paragraph that begins with `Upgrade:` is refused.
@@ -45,8 +45,6 @@ const changes = files.sort().flatMap((file) => {
       };
     });
 });
-// The new version changes the inputs of all suites, so the list comes first.
-if (isWholeCheckout) await runOrExit('bash', ['.ci/run', '--no-pass']);
 // A broken surface stops this command before it changes any file.
 await surface();
 // pact-node is private, and ships with the server.

@@ -32,7 +32,7 @@ const COVERED = [
   ':!apps/journal-server/deploy',
   ':!docs/api',
   ...EXEMPT.map((file) => `:!${file}`),
-  ':!scripts/test/prose.test.ts',
+  ':!scripts/test/long/prose.test.ts',
 ];
 const paths = process.argv.length > 2 ? process.argv.slice(2) : COVERED;
 

@@ -1,4 +1,4 @@
 /** `node scripts/s3-server.mjs [--port N]`: runs the tests' S3 server in the foreground and prints how to use it. */
 import { runSource } from './lib/workspace.mjs';
 
-runSource('apps/journal-server/test/support/s3-main.ts');
+runSource('tests/support/server/s3-main.ts');

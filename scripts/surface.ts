@@ -1,6 +1,6 @@
 /**
- * `pnpm surface` checks that today's code keeps the public surface of every release.
- * `pnpm surface record NAME [CHECKOUT]` records a release. CHECKOUT must be installed, and defaults to this one.
+ * `node scripts/surface.ts` checks that today's code keeps the public surface of every release.
+ * `node scripts/surface.ts record NAME [CHECKOUT]` records a release. CHECKOUT must be installed, and defaults to this one.
  */
 import { globSync, mkdtempSync, readFileSync, realpathSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -30,7 +30,7 @@ import { internalLines } from './surface/types/exports.ts';
 const folder = join(root, 'surface');
 const [action, name = '', checkout, ...surplus] = scriptArgs();
 if (action !== undefined && (action !== 'record' || !/^\w[\w.+-]*$/u.test(name) || surplus.length > 0))
-  fail('usage: pnpm surface [record NAME [CHECKOUT]]', 2);
+  fail('usage: node scripts/surface.ts [record NAME [CHECKOUT]]', 2);
 
 const scratch = mkdtempSync(join(tmpdir(), 'pact-surface-'));
 process.once('exit', () => rmSync(scratch, { recursive: true, force: true }));

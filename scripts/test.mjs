@@ -1,8 +1,9 @@
 /**
- * `npm test`, `npm run test:system`, `test:images` and `test:upgrade`: installs, then runs one tier of the tests from the
- * sources. In a package, it runs only that package's tests. Files that are named as arguments run in any tier, whereas
- * `--under=PATH` and `--suite=NAME` select a part of this tier. The tests in containers and on other systems have their
- * own runners. The last line is `N passed, N failed`.
+ * `test.mjs TIER[,TIER] [ARGUMENT...]` is behind `npm test` and `npm run test:system`: it installs, then runs those tiers of
+ * scripts/testing/tiers.ts from the sources. In a package, it runs only that package's tests. Files that are named as
+ * arguments run in any tier, whereas `--under=PATH` selects a part of this one. The last line is `N passed, N failed`.
+ *
+ * `test.mjs NAME [ARGUMENT...]` runs the program tests/NAME/main.ts instead.
  */
 import { existsSync, mkdirSync, mkdtempSync, rmSync, statSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
@@ -10,26 +11,26 @@ import { command, ensureInstalled, pinnedNode, root, run, scriptArgs, sourceArgs
 
 await ensureInstalled();
 const [tier, ...args] = scriptArgs();
-if (['undo', 'campaign', 'linux', 'takeover', 'slurm'].includes(tier))
-  process.exit(await run(pinnedNode(), sourceArgs(`tests/${tier}/main.ts`, ...args)));
+const program = `tests/${tier}/main.ts`;
+if (existsSync(join(root, program))) {
+  if (tier === 'cluster') process.env.PACT_TEST_BUNDLE ??= bundleProgram();
+  process.exit(await run(pinnedNode(), sourceArgs(program, ...args)));
+}
 
 const isPath = (arg, at) =>
   !arg.startsWith('-') && (!/^-[^=]*$/.test(args[at - 1] ?? '') || arg.endsWith('.test.ts'));
-const namesFiles = tier !== 'cluster' && args.some(isPath);
+const namesFiles = args.some(isPath);
 if (!namesFiles) process.env.PACT_TEST_BUNDLE ??= bundleProgram();
-if (tier === 'cluster') process.exit(await run(pinnedNode(), sourceArgs('tests/cluster/main.ts', ...args)));
 
-const suite = args.find((arg) => arg.startsWith('--suite='))?.slice('--suite='.length) ?? tier;
-const filters = args.flatMap((arg, at) => {
-  if (arg.startsWith('--suite=')) return [];
-  return isPath(arg, at) || arg.startsWith('--under=') ? [filterFor(arg.replace(/^--under=/, ''))] : [arg];
-});
+const filters = args.map((arg, at) =>
+  isPath(arg, at) || arg.startsWith('--under=') ? filterFor(arg.replace(/^--under=/, '')) : arg,
+);
 const isWholePackage = resolve() !== root && !namesFiles && !args.some((arg) => arg.startsWith('--under='));
 process.exitCode = await run('vitest', [
   'run',
-  ...(namesFiles ? [] : [`--mode=${suite}`]),
+  ...(namesFiles ? [] : [`--mode=${tier}`]),
   ...['--reporter=default', '--reporter=./scripts/lib/summary-reporter.mjs'],
-  ...(isWholePackage ? [filterFor('test')] : []),
+  ...(isWholePackage ? [filterFor('.')] : []),
   ...filters,
 ]);
 

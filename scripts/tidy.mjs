@@ -111,7 +111,10 @@ if (readFileSync(join(root, '.nvmrc'), 'utf8').trim() !== pinnedNode)
 
 const { version } = JSON.parse(readFileSync(join(root, 'apps/journal-server/package.json'), 'utf8'));
 if (!readFileSync(join(root, 'CHANGELOG.md'), 'utf8').includes(`\n## ${version}\n`))
-  report('CHANGELOG.md', `has no section ${version}: raise the version with \`pnpm new-version\``);
+  report(
+    'CHANGELOG.md',
+    `has no section ${version}: raise the version with \`node scripts/new-version.mjs\``,
+  );
 
 const readme = readFileSync(join(root, 'README.md'), 'utf8');
 for (const command of ['npm start', 'npm test']) {

@@ -17,15 +17,13 @@ jobs:
     permissions:
       contents: read
 
-  scheduled:
-    uses: ./.github/workflows/ci.yml
+  long:
+    uses: ./.github/workflows/long.yml
     permissions:
       contents: read
-    with:
-      selection: --scheduled
 
   publish:
-    needs: [ci, scheduled]
+    needs: [ci, long]
     runs-on: ubuntu-24.04
     steps:
       - uses: actions/checkout@v6

@@ -1,5 +1,7 @@
 import { stripVTControlCharacters } from 'node:util';
-import { cpuOfFile, EXPENSIVE_FILES, fileTime } from '../testing/file-times.ts';
+
+/** The length of the list of the most expensive files. */
+const EXPENSIVE_FILES = 20;
 
 /**
  * Ends a test run with its most expensive files, a line for each test that was skipped or failed, with the reason, and
@@ -29,7 +31,7 @@ export default class SummaryReporter {
       }
     }
     const times =
-      modules.length > 1 ? modules.flatMap(timeOf).sort((a, b) => cpuOfFile(b) - cpuOfFile(a)) : [];
+      modules.length > 1 ? modules.flatMap(timeOf).sort((a, b) => parseFloat(b) - parseFloat(a)) : [];
     // After what other reporters print.
     process.once('exit', () => {
       for (const line of [...times.slice(0, EXPENSIVE_FILES), ...skipped, ...failures]) console.log(line);
@@ -42,9 +44,10 @@ export default class SummaryReporter {
 function timeOf(module) {
   const { cpuSeconds } = module.meta();
   const { collectDuration, duration } = module.diagnostic();
-  return cpuSeconds === undefined
-    ? []
-    : [fileTime(module.relativeModuleId, cpuSeconds, (collectDuration + duration) / 1000)];
+  if (cpuSeconds === undefined) return [];
+  const column = (seconds) => `${seconds.toFixed(1).padStart(7)} s`;
+  const wallSeconds = (collectDuration + duration) / 1000;
+  return [`${column(cpuSeconds)} CPU ${column(wallSeconds)} wall  ${module.relativeModuleId}`];
 }
 
 function firstLine(error) {

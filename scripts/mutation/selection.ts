@@ -1,8 +1,8 @@
-/** Turns the arguments of `pnpm mutate` into lists of files. */
+/** Turns the arguments of `node scripts/mutate.ts` into lists of files. */
 import { existsSync, globSync, statSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
 import { root } from '../lib/workspace.mjs';
-import type { SuiteFiles } from '../testing/suite-files.ts';
+import { tierOf } from '../testing/tiers.ts';
 
 /** All paths start at the root of the repository. */
 export interface Selection {
@@ -29,11 +29,11 @@ function sourcesIn(argument: string): string[] {
 export function select(
   sourcePaths: readonly string[],
   testPaths: readonly string[],
-  files: SuiteFiles,
+  files: readonly string[],
 ): Selection {
   const sources = [...new Set(sourcePaths.flatMap(sourcesIn))].sort();
   if (sources.length === 0) throw new Error('missing source: name a TypeScript file or its directory');
-  const quick = [...files.keys()].filter((file) => files.get(file) === 'quick');
+  const quick = files.filter((file) => tierOf(file) === 'quick');
   const places =
     testPaths.length > 0 ? testPaths.map(fromRoot) : sources.map((file) => file.replace(/\/src\/.*/u, ''));
   const tests = places.flatMap((place) => {

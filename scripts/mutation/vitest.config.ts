@@ -1,4 +1,4 @@
-/** Stryker starts vitest with this configuration. It has only the files that `pnpm mutate` has selected. */
+/** Stryker starts vitest with this configuration. It has only the files that `node scripts/mutate.ts` has selected. */
 import { defineConfig } from 'vitest/config';
 import { testConfig } from '../../vitest.base.ts';
 import { useWarmPool } from './warm-pool.ts';
@@ -7,6 +7,6 @@ const files = JSON.parse(process.env['PACT_MUTATION_TESTS'] ?? '[]') as readonly
 const isWarm = process.env['PACT_MUTATION_WARM'] === 'true';
 
 export default defineConfig({
-  ...testConfig(new Map(files.map((file) => [file, 'quick'])), 'quick'),
+  ...testConfig(files),
   plugins: isWarm ? [{ name: 'warm-pool', configureVitest: ({ project }) => useWarmPool(project) }] : [],
 });

@@ -1,13 +1,13 @@
-/** The parts of `pnpm mutate` that need no Stryker. */
+/** The parts of `node scripts/mutate.ts` that need no Stryker. */
 import { expect, test } from 'vitest';
 import { onlyKills, summarize } from '../mutation/report.ts';
 import { select } from '../mutation/selection.ts';
 
-const FILES = new Map([
-  ['packages/raft/test/a.test.ts', 'quick'],
-  ['packages/raft/test/slow.test.ts', 'system-slow'],
-  ['packages/raft-core/test/b.test.ts', 'quick'],
-] as const);
+const FILES = [
+  'packages/raft/test/a.test.ts',
+  'packages/raft/test/long/slow.test.ts',
+  'packages/raft-core/test/b.test.ts',
+];
 
 test('a directory stands for its sources, and only the quick tests of its package run', () => {
   const { sources, tests } = select(['packages/raft/src/'], [], FILES);
@@ -20,7 +20,7 @@ test.each([
   [['packages/raft/src/none.ts'], [], 'does not exist'],
   [['packages/raft/src/index.ts:9-5'], [], 'no valid range'],
   [['README.md'], [], 'not in the src directory'],
-  [['packages/raft/src/index.ts:1-5'], ['packages/raft/test/slow.test.ts'], 'has no quick test'],
+  [['packages/raft/src/index.ts:1-5'], ['packages/raft/test/long/slow.test.ts'], 'has no quick test'],
 ])('%j with the tests %j is refused', (sources, tests, message) => {
   expect(() => select(sources, tests, FILES)).toThrow(message);
 });

@@ -1,14 +1,5 @@
 import { execFileSync, spawnSync } from 'node:child_process';
-import {
-  cpSync,
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readFileSync,
-  rmSync,
-  symlinkSync,
-  writeFileSync,
-} from 'node:fs';
+import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -63,7 +54,7 @@ function copyOfRepository(): string {
   return copy;
 }
 
-it('`pnpm new-version` refuses an upgrade note in a changeset, and changes nothing', () => {
+it('`node scripts/new-version.mjs` refuses an upgrade note in a changeset, and changes nothing', () => {
   const copy = copyOfRepository();
   writeFileSync(join(copy, '.changeset/server.md'), `${SERVER_FIX}\nUpgrade: Restart.\n`);
   const args = ['scripts/new-version.mjs', '--no-surface'];
@@ -74,15 +65,13 @@ it('`pnpm new-version` refuses an upgrade note in a changeset, and changes nothi
   expect(existsSync(join(copy, '.changeset/server.md'))).toBe(true);
 });
 
-it('`pnpm new-version` moves the texts in .changeset to CHANGELOG.md, by audience, incompatible changes first', () => {
+it('`node scripts/new-version.mjs` moves the texts in .changeset to CHANGELOG.md, by audience, incompatible changes first', () => {
   const copy = copyOfRepository();
   writeFileSync(join(copy, '.changeset/test.md'), CHANGE);
   writeFileSync(join(copy, '.changeset/a-fix.md'), FIX);
   writeFileSync(join(copy, '.changeset/server.md'), SERVER_FIX);
   // The copy has no sources to read a surface from.
   writeFileSync(join(copy, 'scripts/surface.ts'), "console.log('surface', ...process.argv.slice(2));");
-  mkdirSync(join(copy, '.ci'));
-  writeFileSync(join(copy, '.ci/run'), 'echo "ci $* with $(ls .changeset/*.md | wc -l | xargs) changesets"');
   const output = execFileSync(process.execPath, ['scripts/new-version.mjs'], { cwd: copy, stdio: 'pipe' });
 
   const { version } = JSON.parse(readFileSync(join(copy, 'packages/zstd/package.json'), 'utf8'));
@@ -102,7 +91,6 @@ it('`pnpm new-version` moves the texts in .changeset to CHANGELOG.md, by audienc
     '**raft-core, zstd**',
     '- One line.\n  Another.\n- A second item.',
   ]);
-  expect(String(output)).toContain('ci --no-pass with 3 changesets');
   expect(String(output)).toContain(`surface record ${version}`);
   expect(existsSync(join(copy, '.changeset/test.md'))).toBe(false);
 });

@@ -2,38 +2,39 @@ import { globSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, it } from 'vitest';
 import { root } from '../lib/workspace.mjs';
-import { filesOfPackage, filesOfWorkspace } from '../testing/suite-files.ts';
+import { testFiles, tierOf } from '../testing/tiers.ts';
 
-const files = await filesOfWorkspace();
+const files = testFiles();
 
-it('every test file is in a suite', () => {
+it('every test file is in a tier', () => {
   const exclude = ['**/node_modules'];
   const all = globSync('{apps,packages,scripts,tests}/**/*.test.ts', { cwd: root, exclude });
-  expect([...files.keys()].sort()).toEqual(all.sort());
+  expect(files).toEqual(all.sort());
 });
 
 it.each(globSync(['{apps,packages}/*/package.json', 'tests/package.json'], { cwd: root }).map(dirname))(
   '%s has quick tests, and the usual scripts',
   (directory) => {
-    const suites = [...files].filter(([file]) => file.startsWith(`${directory}/`)).map(([, suite]) => suite);
-    expect(suites).toContain('quick');
+    const tiers = files.filter((file) => file.startsWith(`${directory}/`)).map(tierOf);
+    expect(tiers).toContain('quick');
     const { scripts } = JSON.parse(readFileSync(join(root, directory, 'package.json'), 'utf8')) as {
       scripts: object;
     };
     expect(Object.keys(scripts)).toEqual(
       expect.arrayContaining(['build', 'test', 'lint', 'typecheck', 'format']),
     );
-    expect('test:system' in scripts).toBe(suites.some((suite) => suite.startsWith('system-')));
+    expect('test:system' in scripts).toBe(tiers.includes('system'));
   },
 );
 
-it('the first matching rule decides, and a rule without a file is an error', () => {
-  const scripts = join(root, 'scripts');
-  const assigned = filesOfPackage(scripts, { images: ['tour'], upgrade: ['t*'] });
-  expect(['tour', 'test-tiers', 'fuzz'].map((name) => assigned.get(`scripts/test/${name}.test.ts`))).toEqual([
-    'images',
-    'upgrade',
-    'quick',
-  ]);
-  expect(() => filesOfPackage(scripts, { images: ['renamed'] })).toThrow('no test file matches renamed');
+it.each([
+  ['packages/raft/test/system.test.ts', 'quick'],
+  ['packages/raft/test/system/a.test.ts', 'system'],
+  ['tests/system/auth/a.test.ts', 'system'],
+  ['packages/raft/test/long/a.test.ts', 'long'],
+  ['tests/long/auth/a.test.ts', 'long'],
+  ['apps/pact-node/test/images/a.test.ts', 'images'],
+  ['apps/pact-node/test/images/long/a.test.ts', 'long-images'],
+])('%s is in the tier %s', (file, tier) => {
+  expect(tierOf(file)).toBe(tier);
 });

@@ -1,5 +1,5 @@
 /**
- * `npm run test:campaign`: rolls out random mistakes and good changes of the site of `init`, and lets a judge decide which of them
+ * `pnpm test:long campaign`: rolls out random mistakes and good changes of the site of `init`, and lets a judge decide which of them
  * do harm. It shares no code with pact-node. This part builds the image, and then starts run.ts in separate namespaces.
  */
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-/** The options of `npm run test:campaign`. */
+/** The options of `pnpm test:long campaign`. */
 import { parseArgs } from 'node:util';
 import { fail } from '../../scripts/lib/workspace.mjs';
 import { CASES } from './cases.ts';
@@ -20,7 +20,7 @@ export interface Options {
   readonly shell: boolean;
 }
 
-const USAGE = `usage: npm run test:campaign -- [options]
+const USAGE = `usage: pnpm test:long campaign [options]
   --seed N,M     selects the changes. Several seeds take turns (default: 1)
   --harmful N    make mistakes until this many have done harm (default: 60)
   --mistakes N   but make at most this many

@@ -1,4 +1,4 @@
-/** `pnpm chaos`: runs real processes under faults, and checks with Porcupine that their history is linearizable. */
+/** `pnpm test:long chaos`: runs real processes under faults, and checks with Porcupine that their history is linearizable. */
 import { execFile } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -15,7 +15,7 @@ import { server } from './server.ts';
 import type { Target } from './target.ts';
 
 const TARGETS: Readonly<Record<string, Target>> = { 'raft-core': raftCore, library, server };
-const USAGE = `usage: pnpm chaos [--target ${Object.keys(TARGETS).join('|')}] [options]
+const USAGE = `usage: pnpm test:long chaos [--target ${Object.keys(TARGETS).join('|')}] [options]
 
   --target       default: all, at the same time
   --faults N     faults per target; default 30

@@ -1,7 +1,6 @@
 /** Gets what the test needs from Debian's mirror. */
 import { capture, command, fail } from '../../scripts/lib/workspace.mjs';
 import { cachedImage, debianRoot, debianWith } from '../support/debian-root.ts';
-import { RUNS_SLOW_TESTS } from '../support/scheduled.ts';
 import { BASE_IMAGE, guideBlock, guideSystem } from './guide.ts';
 
 const SYSTEMD = ['systemd', 'systemd-sysv', 'dbus'];
@@ -62,14 +61,16 @@ export function literalGuideImage(): string {
 
 /** Returns the folder with the guide's packages and some more, before it gets pact-node. */
 export function baseImage(): string {
-  if (RUNS_SLOW_TESTS) return debianWith(FOR_CHECKS, literalGuideImage());
   const { release, packages } = guideSystem();
   return layeredImage(release, [...packages, ...FOR_CHECKS]);
 }
 
-/** Copies the base image without what the guide's command would not install, so that the guide cannot rely on it. */
-export function copyGuideImage(target: string): void {
-  command('cp', ['-a', baseImage(), target]);
+/** Returns the same as `baseImage`, but from the guide's own command instead of the shared layers, which takes longer. */
+export const literalBaseImage = (): string => debianWith(FOR_CHECKS, literalGuideImage());
+
+/** Copies a base image without what the guide's command would not install, so that the guide cannot rely on it. */
+export function copyGuideImage(target: string, image: string): void {
+  command('cp', ['-a', image, target]);
   const extra = ONLY_IN_SHARED_ROOT.filter((name) => !guideSystem().packages.includes(name));
   if (extra.length > 0) command('chroot', [target, 'dpkg', '--purge', '--force-remove-protected', ...extra]);
 }

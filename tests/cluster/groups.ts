@@ -1,7 +1,6 @@
 /**
  * The groups of checks. Each group gets its own cluster in its own namespaces, so groups run alone or side by side.
- * To add one, write its `Checks`, add a row to `GROUPS`, and give it a turn in schedule.ts. Starting a cluster costs as
- * much CPU time as a few checks.
+ * To add one, write its `Checks`, and add a row to `GROUPS`. Starting a cluster costs as much CPU time as a few checks.
  */
 import { badBootAfterCommit, badBootInRollout } from './bad-boots.ts';
 import { BUSY } from './busy.ts';

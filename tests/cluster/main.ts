@@ -1,10 +1,9 @@
 /**
- * `npm run test:cluster`: follows the guide "Your first cluster" with real munge, Slurm and systemd. This part builds the
+ * `pnpm test:long cluster`: follows the guide "Your first cluster" with real munge, Slurm and systemd. This part builds the
  * image, which needs Debian's mirror. vitest then runs the groups of groups.ts. The last line is `N passed, N failed`.
  *
  * `GROUP...` runs only these groups.
- * `--essential` runs what CI runs: the groups `guide` and `jobs` of schedule.ts, and with `PACT_TEST_TURN` the group `turn`.
- * With `PACT_TEST_CHANGED=FILE,FILE`, it also runs the checks of these files.
+ * `--essential` runs what CI runs: the checks of essential.ts.
  * `--only REGEXP` starts the nodes, and then runs only the checks whose titles match.
  * `--shell` runs the first selected group, and opens the administrator's shell after its last check or first failure.
  * `--login-cost` runs no checks, and measures what recording adds to a login.
@@ -13,7 +12,7 @@
  */
 import { join } from 'node:path';
 import { command, fail, run, scriptArgs, workspaceEnv } from '../../scripts/lib/workspace.mjs';
-import { copyGuideImage } from './debian.ts';
+import { baseImage, copyGuideImage, literalBaseImage } from './debian.ts';
 import { titlesOf, type Group } from './groups.ts';
 import { guideBlock, NODE_IMAGE } from './guide.ts';
 import { precompileServer, writeCertificates } from './members.ts';
@@ -36,7 +35,7 @@ const directory = createSandbox('pact-first-cluster-', [
 if (options.vm) vmBaseImage();
 for (const group of selectGroups(options)) group.download?.();
 // All groups boot this image. Their networks are separate, so they can also have the same addresses and certificates.
-copyGuideImage(join(directory, 'image'));
+copyGuideImage(join(directory, 'image'), options.essential ? baseImage() : literalBaseImage());
 writeNodeDeb(directory);
 precompileServer();
 writeCertificates(directory);

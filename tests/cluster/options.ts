@@ -1,10 +1,9 @@
-/** The options of `npm run test:cluster`. */
+/** The options of `pnpm test:long cluster`. */
 import { parseArgs } from 'node:util';
 import { fail } from '../../scripts/lib/workspace.mjs';
-import { changedTests, currentTurn } from '../support/scheduled.ts';
+import { ESSENTIAL } from './essential.ts';
 import { GROUPS, titlesOf, VM_GROUP, type Group } from './groups.ts';
 import { FIRST_START } from './scenarios.ts';
-import { groupsOfRun } from './schedule.ts';
 import { LOGIN_COST } from './sessions.ts';
 import { SIGNS_COST } from './signs.ts';
 
@@ -23,8 +22,7 @@ interface Options extends Readonly<Record<Exclude<keyof typeof OPTIONS, 'only'>,
   readonly only: RegExp;
 }
 
-const groupsOf = (isEssential: boolean): readonly Group[] =>
-  isEssential ? groupsOfRun(currentTurn(), changedTests()) : GROUPS;
+const groupsOf = (isEssential: boolean): readonly Group[] => (isEssential ? ESSENTIAL : GROUPS);
 
 export function readOptions(args: string[]): Options {
   const names = groupsOf(args.includes('--essential')).map(({ name }) => name);
@@ -36,7 +34,7 @@ export function readOptions(args: string[]): Options {
   } catch (error) {
     return fail(
       `${error instanceof Error ? error.message : String(error)}
-usage: npm run test:cluster -- [GROUP]... [--essential] [--shell] [--vm] [--login-cost] [--signs-cost] [--only REGEXP]
+usage: pnpm test:long cluster [GROUP]... [--essential] [--shell] [--vm] [--login-cost] [--signs-cost] [--only REGEXP]
   groups: ${names.join(', ')}`,
       2,
     );

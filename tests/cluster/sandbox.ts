@@ -52,7 +52,7 @@ export function startInSandbox(script: string, directory: string, args: readonly
 export function enterSandbox(): { readonly directory: string; readonly args: string[] } {
   const [directory, ...args] = scriptArgs();
   if (directory === undefined || process.pid !== 1)
-    return fail('this would change the network: run npm run test:cluster or npm run test:undo', 2);
+    return fail('this would change the network: run pnpm test:long cluster or pnpm test:long undo', 2);
   // The first process of a namespace ignores signals that it does not handle.
   process.on('SIGINT', () => process.exit(130));
   process.on('SIGTERM', () => process.exit(143));

@@ -1,4 +1,4 @@
-/** `npm run test:kubernetes` runs the example's recipe on real Kubernetes. It needs root, mmdebstrap, micromamba and Go. */
+/** `pnpm test:long kubernetes` runs the example's recipe on real Kubernetes. It needs root, mmdebstrap, micromamba and Go. */
 import { chmodSync, mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

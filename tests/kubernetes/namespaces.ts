@@ -46,7 +46,7 @@ export async function runUnprivileged(root: string, command: readonly string[]):
 
 /** Throws unless `runUnprivileged` has started this process. */
 export function assertIsolated(): void {
-  const advice = 'this starts a kubelet, so run it only with npm run test:kubernetes';
+  const advice = 'this starts a kubelet, so run it only with pnpm test:long kubernetes';
   assert.equal(readFileSync('/proc/self/uid_map', 'utf8').trim().replaceAll(/ +/gu, ' '), ID_MAP, advice);
   assert.deepEqual([process.getuid?.(), process.ppid, Object.keys(networkInterfaces())], [0, 1, []], advice);
 }

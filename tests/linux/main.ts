@@ -1,4 +1,4 @@
-/** `npm run test:linux`: runs the tests of a compute node on other systems. The last line is `N passed, N failed`. */
+/** `pnpm test:long linux`: runs the tests of a compute node on other systems. The last line is `N passed, N failed`. */
 import { parseArgs } from 'node:util';
 import { installPackages } from '../cluster/debian.ts';
 import { PRETEND_SELINUX } from '../cluster/systems.ts';
@@ -7,7 +7,7 @@ import { SYSTEMS, UNDO } from './systems.ts';
 
 const HOST_PACKAGES = 'createrepo-c curl debootstrap dnf dnf-plugins-core iproute2 mmdebstrap rpm'.split(' ');
 const PARTS = [...new Set(Object.values(SYSTEMS).flat())];
-const USAGE = `usage: npm run test:linux -- [SYSTEM]... [--only PART,PART]
+const USAGE = `usage: pnpm test:long linux [SYSTEM]... [--only PART,PART]
   systems: ${Object.keys(SYSTEMS).join(', ')}
   parts:   ${PARTS.join(', ')}`;
 
@@ -26,12 +26,13 @@ function readOptions(): { readonly systems: readonly string[]; readonly only: re
 }
 
 function runPart(system: string, part: string): Promise<number> {
-  const options = { env: workspaceEnv({ PACT_TEST_SYSTEM: system, PACT_TEST_SLOW: '1' }) };
+  const options = { env: workspaceEnv({ PACT_TEST_SYSTEM: system }) };
   if (part === 'takeover') return run(pinnedNode(), ['scripts/test.mjs', part], options);
   const undo = UNDO[part];
   if (undo !== undefined)
     return run(pinnedNode(), ['scripts/test.mjs', 'undo', '--nodes=4', ...undo], options);
-  const test = [pinnedNode(), 'scripts/test.mjs', 'images', `--under=test/images/${part}`];
+  const files = [`--under=test/images/${part}`, `--under=test/images/long/${part}`];
+  const test = [pinnedNode(), 'scripts/test.mjs', 'images,long-images', ...files];
   const setup = system.endsWith('+selinux') ? PRETEND_SELINUX : ':';
   return run('unshare', ['--mount', 'sh', '-ec', `${setup}; exec "$@"`, 'sh', ...test], options);
 }

@@ -1,4 +1,4 @@
-/** The systems of `npm run test:linux`, and what runs on each. */
+/** The systems of `pnpm test:long linux`, and what runs on each. */
 
 const IMAGES = ['accounts', 'packages', 'update', 'keys'];
 export const UNDO: Readonly<Record<string, readonly string[]>> = {

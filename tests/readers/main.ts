@@ -1,4 +1,4 @@
-/** `pnpm fuzz:readers [TARGET...]`: fuzzes the readers with Jazzer.js, which is libFuzzer for Node. */
+/** `pnpm -C tests fuzz:readers [TARGET...]`: fuzzes the readers with Jazzer.js, which is libFuzzer for Node. */
 import {
   closeSync,
   existsSync,
@@ -99,7 +99,8 @@ async function fuzz({ name, file, target }: (typeof ALL_TARGETS)[number]): Promi
   console.log(`${name}: ${last(/^#\d+.* cov: /u)} ${last(/^results: /u)}`);
   if (code !== 0) console.log(`  the fuzzer stopped early: see ${join(folder, 'log')}`);
   const found = readdirSync(findings).filter((each) => !each.endsWith('.txt'));
-  for (const each of found) console.log(`  pnpm fuzz:readers ${name} --input ${join(findings, each)}`);
+  for (const each of found)
+    console.log(`  pnpm -C tests fuzz:readers ${name} --input ${join(findings, each)}`);
   return code === 0 && found.length === 0;
 }
 

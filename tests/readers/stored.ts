@@ -6,7 +6,7 @@ import { dirname, join } from 'node:path';
 import { Readable } from 'node:stream';
 import { zstdCompressSync, zstdDecompressSync } from 'node:zlib';
 import fc from 'fast-check';
-import { item, writeSite } from '../../apps/journal-server/test/rust-journal/rust-directory.ts';
+import { item, writeSite } from '../system/rust-journal/rust-directory.ts';
 import { BackupError } from '../../packages/journal-backup/src/errors.ts';
 import * as backup from '../../packages/journal-backup/src/internal/backup.ts';
 import {
@@ -24,7 +24,7 @@ import { root } from '../../scripts/lib/workspace.mjs';
 import { edited, editSeeds as seeds, filesIn, type Files } from './edits.ts';
 import { accepts, once, type Target } from './target.ts';
 
-const RELEASE = join(root, 'apps/journal-server/test/stored/releases/ee2626f1');
+const RELEASE = join(root, 'tests/system/stored/releases/ee2626f1');
 
 const textsOf = (files: ReadonlyMap<string, Buffer>, pattern: RegExp): Files =>
   new Map([...files].flatMap(([name, bytes]) => (pattern.test(name) ? [[name, String(bytes)]] : [])));

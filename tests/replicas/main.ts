@@ -1,4 +1,4 @@
-/** `npm run test:replicas` runs the Kubernetes example with wrong DNS records and lost majorities, and has Porcupine check the history. It needs root, dnsmasq and Go. */
+/** `pnpm test:long replicas` runs the Kubernetes example with wrong DNS records and lost majorities, and has Porcupine check the history. It needs root, dnsmasq and Go. */
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';

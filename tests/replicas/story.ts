@@ -8,7 +8,7 @@ import { Pods } from './pods.ts';
 
 const LATE_MS = 5_000;
 const [directory = ''] = process.argv.slice(2);
-assert.equal(process.pid, 1, 'this changes the network, so start it with npm run test:replicas');
+assert.equal(process.pid, 1, 'this changes the network, so start it with pnpm test:long replicas');
 
 const [pods, history, loading] = [new Pods(directory), new History(), new AbortController()];
 const range = (from: number, to: number): number[] => Array.from({ length: to - from }, (_, at) => from + at);

@@ -1,4 +1,4 @@
-/** `npm run test:slurm`: builds a node for each version of Slurm, and starts run.ts on it. The last line is `N passed, N failed`. */
+/** `pnpm test:long slurm`: builds a node for each version of Slurm, and starts run.ts on it. The last line is `N passed, N failed`. */
 import { copyFileSync } from 'node:fs';
 import { machine } from 'node:os';
 import { join } from 'node:path';

@@ -1,8 +1,8 @@
-/** `pnpm soak`: plays random years of a site on real members and nodes, and checks the promises of docs/internals/testing.md. */
+/** `pnpm test:long soak`: plays random years of a site on real members and nodes, and checks the promises of docs/internals/testing.md. */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { OpenIdProvider } from '../../apps/journal-server/test/support/openid-provider.ts';
+import { OpenIdProvider } from '../support/server/openid-provider.ts';
 import { setup as buildLastRelease } from '../../scripts/lib/release-setup.ts';
 import { fail } from '../../scripts/lib/workspace.mjs';
 import { readOptions } from './options.ts';
@@ -49,7 +49,7 @@ async function printScript(name: string, failed: Played): Promise<void> {
   const script = await shorten(linesOf(failed), attempt, () => performance.now() < deadline);
   const path = join(output, name, 'script.txt');
   writeFileSync(path, `${script.join('\n')}\n`);
-  const command = `pnpm soak${options.plant === undefined ? '' : ` --plant ${options.plant}`} --shorten 0 --script`;
+  const command = `pnpm test:long soak${options.plant === undefined ? '' : ` --plant ${options.plant}`} --shorten 0 --script`;
   console.log(
     `${name} in ${script.length} steps:\n${command} ${options.shortenMs === 0 ? path : `- <<'END'\n${script.join('\n')}\nEND`}`,
   );

@@ -1,4 +1,4 @@
-/** Reads the arguments of `pnpm soak`. Ends the process if they are wrong. */
+/** Reads the arguments of `pnpm test:long soak`. Ends the process if they are wrong. */
 import { readFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { fail, scriptArgs } from '../../scripts/lib/workspace.mjs';
@@ -6,7 +6,7 @@ import { scriptOf } from './generators/seed.ts';
 import { PLANTS } from './plants.ts';
 import { isStep } from './play.ts';
 
-const USAGE = `usage: pnpm soak [options]
+const USAGE = `usage: pnpm test:long soak [options]
 
   --seed LIST    seeds and ranges, such as 7 or 1-200,305; default 1
   --steps N      the length of each script; default 300

@@ -1,4 +1,4 @@
-/** `npm run test:takeover -- --vm`: GRUB boots a declared kernel in a virtual machine, and the former one after the undo. */
+/** `pnpm test:long takeover --vm`: GRUB boots a declared kernel in a virtual machine, and the former one after the undo. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';

@@ -1,4 +1,4 @@
-/** `npm run test:takeover`: builds a node with Ansible, sshd, sudo and LDAP, and then starts run.ts in separate namespaces. */
+/** `pnpm test:long takeover`: builds a node with Ansible, sshd, sudo and LDAP, and then starts run.ts in separate namespaces. */
 import { copyFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { writeNodeDeb } from '../cluster/node-deb.ts';

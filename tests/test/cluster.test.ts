@@ -4,59 +4,14 @@ import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { root } from '../../scripts/lib/workspace.mjs';
 import { MACHINE, SITE_FILE, standingSite } from '../campaign/site.ts';
-import { GROUPS, titlesOf } from '../cluster/groups.ts';
+import { titlesOf } from '../cluster/groups.ts';
 import { guideBlock } from '../cluster/guide.ts';
-import { REBOOTS } from '../cluster/hardware.ts';
-import { OBSERVERS } from '../cluster/observers.ts';
 import { OPT_OUT } from '../cluster/opt-out.ts';
-import { ESSENTIAL, groupsOfRun, SLICES } from '../cluster/schedule.ts';
+import { ESSENTIAL } from '../cluster/essential.ts';
 import { assertKeepsPolicy, withShortTimers } from '../cluster/site-policy.ts';
-import { SUITES } from '../ci/suites.ts';
-import { TURNS } from '../support/scheduled.ts';
 
-describe('the schedule of the cluster checks', () => {
+describe('the gate', () => {
   const essential = ESSENTIAL.flatMap(titlesOf);
-
-  it('gives each check that is not essential exactly one turn', () => {
-    const all = GROUPS.flatMap(({ checks }) => Object.keys(checks));
-    expect(SLICES.flatMap(({ checks }) => Object.keys(checks)).sort()).toEqual(
-      all.filter((title) => !essential.includes(title)).sort(),
-    );
-  });
-
-  it('gives each turn either a slice or a long suite', () => {
-    const turns = [...SLICES.keys(), ...Object.values(SUITES).flatMap(({ turn }) => turn ?? [])];
-    expect(turns.sort((a, b) => a - b)).toEqual(Array.from({ length: TURNS }, (_, turn) => turn));
-  });
-
-  it('starts two clusters, and one more for a turn', () => {
-    expect(groupsOfRun(undefined, [])).toHaveLength(2);
-    for (const [turn, slice] of SLICES.entries()) {
-      expect(groupsOfRun(turn, [])).toEqual([...ESSENTIAL, { ...slice, name: 'turn' }]);
-      expect(slice.checks).not.toEqual({});
-    }
-  });
-
-  const slowTitles = (turn: number | undefined, changed: readonly string[]): Record<string, string[]> =>
-    Object.fromEntries(
-      groupsOfRun(turn, changed)
-        .slice(ESSENTIAL.length)
-        .map(({ name, checks }) => [name, Object.keys(checks)]),
-    );
-
-  it('takes each slow check after a change of exactly one file', () => {
-    const files = globSync('tests/cluster/*.ts', { cwd: root });
-    const taken = files.flatMap((file) => Object.values(slowTitles(undefined, [file])).flat());
-    expect(taken.sort()).toEqual(SLICES.flatMap(({ checks }) => Object.keys(checks)).sort());
-  });
-
-  it('takes only the checks of the changed files, with one cluster per group', () => {
-    const changed = ['hardware', 'observers', 'deleted'].map((name) => `tests/cluster/${name}.ts`);
-    expect(slowTitles(0, changed)).toEqual({
-      turn: Object.keys(OBSERVERS),
-      'changed-rollouts': Object.keys(REBOOTS),
-    });
-  });
 
   it.each([
     'a reboot waits for each job',

@@ -89,9 +89,9 @@ test.each([
   ['a replacement of the only member with a key', /^start 1.*secret encrypt.*\nreplace /su],
   ['a removal of access', /\nleave /u],
   ['an upgrade', /\nupgrade /u],
-])('the seeds of CI contain %s', (_what, steps) => {
+])('the seeds of the long suite contain %s', (_what, steps) => {
   const [, seeds = '', length] =
-    /soak -- --seed (\S+) --steps (\d+)/u.exec(textsIn('tests/ci', 'suites.ts')) ?? [];
+    /long_soak.*? --seed (\S+) --steps (\d+)/su.exec(textsIn('.ci', 'tasks.sh')) ?? [];
   expect(seeds.split(',').some((seed) => steps.test(scriptOf(Number(seed), Number(length)).join('\n')))).toBe(
     true,
   );

@@ -1,5 +1,5 @@
 /**
- * `npm run test:undo`: makes random changes on nodes with real systemd, ends them, and compares each node with its first
+ * `pnpm test:long undo`: makes random changes on nodes with real systemd, ends them, and compares each node with its first
  * record. It shares no code with pact-node. This part builds the image, and then starts run.ts in separate namespaces.
  */
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-/** The options of `npm run test:undo`. */
+/** The options of `pnpm test:long undo`. */
 import { parseArgs } from 'node:util';
 import { NEWEST_RELEASE } from '../../scripts/lib/release-setup.ts';
 import { fail } from '../../scripts/lib/workspace.mjs';
@@ -23,7 +23,7 @@ export interface Options {
   readonly deb: string | undefined;
 }
 
-const USAGE = `usage: npm run test:undo -- [options]
+const USAGE = `usage: pnpm test:long undo [options]
   --seed N          selects the changes (default: 1)
   --changes N       how many (default: 40)
   --only N,N        replay these changes of the seed

@@ -87,7 +87,7 @@ async function shareFolder(room: SharedRoom): Promise<void> {
     } catch (error) {
       results.push('failed');
       const lines = [
-        `--- replay: npm run test:undo -- --seed ${options.seed} --shared --only ${number}`,
+        `--- replay: pnpm test:long undo --seed ${options.seed} --shared --only ${number}`,
         ...room.log,
       ];
       for (const node of room.nodes) lines.push(`--- log of ${node.name}`, await logOf(node, startedMs));
@@ -109,7 +109,7 @@ async function upgrade(): Promise<void> {
       results.push('equal');
     } catch (error) {
       results.push('failed');
-      const replay = `--- replay: npm run test:undo -- --seed ${options.seed} --upgrade --release ${options.release} --only ${number}`;
+      const replay = `--- replay: pnpm test:long undo --seed ${options.seed} --upgrade --release ${options.release} --only ${number}`;
       printFailure(title, error, [replay, ...trial.log, await logOf(trial.node, startedMs)]);
     }
   }
@@ -149,7 +149,7 @@ async function evidence(
   sinceBoot: readonly number[],
 ): Promise<string> {
   const same = args.join(' ').replace(/--(?:seed|changes|only|nodes|max-failures)[ =]\S+ ?/gu, '');
-  const replay = `npm run test:undo -- --seed ${options.seed} ${same}`.trim();
+  const replay = `pnpm test:long undo --seed ${options.seed} ${same}`.trim();
   return [
     `--- replay: ${replay} --only ${change.number}`,
     ...(sinceBoot.length > 1

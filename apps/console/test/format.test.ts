@@ -1,4 +1,4 @@
-/** The tests in a real browser need a server, so they are in apps/journal-server/test/console. */
+/** The tests in a real browser need a server, so they are in tests/system/console. */
 import { expect, it } from 'vitest';
 import { bytes, counted, duration, firstWords, scopeName } from '../src/format.ts';
 

@@ -1,4 +1,4 @@
-/** What the node makes of journald's lines. `npm run test:cluster` has the real programs. */
+/** What the node makes of journald's lines. `pnpm test:long cluster` has the real programs. */
 import { rmSync, writeFileSync } from 'node:fs';
 import { parseActivityBatch, type NodeActivity } from '@pact-journal/journal-state/internal/history';
 import { parseItem } from '@pact-journal/boot-files/internal/protocol';

@@ -1,4 +1,4 @@
-/** Whom the client port takes a caller for, by its certificate, its token and its metadata. */
+/** How the client port identifies a caller by its certificate, its token and its metadata. */
 import { X509Certificate } from 'node:crypto';
 import { writeFile } from 'node:fs/promises';
 import { Socket } from 'node:net';
@@ -316,7 +316,7 @@ describe('a forwarded call', () => {
 });
 
 describe('a method', () => {
-  it('is refused each time if the caller may not use it, or if it has no row', async () => {
+  it('is refused each time if the caller must not use it, or if it has no row', async () => {
     const { call } = (await aPort()).open(OF_NODE);
     const removal = { ':path': journal.ClusterServiceDefinition.removeMember.path };
     expect([await call(), await call(removal), await call(removal), await call({ ':path': '/new' })]).toEqual(

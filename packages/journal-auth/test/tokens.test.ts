@@ -1,4 +1,4 @@
-/** Which tokens are valid, whom they identify, and where their keys come from. */
+/** Which tokens are valid, which caller they identify, and where their keys come from. */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

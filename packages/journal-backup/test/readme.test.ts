@@ -5,7 +5,7 @@ import { promisify } from 'node:util';
 import { expect, it } from 'vitest';
 
 const packageRoot = join(import.meta.dirname, '..');
-const backup = join(packageRoot, '../../apps/journal-server/test/stored/releases/2081ab1c/backup');
+const backup = join(packageRoot, '../../tests/system/stored/releases/2081ab1c/backup');
 
 it('the example in the README works', async () => {
   const readme = readFileSync(join(packageRoot, 'README.md'), 'utf8');

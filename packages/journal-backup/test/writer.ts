@@ -116,7 +116,7 @@ export class BackupWriter {
     await this.start().flush();
   }
 
-  /** Commits each value, and exports it as a log object of its own. */
+  /** Commits each value, and exports it as a separate log object. */
   async export(...values: readonly number[]): Promise<void> {
     await this.flush();
     for (const value of values) {

@@ -72,7 +72,7 @@ function readAfter(
   return checkFollows(member, { deadlineMs: Infinity, header: () => hash }, 'entries', sequence + 1);
 }
 
-test('a reader is told if a restore has replaced or dropped the entry that it has read last', async () => {
+test('a reader learns that a restore has replaced or dropped the entry that it has read last', async () => {
   const other = new JournalMachine();
   other.apply([commitAt(2)]);
   for (const sequence of [0, 1])

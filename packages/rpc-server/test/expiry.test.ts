@@ -32,7 +32,7 @@ it('a call is refused if its admission fails after a wait', async () => {
   expect([headers['grpc-status'], served.begun]).toEqual([String(status.INTERNAL), 0]);
 });
 
-it('the server closes only the connections that it is told to close', async () => {
+it('the server closes only the selected connections', async () => {
   const { address, server } = await start();
   const [revoked, other] = [session(address), session(address)];
   await Promise.all([post(revoked, EMPTY), post(other, EMPTY)]);

@@ -6,7 +6,7 @@ import { createRequire } from 'node:module';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
-import type { OpenIdProvider } from '../../../apps/journal-server/test/support/openid-provider.ts';
+import type { OpenIdProvider } from '../../support/server/openid-provider.ts';
 import { JournalClient, type JournalClientOptions } from '../../../packages/journal-client/src/index.ts';
 import { Cluster } from '../../chaos/cluster.ts';
 import { clientOf, GRPC, journalAt, METRICS_PORT, server } from '../../chaos/server.ts';

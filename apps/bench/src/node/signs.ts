@@ -10,7 +10,7 @@ const RESULT = /^(.+): ([\d.]+) s of CPU without the signs, and ([\d.]+) s with 
 export function measureSigns(): BenchReport {
   const { status, stdout: output } = spawnSync(
     'npm',
-    ['run', '--silent', 'test:cluster', '--', '--signs-cost'],
+    ['run', '--silent', 'test:long', '--', 'cluster', '--signs-cost'],
     {
       cwd: resolve(import.meta.dirname, '../../../..'),
       env: mayInstall() ? process.env : { ...process.env, PACT_TEST_NO_INSTALL: '1' },

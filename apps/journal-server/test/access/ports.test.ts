@@ -1,4 +1,4 @@
-/** @isolated What each port of a secured member gives to whom. One member runs in this process for all tests. */
+/** @isolated What each caller gets from each port of a secured member. One member runs in this process for all tests. */
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { once } from 'node:events';
 import { mkdtemp, readdir, readFile, rm, stat } from 'node:fs/promises';

@@ -9,7 +9,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { readDocument } from '@pact-journal/journal-auth/internal/tokens';
 import { initCerts } from '@pact-journal/journal-auth';
 import { freePlaces } from '../../../../tests/launcher/flags.ts';
-import { failureLine, runHere, type CliResult } from '../cli/run-cli.ts';
+import { failureLine, runHere, type CliResult } from '../../../../tests/support/server/run-cli.ts';
 
 const home = mkdtempSync(join(tmpdir(), 'pact-certificates-'));
 const folder = join(home, 'certs');

@@ -1,8 +1,8 @@
 /** Tests which tokens belong to programs. The claims have the forms that the providers document. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { TokenVerifier } from '@pact-journal/journal-auth/internal/tokens';
-import { People } from '../support/people.ts';
-import { SecuredCluster } from '../support/secured-cluster.ts';
+import { People } from '../../../../tests/support/server/people.ts';
+import { SecuredCluster } from '../../../../tests/support/server/secured-cluster.ts';
 
 const APPLICATION = '2d4d11a2-f814-46a7-890a-274a72a7309e';
 const OBJECT = 'e602ade7-6efc-4fad-9d1e-20a42ff8bb6c';

@@ -2,8 +2,8 @@
 import { stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { failureLine, runHere, type CliResult } from '../cli/run-cli.ts';
-import { SecuredCluster } from '../support/secured-cluster.ts';
+import { failureLine, runHere, type CliResult } from '../../../../tests/support/server/run-cli.ts';
+import { SecuredCluster } from '../../../../tests/support/server/secured-cluster.ts';
 
 const CHANGE = JSON.stringify({
   kernel: [{ action: 'Add', key: 'vm.swappiness', value: '10', previous: null }],

@@ -7,8 +7,8 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { Repository, openStore } from '@pact-journal/journal-backup/internal/backup';
-import { MAIN, runHere } from '../cli/run-cli.ts';
-import { usePlaces } from './exporting-cluster.ts';
+import { MAIN, runHere } from '../../../../tests/support/server/run-cli.ts';
+import { usePlaces } from '../../../../tests/system/backup/exporting-cluster.ts';
 
 const places = usePlaces();
 

@@ -14,7 +14,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { failureLine, runHere, type CliResult } from './run-cli.ts';
+import { failureLine, runHere, type CliResult } from '../../../../tests/support/server/run-cli.ts';
 
 const home = mkdtempSync(join(tmpdir(), 'pact-bundles-'));
 const certs = join(home, 'certs');

@@ -1,7 +1,7 @@
 /** Tests the main path with three real server processes. The system tests cover its variations. */
 import { expect, onTestFinished, test } from 'vitest';
-import { runHere } from '../cli/run-cli.ts';
-import { TestCluster } from '../support/test-cluster.ts';
+import { runHere } from '../../../../tests/support/server/run-cli.ts';
+import { TestCluster } from '../../../../tests/support/server/test-cluster.ts';
 
 test('after kill -9 of the leader, commits continue and every member boots a node with all of them', async () => {
   const cluster = await TestCluster.prepare({ nodes: 3 });

@@ -15,7 +15,7 @@ import {
 } from '@pact-journal/fleet/internal/server';
 import { registerEntryCounts } from '../../src/server/metrics/entry-counts.ts';
 import { OverviewMetrics } from '../../src/server/metrics/overview-metrics.ts';
-import { anInventory, SSL_FIX } from '../support/inventories.ts';
+import { anInventory, SSL_FIX } from '../../../../tests/support/server/inventories.ts';
 
 const DAY_MS = 86_400_000;
 const PLAN = {

@@ -3,7 +3,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { loadConfig } from '../../src/config/index.ts';
 import { SPANS_MAX } from '../../src/server/traces/span-queue.ts';
 import { Tracing } from '../../src/server/traces/tracing.ts';
-import { CollectorStandIn } from '../support/collector.ts';
+import { CollectorStandIn } from '../../../../tests/support/server/collector.ts';
 
 test('spans wait for a collector that refuses, and the log counts those beyond the limit', async () => {
   const collector = await CollectorStandIn.start();

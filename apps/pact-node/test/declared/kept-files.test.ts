@@ -242,7 +242,7 @@ describe('on storage that two nodes share', () => {
     expect(disk.read(PATH)).toBe('declared');
   });
 
-  it('a node waits for the lock of a live node, and breaks only that of a silent one', async () => {
+  it('a node waits for the lock of a live node, and breaks only the lock of a silent one', async () => {
     const { on, disk } = await twoNodes();
     const node = on('a');
     const holder = `${STORE}/lock/holder`;

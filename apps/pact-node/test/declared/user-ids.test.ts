@@ -44,7 +44,7 @@ it('a user of the image keeps the ID, and no new user gets it', async () => {
   expect([uidOf('bob'), uidOf('eve')]).toEqual([BOB, NaN]);
 });
 
-it("a new user gets neither the ID of another one's home directory nor that of a removed user", async () => {
+it("a new user gets neither the ID of another one's home directory nor the ID of a removed user", async () => {
   const { node, uidOf } = nodeWith({ '/home/former': directory(5_000) });
   await node.apply(user('eve', {}));
   expect(uidOf('eve')).toBe(5_001);

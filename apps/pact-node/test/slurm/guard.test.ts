@@ -1,4 +1,4 @@
-/** The decisions of the restart guard. A recorded queue stands for the result of a trial, and `npm run test:slurm` runs real ones. */
+/** The decisions of the restart guard. A recorded queue stands for the result of a trial, and `pnpm test:long slurm` runs real ones. */
 import { describe, expect, it } from 'vitest';
 import { SQUEUE } from '../../src/slurm/jobs.ts';
 import { ReplayedNode, VERSIONS, type SceneName } from './replay.ts';

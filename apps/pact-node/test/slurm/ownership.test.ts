@@ -1,4 +1,4 @@
-/** Who keeps a node out of service. `npm run test:slurm -- drains` provokes the main cases with a real Slurm. */
+/** Who keeps a node out of service. `pnpm test:long slurm drains` provokes the main cases with a real Slurm. */
 import { rmSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { askJobs, noteDueHook } from '../../src/follow/hooks.ts';

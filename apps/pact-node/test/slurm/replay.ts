@@ -1,4 +1,4 @@
-/** A node whose programs print what a real Slurm has printed. `PACT_RECORD=1 npm run test:slurm -- record` renews the recordings. */
+/** A node whose programs print what a real Slurm has printed. `PACT_RECORD=1 pnpm test:long slurm record` renews the recordings. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { callHook } from '../../src/hooks.ts';

@@ -10,7 +10,8 @@ import {
   type ServiceError,
 } from '@grpc/grpc-js';
 import type { Caller } from '@pact-journal/journal-auth/internal/access';
-import { journal, policy, reads, scopeToWire, stream } from '@pact-journal/journal-proto';
+import { journal, policy, scopeToWire, stream } from '@pact-journal/journal-proto';
+import { reads } from '@pact-journal/journal-proto/internal/formats';
 import { anIdentity, aPolicy } from '@pact-journal/journal-state/testing';
 import { RpcServer, type ResponseStream, type ServerStreamMethod } from '@pact-journal/rpc-server';
 import { describe, expect, it, onTestFinished } from 'vitest';

@@ -5,11 +5,11 @@ import type { Caller } from '@pact-journal/journal-auth/internal/access';
 import { journal } from '@pact-journal/journal-proto';
 import {
   encodeCommand,
-  parseChange,
   RULES_NEWEST,
   type JournalCommand,
   type NewConfigEntry,
 } from '@pact-journal/journal-state';
+import { parseChange } from '@pact-journal/journal-state/internal/commands';
 import { aCommit, anIdentity } from '@pact-journal/journal-state/testing';
 import { IncomingCall } from '@pact-journal/rpc-server';
 import { journalFeature } from '../../src/journal-feature.ts';

@@ -2,7 +2,8 @@
 import type { MethodDefinition } from '@grpc/grpc-js';
 import type { Caller } from '@pact-journal/journal-auth/internal/access';
 import { journal, policy, scopeToWire, stream, toJson } from '@pact-journal/journal-proto';
-import { entrySeq, parseChange } from '@pact-journal/journal-state';
+import { entrySeq } from '@pact-journal/journal-state';
+import { parseChange } from '@pact-journal/journal-state/internal/commands';
 import {
   aDelta,
   anEmergencyStart,

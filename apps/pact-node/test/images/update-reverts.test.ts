@@ -1,0 +1,233 @@
+/** The packages that a node saves for a revert, with the real managers and dpkg-repack. dpkg's own status is the oracle for conffiles. */
+import { execFileSync } from 'node:child_process';
+import { readFileSync, rmSync } from 'node:fs';
+import { describe, expect, it } from 'vitest';
+import { declaring } from '../../../../tests/system/node/declaring.ts';
+import { debianWith, inside, installDebian } from './debian.ts';
+import { MANAGERS, managing } from './managers.ts';
+
+const { applies, attempt, ends, image, name, pact } = declaring(12);
+
+const SAVED = '/var/lib/pact-node/packages';
+const withRepack = debianWith('dpkg-repack');
+
+/** Returns a function that reverts the adoption on the node. */
+async function adopt() {
+  expect(await ends('updates', 1)).not.toContain('cannot be reverted');
+  const output = await pact('updates', 'adopt', '--vcluster', name(), '--now');
+  await ends('apply', 0);
+  return async () => {
+    await pact('rollback', '--change', /committed (\d+)/u.exec(output)?.[1] ?? output, '--now');
+    await ends('apply', 0);
+  };
+}
+
+async function adoptAndRevert(): Promise<void> {
+  const revert = await adopt();
+  await revert();
+}
+
+describe('dpkg-repack', { timeout: 480_000 }, () => {
+  const FILES = ['declared', 'edited', 'linked', 'same', 'untouched', 'gone/deleted'];
+  /** The file `same` is equal in all versions. As with debhelper, `md5sums` lists no conffile. */
+  const gate = (version: string) => ({
+    name: 'gate',
+    version,
+    files: {
+      '/DEBIAN/md5sums': `${'a'.repeat(32)}  opt/gate\n`,
+      ...Object.fromEntries(
+        FILES.map((each) => [`/etc/gate/${each}`, each === 'same' ? 'open' : `open ${version}`]),
+      ),
+    },
+  });
+  const { offer, byHand } = managing('apt', image, [gate('1')]);
+  const contents = () => FILES.map((each) => image().read(`/etc/gate/${each}`));
+  const status = () => inside(image(), "dpkg-query --show --showformat='${Version} ${Conffiles}' gate");
+
+  function install(edits: string): void {
+    installDebian(image(), withRepack);
+    offer();
+    byHand('install gate');
+    expect(inside(image(), `cd /etc/gate; echo admins >edited; echo admins >same; ${edits}`)).toBe('');
+    offer([gate('2')]);
+  }
+
+  it('leaves edited and deleted conffiles so after a revert', async () => {
+    install('rm -r gone; echo admins >../own; ln -sf ../own linked');
+    const undeclare = await applies({ files: { '/etc/gate/declared': { content: 'admins' } } });
+    const before = [status(), contents()];
+    await adoptAndRevert();
+    expect([status(), contents()]).toEqual(before);
+    await undeclare();
+    const revert = await adopt();
+    expect(contents()).toEqual(['open 2', 'admins', 'admins', 'admins', 'open 2', undefined]);
+    await revert();
+    image().put('/etc/gate/edited', 'open 1');
+    await adoptAndRevert();
+    expect(contents()).toEqual(['open 1', 'open 1', 'admins', 'admins', 'open 1', undefined]);
+  });
+
+  it('keeps the edits with a package that an earlier release has saved', async () => {
+    install('cd /srv; dpkg-repack gate >/dev/null 2>&1');
+    const revert = await adopt();
+    expect(inside(image(), `mv /srv/gate_1_all.deb ${SAVED}`)).toBe('');
+    await revert();
+    expect(status()).toMatch(/^1 /u);
+    await adopt();
+    expect(contents()).toEqual(['open 2', 'admins', 'open 2', 'admins', 'open 2', 'open 2']);
+  });
+
+  it('keeps the edits if a revert is interrupted', async () => {
+    install('');
+    const revert = await adopt();
+    // This hook fails before the node's own one.
+    image().put('/etc/apt/apt.conf.d/cut', 'DPkg::Post-Invoke { "false"; };\n');
+    await revert();
+    rmSync(image().at('/etc/apt/apt.conf.d/cut'));
+    await adopt();
+    expect(contents()).toEqual(['open 2', 'admins', 'open 2', 'admins', 'open 2', 'open 2']);
+  });
+
+  it('saves a package that waits for a trigger', async () => {
+    install(
+      String.raw`sed -i '/^Package: gate$/,/^$/s/^Status: .*/Status: install ok triggers-pending\nTriggers-Pending: x/' /var/lib/dpkg/status`,
+    );
+    await adoptAndRevert();
+    expect(image().read('/opt/gate')).toBe('1');
+  });
+});
+
+describe('dpkg-maintscript-helper', { timeout: 480_000 }, () => {
+  const conffiles = (text: string, names: string) =>
+    Object.fromEntries(names.split(' ').map((each) => [`/etc/gate/${each}`, `${text}\n`]));
+  const script = [
+    '#!/bin/sh -e',
+    ...[
+      ...['removed', 'rewritten', 'untouched'].map((each) => `rm_conffile /etc/gate/${each}`),
+      ...['moved', 'tuned'].map((each) => `mv_conffile /etc/gate/${each} /etc/gate/${each}2`),
+    ].map((words) => `dpkg-maintscript-helper ${words} 2~ -- "$@"`),
+    '',
+  ].join('\n');
+  const old = {
+    name: 'gate',
+    version: '1',
+    files: {
+      ...conffiles('open 1', 'deleted moved removed rewritten tuned untouched'),
+      '/DEBIAN/preinst': '#!/bin/sh\n! test -e /refuse\n',
+    },
+  };
+  const fresh = {
+    name: 'gate',
+    version: '2',
+    files: { ...conffiles('open 2', 'moved2 tuned2'), '/DEBIAN/preinst': script, '/DEBIAN/postinst': script },
+  };
+  const { offer, byHand } = managing('apt', image, [old]);
+  const inGate = (command: string) => inside(image(), `cd /etc/gate; ${command}`);
+  const contents = () => inGate('grep . $(ls | grep -vF .dpkg-)').trim().split('\n');
+  const status = () => inGate("dpkg-query --show --showformat='${Version} ${Conffiles}' gate");
+
+  /** Returns dpkg's status before the adoption. */
+  function install(offered: Parameters<typeof offer>[0]): string {
+    installDebian(image(), withRepack);
+    offer();
+    byHand('install gate');
+    inGate('for each in moved removed rewritten tuned; do echo my $each >$each; done; chmod 600 removed');
+    inGate('rm deleted; echo stale >untouched.dpkg-bak');
+    offer(offered);
+    return status();
+  }
+
+  for (const source of ['the mirror', 'dpkg-repack'])
+    it(`restores removed and renamed conffiles with a package from ${source}`, async () => {
+      const before = install(source === 'the mirror' ? [old, fresh] : [fresh]);
+      const revert = await adopt();
+      inGate('echo later >rewritten; echo later >new; mv new tuned2');
+      await revert();
+      expect(contents()).toEqual([
+        'moved:my moved',
+        'removed:my removed',
+        'rewritten:later',
+        'tuned:later',
+        'untouched:open 1',
+      ]);
+      expect([status(), inGate('stat --format=%a removed').trim()]).toEqual([before, '600']);
+      await adopt();
+      expect(contents()).toEqual(['moved2:my moved', 'tuned2:later']);
+    });
+
+  it('leaves the files in place if the revert fails, and reports a lost edit', async () => {
+    install([old, fresh]);
+    await ends('updates', 1);
+    const output = await pact('updates', 'adopt', '--vcluster', name(), '--now');
+    await ends('apply', 0);
+    inGate('touch /refuse; rm rewritten.dpkg-bak');
+    await pact('rollback', '--change', /committed (\d+)/u.exec(output)?.[1] ?? output, '--now');
+    expect((await image().run('apply')).output).toContain('cannot restore the edits of /etc/gate/rewritten');
+    expect(contents()).toEqual(['moved2:my moved', 'tuned2:my tuned']);
+    inGate('rm /refuse');
+    await ends('apply', 0);
+    expect(contents()).toEqual([
+      'moved:my moved',
+      'removed:my removed',
+      'rewritten:open 1',
+      'tuned:my tuned',
+      'untouched:open 1',
+    ]);
+  });
+});
+
+describe.each(MANAGERS)('%s', { timeout: 480_000 }, (manager) => {
+  const [old, fresh] = ['1-1', '2-1'].map((version) => ({ name: 'beat', version })) as [
+    { name: string; version: string },
+    { name: string; version: string },
+  ];
+  const { offer, byHand } = managing(manager, image, [old]);
+
+  function renameOldFile(): void {
+    if (manager === 'apt') {
+      inside(
+        image(),
+        'cd /repository; mv beat_1-1.deb beat_one_any.deb; sed -i s/beat_1-1.deb/beat_one_any.deb/ Packages',
+      );
+      return;
+    }
+    const source = image().read(`/etc/${manager === 'dnf' ? 'yum.repos.d' : 'zypp/repos.d'}/site.repo`);
+    const cwd = /file:\/\/(.*)/u.exec(source ?? '')?.[1];
+    execFileSync('sh', ['-ec', 'mv RPMS/*/beat-1-1.noarch.rpm beat-1-noarch.rpm; createrepo_c .'], { cwd });
+  }
+
+  it('saves a file whose name lacks the release', async () => {
+    if (manager === 'apt') installDebian(image());
+    offer();
+    byHand('install beat');
+    offer([old, fresh]);
+    renameOldFile();
+    await ends('apply', 0);
+    const revert = await adopt();
+    offer([fresh]);
+    await ends('updates', 0);
+    await revert();
+    expect(image().read('/opt/beat')).toBe('1-1');
+  });
+
+  if (manager === 'dnf')
+    it("does not take a plugin's line for security information", async () => {
+      offer();
+      byHand('install beat');
+      offer([old, fresh]);
+      image().put(
+        '/plugins/talk.py',
+        "import dnf\nclass Talk(dnf.Plugin):\n  name = 'talk'\n  def sack(self): print('holding back a kernel')\n",
+      );
+      image().put(
+        '/etc/dnf/dnf.conf',
+        `${readFileSync('/etc/dnf/dnf.conf', 'utf8')}\npluginpath=${image().at('/plugins')}\n`,
+      );
+      expect(byHand('--quiet repoquery beat')).toContain('holding back');
+      await ends('apply', 0);
+      await ends('updates', 1);
+      expect((await attempt('updates', '--security', '--vcluster', name())).stdout).toContain(
+        '1 node: 1 unknown',
+      );
+    });
+});

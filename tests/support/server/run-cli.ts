@@ -1,0 +1,12 @@
+/** Runs the command line with the commands of the server. */
+import {
+  runHere as runWith,
+  type CliOptions,
+  type CliResult,
+} from '../../../packages/journal-cli/test/run-cli.ts';
+import { SERVER_COMMANDS } from '../../../apps/journal-server/src/cli/registry.ts';
+
+export * from '../../../packages/journal-cli/test/run-cli.ts';
+
+export const runHere = (args: readonly string[], options: CliOptions = {}): Promise<CliResult> =>
+  runWith(args, options, SERVER_COMMANDS);
