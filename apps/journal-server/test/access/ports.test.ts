@@ -216,6 +216,7 @@ describe('with a key for secrets', () => {
   it('no user can read the key, neither with a call nor from its file', async () => {
     const { keyId } = await useKey();
     await expect(call(secrets.getSecretKey, { keyId })).rejects.toThrow('only members');
+    await expect(call(journal.MemberServiceDefinition.getHoldings, {})).rejects.toThrow('only members');
     expect((await stat(join(place.dataDir, 'secret-keys', `${keyId}.key`))).mode & 0o777).toBe(0o600);
   });
 });

@@ -54,6 +54,13 @@ describe('a manual change of a declared file', () => {
     expect([await node.apply(items), keptIn(node)]).toEqual(['', ['by hand']]);
   });
 
+  it('is kept before an undo deletes a file that had no original', async () => {
+    const node = new ModelNode();
+    await node.apply([file(PATH, 'declared')]);
+    node.disk.add({ [PATH]: text('by hand') });
+    expect([await node.apply([]), node.disk.read(PATH), keptIn(node)]).toEqual(['', undefined, ['by hand']]);
+  });
+
   it('stays in place unless a correction is requested', async () => {
     const node = new ModelNode();
     await node.apply([file(PATH, 'declared')]);

@@ -156,6 +156,17 @@ describe('a node that has drained for its turn', () => {
     expect([node.events, node.progress?.check?.state]).toEqual([['startIdle', 'resume'], 'passed']);
   });
 
+  it.each<[string, Partial<BundleHeader>]>([
+    ['its own check has passed', { rollout: { id: 7, healthySeconds: HEALTHY_SECONDS, phase: 'try' } }],
+    ['its turn is withdrawn', {}],
+  ])('stays drained as long as the journal orders it, although %s', (_, orders) => {
+    const node = invited().runUntil(60);
+    node.orders = { ...orders, staysDrained: true };
+    expect(node.runUntil(600).events).toEqual(['startIdle']);
+    node.orders = orders;
+    expect(node.runUntil(660).events).toEqual(['startIdle', 'resume']);
+  });
+
   it('resumes at once if its turn is withdrawn', () => {
     const node = Object.assign(invited().runUntil(60), { orders: {} }).runUntil(61);
     expect(node.events).toEqual(['startIdle', 'resume']);

@@ -51,10 +51,11 @@ describe('a member without data', () => {
     '/secret-keys/1.key',
     '/hardware.jsonl',
     '/updates.jsonl',
-  ])('founds none if DATA_DIR%s is left', async (name) => {
-    const config = await aConfig();
-    addFile(config.node.dataDir + name);
-    expect(await check(config)).toMatchObject({ obstacle: 'earlierJournal' });
+  ])('founds none if DATA_DIR%s is left, without a store or with an empty one', async (name) => {
+    for (const config of [await aConfig(), await aConfig(scratchDirectory())]) {
+      addFile(config.node.dataDir + name);
+      expect(await check(config)).toMatchObject({ obstacle: 'earlierJournal' });
+    }
   });
 
   test('founds none next to a backup, or while it cannot read the store', async () => {
@@ -85,7 +86,11 @@ describe('a member without data', () => {
 
 describe('a restored member', () => {
   /** Returns the obstacle while a former member responds with this status. */
-  async function nextTo(response: Partial<journal.GetStatusResponse>, backupUrl = '/backup') {
+  async function nextTo(
+    response: Partial<journal.GetStatusResponse>,
+    backupUrl = '/backup',
+    host = '127.0.0.1',
+  ) {
     const server = new Server();
     onTestFinished(() => server.forceShutdown());
     const getStatus = (_call: unknown, respond: sendUnaryData<journal.GetStatusResponse>): void =>
@@ -99,7 +104,8 @@ describe('a restored member', () => {
     mkdirSync(join(config.node.dataDir, 'raft'), { recursive: true });
     const former = { id: toNodeId(2), address: '', attributes: { grpc: `127.0.0.1:${port}` } };
     await saveFormerMembers(config.node.dataDir, [former]);
-    return (await check(config, { isRestored: true })).obstacle;
+    const listen = { ...config.listen, grpc: { ...config.listen.grpc, host } };
+    return (await check({ ...config, listen }, { isRestored: true })).obstacle;
   }
 
   test('founds no cluster while the one that it replaces has a leader', async () => {
@@ -115,6 +121,10 @@ describe('a restored member', () => {
 
   test('can run as a trial on loopback, without a backup', async () => {
     expect(await nextTo({}, '')).toBeUndefined();
+  });
+
+  test('is no trial if clients on other machines can reach it', async () => {
+    expect(await nextTo({}, '', '0.0.0.0')).toBe('formerLeader');
   });
 });
 

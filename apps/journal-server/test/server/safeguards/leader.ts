@@ -45,9 +45,10 @@ export async function aLeader(url: string, refusal?: string) {
   await submit({ type: 'RaiseFeatureLevel' });
   await commit(0);
   const alarms = new Alarms();
+  const group = { node, snapshots, logStore };
   const backup = new BackupExport({
     config,
-    group: { node, snapshots, logStore },
+    group,
     machine,
     alarms,
     log,
@@ -56,5 +57,14 @@ export async function aLeader(url: string, refusal?: string) {
   });
   onTestFinished(() => backup.stop(0).then(() => node.stop()));
   const isExported = () => expect.poll(() => backup.status().lagEntries, SOON).toBe(0);
-  return { backup, submit, commit, machine, isExported, alarms: () => alarms.list().map(({ code }) => code) };
+  return {
+    backup,
+    group,
+    fileSystem,
+    submit,
+    commit,
+    machine,
+    isExported,
+    alarms: () => alarms.list().map(({ code }) => code),
+  };
 }

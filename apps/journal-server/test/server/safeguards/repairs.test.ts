@@ -2,8 +2,11 @@
 import { hash } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { Server, ServerCredentials } from '@grpc/grpc-js';
 import { JournalState } from '@pact-journal/journal-state';
 import { toLogIndex, toNodeId, toTerm } from '@pact-journal/raft-core';
+import type { PeerLogsOptions } from '@pact-journal/raft-grpc';
 import { openRemains, openWalStorage } from '@pact-journal/wal-storage';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { restoreKeys } from '../../../src/cli/backup/restore-keys.ts';
@@ -17,7 +20,7 @@ import { aConfig, addFile, log, scratchDirectory } from './scratch.ts';
 describe('a damaged file of the history', () => {
   const INTACT = 'the records';
 
-  async function withCopyInBackup(copy: string) {
+  async function withCopyInBackup(copy: string, peers: PeerLogsOptions['peers'] = []) {
     const backupUrl = scratchDirectory();
     const sha256 = hash('sha256', INTACT);
     const chunk = {
@@ -34,7 +37,7 @@ describe('a damaged file of the history', () => {
     const guard = new HistoryGuard({
       config: await aConfig(),
       machine: { held: { keys: () => [chunk.key], has: () => true, chunksOf: () => [chunk] } } as never,
-      copies: () => ({ members: { id: toNodeId(1), clusterId: 'site', peers: [] }, backupUrl }),
+      copies: () => ({ members: { id: toNodeId(1), clusterId: 'site', peers }, backupUrl }),
       repairs: new HistoryRepairs(),
       alarms,
       log,
@@ -52,6 +55,20 @@ describe('a damaged file of the history', () => {
     await guard.checkAll();
     expect(content()).toBe(INTACT);
     await expectAlarm();
+  });
+
+  test('is replaced with the copy in the backup if no other member supplies one', async () => {
+    const member = new Server();
+    onTestFinished(() => member.forceShutdown());
+    const port = await promisify(member.bindAsync.bind(member))(
+      '127.0.0.1:0',
+      ServerCredentials.createInsecure(),
+    );
+    const { guard, content } = await withCopyInBackup(INTACT, [
+      { id: toNodeId(2), address: `127.0.0.1:${port}` },
+    ]);
+    await guard.checkAll();
+    expect(content()).toBe(INTACT);
   });
 
   test('stays and fails the check if the copy is damaged too', async () => {
