@@ -6,12 +6,14 @@ import { createServer, request, type IncomingMessage } from 'node:http';
 import { request as requestWithTls, type RequestOptions } from 'node:https';
 import type { AddressInfo, Socket } from 'node:net';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { Client, credentials, Metadata, status, type MethodDefinition } from '@grpc/grpc-js';
 import { initCerts } from '@pact-journal/journal-auth';
+import { CertsFolder, issueUser, userAuthority } from '@pact-journal/journal-auth/internal/certs';
 import { enrollment, journal, newEntryToWire } from '@pact-journal/journal-proto';
 import { aCommit } from '@pact-journal/journal-state/testing';
+import { localSocketPath } from '@pact-journal/utilities/internal/system';
 import { exportJWK, generateKeyPair, SignJWT } from 'jose';
 import { pino } from 'pino';
 import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
@@ -43,6 +45,15 @@ const VIEWER = await headersOf('pact-viewer-lab');
 
 const folder = await mkdtemp(join(tmpdir(), 'pact-ports-'));
 await initCerts({ folder, clusterId: 'site', members: [1], hosts: [], nodes: ['lab2'], days: 1 });
+const certs = new CertsFolder(folder);
+const user = {
+  clusterId: 'site',
+  name: 'bob',
+  roles: ['pact-platform-admin'],
+  days: 1,
+  keepsExisting: false,
+};
+await issueUser(certs, await userAuthority(certs, 'site'), user);
 const ca = await readFile(join(folder, 'server-ca.pem'));
 const [place = expect.unreachable(), { grpc: plainPort } = expect.unreachable()] = await freePlaces(
   folder,
@@ -51,6 +62,7 @@ const [place = expect.unreachable(), { grpc: plainPort } = expect.unreachable()]
 const flags = {
   ...protection(folder, 1),
   'cluster-id': 'site',
+  'tls-user-ca': join(folder, 'user-ca.pem'),
   'auth-issuer': issuer,
   'listen-boot-http': plainPort,
   'boot-cache': ['192.0.2.0/24'],
@@ -71,9 +83,10 @@ function call<Request, Response>(
   method: MethodDefinition<Request, Response>,
   fields: Partial<NoInfer<Request>>,
   headers: Readonly<Record<string, string>> = ADMIN,
+  connection = client,
 ): Promise<Response> {
   return new Promise((resolve, reject) => {
-    client.makeUnaryRequest(
+    connection.makeUnaryRequest(
       method.path,
       method.requestSerialize,
       method.responseDeserialize,
@@ -120,6 +133,22 @@ describe('the client port', () => {
     await expect(call(createSnapshot, {}, VIEWER)).rejects.toMatchObject({ code: status.PERMISSION_DENIED });
   });
 
+  it('accepts the certificate of a user, until the user is revoked', async () => {
+    const cert = await readFile(join(folder, 'user-bob/client.pem'));
+    const key = await readFile(join(folder, 'user-bob/client.key'));
+    const bob = new Client(place.grpc, credentials.createSsl(ca, key, cert), {
+      'grpc.ssl_target_name_override': 'localhost',
+    });
+    onTestFinished(() => bob.close());
+    const boot = () => http(`https://${place.grpc}/boot/lab1.tar`, { cert, key });
+    const listMembers = () => call(journal.ClusterServiceDefinition.listMembers, {}, {}, bob);
+    expect(await boot()).toMatch(/^200/u);
+    await listMembers();
+    await call(journal.UserServiceDefinition.revokeUser, { name: 'bob' });
+    expect(await boot()).toMatch(/^40[13].*revoked/isu);
+    await expect(listMembers()).rejects.toThrow();
+  });
+
   it('gives a node its own secrets, until it is decommissioned', async () => {
     const cert = await readFile(join(folder, 'node-lab2/client.pem'));
     const key = await readFile(join(folder, 'node-lab2/client.key'));
@@ -129,6 +158,10 @@ describe('the client port', () => {
     await call(enrollment.EnrollmentServiceDefinition.decommissionNode, { nodeId: 'lab2', force: true });
     expect(await boot('self')).toMatch(/^403 NODE_REVOKED/u);
   });
+});
+
+it('only the user of the service can reach the local socket, which needs no token', async () => {
+  expect((await stat(dirname(localSocketPath(place.dataDir)))).mode & 0o777).toBe(0o700);
 });
 
 describe('the port for boots without TLS', () => {

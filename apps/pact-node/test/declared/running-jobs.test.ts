@@ -1,4 +1,5 @@
 /** A change takes no mount and no service away from the jobs that use them. */
+import { renameSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { file, type Declared } from '../bundles.ts';
 import { ModelSystemd } from '../engine/systemd.ts';
@@ -128,5 +129,47 @@ describe('a restart', () => {
     systemd.run('systemctl', ['stop', 'munge.service']);
     await node.apply(settings('new'));
     expect([...systemd.running]).toEqual([]);
+  });
+});
+
+describe('a declared file below a mount point', () => {
+  const PATH = '/scratch/motd';
+  const DECLARED = file(PATH, 'declared');
+
+  /** The image and the mount each have their own version of the file. The hidden file system is in another folder. */
+  function withTwoFileSystems() {
+    const { node } = runningNode({ [PATH]: text('image'), '/unmounted/motd': text('server') });
+    const { disk, respond } = node;
+    node.respond = (words, input) => {
+      const before = disk.read(MOUNTS);
+      const output = respond(words, input);
+      if (disk.read(MOUNTS) === before) return output;
+      renameSync(disk.at('/scratch'), disk.at(before === '' ? '/covered' : '/unmounted'));
+      renameSync(disk.at(before === '' ? '/unmounted' : '/covered'), disk.at('/scratch'));
+      return output;
+    };
+    const read = (...paths: string[]) => paths.map((path) => disk.read(path));
+    return { node, read };
+  }
+
+  it('has one original on each file system if a new mount covers it', async () => {
+    const { node, read } = withTwoFileSystems();
+    await node.apply([DECLARED]);
+    await node.apply([DECLARED, ...scratch()]);
+    expect(read(PATH, '/covered/motd')).toEqual(['declared', 'declared']);
+    await node.apply(scratch());
+    expect(read(PATH)).toEqual(['server']);
+    for (let run = 0; run < 2; run += 1) await node.apply([]);
+    expect(read(PATH, '/unmounted/motd')).toEqual(['image', 'server']);
+  });
+
+  it("keeps the mount's original aside if the mount ends first, and later restores the image's", async () => {
+    const { node, read } = withTwoFileSystems();
+    await node.apply([DECLARED, ...scratch()]);
+    for (let run = 0; run < 2; run += 1) await node.apply([DECLARED]);
+    expect(read(PATH)).toEqual(['declared']);
+    await node.apply([]);
+    expect(read(PATH)).toEqual(['image']);
+    expect(node.disk.snapshot('/etc/pact/state/manual').join()).toContain('server');
   });
 });

@@ -1,15 +1,17 @@
 /** The commands that restore, delete or give up a journal. */
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { hash } from 'node:crypto';
+import { existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { verifyDataDirectory } from '@pact-journal/journal-backup/internal/backup';
 import { entrySeq } from '@pact-journal/journal-state';
 import { parseChange } from '@pact-journal/journal-state/internal/commands';
-import { aDelta, anIdentity } from '@pact-journal/journal-state/testing';
+import { aCommit, aDelta, anIdentity } from '@pact-journal/journal-state/testing';
 import { describe, expect, test } from 'vitest';
 import { runHere } from '../../../../../packages/journal-cli/test/run-cli.ts';
 import { SERVER_COMMANDS } from '../../../src/cli/registry.ts';
-import { aLeader, HOUR_MS, LEADER_ADDRESS, NEVER } from './leader.ts';
-import { addFile, scratchDirectory } from './scratch.ts';
+import { leaveRestoreNotes, restoredAccess } from '../../../src/server/data-protection/restored-access.ts';
+import { aLeader, HOUR_MS, LEADER_ADDRESS, NEVER, SOON } from './leader.ts';
+import { aConfig, addFile, log, scratchDirectory } from './scratch.ts';
 
 const USAGE = 2;
 const REFUSED = 4;
@@ -65,6 +67,40 @@ describe('restore', () => {
     const { state } = await verifyDataDirectory(dataDir);
     expect(state?.rollouts.status(entrySeq(1))).toMatchObject({ state: 'paused' });
   });
+});
+
+test('a restore names the erasure that it takes back, and the key that the backup lacks', async () => {
+  const author = anIdentity();
+  const erased = `sha256:${hash('sha256', 'password')}`;
+  const key_id = '0123456789abcdef';
+  const { store, dataDir } = await aBackup(async ({ submit, commit }) => {
+    await submit({ type: 'StoreContent', author, data: btoa('password'), secret: true });
+    await submit({ type: 'SetSecretKey', author, key_id });
+    await commit(1);
+    await commit(2);
+    await submit({ type: 'EraseContent', author, hash: erased });
+  });
+  const args = ['restore', '--from', store, '--data-dir', dataDir, '--to-sequence', '1'];
+  const { stderr } = await runHere(args, {}, SERVER_COMMANDS);
+  expect(stderr).toContain(`secret erase ${erased}`);
+  expect(stderr).toContain(`does not contain the key ${key_id}`);
+});
+
+test('the leader records once which access a restore has given back', async () => {
+  const { machine, submit } = await aLeader('');
+  const config = await aConfig();
+  const { dataDir } = config.node;
+  mkdirSync(dataDir);
+  const note = { ...aCommit('Global', { kernel: { 'vm.b': 1 } }), policy_ref: 'restored access' };
+  const restored = { entryCount: machine.state.entryCount };
+  const member = { config, log, journal: () => machine.state, writer: { submitOwn: submit } };
+  // Each restored member has the notes, and can become the leader.
+  for (let leaders = 0; leaders < 2; leaders += 1) {
+    await leaveRestoreNotes(dataDir, restored as never, [note]);
+    restoredAccess(member as never).jobs?.[0]?.start();
+    await expect.poll(() => readdirSync(dataDir), SOON).toEqual([]);
+    expect(machine.state.entryCount).toBe(restored.entryCount + 1);
+  }
 });
 
 test('start-over refuses a directory with a journal', async () => {

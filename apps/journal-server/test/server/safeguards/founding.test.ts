@@ -1,6 +1,6 @@
 /** A member founds no second cluster, and never uses the directory of another member or program. */
 import { EventEmitter } from 'node:events';
-import { existsSync, mkdirSync } from 'node:fs';
+import { existsSync, mkdirSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { credentials, Server, ServerCredentials, type sendUnaryData } from '@grpc/grpc-js';
@@ -63,6 +63,13 @@ describe('a member without data', () => {
     addFile(join(store, 'log/0000000000000001.jsonl.zst'));
     expect(await check(await aConfig(store))).toMatchObject({ obstacle: 'earlierJournal' });
     expect(await check(await aConfig(join(store, 'unmounted')))).toMatchObject({ obstacle: 'unchecked' });
+  });
+
+  test('founds none if it cannot search its disk', async () => {
+    const config = await aConfig();
+    mkdirSync(config.node.dataDir);
+    symlinkSync('secret-keys', join(config.node.dataDir, 'secret-keys'));
+    expect(await check(config)).toMatchObject({ obstacle: 'unchecked' });
   });
 
   test('founds one after start-over, which counts for one journal', async () => {

@@ -34,6 +34,7 @@ export async function aLeader(url: string, refusal?: string) {
     logStore,
     snapshotStore: snapshots,
     stateMachine: machine,
+    tickIntervalMs: 10,
     transport: new MemoryNetwork({ clock: systemClock }).transport(id),
     bootstrap: { members: [{ id, address: '1', attributes: { grpc: LEADER_ADDRESS } }] },
   });

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { Server, ServerCredentials } from '@grpc/grpc-js';
 import { JournalState } from '@pact-journal/journal-state';
+import { HistoryReadError } from '@pact-journal/journal-state/internal/history';
 import { toLogIndex, toNodeId, toTerm } from '@pact-journal/raft-core';
 import type { PeerLogsOptions } from '@pact-journal/raft-grpc';
 import { openRemains, openWalStorage } from '@pact-journal/wal-storage';
@@ -36,7 +37,14 @@ describe('a damaged file of the history', () => {
     const alarms = new Alarms();
     const guard = new HistoryGuard({
       config: await aConfig(),
-      machine: { held: { keys: () => [chunk.key], has: () => true, chunksOf: () => [chunk] } } as never,
+      machine: {
+        held: {
+          keys: () => [chunk.key],
+          has: () => true,
+          chunksOf: () => [chunk],
+          stored: { meta: { index: 9 } },
+        },
+      } as never,
       copies: () => ({ members: { id: toNodeId(1), clusterId: 'site', peers }, backupUrl }),
       repairs: new HistoryRepairs(),
       alarms,
@@ -68,6 +76,14 @@ describe('a damaged file of the history', () => {
       { id: toNodeId(2), address: `127.0.0.1:${port}` },
     ]);
     await guard.checkAll();
+    expect(content()).toBe(INTACT);
+  });
+
+  test('is replaced before the restart if a command could not read it', async () => {
+    const { guard, content } = await withCopyInBackup(INTACT);
+    expect(guard.recoveryFrom(new Error('the disk has failed'))).toBeUndefined();
+    const cause = new HistoryReadError('entries/0-9', new Error('wrong hash'));
+    await guard.recoveryFrom(new Error('cannot apply', { cause }))?.();
     expect(content()).toBe(INTACT);
   });
 
@@ -139,4 +155,13 @@ test('a restore from a directory copies all keys, because old backups need the e
   for (const fill of [1, 2]) await ring.add(Buffer.alloc(KEY_BYTES, fill));
   expect(await restoreKeys(new JournalState(), { from, into, keyDir: '' })).toEqual([]);
   expect(readdirSync(join(into, 'secret-keys'))).toEqual(readdirSync(ring.directory));
+});
+
+test('a restore puts the keys into storage.secret_key_dir if that is set, and not next to the data', async () => {
+  const from = scratchDirectory();
+  const into = scratchDirectory();
+  const keyDir = scratchDirectory();
+  const keyId = await new KeyRing(join(from, 'secret-keys')).add(Buffer.alloc(KEY_BYTES, 1));
+  await restoreKeys(new JournalState(), { from, into, keyDir });
+  expect([readdirSync(keyDir), readdirSync(into)]).toEqual([[`${keyId}.key`], []]);
 });
