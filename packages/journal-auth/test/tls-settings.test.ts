@@ -3,7 +3,7 @@ import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import { stat, writeFile } from 'node:fs/promises';
 import type { AddressInfo } from 'node:net';
-import { connect, createServer, type ConnectionOptions } from 'node:tls';
+import { connect, createServer, type ConnectionOptions, type Server } from 'node:tls';
 import { Client } from '@grpc/grpc-js';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { CertsFolder } from '../src/certs/folder.ts';
@@ -57,6 +57,15 @@ describe('the client port', () => {
     expect(await open(identity).call()).toBe('certificateUntrusted');
   });
 
+  it('keeps its authorities if a reload would let compute nodes pass for users', async () => {
+    const { file, open, security } = await aPort();
+    const uris = ['pact://site/user/ada', 'pact://site/role/pact-platform-admin'];
+    await writeFile(file('users.pem'), AUTHORITIES.nodes.cert);
+    await security.reloadCertificates();
+    expect(await open(await issue('users', uris)).call()).toMatch(/^user:/u);
+    expect(await open(await issue('nodes', uris)).call()).toMatch(/^certificate/u);
+  });
+
   it.each([
     [1, 'member:1'],
     [2, expect.stringContaining('belongs to member 1, not to member 2')],
@@ -79,14 +88,8 @@ describe('the client port', () => {
 });
 
 describe('the Raft port', () => {
-  it.each<[string, ConnectionOptions, string]>([
-    ['accepts a member', MEMBER_2, 'accepted'],
-    ['refuses a member with TLS 1.2', { ...MEMBER_2, maxVersion: 'TLSv1.2' }, 'refused'],
-    ['refuses a client without a certificate', {}, 'refused'],
-    ['refuses a certificate from the authority of compute nodes', FALSE_MEMBER, 'refused'],
-  ])('%s', async (_, options, expected) => {
-    const { security } = await aSecurity();
-    const server = createServer(security.peerTransport().serverTls ?? {});
+  /** Starts the server, and returns `accepted` or `refused` for a client with these options. */
+  async function handshake(server: Server, options: ConnectionOptions): Promise<string> {
     await once(server.listen(0, '127.0.0.1'), 'listening');
     const { port } = server.address() as AddressInfo;
     const client = connect(port, '127.0.0.1', {
@@ -98,11 +101,31 @@ describe('the Raft port', () => {
       client.destroy();
       server.close();
     });
-    const outcome = await new Promise((resolve) => {
+    return await new Promise((resolve) => {
       server.once('secureConnection', () => resolve('accepted'));
       server.once('tlsClientError', () => resolve('refused'));
     });
-    expect(outcome).toBe(expected);
+  }
+
+  it.each<[string, ConnectionOptions, string]>([
+    ['accepts a member', MEMBER_2, 'accepted'],
+    ['refuses a member with TLS 1.2', { ...MEMBER_2, maxVersion: 'TLSv1.2' }, 'refused'],
+    ['refuses a client without a certificate', {}, 'refused'],
+    ['refuses a certificate from the authority of compute nodes', FALSE_MEMBER, 'refused'],
+  ])('%s', async (_, options, expected) => {
+    const { security } = await aSecurity();
+    expect(await handshake(createServer(security.peerTransport().serverTls ?? {}), options)).toBe(expected);
+  });
+
+  it('refuses the members of an authority that was removed from its file', async () => {
+    const { members, unknown } = AUTHORITIES;
+    const former = await issue('unknown', ['pact://site/member/2']);
+    const { file, security } = await aSecurity({ files: { 'members.pem': members.cert + unknown.cert } });
+    const server = createServer(security.peerTransport().serverTls ?? {});
+    security.renewsPeer({ renewTls: (context) => server.setSecureContext(context) });
+    await writeFile(file('members.pem'), members.cert);
+    await security.reloadCertificates();
+    expect(await handshake(server, former)).toBe('refused');
   });
 
   it('accepts a sender only with the certificate for its ID and for this cluster', async () => {

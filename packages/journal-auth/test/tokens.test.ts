@@ -104,7 +104,10 @@ describe('the claims', () => {
   const mapping = {
     ...TOKEN_DEFAULTS,
     groupsClaim: 'realm.groups',
-    groupRoles: [{ group: 'admins', role: 'pact-platform-admin' }],
+    groupRoles: [
+      { group: 'admins', role: 'pact-platform-admin' },
+      { group: 'bots', role: 'pact-service-ai' },
+    ],
   };
   const callerWith = (claims: JWTPayload) => callerOf({ sub: 'ada', ...claims }, mapping, Infinity);
 
@@ -127,6 +130,16 @@ describe('the claims', () => {
     [{ groups: ['admins'], pact_role: 'admins' }, []],
   ])('%j give the roles %j', (claims, roles) => {
     expect(callerWith(claims)).toMatchObject({ kind: 'user', roles });
+  });
+
+  it.each<[JWTPayload, string]>([
+    [{ realm: { groups: ['admins'] } }, 'Human'],
+    [{ realm: { groups: ['admins', 'bots'] } }, 'Service'],
+    [{ realm: { groups: ['bots'] }, pact_role: 'pact-ops-ml' }, 'Service'],
+    [{ realm: { groups: ['admins'] }, pact_role: 'pact-service-ai' }, 'Service'],
+    [{ pact_principal_type: 'agent' }, 'Agent'],
+  ])('%j give the principal type %s', (claims, principalType) => {
+    expect(callerWith(claims)).toMatchObject({ principalType });
   });
 
   it('of a compute node give no role', () => {

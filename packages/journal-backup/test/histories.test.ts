@@ -129,6 +129,17 @@ describe('a cluster that has exported to an address', () => {
     await next.expectComplete();
   });
 
+  test('remembers it after exports to 29 other addresses', async () => {
+    const { member, store } = await aBackup(1);
+    for (let count = 1; count < 30; count += 1) {
+      const { claim } = new BackupWriter(member.commit(count), new MemoryStore(`memory://${count}`));
+      claim.accept(await claim.take());
+      claim.record();
+    }
+    store.objects.clear();
+    await expectNoWrites(new BackupWriter(member, store), 'replaced');
+  });
+
   test('starts a backup at a new address, and still remembers the earlier one', async () => {
     const { member, store } = await aBackup(1);
     const moved = new BackupWriter(member, new MemoryStore('memory://new'));

@@ -1,6 +1,6 @@
 /** `--accept-loss` covers only its own change, and only the nodes that this change reaches. */
 import { withAcceptedLosses } from '@pact-journal/journal-state/internal/signs';
-import { aCommit } from '@pact-journal/journal-state/testing';
+import { aCommit, anIdentity } from '@pact-journal/journal-state/testing';
 import { expect, test } from 'vitest';
 import { ADMIN, aSite, checks, SYSCTL } from '../site.ts';
 
@@ -42,4 +42,16 @@ test('a rollout accepts the loss only while the node is checked', async () => {
   canary.follow(checks('passed'));
   await site.secondsUntil(id, 'wave n2');
   expect(canary.follow().header).toMatchObject({ rollout: { phase: 'watch' }, acceptedLosses: undefined });
+});
+
+test('a revert accepts no loss, although its message quotes the failure of a node', async () => {
+  const site = await aSite({ nodes: ['n1', 'n2'] });
+  const canary = site.node('n1').follow(checks('checking'));
+  const id = await site.submit();
+  await site.secondsUntil(id, 'wave n1');
+  await site.pass(1);
+  canary.switchOff();
+  const rollout = { step: 'undo', id, reason: message } as const;
+  await site.commit({ type: 'StepRollout', author: anIdentity(), rollout });
+  expect(canary.follow().header?.acceptedLosses).toBeUndefined();
 });

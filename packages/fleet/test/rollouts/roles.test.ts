@@ -150,6 +150,20 @@ test('the output of a failed node stays out of the entries, and can be erased', 
   expect(JSON.stringify(await site.status(id))).toContain('the output was erased');
 });
 
+test('only the outputs that are newer than a secret can quote it, until they are erased', async () => {
+  const site = await twoClusters();
+  const { outputs } = site.group.leader.parts;
+  await failedRollout(site);
+  const secret = await declareSecret(site);
+  expect(await outputs.quoting(secret)).toEqual([]);
+  const later = await failedRollout(site);
+  const hashes = await outputs.quoting(secret);
+  expect(hashes).toHaveLength(1);
+  for (const hash of hashes) await site.commit({ type: 'EraseContent', author: anIdentity(), hash });
+  expect(JSON.stringify(await site.status(later))).toContain('the output was erased');
+  expect(await outputs.quoting(secret)).toEqual([]);
+});
+
 test('only an administrator reads the output of a node that had secrets then', async () => {
   const site = await twoClusters();
   await declareSecret(site);

@@ -8,6 +8,7 @@ import { JournalState, RULES_NEWEST, type ArchivedRange } from '@pact-journal/jo
 import { anOperation, at } from '@pact-journal/journal-state/testing';
 import { ManualClock } from '@pact-journal/raft-core/testing';
 import { describe, expect, test } from 'vitest';
+import { aBackup } from '../../../../../packages/journal-backup/test/writer.ts';
 import { Archiver, type ArchiverOptions } from '../../../src/server/data-protection/archiver.ts';
 import { ExportHandover } from '../../../src/server/data-protection/export-handover.ts';
 import { ExportTerm } from '../../../src/server/data-protection/export-term.ts';
@@ -54,6 +55,51 @@ describe('the export', () => {
     expect(alarms()).toEqual([]);
     backup.configuredOn([2]);
     expect(alarms()).toEqual(['backupFailing']);
+  });
+});
+
+describe('the last export', () => {
+  /** The term has one commit that the backup lacks. */
+  async function anEndedTerm() {
+    const writer = await aBackup(1);
+    writer.member.commit(2);
+    const term = new ExportTerm({
+      term: writer.member.term,
+      log: writer.member,
+      createExporter: () => {
+        writer.stop();
+        return Promise.resolve(writer.start());
+      },
+      currentTerm: () => writer.member.term,
+    });
+    return { writer, term };
+  }
+
+  test('continues after a temporary failure of the store', async () => {
+    const { writer, term } = await anEndedTerm();
+    writer.store.before = () => {
+      writer.store.before = () => undefined;
+      throw new BackupError('unavailable', 'injected');
+    };
+    await term.finish(5_000);
+    await writer.expectComplete();
+  });
+
+  test.each([
+    ['is full', () => Promise.reject(new BackupError('full', 'injected')), 5_000, 'full'],
+    ['hangs', () => new Promise(() => undefined), 1, 'slow'],
+  ])('reports a store that %s', async (_, respond, timeoutMs, code) => {
+    const { writer, term } = await anEndedTerm();
+    writer.store.before = respond;
+    await expect(term.finish(timeoutMs)).rejects.toMatchObject({ code });
+  });
+
+  test('runs again for an entry of its term that is committed later', async () => {
+    const { writer, term } = await anEndedTerm();
+    await term.finish(5_000);
+    writer.member.commit(3);
+    await term.finish(5_000);
+    await writer.expectComplete();
   });
 });
 

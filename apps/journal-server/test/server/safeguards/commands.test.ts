@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { verifyDataDirectory } from '@pact-journal/journal-backup/internal/backup';
 import { entrySeq } from '@pact-journal/journal-state';
 import { parseChange } from '@pact-journal/journal-state/internal/commands';
-import { aCommit, aDelta, anIdentity } from '@pact-journal/journal-state/testing';
+import { aCommit, aDelta, anIdentity, at } from '@pact-journal/journal-state/testing';
 import { describe, expect, test } from 'vitest';
 import { runHere } from '../../../../../packages/journal-cli/test/run-cli.ts';
 import { SERVER_COMMANDS } from '../../../src/cli/registry.ts';
@@ -67,6 +67,33 @@ describe('restore', () => {
     const { state } = await verifyDataDirectory(dataDir);
     expect(state?.rollouts.status(entrySeq(1))).toMatchObject({ state: 'paused' });
   });
+});
+
+test.each([
+  ['to a time pauses the rollouts, and records the access that it gives back', ['--to-time', at(30)], true],
+  ['of the newest state lets the rollouts continue, and gives no access back', [], false],
+])('a restore %s', async (_, flags, isEarlier) => {
+  const author = anIdentity();
+  const { store, dataDir } = await aBackup(async ({ submit }) => {
+    const declareGuest = async (fields: object, time: string): Promise<void> => {
+      const content = JSON.stringify({ ...fields, uid: 2001 });
+      const files = { '/etc/pact/users/guest': `sha256:${hash('sha256', content)}` };
+      await submit({ type: 'StoreContent', author, data: btoa(content) }, time);
+      await submit({ type: 'AppendEntry', entry: aCommit('Global', { files }) }, time);
+    };
+    const values = [{ scope: 'Global', state_delta: aDelta({ kernel: { 'vm.b': 1 } }) }];
+    const rollout = { healthy_seconds: 30, silent_seconds: 90, timeout_seconds: 600, waves: '100%' };
+    await submit({ type: 'CommitChange', author, change: parseChange({ values }), rollout });
+    await declareGuest({}, at(0));
+    await declareGuest({ locked: true }, at(60));
+  });
+  const args = ['restore', '--from', store, '--data-dir', dataDir, ...flags];
+  const { stderr } = await runHere(args, {}, SERVER_COMMANDS);
+  const { state } = await verifyDataDirectory(dataDir);
+  expect(state?.rollouts.status(entrySeq(1))).toMatchObject({ state: isEarlier ? 'paused' : 'running' });
+  expect(stderr).toContain(isEarlier ? 'It is paused' : 'It continues as before');
+  expect(stderr.includes('gives access back: the login of guest')).toBe(isEarlier);
+  expect(existsSync(join(dataDir, 'restored-access.json'))).toBe(isEarlier);
 });
 
 test('a restore names the erasure that it takes back, and the key that the backup lacks', async () => {

@@ -35,7 +35,7 @@ async function check(config: ServerConfig, { isRestored = false } = {}) {
   expect(veto.vetoes()).toBe(true);
   await checked;
   expect(veto.vetoes()).toBe(veto.obstacle !== undefined);
-  return { obstacle: veto.obstacle?.kind, node, status };
+  return { obstacle: veto.obstacle?.kind, node, status, settled: () => veto.settled(node as never) };
 }
 
 describe('a member without data', () => {
@@ -112,7 +112,10 @@ describe('a restored member', () => {
     const former = { id: toNodeId(2), address: '', attributes: { grpc: `127.0.0.1:${port}` } };
     await saveFormerMembers(config.node.dataDir, [former]);
     const listen = { ...config.listen, grpc: { ...config.listen.grpc, host } };
-    return (await check({ ...config, listen }, { isRestored: true })).obstacle;
+    const { obstacle, settled } = await check({ ...config, listen }, { isRestored: true });
+    // An only member ends its start with an error.
+    await (obstacle === undefined ? settled() : expect(settled()).rejects.toMatchObject({ code: 'refused' }));
+    return obstacle;
   }
 
   test('founds no cluster while the one that it replaces has a leader', async () => {

@@ -39,8 +39,8 @@ export async function aLeader(url: string, refusal?: string) {
     bootstrap: { members: [{ id, address: '1', attributes: { grpc: LEADER_ADDRESS } }] },
   });
   await expect.poll(() => node.status().role, SOON).toBe('leader');
-  const submit = (command: JournalCommand) =>
-    node.propose(encodeCommand({ command, rules: RULES_NEWEST, time: TEST_EPOCH }));
+  const submit = (command: JournalCommand, time = TEST_EPOCH) =>
+    node.propose(encodeCommand({ command, rules: RULES_NEWEST, time }));
   const commit = (value: number) =>
     submit({ type: 'AppendEntry', entry: aCommit('Global', { kernel: { 'vm.a': value } }) });
   await submit({ type: 'RaiseFeatureLevel' });
