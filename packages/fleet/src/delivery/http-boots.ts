@@ -122,10 +122,11 @@ export class HttpBoots {
       };
       const start = (): void => {
         plan()
-          .then(
-            (planned) =>
-              this.#memory.reserve(boot, planned.plan?.own)?.then(sendAfterWait) ?? answer(planned),
-          )
+          .then((planned) => {
+            // The journal can have changed while the templates rendered.
+            check();
+            return this.#memory.reserve(boot, planned.plan?.own)?.then(sendAfterWait) ?? answer(planned);
+          })
           .catch(fail);
       };
       // The journal can have changed while the boot waited for its turn.

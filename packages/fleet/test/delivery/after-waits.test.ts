@@ -113,6 +113,18 @@ describe('a node that waits for its next bundle', () => {
   });
 });
 
+test.each([
+  ['is revoked', N1, revoke],
+  ['leaves the virtual cluster of the viewer', VIEWER, move],
+])('a boot is refused if its node %s while its templates render', async (_, sender, change) => {
+  const site = await twoClusters();
+  expect((await http(site, sender, 'n1/bundle')).status).toBe(200);
+  const { view } = site.group.leader.parts.boots;
+  const prepare = view.prepareBundle.bind(view);
+  view.prepareBundle = (...node) => change(site).then(() => prepare(...node));
+  expect((await http(site, sender, 'n1/bundle')).status).toBe(403);
+});
+
 test('a cache gets no part of a node that is revoked while its templates render', async () => {
   const site = await twoClusters();
   await declare(site, { VCluster: 'lab' }, { files: { '/etc/motd': await site.store('welcome') } });
