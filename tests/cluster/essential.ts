@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import type { Checks } from './cluster.ts';
 import { GROUPS, type Group } from './groups.ts';
+import { OPT_OUT } from './opt-out.ts';
 import { POWER_CUT } from './scenarios.ts';
 
 const ALL_CHECKS = GROUPS.flatMap(({ setup, checks }) => Object.entries({ ...setup, ...checks }));
@@ -28,8 +29,8 @@ export const ESSENTIAL: readonly Group[] = [
     ...guide,
     // The power cut comes last, because it leaves a member off.
     checks: {
-      ...pick(...Object.keys(guide.checks).filter((title) => !(title in POWER_CUT))),
-      ...pick('two keys log in as root', 'records name the person', 'a node goes back by itself'),
+      ...pick(...Object.keys(guide.checks).filter((title) => !(title in POWER_CUT || title in OPT_OUT))),
+      ...pick('two keys log in as root', 'records name the person'),
       ...POWER_CUT,
     },
   },

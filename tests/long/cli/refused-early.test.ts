@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { startJournal } from './journal-process.ts';
+import { startJournal } from '../../system/cli/journal-process.ts';
 import { runHere } from '../../../packages/journal-cli/test/run-cli.ts';
 
 function siteWith(text: string): string {

@@ -4,14 +4,14 @@ import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, it, onTestFinished } from 'vitest';
-import { declaring } from '../../../../tests/system/node/declaring.ts';
-import { PACT_NODE, run } from '../../../../tests/system/node/image.ts';
-import { inside, installDebian } from './debian.ts';
+import { declaring } from '../../../../../tests/system/node/declaring.ts';
+import { PACT_NODE, run } from '../../../../../tests/system/node/image.ts';
+import { inside, installDebian } from '../debian.ts';
 
 const { applies, commit, ends, image, name, pact } = declaring(45);
 const BOB = 4321;
 const SETTINGS = '/home/bob/tool/file';
-const SWAPPER = join(import.meta.dirname, 'swapper.ts');
+const SWAPPER = join(import.meta.dirname, '../swapper.ts');
 
 const shell = (script: string, uid = 0) =>
   execFileSync('sh', ['-ec', `umask 022; ${script}`], { cwd: image().root, uid, gid: uid, encoding: 'utf8' });
@@ -261,7 +261,7 @@ const WITHOUT_AGENT = {
 };
 
 it('pact-report --apply changes a home, but follows no link of its user', async () => {
-  const script = join(import.meta.dirname, '../../../journal-server/deploy/pact-report.sh');
+  const script = join(import.meta.dirname, '../../../../journal-server/deploy/pact-report.sh');
   const report = () => asClient(`sh '${script}' --apply --root . "$@" https://$MEMBERS`);
   const home = () => shell("find home -printf '%p %m %U %s\\n' | sort");
   const [before, original] = [outside(), home()];

@@ -3,10 +3,10 @@ import { createHash } from 'node:crypto';
 import type { RolloutStatus } from '@pact-journal/journal-state/internal/rollouts';
 import { afterAll, beforeAll, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { runHere, startCli } from '../../support/server/run-cli.ts';
-import { filesWith } from '../secrets/disk-search.ts';
+import { filesWith } from '../../system/secrets/disk-search.ts';
 import { needs } from '../../support/programs.ts';
 import { SecuredCluster } from '../../support/server/secured-cluster.ts';
-import { admin, Image, run } from './image.ts';
+import { admin, Image, run } from '../../system/node/image.ts';
 
 const PATIENCE_MS = 60_000;
 /** A busy machine must not make a node look silent. */

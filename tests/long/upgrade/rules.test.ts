@@ -7,7 +7,7 @@ import { RpcError } from '@pact-journal/rpc-server';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { commandAtLevel } from '@pact-journal/journal/internal/member';
-import { loadRelease } from './support/programs.ts';
+import { loadRelease } from '../../system/upgrade/support/programs.ts';
 
 const release = await loadRelease();
 

@@ -6,10 +6,10 @@ import { aCommit, anIdentity } from '@pact-journal/journal-state/testing';
 import { createHash } from 'node:crypto';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { runHere } from '../../support/server/run-cli.ts';
-import { admin, Image } from '../node/image.ts';
+import { admin, Image } from '../../system/node/image.ts';
 import { needs } from '../../support/programs.ts';
 import { SecuredCluster } from '../../support/server/secured-cluster.ts';
-import { filesWith } from './disk-search.ts';
+import { filesWith } from '../../system/secrets/disk-search.ts';
 
 const V: Scope = { VCluster: 'v' };
 const hashOf = (text: string): string => `sha256:${createHash('sha256').update(text).digest('hex')}`;

@@ -8,7 +8,7 @@ import {
   type PendingUpdate,
 } from '@pact-journal/boot-files/internal/protocol';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { startJournal, type RunningJournal } from './journal-process.ts';
+import { startJournal, type RunningJournal } from '../../system/cli/journal-process.ts';
 import { runHere } from '../../../packages/journal-cli/test/run-cli.ts';
 
 let journal: RunningJournal;
