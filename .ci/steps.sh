@@ -32,6 +32,15 @@ begin() {
   touch "$PACT_CI_DIRECTORY"/{times,counts,failures}
   mapfile -t cgroups < <(cgroups_of_run)
   trap finish EXIT
+  trap 'stop_tasks; exit 143' TERM HUP
+}
+
+# Unlike Ctrl-C, a time limit can signal only this shell.
+stop_tasks() {
+  ((${#cgroups[@]} > 0)) || return 0
+  local pids
+  mapfile -t pids < <(find "${cgroups[0]}" -name cgroup.procs -exec cat {} + 2>/dev/null)
+  kill "${pids[@]}" 2>/dev/null || true
 }
 
 # Prints this run's cgroup in each hierarchy that matters. Each task gets a cgroup below it, which counts the CPU time

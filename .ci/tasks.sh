@@ -51,7 +51,7 @@ first_start() {
   as_user '.ci/first-start.sh .'
 }
 
-quick() {
+quick_tests() {
   needs first_start
   new_machine pristine user
   offline as_user 'npm test'
@@ -64,7 +64,7 @@ simulator() { npm run --silent sim -- --seeds 200; }
 # The test scripts of etcd-io/raft are not a part of this repository.
 conformance() {
   local scripts=${PACT_RAFT_SCRIPTS:-../shared/raft-conformance}
-  if [ ! -e "$scripts" ]; then
+  if [ -z "${PACT_RAFT_SCRIPTS-}" ] && [ ! -e "$scripts" ]; then
     echo 'not run: PACT_RAFT_SCRIPTS must name a checkout of etcd-io/raft'
     return
   fi
@@ -74,7 +74,7 @@ conformance() {
 
 # Members as processes
 
-system() { on_test_machine 'npm run test:system'; }
+system_tests() { on_test_machine 'npm run test:system'; }
 
 soak() { on_test_machine 'node scripts/test.mjs soak --seed 703 --steps 40 --shorten 60'; }
 

@@ -3,8 +3,7 @@
  * the public surface. The packages that a changeset names decide whether it is listed for operators, library users or both.
  * Each paragraph becomes one item. If it begins with `Incompatible:`, it goes under the first heading for those readers.
  * Upgrade notes belong in docs/operations/upgrade-notes.md, so a paragraph that begins with `Upgrade:` is refused.
- * It first prints the suites that have no pass for the present code.
- * `--no-surface` skips that list and the surface, for a trial in a partial copy of the repository.
+ * `--no-surface` skips the surface, for a trial in a partial copy of the repository.
  */
 import { readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

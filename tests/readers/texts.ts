@@ -16,10 +16,7 @@ import { literalsOf, type Target } from './target.ts';
 const errors = ['SiteConfigError'];
 /** A short range can name 250,000 nodes. */
 const slowMs = 15_000;
-const IMPORTS = [
-  'packages/site-config/test/imported-nodes.test.ts',
-  'packages/journal-cli/test/import.test.ts',
-];
+const IMPORTS = ['packages/site-config/test/imported-nodes.test.ts', 'tests/long/cli/import.test.ts'];
 
 function importer(seeds: Target['seeds']): Target {
   return {
@@ -54,7 +51,7 @@ export const TARGETS: Readonly<Record<string, Target>> = {
       '@a!n[1-2]',
       ...literalsOf(
         /^\S*[[!&^]\S*$/u,
-        'packages/site-config/test/nodeset.test.ts',
+        'packages/site-config/test/long/nodeset.test.ts',
         'packages/site-config/test/lists.test.ts',
       ),
     ],
@@ -84,7 +81,7 @@ export const TARGETS: Readonly<Record<string, Target>> = {
   ansible: importer(() =>
     literalsOf(
       /^\[.*\]$|hosts|children/mu,
-      'packages/site-config/test/ansible-inventory.test.ts',
+      'packages/site-config/test/long/ansible-inventory.test.ts',
       ...IMPORTS,
     ),
   ),

@@ -1,4 +1,4 @@
-/** The decisions of single vital signs. The server's test/images/signs.test.ts runs them with the real programs. */
+/** The decisions of single vital signs. The server's test/images/long/signs.test.ts runs them with the real programs. */
 import { expect, test } from 'vitest';
 import { namedInSudoers } from '../src/signs/administrators.ts';
 import { checkWithGates, findGates } from '../src/signs/gates.ts';

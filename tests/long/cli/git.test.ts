@@ -138,7 +138,7 @@ test('git revert removes values, nodes, groups and policies, and leaves the work
 
 test('the recipe for CI works in a clone without secrets', async () => {
   const guide = readFileSync(join(import.meta.dirname, '../../../docs/guides/site-file.md'), 'utf8');
-  // This journal has no nodes to wait for. server/rollouts/unfinished.test.ts tests that part of the recipe.
+  // This journal has no nodes to wait for. tests/long/rollouts/unfinished.test.ts tests that part of the recipe.
   const recipe = /## Pull requests[^]*?```sh\n([^]*?)```/u.exec(guide)?.[1]?.replace(' --wait', '') ?? '';
   const key = valueOf('files', '/etc/munge/munge.key');
   edit(bob, 'swappiness = 1', 'swappiness = 2');

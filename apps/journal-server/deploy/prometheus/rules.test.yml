@@ -1,5 +1,5 @@
 # Thresholds and durations: promtool test rules rules.test.yml
-# test/telemetry/provoked-alerts.test.ts makes a real journal raise each alert.
+# tests/long/telemetry/provoked-alerts.test.ts makes a real journal raise each alert.
 rule_files:
   - rules.yml
 evaluation_interval: 30s
