@@ -50,10 +50,11 @@ test('a cluster that holds its level goes back to the release with all data, and
   await mixed.done(release, ['verify', mixed.backupUrl]);
 });
 
-test('the level waits for the last member, and then the release is refused with both versions', async (context) => {
-  context.skip(release.level === present.level, 'scheduled: it needs a release with a lower feature level');
-  await raisesLevel();
-});
+// The last release can have today's level. The suite `older-upgrade` always has a lower one.
+if (release.level < present.level)
+  test('the level waits for the last member, and then the release is refused with both versions', async () => {
+    await raisesLevel();
+  });
 
 async function raisesLevel(): Promise<void> {
   const mixed = await MixedCluster.start(release);

@@ -4,7 +4,16 @@ import { defaults, IN_WORKER } from '../support/server.ts';
 
 defaults.workers = IN_WORKER;
 
-for (const name of ['duplex', 'floods', 'get', 'http1', 'requests', 'server'])
+const FILES = {
+  duplex: () => import('../duplex.test.ts'),
+  floods: () => import('./floods.test.ts'),
+  get: () => import('../get.test.ts'),
+  http1: () => import('../http1.test.ts'),
+  requests: () => import('../requests.test.ts'),
+  server: () => import('../server.test.ts'),
+};
+
+for (const [name, load] of Object.entries(FILES))
   describe(`${name}, through a worker`, async () => {
-    await import(`./${name}.test.ts`);
+    await load();
   });
