@@ -15,6 +15,7 @@ export type FaultKind =
   | 'end_signal_missing'
   | 'pause'
   | 'hanging_apply'
+  | 'busy_apply'
   | 'isolation'
   | 'partition'
   | 'one_way_cut'

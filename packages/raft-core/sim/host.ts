@@ -97,6 +97,8 @@ export class Host {
   slowStep: SlowStep | undefined;
   /** While it is true, no call of `apply` returns. */
   hangs = false;
+  /** The processor time that `apply` takes per entry. */
+  applyCostMs = 0;
   readonly #world: Environment;
   readonly #bootstrap: RaftNodeOptions<number>['bootstrap'];
   #snapshots: MemorySnapshotStore;
@@ -237,6 +239,7 @@ export class Host {
   /** Cancels all faults that were requested but have not happened yet. */
   clearFaults(): void {
     this.slowStep = undefined;
+    this.applyCostMs = 0;
     this.#crashDuring = undefined;
     if (this.#process === undefined) return;
     this.#process.logStore.failNextSync = false;
@@ -297,6 +300,7 @@ export class Host {
       snapshot: () => machine.snapshot(),
       apply: (entries) => {
         if (this.hangs) return new Promise(() => undefined);
+        clock.spend(this.applyCostMs * entries.length);
         const [results, delayMs] = [machine.apply(entries), this.#delayMs('apply')];
         return delayMs === 0 ? results : clock.sleep(delayMs).then(() => results);
       },

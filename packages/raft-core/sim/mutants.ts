@@ -293,6 +293,14 @@ export const MUTANTS: readonly Mutant[] = [
     replace: 'this.#unplaced !== undefined',
   },
   {
+    name: 'compacts-unreported',
+    bug: 'a node compacts applied entries in the middle of a batch, and its core still reads them before a campaign',
+    firstSeed: 18,
+    file: 'runtime/node-loop.ts',
+    find: '    () => this.applyWorker.report(),\n',
+    replace: '',
+  },
+  {
     name: 'half-is-a-majority',
     bug: 'half of an even number of voters counts as a majority',
     file: 'core/quorum/majority.ts',

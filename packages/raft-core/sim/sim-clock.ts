@@ -51,6 +51,8 @@ export class NodeClock implements Clock {
   readonly #rate: number;
   #held: (() => void)[] | undefined;
   #dead = false;
+  /** In world time. */
+  #busyUntil = 0;
 
   constructor(world: SimClock, rate: number) {
     this.#world = world;
@@ -75,7 +77,12 @@ export class NodeClock implements Clock {
   }
 
   defer(callback: () => void): void {
-    this.#world.schedule(0, () => this.run(callback));
+    this.#world.schedule(this.#busyUntil - this.#world.now, () => this.run(callback));
+  }
+
+  /** Delays the next turn. Otherwise turns take no time, and no disk write or message can come between two of them. */
+  spend(durationMs: number): void {
+    this.#busyUntil = Math.max(this.#busyUntil, this.#world.now) + durationMs;
   }
 
   /** Runs a callback in this process. Waits while it is suspended, and does nothing after it has ended. */

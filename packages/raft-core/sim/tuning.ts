@@ -18,6 +18,15 @@ export interface WorldPlan {
 export const TICK_MS = 10;
 export const ELECTION_TICKS = 10;
 
+/** Makes a batch of committed entries last for many turns, during which the node saves snapshots and compacts its log. */
+export const SPLIT_BATCHES: Tuning = {
+  messageMaxBytes: 4096,
+  inflightMaxBytes: 4 * 4096,
+  applyMaxBytes: 10_000,
+  applyMaxEntries: 2,
+  snapshotIntervalEntries: 5,
+};
+
 /** Chooses random parameters. The limits are small, so that the simulation reaches them. */
 export function planWorld(random: SeededRandom): WorldPlan {
   const pick = <Value>(...values: readonly [Value, ...Value[]]): Value =>

@@ -6,7 +6,7 @@ import type { ClientView } from './clients.ts';
 import { FaultCounts, SLOW_STEPS } from './faults.ts';
 import { checkHangingMembers } from './hanging-members.ts';
 import { Host } from './host.ts';
-import type { HostHooks } from './host.ts';
+import type { HostHooks, Tuning } from './host.ts';
 import { checkLossyCatchUp } from './lossy-catch-up.ts';
 import { Nemesis } from './nemesis.ts';
 import { Oracle, Violation } from './oracle.ts';
@@ -14,7 +14,7 @@ import { SimClock } from './sim-clock.ts';
 import { NO_FAULTS, SimNetwork } from './sim-network.ts';
 import { checkSlowMember } from './slow-member.ts';
 import { TraceHash } from './trace-hash.ts';
-import { planWorld, TICK_MS } from './tuning.ts';
+import { planWorld, SPLIT_BATCHES, TICK_MS } from './tuning.ts';
 import type { WorldPlan } from './tuning.ts';
 import { hasForwarding, hasShortcuts, setPromptReads } from './shortcuts.ts';
 
@@ -33,11 +33,23 @@ const MAX_HOSTS = 11;
 const RECOVERY_MS = 15_000;
 /**
  * What follows the recovery, by the seed's remainder. The seeds with a slow member also have slow steps before, which leave less time for
- * other faults. The mutants' first seeds depend on this order.
+ * other faults. Those with busy members have them only during the faults. The mutants' first seeds depend on this order.
  */
-const SCENARIOS = [undefined, 'lossyCatchUp', 'slowMember', undefined, 'lossyCatchUp', 'hanging'] as const;
+const SCENARIOS = [
+  'busyMembers',
+  'lossyCatchUp',
+  'slowMember',
+  undefined,
+  'lossyCatchUp',
+  'hanging',
+] as const;
 /** Longer than a simulation, so that only the quicker retries can repair a loss. */
 const NO_TIMEOUT_MS = 60_000;
+const SCENARIO_TUNING: Readonly<Partial<Record<string, Tuning>>> = {
+  busyMembers: SPLIT_BATCHES,
+  lossyCatchUp: { snapshotTimeoutMs: NO_TIMEOUT_MS },
+};
+const BURST_ENTRIES = 40;
 /** The longest fault is the reinstallation of a machine. */
 const SETTLE_MS = 1_500;
 
@@ -68,10 +80,7 @@ export class World {
     this.#seed = seed;
     this.random = new SeededRandom(seed);
     const plan = planWorld(this.random);
-    this.#plan =
-      this.#scenario === 'lossyCatchUp'
-        ? { ...plan, tuning: { ...plan.tuning, snapshotTimeoutMs: NO_TIMEOUT_MS } }
-        : plan;
+    this.#plan = { ...plan, tuning: { ...plan.tuning, ...SCENARIO_TUNING[this.#scenario ?? ''] } };
     this.#oracle = new Oracle(() => [...this.hosts].map(([id, host]) => [id, host.disk] as const));
     this.network = new SimNetwork(this.clock, this.random, this.faults);
     this.network.quality = this.#plan.network;
@@ -175,8 +184,17 @@ export class World {
     if (host !== undefined) host.slowStep = SLOW_STEPS[this.random.nextInt(SLOW_STEPS.length)];
   }
 
+  /** Gives the members different speeds, and the leader a burst that they get as one batch. */
+  #keepBusy(): void {
+    for (const host of this.hosts.values()) host.applyCostMs = this.random.nextInt(8);
+    this.faults.count('busy_apply');
+    const leader = this.leader();
+    if (leader === undefined) return;
+    for (let count = 0; count < BURST_ENTRIES; count += 1) void this.#clients[0]?.write(leader);
+  }
+
   async #runScenario(run: Run): Promise<void> {
-    if (this.#scenario === undefined) return;
+    if (this.#scenario === undefined || this.#scenario === 'busyMembers') return;
     for (const host of this.hosts.values()) host.clearFaults();
     if (this.#scenario === 'hanging') return await this.#hangSome(run);
     const [leader, joiner] = [this.leader(), this.addHost()];
@@ -246,6 +264,8 @@ export class World {
       this.#guard(() => nemesis.injectFault());
       if (this.#scenario === 'slowMember' && !this.isQuiet() && this.random.nextInt(8) === 0)
         this.#slowDown([...this.hosts.values()][this.random.nextInt(this.hosts.size)]);
+      if (this.#scenario === 'busyMembers' && !this.isQuiet() && this.random.nextInt(4) === 0)
+        this.#keepBusy();
       this.clock.schedule(1 + this.random.nextInt(2 * faultEveryMs), nextFault);
     };
     // This is usually enough time for the first election.
@@ -329,6 +349,7 @@ export class World {
     for (const host of this.hosts.values()) {
       host.slowDisk(0);
       host.slowStep = undefined;
+      host.applyCostMs = 0;
     }
     const hosts = [...this.hosts.values()];
     if (hosts.some(({ node }) => node?.status().membershipChangePending === true)) return;

@@ -400,6 +400,8 @@ export class NodeLoop<Result> implements TransportHandler, NodeParts<Result> {
   }
 
   readonly #stages: readonly (() => void)[] = [
+    // Since the last turn, the log can have lost the entries that the state machine has applied.
+    () => this.applyWorker.report(),
     // A lease is counted in ticks, so a leader updates the ticks before it answers reads.
     () => {
       if (this.leadership.role === 'leader') this.#tick();

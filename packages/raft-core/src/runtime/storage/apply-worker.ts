@@ -34,6 +34,7 @@ export interface ApplyWorkerHooks<Result> {
   onConfChange(entry: Entry): void;
   /** Everything in `[from, to]` is applied. */
   onApplied(from: LogIndex, to: LogIndex, bytes: number): void;
+  /** Called with the responses for the entries that were applied since the last call. */
   onDone(responses: readonly Message[]): void;
   /** Called when a promise of the state machine has settled, so that `run` can continue. */
   onResumed(): void;
@@ -45,6 +46,9 @@ export interface ApplyWorkerHooks<Result> {
  * number per turn, so that a long backlog does not delay heartbeats. A batch ends at a membership change.
  *
  * It pauses while a promise of `apply` or `snapshot` is pending. The entries that arrive meanwhile become one batch.
+ *
+ * The core reads the log after the last entry that it knows as applied, but snapshots and compaction follow
+ * `appliedIndex`. So the core must get a `report` before it steps anything else, also in the middle of a request.
  */
 export class ApplyWorker<Result> {
   readonly #stateMachine: AsyncStateMachine<Result>;
@@ -52,6 +56,8 @@ export class ApplyWorker<Result> {
   #queue: ApplyRequest[] = [];
   /** Entries of the first request that are already applied. */
   #progress = 0;
+  /** Entries of the first request that the core knows as applied. */
+  #reported = 0;
   #queuedBytes = 0;
   #appliedIndex: LogIndex;
   #appliedTerm: Term;
@@ -109,20 +115,29 @@ export class ApplyWorker<Result> {
     for (let request = this.#queue[0]; request !== undefined && this.canRun; request = this.#queue[0]) {
       const from = this.#progress;
       if (from === request.entries.length) {
+        this.report();
         this.#queue.shift();
-        this.#done(request);
+        this.#progress = 0;
+        this.#reported = 0;
       } else if (room > 0) {
         room -= this.#applyNext(request.entries, from, Math.min(request.entries.length, from + room));
       } else break;
     }
-    const first = this.#queue[0];
-    if (first === undefined) while (this.#whenIdle.length > 0) this.#whenIdle.pop()?.resolve();
-    else if (this.#isPaused && this.#progress > 0) {
-      // The core accepts no membership change until it learns that the previous one is applied.
-      this.#queue[0] = requestFor(first.entries.slice(this.#progress), first);
-      this.#done(requestFor(first.entries.slice(0, this.#progress), first));
-    }
+    if (this.#queue.length === 0) while (this.#whenIdle.length > 0) this.#whenIdle.pop()?.resolve();
     return room;
+  }
+
+  /** Calls `onDone` for the entries that were applied since the last report, if there are any. */
+  report(): void {
+    const request = this.#queue[0];
+    if (request === undefined || this.#reported === this.#progress) return;
+    const isWhole = this.#progress - this.#reported === request.entries.length;
+    const part = isWhole
+      ? request
+      : requestFor(request.entries.slice(this.#reported, this.#progress), request);
+    this.#reported = this.#progress;
+    this.#queuedBytes -= entriesSizeBytes(part.entries);
+    this.#hooks.onDone(part.responses);
   }
 
   /** Resolves when the queue is empty. Rejects if the node stops first. */
@@ -163,12 +178,6 @@ export class ApplyWorker<Result> {
     this.#appliedIndex = index;
     this.#appliedTerm = term;
     this.#indexOnDisk = 0;
-  }
-
-  #done({ entries, responses }: ApplyRequest): void {
-    this.#progress = 0;
-    this.#queuedBytes -= entriesSizeBytes(entries);
-    this.#hooks.onDone(responses);
   }
 
   /** Begins one batch of commands, or applies one other entry. Returns the number of entries. */
@@ -228,13 +237,13 @@ export class ApplyWorker<Result> {
   readonly #resume = (): void => {
     this.#isPaused = false;
     const [first, second] = this.#queue;
-    if (first !== undefined && second !== undefined)
-      this.#queue = [
-        requestFor(
-          this.#queue.flatMap(({ entries }) => entries),
-          first,
-        ),
-      ];
+    if (first !== undefined && second !== undefined) {
+      // A busy node merges again and again, so the reported entries must leave the request.
+      const merged = this.#queue.flatMap(({ entries }) => entries).slice(this.#reported);
+      this.#queue = [requestFor(merged, first)];
+      this.#progress -= this.#reported;
+      this.#reported = 0;
+    }
     for (const work of this.#whenResumed.splice(0)) work();
     this.#hooks.onResumed();
   };

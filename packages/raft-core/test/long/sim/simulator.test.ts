@@ -33,6 +33,7 @@ describe('simulation', () => {
       ).toEqual([]);
       // All kinds of faults must have happened.
       expect(Object.keys(faults as object)).toEqual([
+        'busy_apply',
         'crash',
         'delay',
         'directory_rolled_back',
