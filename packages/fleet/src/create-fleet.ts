@@ -4,6 +4,7 @@ import { fleetFeature } from './contacts/fleet-service.ts';
 import type { Fleet } from './contacts/fleet.ts';
 import { boots, type BootParts } from './delivery/boots.ts';
 import { followers } from './delivery/followers.ts';
+import { ForeignNodes } from './delivery/foreign-nodes.ts';
 import type { EnrollmentParts } from './enrollment/enrollment-service.ts';
 import { enrollment } from './enrollment/enrollment.ts';
 import type { FleetFeature, FleetHost } from './host.ts';
@@ -28,6 +29,7 @@ export interface FleetParts {
   readonly fleet: Fleet;
   readonly boots: BootParts;
   readonly enrollment: EnrollmentParts;
+  readonly foreignNodes: ForeignNodes;
   readonly hardware: Hardware;
   readonly inventories: SharedTable;
   readonly updates: UpdateFacts;
@@ -54,6 +56,7 @@ export function createFleet(host: FleetHost): FleetParts {
     ),
   );
   const enrolled = add(enrollment(host, (nodeId) => nodes.files.addressesWithPrefixes(nodeId)));
+  const foreignNodes = add(new ForeignNodes(host, nodes.view, enrolled.writer));
   const booting = add(boots(host, nodes, enrolled.sessions));
   const { hardware } = add(hardwareFeature(host, enrolled.unknown));
   const { inventories, isDiskless, updates } = add(updatesFeature(host));
@@ -69,6 +72,7 @@ export function createFleet(host: FleetHost): FleetParts {
     fleet,
     boots: booting,
     enrollment: enrolled,
+    foreignNodes,
     hardware,
     inventories,
     updates,

@@ -34,7 +34,12 @@ export interface CertificateSigner {
 
 /** docs/operations/runbooks.md explains each code. */
 export interface FleetAlarm {
-  readonly code: 'drainedAfterChange' | 'noRoomForNodes' | 'undoUnconfirmed';
+  readonly code:
+    | 'drainedAfterChange'
+    | 'earlierJournal'
+    | 'foreignNodes'
+    | 'noRoomForNodes'
+    | 'undoUnconfirmed';
   /** What is wrong, and what to do. */
   readonly message: string;
   readonly since: Date;
@@ -67,6 +72,8 @@ export type NodeRequest = Omit<GetRequest<Caller>, 'delegate' | 'expire'> & Http
 export type BootRoute = (request: NodeRequest) => boolean;
 
 export interface FleetFeature extends JournalFeature {
+  /** Runs before the routes of all features. Returns undefined to admit the request at once, or a promise that can reject. */
+  readonly admit?: (request: NodeRequest) => Promise<void> | undefined;
   /** HEAD counts as GET. */
   readonly routes?: { readonly GET?: BootRoute; readonly POST?: BootRoute };
   readonly alarms?: () => readonly FleetAlarm[];

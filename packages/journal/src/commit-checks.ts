@@ -5,6 +5,7 @@ import type { JournalMember } from './member/member.ts';
 import { checkAcknowledgement } from './writes/acknowledgements.ts';
 import { checkSiteName } from './writes/site-names.ts';
 import { checkContents } from './writes/content-check.ts';
+import { checkEarlierJournal } from './writes/earlier-journal.ts';
 import { checkMounts, checkNodes } from './writes/node-names.ts';
 import { OverlayLimit } from './writes/overlay-limit.ts';
 import { precheckOf } from './writes/precheck.ts';
@@ -32,6 +33,7 @@ export function commitChecks(member: Checked, compressor: OverlayCompressor): re
   const { featureLevel, journal, leads, levelWait, machine, secrecy } = member;
   const overlayLimit = new OverlayLimit(journal, compressor);
   return [
+    { ofCallers: (command) => (leads() ? checkEarlierJournal(command, journal) : undefined) },
     { ofCallers: (command) => checkNodes(command, (name) => journal().nodeState(name) !== undefined) },
     { ofCallers: checkMounts },
     member.security.enforced && !member.hasProvider

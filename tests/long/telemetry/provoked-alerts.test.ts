@@ -2,6 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { connect } from 'node:http2';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -464,6 +465,41 @@ test.concurrent(
         method === 'POST' ? { kind: 'refuse', status: 403, code: 'AccessDenied' } : undefined;
       return restartAt('+4d');
     });
+  },
+  TIMEOUT_MS,
+);
+
+test.concurrent(
+  'nodes of other journals',
+  async ({ onTestFinished }) => {
+    const folder = join(directory, 'node-certs');
+    await initCerts({ folder, clusterId: 'pact', members: [1], hosts: [], nodes: ['n1'], days: 365 });
+    const flags = Object.entries(protection(folder, 1)).flatMap(([flag, path]) => [`--${flag}`, path]);
+    const cluster = await prepare({ flags });
+    const member = cluster.startNode(1);
+    await member.ready();
+    const { dataDir, grpc } = member.place;
+    await runHere([
+      '--endpoint',
+      `unix:${localSocketPath(dataDir)}`,
+      'node',
+      'assign',
+      'n1',
+      'ml',
+      '--create',
+    ]);
+    const [ca, cert, key] = ['server-ca.pem', 'node-n1/client.pem', 'node-n1/client.key'].map((name) =>
+      readFileSync(join(folder, name)),
+    );
+    const askWithJournalOf = async (beganMs: number): Promise<void> => {
+      const session = connect(`https://${grpc}`, { ca, cert, key });
+      const stamp = `"a..observe.j-${beganMs}-0123456789abcdef.h-1f"`;
+      await once(session.request({ ':path': '/boot/self/changes', 'if-match': stamp }).resume(), 'close');
+      session.close();
+    };
+    const alerts = await watch(cluster, onTestFinished);
+    await alerts.provokes(['PactForeignNodes'], () => askWithJournalOf(Date.now()));
+    await alerts.provokes(['PactEarlierJournal'], () => askWithJournalOf(0));
   },
   TIMEOUT_MS,
 );

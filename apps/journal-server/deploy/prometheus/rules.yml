@@ -94,6 +94,24 @@ groups:
           summary: 'members have different journals'
           description: '{{ $labels.instance }} raises the alarm {{ $labels.code }}.'
           runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/operations/runbooks.md#a-member-has-another-journal'
+      - alert: PactEarlierJournal
+        expr: 'max by (job) (pact_alarms_raised{code="earlierJournal"}) > 0'
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: 'a node has the configuration of an earlier journal'
+          description: 'The cluster has probably lost its data, and refuses commits.'
+          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/operations/runbooks.md#nodes-have-another-journal'
+      - alert: PactForeignNodes
+        expr: 'max by (job) (pact_alarms_raised{code="foreignNodes"}) > 0'
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'nodes have the configuration of another journal'
+          description: 'They keep it, and get no changes.'
+          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/operations/runbooks.md#nodes-have-another-journal'
       - alert: PactReplicaDiffers
         expr: 'pact_alarms_raised{code=~"digestMismatch|replicaDiffers"} > 0'
         for: 1m

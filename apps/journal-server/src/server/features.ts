@@ -8,6 +8,7 @@ import type { HttpRoute } from './health/http.ts';
 import { lokiExport } from './loki-export/loki-job.ts';
 import type { Feature, ServerMember } from './member.ts';
 import { members } from './members/members.ts';
+import { startOverWatch } from './raft/founding/start-over.ts';
 import { secretsFeature } from './secrets/secret-service.ts';
 import { createClientPort, type ClientPort } from './wiring/client-port.ts';
 import { fleetHostOf } from './wiring/fleet-host.ts';
@@ -37,6 +38,7 @@ export function createFeatures(member: ServerMember): Features {
   const { boots, fleet, hardware, inventories, journal } = nodes;
   const { secrets } = add(secretsFeature(member, protection.backup, nodes.outputs));
   all.push(...nodes.features);
+  add(startOverWatch(member, nodes.foreignNodes));
   add(restoredAccess(member));
   add(auditArchive(member, protection.backup));
   add(members(member, { protection, secrets, hardware, inventories, bootLoad: boots.load }));

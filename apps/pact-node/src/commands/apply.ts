@@ -12,6 +12,7 @@ import { known } from '../follow/decide/model.ts';
 import { Driver } from '../follow/driver.ts';
 import { loadTrials } from '../follow/trial.ts';
 import type { Invocation } from '../invocation.ts';
+import { refusalIn } from '../journal/members.ts';
 import { patiently } from '../journal/patience.ts';
 import { ExitError, messageOf, print, say } from '../messages.ts';
 import { readSettings } from '../settings.ts';
@@ -79,7 +80,8 @@ async function fetchForBoot(invocation: Invocation): Promise<Download> {
   } catch (error) {
     if (stored === undefined || (error instanceof ExitError && loadTrials(host).open === undefined))
       throw error;
-    say(`using the last good configuration, because the journal does not answer: ${messageOf(error)}`);
+    const why = refusalIn(error)?.code === 'OTHER_JOURNAL' ? 'is another one' : 'does not answer';
+    say(`using the last good configuration, because the journal ${why}: ${messageOf(error)}`);
     makeOwnFolders(host);
     noteFallback(host);
     await new Driver(invocation).run('fallback');

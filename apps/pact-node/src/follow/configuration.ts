@@ -68,10 +68,15 @@ const declarationsOf = ({ items }: Bundle): string =>
     .sort()
     .join('\n');
 
-function noticeRestore(host: Host, before: Bundle, { header }: Bundle): void {
-  const [old, present] = [historyIn(before.header.stamp), historyIn(header.stamp)];
-  if (old === undefined || present === undefined || old === present) return;
-  say(`the journal was restored or replaced: continuing with its entry ${String(header.sequence)}`);
+function noticeRestore(host: Host, before: Bundle | undefined, { header }: Bundle): void {
+  if (before === undefined) {
+    // An administrator deletes the stored bundle to move the node to another journal.
+    if (!existsSync(`${host.state}/records.json`)) return;
+  } else {
+    const [old, present] = [historyIn(before.header.stamp), historyIn(header.stamp)];
+    if (old === undefined || present === undefined || old === present) return;
+    say(`the journal was restored or replaced: continuing with its entry ${String(header.sequence)}`);
+  }
   try {
     renumberEntries(host, header.sequence, header.rollout?.id);
   } catch (error) {
@@ -90,8 +95,9 @@ export function applyDownload(
   const { task, confirmSeconds: seconds, askJournal } = options;
   const isBoot = host.isBooting || host.isOffline;
   return withLock(host, 'lock', async () => {
-    const before = (options.stored ?? loadStored(host))?.bundle ?? bundle;
-    noticeRestore(host, before, bundle);
+    const stored = (options.stored ?? loadStored(host))?.bundle;
+    noticeRestore(host, stored, bundle);
+    const before = stored ?? bundle;
     const trials = loadTrials(host);
     const begun = beginTrial(trials, before, bundle, {
       seconds,

@@ -1,6 +1,8 @@
 /** Gets a certificate for the hardware of this machine. */
+import { existsSync } from 'node:fs';
 import { isIPv6 } from 'node:net';
 import type { MemberRefusal } from '@pact-journal/boot-files/internal/protocol';
+import { storedBundlePath } from '../bundle/store.ts';
 import { JournalError, refusalIn, type MemberRequest } from '../journal/members.ts';
 import { openSocket, type KeyPair } from '../journal/sockets.ts';
 import { messageOf, say } from '../messages.ts';
@@ -57,7 +59,10 @@ export async function enroll(
     if (refusal?.code === 'WRONG_ADDRESS' && host.root === '' && host.programs.has('ip'))
       return await sendFromDeclaredAddress(host, refusal, reason, send);
     if (refusal?.code !== 'NODE_NOT_ENROLLED') throw error;
-    throw new JournalError(`${reason}: this machine has the MAC addresses ${macs}`);
+    const kept = existsSync(storedBundlePath(host))
+      ? '. It keeps its configuration: if it was not removed from the journal, that has lost its data, and needs a restore'
+      : '';
+    throw new JournalError(`${reason}: this machine has the MAC addresses ${macs}${kept}`);
   } finally {
     closeTpmKey(host);
   }

@@ -3,7 +3,25 @@
  * Each stamp ends with the ID of its history, and each tag ends with its stamp. All versions of pact-node send them back unchanged.
  */
 
-export const withHistory = (stamp: string, history: string): string => `${stamp}.h-${history}`;
+/** The first entry of a journal. Every restore keeps it, so two journals share a history exactly if they have the same origin. */
+export interface JournalOrigin {
+  /** The time of the entry, in milliseconds since 1970. */
+  readonly beganMs: number;
+  /** The end of its hash. */
+  readonly digest: string;
+}
+
+/** The origin comes first, because released nodes look for the history at the end. */
+export function withHistory(stamp: string, history: string, origin: JournalOrigin | undefined): string {
+  const mark = origin === undefined ? '' : `.j-${String(origin.beganMs)}-${origin.digest}`;
+  return `${stamp}${mark}.h-${history}`;
+}
+
+/** Returns the origin in a stamp or a tag, or undefined if an older member or a journal without entries has made it. */
+export function originIn(stamp: string): JournalOrigin | undefined {
+  const [, beganMs, digest] = /\.j-(\d{1,15})-([\da-f]{16})\.h-[\da-f]+"?$/u.exec(stamp) ?? [];
+  return digest === undefined ? undefined : { beganMs: Number(beganMs), digest };
+}
 
 /** Returns the history of a stamp or a tag, or undefined if an older member has made it. */
 export const historyIn = (stamp: string): string | undefined => /\.h-([\da-f]+)"?$/u.exec(stamp)?.[1];

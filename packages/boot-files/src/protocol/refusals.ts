@@ -3,7 +3,9 @@
 export type MemberRefusal =
   | { readonly code: 'TPM_CHALLENGE'; readonly challenge: string }
   | { readonly code: 'WRONG_ADDRESS'; readonly declared: readonly string[]; readonly source: string }
-  | { readonly code: 'NODE_NOT_ENROLLED' | 'MALFORMED_RECORDS' };
+  | { readonly code: 'NODE_NOT_ENROLLED' | 'MALFORMED_RECORDS' | typeof OTHER_JOURNAL };
+
+export const OTHER_JOURNAL = 'OTHER_JOURNAL';
 
 /** `declared`: in the form `10.0.0.5/24`. */
 export const wrongAddress = (node: string, declared: readonly string[], source: string): string =>
@@ -15,6 +17,6 @@ export function decodeRefusal(line: string): MemberRefusal | undefined {
   const declared = /.*declared address ([^,]+)/u.exec(line)?.[1]?.split(' or ') ?? [];
   if (code === 'TPM_CHALLENGE') return { code, challenge: last };
   if (code === 'WRONG_ADDRESS') return { code, declared, source: last };
-  if (code === 'NODE_NOT_ENROLLED') return { code };
+  if (code === 'NODE_NOT_ENROLLED' || code === OTHER_JOURNAL) return { code };
   return /(?:^| )batch\.records\[/u.test(line) ? { code: 'MALFORMED_RECORDS' } : undefined;
 }

@@ -11,8 +11,10 @@ import {
   numberIn,
   withHistory,
   type BundleHeader,
+  type JournalOrigin,
 } from '@pact-journal/boot-files/internal/protocol';
-import type { EnforcementMode, JournalState } from '@pact-journal/journal-state';
+import { timestampToMs, type EnforcementMode, type JournalState } from '@pact-journal/journal-state';
+import { HistoryReadError } from '@pact-journal/journal-state/internal/history';
 import {
   fieldsOfDuty,
   isUntested,
@@ -52,6 +54,11 @@ export interface BundleContent {
   readonly files: BootFiles;
 }
 
+/** Thousands of stamps must not each read a damaged file. */
+const READ_AGAIN_MS = 10_000;
+
+const historyOf = (groupId: string): string => hash('sha256', groupId).slice(0, 16);
+
 /** Returns the entry that a node has applied, or -1. */
 export function appliedBy(exchange: HttpExchange): number {
   return numberIn(exchange, HEADERS.applied) ?? -1;
@@ -70,6 +77,8 @@ export class NodeView {
   readonly #accepted = new AcceptedLosses();
   readonly #rolloutMarks = new WeakMap<Pick<ActiveRollout, 'id'>, string>();
   #knownHistory: string | undefined;
+  #origin: JournalOrigin | undefined;
+  #unreadableUntilMs = -Infinity;
   #openedMs: number | undefined;
   #patches = { erasedCount: 0, patcher: new Patcher() };
 
@@ -82,9 +91,26 @@ export class NodeView {
   get #history(): string {
     if (this.#knownHistory !== undefined) return this.#knownHistory;
     const groupId = this.#options.groupId();
-    const history = hash('sha256', groupId).slice(0, 16);
+    const history = historyOf(groupId);
     if (groupId !== '') this.#knownHistory = history;
     return history;
+  }
+
+  /** Undefined without entries, and while the file with the first one is damaged. Boots must not depend on that file. */
+  get origin(): JournalOrigin | undefined {
+    const { journal, timers } = this.#options;
+    if (this.#origin !== undefined || timers.now() < this.#unreadableUntilMs) return this.#origin;
+    try {
+      const first = journal().entry(0);
+      this.#origin = first && {
+        beganMs: Math.max(0, timestampToMs(first.timestamp) ?? 0),
+        digest: first.hash.slice(-16),
+      };
+    } catch (error) {
+      if (!(error instanceof HistoryReadError)) throw error;
+      this.#unreadableUntilMs = timers.now() + READ_AGAIN_MS;
+    }
+    return this.#origin;
   }
 
   /**
@@ -102,6 +128,14 @@ export class NodeView {
   /** Returns true if a stamp or a tag comes from this history, so that the entry numbers sent with it are valid. */
   isOfThisHistory(stamp: string): boolean {
     return historyIn(stamp) === this.#history;
+  }
+
+  /** Returns true if a stamp comes from another Raft group, and this group began empty. A restored group can be related to any other. */
+  isOfUnrelatedGroup(stamp: string): boolean {
+    const history = historyIn(stamp);
+    const beganEmpty = /^[^/]*-n\d+$/u.test(this.#options.groupId());
+    // A member that is still joining serves nodes without knowing its group.
+    return beganEmpty && history !== undefined && history !== this.#history && history !== historyOf('');
   }
 
   /** Call this when the client port has opened. A node tells an outage from a lockout by the time since then. */
@@ -175,7 +209,7 @@ export class NodeView {
       ...(turn ? [turn.entry, turn.task] : []),
       ...(reboot ? [reboot.id, reboot.phase, reboot.boot] : []),
     ];
-    return withHistory(parts.join('.'), this.#history);
+    return withHistory(parts.join('.'), this.#history, this.origin);
   }
 
   /** Identifies a rollout across restores, by the number and the hash of its entry. */
@@ -200,7 +234,7 @@ export class NodeView {
       tag.includes(`.r${String(rollout.id)}-`) &&
       !tag.includes(this.#markOf(rollout));
     return isInLostRollout
-      ? { files: files.committed, stamp: withHistory('undo.', this.#history), duty: {} }
+      ? { files: files.committed, stamp: withHistory('undo.', this.#history, this.origin), duty: {} }
       : { files: files.of(nodeId), stamp, duty };
   }
 

@@ -4,7 +4,9 @@ import { parseCommand, VALIDATION_CODES, type JournalCommand } from '@pact-journ
 import { isNotLeaderError } from '@pact-journal/raft-core';
 import { isRpcError } from '@pact-journal/rpc-server';
 import {
+  EARLIER_JOURNAL_CURSOR,
   invalid,
+  START_OVER_CURSOR,
   validationError,
   type JournalWriter,
   type LeaderClient,
@@ -18,6 +20,7 @@ const TYPES = [
   'PublishAuthority',
   'RecordOperation',
   'RecordActivity',
+  'MoveCursor',
 ] as const;
 
 /** The changes that members can make for themselves. */
@@ -77,4 +80,6 @@ export function parseChange(bytes: Uint8Array): MemberChange {
 
 const isMemberChange = (command: JournalCommand): command is MemberChange =>
   TYPES.some((type) => type === command.type) &&
+  (command.type !== 'MoveCursor' ||
+    [EARLIER_JOURNAL_CURSOR, START_OVER_CURSOR].includes(command.cursor.name)) &&
   (command.type !== 'RecordOperation' || command.operation.operation_type === 'Enrollment');

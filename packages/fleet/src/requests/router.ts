@@ -20,7 +20,10 @@ export function holdRequest(
   const [ending] = ENDING.exec(exchange.path.slice(BOOT_PATHS.length)) ?? [];
   const nodeId = ending && nodeIn(exchange.path, ending, ownNode);
   const isServed = nodeId === undefined || (canBoot(member.journal(), nodeId) && isAllowed(nodeId));
-  const held = isServed ? undefined : beforeRefusedBoot(member);
+  serveAfter(isServed ? undefined : beforeRefusedBoot(member), exchange, serve);
+}
+
+function serveAfter(held: Promise<unknown> | undefined, exchange: HttpExchange, serve: () => unknown): void {
   if (held === undefined) return void serve();
   held
     .then(() => (exchange.closed ? undefined : serve()))
@@ -33,18 +36,21 @@ export function holdRequest(
 /** The first feature that knows the path answers. */
 export function routerOf(
   member: JournalMember,
-  features: readonly Pick<FleetFeature, 'routes'>[],
+  features: readonly Pick<FleetFeature, 'admit' | 'routes'>[],
 ): (request: NodeRequest) => void {
   const gets = features.flatMap(({ routes }) => routes?.GET ?? []);
   const posts = features.flatMap(({ routes }) => routes?.POST ?? []);
+  const admits = features.flatMap(({ admit }) => admit ?? []);
   return (request) => {
     const { address, identity, method } = request;
     const call = { method: 'StreamBootConfig', vclusterId: '', identity, address } as const;
     const isAllowed = (nodeId: string): boolean =>
       member.access.ifAllowed((quiet) => quiet.authorizeBoot({ ...call, nodeId })) !== undefined;
     const ownNode = identity?.kind === 'node' ? identity.nodeId : undefined;
-    holdRequest(member, request, ownNode, isAllowed, () =>
-      (method === 'POST' ? posts : gets).some((route) => route(request)),
+    const serve = (): boolean => (method === 'POST' ? posts : gets).some((route) => route(request));
+    const doubts = admits.flatMap((admit) => admit(request) ?? []);
+    serveAfter(doubts.length === 0 ? undefined : Promise.all(doubts), request, () =>
+      holdRequest(member, request, ownNode, isAllowed, serve),
     );
   };
 }

@@ -37,6 +37,7 @@ export { isRecordedLongAgo } from '../services/late-operations.ts';
 export { methods as policyMethods } from '../services/policy-service.ts';
 export { readableBy, type Readable } from '../services/readable.ts';
 export { atMember, statusMethods } from '../services/status-methods.ts';
+export { EARLIER_JOURNAL_CURSOR, earlierJournalOf, START_OVER_CURSOR } from '../writes/earlier-journal.ts';
 export { hashOf, storeCommand } from '../writes/store-command.ts';
 export type { Forecaster } from '../submit/forecast.ts';
 export { stagedStart } from '../submit/start.ts';

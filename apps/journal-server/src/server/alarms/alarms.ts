@@ -10,6 +10,8 @@ export const ALARM_CODES = [
   'memberListsDiffer',
   'otherJournal',
   'historiesDiffer',
+  'earlierJournal',
+  'foreignNodes',
   'notAMember',
   'diskLow',
   'diskFull',

@@ -13,6 +13,7 @@ import { refuseForeignDirectory } from '../../../src/server/lifecycle/foreign-di
 import { refuseOtherMember } from '../../../src/server/lifecycle/other-member.ts';
 import { saveFormerMembers } from '../../../src/server/raft/founding/former-members.ts';
 import { FoundingVeto } from '../../../src/server/raft/founding/founding-veto.ts';
+import { startOverWatch } from '../../../src/server/raft/founding/start-over.ts';
 import { watchIsolation } from '../../../src/server/raft/isolation.ts';
 import { founders } from '../../../src/server/raft/members.ts';
 import { aConfig, addFile, log, scratchDirectory } from './scratch.ts';
@@ -79,8 +80,14 @@ describe('a member without data', () => {
     const { obstacle, node, status } = await check(config);
     expect(obstacle).toBeUndefined();
     status.groupId = 'new';
-    node.emit('leaderChange');
+    const stopping = new AbortController();
+    onTestFinished(() => stopping.abort());
+    const hadFileAtCommit: boolean[] = [];
+    const startOver = () => Promise.resolve(void hadFileAtCommit.push(existsSync(permission)));
+    const member = { config, group: { node } as never, log, signal: stopping.signal };
+    startOverWatch(member, { startOver }).start?.();
     await expect.poll(() => existsSync(permission), { interval: 5, timeout: 20_000 }).toBe(false);
+    expect(hadFileAtCommit).toEqual([true]);
   });
 
   test('is no founder if it is configured to join', async () => {

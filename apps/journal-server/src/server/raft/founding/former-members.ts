@@ -38,7 +38,7 @@ export async function findFormerLeader(
   const former = (text ?? '').split('\n').filter((address) => address !== '');
   if (isTrial(config, former)) return undefined;
   const addresses = former.filter((address) => !founders.includes(address));
-  const answers = await Promise.all(addresses.map((address) => statusAt(address, channel())));
+  const answers = await Promise.all(addresses.map((address) => statusAt(peerTarget(address), channel())));
   const running = addresses.filter(
     (_, at) => answers[at]?.clusterId === cluster.id && answers[at].leaderId !== 0,
   );
@@ -57,11 +57,12 @@ function isTrial({ backup, listen }: ServerConfig, former: readonly string[]): b
   return backup.url === '' && isLoopback(listen.grpc.host) && !former.includes(formatAddress(listen.grpc));
 }
 
-function statusAt(
-  address: string,
-  { credentials, options }: MemberChannel,
+/** Resolves with undefined if the member at this gRPC target does not respond. */
+export function statusAt(
+  target: string,
+  { credentials, options }: Pick<MemberChannel, 'credentials' | 'options'>,
 ): Promise<journal.GetStatusResponse | undefined> {
-  const client = new journal.ClusterServiceClient(peerTarget(address), credentials, options);
+  const client = new journal.ClusterServiceClient(target, credentials, options);
   const request = journal.GetStatusRequest.fromPartial({});
   return new Promise((resolve) => {
     client.getStatus(

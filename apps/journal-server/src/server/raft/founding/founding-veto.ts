@@ -13,7 +13,7 @@ import { pause } from '@pact-journal/utilities/internal/timing';
 import type { ServerConfig } from '../../../config/index.ts';
 import { ServerError } from '../../lifecycle/errors.ts';
 import type { Logger } from '../../lifecycle/log.ts';
-import { findEarlierJournal, START_OVER_FILE } from './earlier-journal.ts';
+import { findEarlierJournal } from './earlier-journal.ts';
 import { findFormerLeader, FORMER_MEMBERS_FILE } from './former-members.ts';
 import type { Obstacle } from './obstacle.ts';
 
@@ -110,14 +110,12 @@ export class FoundingVeto {
     this.#onCheck();
   }
 
-  /** Deletes the files that were meant for this start only. */
+  /** Deletes the file that was meant for this start only. */
   async #forget(): Promise<void> {
     const { config, log } = this.#options;
-    for (const name of [START_OVER_FILE, FORMER_MEMBERS_FILE]) {
-      await rm(join(config.node.dataDir, name), { force: true }).catch((error: unknown) => {
-        log.warn(`cannot delete ${name} in the data directory: ${reasonOf(error)}`);
-      });
-    }
+    await rm(join(config.node.dataDir, FORMER_MEMBERS_FILE), { force: true }).catch((error: unknown) => {
+      log.warn(`cannot delete ${FORMER_MEMBERS_FILE} in the data directory: ${reasonOf(error)}`);
+    });
   }
 }
 
