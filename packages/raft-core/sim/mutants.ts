@@ -134,7 +134,7 @@ export const MUTANTS: readonly Mutant[] = [
       find: "    if (this.#operation !== undefined) return Promise.reject(pending('another change is under way'));\n",
       replace: '',
     },
-    firstSeed: 30,
+    firstSeed: 111,
   },
   {
     name: 'no-auto-leave',
@@ -178,7 +178,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'any-round-confirms',
     bug: 'a late response to an earlier read request confirms later ones',
-    firstSeed: 590,
+    firstSeed: 674,
     file: 'core/raft/read-rounds.ts',
     find: 'const position = number - (this.#newest - this.#open.length) - 1;',
     replace: 'const position = this.#open.length - 1;',
@@ -205,7 +205,7 @@ export const MUTANTS: readonly Mutant[] = [
     file: 'runtime/leadership/succession.ts',
     find: ' || term !== this.#termWithoutLease',
     replace: '',
-    firstSeed: 1_000_243,
+    firstSeed: 1_000_832,
   },
   {
     name: 'heartbeat-commit',
@@ -220,7 +220,7 @@ export const MUTANTS: readonly Mutant[] = [
     file: 'core/raft/snapshots.ts',
     find: '  if (index <= raft.log.committed) return false;\n',
     replace: '',
-    firstSeed: 192,
+    firstSeed: 224,
   },
   {
     name: 'stuck-window',
@@ -262,7 +262,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'reinstalled-votes-at-once',
     bug: 'a reinstalled member votes before it has asked the others which entries it needs',
-    firstSeed: 37_772,
+    firstSeed: 38_211,
     file: 'runtime/handshake/member-handshake.ts',
     find: '    if (newest === undefined) return;\n',
     replace:
