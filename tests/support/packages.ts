@@ -19,6 +19,10 @@ export interface TestPackage {
   readonly fields?: string;
   /** Its last install script fails, so its files are there. */
   readonly failsAfterUnpacking?: boolean;
+  /** The conffiles that a Debian package lists as `remove-on-upgrade`. */
+  readonly removedOnUpgrade?: readonly string[];
+  /** The files in `/etc` that an RPM marks without `noreplace`. */
+  readonly replacedConfigs?: readonly string[];
   /** Of an RPM. */
   readonly architecture?: string;
   /** Each package also has `/opt/NAME` with its version. Files in `/DEBIAN` are its scripts. With `postinst`, an RPM fails to install. */
@@ -47,6 +51,7 @@ export function buildAptRepository(folder: string, packages: readonly TestPackag
     const control = `Package: ${name}\nVersion: ${version}\nArchitecture: all\nMaintainer: root\n${depends}${conflicts}Description: for tests\n`;
     const conffiles = Object.keys(files)
       .flatMap((path) => (path.startsWith('/etc/') ? `${path}\n` : []))
+      .concat((each.removedOnUpgrade ?? []).map((path) => `remove-on-upgrade ${path}\n`))
       .join('');
     writeTree(tree, {
       ...each,
@@ -73,7 +78,9 @@ export function buildDnfRepository(folder: string, packages: readonly TestPackag
     const failing = each.failsAfterUnpacking === true ? '%post' : script && '%pre';
     const scriptlet = failing === undefined ? '' : `${failing} -p <lua>\nerror("for tests")\n`;
     const paths = writeTree(tree, { ...each, files }).map((path) =>
-      path.startsWith('/etc/') ? `%config(noreplace) ${path}` : path,
+      path.startsWith('/etc/')
+        ? `%config${each.replacedConfigs?.includes(path) === true ? '' : '(noreplace)'} ${path}`
+        : path,
     );
     const requires = line('Requires', each.needs);
     const obsoletes = line('Obsoletes', each.displaces ?? each.replaces);

@@ -31,6 +31,7 @@ const RECEIVERS: Readonly<Record<string, string>> = {
   'src/kinds/network/devices.ts': 'ip',
   'src/kinds/packages/boot-loader.ts': 'grubby',
   'src/kinds/packages/dnf.ts': 'dnf',
+  'src/kinds/packages/rpm-edits.ts': 'rpm',
   'src/kinds/packages/rpm.ts': 'rpm',
   'src/kinds/paths/labels.ts': 'matchpathcon',
   'src/kinds/sysctl.ts': 'systemd-sysctl',

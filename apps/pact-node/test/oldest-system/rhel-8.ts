@@ -71,7 +71,7 @@ export const RHEL_8: Readonly<Record<string, string>> = {
   sudo: '-S -U -k -l -n',
 
   // rpm 4.14.2, dnf 4.2.17 and its plugins 4.0.12
-  rpm: '--all --checksig --erase --eval --file --import --nomanifest --nosignature --package --query --queryformat --root --whatprovides',
+  rpm: '--all --checksig --configfiles --erase --eval --file --import --nodeps --nomanifest --noscripts --nosignature --package --query --queryformat --root --verify --whatprovides',
   dnf: `--all --assumeno --assumeyes --available --cacheonly --destdir --disableexcludes --disableplugin --disablerepo --downloadonly
     --exclude --installed --installonly --installroot --list --nobest --queryformat --quiet --reboothint --refresh --security --setopt --verbose`,
 

@@ -241,7 +241,7 @@ export const apt: PackageManager = {
           ...['--', ...argumentsOf(isExact ? changes : all)],
         ];
         try {
-          if (isExact) await prepareConffiles(host, changes);
+          await prepareConffiles(host, changes);
           return errorsIn(await runToTheEnd(host, inside(host, command)));
         } finally {
           await settleConffiles(host);

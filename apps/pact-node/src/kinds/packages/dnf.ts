@@ -21,6 +21,7 @@ import {
   type PackageWishes,
 } from './manager.ts';
 import { changesOfDnf } from './plans.ts';
+import { keepingEdits, settleEdits } from './rpm-edits.ts';
 import { labelOf, rpm, scriptErrorsIn } from './rpm.ts';
 import { newestUpgrades } from './version-order.ts';
 
@@ -104,6 +105,8 @@ const withKernelParts = (versions: PackageWishes): PackageWishes =>
 
 export const dnf: PackageManager = {
   ...rpm,
+
+  repair: settleEdits,
 
   pins: (_, versions, locksKernelParts) => [
     derivedFile(
@@ -250,14 +253,8 @@ export const dnf: PackageManager = {
         // A replaced package goes with its successor.
         const exact = [...changes].filter(([name, version]) => version !== NOT_INSTALLED || wishes.has(name));
         writeFile(file, scriptOf(isExact ? new Map(exact) : wishes));
-        const log = await runToTheEnd(host, [
-          'dnf',
-          ...optionsOf(host),
-          ...options,
-          '--assumeyes',
-          'shell',
-          file,
-        ]);
+        const shell = ['dnf', ...optionsOf(host), ...options, '--assumeyes', 'shell', file];
+        const log = await keepingEdits(host, changes, installed, () => runToTheEnd(host, shell));
         return [errorsIn(log) ?? '', ...scriptErrorsIn(log)].join(' ');
       },
     };

@@ -1,27 +1,29 @@
 /**
  * Lets a revert restore the edited and deleted conffiles that an update has dropped or renamed. dpkg forgets such a file, and would
  * install the shipped text again. So the node notes these files before an update, and follows each edited one to the place where
- * dpkg-maintscript-helper moves it. A revert moves it back before dpkg runs, so that a restarted service already reads it.
+ * dpkg or dpkg-maintscript-helper moves it. A revert moves it back before dpkg runs, so that a restarted service already reads it.
  */
 import { dirname } from 'node:path';
-import { say } from '../../messages.ts';
 import {
   bestEffort,
   makeOpenFolder,
   makePrivateFolder,
   readText,
   removeFile,
-  statOf,
   writeDurably,
   writeFile,
 } from '../../system/files.ts';
 import type { Host } from '../../system/host.ts';
 import { ask } from './apt-commands.ts';
 import { md5Of, PLACEHOLDER } from './conffiles.ts';
+import { identityOf, isMissing } from './edited-files.ts';
+import { noteLostEdit } from './lost-edits.ts';
 import { outputOf, withoutArchitecture, type PackageWishes } from './manager.ts';
 import { readRecord } from './records.ts';
 
 const NOTES_MAX = 5_000;
+/** `rm_conffile` and `mv_conffile` leave the first three, two of them only while they work. dpkg leaves the last for `remove-on-upgrade`. */
+const SUFFIXES = ['.dpkg-bak', '.dpkg-backup', '.dpkg-remove', '.dpkg-old'] as const;
 
 /** A conffile that was edited or deleted when an update replaced this version of its package. */
 interface ConffileNote {
@@ -34,6 +36,8 @@ interface ConffileNote {
   readonly identity?: string | undefined;
   /** A revert has begun to restore the file. */
   readonly isReturning?: boolean;
+  /** Why that revert cannot restore it. */
+  readonly obstacle?: string | undefined;
 }
 
 interface DpkgEntry {
@@ -69,15 +73,6 @@ function saveNotes(host: Host, notes: readonly ConffileNote[]): void {
   writeDurably(notesPath(host), text);
 }
 
-/** A path that cannot be read does not count as missing. */
-const isMissing = ({ root }: Host, path: string): boolean =>
-  bestEffort(() => statOf(root + path) === undefined) === true;
-
-function identityOf({ root }: Host, path: string): string | undefined {
-  const stat = bestEffort(() => statOf(root + path));
-  return stat && `${String(stat.ino)} ${String(stat.mtimeMs)}`;
-}
-
 async function move(host: Host, from: string, to: string): Promise<void> {
   if (isMissing(host, from) || !isMissing(host, to)) return;
   makeOpenFolder(dirname(host.root + to));
@@ -91,23 +86,23 @@ function notesFor(host: Host, { name, version, conffiles }: DpkgEntry): readonly
   });
 }
 
-/** Call this before a transaction of updates, and `settleConffiles` after it. It overwrites no file. */
+/** Call this before a transaction, and `settleConffiles` after it. It overwrites no file. */
 export async function prepareConffiles(host: Host, changes: PackageWishes): Promise<void> {
   const targets = new Map(Array.from(changes, ([name, version]) => [withoutArchitecture(name), version]));
   const entries = readEntries(host);
   const ownerOf = (path: string): string | undefined =>
     entries.find(({ conffiles }) => conffiles.has(path))?.name;
-  const canReturn = ({ name, version, path, place }: ConffileNote): boolean => {
-    if (targets.get(name) !== version || ownerOf(path) !== undefined || !isMissing(host, path)) return false;
-    if (place === undefined) return true;
+  const isDue = ({ name, version, path }: ConffileNote): boolean =>
+    targets.get(name) === version && ownerOf(path) === undefined && isMissing(host, path);
+  const obstacleOf = ({ name, place }: ConffileNote): string | undefined => {
+    if (place === undefined) return undefined;
     const owner = ownerOf(place) ?? name;
-    if (targets.has(owner) && !isMissing(host, place)) return true;
-    const reason = targets.has(owner) ? `${place} is missing` : `${place} now belongs to ${owner}`;
-    say(`cannot restore the edits of ${path}, because ${reason}: check the file`);
-    return false;
+    if (!targets.has(owner)) return `${place} now belongs to ${owner}`;
+    return isMissing(host, place) ? `${place} is missing` : undefined;
   };
   const earlier = readNotes(host);
-  const returning = earlier.filter(canReturn);
+  const due = earlier.filter(isDue);
+  const returning = due.filter((note) => obstacleOf(note) === undefined);
   const leaving = entries.filter(
     ({ name, version, state }) =>
       (targets.get(name) ?? version) !== version && /^(?:installed|triggers)/u.test(state),
@@ -115,7 +110,9 @@ export async function prepareConffiles(host: Host, changes: PackageWishes): Prom
   const notes = [
     ...earlier
       .filter((note) => !leaving.some(({ name, version }) => name === note.name && version === note.version))
-      .map((note) => (returning.includes(note) ? { ...note, isReturning: true } : note)),
+      .map((note) =>
+        due.includes(note) ? { ...note, isReturning: true, obstacle: obstacleOf(note) } : note,
+      ),
     ...leaving
       .flatMap((entry) => notesFor(host, entry))
       .filter(({ path }) => !returning.some(({ place }) => place === path)),
@@ -136,7 +133,12 @@ export async function prepareConffiles(host: Host, changes: PackageWishes): Prom
 }
 
 /** Ends the return of a file. After a failed revert, the file goes back to where the installed version expects it. */
-async function endReturn(host: Host, { path, place }: ConffileNote, isReverted: boolean): Promise<void> {
+async function endReturn(host: Host, note: ConffileNote, isReverted: boolean): Promise<void> {
+  const { name, path, place, obstacle } = note;
+  if (obstacle !== undefined) {
+    if (isReverted) noteLostEdit(host, name, path, obstacle);
+    return;
+  }
   if (place === undefined && readText(host.root + path) === PLACEHOLDER) removeFile(host.root + path);
   if (place !== undefined && !isReverted) await move(host, path, place);
 }
@@ -155,11 +157,12 @@ export async function settleConffiles(host: Host): Promise<void> {
         Array.from(conffiles.keys(), (path) => [identityOf(host, path), path]),
       ),
     );
-    const backup = `${place}.dpkg-bak`;
-    return {
-      ...note,
-      place: identityOf(host, backup) === identity ? backup : (places.get(identity) ?? place),
-    };
+    // An interrupted transaction has left the file under one name, and its repair moves it to another.
+    const base = place.replace(/\.dpkg-(?:backup|remove)$/u, '');
+    const aside = [base, ...SUFFIXES.map((suffix) => base + suffix)].find(
+      (each) => identityOf(host, each) === identity,
+    );
+    return { ...note, place: aside ?? places.get(identity) ?? place };
   };
   const left: ConffileNote[] = [];
   for (const note of notes) {

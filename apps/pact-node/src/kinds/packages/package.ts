@@ -19,6 +19,7 @@ import { leftOut, NOTE } from '../reports.ts';
 import { adoptedOn } from './adopted.ts';
 import { TransactionBackoff } from './backoff.ts';
 import { versionIn } from './history.ts';
+import { lostEditProblems } from './lost-edits.ts';
 import { kernelItems } from './kernels.ts';
 import {
   awaitTransaction,
@@ -224,6 +225,7 @@ export const packageKind: ItemKind<
   comparedSince: (item, { compared }) =>
     PACKAGE.read(item)?.version === NOT_INSTALLED ? undefined : compared,
   derive: withPackages,
+  deriveFromResult: ({ host }) => Promise.resolve(lostEditProblems(host)),
   declare: ({ packageName, version }) => ({ wish: [packageName, version] }),
   async observer(scene) {
     await awaitTransaction(scene.host);

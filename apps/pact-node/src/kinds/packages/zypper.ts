@@ -26,6 +26,7 @@ import {
   type PackageManager,
 } from './manager.ts';
 import { changesOfZypper, solvablesIn } from './plans.ts';
+import { keepingEdits, settleEdits } from './rpm-edits.ts';
 import { rpm, scriptErrorsIn } from './rpm.ts';
 import { onlyUpgrades } from './version-order.ts';
 
@@ -158,6 +159,8 @@ function declaredKeys({ root }: Host, { items }: Pick<Bundle, 'items'>): readonl
 
 export const zypper: PackageManager = {
   ...rpm,
+
+  repair: settleEdits,
 
   pins: (_, versions) => [
     derivedFile(
@@ -297,7 +300,8 @@ export const zypper: PackageManager = {
     return {
       changes,
       async run() {
-        const log = await runToTheEnd(host, commandOf(host, ...install, ...RUN, '--', ...exact));
+        const command = commandOf(host, ...install, ...RUN, '--', ...exact);
+        const log = await keepingEdits(host, changes, installed, () => runToTheEnd(host, command));
         return [errorsIn(log), ...scriptErrorsIn(log)].join(' ');
       },
     };

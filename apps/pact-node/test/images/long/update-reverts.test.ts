@@ -1,14 +1,20 @@
 /** The packages that a node saves for a revert, with the real managers. dpkg's own status is the oracle for conffiles. */
 import { execFileSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { readFileSync, rmSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { adopting } from '../adopting.ts';
 import { debianWith, inside, installDebian } from '../debian.ts';
 import { MANAGERS, managing } from '../managers.ts';
 
-const { adopt, attempt, ends, image, name, pact } = adopting(12);
+const { adopt, applies, attempt, ends, image, name, pact } = adopting(22);
 
 const withRepack = debianWith('dpkg-repack');
+
+/** Returns a function that reverts the declaration. */
+async function declareVersion(gate: string): Promise<() => Promise<void>> {
+  await pact('policy', 'set', name(), '--set', 'manage_packages=true');
+  return await applies({ packages: { gate } });
+}
 
 describe('dpkg-maintscript-helper', { timeout: 480_000 }, () => {
   const conffiles = (text: string, names: string) =>
@@ -75,9 +81,13 @@ describe('dpkg-maintscript-helper', { timeout: 480_000 }, () => {
     await ends('apply', 0);
     inGate('touch /refuse; rm rewritten.dpkg-bak');
     await pact('rollback', '--change', /committed (\d+)/u.exec(output)?.[1] ?? output, '--now');
-    expect((await image().run('apply')).output).toContain('cannot restore the edits of /etc/gate/rewritten');
+    await ends('apply', 1);
     expect(contents()).toEqual(['moved2:my moved', 'tuned2:my tuned']);
     inGate('rm /refuse');
+    expect(await ends('apply', 1)).toContain(
+      'packages gate (failed: cannot restore the edits of /etc/gate/rewritten',
+    );
+    inGate('touch rewritten');
     await ends('apply', 0);
     expect(contents()).toEqual([
       'moved:my moved',
@@ -88,6 +98,59 @@ describe('dpkg-maintscript-helper', { timeout: 480_000 }, () => {
     ]);
   });
 });
+
+describe.each(['dnf', 'zypper'].filter((each) => MANAGERS.includes(each)))(
+  'rpm, with %s',
+  { timeout: 480_000 },
+  (manager) => {
+    const configs = (text: string, names: string): Record<string, string> =>
+      Object.fromEntries(names.split(' ').map((each) => [`/etc/gate/${each}`, `${text}\n`]));
+    const replacedConfigs = Object.keys(configs('', 'gone later new replaced twice'));
+    const versions = [
+      {
+        name: 'gate',
+        version: '1-1',
+        replacedConfigs,
+        files: configs('open 1', 'dropped gone later replaced twice'),
+      },
+      { name: 'gate', version: '2-1', replacedConfigs, files: configs('open 2', 'later new replaced twice') },
+    ];
+    const { offer, byHand } = managing(manager, image, versions);
+    const contents = (names: string) => names.split(' ').map((each) => image().read(`/etc/gate/${each}`));
+
+    function edit(text: string, names: string): void {
+      for (const [path, content] of Object.entries(configs(text, names))) image().put(path, content);
+    }
+
+    function install(): void {
+      offer();
+      byHand('install gate=1-1');
+      edit('mine', 'dropped gone new replaced twice');
+    }
+
+    it('restores the files that were moved aside, and keeps later edits', async () => {
+      install();
+      await ends('apply', 0);
+      const revert = await adopt();
+      expect(contents('dropped.rpmsave new.rpmorig replaced')).toEqual(['mine', 'mine', 'open 2']);
+      edit('since', 'later twice');
+      await revert();
+      expect(image().read('/opt/gate')).toBe('1-1');
+      expect(contents('dropped gone new replaced')).toEqual(['mine', 'mine', 'mine', 'mine']);
+      expect(contents('later twice twice.rpmsave-earlier')).toEqual(['since', 'since', 'mine']);
+    });
+
+    it('reports a lost edit after the revert of a declared version', async () => {
+      install();
+      const revert = await declareVersion('2-1');
+      rmSync(image().at('/etc/gate/dropped.rpmsave'));
+      await expect(revert()).rejects.toThrow('cannot restore the edits of /etc/gate/dropped');
+      expect(contents('dropped gone replaced')).toEqual(['open 1', 'mine', 'mine']);
+      edit('mine', 'dropped');
+      await ends('apply', 0);
+    });
+  },
+);
 
 describe.each(MANAGERS)('%s', { timeout: 480_000 }, (manager) => {
   const [old, fresh] = ['1-1', '2-1'].map((version) => ({ name: 'beat', version })) as [
@@ -143,4 +206,29 @@ describe.each(MANAGERS)('%s', { timeout: 480_000 }, (manager) => {
         '1 node: 1 unknown',
       );
     });
+});
+
+describe('remove-on-upgrade', { timeout: 480_000 }, () => {
+  const paths = ['deleted', 'edited', 'untouched'].map((each) => `/etc/gate/${each}`);
+  const old = {
+    name: 'gate',
+    version: '1',
+    files: Object.fromEntries(paths.map((path) => [path, 'open\n'])),
+  };
+  const fresh = { name: 'gate', version: '2', removedOnUpgrade: paths };
+  const { offer, byHand } = managing('apt', image, [old]);
+  const upgrades = { 'an adoption': adopt, 'a declared version': () => declareVersion('2') };
+
+  it.each(Object.entries(upgrades))('the revert of %s restores the edits', async (_, upgrade) => {
+    installDebian(image());
+    offer();
+    byHand('install gate');
+    inside(image(), 'cd /etc/gate; rm deleted; echo admins >edited');
+    offer([old, fresh]);
+    const revert = await upgrade();
+    expect(image().read('/etc/gate/edited.dpkg-old')).toBe('admins');
+    await revert();
+    expect(image().read('/opt/gate')).toBe('1');
+    expect(paths.map((path) => image().read(path))).toEqual([undefined, 'admins', 'open']);
+  });
 });
