@@ -151,6 +151,10 @@ function generate() {
       'packages/boot-files/src/gen/cloud-init.ts',
       shellModule('packages/boot-files/src/cloud-init.sh'),
     );
+    output.set(
+      'packages/boot-files/src/gen/mount-generator.ts',
+      shellModule('packages/boot-files/src/mounts/generator.sh'),
+    );
     output.set('apps/journal-server/src/gen/health-descriptors.ts', healthDescriptors(work));
     return output;
   } finally {

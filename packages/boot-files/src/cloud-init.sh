@@ -9,6 +9,8 @@ user_link() { up=$1; while [ -n "$up" ] && { [ ! -L "$up" ] || [ "$(stat -c %u "
 ## UNPACK
 # The boot has already planned to mount what the last configuration had. Without its file, the unit is no longer loaded.
 mounts=$(sed -En 's#^/etc/systemd/system/([^/]*\.(mount|automount|swap))$#\1#p' /etc/pact/generated* 2>/dev/null || true)
+# A mount behind a link has a second unit.
+mounts=$(printf '%s\n' "$mounts"; sed -n 's/^Requires=\(.*mount\)$/\1/p' /run/systemd/generator.early/*.d/pact-mounts.conf 2>/dev/null || true)
 # On a disk, there are still the generated files of the last boot.
 sed -n '/^\//p' /etc/pact/generated* 2>/dev/null | while read -r file; do rm -f "$file"; done
 unpacked=$(mktemp) archive=$(mktemp) skipped=$(mktemp)

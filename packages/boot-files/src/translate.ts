@@ -9,6 +9,7 @@ import { kernelFiles, type FilledSysctls } from './kinds/kernel.ts';
 import { mountFiles } from './kinds/mounts.ts';
 import { networkFiles } from './kinds/network.ts';
 import { isStateOfService, serviceFiles } from './kinds/services.ts';
+import { generatorFor } from './mounts/generator.ts';
 import { fileSpecOf, textFile } from './system-file.ts';
 import type { ItemsByKey, OmittedItem, SystemFile, Translation } from './system-file.ts';
 
@@ -119,7 +120,7 @@ function translateKinds(
   const { kernel, mounts, services, network, packages, gpu } = config;
   const all = [
     kernel && kernelFiles(kernel),
-    mounts && mountFiles(mounts),
+    mounts && withGenerator(mountFiles(mounts)),
     services && serviceFiles(services),
     network && networkFiles(network),
     packages && withoutFiles('packages', packages, 'install it in the image, or with cloud-init'),
@@ -127,6 +128,10 @@ function translateKinds(
     declared,
   ].filter((each) => each !== undefined);
   return { declared, all };
+}
+
+function withGenerator({ files, leftOut }: Translation): Translation {
+  return { files: [...files, ...generatorFor(files)], leftOut };
 }
 
 function listFile(path: string, lines: readonly string[]): readonly SystemFile[] {

@@ -207,10 +207,14 @@ class Run {
       .map(({ key }) => key);
     const isMoved = (path: string): boolean =>
       moved.length > 100 || moved.some((other) => path.startsWith(other) || other.startsWith(path));
-    await this.#observe(
-      (item) =>
-        !tried.has(item.id) && (isWide || (ownsPath(item) ? isMoved(item.key) : kindOf(item).stage >= stage)),
-    );
+    // A path can wait for a mount whose declaration names its directory through a link.
+    const awaitsMount = ({ id }: BundleItem): boolean => {
+      const obstacle = this.#findings.get(id)?.obstacle;
+      return stage === STAGES.system && typeof obstacle === 'object' && obstacle.code === 'awaitsMount';
+    };
+    const isStale = (item: BundleItem): boolean =>
+      ownsPath(item) ? isMoved(item.key) || awaitsMount(item) : kindOf(item).stage >= stage;
+    await this.#observe((item) => !tried.has(item.id) && (isWide || isStale(item)));
   }
 
   /** Returns true if the records have changed. */

@@ -8,6 +8,7 @@ import { declaredFiles, type FileRules } from '../kinds/files.ts';
 import { kernelFiles } from '../kinds/kernel.ts';
 import { mountFiles } from '../kinds/mounts.ts';
 import { PRESET_PATH, serviceFiles } from '../kinds/services.ts';
+import { generatorFor } from '../mounts/generator.ts';
 import { networkOf } from '../network/links.ts';
 import { encodeItem } from '../protocol/items.ts';
 import { digestOf } from '../protocol/lines.ts';
@@ -65,17 +66,22 @@ export function itemsOf(
   const declared = declaredFiles(files, rules);
   const [sysctls, units, interfaces] = [kernelFiles(kernel), serviceFiles(services), networkOf(network)];
   const presets = units.files.filter(({ path }) => path === PRESET_PATH);
+  const mountUnits = mountFiles(mounts);
   const generated = [
     ...[...sysctls.files, ...presets].map((file) => generatedItem(file, '')),
     ...sysctlItems(kernel),
     ...interfaceItems(interfaces, network),
+    ...generatorFor(mountUnits.files).map((file): ManifestItem => ({
+      ...generatedItem(file, ''),
+      jobs: ['system/units'],
+    })),
     ...mountItems(mounts),
     ...unitItems(services),
     ...packageItems(packages),
   ].filter(({ file }) => file === undefined || !rules.isDeclared(file.path));
   return {
     items: [...fileItems(files, declared), ...generated],
-    leftOut: [sysctls, mountFiles(mounts), units, interfaces, declared].flatMap(({ leftOut }) => leftOut),
+    leftOut: [sysctls, mountUnits, units, interfaces, declared].flatMap(({ leftOut }) => leftOut),
     delivered: deliveredLines([...generated.flatMap(({ file }) => file ?? []), ...declared.files]),
   };
 }

@@ -41,6 +41,8 @@ export function mountFiles(items: ItemsByKey): Translation {
 function unitsOf(mount: FstabLine): Units | string {
   const reason = omissionOfMount(mount);
   if (reason !== undefined) return reason;
+  // systemd would trim the path, and then refuse the unit, because its name differs.
+  if (/\s$/u.test(mount.type === 'swap' ? mount.what : mount.where)) return 'the path ends with a space';
   if (mount.type === 'swap') return swapUnits(mount);
   return MOUNTED_FIRST.test(mount.where) ? remountUnits(mount) : mountUnits(mount);
 }

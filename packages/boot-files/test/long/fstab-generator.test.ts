@@ -17,6 +17,7 @@ import { CHECK_OPTION } from '@pact-journal/journal-state/internal/items';
 import { needs } from '../../../../tests/support/programs.ts';
 import { mountFiles } from '../../src/kinds/mounts.ts';
 import { UNIT_FOLDER } from '../../src/kinds/services.ts';
+import { GENERATOR_FILE } from '../../src/mounts/generator.ts';
 import type { Item } from '../../src/system-file.ts';
 
 const SOURCES = [
@@ -142,6 +143,34 @@ function settingsIn(unit: string): readonly string[] {
 it('systemd-fstab-generator writes the same units and links', (context) => {
   needs(context, 'systemctl', 'unshare');
   expect(unitsIn(writeUnits(LINES))).toEqual(unitsIn(generateUnits(LINES)));
+});
+
+it('a mount point behind a link gets the units that systemd-fstab-generator writes', (context) => {
+  needs(context, 'systemctl', 'unshare');
+  const site = temporaryFolder();
+  mkdirSync(join(site, 'real dir'));
+  const links = {
+    relative: 'real dir',
+    absolute: join(site, 'real dir/100%'),
+    chain: 'relative/../new',
+    auto: 'idle',
+  };
+  for (const [link, target] of Object.entries(links)) symlinkSync(target, join(site, link));
+  const lines = [
+    `tmpfs ${site}/relative/below tmpfs size=1%`,
+    `tmpfs ${site}/absolute tmpfs nofail`,
+    `tmpfs ${site}/chain tmpfs x-systemd.requires=a.service`,
+    `nas:/export ${site}/auto nfs x-systemd.automount,x-systemd.idle-timeout=1min`,
+  ];
+  const early = temporaryFolder();
+  const script = Buffer.from(GENERATOR_FILE.content as Uint8Array).toString();
+  execFileSync('sh', ['-c', script.replace(`=${UNIT_FOLDER}\n`, `=${writeUnits(lines)}\n`), 'sh', '', early]);
+  const mountsIn = (folder: string): unknown =>
+    Object.entries(unitsIn(folder))
+      .filter(([name]) => /^[^/]*mount$/u.test(name))
+      .sort();
+  expect(mountsIn(early)).toEqual(mountsIn(generateUnits(lines)));
+  expect(mountsIn(early)).toHaveLength(5);
 });
 
 it('systemd-analyze has no objection to the units', (context) => {

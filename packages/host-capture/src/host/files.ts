@@ -79,9 +79,13 @@ function decodeName(name: Buffer): string | undefined {
 
 export const FROM_JOURNAL = 'made from the journal at boot';
 
+const MARKS: readonly Buffer[] = [GENERATED_MARK, `#!/bin/sh\n${GENERATED_MARK}`].map((text) =>
+  Buffer.from(text),
+);
+
 /** Takes the first piece of a file. A later piece hardly begins with the same line. */
 export function isGenerated(content: Buffer): boolean {
-  return content.subarray(0, GENERATED_MARK.length).equals(Buffer.from(GENERATED_MARK));
+  return MARKS.some((mark) => content.subarray(0, mark.length).equals(mark));
 }
 
 /** The item, or why there is none. Reads the file once, in bounded memory; the attributes belong to the content that was read. */

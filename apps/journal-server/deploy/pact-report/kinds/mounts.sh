@@ -14,9 +14,14 @@ find_unmounted() {
   done <"$work/mounts" >"$work/unmounted"
 }
 
+# Succeeds if a path is a link, or is below one
+has_link() {
+  [ -n "$1" ] && { has_link "${1%/*}" || [ -L "$1" ]; }
+}
+
 # Prints the source, the type and the options of the uppermost mount. On some systems, /home is a link
 mount_at() {
-  [ "$1" != "$2" ] || [ -n "$root" ] || [ ! -L "$1" ] || set -- "$1" "$(readlink -f "$1")"
+  [ "$1" != "$2" ] || [ -n "$root" ] || ! has_link "$1" || set -- "$1" "$(readlink -m "$1")"
   while read -r source point filesystem options _; do
     [ "$point" != "$2" ] || printf '%s %s %s\n' "$source" "$filesystem" "$options"
   done <"$root/proc/self/mounts" | tail -n 1
@@ -55,6 +60,8 @@ END
 mount_put() {
   has_systemd || because 'not mounted' || return
   ! is_mounted "$@" || because 'needs reboot' || return
+  # A generator makes the unit for the real path, and the link can have changed since it ran
+  ! has_link "$1" || try systemctl daemon-reload || return
   was=$(unit_property "$3" ActiveState)
   try systemctl start --no-block -- "$3" && note_in_effect || return
   [ "$was" != inactive ] || for _ in 1 2 3 4 5 6 7 8 9 10; do

@@ -34,11 +34,18 @@ export const resolved = ({ host }: Scene, path: string): string =>
 export const mountAt = (scene: Scene, point: string): Mounted | undefined =>
   mountTable(scene)?.get(point) ?? mountTable(scene)?.get(resolved(scene, point));
 
-export const fstabPoints = cached(({ host }: Scene) =>
+const fstabPoints = cached(({ host }: Scene) =>
   readLines(`${host.root}/etc/fstab`)
     .map((line) => fstabFields(line)[1]?.replace(/\/+$/u, '') ?? '')
     .filter((point) => point.startsWith('/')),
 );
+
+/** Either of the two can name the mount point through a link. */
+export const isInFstab = (scene: Scene, where: string): boolean =>
+  fstabPoints(scene).some(
+    (point) =>
+      point === where || bestEffort(() => resolved(scene, point) === resolved(scene, where)) === true,
+  );
 
 /** The mount points that the journal or the fstab declares, and that are not mounted. An entry of the fstab has no item. */
 export const unmountedPoints = cached(
@@ -49,6 +56,12 @@ export const unmountedPoints = cached(
         .filter(({ unit }) => unit?.endsWith('.swap') !== true)
         .map(({ id, where }) => ({ point: where, id })),
       ...fstabPoints(scene).map((point) => ({ point, id: '' })),
-    ].filter(({ point }) => bestEffort(() => mountAt(scene, point)) === undefined);
+    ]
+      .filter(({ point }) => bestEffort(() => mountAt(scene, point)) === undefined)
+      .flatMap(({ point, id }) => {
+        // The mount also hides what is declared below the target of a link.
+        const real = bestEffort(() => resolved(scene, point)) ?? point;
+        return [...new Set([point, real])].map((each) => ({ point: each, id }));
+      });
   },
 );

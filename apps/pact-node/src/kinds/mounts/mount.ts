@@ -23,7 +23,8 @@ import {
 } from '../kind.ts';
 import { folderAt, removeEmptyFolders } from '../paths/places.ts';
 import { forgetOriginalsBelow, withUpperPaths } from './covers.ts';
-import { fstabPoints, mountAt, mountTable, resolved, type Mounted } from './mount-table.ts';
+import { linkIn, substituteOf } from './links.ts';
+import { isInFstab, mountAt, mountTable, resolved, type Mounted } from './mount-table.ts';
 import { missingOptions, optionsBack } from './options.ts';
 import {
   activeMount,
@@ -165,9 +166,24 @@ async function correct(sight: MountSight): Promise<void> {
   if (difference !== undefined) throw new NotApplied(difference);
 }
 
+/** Returns the unit that really mounts it. Throws if it is behind a link that the generator does not follow. */
+async function unitToStart({ declared: { where }, scene }: MountSight, unit: string): Promise<string> {
+  if (!unit.endsWith('mount')) return unit;
+  const link = linkIn(scene, where);
+  if (link === undefined && substituteOf(scene, unit) === undefined) return unit;
+  // The link can have changed since the generator ran.
+  await mustRun(scene.host, 'systemctl', ['daemon-reload']);
+  const substitute = substituteOf(scene, unit);
+  if (link === undefined || substitute !== undefined) return substitute ?? unit;
+  const causes =
+    'is controlled by a user, is on a file server, or leads to a path that cannot get this mount';
+  throw new NotApplied(failedWith(`cannot mount it: the link ${link} ${causes}. Declare the real path`));
+}
+
 /** A file server that is off must not delay other commits, so this waits only for a moment. */
-async function start(sight: MountSight, unit: string): Promise<void> {
+async function start(sight: MountSight, declaredUnit: string): Promise<void> {
   const { host } = sight.scene;
+  const unit = await unitToStart(sight, declaredUnit);
   const stateOf = async (): Promise<string> => (await showUnits(host, [unit]))(unit).ActiveState;
   const was = await stateOf();
   noteInEffect(sight);
@@ -196,10 +212,7 @@ async function end(sight: MountSight, { wasMounted, options }: MountOriginal): P
   } = sight;
   const { isUp, mounted } = lookAgain(sight);
   if (unit === undefined) return true;
-  if (
-    isUp &&
-    (wasMounted || isRemount(unit) || unit.endsWith('.swap') || fstabPoints(scene).includes(where))
-  ) {
+  if (isUp && (wasMounted || isRemount(unit) || unit.endsWith('.swap') || isInFstab(scene, where))) {
     if (!scene.inEffect.hasAny(item)) return true;
     if (options === undefined || mounted === undefined) return wasMounted;
     if (optionsBack(options, mounted).length > 0)
@@ -212,8 +225,9 @@ async function end(sight: MountSight, { wasMounted, options }: MountOriginal): P
     if ((await scene.host.programs.run('umount', ['--', where], TIMEOUT)).status !== 0) return false;
   }
   // systemd can still be trying to mount it. A stop must not take local-fs.target along.
-  await systemctl(scene.host, 'stop', [unit], '--job-mode=ignore-dependencies');
-  await systemctl(scene.host, 'reset-failed', [unit]);
+  const units = [unit, substituteOf(scene, unit) ?? []].flat();
+  await systemctl(scene.host, 'stop', units, '--job-mode=ignore-dependencies');
+  await systemctl(scene.host, 'reset-failed', units);
   return isRemount(unit) || !lookAgain(sight).isUp;
 }
 
