@@ -299,6 +299,7 @@ export const ROLES: readonly Row[] = [
   row(cluster.replaceMember, 'administer'),
   row(cluster.transferLeadership, 'administer'),
   row(cluster.createSnapshot, 'administer', { member: true }),
+  row(cluster.resetTime, 'administer'),
   row(cluster.rebuildReplica, 'administer'),
   row(cluster.getDigest, 'administer', { member: true }),
 

@@ -182,6 +182,7 @@ export const CALLS: Readonly<
   'ClusterService/TransferLeadership': [() => ({ to: 7 }), ADMIN],
   'ClusterService/CreateSnapshot': [() => ({}), ADMIN],
   'ClusterService/GetDigest': [() => ({}), ADMIN],
+  'ClusterService/ResetTime': [() => journal.ResetTimeRequest.create(), ADMIN],
   'ClusterService/RebuildReplica': [() => ({}), ADMIN],
   'BackupService/CreateBackup': [() => ({}), ADMIN],
   'LokiService/ResendEntries': [() => ({ fromSequence: 0 }), ADMIN],

@@ -46,6 +46,8 @@ export async function prune(
     return { snapshots: 0, logObjects: 0, chunks: 0, freedBytes: 0, oldestIndex: undefined };
   const newestRecord = await repository.snapshot(newest.key, identity.clusterId);
   const soundMs = soundNow(nowMs, newest, newestRecord);
+  // If both other clocks show that the journal is ahead, its snapshots would look too young and stay too long.
+  const leadMs = Math.max(0, clockMs(newestRecord) - Math.max(nowMs, newest.modifiedMs));
   const needed = new Set<string>();
   let oldest = newest;
   let kept = 0;
@@ -56,7 +58,8 @@ export async function prune(
     oldest = listed;
     kept += 1;
     // Every later point can be restored from the first snapshot before that time.
-    if (kept >= retention.keepCount && clockMs(record) <= soundMs - retention.keepAgeMs) break;
+    const recordMs = Math.max(clockMs(record) - leadMs, Math.min(clockMs(record), listed.modifiedMs));
+    if (kept >= retention.keepCount && recordMs <= soundMs - retention.keepAgeMs) break;
   }
   const dropped = snapshots.slice(0, snapshots.length - kept);
   const log = coveredBy(batches, oldest.index);

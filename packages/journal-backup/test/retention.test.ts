@@ -154,10 +154,10 @@ test('with a clock that is years behind, nothing is deleted', async () => {
   expect(made.snapshots()).toEqual(HOURS);
 });
 
-test('if the clock of the store is behind too, only chunks that are old by this clock are deleted', async () => {
+test('if the journal is ahead of both other clocks, snapshots and chunks age by the clock of the store', async () => {
   const made = await aBackup(HOURS, -YEARS_MS);
-  expect(await pruned(made, NEWEST_MS - YEARS_MS)).toMatchObject({ snapshots: 0, chunks: 1 });
-  expect(made.snapshots()).toEqual(HOURS);
+  await pruned(made, NEWEST_MS - YEARS_MS);
+  expect(made.snapshots()).toEqual(HOURS.filter((ago) => ago * HOUR_MS <= KEEP_AGE_MS));
   expect(made.chunks()).not.toContain('unused for days');
 });
 

@@ -98,6 +98,7 @@ const GROUPS: Readonly<Record<string, readonly Row[]>> = {
     ['doctor', 'check this machine as a member of a cluster'],
     ['member', 'add, promote and remove members, transfer leadership', () => import('./commands/cluster/member.ts')],
     ['snapshot', 'take a snapshot now', () => import('./commands/cluster/snapshot.ts')],
+    ['reset-time', "set the journal's time back to the time of the clocks", () => import('./commands/cluster/reset-time.ts')],
     ['secret', 'encrypt secret files, and erase contents', () => import('./commands/cluster/secret.ts')],
     ['backup', 'create, list, verify and prune backups'],
     ['loki', 'send entries to Loki again', () => import('./commands/cluster/loki.ts')],

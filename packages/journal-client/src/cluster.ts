@@ -1,4 +1,5 @@
-import { journal, timestampFromWire } from '@pact-journal/journal-proto';
+import { identityToWire, journal, timestampFromWire } from '@pact-journal/journal-proto';
+import type { Identity } from '@pact-journal/journal-state';
 import type { MethodDefinition } from '@grpc/grpc-js';
 import { following } from './resumed.ts';
 import type { Calls, Repeatability } from './calls.ts';
@@ -135,6 +136,13 @@ export class ClusterCalls {
       size_bytes: answer.sizeBytes,
       written_bytes: answer.writtenBytes,
     }));
+  }
+
+  /** Sets the time of the journal back to the time of the members' clocks, if it is ahead of them. @internal */
+  async resetTime(author: Identity, options: CallOptions = {}): Promise<journal.ResetTimeResponse> {
+    const request = { author: identityToWire(author) };
+    const doing = "setting the journal's time back";
+    return await this.#ask(doing, cluster.resetTime, request, options, 'write', (answer) => answer);
   }
 
   /** Returns the digest of the server that answers. */

@@ -75,6 +75,7 @@ import type { WithNumbers } from './with-numbers.ts';
 import type { LogReaderOptions, EntryWrites } from './written-types.ts';
 import type { Assignment } from './view.ts';
 import { pauseAfterRestore } from './apply/rollout.ts';
+import { ClockQueries } from './query/clock-queries.ts';
 import { UnfinishedChanges } from './query/unfinished.ts';
 import { originFinder } from './query/declaration-origins.ts';
 
@@ -217,6 +218,11 @@ export class JournalState implements JournalView {
     return new InventoryQueries(this.#tables, this.#wave);
   }
 
+  /** The times of entries after a clock was wrong. @internal */
+  get times(): ClockQueries {
+    return new ClockQueries(this.#tables);
+  }
+
   /** The feature level, and what follows from it. @internal */
   get level(): LevelQueries {
     return new LevelQueries(this.#tables);
@@ -267,7 +273,7 @@ export class JournalState implements JournalView {
     return this.#tables.entries.headHash;
   }
 
-  /** The time of the newest command. No later entry has an earlier time. */
+  /** The time of the newest command. Later entries have an earlier time only after the command `SetClockBack`. */
   get clock(): Timestamp {
     return this.#tables.clock;
   }

@@ -3,6 +3,7 @@
  * and in `bytes` fields of messages. So no conversion can lose a field.
  */
 
+import type { ClockNotice } from './clock-types.ts';
 import type { FileSpec } from './file-types.ts';
 import type { SecretCommand } from './secret-types.ts';
 import type { ArchivedRange } from './archive-types.ts';
@@ -180,7 +181,7 @@ export interface NewConfigEntry {
 export interface ConfigEntry extends NewConfigEntry {
   /** The position of the entry in the journal, from 0. */
   readonly sequence: EntrySeq;
-  /** When the leader accepted it, in UTC. */
+  /** When the leader accepted it, in UTC. It is before the previous entry only if the journal has set its time back. */
   readonly timestamp: Timestamp;
   /** `sha256:<hex>` of the hash before it, as text, and the canonical JSON of this entry without `hash`. */
   readonly hash: string;
@@ -198,6 +199,8 @@ export interface ConfigEntry extends NewConfigEntry {
   readonly assignment?: NodeMove;
   /** For an entry of the command CommitChange, and for its PendingApproval. The scope is then `Global`, and there is no delta. */
   readonly change?: Change;
+  /** For a PolicyUpdate that records a difference between the time of the journal and the clocks of its members. @internal */
+  readonly clock?: ClockNotice;
   /** For a PolicyUpdate of the command SetPolicy, and for its PendingApproval: the new policy. */
   readonly policy?: VClusterPolicy;
   /** For a PendingApproval that requests a change: the entry that follows after the approval. */
@@ -505,6 +508,16 @@ export type JournalCommand =
     }
   /** Changes nothing but the feature level, which every command raises to the version of its rules. */
   | { readonly type: 'RaiseFeatureLevel' }
+  /** Records how far the time of the journal is ahead of the clocks, in milliseconds. Only the leader proposes it. */
+  | { readonly type: 'NoteClock'; readonly ahead_ms: number; readonly author: Identity }
+  /** Sets the time of the journal back to `to`. The deadlines of the entries from `first` on move back by `by_ms`. */
+  | {
+      readonly type: 'SetClockBack';
+      readonly author: Identity;
+      readonly by_ms: number;
+      readonly first?: EntrySeq;
+      readonly to: Timestamp;
+    }
   | SecretCommand
   /** Makes all certificates with the name of this user invalid for good, also later ones. */
   | {

@@ -2,6 +2,7 @@
 import { journal, policy } from '@pact-journal/journal-proto';
 import { overlayService } from './boots/overlay-service.ts';
 import { rebuildJob } from './boots/overlays.ts';
+import { ClockKeeper } from './cluster/clock-keeper.ts';
 import type { NodeContacts } from './effect/notes.ts';
 import { AppendService } from './entries/append-service.ts';
 import { changeService } from './entries/change-service.ts';
@@ -38,7 +39,7 @@ export function journalFeature(
   });
   return {
     raiser,
-    jobs: [raiser, rebuildJob(member), new Expirer(member)],
+    jobs: [raiser, new ClockKeeper(member), rebuildJob(member), new Expirer(member)],
     drain: () => appends.drain(),
     methods: {
       ...byPath(journal.JournalAppendServiceDefinition, appends),

@@ -162,12 +162,13 @@ export const OPERATIONS: Readonly<Record<string, Feature>> = {
     weight: 3,
     methods: [
       'ClusterService/CreateSnapshot',
+      'ClusterService/ResetTime',
       'ClusterService/TransferLeadership',
       'OverlayService/RebuildOverlay',
       'LokiService/ResendEntries',
     ],
     draw: (dice) =>
-      `${dice.admin()} ${dice.one('snapshot', `member transfer $member${dice.member()}`, `overlay rebuild ${dice.vcluster()}`, 'loki resend --from=$entry9')}`,
+      `${dice.admin()} ${dice.one('snapshot', 'reset-time', `member transfer $member${dice.member()}`, `overlay rebuild ${dice.vcluster()}`, 'loki resend --from=$entry9')}`,
   },
   backups: {
     share: 0.4,

@@ -412,8 +412,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: 'the newest time in the journal is ahead of the clocks'
-          description: 'A clock was wrong earlier.'
+          summary: 'the time of the journal is ahead of the clocks'
+          description: 'Either the clocks are behind, or one was ahead earlier. New entries get a wrong time.'
           runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/operations/runbooks.md#pactjournalahead'
       - alert: PactEmergencyStale
         expr: 'max by (job) (pact_alarms_raised{code="staleEmergency"}) > 0'

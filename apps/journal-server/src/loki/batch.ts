@@ -23,6 +23,8 @@ export interface BatchLimits extends LineOptions {
   readonly until: number;
   /** Adds the label `late`. */
   readonly isLate: boolean;
+  /** The present time of Loki, in nanoseconds since 1970. Entries from the future get it. */
+  readonly lokiNs?: bigint;
 }
 
 /** Limits the time that one batch takes. */
@@ -44,8 +46,9 @@ export async function collect(
     next = Math.max(next, source.start(journal()));
     const entry = source.at(journal(), next);
     if (entry === undefined) break;
-    const timeNs = timeOf(entry, lastNs);
-    if (timeNs < limits.oldestNs) tooOld += 1;
+    const timeNs = timeOf(entry, lastNs, limits.lokiNs);
+    // If Loki has found a time in the future, `oldestNs` can be from the same wrong clock.
+    if (timeNs < limits.oldestNs && limits.lokiNs === undefined) tooOld += 1;
     else {
       const line = lineOf(entry, limits, 'sequence' in entry ? changeFields(journal(), entry) : {});
       sizeBytes += line.length;

@@ -39,6 +39,8 @@ export interface LokiEntry {
 /** The number of nodes in a truncated line. */
 const TRUNCATED_NODES = 20;
 const SUMMARY_KEYS_MAX = 20;
+/** Clocks that are right can differ by this much. */
+const FUTURE_NS_MAX = 30_000_000_000n;
 
 export interface LineOptions {
   /** Returns the readable name of an author, or else the principal. */
@@ -61,10 +63,14 @@ export function labelsOf(record: LokiRecord, cluster: string): StreamLabels {
 /**
  * Returns the time of the entry, or one nanosecond after the entry before it if that is later. So the times have the
  * order of the journal. A repeated entry has exactly the same time, and Loki drops it.
+ *
+ * `lokiNs` is the present time of Loki, if it has refused a time in the future. It replaces the times of a wrong clock.
  */
-export function timeOf(entry: LokiRecord, lastNs: bigint): bigint {
-  const own = BigInt(timestampToMs(entry.timestamp) ?? 0) * 1_000_000n;
-  return own > lastNs ? own : lastNs + 1n;
+export function timeOf(entry: LokiRecord, lastNs: bigint, lokiNs?: bigint): bigint {
+  const sound = (ns: bigint): bigint => (lokiNs !== undefined && ns > lokiNs + FUTURE_NS_MAX ? lokiNs : ns);
+  const own = sound(BigInt(timestampToMs(entry.timestamp) ?? 0) * 1_000_000n);
+  const last = sound(lastNs);
+  return own > last ? own : last + 1n;
 }
 
 /** Names the variables and accounts that a record has as files. Returns undefined if it has none. */

@@ -32,6 +32,8 @@ export type PushOutcome = { readonly code: string; readonly reason: string } & (
   | { readonly kind: 'later'; readonly waitMs: number }
   /** One of the entries is too old for Loki, or too far behind the newest entry of its stream. */
   | { readonly kind: 'tooOld' | 'behind' }
+  /** One of the entries lies too far in the future. `nowMs` is the time of Loki, in milliseconds since 1970. */
+  | { readonly kind: 'tooNew'; readonly nowMs: number }
   /** One of the lines is longer than the limit of Loki. */
   | { readonly kind: 'tooLong'; readonly limitBytes: number }
 );
@@ -86,6 +88,8 @@ function outcomeOf(response: ServiceResponse): PushOutcome {
   const limit = /max entry size '?(\d+)/i.exec(said)?.[1];
   if (limit !== undefined) return { kind: 'tooLong', limitBytes: Number(limit), ...facts };
   if (/timestamp too old/i.test(said)) return { kind: 'tooOld', ...facts };
+  if (/timestamp too new/i.test(said))
+    return { kind: 'tooNew', nowMs: Date.parse(response.headers['date'] ?? '') || Date.now(), ...facts };
   if (/entry (?:too far behind|out of order)/i.test(said)) return { kind: 'behind', ...facts };
   return { kind: 'later', waitMs: retryAfterMs(response), ...facts };
 }

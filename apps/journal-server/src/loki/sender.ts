@@ -11,6 +11,8 @@ export interface LokiSenderOptions extends LineOptions {
   readonly batchSizeBytesMax: number;
   /** Older entries are not sent. 0 sends all. */
   readonly entryAgeMsMax: number;
+  /** Returns the time on which the members agree, in milliseconds since 1970. The clock of this one can be wrong. */
+  readonly nowMs: () => number;
   readonly journal: () => JournalState;
   /** Default: the entries. */
   readonly source?: LokiSource;
@@ -34,7 +36,7 @@ export type Delivery =
   /** Try again, but not before `waitMs`. */
   | { readonly kind: 'later'; readonly reason: string; readonly waitMs: number };
 
-type Form = Pick<BatchLimits, 'lineSizeBytesMax' | 'isLate'>;
+type Form = Pick<BatchLimits, 'lineSizeBytesMax' | 'isLate' | 'lokiNs'>;
 
 const ENTRIES_PER_PUSH_MAX = 10_000;
 
@@ -52,8 +54,8 @@ export class LokiSender {
 
   /** Sends the first entries from `from`, but none from the sequence `until` on. */
   async deliver(from: Position, until: number, signal: AbortSignal): Promise<Delivery> {
-    const { journal, lineSizeBytesMax, entryAgeMsMax } = this.#options;
-    const oldestNs = entryAgeMsMax === 0 ? 0n : BigInt(Date.now() - entryAgeMsMax) * 1_000_000n;
+    const { journal, lineSizeBytesMax, entryAgeMsMax, nowMs } = this.#options;
+    const oldestNs = entryAgeMsMax === 0 ? 0n : BigInt(nowMs() - entryAgeMsMax) * 1_000_000n;
     for (let form: Form = { lineSizeBytesMax, isLate: false }; ;) {
       const limits = { ...this.#options, ...form, oldestNs, until, entriesMax: this.#entriesMax };
       const batch = await collect(journal, from, limits, this.#options.source);
@@ -71,6 +73,8 @@ export class LokiSender {
       }
       this.#entriesMax = Math.ceil(count / 2);
       if (outcome.kind === 'later') return outcome;
+      // Loki refuses even its own time, so the entry is not the cause.
+      if (outcome.kind === 'tooNew') return { kind: 'later', reason: outcome.reason, waitMs: 0 };
       if (count === 1) return this.#skip(from, batch, outcome.reason);
     }
   }
@@ -111,6 +115,8 @@ export class LokiSender {
 /** Returns a form in which Loki can accept the entries, or undefined if none is left. */
 function otherForm(form: Form, outcome: PushOutcome, entries: number): Form | undefined {
   if (outcome.kind === 'behind' && !form.isLate) return { ...form, isLate: true };
+  if (outcome.kind === 'tooNew' && form.lokiNs === undefined)
+    return { ...form, lokiNs: BigInt(outcome.nowMs) * 1_000_000n };
   if (outcome.kind === 'tooLong' && outcome.limitBytes < form.lineSizeBytesMax)
     return { ...form, lineSizeBytesMax: outcome.limitBytes };
   if (outcome.code === '413' && entries === 1 && form.lineSizeBytesMax > 0)

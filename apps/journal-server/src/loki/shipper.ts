@@ -157,7 +157,7 @@ export class LokiShipper {
     const nowMs = performance.now();
     if (nowMs - this.#complainedMs < COMPLAINT_INTERVAL_MS) return;
     this.#complainedMs = nowMs;
-    const { entries, seconds } = this.lag(Date.now());
+    const { entries, seconds } = this.lag(this.#options.nowMs());
     this.#options.log.warn(
       { reason, lag_entries: entries, lag_seconds: Math.round(seconds) },
       'Loki does not accept entries: they stay in the journal, and are sent later',

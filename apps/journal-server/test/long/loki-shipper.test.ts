@@ -72,6 +72,7 @@ class Rig {
       batchWaitMs: 5,
       lineSizeBytesMax: 256 * 1024,
       entryAgeMsMax: 7 * 24 * HOUR_MS,
+      nowMs: () => Date.now(),
       journal: () => this.fixture.journal,
       appended: (sequence, signal) => this.#appended(sequence, signal),
       confirmLeadership: () => Promise.resolve(),

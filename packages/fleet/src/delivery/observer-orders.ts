@@ -1,5 +1,5 @@
 /** Adds to an observer's order what the survey itself does not record. */
-import { entrySeq, foldNames, timestampToMs, type JournalState } from '@pact-journal/journal-state';
+import { entrySeq, foldNames, type JournalState } from '@pact-journal/journal-state';
 import { isTurnedOff, JOB_CHECK, type ObserverOrder } from '@pact-journal/journal-state/internal/rollouts';
 import { acceptedLossesIn } from '@pact-journal/journal-state/internal/signs';
 import type { SlurmNames } from './slurm-names.ts';
@@ -10,10 +10,10 @@ function changedBy(
   id: number,
 ): NonNullable<ObserverOrder['changed']> {
   const places = [...journal.rollouts.places(id)];
-  const firstWave = journal.entry(entrySeq(places[0]?.[1].wave ?? id));
+  const firstWaveMs = journal.times.realMsOf(places[0]?.[1].wave ?? id) ?? 0;
   return {
     nodes: foldNames(places.flatMap(([nodeId]) => names.namesOf(nodeId)).sort()),
-    since: Math.floor((timestampToMs(firstWave?.timestamp ?? '') ?? 0) / 1_000),
+    since: Math.floor(firstWaveMs / 1_000),
   };
 }
 

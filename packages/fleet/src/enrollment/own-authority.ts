@@ -26,6 +26,8 @@ const FILE = 'node-authority.pem';
 const DAY_MS = 86_400_000;
 /** If the member is lost, the others trust its authority for at most this long. */
 const VALID_DAYS = 30;
+/** A new authority is valid this long before its creation. */
+const EARLY_MS_MAX = 300_000;
 /** The authority is replaced when it is valid for less than this. It must be longer than certificates of nodes are valid. */
 const REPLACED_BEFORE_END_MS = 7 * DAY_MS;
 const CHECK_INTERVAL_MS = 5_000;
@@ -53,11 +55,7 @@ export class OwnAuthority {
   async get(): Promise<NodeIssuer> {
     await this.#read();
     const present = this.#present;
-    if (
-      present === undefined ||
-      !this.#isPublished(present) ||
-      present.expiresAtMs <= this.#options.timers.wallMs()
-    )
+    if (present === undefined || !this.#isPublished(present) || !this.#isValid(present))
       return this.#publish();
     if (!this.#isLasting(present)) this.#publishInBackground();
     return present;
@@ -86,8 +84,16 @@ export class OwnAuthority {
     return this.#options.published().some(({ certificate }) => certificate === cert);
   }
 
-  #isLasting({ expiresAtMs }: NodeIssuer): boolean {
-    return expiresAtMs - this.#options.timers.wallMs() > REPLACED_BEFORE_END_MS;
+  /** An authority that was created while the clock was ahead is not valid yet. */
+  #isValid({ expiresAtMs }: NodeIssuer): boolean {
+    const leftMs = expiresAtMs - this.#options.timers.wallMs();
+    return leftMs > 0 && leftMs <= VALID_DAYS * DAY_MS + EARLY_MS_MAX;
+  }
+
+  #isLasting(issuer: NodeIssuer): boolean {
+    return (
+      this.#isValid(issuer) && issuer.expiresAtMs - this.#options.timers.wallMs() > REPLACED_BEFORE_END_MS
+    );
   }
 
   #publishInBackground(): void {

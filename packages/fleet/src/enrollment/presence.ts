@@ -89,7 +89,11 @@ export class Presence {
         active.push({ node_id, last_seen: msToTimestamp(nowMs) });
       if (state !== 'Active' || count !== undefined) continue;
       const recordedMs = timestampToMs(last_seen ?? '') ?? 0;
-      const seenMs = Math.max(recordedMs, this.#seenMs.get(node_id) ?? this.#sinceMs);
+      // A time in the future is from before the journal has set its time back.
+      const seenMs = Math.max(
+        recordedMs > nowMs ? 0 : recordedMs,
+        this.#seenMs.get(node_id) ?? this.#sinceMs,
+      );
       if (nowMs - seenMs >= INACTIVE_AFTER_MS) inactive.push({ node_id, last_seen: msToTimestamp(seenMs) });
     }
     return [...commandsFor('Active', active), ...commandsFor('Inactive', inactive)];

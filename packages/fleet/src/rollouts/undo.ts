@@ -58,11 +58,11 @@ export class Undo {
     return last?.entry_type === 'Rollback' ? new Undo(state, id, last) : undefined;
   }
 
-  private constructor(state: JournalState, id: number, { rollout, sequence, timestamp }: ConfigEntry) {
+  private constructor(state: JournalState, id: number, { rollout, sequence }: ConfigEntry) {
     const { change, rollout: start } = state.entry(entrySeq(id)) ?? {};
     this.id = id;
     this.reached = state.rollouts.places(id);
-    this.atMs = timestampToMs(timestamp) ?? 0;
+    this.atMs = state.times.msOf(sequence) ?? 0;
     this.dueMs = this.atMs + (start?.step === 'start' ? start.plan.silent_seconds * 1000 : 0);
     this.#state = state;
     this.#end = sequence;
@@ -174,7 +174,7 @@ export class Undo {
   #leftOver({ summary: { drift, node_id } }: NodeFacts): Doubt | undefined {
     if (drift === undefined || drift.sequence < this.id) return undefined;
     const report = this.#state.entry(drift.sequence);
-    if (report === undefined || (timestampToMs(report.timestamp) ?? 0) > this.atMs + AFTERMATH_MS)
+    if (report === undefined || (this.#state.times.msOf(drift.sequence) ?? 0) > this.atMs + AFTERMATH_MS)
       return undefined;
     const old = (timestampToMs(drift.since) ?? 0) < this.atMs ? this.#differedBefore(node_id) : [];
     const name = differencesIn(report).find(

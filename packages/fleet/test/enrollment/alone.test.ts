@@ -1,4 +1,5 @@
 /** What a member keeps for itself while it has no majority. */
+import { X509Certificate } from 'node:crypto';
 import type { NodeAuthority } from '@pact-journal/journal-state';
 import type { IssuedCertificate } from '@pact-journal/journal-state/internal/names';
 import { JournalFixture, anIdentity, at } from '@pact-journal/journal-state/testing';
@@ -81,4 +82,24 @@ it('an authority that is due for replacement stays in use until the next one is 
   cluster.hasMajority = true;
   await vi.waitFor(async () => expect((await restarted.get()).cert).not.toBe(cert), 60_000);
   expect((await start().get()).cert).toBe(published[1]?.certificate);
+});
+
+it('an authority from a clock that was ahead is replaced, because it is not valid yet', async () => {
+  const dataFiles = memoryFiles();
+  const published: NodeAuthority[] = [];
+  const issuerAt = (startMs: number): ReturnType<OwnAuthority['get']> =>
+    new OwnAuthority({
+      dataFiles,
+      timers: new SimulatedTimers(startMs),
+      clusterId: 'c',
+      memberId: 1,
+      published: () => published,
+      publish: (next) => Promise.resolve(published.push(next)),
+      isNeeded: () => true,
+      log,
+    }).get();
+  const nowMs = Date.UTC(2040, 0);
+  await issuerAt(nowMs + 30 * DAY_MS);
+  const { cert } = await issuerAt(nowMs);
+  expect(Date.parse(new X509Certificate(cert).validFrom)).toBeLessThanOrEqual(nowMs);
 });

@@ -76,7 +76,12 @@ export function appendSpecial(tables: Tables, entry: NewConfigEntry, extras: Ent
 }
 
 /** Records in the log what an administrator did to the journal as a whole. */
-export const appendNotice = (tables: Tables, author: Identity, message: string): Appended =>
+export const appendNotice = (
+  tables: Tables,
+  author: Identity,
+  message: string,
+  extras: EntryExtras = {},
+): Appended =>
   appendSpecial(
     tables,
     {
@@ -90,7 +95,7 @@ export const appendNotice = (tables: Tables, author: Identity, message: string):
       state_delta: null,
       ttl_seconds: null,
     },
-    {},
+    extras,
   );
 
 /** Applies a policy. If it has no ID, it gets one that contains the present time. */

@@ -19,7 +19,18 @@ import {
   parseSeenNodes,
 } from '../parse/enrollment.ts';
 import { parseIdentity, parseNewEntry } from '../parse/entry.ts';
-import { entrySeqOrNull, id, isRecord, oneOf, refuse, textOrNull, type JsonRecord } from '../parse/fields.ts';
+import {
+  entrySeq,
+  entrySeqOrNull,
+  id,
+  integer,
+  isRecord,
+  oneOf,
+  refuse,
+  textOrNull,
+  timestamp,
+  type JsonRecord,
+} from '../parse/fields.ts';
 import { objectOf, orNull } from '../parse/object.ts';
 import { parsePolicy, withName } from '../parse/policy.ts';
 import { parseBootedNodes, parseDifferences } from '../parse/report.ts';
@@ -34,6 +45,7 @@ import type { Appended } from './append.ts';
 import { archiveOperations, checkArchive } from './archive.ts';
 import { assignNodes, checkMoves, needsApproval } from './assignment.ts';
 import { checkCommitChange, commitChange } from './change.ts';
+import { noteClock, setClockBack } from './clock.ts';
 import { checkContent, storeContent } from './content.ts';
 import {
   checkEnrollment,
@@ -104,6 +116,8 @@ const wordsOrNothing = (json: unknown, path: string): string | undefined =>
 
 const trueOrNothing = (json: unknown, path: string): true | undefined =>
   json === undefined || json === true ? json : refuse(path, 'true or left out', json);
+
+const milliseconds = (json: unknown, path: string): number => integer(json, path, 0, Number.MAX_SAFE_INTEGER);
 
 const policyCommand = objectOf<CommandOf<'SetPolicy'>>({
   author: parseIdentity,
@@ -463,6 +477,28 @@ const COMMANDS: { readonly [Type in JournalCommand['type']]: CommandRow<CommandO
       entryAppended((command.rollout.step === 'acknowledge' ? acknowledge : stepRollout)(tables, command)),
     author: ({ author }) => author,
     sizeBytesMax: SIZE_LIMITS.changeBytes,
+  },
+  NoteClock: {
+    parse: objectOf<CommandOf<'NoteClock'>>({
+      ahead_ms: milliseconds,
+      author: parseIdentity,
+      type: () => 'NoteClock',
+    }),
+    apply: (tables, command) => entryAppended(noteClock(tables, command)),
+    author: ({ author }) => author,
+    since: [18, "record that the journal's time is ahead"],
+  },
+  SetClockBack: {
+    parse: objectOf<CommandOf<'SetClockBack'>>({
+      author: parseIdentity,
+      by_ms: milliseconds,
+      first: optional((json, path) => entrySeq(parseSequence(json, path))),
+      to: timestamp,
+      type: () => 'SetClockBack',
+    }),
+    apply: (tables, command) => entryAppended(setClockBack(tables, command)),
+    author: ({ author }) => author,
+    since: [18, "set the journal's time back"],
   },
 };
 

@@ -4,6 +4,7 @@ import { NODE_AUTHORITIES_MAX } from '../limits.ts';
 import { isUnlisted, protectedReaders } from '../policy/reach.ts';
 import { identityOfNode } from '../policy/system.ts';
 import type { NodeRecord } from '../tables/nodes.ts';
+import { RULES_FOR_CLOCK_STEPS } from '../parse/rules.ts';
 import type { Tables } from '../tables/tables.ts';
 import type {
   AdminOperation,
@@ -253,8 +254,10 @@ export function markNodes(tables: Tables, { nodes, state }: CommandOf<'MarkNodes
   for (const { last_seen, node_id } of nodes) {
     const enrollment = tables.nodes.get(node_id)?.enrollment;
     if (enrollment?.state !== 'Active' && enrollment?.state !== 'Inactive') continue;
+    const recorded = enrollment.last_seen ?? '';
+    const isFromWrongClock = tables.rules >= RULES_FOR_CLOCK_STEPS && recorded > tables.clock;
     // The node has enrolled again in the meantime.
-    if (last_seen < (enrollment.last_seen ?? '')) continue;
+    if (last_seen < recorded && !isFromWrongClock) continue;
     tables.nodes.enroll(node_id, { ...enrollment, last_seen, state });
   }
   return NO_CHANGES;

@@ -51,6 +51,7 @@ export type EntryExtras = Pick<
   ConfigEntry,
   | 'assignment'
   | 'change'
+  | 'clock'
   | 'group'
   | 'policy'
   | 'proposal'

@@ -104,6 +104,7 @@ const NEW_ENTRY_FIELDS: FieldParsers<NewConfigEntry> = {
 const ADDED_FIELDS: Readonly<Record<Exclude<keyof ConfigEntry, keyof NewConfigEntry>, true>> = {
   assignment: true,
   change: true,
+  clock: true,
   decision: true,
   group: true,
   hash: true,

@@ -39,8 +39,9 @@
  *   A command can replace parts of uncommitted rollouts, and one drain and one reboot can serve several rollouts.
  * - 17: a person can acknowledge a change that was committed without its removal of access. A change can decline the drain or the reboot of
  *   the change that it corrects. An observer can reserve a canary, and review an undo. A policy can limit the nodes that drain.
+ * - 18: the journal records how far its time is ahead of the clocks, and can set it back.
  */
-export const RULES_NEWEST = 17;
+export const RULES_NEWEST = 18;
 
 /** Before this version, a command that changes several nodes or removes nodes is malformed. */
 export const RULES_FOR_SEVERAL_NODES = 3;
@@ -109,3 +110,6 @@ export const RULES_FOR_OPEN_REMOVALS = 17;
 
 /** Version 17. A `pact-node` with this level can reserve nodes in Slurm, and keeps its drain while it waits for a place. @internal */
 export const RULES_FOR_RESERVATIONS = 17;
+
+/** Version 18. @internal */
+export const RULES_FOR_CLOCK_STEPS = 18;

@@ -56,15 +56,18 @@ function prepare(
   };
 }
 
-/** Returns the lowest sequence that the filter allows. The times of entries never go back. */
-export function* firstSteps({ entries }: Tables, { from_sequence, since }: EntryFilter): Steps<EntrySeq> {
+/** Returns the lowest sequence that the filter allows. The corrected times of entries never go back. */
+export function* firstSteps(
+  { clockHistory, entries }: Tables,
+  { from_sequence, since }: EntryFilter,
+): Steps<EntrySeq> {
   if (since === undefined) return from_sequence ?? entrySeq(0);
   const wanted = timestamp(since, 'since');
   let [low, high] = [Number(from_sequence ?? 0), entries.length];
   while (low < high) {
     const middle = (low + high) >>> 1;
     yield* entries.prepare(middle);
-    if (entries.get(middle).timestamp < wanted) low = middle + 1;
+    if (clockHistory.timeOf(entries.get(middle)) < wanted) low = middle + 1;
     else high = middle;
     yield undefined;
   }

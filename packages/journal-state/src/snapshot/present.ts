@@ -7,6 +7,7 @@ import type { EndingsState } from '../past/endings.ts';
 import { SECTION_ITEMS } from '../past/layout.ts';
 import type { Frozen } from '../past/moments.ts';
 import type { ListState } from '../past/stored-list.ts';
+import type { ClockHistoryState } from '../tables/clock-history.ts';
 import type { Tables } from '../tables/tables.ts';
 import type { DeltaKind } from '../types.ts';
 import type { JournalSnapshotSection } from './section.ts';
@@ -21,6 +22,8 @@ interface PresentTable {
 }
 
 interface Totals {
+  /** Only from level 18 on, and only after a clock was wrong. */
+  readonly clock?: ClockHistoryState | undefined;
   readonly crowded: readonly number[];
   readonly largest: number;
   readonly templateInputs: number;
@@ -58,10 +61,11 @@ function presentTables(tables: Tables): Readonly<Record<string, PresentTable>> {
   };
 }
 
-function totalsOf({ crowded, endedTtls, scopes }: Tables): PresentTable {
+function totalsOf({ clockHistory, crowded, endedTtls, scopes }: Tables): PresentTable {
   return {
     capturePresent: (): readonly Totals[] => [
       {
+        clock: clockHistory.capture(),
         crowded: Array.from(crowded, ({ number }) => number),
         largest: scopes.largest.itemCount,
         templateInputs: scopes.totals.templateInputs,
@@ -77,6 +81,7 @@ function totalsOf({ crowded, endedTtls, scopes }: Tables): PresentTable {
       scopes.largest.itemCount = row.largest;
       scopes.totals.templateInputs = row.templateInputs;
       endedTtls.restore(row.ttls);
+      clockHistory.restore(row.clock);
     },
   };
 }

@@ -1,3 +1,4 @@
+import type { ClockStep } from '../clock-types.ts';
 import { Endings } from '../past/endings.ts';
 import type { EndingsState } from '../past/endings.ts';
 import type { Past } from '../past/past.ts';
@@ -14,6 +15,7 @@ import type {
   Proposal,
   Timestamp,
 } from '../types.ts';
+import { shifted } from './clock-history.ts';
 import { ExpirationQueue } from './expirations.ts';
 
 /** A change that waits for a second person. */
@@ -117,6 +119,16 @@ export class ApprovalTable {
     this.#pending.delete(pending);
     this.#expirations.remove(pending);
     this.#decided.end(pending, by);
+  }
+
+  /** Corrects the times of the requests after the journal has set its time back. @internal */
+  moveBack(step: ClockStep): void {
+    this.#expirations.moveBack(step.first, step.by_ms);
+    for (const [sequence, pending] of this.#pending) {
+      if (sequence < step.first) continue;
+      const created_at = shifted(pending.created_at, step);
+      this.#pending.set(sequence, { ...pending, created_at, expires_at: shifted(pending.expires_at, step) });
+    }
   }
 
   capturePresent(): Iterable<PendingApproval | EndingsState> {

@@ -1,5 +1,7 @@
+import type { ClockStep } from '../clock-types.ts';
 import { singleScope, scopeKey } from '../parse/scope.ts';
 import type { ConfigEntry, EntrySeq, Identity, Scope, Timestamp } from '../types.ts';
+import { shifted } from './clock-history.ts';
 
 /** An emergency that has not ended. */
 export interface ActiveEmergency {
@@ -49,6 +51,13 @@ export class EmergencyTable {
 
   end(scope: Scope): void {
     this.#active.delete(scopeKey(scope));
+  }
+
+  /** Corrects the starts after the journal has set its time back. @internal */
+  moveBack(step: ClockStep): void {
+    for (const [key, emergency] of this.#active)
+      if (emergency.sequence >= step.first)
+        this.#active.set(key, { ...emergency, started_at: shifted(emergency.started_at, step) });
   }
 
   capturePresent(): Iterable<ActiveEmergency> {

@@ -66,6 +66,14 @@ export class ExpirationQueue {
     return found.sort((a, b) => (isBefore(a, b) ? -1 : 1)).map((due) => due.sequence);
   }
 
+  /** Moves the ends of the entries from `first` on back by `byMs`. @internal */
+  moveBack(first: number, byMs: number): void {
+    const all = [...this.#pending.values()];
+    this.#heap.length = 0;
+    for (const { sequence, dueMs } of all)
+      this.add(sequence, sequence < first ? dueMs : Math.max(0, dueMs - byMs));
+  }
+
   capturePresent(): Iterable<Due> {
     return [...this.#pending.values()];
   }

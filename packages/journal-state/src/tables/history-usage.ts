@@ -30,9 +30,7 @@ export class HistoryUsage {
     if (!this.#isNow(time)) {
       const month = monthOf(time);
       if (month < this.#month) return;
-      this.#month = month;
-      this.#usages.clear();
-      this.#crowded.clear();
+      this.#begin(month);
     }
     const before = this.#usages.get(principal);
     const bytes = (before?.[2] ?? 0) + sizeBytes;
@@ -50,6 +48,11 @@ export class HistoryUsage {
     return this.#isNow(now) ? [...this.#crowded].sort() : [];
   }
 
+  /** Starts counting again if a wrong clock has begun a month that lies after `now`. @internal */
+  forgetMonthAfter(now: Timestamp): void {
+    if (this.#month > monthOf(now)) this.#begin(monthOf(now));
+  }
+
   capturePresent(): Iterable<Usage> {
     const usages = [...this.#usages.values()];
     return { [Symbol.iterator]: () => usages.sort(([a], [b]) => (a < b ? -1 : 1)).values() };
@@ -57,6 +60,12 @@ export class HistoryUsage {
 
   restorePresent(usage: Usage): void {
     this.add(...usage);
+  }
+
+  #begin(month: string): void {
+    this.#month = month;
+    this.#usages.clear();
+    this.#crowded.clear();
   }
 
   #isNow(time: Timestamp): boolean {

@@ -173,3 +173,27 @@ export function followNodes(
       });
   }
 }
+
+/** Replaces each time in the places and turns of a rollout. */
+export function correctNodeTimes(
+  reached: Map<ComputeNodeId, Place>,
+  waiting: Map<ComputeNodeId, NodeTurn> | undefined,
+  corrected: (ms: number) => number,
+): void {
+  for (const [nodeId, place] of reached) {
+    const { failedMs, sinceMs } = place;
+    reached.set(nodeId, {
+      ...place,
+      ...(sinceMs !== undefined && { sinceMs: corrected(sinceMs) }),
+      ...(failedMs !== undefined && { failedMs: corrected(failedMs) }),
+    });
+  }
+  for (const [nodeId, turn] of waiting ?? []) {
+    const { invited, reservedMs } = turn;
+    waiting?.set(nodeId, {
+      ...turn,
+      ...(invited !== undefined && { invited: { ...invited, atMs: corrected(invited.atMs) } }),
+      ...(reservedMs !== undefined && { reservedMs: corrected(reservedMs) }),
+    });
+  }
+}

@@ -4,10 +4,12 @@ import { nodesIn } from '../parse/scope.ts';
 import type { Change, ComputeNodeId, ConfigEntry, EntrySeq, Timestamp } from '../types.ts';
 import type { RolloutPlan, RolloutStep, Survey } from '../rollout-types.ts';
 import { isNodeStep } from '../parse/step-in.ts';
-import { timestampToMs } from '../timestamp.ts';
+import { msToTimestamp, timestampToMs } from '../timestamp.ts';
+import { beforeStep, type TakenStep } from './clock-history.ts';
 import {
   addBoots,
   addWave,
+  correctNodeTimes,
   followNodes,
   isLate,
   turnsAfterUndo,
@@ -390,6 +392,19 @@ export class RolloutTable {
     const unchecked = [...(rollout.unchecked ?? []), ...lateNodesOf(rollout)];
     this.#catchingUp.delete(rollout.id);
     this.#all.set(rollout.id, { ...recordOf(rollout, rollout.end ?? settled), unchecked, settled });
+  }
+
+  /** Corrects the times in unfinished rollouts after the journal has set its time back. Their waits would otherwise not end. @internal */
+  moveBack(step: TakenStep): void {
+    const corrected = (ms: number): number => timestampToMs(beforeStep(msToTimestamp(ms), step)) ?? 0;
+    for (const table of [this.#active, this.#returning, this.#catchingUp])
+      for (const rollout of table.values()) {
+        const { forgivenMs, since, survey } = rollout;
+        rollout.since = beforeStep(since, step);
+        if (forgivenMs !== undefined) rollout.forgivenMs = corrected(forgivenMs);
+        if (survey !== undefined) rollout.survey = { ...survey, atMs: corrected(survey.atMs) };
+        correctNodeTimes(rollout.reached, rollout.waiting, corrected);
+      }
   }
 
   capturePresent(): Iterable<RolloutsRow> {

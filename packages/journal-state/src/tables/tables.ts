@@ -1,5 +1,6 @@
 /** The whole state of the journal, and how an entry changes the tables that follow from it. */
 import type { ArchivedRange } from '../archive-types.ts';
+import type { ClockNotice } from '../clock-types.ts';
 import { RULES_FOR_LONG_HISTORIES, RULES_NEWEST, RULES_WITH_LEVELS } from '../parse/rules.ts';
 import { sizeLimits } from '../parse/sizes.ts';
 import { canonicalJson, encodeUtf8, formatHash, pureSha256 } from '../canonical.ts';
@@ -36,6 +37,7 @@ import { entrySeq } from '../parse/fields.ts';
 import { ApprovalTable } from './approvals.ts';
 import { NameTable } from './author-names.ts';
 import { AuthorityTable } from './authorities.ts';
+import { ClockHistory } from './clock-history.ts';
 import { ContentTable } from './contents.ts';
 import { CursorTable } from './cursors.ts';
 import { EmergencyTable } from './emergencies.ts';
@@ -71,6 +73,8 @@ export class Tables {
   readonly emergencies = new EmergencyTable();
   readonly expirations = new ExpirationQueue();
   readonly endedTtls = new Endings(this.past);
+  /** @internal */
+  readonly clockHistory = new ClockHistory();
   readonly requests = new RequestTable();
   readonly cursors = new CursorTable();
   readonly authorities = new AuthorityTable();
@@ -91,7 +95,7 @@ export class Tables {
   deliveryOptions: DeliveryOptions | undefined;
   /** See `levelOfRules`. It never decreases. */
   featureLevel = 0;
-  /** The latest time of a command. No later record has an earlier time. */
+  /** The latest time of a command. Only `SetClockBack` gives later records an earlier time. */
   clock: Timestamp = FIRST_TIME;
   formerClusters: readonly string[] = [];
   /** The operations that have left the journal, the oldest first. */
@@ -155,6 +159,7 @@ export class Tables {
     if (entry.policy !== undefined && entry.entry_type === 'PolicyUpdate')
       this.policies.set(entry.policy, entry.sequence);
     if (entry.group !== undefined) this.groups.set(entry.group, entry.sequence);
+    if (entry.clock !== undefined) this.#followClock(entry, entry.clock);
     if (entry.assignment?.removed === true && entry.proposal === undefined)
       this.groups.forget(nodesIn(entry.scope), entry.sequence);
     if (entry.rollout?.step === 'acknowledge') return;
@@ -167,6 +172,15 @@ export class Tables {
     if (entry.rollout !== undefined && entry.proposal === undefined)
       this.#followDeadline(entry, entry.rollout);
     else if (entry.ttl_seconds !== null && runsOut(entry)) this.#beginTtl(entry.sequence, endOfTtl(entry));
+  }
+
+  #followClock(entry: ConfigEntry, notice: ClockNotice): void {
+    const step = this.clockHistory.follow(entry, notice);
+    if (step === undefined) return;
+    this.expirations.moveBack(step.first, step.by_ms);
+    this.approvals.moveBack(step);
+    this.emergencies.moveBack(step);
+    this.rollouts.moveBack(step);
   }
 
   #beginTtl(sequence: EntrySeq, dueMs: number): void {

@@ -4,8 +4,8 @@
  * The system clock can be wrong and can jump, but the time of the journal must not. The clock therefore starts at the
  * system time and then counts with the monotonic clock. It follows small corrections and ignores jumps. If most members
  * have a different time, it uses theirs. If clocks differ and no majority agrees, it uses the earliest of them. It is
- * never behind the newest time in the journal. It follows one kind of jump: when the system clock is set for the first
- * time after the machine has started.
+ * not behind the newest time in the journal while this member leads: see `clock-keeper.ts`. It follows one kind of jump: when
+ * the system clock is set for the first time after the machine has started.
  */
 import { uptime } from 'node:os';
 import { msToTimestamp } from '@pact-journal/journal-state';
@@ -14,7 +14,7 @@ import type { Timestamp } from '@pact-journal/journal-state';
 /** Follows corrections up to this size, in milliseconds. NTP makes such corrections. */
 const FOLLOWED_MS = 10_000;
 /** Maximum difference between members, in milliseconds. Beyond it, their clocks disagree. */
-const SKEW_MS_MAX = 30_000;
+export const SKEW_MS_MAX = 30_000;
 /** The uptime has a resolution of one second, so shorter sleeps are ignored. */
 const SLEEP_MS_MIN = 5_000;
 
@@ -55,8 +55,9 @@ export class JournalClock {
   /** If it is undefined, every known clock counts. */
   #voters: { readonly ids: ReadonlySet<number>; readonly self: number } | undefined;
   #verdict: Verdict = AGREED;
-  /** The newest time in the journal, and the elapsed time at which it arrived. */
-  #journal = { ms: 0, atMs: 0 };
+  /** On the leader: the time of the journal when it took over. Is added to the elapsed time. */
+  #leaderBaseMs = -Infinity;
+  #onSetBack: (() => void) | undefined;
   /** The newest known time in the journal. If the counted time is older, it is wrong. */
   #newestMs = 0;
   /** Continues from the newest time in the journal at normal speed. Is added to the elapsed time. */
@@ -76,11 +77,25 @@ export class JournalClock {
 
   /** Returns milliseconds since 1970. */
   now(): number {
-    const counted = this.counted() + this.#verdict.correctionMs;
-    const { ms, atMs } = this.#journal;
+    const agreedMs = this.agreed();
     const elapsedMs = this.#sources.elapsedMs();
     const continuedMs = this.isDecided ? -Infinity : this.#continuedBaseMs + elapsedMs;
-    return Math.round(Math.max(counted, continuedMs, ms + elapsedMs - atMs));
+    return Math.round(Math.max(agreedMs, continuedMs, this.#leaderBaseMs + elapsedMs));
+  }
+
+  /** Returns the time of the members' clocks, in milliseconds since 1970, even if the journal is ahead of it. */
+  agreed(): number {
+    return Math.round(this.counted() + this.#verdict.correctionMs);
+  }
+
+  /**
+   * Returns how far `now` is ahead of the time with which the next leader will start, or 0 if they agree. An only voter
+   * will start with its system clock, so a jump that it ignores counts too.
+   */
+  aheadOfClocksMs(): number {
+    const isAlone = (this.#voters?.ids.size ?? 1 + this.#peers.size) === 1;
+    const aheadMs = Math.round(this.now() - (isAlone ? this.#sources.wallMs() : this.agreed()));
+    return aheadMs > SKEW_MS_MAX ? aheadMs : 0;
   }
 
   /** Returns monotonic milliseconds from any start, for durations. */
@@ -111,7 +126,9 @@ export class JournalClock {
 
   /** Call it on every member with the newest time in the journal. */
   journalHas(newestMs: number): void {
-    this.#newestMs = Math.max(this.#newestMs, newestMs);
+    // The journal has set its time back.
+    if (newestMs < this.#newestMs) this.#continuedBaseMs = -Infinity;
+    this.#newestMs = newestMs;
     this.#continuedBaseMs = Math.max(this.#continuedBaseMs, newestMs - this.#sources.elapsedMs());
   }
 
@@ -128,10 +145,25 @@ export class JournalClock {
     this.#verdict = this.#compare();
   }
 
-  /** Call it with the newest time in the journal, before this member adds entries. */
-  continueFrom(journalMs: number): void {
-    this.#journal = { ms: journalMs, atMs: this.#sources.elapsedMs() };
+  /** Call it with the newest time in the journal, and the time that has passed since, before this member adds entries. */
+  continueFrom(journalMs: number, passedMs = 0): void {
+    this.#leaderBaseMs = journalMs + passedMs - this.#sources.elapsedMs();
     this.journalHas(journalMs);
+  }
+
+  /** Returns to the time of the clocks. Call it when this member stops leading, or sets the time of the journal back. */
+  stopContinuing(): void {
+    this.#leaderBaseMs = -Infinity;
+  }
+
+  /** Sets the function that `wasSetBack` calls. */
+  onSetBack(listener: (() => void) | undefined): void {
+    this.#onSetBack = listener;
+  }
+
+  /** Call it when the journal has set its time back. Earlier results of `now` are then in the future. */
+  wasSetBack(): void {
+    this.#onSetBack?.();
   }
 
   trouble(): ClockTrouble {

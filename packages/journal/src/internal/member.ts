@@ -1,6 +1,7 @@
 /** The parts of a member, for the features of the server. These names can change in any release. */
 export { beforeRefusedBoot, bootFeature, canBoot } from '../boots/boot-feature.ts';
 export { ReplicaSource } from '../boots/replica-source.ts';
+export { resetTime } from '../cluster/clock-keeper.ts';
 export { CommitTimes } from '../cluster/commit-times.ts';
 export type { ClusterFacts, DiskFacts, MemberFacts, NewMember, SnapshotFacts } from '../cluster/facts.ts';
 export { JournalGroup } from '../cluster/group.ts';

@@ -20,7 +20,7 @@ const WORDS: Words = {
   undecidedMs: (by) =>
     `the clock of this member is ${by} of another member, and no majority decides which one is right. Until then, no TTL ends. Set the wrong clock and restart its member, or start the missing members`,
   journalAheadMs: (by) =>
-    `the newest time in the journal is ${by} of the clocks, because a clock was wrong earlier. The journal continues from that time`,
+    `the journal's time is ${by} of the clocks, and new entries get that time. If the clocks are wrong, set them. If they are right, run "pact-journal reset-time"`,
 };
 
 export interface ClockWatchOptions {

@@ -82,13 +82,19 @@ export class Archiver {
     );
     let backup: Awaited<ReturnType<typeof openBackup>> | undefined;
     let part: ArchivedRange | undefined;
+    const waiting: (readonly Uint8Array[])[] = [];
     for (const key of keys.slice(0, SEGMENTS_PER_COMMAND)) {
       const records = machine.held?.read(key) ?? [];
       const { timestamp } = JSON.parse(Buffer.from(records.at(-1) ?? []).toString()) as AdminOperation;
-      if (Date.parse(timestamp) > latestMs) break;
+      const isOld = Date.parse(timestamp) <= latestMs;
+      // A time in the future is from a wrong clock. Such a segment leaves with the next one that is old enough.
+      if (!isOld && Date.parse(timestamp) <= nowMs()) break;
+      waiting.push(records);
+      if (!isOld) continue;
       backup ??= await openBackup();
       const { repository, identity } = backup;
-      chain = await archiveSegment(repository.store, chain, records, signal);
+      for (const each of waiting.splice(0))
+        chain = await archiveSegment(repository.store, chain, each, signal);
       part = { backup_created_at: identity.createdAt, ...chain, timestamp, url: repository.url };
     }
     // The mount may have changed during the writes.

@@ -93,7 +93,7 @@ export function wantedOperations(search: OperationSearch): TermQuery {
   };
 }
 
-/** The times of entries never go back, so the search finds them without the index. */
+/** The corrected times of entries never go back, so the search finds them without the index. */
 export function wantedEntries({ author, entry_types, inherited, kinds, scope }: EntrySearch): TermQuery {
   // An inherited entry has the kinds of its effect, which a move does not list.
   const ownKinds = scope === undefined || inherited === undefined ? kinds : undefined;

@@ -24,7 +24,7 @@ export function lokiExport(
 
 /** Returns undefined if Loki is not configured. */
 function createShipper(
-  { config, group, log, machine, metrics, writer }: ServerMember,
+  { clock, config, group, log, machine, metrics, writer }: ServerMember,
   source: ReplicaSource,
 ): LokiShipper | undefined {
   const { url, tenant, username, passwordFile, tokenFile, ca, timeout, ...limits } = config.loki;
@@ -36,6 +36,7 @@ function createShipper(
     batchWaitMs: limits.batchWait,
     lineSizeBytesMax: limits.maxLineSize,
     entryAgeMsMax: limits.maxEntryAge,
+    nowMs: () => clock.agreed(),
     nameOf: (principal) => machine.state.audit.names.shown(principal),
     journal: () => machine.state,
     appended: (sequence, signal) => source.waitForSequence(sequence, signal),

@@ -1,9 +1,10 @@
 /** ClusterService: shows and changes the members of the cluster. */
-import { journal } from '@pact-journal/journal-proto';
+import { identityFromWire, journal } from '@pact-journal/journal-proto';
 import type { CertificateFacts } from '@pact-journal/journal-auth/internal/tls';
 import {
   atMember,
   invalid,
+  resetTime,
   statusMethods,
   type NewMember,
   type ServiceMethods,
@@ -71,6 +72,10 @@ export function clusterService(
       return { leaderId, term };
     }),
     createSnapshot: rpc.unary(methods.createSnapshot, () => group.snapshot()),
+    resetTime: rpc.write(methods.resetTime, async ({ author }, context) => {
+      await member.requireLeader();
+      return await resetTime(member, context.author ?? identityFromWire(author));
+    }),
     // The server restarts with the copy after the response.
     rebuildReplica: atMember(member, methods.rebuildReplica, async () => {
       const { stored, fetchedBytes } = await protection.rebuild();

@@ -10,7 +10,6 @@ import {
   emptyDelta,
   scopeOfNodes,
   SYSTEM_IDENTITY,
-  timestampToMs,
   type ConfigEntry,
   type JournalState,
   type NewConfigEntry,
@@ -21,9 +20,6 @@ const PREFIX = 'facts.';
 /** The next change of a flapping node waits. */
 const CHANGES_PER_DAY_MAX = 6;
 const DAY_MS = 86_400_000;
-
-const timeOf = (entry: ConfigEntry | undefined): number =>
-  (entry && timestampToMs(entry.timestamp)) ?? -Infinity;
 
 const factsOf = ({ state_delta }: ConfigEntry): HardwareFacts | undefined =>
   parseFacts(
@@ -42,6 +38,8 @@ export function* capabilityChanges(
 > {
   const changes = new Map<string, readonly [HardwareFacts, HardwareFacts, string[]]>();
   const settled = new Set<string>();
+  const timeOf = (entry: ConfigEntry | undefined): number =>
+    state.times.msOf(entry?.sequence ?? -1) ?? -Infinity;
   for (const [Node, { first, text, atMs }] of rows) {
     const recent: ConfigEntry[] = [];
     const filter = { scope: { Node }, author: SYSTEM_IDENTITY.principal, limit: CHANGES_PER_DAY_MAX };

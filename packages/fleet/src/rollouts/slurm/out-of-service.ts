@@ -1,5 +1,5 @@
 /** Names the nodes that stay out of service after a rollout has ended. */
-import { foldNames, timestampToMs, entrySeq, type JournalState } from '@pact-journal/journal-state';
+import { foldNames, type JournalState } from '@pact-journal/journal-state';
 import type { RolloutStatus } from '@pact-journal/journal-state/internal/rollouts';
 import type { OutputFilter } from '../../requests/node-output.ts';
 import type { SlurmReports } from './reports.ts';
@@ -15,8 +15,7 @@ export function outOfServiceAfter(
 ): Pick<RolloutStatus, 'out_of_service'> {
   const [end, outages] = [journal.rollouts.endOf(id), reports.all.flatMap((report) => report.outages)];
   if (end === undefined || outages.length === 0) return {};
-  const secondsOf = (sequence: number): number =>
-    (timestampToMs(journal.entry(entrySeq(sequence))?.timestamp ?? '') ?? 0) / 1_000;
+  const secondsOf = (sequence: number): number => (journal.times.realMsOf(sequence) ?? 0) / 1_000;
   const [places, from, to] = [journal.rollouts.places(id), secondsOf(id), secondsOf(end)];
   const byReason = new Map<string, string[]>();
   for (const { name, since } of outages) {

@@ -1,6 +1,6 @@
 /** Finds the change after which Slurm has drained or lost clearly more nodes than before. Jobs and an administrator's drains do not count. */
 import type { SlurmReport } from '@pact-journal/boot-files/internal/protocol';
-import { DELTA_KINDS, entrySeq, timestampToMs, type JournalState } from '@pact-journal/journal-state';
+import { DELTA_KINDS, entrySeq, type JournalState } from '@pact-journal/journal-state';
 import { JobItems } from './items.ts';
 
 export interface SuspectChange {
@@ -37,7 +37,7 @@ export function changesOn(journal: JournalState, nodes: readonly string[]): read
     const entry = journal.entry(entrySeq(sequence));
     const mark = entry?.rollout;
     if (mark !== undefined && mark.step !== 'complete') return [];
-    const beganMs = timestampToMs((mark ? journal.entry(entrySeq(mark.id)) : entry)?.timestamp ?? '');
+    const beganMs = journal.times.realMsOf(mark?.id ?? sequence);
     return beganMs === undefined ? [] : { sequence, began: Math.floor(beganMs / 1_000), affectsJobs };
   });
 }

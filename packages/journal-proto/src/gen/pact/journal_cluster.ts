@@ -17,6 +17,7 @@ import {
   type UntypedServiceImplementation,
 } from "@grpc/grpc-js";
 import { Timestamp } from "../google/protobuf/timestamp.ts";
+import { Identity } from "./config.ts";
 
 /** Requests the status. */
 export interface GetStatusRequest {
@@ -261,6 +262,22 @@ export interface CreateSnapshotResponse {
   sizeBytes: number;
   /** How many bytes were written. Unchanged parts are shared with earlier snapshots. */
   writtenBytes: number;
+}
+
+/** Requests that the journal's time is set back. */
+export interface ResetTimeRequest {
+  /** The author. If authentication is on, the server takes the author from the credentials. */
+  author: Identity | undefined;
+}
+
+/** The result of ResetTime. */
+export interface ResetTimeResponse {
+  /** The entry that records it. Missing if the journal was not ahead. */
+  sequence?:
+    | number
+    | undefined;
+  /** How far the time was set back, in milliseconds. */
+  byMs: number;
 }
 
 /** Requests the digest. */
@@ -2128,6 +2145,130 @@ export const CreateSnapshotResponse: MessageFns<CreateSnapshotResponse> = {
   },
 };
 
+function createBaseResetTimeRequest(): ResetTimeRequest {
+  return { author: undefined };
+}
+
+export const ResetTimeRequest: MessageFns<ResetTimeRequest> = {
+  encode(message: ResetTimeRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.author !== undefined) {
+      Identity.encode(message.author, writer.uint32(10).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ResetTimeRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseResetTimeRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.author = Identity.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ResetTimeRequest>): ResetTimeRequest {
+    return ResetTimeRequest.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ResetTimeRequest>): ResetTimeRequest {
+    const message = createBaseResetTimeRequest();
+    message.author = (object.author !== undefined && object.author !== null)
+      ? Identity.fromPartial(object.author)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseResetTimeResponse(): ResetTimeResponse {
+  return { sequence: undefined, byMs: 0 };
+}
+
+export const ResetTimeResponse: MessageFns<ResetTimeResponse> = {
+  encode(message: ResetTimeResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.sequence !== undefined) {
+      writeUint64(writer.uint32(8), message.sequence);
+    }
+    if (message.byMs !== 0) {
+      writeUint64(writer.uint32(16), message.byMs);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ResetTimeResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseResetTimeResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.sequence = readUint64(reader);
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.byMs = readUint64(reader);
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ResetTimeResponse>): ResetTimeResponse {
+    return ResetTimeResponse.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ResetTimeResponse>): ResetTimeResponse {
+    const message = createBaseResetTimeResponse();
+    message.sequence = object.sequence ?? undefined;
+    message.byMs = object.byMs ?? 0;
+    return message;
+  },
+};
+
 function createBaseGetDigestRequest(): GetDigestRequest {
   return { marksAfter: undefined, asker: undefined, member: undefined };
 }
@@ -3081,6 +3222,19 @@ export const ClusterServiceDefinition = {
       asBuffer(CreateSnapshotResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): CreateSnapshotResponse => CreateSnapshotResponse.decode(value),
   },
+  /**
+   * Sets the time of the journal back to the time of the members' clocks, if it is ahead of them. Deadlines keep their
+   * remaining time. FAILED_PRECONDITION while the clocks differ. It needs feature level 18.
+   */
+  resetTime: {
+    path: "/pact.journal.ClusterService/ResetTime" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: ResetTimeRequest): Buffer => asBuffer(ResetTimeRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): ResetTimeRequest => ResetTimeRequest.decode(value),
+    responseSerialize: (value: ResetTimeResponse): Buffer => asBuffer(ResetTimeResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): ResetTimeResponse => ResetTimeResponse.decode(value),
+  },
   /** Returns the digest of this member's state. Compare digests only at the same log index. */
   getDigest: {
     path: "/pact.journal.ClusterService/GetDigest" as const,
@@ -3127,6 +3281,11 @@ export interface ClusterServiceServer extends UntypedServiceImplementation {
   transferLeadership: handleUnaryCall<TransferLeadershipRequest, TransferLeadershipResponse>;
   /** Creates a snapshot on this member. */
   createSnapshot: handleUnaryCall<CreateSnapshotRequest, CreateSnapshotResponse>;
+  /**
+   * Sets the time of the journal back to the time of the members' clocks, if it is ahead of them. Deadlines keep their
+   * remaining time. FAILED_PRECONDITION while the clocks differ. It needs feature level 18.
+   */
+  resetTime: handleUnaryCall<ResetTimeRequest, ResetTimeResponse>;
   /** Returns the digest of this member's state. Compare digests only at the same log index. */
   getDigest: handleUnaryCall<GetDigestRequest, GetDigestResponse>;
   /**
@@ -3280,6 +3439,25 @@ export interface ClusterServiceClient extends Client {
     metadata: Metadata,
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: CreateSnapshotResponse) => void,
+  ): ClientUnaryCall;
+  /**
+   * Sets the time of the journal back to the time of the members' clocks, if it is ahead of them. Deadlines keep their
+   * remaining time. FAILED_PRECONDITION while the clocks differ. It needs feature level 18.
+   */
+  resetTime(
+    request: ResetTimeRequest,
+    callback: (error: ServiceError | null, response: ResetTimeResponse) => void,
+  ): ClientUnaryCall;
+  resetTime(
+    request: ResetTimeRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: ResetTimeResponse) => void,
+  ): ClientUnaryCall;
+  resetTime(
+    request: ResetTimeRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: ResetTimeResponse) => void,
   ): ClientUnaryCall;
   /** Returns the digest of this member's state. Compare digests only at the same log index. */
   getDigest(

@@ -12,7 +12,7 @@ import { EMPTY_DELTA } from '../../parse/delta.ts';
 import { isRestoreNote } from '../../rollouts/restored.ts';
 import type { Steps } from '../../steps.ts';
 import type { Tables } from '../../tables/tables.ts';
-import { timestampToMs } from '../../timestamp.ts';
+import { ClockQueries } from '../clock-queries.ts';
 import type { ConfigEntry } from '../../types.ts';
 import type { RecentChanges } from './recent.ts';
 import { canRemoveAccess, RemovalReader, versionIn, type Removal } from './removals.ts';
@@ -94,12 +94,10 @@ export class OpenRemovals {
     reader: RemovalReader,
   ): Steps<readonly Removal[]> {
     const { entries, rollouts } = this.#tables;
-    const { sequence: id, timestamp, ttl_seconds } = first;
+    const { sequence: id, ttl_seconds } = first;
     if (course.state === 'requested') return [];
     // The author of a temporary removal wants the access back at its end.
-    const startMs = timestampToMs(
-      course.rollout === undefined ? timestamp : entries.get(course.rollout).timestamp,
-    );
+    const startMs = new ClockQueries(this.#tables).msOf(course.rollout ?? id);
     const isOver = nowMs >= (startMs ?? 0) + (ttl_seconds ?? Infinity) * 1_000;
     const asked = isOver ? [] : (this.#left.get(id) ?? (yield* this.#askedBy(first, reader)));
     const running = rollouts.active.get(course.rollout ?? -1);

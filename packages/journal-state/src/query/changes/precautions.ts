@@ -14,7 +14,7 @@ import type { RolloutPlan } from '../../rollout-types.ts';
 import type { Steps } from '../../steps.ts';
 import type { RolloutRecord } from '../../tables/rollouts.ts';
 import type { Tables } from '../../tables/tables.ts';
-import { timestampToMs } from '../../timestamp.ts';
+import { ClockQueries } from '../clock-queries.ts';
 import type { Change, ComputeNodeId, DeltaItem } from '../../types.ts';
 import { grantsAccess, textOf } from '../grants.ts';
 
@@ -95,7 +95,7 @@ export class Precautions {
       const isOpen = end === undefined || (late?.waiting?.size ?? 0) > 0;
       // A change with `together` has no canary, so only the correction of an open one inherits that.
       if (!isOpen && plan.rolling?.together === true) continue;
-      const ageMs = nowMs - (timestampToMs(entries.get(late?.last ?? settled ?? id).timestamp) ?? 0);
+      const ageMs = nowMs - (new ClockQueries(this.#tables).msOf(late?.last ?? settled ?? id) ?? 0);
       if (!isOpen && ageMs > (entries.typeOf(end) === 'Commit' ? FINISHED_MS : FAILED_MS)) continue;
       const own = sharedPart(
         this.#tables,

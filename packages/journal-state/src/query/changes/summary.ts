@@ -90,11 +90,13 @@ function openCourse(tables: Tables, rollout: ActiveRollout, since: string): Chan
 /** The result names no node, so each reader of a part of the change can get it. */
 export function* courseOf(tables: Tables, entry: ConfigEntry): Steps<ChangeCourse> {
   const { approvals, entries, fold, rollouts } = tables;
-  const { decision, proposal, rollout, sequence, timestamp: since } = entry;
+  const { decision, proposal, rollout, sequence } = entry;
+  const since = tables.clockHistory.timeOf(entry);
   if (proposal !== undefined) {
     const next = approvals.decidedBy(sequence);
     if (next !== undefined) return yield* courseOf(tables, entries.get(next));
-    return { state: 'requested', since, request: sequence, expires_at: proposal.expires_at };
+    const { expires_at } = approvals.get(sequence) ?? proposal;
+    return { state: 'requested', since, request: sequence, expires_at };
   }
   const expires_at = tables.expiryOf(sequence);
   if (rollout?.step === 'start') {
@@ -119,7 +121,7 @@ export function* courseOf(tables: Tables, entry: ConfigEntry): Steps<ChangeCours
   if (last !== undefined)
     return {
       state: last.sequence === expiry ? 'ended' : 'rolled-back',
-      since: last.timestamp,
+      since: tables.clockHistory.timeOf(last),
       commit: sequence,
       ended_by: last.sequence,
     };

@@ -1,0 +1,78 @@
+/** Relates the times in the journal to real time, after a clock was wrong. */
+import { toEnd } from '../steps.ts';
+import type { TakenStep } from '../tables/clock-history.ts';
+import type { Tables } from '../tables/tables.ts';
+import { msToTimestamp, timestampToMs } from '../timestamp.ts';
+import type { EntrySeq, Timestamp } from '../types.ts';
+import { firstSteps } from './entries.ts';
+
+/** A leap of the journal's time between two entries. @internal */
+export interface ClockJump {
+  /** The entry after the leap. */
+  readonly first: EntrySeq;
+  readonly lengthMs: number;
+}
+
+const msOf = (time: Timestamp): number => timestampToMs(time) ?? 0;
+
+const firstAfter = (tables: Tables, time: Timestamp): EntrySeq =>
+  toEnd(firstSteps(tables, { since: msToTimestamp(msOf(time) + 1) }));
+
+/** Returns the corrected time of the newest entry that is not after `time`, or undefined if there is none. */
+export function lastTimeUntil(tables: Tables, time: Timestamp): Timestamp | undefined {
+  const next = firstAfter(tables, time);
+  return next === 0 ? undefined : tables.clockHistory.timeOf(tables.entries.get(next - 1));
+}
+
+/** @internal */
+export class ClockQueries {
+  readonly #tables: Tables;
+
+  constructor(tables: Tables) {
+    this.#tables = tables;
+  }
+
+  /** How far the journal was ahead of the clocks when a leader last recorded it, in milliseconds. */
+  get aheadMs(): number {
+    return this.#tables.clockHistory.aheadMs;
+  }
+
+  /** Each time that the journal has set its time back, the oldest first. */
+  get steps(): readonly TakenStep[] {
+    return this.#tables.clockHistory.steps;
+  }
+
+  /**
+   * Returns when an entry was written, in milliseconds since 1970, or undefined if it does not exist. Use it to compare an entry
+   * with the present time of the journal, because the recorded time can be from before a step back.
+   */
+  msOf(sequence: number): number | undefined {
+    const { clockHistory, entries } = this.#tables;
+    if (!(sequence >= 0 && sequence < entries.length)) return undefined;
+    return msOf(clockHistory.timeOf(entries.get(sequence)));
+  }
+
+  /** Like `msOf`, to compare an entry with the clock of another machine. It errs on the early side while the journal is ahead. */
+  realMsOf(sequence: number): number | undefined {
+    const ms = this.msOf(sequence);
+    return ms === undefined ? undefined : ms - this.aheadMs;
+  }
+
+  /**
+   * Returns the leap that has carried the journal past the present time of the clocks, or undefined if the history shows none.
+   *
+   * A journal that is ahead of the clocks either had a wrong clock earlier, or the clocks are behind now. In the first case, the
+   * present lies in a pause between two entries, which is at least as long as the journal is ahead. A much longer pause is no
+   * evidence, because a quiet journal has such pauses anyway.
+   */
+  jumpOver(now: Timestamp): ClockJump | undefined {
+    const { clock, entries } = this.#tables;
+    const first = firstAfter(this.#tables, now);
+    const beforeMs = this.msOf(first - 1);
+    if (beforeMs === undefined) return undefined;
+    const afterMs = first < entries.length ? (this.msOf(first) ?? 0) : msOf(clock);
+    const lengthMs = afterMs - beforeMs;
+    const aheadMs = msOf(clock) - msOf(now);
+    return lengthMs >= aheadMs && lengthMs <= 2 * aheadMs ? { first, lengthMs } : undefined;
+  }
+}
