@@ -1,8 +1,10 @@
 /** The promises of a store in a directory, on which the fencing of leaders and the retention rely. */
-import { existsSync, readdirSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs';
+import { Dir, existsSync, readdirSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
+import { DiskFileSystem } from '@pact-journal/wal-storage';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { DirectoryStore, listAll, sourceOf } from '../src/internal/backup.ts';
+import { fileCalls } from '../src/store/file-calls.ts';
 import { scratchDirectory } from './scratch.ts';
 
 function storeIn(root: string): DirectoryStore {
@@ -58,6 +60,22 @@ test('a listing is in order, and has neither links nor unfinished files', async 
   expect((await listAll(store, 'log/', 'log/c')).map(({ key }) => key)).toEqual(['log/d']);
   await expect(store.get('log/link', 100)).rejects.toMatchObject({ code: 'damaged' });
   await expect(store.get('../outside', 100)).rejects.toThrow('assertion failed');
+});
+
+test('a listing is complete if a file vanishes on a file system that lists no types', async () => {
+  const root = scratchDirectory();
+  writeFileSync(join(root, 'a'), '');
+  symlinkSync('a', join(root, 'link'));
+  // Node then calls lstat for each name, and ends the listing with its error.
+  const iterate = vi.spyOn(Dir.prototype, Symbol.asyncIterator).mockImplementation(function (this: Dir) {
+    this.closeSync();
+    throw Object.assign(new Error('lstat .tmp-1'), { code: 'ENOENT' });
+  });
+  onTestFinished(() => iterate.mockRestore());
+  const { fileNames } = fileCalls(() => undefined);
+  expect(await fileNames(root)).toEqual(['a']);
+  expect(await new DiskFileSystem().list(root)).toHaveLength(2);
+  await expect(fileNames(join(root, 'missing'))).rejects.toMatchObject({ code: 'ENOENT' });
 });
 
 test('the cleanup deletes only unfinished files, and only old ones', async () => {

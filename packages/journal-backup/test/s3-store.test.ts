@@ -105,3 +105,14 @@ test('a refused request is not taken for a missing object or an empty folder', a
   await expect(store.get('backup.json', 100)).rejects.toMatchObject({ code: 'denied' });
   await expect(listAll(store, 'log/')).rejects.toMatchObject({ code: 'denied' });
 });
+
+test.each([
+  '<ListBucketResult><IsTruncated>true</IsTruncated></ListBucketResult>',
+  '<ListBucketResult><IsTruncated>true</IsTruncated><NextContinuationToken>a</NextContinuationToken></ListBucketResult>',
+  '<html></html>',
+  '',
+])('the response %j is not taken for a complete listing', async (body) => {
+  const { bucket, store } = await aStore();
+  bucket.outage = [200, body];
+  await expect(listAll(store, 'log/')).rejects.toMatchObject({ code: 'unavailable' });
+});

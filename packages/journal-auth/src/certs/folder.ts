@@ -1,8 +1,8 @@
 /** A folder with certificate authorities, and with the certificates that they have issued. */
 import { X509Certificate } from 'node:crypto';
-import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { ignoreMissing, replaceFile } from '@pact-journal/utilities/internal/system';
+import { ignoreMissing, listDirectory, replaceFile } from '@pact-journal/utilities/internal/system';
 import { namedMember } from '../tls/certificates.ts';
 import { Authority, type Issued } from './authority.ts';
 
@@ -27,9 +27,9 @@ export class CertsFolder {
 
   /** Returns the rest of the names of the folders `KIND-*`, sorted. */
   async names(kind: 'member' | 'user'): Promise<readonly string[]> {
-    const found = (await readdir(this.path, { withFileTypes: true }).catch(ignoreMissing)) ?? [];
+    const found = (await listDirectory(this.path).catch(ignoreMissing)) ?? [];
     return found
-      .filter((item) => item.isDirectory() && item.name.startsWith(`${kind}-`))
+      .filter((item) => item.kind === 'directory' && item.name.startsWith(`${kind}-`))
       .map(({ name }) => name.slice(kind.length + 1))
       .sort();
   }

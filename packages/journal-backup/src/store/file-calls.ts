@@ -3,8 +3,8 @@
  * leaves a file open, so a new helper can replace the old one between any two calls.
  */
 import { constants } from 'node:fs';
-import { link, lstat, mkdir, open, opendir, rename, stat, unlink } from 'node:fs/promises';
-import { ignoreMissing, syncDirectory } from '@pact-journal/utilities/internal/system';
+import { link, lstat, mkdir, open, rename, stat, unlink } from 'node:fs/promises';
+import { ignoreMissing, listDirectory, syncDirectory } from '@pact-journal/utilities/internal/system';
 
 export interface FileFacts {
   readonly sizeBytes: number;
@@ -19,7 +19,7 @@ export interface HelperCalls {
   readonly syncDirectory: (path: string) => Promise<void>;
   /** Follows links. */
   readonly isDirectory: (path: string) => Promise<boolean>;
-  /** Returns the names of the regular files, in any order. */
+  /** Returns the names of the regular files, in any order. Rejects with ENOENT only if the directory is missing. */
   readonly fileNames: (directory: string) => Promise<readonly string[]>;
   /** Returns undefined for each file that does not exist. */
   readonly facts: (paths: readonly string[]) => Promise<readonly (FileFacts | undefined)[]>;
@@ -62,12 +62,13 @@ export function fileCalls(progress: () => void): HelperCalls {
     syncDirectory,
     isDirectory: async (path) => (await stat(path)).isDirectory(),
     fileNames: async (directory) => {
-      const names: string[] = [];
-      for await (const item of await opendir(directory, { bufferSize: 256 })) {
-        if (item.isFile()) names.push(item.name);
-        progress();
-      }
-      return names;
+      const list = async (): Promise<readonly string[]> =>
+        (await listDirectory(directory, progress))
+          .filter(({ kind }) => kind === 'file')
+          .map(({ name }) => name);
+      // A directory has no order, so one pass can see a new file and miss the one before it. The log would have a hole.
+      const highest = (await list()).reduce((max, name) => (name > max ? name : max), '');
+      return (await list()).filter((name) => name <= highest);
     },
     facts: async (paths) => {
       const all: (FileFacts | undefined)[] = [];

@@ -207,7 +207,15 @@ export class S3Store implements ObjectStore {
         if (direct && isKey(key) && (after === undefined || key > after))
           yield { key, sizeBytes: Size, modifiedMs: LastModified?.getTime() ?? 0 };
       }
-      token = page.IsTruncated === true ? page.NextContinuationToken : undefined;
+      const next = page.IsTruncated === false ? undefined : page.NextContinuationToken;
+      // Without `IsTruncated`, the response can be anything, such as the page of a proxy.
+      if (page.IsTruncated !== false && (next === undefined || next === '' || next === token)) {
+        throw new BackupError(
+          'unavailable',
+          `listing ${prefix} in ${this.url}: the response is incomplete, and does not lead to a next page: check that the server supports ListObjectsV2`,
+        );
+      }
+      token = next;
     } while (token !== undefined);
   }
 

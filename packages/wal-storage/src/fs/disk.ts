@@ -2,7 +2,7 @@
 import { fdatasync, fsync, ftruncate, promises, read, write } from 'node:fs';
 import { fstatSync, readSync, renameSync, statSync, writeSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { ignoreMissing, systemCode } from '@pact-journal/utilities/internal/system';
+import { ignoreMissing, listDirectory, systemCode } from '@pact-journal/utilities/internal/system';
 import { closeDescriptor, openDescriptor, reserveDescriptors, withDescriptor } from './descriptors.ts';
 import { acquireDirectoryLock } from './directory-lock.ts';
 import type { DirectoryItem, DirectoryLock, FileSystem, LockPurpose, OpenFile } from './file-system.ts';
@@ -125,16 +125,7 @@ export class DiskFileSystem implements FileSystem {
   }
 
   async list(path: string): Promise<readonly DirectoryItem[]> {
-    const items: DirectoryItem[] = [];
-    // Reads the names in batches, because there can be a million files.
-    const directory = await withDescriptor(() => promises.opendir(path, { bufferSize: 1024 }));
-    for await (const item of directory) {
-      items.push({
-        name: item.name,
-        kind: item.isFile() ? 'file' : item.isDirectory() ? 'directory' : 'other',
-      });
-    }
-    return items;
+    return withDescriptor(() => listDirectory(path));
   }
 
   async size(path: string): Promise<number | undefined> {

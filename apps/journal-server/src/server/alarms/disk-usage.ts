@@ -1,7 +1,8 @@
 /** Measures the size of the data directory and the free space on its file system. */
-import { opendir, stat, statfs } from 'node:fs/promises';
+import { stat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { listDirectory } from '@pact-journal/utilities/internal/system';
 import type { DiskFacts } from '@pact-journal/journal/internal/member';
 import { orAfter } from '@pact-journal/utilities/internal/timing';
 
@@ -86,10 +87,10 @@ export class DiskUsage {
 
 /** Returns the number of bytes of each file in a directory. Ignores files that disappear. */
 async function* sizesIn(directory: string): AsyncGenerator<number> {
-  for await (const entry of await opendir(directory)) {
+  for (const entry of await listDirectory(directory)) {
     const path = join(directory, entry.name);
     try {
-      if (entry.isDirectory()) yield* sizesIn(path);
+      if (entry.kind === 'directory') yield* sizesIn(path);
       else yield await allocated(path);
     } catch {
       continue;

@@ -65,6 +65,9 @@ export function systemCalls(files: typeof NodeFs): SystemCalls {
       try {
         for (let entry = directory.readSync(); entry && names.length < count; entry = directory.readSync())
           names.push(entry.name);
+      } catch {
+        // If the file system lists no types, Node calls lstat for each name, and fails if a file has vanished.
+        return files.readdirSync(path).slice(0, count);
       } finally {
         directory.closeSync();
       }
