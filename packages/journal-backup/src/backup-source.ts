@@ -1,60 +1,124 @@
 /** Restores from a snapshot in a backup and the exported log after it. */
-import { fetchBatches } from './batches.ts';
-import type { BackupError } from './errors.ts';
-import type { LogBatch } from './format/log-batch.ts';
+import type { DirectorySnapshotStore } from '@pact-journal/wal-storage';
+import { BackupError, isBackupError } from './errors.ts';
 import type { Repository } from './format/repository.ts';
-import { fetchSnapshot } from './snapshots.ts';
-import type { RestorePlan } from './plan.ts';
+import { planFrom, planRestore, startsFor, type RestorePlan } from './plan.ts';
+import { ATTEMPTS_MAX, hasOtherPoints } from './points/contents.ts';
+import { isLoss, orFault } from './points/faults.ts';
+import { followLog, type LogOutcome, type GoodPoint } from './points/follow.ts';
 import { Replay, type Target } from './replay.ts';
-import type { RestoreSource } from './restore.ts';
-import { checkSuccession, noSuchPoint } from './timeline.ts';
+import type { RestoreProgress, RestoreSource } from './restore.ts';
+import { fetchSnapshot } from './snapshots.ts';
+import { noSuchPoint } from './timeline.ts';
+
+export interface SourceOptions {
+  /** Gets the plan that has worked, which can differ from the first one, and the damage that was avoided. */
+  readonly onArrival?: (plan: RestorePlan, warnings: readonly string[]) => void;
+  /** Returns the last good state if damage blocks the target. Its index is then below the reach of the plan. */
+  readonly acceptsLess?: boolean;
+}
+
+/** Damage blocks the target of a restore, but an earlier point can be restored. */
+export class BlockedRestore extends BackupError {
+  readonly lastGood: GoodPoint;
+
+  constructor(fault: BackupError, lastGood: GoodPoint) {
+    super(isLoss(fault) ? 'damaged' : fault.code, fault.message, { key: fault.key ?? '', cause: fault });
+    this.lastGood = lastGood;
+  }
+}
 
 /** Throws `damaged` with the name of the object, `noSuchPoint`, or an error of the store. */
-export function backupSource(repository: Repository, plan: RestorePlan): RestoreSource {
-  const { snapshot, target, clusterId, fallback } = plan;
+export function backupSource(
+  repository: Repository,
+  first: RestorePlan,
+  options: SourceOptions = {},
+): RestoreSource {
   return {
-    clusterId,
+    clusterId: first.clusterId,
     bringForward: async (snapshots, onProgress) => {
-      const progress = { doneBytes: 0, totalBytes: plan.readBytes, entries: 0 };
-      const advance = (sizeBytes: number): void => {
-        progress.doneBytes += sizeBytes;
-        onProgress?.({ ...progress });
-      };
-      const stored = await fetchSnapshot(repository, snapshot, snapshots, advance);
-      // Reading the snapshot again counts as progress too. Its entries count equally.
-      const loaded = (entries: number): void => {
-        const share = (entries - progress.entries) / Math.max(1, snapshot.entries);
-        progress.entries = entries;
-        advance(share * (plan.readBytes - plan.sizeBytes));
-      };
-      const replay = await Replay.from(snapshots, stored, snapshot, { onEntries: loaded });
-      const afterGap = async (): Promise<Replay> => {
-        if (fallback === undefined) throw inGap(replay, target);
-        return Replay.from(
-          snapshots,
-          await fetchSnapshot(repository, fallback, snapshots, () => undefined),
-          fallback,
-        );
-      };
-      let before: LogBatch | undefined;
-      let reached = replay.reached(target);
-      const batches = fetchBatches(repository, reached ? [] : plan.batches, clusterId);
-      for await (const { listed, batch } of batches) {
-        const read = await batch;
-        const startsRun = checkSuccession(listed.key, read, before);
-        // Part of the log was never exported here, and a later snapshot replaces it.
-        if (startsRun && read.firstIndex > replay.index + 1) return afterGap();
-        before = read;
-        reached = replay.apply(listed.key, read, target);
-        progress.entries = replay.state.entryCount;
-        advance(listed.sizeBytes);
-        if (reached) break;
+      let plan = first;
+      for (let attempt = 1; ; attempt += 1) {
+        try {
+          return await tryStarts({ ...options, repository, snapshots, onProgress }, plan);
+        } catch (error) {
+          // A running cluster can have added a restore point, and pruned the objects of this plan.
+          const mayBeStale = isBackupError(error, 'damaged') && attempt < ATTEMPTS_MAX;
+          if (!mayBeStale || !(await hasOtherPoints(repository, plan.contents))) throw error;
+        }
+        plan = await planRestore(repository, plan.target);
       }
-      if (!reached && replay.index < plan.reach.index) return afterGap();
-      if (target.kind === 'sequence' && !reached) throw noSuchSequence('the backup', target.sequence, replay);
-      return replay;
     },
   };
+}
+
+interface Job extends SourceOptions {
+  readonly repository: Repository;
+  readonly snapshots: DirectorySnapshotStore;
+  readonly onProgress: ((progress: RestoreProgress) => void) | undefined;
+}
+
+/** Uses the first restore point that leads to the target. */
+async function tryStarts(job: Job, first: RestorePlan): Promise<Replay> {
+  const { contents, target } = first;
+  const faults = new Map(contents.faults);
+  const avoided: BackupError[] = [];
+  let failure: BackupError | undefined;
+  for (const starts of startsFor(contents, target)) {
+    for (const [key, record] of starts) {
+      const plan = planFrom(first, record);
+      const result = await bringFrom(job, plan, faults);
+      if (isBackupError(result)) {
+        faults.set(key, result);
+        avoided.push(result);
+        continue;
+      }
+      const { replay, arrival } = result;
+      if (arrival.kind === 'arrived') {
+        if (target.kind === 'sequence' && !replay.reached(target))
+          throw noSuchSequence('the backup', target.sequence, replay);
+        const warnings = avoided.map(({ message }) => `${message}, so another restore point was used`);
+        job.onArrival?.(plan, arrival.doubt === undefined ? warnings : [...warnings, arrival.doubt]);
+        return replay;
+      }
+      const { lastGood } = arrival;
+      const isLess = replay.index === lastGood.index && replay.index < plan.reach.index;
+      if (job.acceptsLess === true && isLess) return replay;
+      replay.release();
+      failure =
+        arrival.kind === 'gap' ? inGap(lastGood, target) : new BlockedRestore(arrival.fault, lastGood);
+      // Earlier restore points need the same log.
+      break;
+    }
+  }
+  throw failure ?? avoided[0] ?? noSuchPoint('the backup has no restore point');
+}
+
+/** Returns the fault of a restore point that cannot be copied. */
+async function bringFrom(
+  { repository, snapshots, onProgress }: Job,
+  { snapshot, contents, target, readBytes, sizeBytes }: RestorePlan,
+  faults: ReadonlyMap<string, BackupError>,
+): Promise<BackupError | { readonly replay: Replay; readonly arrival: LogOutcome }> {
+  const progress = { doneBytes: 0, totalBytes: readBytes, entries: 0 };
+  const advance = (doneBytes: number): void => {
+    progress.doneBytes += doneBytes;
+    onProgress?.({ ...progress });
+  };
+  const stored = await orFault(fetchSnapshot(repository, snapshot, snapshots, advance));
+  if (isBackupError(stored)) return stored;
+  // Reading the snapshot again counts as progress too. Its entries count equally.
+  const onEntries = (entries: number): void => {
+    const share = (entries - progress.entries) / Math.max(1, snapshot.entries);
+    progress.entries = entries;
+    advance(share * (readBytes - sizeBytes));
+  };
+  const replay = await Replay.from(snapshots, stored, snapshot, { onEntries });
+  const onBatch = (listed: { readonly sizeBytes: number }): void => {
+    progress.entries = replay.state.entryCount;
+    advance(listed.sizeBytes);
+  };
+  return { replay, arrival: await followLog({ repository, contents, faults, target, onBatch }, replay) };
 }
 
 export function noSuchSequence(where: string, sequence: number, { state }: Replay): BackupError {
@@ -64,20 +128,10 @@ export function noSuchSequence(where: string, sequence: number, { state }: Repla
 }
 
 /** A point in a gap cannot be restored, because its entries are not in the backup. */
-function inGap({ state }: Replay, target: Target): BackupError {
-  const last = `sequence ${String(state.entryCount - 1)} of ${state.clock}`;
-  switch (target.kind) {
-    case 'sequence':
-      return noSuchPoint(
-        `cannot restore sequence ${String(target.sequence)}, because it is in a gap of the exported log: use ${last}, or a later snapshot`,
-      );
-    case 'time':
-      return noSuchPoint(
-        `cannot restore ${target.time}, because it is in a gap of the exported log: use ${last} with --to-sequence, or a later snapshot`,
-      );
-    case 'end':
-      return noSuchPoint(
-        `the exported log has a gap after ${last}, and there is no later snapshot: use --to-sequence`,
-      );
-  }
+function inGap({ entries, clock }: GoodPoint, target: Target): BackupError {
+  const point = target.kind === 'sequence' ? `sequence ${String(target.sequence)}` : 'this time';
+  const earlier = entries === 0 ? '' : `--to-sequence ${String(entries - 1)} for the state of ${clock}, or `;
+  return noSuchPoint(
+    `cannot restore ${point}, because it is in a gap of the exported log: use ${earlier}a later restore point`,
+  );
 }

@@ -3,27 +3,33 @@ import { toNodeId, type Member } from '@pact-journal/raft-core';
 import { membersAfter } from '@pact-journal/raft-core/internal/members';
 import type { DirectoryRemains } from '@pact-journal/wal-storage';
 import { fetchBatches } from './batches.ts';
+import { isBackupError } from './errors.ts';
 import { Fields, parseLine } from './format/document.ts';
 import { chunkKey } from './format/keys.ts';
 import type { Repository } from './format/repository.ts';
-import { unlessDamaged } from './scrub/chunks.ts';
-import { batchesAfter, readTimeline } from './timeline.ts';
+import type { BackupContents } from './points/contents.ts';
+import { orFault } from './points/faults.ts';
+import { batchesAfter } from './timeline.ts';
 
 /** The first line of a manifest lists the members, and is much shorter. */
 const HEADER_SIZE_BYTES_MAX = 256 * 1024;
 
 /** Returns the members at the end of a backup. Skips damaged objects, because a restore might not need them. */
-export async function membersOfBackup(repository: Repository): Promise<readonly Member[]> {
-  const timeline = await readTimeline(repository);
-  for (const { key, index } of timeline.snapshots.toReversed()) {
-    let members = await unlessDamaged(membersOfSnapshot(repository, key));
-    if (members === undefined) continue;
-    const listed = batchesAfter(timeline, index);
-    for await (const { batch } of fetchBatches(repository, listed, timeline.identity.clusterId)) {
-      const entries = (await unlessDamaged(batch))?.entries ?? [];
+export async function membersOfBackup(
+  repository: Repository,
+  contents: BackupContents,
+): Promise<readonly Member[]> {
+  for (const { manifest, index } of [...contents.records.values()].toReversed()) {
+    const found = await orFault(membersOfManifest(repository, chunkKey(manifest.sha256)));
+    if (isBackupError(found)) continue;
+    let members = found;
+    const listed = batchesAfter(contents, index);
+    for await (const { batch } of fetchBatches(repository, listed, contents.identity.clusterId)) {
+      const read = await orFault(batch);
+      if (isBackupError(read)) continue;
       members = membersAfter(
         members,
-        entries.filter((entry) => entry.index > index),
+        read.entries.filter((entry) => entry.index > index),
       );
     }
     return members;
@@ -37,8 +43,7 @@ export function membersOfDirectory(remains: DirectoryRemains): readonly Member[]
   return membersAfter(members, remains.entriesAfter(index, term));
 }
 
-async function membersOfSnapshot(repository: Repository, key: string): Promise<readonly Member[]> {
-  const name = chunkKey((await repository.snapshot(key)).manifest.sha256);
+async function membersOfManifest(repository: Repository, name: string): Promise<readonly Member[]> {
   const start = Buffer.from(await repository.store.read(name, 0, HEADER_SIZE_BYTES_MAX));
   const [line = ''] = start.toString('utf8').split('\n', 1);
   const header = new Fields(name, parseLine(name, line, 'its first line', 'an object'));

@@ -1,21 +1,22 @@
 /** Finds what a restore needs, before it reads any data. */
 import type { BackupError } from './errors.ts';
-import type { Repository } from './format/repository.ts';
+import type { ListedBatch, Repository } from './format/repository.ts';
 import { piecesOf, type BackupSnapshotRecord } from './format/snapshot-record.ts';
-import type { Target } from './replay.ts';
 import {
-  batchesAfter,
-  lastBatch,
-  lastCommandTime,
-  noSuchPoint,
-  readTimeline,
-  type Timeline,
-} from './timeline.ts';
-import type { ListedBatch } from './format/repository.ts';
+  noRestorePoint,
+  reachOf,
+  readCurrentContents,
+  type BackupContents,
+  type Reach,
+} from './points/contents.ts';
+import type { Target } from './replay.ts';
+import { batchesAfter, noSuchPoint } from './timeline.ts';
 
 export interface RestorePlan {
   readonly clusterId: string;
   readonly target: Target;
+  readonly contents: BackupContents;
+  /** The best restore point. The restore takes another one if its chunks are damaged. */
   readonly snapshot: BackupSnapshotRecord;
   readonly batches: readonly ListedBatch[];
   /** Number of bytes to copy from the backup. */
@@ -23,31 +24,13 @@ export interface RestorePlan {
   /** Number of bytes to read in total. The snapshot counts twice: when it is copied, and when it is loaded. */
   readonly readBytes: number;
   readonly reach: Reach;
-  /** The restore point that ends with the requested entry. It serves if the log before it has a gap. */
-  readonly fallback?: BackupSnapshotRecord | undefined;
-}
-
-/** The end of a backup. */
-export interface Reach {
-  readonly index: number;
-  /** Number of journal entries. Undefined if the last log object has no record of it. */
-  readonly entries: number | undefined;
-  /** Time of the last command. */
-  readonly time: string;
-  readonly headHash: string | undefined;
 }
 
 /** Rejects with `notFound` if there is no backup, with `noSuchPoint` or `damaged`, or with an error of the store. */
 export async function planRestore(repository: Repository, target: Target): Promise<RestorePlan> {
-  const timeline = await readTimeline(repository);
-  const newest = timeline.snapshots.at(-1);
-  if (newest === undefined)
-    throw noSuchPoint(
-      `${repository.url}: the backup has no snapshot yet, so there is nothing to restore from`,
-    );
-  const { clusterId } = timeline.identity;
-  const newestRecord = await repository.snapshot(newest.key, clusterId);
-  const reach = await reachOf(repository, timeline, newestRecord);
+  const contents = await readCurrentContents(repository);
+  const reach = await reachOf(repository, contents);
+  if (reach === undefined) throw noRestorePoint(repository, contents);
   if (target.kind === 'sequence' && reach.entries !== undefined && target.sequence >= reach.entries) {
     throw noSuchPoint(
       reach.entries === 0
@@ -55,57 +38,37 @@ export async function planRestore(repository: Repository, target: Target): Promi
         : `there is no sequence ${String(target.sequence)} in the backup: the last one is ${String(reach.entries - 1)}`,
     );
   }
-  const { snapshot, fallback } = await chooseSnapshot(repository, timeline, target);
-  const batches = batchesAfter(timeline, snapshot.index);
+  const snapshot = startsFor(contents, target).flat()[0]?.[1];
+  if (snapshot === undefined) {
+    const [oldest] = contents.records.values();
+    throw contents.faults.get(contents.snapshots[0]?.key ?? '') ?? tooEarly('the backup', target, oldest);
+  }
+  return planFrom({ clusterId: contents.identity.clusterId, target, contents, reach }, snapshot);
+}
+
+/** Returns the plan that starts at this restore point. */
+export function planFrom(
+  base: Pick<RestorePlan, 'clusterId' | 'target' | 'contents' | 'reach'>,
+  snapshot: BackupSnapshotRecord,
+): RestorePlan {
+  const batches = batchesAfter(base.contents, snapshot.index);
   const piecesBytes = piecesOf(snapshot).reduce((sum, piece) => sum + piece.sizeBytes, 0);
   const sizeBytes = piecesBytes + batches.reduce((sum, batch) => sum + batch.sizeBytes, 0);
-  return {
-    clusterId,
-    target,
-    snapshot,
-    batches,
-    sizeBytes,
-    readBytes: sizeBytes + piecesBytes,
-    reach,
-    fallback,
-  };
+  return { ...base, snapshot, batches, sizeBytes, readBytes: sizeBytes + piecesBytes };
 }
 
-/** Rejects with `damaged`, or with an error of the store. */
-export async function reachOf(
-  repository: Repository,
-  timeline: Timeline,
-  newest: BackupSnapshotRecord,
-): Promise<Reach> {
-  const last = await lastBatch(repository, timeline);
-  if (last === undefined || last.lastIndex <= newest.index)
-    return { index: newest.index, entries: newest.entries, time: newest.clock, headHash: undefined };
-  const lastTime = last.lastTime ?? (await lastCommandTime(repository, timeline, newest.index));
-  return {
-    index: last.lastIndex,
-    entries: last.checkpoint?.entries,
-    time: lastTime ?? newest.clock,
-    headHash: last.checkpoint?.headHash,
-  };
-}
+type Starts = readonly (readonly [key: string, record: BackupSnapshotRecord])[];
 
-/** Returns the newest snapshot from which the log leads to the target. */
-async function chooseSnapshot(
-  repository: Repository,
-  timeline: Timeline,
-  target: Target,
-): Promise<Pick<RestorePlan, 'snapshot' | 'fallback'>> {
-  const { snapshots, identity } = timeline;
-  let oldest: BackupSnapshotRecord | undefined;
-  let fallback: BackupSnapshotRecord | undefined;
-  for (const { key } of snapshots.toReversed()) {
-    const record = await repository.snapshot(key, identity.clusterId);
-    if (isBefore(record, target)) return { snapshot: record, fallback };
-    if (isRightAt(record, target)) fallback = record;
-    oldest = record;
-  }
-  if (fallback !== undefined) return { snapshot: fallback };
-  throw tooEarly('the backup', target, oldest);
+/**
+ * Returns two lists of restore points, each with the best one first. The log leads from the first kind to the target. The
+ * second kind ends with the requested entry, and serves if that log has a gap or is damaged.
+ */
+export function startsFor({ records }: BackupContents, target: Target): readonly [Starts, Starts] {
+  const all = [...records];
+  return [
+    all.filter(([, record]) => isBefore(record, target)).toReversed(),
+    all.filter(([, record]) => isRightAt(record, target)),
+  ];
 }
 
 /** A state from which a restore can start. */

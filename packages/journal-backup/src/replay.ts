@@ -41,7 +41,7 @@ export class Replay {
   #index: number;
   #term: number;
   /** The snapshot from which the state reads its history. */
-  #held: HeldSnapshot | undefined;
+  readonly #held: HeldSnapshot | undefined;
 
   private constructor(state: JournalState, index: number, term: number, held?: HeldSnapshot) {
     this.#held = held;
@@ -93,13 +93,9 @@ export class Replay {
     }
   }
 
-  /** Frees the memory of the history that a snapshot of an earlier index contains. Do not use `earlier` afterwards. */
-  evictInto(earlier: Replay): void {
-    const held = earlier.#held;
-    if (held?.hasColdSections !== true) return held?.release();
-    this.state.evict({ source: held, has: (key) => held.has(key) });
+  /** Lets the store delete the snapshot. The state can then no longer read its history. */
+  release(): void {
     this.#held?.release();
-    this.#held = held;
   }
 
   /** Returns the state of a new cluster. */
@@ -134,7 +130,7 @@ export class Replay {
     for (const entry of batch.entries) {
       if (entry.index <= this.#index) continue;
       if (entry.index !== this.#index + 1)
-        throw damagedObject(key, `starts after a gap: entry ${String(this.#index + 1)} is missing`);
+        throw damagedObject(key, `the log before it is missing from entry ${String(this.#index + 1)}`);
       if (this.advance(entry, target)) return true;
       visit?.(this);
     }

@@ -1,29 +1,29 @@
 /** Verifies a backup: every object, every hash and the resulting states. Changes nothing. */
 import type { JournalState } from '@pact-journal/journal-state';
-import type { DirectorySnapshotStore } from '@pact-journal/wal-storage';
-import { fetchBatches } from './batches.ts';
-import { BackupError, isBackupError } from './errors.ts';
-import {
-  ARCHIVE,
-  CHUNKS,
-  chunkKey,
-  IDENTITY_KEY,
-  LOG,
-  parseChunkKey,
-  SNAPSHOTS,
-  WRITERS,
-} from './format/keys.ts';
-import type { LogBatch } from './format/log-batch.ts';
-import type { ListedSnapshot, Repository } from './format/repository.ts';
-import { piecesOf, type BackupSnapshotRecord } from './format/snapshot-record.ts';
-import { belongsTo, listArchive, verifyArchivedRange, type ArchiveObject } from './history/archive.ts';
-import { CHAIN_START, HistoryCheck } from './history/chains.ts';
-import { fetchSnapshot, TemporarySnapshots } from './snapshots.ts';
-import { Replay } from './replay.ts';
-import { isChunkIntact } from './scrub/chunks.ts';
-import { listAll } from './store/object-store.ts';
+import { fetchAhead } from './batches.ts';
+import { damagedObject, isBackupError, type BackupError } from './errors.ts';
+import { namesOf } from './format/backup-names.ts';
+import { ARCHIVE, CHUNKS, chunkKey, LOG, parseChunkKey, SNAPSHOTS, WRITERS } from './format/keys.ts';
+import type { SealedHeader } from './format/log-batch.ts';
+import type { Repository } from './format/repository.ts';
+import { piecesOf } from './format/snapshot-record.ts';
+import { belongsTo, verifyArchivedRange } from './history/archive.ts';
+import { CHAIN_START } from './history/chains.ts';
 import { checkOverlays } from './overlays.ts';
-import { checkSuccession, readTimeline, type Timeline } from './timeline.ts';
+import {
+  alwaysPruned,
+  ATTEMPTS_MAX,
+  hasOtherPoints,
+  noRestorePoint,
+  readContents,
+  type BackupContents,
+} from './points/contents.ts';
+import { asFault, orFault } from './points/faults.ts';
+import { verifyPoints, type PointsReport, type SequenceRange } from './points/verify-points.ts';
+import { isChunkIntact } from './scrub/chunks.ts';
+import { TemporarySnapshots } from './snapshots.ts';
+import { listAll } from './store/object-store.ts';
+import { checkSuccession } from './timeline.ts';
 
 export interface BackupFinding {
   /** The object, or the URL of the backup. */
@@ -32,9 +32,15 @@ export interface BackupFinding {
 }
 
 export interface BackupVerification {
+  /** Undefined if no intact object names the cluster. */
   readonly clusterId: string | undefined;
-  /** Empty if there is no damage. */
+  /** Empty if there is no damage. Damage that prevents a restore comes first. */
   readonly findings: readonly BackupFinding[];
+  /**
+   * True if every point can be restored and the archive is whole, even if there are findings. Undefined with the option
+   * `replay: false`.
+   */
+  readonly isRestorable?: boolean | undefined;
   readonly objects: number;
   readonly sizeBytes: number;
   readonly snapshots: number;
@@ -46,6 +52,10 @@ export interface BackupVerification {
   readonly index: number;
   /** The `end` of each part of the archive that is in this backup and has no damage. @internal */
   readonly checkedArchiveEnds?: readonly number[];
+  /** The sequences that can be restored. @internal */
+  readonly sequences?: readonly SequenceRange[];
+  /** A warning if the newest entries can be missing. @internal */
+  readonly doubt?: string | undefined;
 }
 
 export interface VerifyOptions {
@@ -61,7 +71,6 @@ export interface VerifyOptions {
 
 /** Number of parallel reads. */
 const PARALLEL_READS = 4;
-const ATTEMPTS_MAX = 3;
 
 /** Rejects if the store cannot be read, or if prunes disturb every attempt. Damage is part of the result. */
 export async function verifyBackup(
@@ -70,317 +79,210 @@ export async function verifyBackup(
 ): Promise<BackupVerification> {
   const earlier: BackupFinding[] = [];
   for (let attempt = 1; attempt <= ATTEMPTS_MAX; attempt += 1) {
-    const verifier = new Verifier(repository, options);
-    const result = await verifier.run();
-    if (result.findings.length === 0 || !(await verifier.hasShrunk())) return result;
+    const contents = await readContents(repository);
+    const result = await new Verifier(repository, contents, options).run();
+    if (result.findings.length === 0 || !(await hasChanged(repository, contents))) return result;
     // The leader prunes the backup at any time. Only real damage shows in two attempts.
     const findings = result.findings.filter(({ key }) => earlier.some((each) => each.key === key));
-    if (attempt === ATTEMPTS_MAX && findings.length > 0) return { ...result, findings };
+    // The first finding is the reason for a failure.
+    const hasVerdict =
+      result.isRestorable === false ? findings[0] === result.findings[0] : findings.length > 0;
+    if (attempt === ATTEMPTS_MAX && hasVerdict) return { ...result, findings };
     earlier.push(...result.findings);
   }
-  throw new BackupError(
-    'unavailable',
-    `cannot verify ${repository.url}, because objects were deleted during each of ${String(ATTEMPTS_MAX)} attempts: try again while nothing prunes it`,
-  );
+  throw alwaysPruned(repository);
+}
+
+/** Returns true if a restore point was added, or an object was deleted, since `contents` were read. */
+async function hasChanged(repository: Repository, contents: BackupContents): Promise<boolean> {
+  if (await hasOtherPoints(repository, contents)) return true;
+  for (const [prefix, listed] of [
+    [LOG, contents.batches],
+    [CHUNKS, contents.chunks],
+    [WRITERS, contents.writers],
+  ] as const) {
+    if (listed.length === 0) continue;
+    const present = new Set((await listAll(repository.store, prefix)).map(({ key }) => key));
+    if (listed.some(({ key }) => !present.has(key))) return true;
+  }
+  return false;
 }
 
 class Verifier {
   readonly #repository: Repository;
-  readonly #onProgress: (doneBytes: number, totalBytes: number) => void;
-  readonly #replays: boolean;
-  readonly #findings: BackupFinding[] = [];
-  readonly #inspect: VerifyOptions['inspect'];
-  readonly #check = new HistoryCheck();
+  readonly #contents: BackupContents;
+  readonly #options: VerifyOptions;
+  /** The first message per object. */
+  readonly #findings = new Map<string, string>();
+  /** The keys of the findings that prevent a restore, or affect the archive. */
+  readonly #blocking = new Set<string>();
+  /** The log objects that are checked, and whether they were compared with the one before them. */
+  readonly #checkedLog = new Map<string, boolean>();
   readonly #checkedArchiveEnds: number[] = [];
-  /** The objects that a prune can delete, as listed at the start. */
-  #listed: readonly { readonly key: string }[] = [];
-  #objects = 0;
+  readonly #totalBytes: number;
   #doneBytes = 0;
-  #totalBytes = 0;
-  #gaps = 0;
 
-  constructor(repository: Repository, { onProgress, replay, inspect }: VerifyOptions) {
-    this.#inspect = inspect;
-    this.#replays = replay ?? true;
+  constructor(repository: Repository, contents: BackupContents, options: VerifyOptions) {
     this.#repository = repository;
-    this.#onProgress = onProgress ?? ((): void => undefined);
+    this.#contents = contents;
+    this.#options = options;
+    const { chunks, batches, writers, archive } = contents;
+    const read = [chunks, batches, writers, options.replay === false ? [] : archive].flat();
+    this.#totalBytes = read.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
   }
 
   async run(): Promise<BackupVerification> {
-    const timeline = await this.#attempt(IDENTITY_KEY, () => readTimeline(this.#repository));
-    if (timeline === undefined) return this.#report(undefined, undefined);
-    const chunks = await listAll(this.#repository.store, CHUNKS);
-    this.#listed = [...timeline.snapshots, ...timeline.batches, ...chunks];
-    const archive = this.#replays ? await listArchive(this.#repository.store) : [];
-    this.#totalBytes = [...chunks, ...archive, ...timeline.batches].reduce(
-      (sum, { sizeBytes }) => sum + sizeBytes,
-      0,
-    );
-    this.#objects = 1 + chunks.length + archive.length + timeline.batches.length + timeline.snapshots.length;
+    const { identity, snapshots, batches, chunks, writers, archive, faults } = this.#contents;
+    for (const fault of faults.values()) this.#find(fault);
+    if (snapshots.length === 0) this.#block(noRestorePoint(this.#repository, this.#contents));
     await this.#checkWriters();
-    const records = await this.#readRecords(timeline);
-    await this.#checkChunks(chunks, records);
-    const replay = await this.#replay(timeline, records);
-    if (replay !== undefined) await this.#checkArchive(timeline, archive, replay.state);
-    return this.#report(timeline, replay);
-  }
-
-  /** Returns true if an object has been deleted since `run` listed it. */
-  async hasShrunk(): Promise<boolean> {
-    const lists = await Promise.all(
-      [SNAPSHOTS, LOG, CHUNKS].map((prefix) => listAll(this.#repository.store, prefix)),
-    );
-    const present = new Set(lists.flat().map(({ key }) => key));
-    return this.#listed.some(({ key }) => !present.has(key));
-  }
-
-  /** Checks the parts that were archived in this backup, and those that an operator has copied into it. */
-  async #checkArchive(
-    { identity }: Timeline,
-    objects: readonly ArchiveObject[],
-    state: JournalState,
-  ): Promise<void> {
-    const { archive } = state.audit;
-    for (const [at, part] of archive.entries()) {
-      const before = archive[at - 1] ?? CHAIN_START;
-      if (!belongsTo(identity.createdAt, objects, before, part)) continue;
-      await this.#attempt(ARCHIVE, async () => {
-        await verifyArchivedRange(this.#repository.store, objects, before, part, (sizeBytes) =>
-          this.#advance(sizeBytes),
-        );
-        this.#checkedArchiveEnds.push(part.end);
-      });
-    }
-  }
-
-  #report(timeline: Timeline | undefined, replay: Replay | undefined): BackupVerification {
+    await this.#checkChunks();
+    const points = this.#options.replay === false ? undefined : await this.#checkPoints();
+    await this.#checkLog();
+    const end = points?.hasEnd === true ? points.newest : undefined;
+    const keys = new Set([...this.#blocking, ...this.#findings.keys()]);
     return {
-      clusterId: timeline?.identity.clusterId,
-      findings: this.#findings,
-      objects: this.#objects,
+      clusterId: identity.clusterId === '' ? undefined : identity.clusterId,
+      findings: [...keys].map((key) => ({ key, message: this.#findings.get(key) ?? '' })),
+      isRestorable: points && this.#blocking.size === 0,
+      objects:
+        Number(identity.createdAt !== '') + [snapshots, batches, chunks, writers, archive].flat().length,
       sizeBytes: this.#doneBytes,
-      snapshots: timeline?.snapshots.length ?? 0,
-      logObjects: timeline?.batches.length ?? 0,
-      gaps: this.#gaps,
-      state: replay?.state,
-      index: replay?.index ?? 0,
+      snapshots: snapshots.length,
+      logObjects: batches.length,
+      gaps: points?.gaps ?? 0,
+      state: end?.state,
+      index: end?.index ?? 0,
       checkedArchiveEnds: this.#checkedArchiveEnds,
+      sequences: points?.sequences ?? [],
+      doubt: points?.doubt,
     };
   }
 
-  #find(key: string, message: string): void {
-    if (!this.#findings.some((known) => known.key === key)) this.#findings.push({ key, message });
+  #find({ key = SNAPSHOTS, message }: Pick<BackupError, 'key' | 'message'>): string {
+    if (!this.#findings.has(key)) this.#findings.set(key, message);
+    return key;
   }
 
-  /** Returns the result of `work`. If it finds damage, reports it and returns undefined. */
-  async #attempt<Result>(key: string, work: () => Promise<Result> | Result): Promise<Result | undefined> {
-    try {
-      return await work();
-    } catch (error) {
-      const damaged =
-        isBackupError(error, 'damaged') ||
-        isBackupError(error, 'foreignCluster') ||
-        isBackupError(error, 'checksumMismatch');
-      if (!damaged) throw error;
-      this.#find(error.key ?? key, error.message);
-      return undefined;
-    }
+  #block(fault: Pick<BackupError, 'key' | 'message'>): void {
+    this.#blocking.add(this.#find(fault));
   }
 
   #advance(sizeBytes: number): void {
     this.#doneBytes += sizeBytes;
-    this.#onProgress(this.#doneBytes, this.#totalBytes);
+    this.#options.onProgress?.(this.#doneBytes, this.#totalBytes);
   }
 
   async #checkWriters(): Promise<void> {
-    const { store } = this.#repository;
-    for (const { key, sizeBytes } of await listAll(store, WRITERS)) {
-      this.#objects += 1;
+    for (const { key, sizeBytes } of this.#contents.writers) {
+      await this.#repository.writer(key).catch((error: unknown) => this.#find(asFault(error)));
       this.#advance(sizeBytes);
-      await this.#attempt(key, () => this.#repository.writer(key));
     }
   }
 
-  async #readRecords({ snapshots, identity }: Timeline): Promise<ReadonlyMap<string, BackupSnapshotRecord>> {
-    const records = new Map<string, BackupSnapshotRecord>();
-    for (const { key } of snapshots) {
-      const record = await this.#attempt(key, () => this.#repository.snapshot(key, identity.clusterId));
-      if (record !== undefined) records.set(key, record);
-    }
-    return records;
-  }
-
-  async #checkChunks(
-    chunks: readonly { readonly key: string; readonly sizeBytes: number }[],
-    records: ReadonlyMap<string, BackupSnapshotRecord>,
-  ): Promise<void> {
+  async #checkChunks(): Promise<void> {
+    const { chunks, records } = this.#contents;
     const sizes = new Map(chunks.map(({ key, sizeBytes }) => [key, sizeBytes]));
-    for (const [key, record] of records) {
+    for (const [point, record] of records) {
       for (const piece of piecesOf(record)) {
-        const found = sizes.get(chunkKey(piece.sha256));
-        if (found === undefined) this.#find(chunkKey(piece.sha256), `is missing, and ${key} needs it`);
-        else if (found !== piece.sizeBytes)
-          this.#find(
-            chunkKey(piece.sha256),
-            `has ${String(found)} bytes instead of ${String(piece.sizeBytes)}`,
-          );
+        const key = chunkKey(piece.sha256);
+        const found = sizes.get(key);
+        if (found === piece.sizeBytes || this.#findings.has(key)) continue;
+        if (found !== undefined)
+          this.#find({ key, message: `has ${String(found)} bytes instead of ${String(piece.sizeBytes)}` });
+        // The restore point can be newer than the listing of the chunks.
+        else if ((await orFault(isChunkIntact(this.#repository, piece))) !== true)
+          this.#find({ key, message: `is missing, and ${point} needs it` });
       }
     }
     const waiting = chunks.values();
     const next = async (): Promise<void> => {
       for (const { key, sizeBytes } of waiting) {
-        const expected = parseChunkKey(key);
-        if (expected === undefined) this.#find(key, 'is no name of a piece of a snapshot');
-        else if (!(await isChunkIntact(this.#repository, { sha256: expected, sizeBytes })))
-          this.#find(key, 'its content does not match the hash in its name');
+        const sha256 = parseChunkKey(key);
+        const isIntact = sha256 && (await orFault(isChunkIntact(this.#repository, { sha256, sizeBytes })));
+        if (sha256 === undefined) this.#find({ key, message: 'is no name of a piece of a snapshot' });
+        else if (isBackupError(isIntact)) this.#find(isIntact);
+        else if (isIntact === false)
+          this.#find({ key, message: 'its content does not match the hash in its name' });
         this.#advance(sizeBytes);
       }
     };
     await Promise.all(Array.from({ length: PARALLEL_READS }, next));
   }
 
-  /** Loads every snapshot, replays the log, and compares both. Returns the newest state. */
-  async #replay(
-    timeline: Timeline,
-    records: ReadonlyMap<string, BackupSnapshotRecord>,
-  ): Promise<Replay | undefined> {
+  async #checkPoints(): Promise<PointsReport> {
+    const { inspect } = this.#options;
     const temporary = await TemporarySnapshots.create();
     try {
-      const store = await temporary.open(timeline.identity.clusterId);
-      const replay = await new Walk(timeline, records, {
-        load: (record) =>
-          this.#replays
-            ? this.#load(store, record, record.index === timeline.snapshots.at(-1)?.index)
-            : Promise.resolve(undefined),
-        attempt: (key, work) => this.#attempt(key, work),
-        find: (key, message) => this.#find(key, message),
-        gap: () => (this.#gaps += 1),
-        advance: (sizeBytes) => this.#advance(sizeBytes),
-      })
-        .run(this.#repository)
-        .finally(() => store.close());
-      if (replay === undefined) return undefined;
-      for (const message of checkOverlays(replay.state)) this.#find(this.#repository.url, message);
-      this.#inspect?.(replay.state);
-      return replay;
+      const store = await temporary.open(this.#contents.identity.clusterId || 'unknown');
+      const points = await verifyPoints({
+        repository: this.#repository,
+        contents: this.#contents,
+        store,
+        inMemory: inspect === undefined,
+        onBatch: (listed, isLinked) => this.#noteBatch(listed, isLinked),
+      }).finally(() => store.close());
+      for (const fault of points.blocking) this.#block(fault);
+      for (const fault of points.avoided) this.#find(fault);
+      if (points.newest === undefined) return points;
+      const { state } = points.newest;
+      for (const message of checkOverlays(state)) this.#block({ key: this.#repository.url, message });
+      if (points.hasEnd) inspect?.(state);
+      await this.#checkArchive(state);
+      return points;
     } finally {
       await temporary.remove();
     }
   }
 
-  async #load(
-    store: DirectorySnapshotStore,
-    record: BackupSnapshotRecord,
-    isNewest: boolean,
-  ): Promise<Replay | undefined> {
-    const broken = piecesOf(record).some(({ sha256 }) =>
-      this.#findings.some(({ key }) => key === chunkKey(sha256)),
-    );
-    if (broken) return undefined;
-    const options = { inMemory: this.#inspect === undefined, replay: isNewest, check: this.#check };
-    return this.#attempt(chunkKey(record.manifest.sha256), async () =>
-      Replay.from(
-        store,
-        await fetchSnapshot(this.#repository, record, store, () => undefined),
-        record,
-        options,
-      ),
-    );
-  }
-}
-
-interface WalkHooks {
-  readonly load: (record: BackupSnapshotRecord) => Promise<Replay | undefined>;
-  readonly attempt: <Result>(
-    key: string,
-    work: () => Promise<Result> | Result,
-  ) => Promise<Result | undefined>;
-  readonly find: (key: string, message: string) => void;
-  readonly gap: () => void;
-  readonly advance: (sizeBytes: number) => void;
-}
-
-/** Goes through the timeline once, oldest first. */
-class Walk {
-  readonly #timeline: Timeline;
-  readonly #records: ReadonlyMap<string, BackupSnapshotRecord>;
-  readonly #hooks: WalkHooks;
-  /** Snapshots after the present position, oldest first. */
-  #ahead: readonly ListedSnapshot[];
-  #replay: Replay | undefined;
-
-  constructor(timeline: Timeline, records: ReadonlyMap<string, BackupSnapshotRecord>, hooks: WalkHooks) {
-    this.#timeline = timeline;
-    this.#records = records;
-    this.#hooks = hooks;
-    this.#ahead = timeline.snapshots;
+  #noteBatch({ key, sizeBytes }: { key: string; sizeBytes: number }, isLinked: boolean): void {
+    const known = this.#checkedLog.get(key);
+    if (known === undefined) this.#advance(sizeBytes);
+    this.#checkedLog.set(key, known === true || isLinked);
   }
 
-  async run(repository: Repository): Promise<Replay | undefined> {
-    const { batches, identity, snapshots } = this.#timeline;
-    const oldest = snapshots[0]?.index;
-    await this.#loadUpTo(oldest ?? 0);
-    let before: LogBatch | undefined;
-    for await (const { listed, batch } of fetchBatches(repository, batches, identity.clusterId)) {
-      const read = await this.#hooks.attempt(listed.key, () => batch);
-      this.#hooks.advance(listed.sizeBytes);
-      if (read === undefined) {
-        before = undefined;
-        this.#replay = undefined;
-        continue;
+  /** Checks the log objects, and the links between them, that no restore has used. */
+  async #checkLog(): Promise<void> {
+    const { batches, snapshots, identity } = this.#contents;
+    const isOpen = (at: number): boolean =>
+      at < batches.length && this.#checkedLog.get(batches[at]?.key ?? '') !== true;
+    const wanted = batches.filter((_, at) => isOpen(at) || isOpen(at + 1));
+    const open = new Set(batches.filter((_, at) => isOpen(at)));
+    const firstNeeded = (snapshots[0]?.index ?? Infinity) + 1;
+    const read = (key: string): Promise<SealedHeader> =>
+      this.#repository.batchHeader(key, identity.clusterId);
+    let before: SealedHeader | undefined;
+    for await (const { listed, batch } of fetchAhead(wanted, read)) {
+      const previous = before;
+      before = undefined;
+      this.#noteBatch(listed, false);
+      try {
+        before = await batch;
+        if (!open.has(listed) || checkSuccession(listed.key, before, previous)) continue;
+        if (listed === batches[0] && listed.firstIndex > firstNeeded)
+          throw damagedObject(listed.key, `the log before it is missing from entry ${String(firstNeeded)}`);
+      } catch (error) {
+        this.#find(asFault(error));
       }
-      const cut = before === undefined && listed !== batches[0];
-      const startsRun = await this.#hooks.attempt(listed.key, () =>
-        cut ? false : checkSuccession(listed.key, read, before),
-      );
-      const firstNeeded = (oldest ?? 0) + 1;
-      if (listed === batches[0] && startsRun === false && read.firstIndex > firstNeeded)
-        this.#hooks.find(listed.key, `the log before it is missing from entry ${String(firstNeeded)}`);
-      before = read;
-      await this.#follow(listed.key, read, startsRun === true);
-    }
-    await this.#loadUpTo(Infinity);
-    return this.#replay;
-  }
-
-  async #follow(key: string, batch: LogBatch, startsRun: boolean): Promise<void> {
-    await this.#loadUpTo(batch.firstIndex - 1);
-    if (startsRun && this.#replay !== undefined && batch.firstIndex > this.#replay.index + 1) {
-      this.#hooks.gap();
-      this.#replay = undefined;
-    }
-    const replay = this.#replay;
-    if (replay === undefined || replay.index + 1 < batch.firstIndex) return this.#loadUpTo(batch.lastIndex);
-    const applied = await this.#hooks.attempt(key, () =>
-      replay.apply(key, batch, { kind: 'end' }, (now) => this.#compare(now)),
-    );
-    if (applied === undefined) this.#replay = undefined;
-    await this.#loadUpTo(batch.lastIndex);
-  }
-
-  /** Compares the replayed state with a snapshot at the same index. */
-  #compare(replay: Replay): void {
-    for (const { key, index } of this.#ahead) {
-      if (index > replay.index) return;
-      const record = this.#records.get(key);
-      if (index !== replay.index || record === undefined) continue;
-      const { state } = replay;
-      if (record.digest !== state.digest() || record.entries !== state.entryCount)
-        this.#hooks.find(key, 'differs from the state that the log before it results in');
     }
   }
 
-  /** Loads each snapshot up to an index. Continues from the last one if there is a gap in the log. */
-  async #loadUpTo(index: number): Promise<void> {
-    for (let next = this.#ahead[0]; next !== undefined && next.index <= index; next = this.#ahead[0]) {
-      this.#ahead = this.#ahead.slice(1);
-      const record = this.#records.get(next.key);
-      const loaded = record === undefined ? undefined : await this.#hooks.load(record);
-      if (loaded === undefined) continue;
-      const reached = this.#replay?.index;
-      if (reached !== undefined && reached < loaded.index) this.#hooks.gap();
-      if (reached === undefined || reached < loaded.index) this.#replay = loaded;
-      else this.#replay?.evictInto(loaded);
+  /** Checks the parts that were archived in this backup, and those that an operator has copied into it. */
+  async #checkArchive(state: JournalState): Promise<void> {
+    const { identity, archive: objects } = this.#contents;
+    const { archive } = state.audit;
+    for (const [at, part] of archive.entries()) {
+      const before = archive[at - 1] ?? CHAIN_START;
+      if (!belongsTo(namesOf(identity, state), objects, before, part)) continue;
+      try {
+        await verifyArchivedRange(this.#repository.store, objects, before, part, (size) =>
+          this.#advance(size),
+        );
+        this.#checkedArchiveEnds.push(part.end);
+      } catch (error) {
+        const { key = ARCHIVE, message } = asFault(error);
+        this.#block({ key, message });
+      }
     }
   }
 }

@@ -2,18 +2,18 @@
 import { Readable } from 'node:stream';
 import { anOperation, at } from '@pact-journal/journal-state/testing';
 import { describe, expect, test } from 'vitest';
+import { shortHash } from '../src/format/backup-names.ts';
 import {
   archivedOperations,
   archiveSegment,
   CHAIN_START,
   listArchive,
-  segmentOf,
   verifyArchiveEnds,
   Repository,
 } from '../src/internal/backup.ts';
-import { CLUSTER, ModelMember } from './member.ts';
+import { ModelMember } from './member.ts';
 import { MemoryStore } from './memory-store.ts';
-import { aBackup, NEVER } from './writer.ts';
+import { aBackup, archiveRecords, BackupWriter, NEVER } from './writer.ts';
 
 /** Returns the encoded audit records of a member, by the key of their section. */
 function sectionsOf({ state }: ModelMember): Map<string, Uint8Array[]> {
@@ -92,8 +92,12 @@ test('the journal exposes an archive that was cut short, or rewritten as a whole
   const parts = [{ ...chain, backup_created_at: at(0), timestamp: at(0), url: store.url }];
   const verify = async (candidate: MemoryStore): Promise<void> => {
     const repository = new Repository(candidate);
-    await repository.claim(CLUSTER, at(0));
-    await verifyArchiveEnds(repository, await listArchive(candidate), parts, 0);
+    await verifyArchiveEnds(
+      repository,
+      await listArchive(candidate),
+      { parts, names: [shortHash(at(0))] },
+      0,
+    );
   };
   await verify(store);
   store.objects.delete(store.keyAt('archive/', -1));
@@ -104,19 +108,23 @@ test('the journal exposes an archive that was cut short, or rewritten as a whole
 test('verify and a scrub report the loss of records that the journal has archived', async () => {
   const writer = await aBackup();
   const { member, store } = writer;
-  // A segment is sealed at 1 MiB.
-  const detail = 'x'.repeat(60_000);
-  for (let count = 0; count < 19; count += 1)
-    member.submit({ type: 'RecordOperation', operation: anOperation(`op-${count}`, { detail }) }, at(100));
-  const [, records = []] = [...sectionsOf(member)].find(([key]) => segmentOf('operations', key)) ?? [];
-  const chain = await archiveSegment(store, CHAIN_START, records, NEVER);
-  const { createdAt } = await writer.repository.requireIdentity();
-  const part = { ...chain, backup_created_at: createdAt, timestamp: at(100), url: store.url };
-  member.submit({ type: 'ArchiveOperations', part }, '2100-01-01T00:00:00.000Z');
+  await archiveRecords(writer);
   member.compact();
   await writer.flush();
   expect([await writer.findings(), await writer.scrub()]).toEqual([[], []]);
   store.objects.delete(store.keyAt('archive/', 0));
   expect(await writer.findings()).toHaveLength(1);
   for (const depth of ['recent', 'all'] as const) expect(await writer.scrub(depth)).toHaveLength(1);
+});
+
+test('the loss of the archive still shows after backup.json was lost, and after its repair', async () => {
+  const writer = await aBackup();
+  await archiveRecords(writer);
+  await writer.flush();
+  writer.stop();
+  writer.store.objects.delete('backup.json');
+  writer.store.objects.delete(writer.store.keyAt('archive/', 0));
+  expect(await writer.findings()).toEqual(['archive/', 'backup.json']);
+  await new BackupWriter(writer.member, writer.store).claim.verify();
+  expect(await writer.findings()).toEqual(['archive/']);
 });

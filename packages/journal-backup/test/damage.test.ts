@@ -166,8 +166,7 @@ test('verify detects missing, truncated, extended and swapped objects', async ()
         key,
         () => undefined,
         async (copy) => {
-          if (key === 'backup.json') await expect(findings(copy)).rejects.toThrow('no backup at this URL');
-          else if (folder !== 'snapshots') expect(await findings(copy)).not.toEqual([]);
+          if (folder !== 'snapshots') expect(await findings(copy)).not.toEqual([]);
         },
       );
     await withChanged(

@@ -111,9 +111,56 @@ describe('a cluster that has exported to an address', () => {
 
   test('stops the upload of a restore point when the mount vanishes', async () => {
     const writer = await aBackup(1);
-    writer.store.afterWrite = () => writer.store.objects.delete('backup.json');
+    writer.store.afterWrite = () => {
+      for (const key of writer.store.keys()) if (!key.startsWith('chunks/')) writer.store.objects.delete(key);
+    };
     await expect(writer.createPoint()).rejects.toMatchObject({ code: 'replaced' });
-    expect(writer.store.keys('snapshots/')).toHaveLength(1);
+    expect(writer.store.keys('snapshots/')).toEqual([]);
+  });
+
+  test.each(['deleted', 'corrupt'])('continues its export if backup.json is %s', async (way) => {
+    const writer = await aBackup(1);
+    const { store } = writer;
+    const lose = (): unknown =>
+      way === 'deleted' ? store.objects.delete('backup.json') : store.damage('backup.json');
+    const original = store.objects.get('backup.json');
+    await writer.flush();
+    lose();
+    await writer.export(2);
+    expect([store.objects.get('backup.json'), writer.repaired]).toEqual([original, ['backup.json']]);
+    // A member that has never read the object repairs it in a way that the leader accepts.
+    lose();
+    await new BackupWriter(writer.member.copy().compact(), store).createPoint();
+    await writer.export(3);
+    writer.stop();
+    const next = new BackupWriter(writer.member.copy().elect(), store);
+    await next.flush();
+    await next.expectComplete();
+  });
+
+  test.each(['log/', 'snapshots/'])('does not take stray objects in %s for its backup', async (folder) => {
+    const writer = await aBackup(1);
+    writer.store.objects = new Map([...writer.store.objects].filter(([key]) => key.startsWith(folder)));
+    await expectNoWrites(writer, 'replaced');
+  });
+
+  test('does not adopt a store without backup.json that it cannot compare with its journal', async () => {
+    const writer = await aBackup(1, 2);
+    const other = new BackupWriter(new ModelMember().commit(7));
+    await other.createPoint();
+    other.store.objects.delete('backup.json');
+    writer.store.objects = other.store.objects;
+    writer.member.compact();
+    await expectNoWrites(writer, 'replaced');
+  });
+
+  test('lets an operator start a backup over a corrupt backup.json', async () => {
+    const writer = await aBackup(1);
+    writer.store.objects = new Map([['backup.json', Buffer.from('corrupt')]]);
+    await expectNoWrites(writer, 'replaced');
+    writer.claim.accept(await writer.claim.take());
+    await writer.flush();
+    await writer.expectComplete();
   });
 
   test('uses another backup there only when an operator starts it', async () => {

@@ -9,15 +9,18 @@ import {
   inspectSource,
   membersOfBackup,
   planRestore,
+  prune,
+  readCurrentContents,
   rehearseRestore,
   restore,
+  verifyBackup,
   verifyDataDirectory,
   type RestoreSource,
   type Target,
 } from '../src/internal/backup.ts';
 import { aMember, CLUSTER } from './member.ts';
 import { scratchDirectory } from './scratch.ts';
-import { aBackup, type BackupWriter } from './writer.ts';
+import { aBackup, archiveRecords, type BackupWriter } from './writer.ts';
 
 const END = { kind: 'end' } as const;
 
@@ -180,9 +183,91 @@ describe('a restore refuses a backup', () => {
   });
 });
 
+describe('a restore of the end', () => {
+  const deleteAll = ({ store }: BackupWriter, keys: readonly string[]): void =>
+    keys.forEach((key) => store.objects.delete(key));
+
+  test('uses an earlier restore point and the log if the newest one is damaged', async () => {
+    const writer = await aBackup(1);
+    const { record } = await writer.createPoint();
+    writer.store.damage(`chunks/${record.manifest.sha256}`);
+    expect(await entriesAt(writer, END)).toBe(2);
+    expect(await verifyBackup(writer.repository)).toMatchObject({ isRestorable: true, findings: [{}] });
+  });
+
+  test('ignores a damaged log object if its first line shows that the restore point covers it', async () => {
+    const writer = await aBackup(1);
+    await writer.createPoint();
+    const key = writer.store.keyAt('log/', -1);
+    writer.store.objects.set(key, (await writer.store.get(key, Infinity)).subarray(0, -1));
+    expect(await entriesAt(writer, END)).toBe(2);
+  });
+
+  test.each<[string, (writer: BackupWriter) => Promise<unknown>]>([
+    [
+      'a damaged restore point',
+      async (writer) => {
+        await writer.createPoint();
+        writer.store.damage(writer.store.keyAt('snapshots/', -1));
+      },
+    ],
+    [
+      'the chunks of a lost restore point',
+      async (writer) => {
+        await writer.createPoint();
+        deleteAll(writer, writer.store.keys('snapshots/').slice(1));
+      },
+    ],
+    ['the archive', archiveRecords],
+    ['a later leader', (writer) => writer.repository.announceWriter(2, 1, at(0))],
+  ])('is refused if the log is gone, and %s shows that', async (_, leaveTrace) => {
+    const writer = await aBackup(1);
+    await leaveTrace(writer);
+    deleteAll(writer, writer.store.keys('log/'));
+    await expect(entriesAt(writer, END)).rejects.toMatchObject({ code: 'damaged', lastGood: { entries: 1 } });
+    expect(await verifyBackup(writer.repository)).toMatchObject({ isRestorable: false, state: undefined });
+  });
+
+  test('works, with a warning, after a new leader has crashed before its first export', async () => {
+    const writer = await aBackup(1);
+    await writer.repository.announceWriter(2, 1, at(0));
+    expect(await entriesAt(writer, END)).toBe(2);
+    const { isRestorable, doubt } = await verifyBackup(writer.repository);
+    expect([isRestorable, doubt]).toEqual([true, expect.stringContaining('writers/')]);
+  });
+
+  test('fails if the listing lacks the newest log object', async () => {
+    const writer = await aBackup(1, 2);
+    const { store } = writer;
+    const hidden = store.keyAt('log/', -1);
+    const keys = store.keys.bind(store);
+    store.keys = (prefix) => keys(prefix).filter((key) => key !== hidden);
+    await expect(entriesAt(writer, END)).rejects.toMatchObject({ code: 'unavailable' });
+  });
+
+  test.each([
+    ['list', 'log/'],
+    ['read', 'snapshots/'],
+    ['read', 'log/'],
+    ['read', 'chunks/'],
+  ])('is complete if the cluster exports and prunes before the first %s in %s', async (wanted, folder) => {
+    const writer = await aBackup(1, 2);
+    writer.store.before = async (request, key) => {
+      if (request !== wanted || !key.startsWith(folder)) return;
+      writer.store.before = () => undefined;
+      await writer.export(3);
+      await writer.createPoint();
+      await prune(writer.repository, { keepCount: 1, keepAgeMs: 0 }, Date.now());
+    };
+    expect(await entriesAt(writer, END)).toBe(4);
+  });
+});
+
 test('a backup names the members that a restore replaces, even if its newest restore point is damaged', async () => {
   const writer = await aBackup(1);
   await writer.createPoint();
   writer.store.damage(writer.store.keyAt('snapshots/', -1));
-  expect(await membersOfBackup(writer.repository)).toEqual([aMember(1)]);
+  expect(await membersOfBackup(writer.repository, await readCurrentContents(writer.repository))).toEqual([
+    aMember(1),
+  ]);
 });

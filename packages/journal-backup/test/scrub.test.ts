@@ -91,7 +91,10 @@ test('does not take an outage of the store for damage', async () => {
 test('repairs nothing if the mount vanishes during the scrub', async () => {
   const writer = await aBackup(1, 2);
   writer.store.before = (_request, key) =>
-    key.startsWith('chunks/') && writer.store.objects.delete('backup.json');
+    key.startsWith('chunks/') &&
+    (writer.store.objects = new Map(
+      [...writer.store.objects].filter(([name]) => name.startsWith('snapshots/')),
+    ));
   writer.store.damage(writer.store.keyAt('chunks/', 0));
   await expect(writer.scrub()).rejects.toMatchObject({ code: 'replaced' });
   expect(writer.repaired).toEqual([]);

@@ -64,7 +64,11 @@ test('finds a restore point that differs from the log before it', async () => {
   await other.createPoint();
   await writer.export(2);
   writer.store.objects = new Map([...writer.store.objects, ...other.store.objects]);
-  expect(await writer.findings()).toEqual([writer.store.keyAt('snapshots/', -1)]);
+  // Either of the two objects can be the wrong one.
+  expect(await writer.findings()).toEqual([
+    writer.store.keyAt('snapshots/', -1),
+    writer.store.keyAt('log/', -1),
+  ]);
 });
 
 test('finds a restore point whose content does not have the recorded digest', async () => {

@@ -1,11 +1,15 @@
 /** Connects a member to a store, as the server does. */
 import { EventEmitter, once } from 'node:events';
+import { anOperation, at } from '@pact-journal/journal-state/testing';
 import { expect, onTestFinished } from 'vitest';
 import {
+  archiveSegment,
   BackupClaim,
+  CHAIN_START,
   Exporter,
   Repository,
   scrubBackup,
+  segmentOf,
   SnapshotUploader,
   verifyBackup,
   type BackupLoss,
@@ -48,6 +52,7 @@ export class BackupWriter {
       ...this.#parts(),
       journal: () => member.state,
       catchUp: () => Promise.resolve(this.hasQuorum),
+      onRepair: (key) => void this.repaired.push(key),
       moveCursor: (cursor) => Promise.resolve(member.submit({ type: 'MoveCursor', cursor })),
     });
     this.uploader = new SnapshotUploader({
@@ -175,4 +180,18 @@ export async function aBackup(...values: readonly number[]): Promise<BackupWrite
   await writer.export(...values);
   writer.stop();
   return writer;
+}
+
+/** Records enough operations for one segment, and moves it to the archive. */
+export async function archiveRecords({ member, store, repository }: BackupWriter): Promise<void> {
+  // A segment is sealed at 1 MiB.
+  const detail = 'x'.repeat(60_000);
+  for (let count = 0; count < 19; count += 1)
+    member.submit({ type: 'RecordOperation', operation: anOperation(`op-${count}`, { detail }) }, at(100));
+  const section = member.state.snapshot().sections.find(({ key }) => segmentOf('operations', key));
+  const records = Array.from(section?.records() ?? [], (each) => each.slice());
+  const chain = await archiveSegment(store, CHAIN_START, records, NEVER);
+  const { createdAt } = await repository.requireIdentity();
+  const part = { ...chain, backup_created_at: createdAt, timestamp: at(100), url: store.url };
+  member.submit({ type: 'ArchiveOperations', part }, '2100-01-01T00:00:00.000Z');
 }

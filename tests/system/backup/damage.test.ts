@@ -1,4 +1,4 @@
-/** Tests that every change of a backup is detected, and that a damaged backup is not restored. */
+/** Tests that every change of a backup is detected, and that a restore is exact or refuses. */
 import {
   copyFileSync,
   cpSync,
@@ -110,7 +110,7 @@ test('the text, the JSON and the exit status match if no entry has the expected 
   expect(JSON.parse(asJson.stdout)).toMatchObject({ ok: false, findings: [], expected_at: null });
 });
 
-test('verify and restore detect a changed byte in each object', async () => {
+test('verify and restore name a changed byte in each kind of object, and the restore is exact or refuses', async () => {
   let restored = 0;
   const change = async (key: string, at: number): Promise<void> => {
     const flip = (bytes: Buffer): Buffer => {
@@ -122,17 +122,20 @@ test('verify and restore detect a changed byte in each object', async () => {
       expect((await findings(copy)).map((finding) => finding.key)).toContain(key);
       restored += 1;
       const target = join(directory, `restored-${String(restored)}`);
-      const refused = await runHere(['restore', '--from', copy, '--data-dir', target]);
-      expect(refused).toMatchObject({ code: 5, stdout: '' });
-      expect(failureLine(refused)).toContain(key);
+      const result = await runHere(['restore', '--from', copy, '--data-dir', target]);
+      expect(result.stderr).toContain(key);
+      if (result.code === 0) return expect(result.stdout).toContain(head);
+      expect(key).toMatch(/^(?:log|chunks)\//u);
+      expect(result).toMatchObject({ code: 5, stdout: '' });
       expect(readdirSync(directory)).not.toContain(`restored-${String(restored)}`);
     });
   };
-  const places = objects().map((key) => ({ key, sizeBytes: statSync(join(sound, key)).size }));
+  const lastOfKind = new Map(objects().map((key) => [key.split('/')[0], key]));
+  const places = [...lastOfKind.values()].map((key) => ({ key, sizeBytes: statSync(join(sound, key)).size }));
   for (const { key, sizeBytes } of places) await change(key, Math.floor(sizeBytes / 2));
 });
 
-test('a restore with --only-needed ignores damage that does not affect it', async () => {
+test('a restore with --only-needed does not read what it does not need', async () => {
   const [oldest] = objects().filter((key) => key.startsWith('writers/'));
   await withChanged(
     oldest ?? '',
@@ -248,7 +251,7 @@ test('--dry-run has the same errors as a restore', async () => {
     const restore = ['restore', '--from', copy, '--data-dir', target, ...args];
     const [dry, real] = [await runHere([...restore, '--dry-run']), await runHere(restore)];
     expect(dry, args.join(' ')).toMatchObject({ code: 5, stdout: '' });
-    expect(failureLine(dry)).toBe(failureLine(real));
+    expect(failureLine(dry).replace(' --dry-run', '')).toBe(failureLine(real));
     expect(readdirSync(directory).filter((name) => name.startsWith('neither'))).toEqual([]);
   };
   const flip = (bytes: Buffer): Buffer => {
@@ -258,11 +261,12 @@ test('--dry-run has the same errors as a restore', async () => {
     return changed;
   };
   const log = objects().filter((key) => key.startsWith('log/'));
-  const middle = log[Math.floor(log.length / 2)] ?? '';
+  // The end needs this object, because it follows the newest restore point.
+  const middle = log.at(-2) ?? '';
   const [oldest] = await new Repository(await openStore(sound)).snapshots();
   const { manifest } = await new Repository(await openStore(sound)).snapshot(oldest?.key ?? '');
   // This restore point needs the oldest snapshot and the whole log.
-  const needed = ['--only-needed', '--to-sequence', '2'];
+  const needed = ['--only-needed', '--to-sequence', '1'];
   await withChanged(middle, flip, (copy) => both(copy));
   await withChanged(
     middle,

@@ -151,13 +151,11 @@ test('a restore lists the decisions that it takes back, with commands that repea
   await cluster.startMember(1, { 'data-dir': restored, 'backup-url': '' });
   await decide();
 
-  const chunks = readdirSync(join(url, 'chunks')).map((name) => join(url, 'chunks', name));
-  const newestMs = Math.max(...chunks.map((path) => statSync(path).mtimeMs));
-  for (const path of chunks) if (statSync(path).mtimeMs === newestMs) truncateSync(path);
-  expect(await restore(url, newPlace(), '--only-needed', ...point)).toEqual([
-    expect.stringContaining('is unfinished at this point'),
+  // Without its first line, the last log object could hold any entries.
+  truncateSync(join(url, 'log', readdirSync(join(url, 'log')).sort().at(-1) ?? ''));
+  expect(await restore(url, newPlace(), '--only-needed', ...point)).toContainEqual(
     expect.stringContaining('cannot list'),
-  ]);
+  );
 });
 
 test('a restore names a lock that it takes back, and status lists it until it is repeated', async () => {

@@ -1,8 +1,8 @@
 /** Decides by reading alone whether a backup contains the history of this member. Equal cluster names do not prove that. */
 import type { JournalState } from '@pact-journal/journal-state';
 import { anotherHistory, BackupError } from '../errors.ts';
-import { ARCHIVE, LOG, SNAPSHOTS } from '../format/keys.ts';
-import type { LogBatch } from '../format/log-batch.ts';
+import { ARCHIVE, chunkKey, LOG, SNAPSHOTS } from '../format/keys.ts';
+import { commandTime, type LogBatch } from '../format/log-batch.ts';
 import type { ListedSnapshot, Repository } from '../format/repository.ts';
 import type { BackupSnapshotRecord } from '../format/snapshot-record.ts';
 import { unlessDamaged } from '../scrub/chunks.ts';
@@ -30,7 +30,7 @@ export async function holdsJournal(repository: Repository, clusterId: string): P
  * Compares the newest intact objects with the journal. Rejects with `foreignCluster` if they differ, and with
  * `unavailable` if the backup is ahead of this member, and no quorum tells whether the cluster has those entries.
  */
-export async function requireOwnHistory(sources: HistorySources): Promise<void> {
+export async function requireOwnHistory(sources: HistorySources): Promise<NewestObjects> {
   const { repository, log, journal, catchUp } = sources;
   const snapshots = await repository.snapshots();
   const [batch, record] = await Promise.all([
@@ -50,6 +50,30 @@ export async function requireOwnHistory(sources: HistorySources): Promise<void> 
     hasEntriesOf(journal(), batch?.checkpoint ?? null) &&
     (record === undefined || (record.entries <= journal().entryCount && couldHaveState(log, record)));
   if (!isOwn) throw anotherHistory(repository.url, lastIndex);
+  return { batch, record };
+}
+
+interface NewestObjects {
+  readonly batch: LogBatch | undefined;
+  readonly record: BackupSnapshotRecord | undefined;
+}
+
+/**
+ * Like `requireOwnHistory`, but a lack of differences is not enough. Returns true only if the store has a restore point, and
+ * an object with a hash that this member has too. One stray object below a missing mount is no such proof.
+ */
+export async function provesOwnHistory(sources: HistorySources): Promise<boolean> {
+  const { repository, log } = sources;
+  const { batch, record } = await requireOwnHistory(sources);
+  if (record === undefined || !(await repository.has(chunkKey(record.manifest.sha256)))) return false;
+  const hasDigest = (index: number, digest: string): boolean => log.checkpoint(index)?.digest === digest;
+  if (hasDigest(record.index, record.digest)) return true;
+  if (batch === undefined) return false;
+  // `requireOwnHistory` has compared the last entry and the head of the chain, if they exist.
+  const last = appliedEntry(log, batch.lastIndex);
+  if (last !== undefined && commandTime(last) !== undefined) return true;
+  const { checkpoint } = batch;
+  return checkpoint !== null && (checkpoint.entries > 0 || hasDigest(batch.lastIndex, checkpoint.digest));
 }
 
 /** Returns false if this member certainly had another state at the index of the snapshot. */

@@ -43,6 +43,19 @@ export function sealObject(
 
 /** Reads an object. Throws `damaged` if any byte is wrong, or `newerBackup`. */
 export function openObject(key: string, kind: string, bytes: Uint8Array): SealedObject {
+  const opened = openLine(key, kind, bytes);
+  const { document, body } = opened;
+  if (document['body_size_bytes'] !== body.length)
+    throw damagedObject(
+      key,
+      `has ${String(body.length)} bytes after its first line, which is the wrong number`,
+    );
+  if (document['body_sha256'] !== sha256Hex(body)) throw damagedObject(key, 'its content has a wrong hash');
+  return opened;
+}
+
+/** Like `openObject`, but checks only the first line. */
+export function openLine(key: string, kind: string, bytes: Uint8Array): SealedObject {
   const end = bytes.indexOf(0x0a);
   if (end < 0) throw damagedObject(key, 'has no complete first line');
   const line = Buffer.from(bytes.buffer, bytes.byteOffset, end).toString('utf8');
@@ -65,14 +78,7 @@ export function openObject(key: string, kind: string, bytes: Uint8Array): Sealed
       key,
       `is a ${JSON.stringify(document['kind'])}, but a ${JSON.stringify(kind)} is expected`,
     );
-  const body = bytes.subarray(end + 1);
-  if (document['body_size_bytes'] !== body.length)
-    throw damagedObject(
-      key,
-      `has ${String(body.length)} bytes after its first line, which is the wrong number`,
-    );
-  if (document['body_sha256'] !== sha256Hex(body)) throw damagedObject(key, 'its content has a wrong hash');
-  return { document, body, sha256 };
+  return { document, body: bytes.subarray(end + 1), sha256 };
 }
 
 /** More than any document has. Writing JSON needs stack space per level. */

@@ -10,7 +10,7 @@
 import { toLogIndex, toTerm, type Entry, type LogEntryType } from '@pact-journal/raft-core';
 import { loadZstd } from '@pact-journal/zstd';
 import { damagedObject } from '../errors.ts';
-import { Fields, openObject, parseLine, sealObject } from './document.ts';
+import { Fields, openLine, openObject, parseLine, sealObject, type SealedObject } from './document.ts';
 import { parseLogKey } from './keys.ts';
 
 /** The state of a member after an entry. */
@@ -110,15 +110,9 @@ export function openBatch(
   key: string,
   bytes: Uint8Array,
 ): { readonly header: SealedHeader; readonly body: Uint8Array; readonly rawSizeBytes: number } {
-  const { document, body, sha256 } = openObject(key, 'log', bytes);
-  const fields = new Fields(key, document);
-  const header = {
-    ...decodeHeader(fields),
-    sha256: 'replaces' in document ? fields.sha256('replaces') : sha256,
-  };
-  if (parseLogKey(key) !== header.firstIndex)
-    throw damagedObject(key, `starts with entry ${String(header.firstIndex)}`);
-  return { header, body, rawSizeBytes: fields.count('raw_size_bytes') };
+  const opened = openObject(key, 'log', bytes);
+  const rawSizeBytes = new Fields(key, opened.document).count('raw_size_bytes');
+  return { header: decodeHeader(key, opened), body: opened.body, rawSizeBytes };
 }
 
 /** Reads a batch. Throws `damaged` if any byte is wrong. */
@@ -132,13 +126,22 @@ export function decodeBatch(key: string, bytes: Uint8Array): LogBatch {
   return { ...header, entries };
 }
 
-function decodeHeader(fields: Fields): BatchHeader {
+/** Reads the first line from the start of a batch. Throws `damaged` if that line is wrong. */
+export function decodeBatchLine(key: string, start: Uint8Array): SealedHeader {
+  return decodeHeader(key, openLine(key, 'log', start));
+}
+
+function decodeHeader(key: string, { document, sha256 }: SealedObject): SealedHeader {
+  const fields = new Fields(key, document);
+  const firstIndex = fields.count('first_index', 1);
+  if (parseLogKey(key) !== firstIndex) throw damagedObject(key, `starts with entry ${String(firstIndex)}`);
   const checkpoint = fields.optionalObject('checkpoint');
   return {
+    sha256: 'replaces' in document ? fields.sha256('replaces') : sha256,
     clusterId: fields.text('cluster_id'),
     nodeId: fields.count('node_id', 1),
     writerTerm: fields.count('writer_term'),
-    firstIndex: fields.count('first_index', 1),
+    firstIndex,
     lastIndex: fields.count('last_index', 1),
     runFirstIndex: fields.count('run_first_index', 1),
     previous: fields.optionalText('previous'),

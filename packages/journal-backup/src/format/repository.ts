@@ -21,6 +21,7 @@ import {
 import {
   BATCH_SIZE_BYTES_MAX,
   decodeBatch,
+  decodeBatchLine,
   openBatch,
   type LogBatch,
   type SealedHeader,
@@ -47,6 +48,8 @@ export interface ListedSnapshot extends ObjectInfo {
 export interface BackupIdentity {
   readonly clusterId: string;
   readonly createdAt: string;
+  /** The name of the backup before its `backup.json` was lost and written again. */
+  readonly replaces?: string;
 }
 
 const encodeWriter = (term: number, nodeId: number, now: string): Uint8Array =>
@@ -72,8 +75,13 @@ export class Repository {
       if (isBackupError(error, 'notFound')) return undefined;
       throw error;
     }
-    const fields = new Fields(IDENTITY_KEY, openObject(IDENTITY_KEY, 'backup', bytes).document);
-    return { clusterId: fields.text('cluster_id'), createdAt: fields.text('created_at') };
+    const { document } = openObject(IDENTITY_KEY, 'backup', bytes);
+    const fields = new Fields(IDENTITY_KEY, document);
+    return {
+      clusterId: fields.text('cluster_id'),
+      createdAt: fields.text('created_at'),
+      ...('replaces' in document && { replaces: fields.text('replaces') }),
+    };
   }
 
   /** Returns the identity of the backup. Rejects with `notFound` if there is no backup. */
@@ -83,29 +91,33 @@ export class Repository {
     throw new BackupError('notFound', `${this.url}: there is no backup at this URL (no ${IDENTITY_KEY})`);
   }
 
-  /** Like `identity`, but rejects with `foreignCluster` if the backup belongs to another cluster. */
+  /** Like `identity`, but a damaged one counts as missing. Rejects with `foreignCluster` for another cluster. */
   async ownIdentity(clusterId: string): Promise<BackupIdentity | undefined> {
-    const found = await this.identity();
-    if (found === undefined || found.clusterId === clusterId) return found;
+    const found = await this.identity().catch((error: unknown) => {
+      if (!isBackupError(error, 'damaged')) throw error;
+    });
+    if (found === undefined || found.clusterId === clusterId) return found ?? undefined;
     throw new BackupError(
       'foreignCluster',
       `${this.url} is the backup of cluster ${found.clusterId}, but this is cluster ${clusterId}: use another URL for each cluster`,
     );
   }
 
-  /** Like `ownIdentity`, but creates the identity if there is no backup. */
-  async claim(clusterId: string, now: string): Promise<BackupIdentity> {
+  /** Like `ownIdentity`, but writes the identity if it is missing or damaged. */
+  async claim(clusterId: string, createdAt: string, replaces?: string): Promise<BackupIdentity> {
     const found = await this.ownIdentity(clusterId);
     if (found !== undefined) return found;
-    const { bytes } = sealObject('backup', { cluster_id: clusterId, created_at: now });
+    const former = replaces === undefined ? {} : { replaces };
+    const { bytes } = sealObject('backup', { cluster_id: clusterId, created_at: createdAt, ...former });
     try {
       await this.store.create(IDENTITY_KEY, bytes);
-      return { clusterId, createdAt: now };
     } catch (error) {
-      const other = isBackupError(error, 'exists') ? await this.ownIdentity(clusterId) : undefined;
-      if (other === undefined) throw error;
-      return other;
+      if (!isBackupError(error, 'exists')) throw error;
+      const other = await this.ownIdentity(clusterId);
+      if (other !== undefined) return other;
+      await this.store.write(IDENTITY_KEY, sourceOf(bytes));
     }
+    return { clusterId, createdAt, ...former };
   }
 
   /** Returns true if the object exists. */
@@ -212,6 +224,11 @@ export class Repository {
     const { header } = openBatch(key, await this.#get(key, BATCH_SIZE_BYTES_MAX));
     this.#requireCluster(key, header.clusterId, clusterId);
     return header;
+  }
+
+  /** Reads only the first line of a log object, which can be intact although the rest is not. */
+  async batchLine(key: string): Promise<SealedHeader> {
+    return decodeBatchLine(key, await this.store.read(key, 0, SMALL_OBJECT_SIZE_BYTES_MAX));
   }
 
   /** Lists the chunks of all snapshots. */

@@ -5,6 +5,7 @@
 import type { AdminOperation, ArchivedRange } from '@pact-journal/journal-state';
 import { isZstdError, loadZstd } from '@pact-journal/zstd';
 import { type BackupError, damagedObject, isBackupError } from '../errors.ts';
+import { shortHash } from '../format/backup-names.ts';
 import { ARCHIVE, archiveKey, parseArchiveKey } from '../format/keys.ts';
 import type { ObjectStore } from '../store/object-store.ts';
 import { CHAIN_START, continueChain, type ChainEnd } from './chains.ts';
@@ -103,15 +104,15 @@ export async function verifyArchivedRange(
   requireEnd(chain, part, lastKey);
 }
 
-/** Returns true for a part that was archived in the backup of this time, or that an operator has copied into it. */
+/** Returns true for a part that was archived in the backup with these names, or that an operator has copied into it. */
 export function belongsTo(
-  createdAt: string,
+  names: readonly string[],
   objects: readonly ArchiveObject[],
   before: ChainEnd,
   part: ArchivedRange,
 ): boolean {
   return (
-    part.backup_created_at === createdAt ||
+    names.includes(shortHash(part.backup_created_at)) ||
     objects.some(({ first }) => first >= before.end && first < part.end)
   );
 }

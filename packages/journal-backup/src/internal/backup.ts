@@ -1,5 +1,5 @@
 /** Only for the packages of pact-journal. These names can change in any release. */
-export { backupSource } from '../backup-source.ts';
+export { backupSource, BlockedRestore } from '../backup-source.ts';
 export { isUnused, verifyDataDirectory } from '../data-directory.ts';
 export { within } from '../deadline.ts';
 export { directorySource } from '../directory-source.ts';
@@ -18,7 +18,8 @@ export { membersOfBackup, membersOfDirectory } from '../former-members.ts';
 export { archivedOperations, archiveSegment, listArchive } from '../history/archive.ts';
 export { recordedArchive, verifyArchiveEnds } from '../history/archive-ends.ts';
 export { CHAIN_START, segmentOf, type ChainEnd } from '../history/chains.ts';
-export { planRestore, reachOf, type Reach, type RestorePlan } from '../plan.ts';
+export { planRestore, type RestorePlan } from '../plan.ts';
+export { noRestorePoint, reachOf, readCurrentContents, type Reach } from '../points/contents.ts';
 export { Replay, type Target } from '../replay.ts';
 export { inspectSource, rehearseRestore, restore, type Restored, type RestoreSource } from '../restore.ts';
 export { prune } from '../retention.ts';

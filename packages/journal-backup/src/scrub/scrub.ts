@@ -3,6 +3,7 @@
  * can afford it. Exports, retention and other scrubs may run at the same time. It never deletes an intact object.
  */
 import type { ArchivedRange } from '@pact-journal/journal-state';
+import { namesOf } from '../format/backup-names.ts';
 import { ARCHIVE, chunkKey, parseChunkKey, parseWriterKey, WRITERS } from '../format/keys.ts';
 import type { ListedSnapshot } from '../format/repository.ts';
 import { piecesOf } from '../format/snapshot-record.ts';
@@ -27,7 +28,7 @@ export async function scrubBackup(
   depth: ScrubDepth,
   archive: readonly ArchivedRange[],
 ): Promise<void> {
-  const { createdAt } = await pass.claim.verify();
+  const names = namesOf(await pass.claim.verify());
   const timeline = await readTimeline(pass.repository);
   const points = timeline.snapshots.slice(depth === 'all' ? 0 : -RECENT_POINTS);
   await scrubLog(pass, timeline, points[0]?.index ?? 0);
@@ -35,7 +36,7 @@ export async function scrubBackup(
   for (const point of points.toReversed()) await scrubPoint(pass, point, checked);
   await scrubWriters(pass);
   if (depth === 'all') await scrubUnusedChunks(pass, checked);
-  await checkArchive(pass, depth, archive, createdAt).catch(async (error: unknown) => {
+  await checkArchive(pass, depth, archive, names).catch(async (error: unknown) => {
     if (isDamage(error)) {
       const listing = async (): Promise<string> =>
         JSON.stringify(await listAll(pass.repository.store, ARCHIVE));
@@ -58,7 +59,7 @@ async function scrubPoint(
     (await unlessDamaged(repository.snapshot(key, clusterId))) ??
     (await unlessDamaged(repository.snapshot(key, clusterId)));
   if (record === undefined) {
-    // Without its list of chunks, a restore point is useless, and it would stop retention and restores.
+    // Without its list of chunks, a restore point is useless, and it would stop retention.
     if (await repository.has(key)) await repair(pass, key, () => repository.store.remove([key]));
     return;
   }
@@ -79,7 +80,7 @@ async function scrubPoint(
   }
 }
 
-/** Retention keeps unused chunks for a day, and `restore` refuses a backup with a damaged one. */
+/** Retention keeps unused chunks for a day, and `verify` would name a damaged one until then. */
 async function scrubUnusedChunks(pass: ScrubPass, used: ReadonlySet<string>): Promise<void> {
   const { repository, signal } = pass;
   for await (const { key, sizeBytes } of repository.chunks()) {
@@ -106,14 +107,14 @@ async function checkArchive(
   { repository, signal }: ScrubPass,
   depth: ScrubDepth,
   parts: readonly ArchivedRange[],
-  createdAt: string,
+  names: readonly string[],
 ): Promise<void> {
   if (parts.length === 0) return;
   const objects = await listArchive(repository.store);
-  if (depth === 'recent') return verifyArchiveEnds(repository, objects, parts, 0);
+  if (depth === 'recent') return verifyArchiveEnds(repository, objects, { parts, names }, 0);
   for (const [at, part] of parts.entries()) {
     const before = parts[at - 1] ?? CHAIN_START;
-    if (belongsTo(createdAt, objects, before, part))
+    if (belongsTo(names, objects, before, part))
       await verifyArchivedRange(repository.store, objects, before, part, () => signal.throwIfAborted());
   }
 }

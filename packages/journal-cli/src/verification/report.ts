@@ -10,6 +10,10 @@ export interface Verified {
   readonly clusterId: string | undefined;
   /** One line per problem. */
   readonly findings: readonly string[];
+  /** True if the findings do not fail the check. */
+  readonly isHarmless?: boolean;
+  /** Says what the findings mean for the operator. */
+  readonly consequence?: string;
   /** One line per part that could not be checked. Then the result is neither success nor damage. */
   readonly unchecked?: readonly string[];
   /** Undefined if the damage prevented the check. */
@@ -82,20 +86,20 @@ export function report(context: CliContext, verified: Verified, expect: string |
     });
   } else {
     for (const finding of findings) context.out.line(`${context.out.colors.red('damage')} ${finding}`);
-    if (chain !== undefined) printChain(context, verified, chain, { expected, foundAt });
+    printSummary(context, verified, { expected, foundAt });
   }
   if (failure !== undefined) throw failure;
 }
 
 /** Returns the reason why the check failed, or undefined if it passed. */
 function failureOf(
-  { target, findings, chain, unchecked = [] }: Verified,
+  { target, findings, isHarmless = false, chain, unchecked = [] }: Verified,
   expected: string | undefined,
   foundAt: number | undefined,
 ): CliError | undefined {
   const listed = ([first, ...others]: readonly string[]): string =>
     `${String(first)}${others.length === 0 ? '' : ` (and ${String(others.length)} more)`}`;
-  if (findings.length > 0) return new CliError('damaged', `${target}: ${listed(findings)}`);
+  if (findings.length > 0 && !isHarmless) return new CliError('damaged', `${target}: ${listed(findings)}`);
   if (expected !== undefined && foundAt === undefined) {
     const head = chain?.headHash ?? 'unknown';
     return new CliError(
@@ -115,18 +119,24 @@ interface Expectation {
   readonly foundAt: number | undefined;
 }
 
-function printChain(context: CliContext, verified: Verified, chain: Chain, expectation: Expectation): void {
-  const { kind, clusterId, details } = verified;
+function printSummary(context: CliContext, verified: Verified, expectation: Expectation): void {
+  const { kind, clusterId, chain, details } = verified;
   printFields(context.out, [
     [kind, verified.target],
     ['cluster', clusterId ?? '-'],
-    ['entries', `${formatCount(chain.entries)}, and ${counted(chain.operations, 'operations')}`],
-    ['head hash', chain.headHash],
-    ['digest', chain.digest],
+    ...(chain === undefined ? [] : chainLines(chain)),
     ...details,
-    ...expectationLines(expectation),
+    ...(chain === undefined ? [] : expectationLines(expectation)),
     ['outcome', outcome(context, verified, expectation)],
   ]);
+}
+
+function chainLines({ entries, operations, headHash, digest }: Chain): Verified['details'] {
+  return [
+    ['entries', `${formatCount(entries)}, and ${counted(operations, 'operations')}`],
+    ['head hash', headHash],
+    ['digest', digest],
+  ];
 }
 
 function expectationLines({ expected, foundAt }: Expectation): readonly (readonly [string, string])[] {
@@ -139,13 +149,14 @@ function expectationLines({ expected, foundAt }: Expectation): readonly (readonl
 /** Returns the result in a few words, in line with the exit status. */
 function outcome(
   { out: { colors } }: CliContext,
-  { findings, unchecked = [] }: Verified,
+  { findings, isHarmless = false, consequence, unchecked = [] }: Verified,
   { expected, foundAt }: Expectation,
 ): string {
-  if (findings.length > 0) return colors.red('damaged');
+  const meaning = consequence === undefined ? '' : `: ${consequence}`;
+  if (findings.length > 0 && !isHarmless) return colors.red(`damaged${meaning}`);
   if (expected !== undefined && foundAt === undefined) return colors.red('not the expected journal');
   if (unchecked.length > 0) return colors.red('incomplete: some members did not respond');
-  return colors.green('no damage');
+  return findings.length > 0 ? colors.yellow(`harmless damage${meaning}`) : colors.green('no damage');
 }
 
 export function normal(hash: string): string {

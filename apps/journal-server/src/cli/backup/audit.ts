@@ -49,12 +49,11 @@ export function registerAudit(backup: Command, context: CliContext, urlHelp: str
     .action((url: string | undefined, flags: AuditFlags) => {
       const matches = matcherOf(flags);
       return withRepository(context, url, async (repository) => {
-        await repository.requireIdentity();
         // This comes before the list, because the archive can grow meanwhile.
-        const parts = await recordedArchive(repository).catch((error: unknown) => {
-          if (!isBackupError(error)) throw error;
+        const recorded = await recordedArchive(repository).catch((error: unknown) => {
+          if (!isBackupError(error) || ['notFound', 'slow'].includes(error.code)) throw error;
           context.out.warn(`cannot check that the archive is complete: ${error.message}`);
-          return [];
+          return { parts: [], names: [] };
         });
         const objects = await listArchive(repository.store);
         const first = objects[0]?.first;
@@ -66,7 +65,7 @@ export function registerAudit(backup: Command, context: CliContext, urlHelp: str
           if (context.globals.json) context.out.json(operation);
           else context.out.line(operationLine(context, operation));
         }
-        await verifyArchiveEnds(repository, objects, parts, flags.from ?? 0);
+        await verifyArchiveEnds(repository, objects, recorded, flags.from ?? 0);
       });
     });
 }

@@ -1,4 +1,5 @@
 /** Opens the backup that a command works on. */
+import type { BackupFinding } from '@pact-journal/journal-backup';
 import {
   Repository,
   openDirectory,
@@ -31,6 +32,10 @@ export async function directoryContains(
 ): Promise<boolean> {
   const store = openDirectory(address);
   return store !== undefined && repeatRequest(() => store.contains(name), warnOfRepeat(context));
+}
+
+export function findingLine({ key, message }: BackupFinding): string {
+  return message.includes(key) ? message : `${key}: ${message}`;
 }
 
 function warnOfRepeat({ out }: CliContext): RepeatListener {

@@ -1,4 +1,5 @@
 /** The sources of `restore`: a backup, or the data directory of a stopped member. */
+import { isBackupError } from '@pact-journal/journal-backup';
 import type { Member } from '@pact-journal/raft-core';
 import { openRemains, type DirectoryRemains } from '@pact-journal/wal-storage';
 import {
@@ -22,17 +23,18 @@ import {
   startByteProgress,
   type ByteProgress,
   type CliContext,
-  CliError,
   formatBytes,
   formatMoment,
 } from '@pact-journal/journal-cli/internal/commands';
 import { refuseForeignDirectory } from '../../server/lifecycle/foreign-directory.ts';
-import { directoryContains, withRepository } from './repository.ts';
+import { directoryContains, findingLine, withRepository } from './repository.ts';
 import { reachJson } from '../commands/cluster/backup.ts';
+
+const DAMAGE_LINES_MAX = 10;
 
 export interface RestoreOrigin {
   readonly source: RestoreSource;
-  /** Returns the source for the end of the backup or the directory. */
+  /** Returns the source for the end of the backup or the directory, or for the last good state before it. */
   readonly newest: () => Promise<RestoreSource>;
   /** The log index of that end. */
   readonly lastIndex: number;
@@ -86,37 +88,46 @@ async function backupOrigin(
   flags: OriginFlags,
   target: Target,
 ): Promise<RestoreOrigin> {
-  const plan = await planRestore(repository, target);
-  if (flags.onlyNeeded !== true) await requireWhole(context, repository);
-  const { snapshot, batches, sizeBytes, readBytes, reach, clusterId } = plan;
+  let plan = await planRestore(repository, target);
+  const damage = flags.onlyNeeded === true ? [] : await findDamage(context, repository);
+  let avoided: readonly string[] = [];
+  const onArrival = (used: RestorePlan, warnings: readonly string[]): void => {
+    plan = used;
+    avoided = warnings;
+  };
   return {
-    source: backupSource(repository, plan),
-    newest: async () => backupSource(repository, await planRestore(repository, { kind: 'end' })),
-    lastIndex: reach.index,
-    members: () => membersOfBackup(repository),
-    readBytes,
-    description: `${describeTarget(target, 'the end of the backup')} of cluster ${clusterId}`,
-    warnings: (restored) => warningsOf(plan, restored),
+    source: backupSource(repository, plan, { onArrival }),
+    newest: async () =>
+      backupSource(repository, await planRestore(repository, { kind: 'end' }), { acceptsLess: true }),
+    lastIndex: plan.reach.index,
+    members: () => membersOfBackup(repository, plan.contents),
+    readBytes: plan.readBytes,
+    description: `${describeTarget(target, 'the end of the backup')} of cluster ${plan.clusterId}`,
+    warnings: (restored) => {
+      const known =
+        flags.onlyNeeded === true ? [...plan.contents.faults.values()].map(({ message }) => message) : damage;
+      return [...avoided, ...unneededDamage(known), ...warningsOf(plan, restored)];
+    },
     lines: (_, rehearsed) =>
       rehearsed
         ? [
             [
               'from the snapshot',
-              `of ${formatMoment(snapshot.clock)}, ${plural(snapshot.entries, 'entries')}`,
+              `of ${formatMoment(plan.snapshot.clock)}, ${plural(plan.snapshot.entries, 'entries')}`,
             ],
-            ['and log', plural(batches.length, 'objects')],
-            ['read', `${formatBytes(counted.readBytes)}, no problem found`],
-            ['the backup ends at', describeReach(reach)],
+            ['and log', plural(plan.batches.length, 'objects')],
+            ['read', formatBytes(counted.readBytes)],
+            ['the backup ends at', describeReach(plan.reach)],
           ]
         : [],
     json: (_, rehearsed) => ({
       ...(rehearsed && {
-        snapshot: { index: snapshot.index, entries: snapshot.entries, clock: snapshot.clock },
-        log_objects: batches.length,
-        size_bytes: sizeBytes,
+        snapshot: { index: plan.snapshot.index, entries: plan.snapshot.entries, clock: plan.snapshot.clock },
+        log_objects: plan.batches.length,
+        size_bytes: plan.sizeBytes,
         read_bytes: counted.readBytes,
       }),
-      reach: reachJson(reach),
+      reach: reachJson(plan.reach),
     }),
   };
 }
@@ -162,24 +173,34 @@ function lostEntries({ findings, lastIndex }: DirectoryRemains, { index }: Resto
   return `log entries ${String(first)} to ${String(lastIndex)} are lost${why}; if another member's directory contains them, restore from that one`;
 }
 
-/** Refuses a damaged backup, because an operator must look at the damage first. */
-async function requireWhole(context: CliContext, repository: Repository): Promise<void> {
+/** Reads the whole backup, and returns one line per damaged object. Its failure must not prevent the restore. */
+async function findDamage(context: CliContext, repository: Repository): Promise<readonly string[]> {
   let progress: ByteProgress | undefined;
-  const { findings } = await verifyBackup(repository, {
-    replay: false,
-    onProgress: (doneBytes, totalBytes) => {
-      progress ??= startByteProgress(context, totalBytes, 'checked');
-      progress.update(doneBytes);
-    },
-  }).finally(() => progress?.stop());
-  const [first] = findings;
-  if (first === undefined) return;
-  const others = findings.length === 1 ? '' : ` (and ${String(findings.length - 1)} more)`;
-  const message = first.message.startsWith(first.key) ? first.message : `${first.key}: ${first.message}`;
-  throw new CliError(
-    'damaged',
-    `the backup is damaged, so nothing was restored: ${message}${others}; list all damage with "pact-journal backup verify", or ignore damage in objects that are not needed with --only-needed`,
-  );
+  try {
+    const { findings } = await verifyBackup(repository, {
+      replay: false,
+      onProgress: (doneBytes, totalBytes) => {
+        progress ??= startByteProgress(context, totalBytes, 'checked');
+        progress.update(doneBytes);
+      },
+    });
+    return findings.map(findingLine);
+  } catch (error) {
+    if (!isBackupError(error)) throw error;
+    return [error.message];
+  } finally {
+    progress?.stop();
+  }
+}
+
+function unneededDamage(lines: readonly string[]): readonly string[] {
+  const more = lines.length - DAMAGE_LINES_MAX;
+  return [
+    ...lines
+      .slice(0, DAMAGE_LINES_MAX)
+      .map((line) => `this restore is not affected by a problem of the backup: ${line}`),
+    ...(more > 0 ? [`the backup has ${plural(more, 'more problems')}`] : []),
+  ];
 }
 
 /** Warns if the requested time is after the end of the backup. */

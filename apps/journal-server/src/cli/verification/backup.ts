@@ -1,4 +1,8 @@
-import { type Repository, verifyBackup } from '@pact-journal/journal-backup/internal/backup';
+import {
+  type BackupVerification,
+  type Repository,
+  verifyBackup,
+} from '@pact-journal/journal-backup/internal/backup';
 import {
   archiveDetails,
   counted,
@@ -12,6 +16,7 @@ import {
   chainOf,
   report,
 } from '@pact-journal/journal-cli/internal/commands';
+import { findingLine } from '../backup/repository.ts';
 import { section } from '../../server/alarms/runbook.ts';
 
 export async function verifyRepository(
@@ -33,22 +38,25 @@ export async function verifyRepository(
   }).finally(() => progress?.stop());
   if (found.findings.length > 0)
     context.out.warn(
-      `"pact-journal backup create" repairs what the members still have: see ${section('PactBackupDamaged')}`,
+      `if the cluster still exports to this store, it repairs what its members have: see ${section('PactBackupDamaged')}`,
     );
+  if (found.doubt !== undefined) context.out.warn(found.doubt);
   report(
     context,
     {
       target: repository.url,
       kind: 'backup',
       clusterId: found.clusterId,
-      findings: found.findings.map(({ key, message }) =>
-        message.startsWith(key) ? message : `${key}: ${message}`,
-      ),
+      findings: found.findings.map(findingLine),
+      isHarmless: found.isRestorable === true,
+      consequence: restorablePoints(found),
       chain: found.state === undefined ? undefined : { ...chainOf(found.state), find: () => expectedAt },
       details: [
         [
           'ends at',
-          `log index ${String(found.index)}${found.state === undefined ? '' : ` of ${formatMoment(found.state.clock)}`}`,
+          found.state === undefined
+            ? 'unknown'
+            : `log index ${String(found.index)} of ${formatMoment(found.state.clock)}`,
         ],
         [
           'objects',
@@ -69,8 +77,19 @@ export async function verifyRepository(
         snapshots: found.snapshots,
         log_objects: found.logObjects,
         gaps: found.gaps,
+        restorable: { end: found.state !== undefined, sequences: found.sequences },
       },
     },
     expect,
   );
+}
+
+function restorablePoints({ isRestorable, state, sequences = [] }: BackupVerification): string {
+  if (isRestorable === true) return 'every point can be restored';
+  const ranges = sequences.map(({ first, last }) =>
+    first === last ? String(first) : `${String(first)} to ${String(last)}`,
+  );
+  const points = `--to-sequence ${ranges.join(', ')}`;
+  if (state !== undefined) return `you can restore the end${ranges.length === 0 ? '' : `, and ${points}`}`;
+  return ranges.length === 0 ? 'nothing can be restored' : `you cannot restore the end, but ${points}`;
 }

@@ -318,6 +318,7 @@ export class BackupExport {
       log: this.#committed,
       journal: () => machine.state,
       catchUp: () => this.#catchUp(),
+      onRepair: (key) => this.#guard.repaired(key),
       moveCursor,
     });
     function* sources(signal: AbortSignal): Generator<SnapshotSource> {

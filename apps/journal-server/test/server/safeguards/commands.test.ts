@@ -1,6 +1,6 @@
 /** The commands that restore, delete or give up a journal. */
 import { hash } from 'node:crypto';
-import { existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import { verifyDataDirectory } from '@pact-journal/journal-backup/internal/backup';
 import { entrySeq } from '@pact-journal/journal-state';
@@ -17,8 +17,8 @@ const USAGE = 2;
 const REFUSED = 4;
 const DAMAGED = 5;
 
-const exitCodeOf = async (...args: string[]): Promise<number | null> =>
-  (await runHere(args, {}, SERVER_COMMANDS)).code;
+const run = (...args: string[]) => runHere(args, {}, SERVER_COMMANDS);
+const exitCodeOf = async (...args: string[]): Promise<number | null> => (await run(...args)).code;
 
 type Leader = Awaited<ReturnType<typeof aLeader>>;
 
@@ -44,13 +44,51 @@ describe('restore', () => {
     expect(existsSync(dataDir)).toBe(false);
   });
 
-  test('refuses any damage without --only-needed, and keeps the name and the former members', async () => {
-    const { store, dataDir, restore } = await aBackup();
-    addFile(join(store, 'chunks', '0'.repeat(64)), 'damaged');
-    expect([await exitCodeOf('backup', 'verify', store), await restore()]).toEqual([DAMAGED, DAMAGED]);
-    expect(await restore('--only-needed')).toBe(0);
+  test('only names damage that it does not need, and keeps the name and the former members', async () => {
+    const { store, dataDir } = await aBackup();
+    const unused = `chunks/${'0'.repeat(64)}`;
+    addFile(join(store, unused), 'damaged');
+    rmSync(join(store, 'backup.json'));
+    for (const command of [['backup', 'verify'], ['verify']]) {
+      const verified = await run(...command, store);
+      expect([verified.code, verified.stdout]).toEqual([
+        0,
+        expect.stringMatching(/backup\.json[^]*outcome +harmless/u),
+      ]);
+    }
+    const listed = await run('backup', 'list', store);
+    expect(listed).toMatchObject({ code: 0, stderr: 'warning: backup.json: is missing\n' });
+    expect(listed.stdout).toContain('cluster site: you can restore any point');
+    const args = ['restore', '--from', store, '--data-dir', dataDir];
+    expect((await run(...args, '--only-needed', '--dry-run')).stderr).not.toContain(unused);
+    expect((await run(...args)).stderr).toContain(unused);
     expect(await verifyDataDirectory(dataDir)).toMatchObject({ findings: [], clusterId: 'site' });
     expect(readFileSync(join(dataDir, 'raft/former-members'), 'utf8')).toContain(LEADER_ADDRESS);
+  });
+
+  test('refuses a lost end, and names a command that restores the last good entry', async () => {
+    const { store, dataDir } = await aBackup(async ({ commit }) => commit(1));
+    truncateSync(join(store, 'log', readdirSync(join(store, 'log')).sort().at(-1) ?? ''));
+    const verified = await run('backup', 'verify', store);
+    expect(verified.code).toBe(DAMAGED);
+    expect(verified.stdout).toMatch(/outcome +damaged: you cannot restore the end, but --to-sequence 0\n/u);
+    const args = ['restore', '--from', store, '--data-dir', dataDir];
+    for (const target of [[], ['--to-sequence=1'], ['--to-time', at(60)]]) {
+      const refused = await run(...args, ...target);
+      expect(refused.code).toBe(DAMAGED);
+      expect(refused.stderr).toContain(`"pact-journal ${args.join(' ')} --to-sequence 0"`);
+    }
+    expect(await exitCodeOf(...args, '--to-sequence', '0')).toBe(0);
+  });
+
+  test('and the checks all report a backup without a restore point', async () => {
+    const { store, restore } = await aBackup();
+    rmSync(join(store, 'snapshots'), { recursive: true });
+    expect(await restore()).toBe(DAMAGED);
+    for (const command of [['backup', 'verify'], ['backup', 'list'], ['verify']]) {
+      const { code, stdout } = await run(...command, store);
+      expect([code, stdout]).toEqual([DAMAGED, expect.stringContaining('nothing can be restored')]);
+    }
   });
 
   test('to an earlier point pauses the rollouts, and does not split a change', async () => {

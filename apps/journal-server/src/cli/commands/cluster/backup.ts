@@ -8,7 +8,10 @@ import {
   type Reach,
   prune,
   STORE_URL_HELP,
-  readTimeline,
+  noRestorePoint,
+  readCurrentContents,
+  chunkKey,
+  IDENTITY_KEY,
 } from '@pact-journal/journal-backup/internal/backup';
 import {
   counted,
@@ -27,6 +30,7 @@ import { ownAddress, withRepository } from '../../backup/repository.ts';
 import { verifyRepository } from '../../verification/backup.ts';
 
 const LONG_MS = 6 * 3_600_000;
+const SEE_VERIFY = 'the backup is damaged. Use verify instead of list to see which points you can restore';
 const URL_HELP = `backup store (${STORE_URL_HELP}); the default is the one to which the cluster exports`;
 
 export function register(program: Command, context: CliContext): void {
@@ -111,41 +115,67 @@ function registerList(backup: Command, context: CliContext): void {
     .description('List the restore points and the last entry of a backup.')
     .argument('[url]', URL_HELP)
     .action((url: string | undefined) =>
-      withRepository(context, url, async (repository) => {
-        const { clusterId, snapshots, reach } = await readAll(repository);
-        if (context.globals.json) {
-          return context.out.json(
-            {
-              url: repository.url,
-              cluster_id: clusterId,
-              snapshots: snapshots.map(snapshotJson),
-              reach: reach === undefined ? null : reachJson(reach),
-            },
-            snapshots.map(snapshotJson),
-          );
-        }
-        printTable(
-          context.out,
-          ['INDEX', 'ENTRIES', 'STATE OF', 'EXPORTED', 'BY MEMBER', 'SIZE'],
-          snapshots.map((record) => [
-            String(record.index),
-            formatCount(record.entries),
-            formatMoment(record.clock),
-            record.createdAt,
-            String(record.nodeId),
-            formatBytes(sizeOf(record)),
-          ]),
-        );
-        const [oldest] = snapshots;
-        if (reach === undefined || oldest === undefined)
-          return context.out.line('the backup is empty: there is nothing to restore yet');
-        context.out.line('');
-        context.out.line(
-          `cluster ${clusterId}: you can restore any point from ${formatMoment(oldest.clock)} (${counted(oldest.entries, 'entries')}) to ${formatMoment(reach.time)}` +
-            `${reach.entries === undefined ? '' : ` (${counted(reach.entries, 'entries')})`}, log index ${String(reach.index)}`,
-        );
-      }),
+      withRepository(context, url, (repository) => list(context, repository)),
     );
+}
+
+/** Reads only the records of the restore points and the end of the log, so it finds less damage than `verify`. */
+async function list(context: CliContext, repository: Repository): Promise<void> {
+  const contents = await readCurrentContents(repository);
+  const { clusterId } = contents.identity;
+  const snapshots = [...contents.records.values()];
+  const reach = await reachOf(repository, contents);
+  const pieces = new Map(snapshots.flatMap(piecesOf).map((piece) => [piece.sha256, piece]));
+  const missing = await repository.missingChunks([...pieces.values()]);
+  const faults = [...contents.faults.values()];
+  const warnings = [
+    ...faults.map(({ message }) => message),
+    ...missing.slice(0, 1).map(({ sha256 }) => `${chunkKey(sha256)}: is missing or has a wrong size`),
+  ];
+  for (const warning of warnings) context.out.warn(warning);
+  const failure = reach === undefined ? noRestorePoint(repository, contents) : undefined;
+  const isEmpty = failure?.code === 'noSuchPoint';
+  if (context.globals.json) {
+    context.out.json(
+      {
+        url: repository.url,
+        cluster_id: clusterId,
+        snapshots: snapshots.map(snapshotJson),
+        reach: reach === undefined ? null : reachJson(reach),
+      },
+      snapshots.map(snapshotJson),
+    );
+  } else {
+    printTable(
+      context.out,
+      ['INDEX', 'ENTRIES', 'STATE OF', 'EXPORTED', 'BY MEMBER', 'SIZE'],
+      snapshots.map((record) => [
+        String(record.index),
+        formatCount(record.entries),
+        formatMoment(record.clock),
+        record.createdAt,
+        String(record.nodeId),
+        formatBytes(sizeOf(record)),
+      ]),
+    );
+    const [oldest] = snapshots;
+    if (reach === undefined || oldest === undefined)
+      context.out.line(
+        isEmpty ? 'the backup is empty: there is nothing to restore yet' : 'nothing can be restored',
+      );
+    else {
+      const hasDamage = missing.length > 0 || faults.some(({ key }) => key !== IDENTITY_KEY);
+      context.out.line('');
+      context.out.line(`cluster ${clusterId}: ${hasDamage ? SEE_VERIFY : describeSpan(oldest, reach)}`);
+    }
+  }
+  if (failure !== undefined && !isEmpty) throw failure;
+}
+
+function describeSpan(oldest: BackupSnapshotRecord, { time, entries, index }: Reach): string {
+  const from = `${formatMoment(oldest.clock)} (${counted(oldest.entries, 'entries')})`;
+  const to = formatMoment(time) + (entries === undefined ? '' : ` (${counted(entries, 'entries')})`);
+  return `you can restore any point from ${from} to ${to}, log index ${String(index)}`;
 }
 
 function registerPrune(backup: Command, context: CliContext): void {
@@ -188,20 +218,6 @@ function registerPrune(backup: Command, context: CliContext): void {
           );
         }),
     );
-}
-
-async function readAll(repository: Repository): Promise<{
-  readonly clusterId: string;
-  readonly snapshots: readonly BackupSnapshotRecord[];
-  readonly reach: Reach | undefined;
-}> {
-  const timeline = await readTimeline(repository);
-  const { clusterId } = timeline.identity;
-  const snapshots: BackupSnapshotRecord[] = [];
-  for (const { key } of timeline.snapshots) snapshots.push(await repository.snapshot(key, clusterId));
-  const newest = snapshots.at(-1);
-  const reach = newest === undefined ? undefined : await reachOf(repository, timeline, newest);
-  return { clusterId, snapshots, reach };
 }
 
 function sizeOf(record: BackupSnapshotRecord): number {

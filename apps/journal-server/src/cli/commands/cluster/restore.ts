@@ -29,6 +29,7 @@ import {
 import { saveFormerMembers } from '../../../server/raft/founding/former-members.ts';
 import { founders } from '../../../server/raft/members.ts';
 import { leaveRestoreNotes } from '../../../server/data-protection/restored-access.ts';
+import { withLastGoodPoint } from '../../backup/last-good-point.ts';
 import { restoreKeys } from '../../backup/restore-keys.ts';
 import { withOrigin, type RestoreOrigin } from '../../backup/restore-origins.ts';
 import { takenBack } from '../../backup/taken-back.ts';
@@ -76,10 +77,12 @@ export function register(program: Command, context: CliContext): void {
     .addOption(new Option('--as-new-cluster').hideHelp())
     .addOption(new Option('--same-cluster-id').hideHelp())
     .option('--from-cluster <id>', 'refuse a backup of any other cluster')
-    .option('--only-needed', 'ignore corruption in objects that this restore does not need')
+    .option('--only-needed', 'do not read the rest of the backup to look for damage')
     .option('--dry-run', 'check everything and show what would be restored; write nothing');
   addSettingFlags(command, SETTINGS).action((flags: RestoreFlags & Readonly<Record<string, unknown>>) =>
-    run(context, flags),
+    run(context, flags).catch((error: unknown) => {
+      throw withLastGoodPoint(error, program.args);
+    }),
   );
 }
 
