@@ -510,13 +510,12 @@ export type JournalCommand =
   | { readonly type: 'RaiseFeatureLevel' }
   /** Records how far the time of the journal is ahead of the clocks, in milliseconds. Only the leader proposes it. */
   | { readonly type: 'NoteClock'; readonly ahead_ms: number; readonly author: Identity }
-  /** Sets the time of the journal back to `to`. The deadlines of the entries from `first` on move back by `by_ms`. */
+  /** Sets the time of the journal back to the time of this command. The deadlines of the entries from `first` on move back by `by_ms`. */
   | {
       readonly type: 'SetClockBack';
       readonly author: Identity;
       readonly by_ms: number;
       readonly first?: EntrySeq;
-      readonly to: Timestamp;
     }
   | SecretCommand
   /** Makes all certificates with the name of this user invalid for good, also later ones. */

@@ -155,7 +155,7 @@ const SAMPLES: { readonly [Type in CommandType]: (journal: JournalState) => read
   ],
   RevokeUser: () => [{ author, name: 'bob', message: 'left' }],
   NoteClock: () => [{ ahead_ms: 60_000, author }],
-  SetClockBack: () => [{ author, by_ms: 60_000, first: seq(3), to: at(5) }],
+  SetClockBack: () => [{ author, by_ms: 60_000, first: seq(3) }],
 };
 
 it('has a sample of every type of command', () => {

@@ -55,6 +55,7 @@ export function applyEnvelope(tables: Tables, json: unknown, rules: number | und
       const command = parsed ?? commandOf(json['command'], tables.rules);
       // A leader raises the level as soon as it starts, when its clock may still be wrong.
       if (time > tables.clock && command.type !== 'RaiseFeatureLevel') tables.clock = time;
+      if (command.type === 'SetClockBack') tables.clock = time;
       const name = tables.rules < RULES_FOR_LONG_HISTORIES ? undefined : parseAuthorName(json['author_name']);
       tables.supersedes = isSuperseding(tables, command);
       tables.deliveryOptions = 'submitted' in command ? command.submitted.options : undefined;

@@ -2,7 +2,7 @@
 import { entrySeq } from '../parse/fields.ts';
 import { lastTimeUntil } from '../query/clock-queries.ts';
 import type { Tables } from '../tables/tables.ts';
-import type { JournalCommand, Timestamp } from '../types.ts';
+import type { JournalCommand } from '../types.ts';
 import { appendNotice, type Appended } from './append.ts';
 
 type NoteClock = Extract<JournalCommand, { readonly type: 'NoteClock' }>;
@@ -18,13 +18,12 @@ export function noteClock(tables: Tables, { ahead_ms, author }: NoteClock): Appe
   return appendNotice(tables, author, message, { clock: { ahead_ms } });
 }
 
-/** This is the only command after which the time of the journal can be earlier than before. `Tables.follow` moves the deadlines. */
-export function setClockBack(tables: Tables, { author, by_ms, first, to }: SetClockBack): Appended {
-  const after: Timestamp | undefined = lastTimeUntil(tables, to);
+/** The journal has the new time already. `Tables.follow` moves the deadlines. */
+export function setClockBack(tables: Tables, { author, by_ms, first }: SetClockBack): Appended {
+  const after = lastTimeUntil(tables, tables.clock);
   // The fields of an entry are stored in canonical order.
   const step = { ...(after !== undefined && { after }), by_ms, first: first ?? entrySeq(0) };
-  tables.clock = to;
-  tables.history.forgetMonthAfter(to);
+  tables.history.forgetMonthAfter(tables.clock);
   const message = `set the journal's time back by ${inSeconds(by_ms)} to the time of the clocks`;
   return appendNotice(tables, author, message, { clock: { ahead_ms: 0, step } });
 }

@@ -28,7 +28,6 @@ import {
   oneOf,
   refuse,
   textOrNull,
-  timestamp,
   type JsonRecord,
 } from '../parse/fields.ts';
 import { objectOf, orNull } from '../parse/object.ts';
@@ -493,7 +492,6 @@ const COMMANDS: { readonly [Type in JournalCommand['type']]: CommandRow<CommandO
       author: parseIdentity,
       by_ms: milliseconds,
       first: optional((json, path) => entrySeq(parseSequence(json, path))),
-      to: timestamp,
       type: () => 'SetClockBack',
     }),
     apply: (tables, command) => entryAppended(setClockBack(tables, command)),

@@ -107,7 +107,7 @@ export interface TimeReset {
 /** On the leader: sets the time of the journal back to the time of the clocks, because a person has confirmed them. */
 export async function resetTime(host: Host, author: Identity): Promise<TimeReset> {
   const { clock } = host;
-  await host.checkLevel({ type: 'SetClockBack', author, by_ms: 1, to: clock.timestamp() });
+  await host.checkLevel({ type: 'SetClockBack', author, by_ms: 1 });
   if (!clock.isDecided)
     throw notPossible('the clocks of the members differ: correct them first, and restart these members');
   const { journalAheadMs, jumpMs } = clock.trouble();
@@ -127,14 +127,14 @@ async function setBack(
   const aheadMs = clock.now() - clock.agreed();
   // The commands that follow in the log must have the new time already, or they would move the journal ahead again.
   clock.stopContinuing();
-  const command = { type: 'SetClockBack', author, by_ms: byMs, to: clock.timestamp() } as const;
+  const command = { type: 'SetClockBack', author, by_ms: byMs } as const;
   try {
     const { sequence } = await writer.submitOwn(first === undefined ? command : { ...command, first });
     log.warn({ sequence, by_ms: byMs }, "set the journal's time back to the time of the clocks");
     clock.wasSetBack();
     return sequence;
   } catch (error) {
-    if (host.journal().clock > command.to) clock.continueFrom(clock.agreed() + aheadMs);
+    if (newestMs(host) > clock.agreed()) clock.continueFrom(clock.agreed() + aheadMs);
     throw error;
   }
 }
