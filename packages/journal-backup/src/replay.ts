@@ -21,8 +21,8 @@ export type Target =
   | { readonly kind: 'end' }
   /** After the entry with this sequence. */
   | { readonly kind: 'sequence'; readonly sequence: number }
-  /** Before the first command with a later time. */
-  | { readonly kind: 'time'; readonly time: string };
+  /** Before the first command with a later time. The times of commands count only after `minEntries` entries. */
+  | { readonly kind: 'time'; readonly time: string; readonly minEntries?: number };
 
 export interface LoadOptions {
   /** Called with the number of verified entries, repeatedly and at the end. */
@@ -140,7 +140,7 @@ export class Replay {
 
   /** Applies the next entry, or returns true if the target is reached. */
   advance(entry: Entry, target: Target): boolean {
-    if (this.reached(target) || isBeyond(target, entry)) return true;
+    if (this.reached(target) || isBeyond(target, entry, this.state.entryCount)) return true;
     try {
       if (entry.type === 'normal' && entry.data.length > 0) applyLogEntry(this.state, entry);
     } catch (cause) {
@@ -169,8 +169,8 @@ export class Replay {
   }
 }
 
-function isBeyond(target: Target, entry: Entry): boolean {
-  if (target.kind !== 'time') return false;
+function isBeyond(target: Target, entry: Entry, entries: number): boolean {
+  if (target.kind !== 'time' || entries < (target.minEntries ?? 0)) return false;
   const time = commandTime(entry);
   return time !== undefined && time > target.time;
 }

@@ -41,7 +41,9 @@ export interface BackupRestoreOptions {
   /** Appends a pause for each unfinished rollout. The result describes the state before these entries. @internal */
   readonly pausesRollouts?: boolean;
   /** Runs before the result appears. It can add durable files to `staging`, which a rehearsal does not have. */
-  readonly complete?: (state: JournalState, staging: string | undefined) => Promise<void>;
+  readonly complete?: (state: JournalState, staging: string | undefined, index: number) => Promise<void>;
+  /** Runs after `complete`, and returns how many commands it has applied. The result describes the state before them. @internal */
+  readonly append?: (state: JournalState) => number;
 }
 
 export interface RestoreProgress {
@@ -91,8 +93,10 @@ export async function rehearseRestore(
 ): Promise<Restored> {
   await requireTarget(options.dataDir);
   const inspect = async (replay: Replay): Promise<Restored> => {
-    await options.complete?.(replay.state, undefined);
-    return outcomeOf(replay);
+    await options.complete?.(replay.state, undefined, replay.index);
+    const restored = outcomeOf(replay);
+    options.append?.(replay.state);
+    return restored;
   };
   return inspectSource(source, inspect, options.onProgress);
 }
@@ -127,12 +131,14 @@ async function fill(
   const snapshots = await openSnapshots(staging, clusterId, source.clusterId);
   try {
     const replay = await source.bringForward(snapshots, options.onProgress);
-    await options.complete?.(replay.state, staging);
+    await options.complete?.(replay.state, staging, replay.index);
     // Certificates of compute nodes contain the name of the old cluster, and stay valid.
     if (clusterId !== source.clusterId) replay.state.addFormerCluster(source.clusterId);
     const restored = outcomeOf(replay);
+    // Members start a cluster together only at the same index. So they notice if their sources had other later decisions.
+    const index = replay.index + (options.append?.(replay.state) ?? 0);
     if (options.pausesRollouts === true) replay.state.pauseAfterRestore();
-    const meta = metaOf(replay, options, snapshots.latest()?.meta.groupId);
+    const meta = metaOf({ index, term: replay.term }, options, snapshots.latest()?.meta.groupId);
     await saveState(snapshots, replay, meta);
     await removeOthers(staging, meta);
     await log.reset(meta.index, meta.term, { term: meta.term, vote: NO_NODE, commit: meta.index });
@@ -152,14 +158,14 @@ function outcomeOf({ index, term, state }: Replay): Restored {
 }
 
 function metaOf(
-  replay: Replay,
+  { index, term }: Pick<Replay, 'index' | 'term'>,
   { members, learners }: BackupRestoreOptions,
   replacedGroupId: string | undefined,
 ): SnapshotMeta {
   const sorted = members.toSorted((a, b) => a.id - b.id);
   return {
-    index: toLogIndex(replay.index),
-    term: toTerm(replay.term),
+    index: toLogIndex(index),
+    term: toTerm(term),
     confState: {
       voters: sorted.map(({ id }) => id).filter((id) => !learners.includes(id)),
       votersOutgoing: [],

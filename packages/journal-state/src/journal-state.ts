@@ -74,6 +74,7 @@ import type {
 import type { WithNumbers } from './with-numbers.ts';
 import type { LogReaderOptions, EntryWrites } from './written-types.ts';
 import type { Assignment } from './view.ts';
+import { repeatDecisions, type RepeatedDecisions } from './apply/repeated-decisions.ts';
 import { pauseAfterRestore } from './apply/rollout.ts';
 import { ClockQueries } from './query/clock-queries.ts';
 import { UnfinishedChanges } from './query/unfinished.ts';
@@ -301,6 +302,12 @@ export class JournalState implements JournalView {
   pauseAfterRestore(): void {
     this.#digest = undefined;
     for (const { id } of this.unfinished.rollouts) pauseAfterRestore(this.#tables, id);
+  }
+
+  /** Appends the decisions of a later state that only remove access or data. It is also only for a restore. @internal */
+  repeatDecisionsOf(later: JournalState): RepeatedDecisions {
+    this.#digest = undefined;
+    return repeatDecisions(this.#tables, later.#tables);
   }
 
   /** Returns a function that adds its `origin` to a declaration. @internal */

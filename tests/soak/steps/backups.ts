@@ -172,7 +172,9 @@ async function replaceCluster(run: Run, source: string | undefined, length?: num
   const members = cluster.ids.map(
     (id) => `--member=${id}=${at(id, RAFT.proxy)},${at(id, GRPC.proxy)},${at(id, METRICS_PORT)}`,
   );
-  const args = [`--from=${from}`, ...members, ...(point === undefined ? [] : [`--to-sequence=${point - 1}`])];
+  // The ledger follows the entries of users, and a restore would append its own.
+  const target = point === undefined ? [] : [`--to-sequence=${point - 1}`, '--exact'];
+  const args = [`--from=${from}`, ...members, ...target];
   for (const id of cluster.ids) {
     const restored = await restoreInto(
       run,

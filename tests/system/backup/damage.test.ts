@@ -172,7 +172,7 @@ test('a refused restore prints the reason and leaves no files', async () => {
     [['--data-dir', link], 4, 'it is a link'],
     [['--data-dir', '/proc'], 4, 'it is a mount point'],
     [['--data-dir', target, '--to-sequence', '6'], 4, 'the last one is 5'],
-    [['--data-dir', target, '--to-time', '1999-01-01T00:00:00Z'], 0, ''],
+    [['--data-dir', target, '--to-time', '1999-01-01T00:00:00Z'], 4, 'before the first entry'],
     [['--data-dir', target, '--to-time', 'yesterday'], 2, 'is not a time'],
     [['--data-dir', target, '--to-time', '2026-02-30T00:00:00Z'], 2, 'is not a time'],
     [['--data-dir', target, '--to-time', '2026-11-24T08:00:00'], 2, 'with a time zone'],

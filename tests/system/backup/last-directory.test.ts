@@ -193,9 +193,11 @@ test('a restore from a directory supports the same options as a restore from a b
 
 test('a restored cluster with a new name still accepts the certificates of compute nodes', async () => {
   const [renamed, again] = ['renamed', 'renamed-again'].map((name) => join(home, name)) as [string, string];
-  const first = await runHere(['restore', '--from', survivor, '--data-dir', renamed, '--cluster-id', 'new']);
+  const rename = (from: string, dataDir: string, old: string, name: string) =>
+    runHere(['restore', '--from', from, '--data-dir', dataDir, '--from-cluster', old, '--cluster-id', name]);
+  const first = await rename(survivor, renamed, 'site', 'new');
   expect(first.stderr).toContain('create new peer certificates for 1 before you start them');
-  const second = await runHere(['restore', '--from', renamed, '--data-dir', again, '--cluster-id', 'newer']);
+  const second = await rename(renamed, again, 'new', 'newer');
   expect([first.code, second.code]).toEqual([0, 0]);
   expect((await verifyDataDirectory(again)).state?.formerClusters).toEqual(['site', 'new']);
   const kept = await runHere(['restore', '--from', again, '--data-dir', join(home, 'kept'), '--json']);

@@ -53,7 +53,7 @@ test('a restore from a directory copies the keys, so nodes with secrets boot at 
   const point = await markPoint(cluster);
   await done(cluster, 'certs revoke bob --force');
   await cluster.stop();
-  expect(await restore(old, tried, '--dry-run', ...point)).toEqual([
+  expect(await restore(old, tried, '--dry-run', '--exact', ...point)).toEqual([
     expect.stringContaining('certs revoke bob --force'),
   ]);
   expect(existsSync(tried)).toBe(false);
@@ -85,7 +85,7 @@ test('verify reports a damaged key, also an earlier one, until add-key replaces 
   expect((await runHere(['verify', dataDir])).code).toBe(0);
 });
 
-test('a restore lists the decisions that it takes back, with commands that repeat them', async () => {
+test('a restore repeats the decisions that only remove access, and lists the others with their commands', async () => {
   const [url, restored] = [newPlace(), newPlace()];
   const cluster = await LocalCluster.start(1, url, { 'backup-interval': '10ms' });
   await cluster.exported();
@@ -123,13 +123,11 @@ test('a restore lists the decisions that it takes back, with commands that repea
     `rollout abort ${String(/rollout-\d+/u.exec(await done(cluster, 'rollout status'))?.[0])}`,
     'policy set v --set emergency_allowed=false',
   ];
-  const decide = (): Promise<string> =>
-    done(
-      cluster,
-      'unset files /etc/leak --vcluster v',
-      ...repeatable.map((command) => command.replace('erase', 'erase --yes')),
-    );
-  await decide();
+  await done(
+    cluster,
+    'unset files /etc/leak --vcluster v',
+    ...repeatable.map((command) => command.replace('erase', 'erase --yes')),
+  );
   await done(
     cluster,
     'set files /etc/open --content greenfield --secret --vcluster v',
@@ -140,7 +138,7 @@ test('a restore lists the decisions that it takes back, with commands that repea
   await done(cluster, `secret encrypt ${url}.next`);
   await cluster.stop();
 
-  const warnings = (await restore(url, restored, ...point)).join('\n');
+  const warnings = (await restore(url, newPlace(), '--dry-run', '--exact', ...point)).join('\n');
   for (const command of [...repeatable, 'secret encrypt KEY-FILE'])
     expect(warnings).toContain(`pact-journal ${command}`);
   expect(warnings).toMatch(/erasure of .*\/etc\/leak/u);
@@ -148,8 +146,22 @@ test('a restore lists the decisions that it takes back, with commands that repea
   expect(warnings).toMatch(/replacement of .*\/etc\/password/u);
   const later = await restore(url, newPlace(), '--dry-run', ...encrypted);
   expect(later.filter((line) => line.includes('takes back'))).toEqual([expect.stringContaining('rotation')]);
+  const left = (await restore(url, restored, ...point)).join('\n');
+  const toDo = repeatable.filter((command) => left.includes(`pact-journal ${command}`));
+  expect(toDo.map((command) => command.split(' ', 2).join(' '))).toEqual([
+    'secret erase',
+    'node register',
+    'rollout abort',
+    'policy set',
+  ]);
   await cluster.startMember(1, { 'data-dir': restored, 'backup-url': '' });
-  await decide();
+  expect((await fetch(`http://${cluster.address(1)}/boot/n4.tar`)).status).toBe(404);
+  expect(await cluster.journal.approvals()).toEqual([]);
+  await done(
+    cluster,
+    'unset files /etc/leak --vcluster v',
+    ...toDo.map((command) => command.replace('erase', 'erase --yes')),
+  );
 
   // Without its first line, the last log object could hold any entries.
   truncateSync(join(url, 'log', readdirSync(join(url, 'log')).sort().at(-1) ?? ''));

@@ -11,6 +11,7 @@ import type {
   ComputeNodeId,
   EntryScope,
   EntrySeq,
+  Identity,
   JournalCommand,
   NewConfigEntry,
   NodeMove,
@@ -93,6 +94,19 @@ function removeNodes(tables: Tables, command: AssignNodes): Appended | { readonl
   return isProtected(tables, from)
     ? ask(tables, entry, 'Commit', { assignment })
     : appendSpecial(tables, entry, { assignment });
+}
+
+/** Removes a node without asking for an approval, because its removal has had one. @throws JournalStateError */
+export function removeApproved(
+  tables: Tables,
+  node_id: ComputeNodeId,
+  author: Identity,
+  message: string,
+): Appended {
+  const command = { type: 'AssignNode', node_id, vcluster_id: null, remove: true, author, message } as const;
+  checkMoves(tables, command);
+  const assignment: NodeMove = { from: tables.nodes.assignment(node_id), removed: true, to: null };
+  return appendSpecial(tables, removalEntry(tables, command), { assignment });
 }
 
 function removalEntry(tables: Tables, command: AssignNodes): NewConfigEntry {

@@ -76,12 +76,19 @@ function* aboutIdentities(earlier: Tables, later: Tables): Generator<LaterDecisi
     if (after !== undefined && before?.state !== 'Revoked') {
       const { state, hardware, registered_at, pin } = after;
       if (state === 'Revoked') yield { kind: 'revokedNode', name };
-      else if (before && hardware && before.registered_at !== registered_at)
+      else if (before && hardware && before.registered_at !== registered_at) {
+        // Only a decommissioned node can be registered again.
+        yield { kind: 'revokedNode', name };
         yield { kind: 'registration', name, hardware };
-      else if (before && pin?.kind === 'TpmKey' && before.pin?.kind !== 'TpmKey') yield { kind: 'pin', name };
+      } else if (before && pin?.kind === 'TpmKey' && before.pin?.kind !== 'TpmKey')
+        yield { kind: 'pin', name };
     }
     if (earlier.nodes.has(name) && !later.nodes.has(name)) yield { kind: 'removedNode', name };
   }
+  // A node that was added after the earlier state keeps its certificate, and would be admitted if it is declared again.
+  for (const { node_id: name, enrollment } of later.nodes.records())
+    if (enrollment?.state === 'Revoked' && earlier.nodes.get(name) === undefined)
+      yield { kind: 'revokedNode', name };
 }
 
 function* aboutPolicies(earlier: Tables, later: Tables): Generator<LaterDecision> {

@@ -33,7 +33,12 @@ import { reachJson } from '../commands/cluster/backup.ts';
 const DAMAGE_LINES_MAX = 10;
 
 export interface RestoreOrigin {
-  readonly source: RestoreSource;
+  /** The name of the cluster that has written the source. */
+  readonly clusterId: string;
+  /** Returns the source for the requested point. `target` can say more about that point than the request. */
+  readonly source: (target: Target) => RestoreSource;
+  /** Returns when the store has received this log index by its own clock, in milliseconds since 1970, if that is known. */
+  readonly storedMs: (index: number) => number | undefined;
   /** Returns the source for the end of the backup or the directory, or for the last good state before it. */
   readonly newest: () => Promise<RestoreSource>;
   /** The log index of that end. */
@@ -96,7 +101,9 @@ async function backupOrigin(
     avoided = warnings;
   };
   return {
-    source: backupSource(repository, plan, { onArrival }),
+    clusterId: plan.clusterId,
+    source: (exact) => backupSource(repository, { ...plan, target: exact }, { onArrival }),
+    storedMs: (index) => plan.contents.batches.findLast(({ firstIndex }) => firstIndex <= index)?.modifiedMs,
     newest: async () =>
       backupSource(repository, await planRestore(repository, { kind: 'end' }), { acceptsLess: true }),
     lastIndex: plan.reach.index,
@@ -136,7 +143,9 @@ function directoryOrigin(directory: string, remains: DirectoryRemains, target: T
   const { commitIndex, lastIndex, nodeId } = remains;
   const unread = ({ index }: Restored): number => (target.kind === 'end' ? lastIndex - index : 0);
   return {
-    source: directorySource(directory, remains, target),
+    clusterId: remains.clusterId ?? '',
+    source: (exact) => directorySource(directory, remains, exact),
+    storedMs: () => undefined,
     newest: () => Promise.resolve(directorySource(directory, remains, { kind: 'end' })),
     lastIndex,
     members: () => Promise.resolve(membersOfDirectory(remains)),

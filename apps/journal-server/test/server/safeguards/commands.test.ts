@@ -134,7 +134,7 @@ test.each([
   expect(existsSync(join(dataDir, 'restored-access.json'))).toBe(isEarlier);
 });
 
-test('a restore names the erasure that it takes back, and the key that the backup lacks', async () => {
+test('a restore names the erasure that it repeats, and the key that the backup lacks', async () => {
   const author = anIdentity();
   const erased = `sha256:${hash('sha256', 'password')}`;
   const key_id = '0123456789abcdef';
@@ -146,8 +146,9 @@ test('a restore names the erasure that it takes back, and the key that the backu
     await submit({ type: 'EraseContent', author, hash: erased });
   });
   const args = ['restore', '--from', store, '--data-dir', dataDir, '--to-sequence', '1'];
-  const { stderr } = await runHere(args, {}, SERVER_COMMANDS);
-  expect(stderr).toContain(`secret erase ${erased}`);
+  const { stdout, stderr } = await runHere(args, {}, SERVER_COMMANDS);
+  expect(stdout).toMatch(/repeats +the erasure of an unused content/u);
+  expect((await verifyDataDirectory(dataDir)).state?.contentAccess(erased)).toBeUndefined();
   expect(stderr).toContain(`does not contain the key ${key_id}`);
 });
 

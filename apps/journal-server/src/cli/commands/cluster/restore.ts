@@ -15,9 +15,6 @@ import {
   type CliContext,
   CliError,
   parseCount,
-  counted,
-  formatMoment,
-  printFields,
 } from '@pact-journal/journal-cli/internal/commands';
 import {
   addSettingFlags,
@@ -32,7 +29,10 @@ import { leaveRestoreNotes } from '../../../server/data-protection/restored-acce
 import { withLastGoodPoint } from '../../backup/last-good-point.ts';
 import { restoreKeys } from '../../backup/restore-keys.ts';
 import { withOrigin, type RestoreOrigin } from '../../backup/restore-origins.ts';
-import { takenBack } from '../../backup/taken-back.ts';
+import { withLaterJournal, type LaterJournal } from '../../backup/later-journal.ts';
+import { acrossClockSteps, checkNotEmpty, checkRealTime, discardedBy } from '../../backup/restore-point.ts';
+import { printRehearsed, printRestored, type Report } from '../../backup/restore-report.ts';
+import { accessGivenBack, nameOf, takenBack, type Decision } from '../../backup/taken-back.ts';
 import { listedVotersWarnings } from '../../listed-voters.ts';
 import { asUsageError } from '../../server-errors.ts';
 import { readVersion } from '../../version.ts';
@@ -43,6 +43,7 @@ interface RestoreFlags {
   readonly toSequence?: number;
   readonly toTime?: string;
   readonly fromCluster?: string;
+  readonly exact?: boolean;
   readonly onlyNeeded?: boolean;
   readonly dryRun?: boolean;
 }
@@ -76,7 +77,11 @@ export function register(program: Command, context: CliContext): void {
     // Every restore creates a new cluster now. The flag is still accepted for old scripts.
     .addOption(new Option('--as-new-cluster').hideHelp())
     .addOption(new Option('--same-cluster-id').hideHelp())
-    .option('--from-cluster <id>', 'refuse a backup of any other cluster')
+    .option('--exact', 'do not repeat the revocations, removals and erasures after that point')
+    .option(
+      '--from-cluster <id>',
+      'the cluster that the backup must belong to (default: cluster.id, if it is set)',
+    )
     .option('--only-needed', 'do not read the rest of the backup to look for damage')
     .option('--dry-run', 'check everything and show what would be restored; write nothing');
   addSettingFlags(command, SETTINGS).action((flags: RestoreFlags & Readonly<Record<string, unknown>>) =>
@@ -102,50 +107,90 @@ async function run(
         'restore nothing: start this one with an empty data directory. If they are lost, remove cluster.join from the configuration, and repeat the command',
     );
   await requireTarget(dataDir);
-  const dry = flags.dryRun === true;
   const target = targetOf(flags);
-  const isEarlier = target.kind !== 'end';
   await withOrigin(context, flags, target, async (origin) => {
-    const { source, readBytes } = origin;
-    if (flags.fromCluster !== undefined && flags.fromCluster !== source.clusterId)
-      throw new CliError(
-        'refused',
-        `${flags.from} belongs to the cluster ${source.clusterId}, not to ${flags.fromCluster}`,
-      );
-    const where = { clusterId: clusterIdOf(source.clusterId, config, settings), dataDir, nodeId };
-    const progress = startByteProgress(context, readBytes, dry ? 'tried' : 'restored');
-    let leftToDo: readonly string[] = [];
-    const restored = await (dry ? rehearseRestore : restore)(source, {
-      ...where,
-      members: founding.members,
-      learners: founding.learners ?? [],
-      onProgress: ({ doneBytes, entries }) => progress.update(doneBytes, entries),
-      pausesRollouts: isEarlier,
-      complete: async (state, into) => {
-        checkExactPoint(state, target);
-        if (into !== undefined) await saveFormerMembers(into, await origin.members());
-        const keys = await restoreKeys(state, {
-          from: origin.directory,
-          into,
-          keyDir: config.storage.secretKeyDir,
-        });
-        const lost = isEarlier ? await takenBack(state, origin) : { warnings: [], notes: [] };
-        if (into !== undefined) await leaveRestoreNotes(into, state, lost.notes);
-        leftToDo = [...keys, ...unfinishedWarnings(state, isEarlier), ...lost.warnings];
-      },
-    }).finally(() => progress.stop());
-    const warnings = [
-      ...origin.warnings(restored),
-      ...certificateWarnings(source.clusterId, where.clusterId, founding.members),
-      ...archiveWarnings(restored),
-      ...listedVotersWarnings(config),
-      ...leftToDo,
-    ];
-    for (const warning of warnings) context.out.warn(warning);
-    const report = { ...where, origin, restored, warnings };
-    if (dry) printRehearsed(context, report);
+    const clusterId = clusterIdOf(origin.clusterId, config, settings);
+    checkCluster(flags, origin.clusterId, clusterId);
+    const job = { context, flags, config, founding, origin, where: { clusterId, dataDir, nodeId } };
+    const report =
+      target.kind === 'end'
+        ? await restoreTo(job, target, {})
+        : await withLaterJournal(origin, (later) => restoreTo(job, acrossClockSteps(target, later), later));
+    for (const warning of report.warnings) context.out.warn(warning);
+    if (flags.dryRun === true) printRehearsed(context, report);
     else printRestored(context, report);
   });
+}
+
+interface Job {
+  readonly context: CliContext;
+  readonly flags: RestoreFlags;
+  readonly config: ServerConfig;
+  readonly founding: NonNullable<ReturnType<typeof founders>>;
+  readonly origin: RestoreOrigin;
+  readonly where: Pick<Report, 'clusterId' | 'dataDir' | 'nodeId'>;
+}
+
+async function restoreTo(job: Job, target: Target, later: LaterJournal): Promise<Report> {
+  const { config, context, flags, founding, origin, where } = job;
+  const dry = flags.dryRun === true;
+  const isEarlier = target.kind !== 'end';
+  const progress = startByteProgress(context, origin.readBytes, dry ? 'tried' : 'restored');
+  let leftToDo: readonly string[] = [];
+  let decisions: { readonly repeated: readonly Decision[]; readonly left: readonly Decision[] } = {
+    repeated: [],
+    left: [],
+  };
+  const restored = await (dry ? rehearseRestore : restore)(origin.source(target), {
+    ...where,
+    members: founding.members,
+    learners: founding.learners ?? [],
+    onProgress: ({ doneBytes, entries }) => progress.update(doneBytes, entries),
+    pausesRollouts: isEarlier,
+    complete: async (state, into, index) => {
+      checkRealTime({ state, index }, target, later, origin);
+      checkNotEmpty({ state, index }, later, origin);
+      checkExactPoint(state, target);
+      if (into !== undefined) await saveFormerMembers(into, await origin.members());
+      const keys = await restoreKeys(state, {
+        from: origin.directory,
+        into,
+        keyDir: config.storage.secretKeyDir,
+      });
+      const access = accessGivenBack(state, later);
+      if (into !== undefined) await leaveRestoreNotes(into, state, access.notes);
+      leftToDo = [...keys, ...unfinishedWarnings(state, isEarlier), ...access.warnings];
+    },
+    append: (state) => {
+      if (later.state === undefined) return 0;
+      decisions =
+        flags.exact === true
+          ? { repeated: [], left: later.state.audit.decisionsSince(state.audit) }
+          : state.repeatDecisionsOf(later.state);
+      return decisions.repeated.length;
+    },
+  }).finally(() => progress.stop());
+  const warnings = [
+    ...origin.warnings(restored),
+    ...certificateWarnings(origin.clusterId, where.clusterId, founding.members),
+    ...archiveWarnings(restored),
+    ...listedVotersWarnings(config),
+    ...leftToDo,
+    ...decisions.left.map(takenBack),
+  ];
+  const discarded = isEarlier ? discardedBy(restored.entries, later) : undefined;
+  return { ...where, origin, restored, discarded, repeated: decisions.repeated.map(nameOf), warnings };
+}
+
+/** A wrong URL would otherwise replace the journal of this cluster with another one. */
+function checkCluster({ from, fromCluster }: RestoreFlags, sourceId: string, clusterId: string): void {
+  const expected = fromCluster ?? clusterId;
+  if (expected === sourceId || (sourceId === '' && fromCluster === undefined)) return;
+  const advice =
+    fromCluster === undefined
+      ? `: check --from, or pass --from-cluster ${sourceId} to restore it as ${clusterId}`
+      : '';
+  throw new CliError('refused', `${from} belongs to the cluster ${sourceId}, not to ${expected}${advice}`);
 }
 
 function targetOf({ toSequence, toTime }: RestoreFlags): Target {
@@ -186,74 +231,5 @@ function parseTime(text: string): string {
   throw new CliError(
     'usage',
     `--to-time: "${text}" is not a time with a time zone, such as 2026-11-24T08:00:00Z or 2026-11-24T09:00:00+01:00`,
-  );
-}
-
-interface Report {
-  readonly origin: RestoreOrigin;
-  readonly restored: Restored;
-  readonly warnings: readonly string[];
-  readonly clusterId: string;
-  readonly dataDir: string;
-  readonly nodeId: number;
-}
-
-function printRehearsed(context: CliContext, report: Report): void {
-  const { origin, restored, clusterId, dataDir } = report;
-  if (context.globals.json) {
-    return context.out.json({
-      restored: false,
-      ...placeJson(report),
-      would_restore: outcomeJson(restored),
-      ...origin.json(restored, true),
-      warnings: report.warnings,
-    });
-  }
-  const { entries, clock, headHash, digest } = restored;
-  printFields(context.out, [
-    ['would restore', `${origin.description} into ${dataDir}`],
-    ['which is', `${counted(entries, 'entries')}, state of ${formatMoment(clock)}`],
-    ['head hash', headHash],
-    ['digest', digest],
-    ['cluster', clusterId],
-    ...origin.lines(restored, true),
-  ]);
-}
-
-function placeJson({ origin, clusterId, dataDir, nodeId }: Report): object {
-  return {
-    cluster_id: clusterId,
-    source_cluster_id: origin.source.clusterId,
-    data_dir: dataDir,
-    node_id: nodeId,
-  };
-}
-
-function outcomeJson({ index, term, entries, clock, headHash, digest }: Restored): object {
-  return { index, term, entries, clock, head_hash: headHash, digest };
-}
-
-function printRestored(context: CliContext, report: Report): void {
-  const { origin, restored, clusterId, dataDir, nodeId } = report;
-  const { entries, clock, headHash, digest } = restored;
-  if (context.globals.json) {
-    return context.out.json({
-      restored: true,
-      ...placeJson(report),
-      ...outcomeJson(restored),
-      ...origin.json(restored, false),
-      warnings: report.warnings,
-    });
-  }
-  printFields(context.out, [
-    ['restored', `${origin.description}: ${counted(entries, 'entries')}, state of ${formatMoment(clock)}`],
-    ['head hash', headHash],
-    ['digest', digest],
-    ['data directory', dataDir],
-    ['cluster', clusterId],
-    ...origin.lines(restored, false),
-  ]);
-  context.out.note(
-    `start it with --cluster-id ${clusterId} --node-id ${String(nodeId)} (or with cluster.id and node.id in its file)`,
   );
 }

@@ -1,0 +1,86 @@
+/** Checks that a restore has reached the point that the operator means. */
+import type { Target } from '@pact-journal/journal-backup/internal/backup';
+import { CliError, counted, formatMoment } from '@pact-journal/journal-cli/internal/commands';
+import { timestampToMs, type JournalState } from '@pact-journal/journal-state';
+import type { LaterJournal } from './later-journal.ts';
+import type { RestoreOrigin } from './restore-origins.ts';
+
+/** Clocks that are right can differ by this much, in milliseconds. */
+const SKEW_MS_MAX = 30_000;
+
+/** The state that a restore has reached, and its log index. */
+export interface Point {
+  readonly state: JournalState;
+  readonly index: number;
+}
+
+/** If the journal has set its time back before the requested time, all earlier entries are older, whatever times they have. */
+export function acrossClockSteps(target: Target, { state }: LaterJournal): Target {
+  if (target.kind !== 'time') return target;
+  const step = state?.times.steps.findLast(({ time }) => time <= target.time);
+  return step === undefined ? target : { ...target, minEntries: step.sequence + 1 };
+}
+
+/** Refuses an empty journal from a source with entries, because nodes and revoked users would meet it like a new one. */
+export function checkNotEmpty(
+  { state, index }: Point,
+  later: LaterJournal,
+  { lastIndex }: RestoreOrigin,
+): void {
+  const first = later.state?.entry(0);
+  const hasUnreadLog = (later.state === undefined || later.fault !== undefined) && index < lastIndex;
+  if (state.entryCount > 0 || (first === undefined && !hasUnreadLog)) return;
+  if (first === undefined || later.state === undefined)
+    throw new CliError(
+      'damaged',
+      `nothing was restored, because no entry can be read from log index ${String(index + 1)} on`,
+    );
+  const range = `from ${formatMoment(first.timestamp)} to ${formatMoment(later.state.clock)}`;
+  throw new CliError(
+    'refused',
+    `this point is before the first entry, so the journal would be empty: choose a time ${range}, or pass --to-sequence`,
+  );
+}
+
+/** Refuses a time if a wrong clock may have put an entry on the other side of it. */
+export function checkRealTime(
+  point: Point,
+  target: Target,
+  later: LaterJournal,
+  origin: RestoreOrigin,
+): void {
+  if (target.kind !== 'time') return;
+  const wantedMs = timestampToMs(target.time) ?? 0;
+  const { entryCount, times } = point.state;
+  const nextMs = later.state?.times.realMsOf(entryCount);
+  // The restore has stopped at a command with a later time. The clock of the store shows when that command existed already.
+  const storedMs = origin.storedMs(point.index + 1);
+  const doubts = [
+    times.aheadMs > 0,
+    nextMs !== undefined && (nextMs <= wantedMs || nextMs > Date.now() + SKEW_MS_MAX),
+    nextMs !== undefined && storedMs !== undefined && storedMs < wantedMs - SKEW_MS_MAX,
+  ];
+  if (!doubts.includes(true)) return;
+  const last = (later.state ?? point.state).entryCount - 1;
+  throw new CliError(
+    'refused',
+    `cannot tell which entries are older than ${target.time}, because a clock was wrong near entry ${String(Math.min(entryCount, last))}: ` +
+      `pass --to-sequence instead, with an entry up to ${String(last)}`,
+  );
+}
+
+/** What a restore leaves out. `entries` is a lower limit if the end of the source cannot be read. */
+export interface Discarded {
+  readonly entries: number;
+  readonly text: string;
+}
+
+export function discardedBy(restoredEntries: number, { state, fault }: LaterJournal): Discarded {
+  const entries = Math.max(0, (state?.entryCount ?? 0) - restoredEntries);
+  const count = `${fault === undefined ? '' : 'at least '}${counted(entries, 'later entries')}`;
+  const newest = entries === 0 ? undefined : state?.entry(state.entryCount - 1);
+  return {
+    entries,
+    text: newest === undefined ? count : `${count}, up to ${formatMoment(newest.timestamp)}`,
+  };
+}
