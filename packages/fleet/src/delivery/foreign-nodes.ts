@@ -154,8 +154,10 @@ export class ForeignNodes implements FleetFeature {
     return startOver !== undefined && beganMs <= Number(startOver.detail);
   }
 
+  /** A wrong clock can have dated the first entry years ahead, and the journal must not count as young until then. */
   #isYoung(): boolean {
-    return this.#nowMs() - (this.#view.origin?.beganMs ?? Infinity) < ESTABLISHED_MS;
+    const { origin } = this.#view;
+    return origin === undefined || Math.abs(this.#nowMs() - origin.beganMs) < ESTABLISHED_MS;
   }
 
   #nowMs(): number {

@@ -117,6 +117,13 @@ describe('a node that cannot stop the commits', () => {
     expect(await fetchWith(site, stamp)).toMatchObject({ status: 200 });
   });
 
+  it('stops no journal whose first entry is far in the future', async () => {
+    const site = await aSite();
+    site.setClockBack(365 * DAY_SECONDS * 1_000);
+    expect(await fetchWith(site, OLDER)).toMatchObject({ status: 503 });
+    expect(alarmsOf(site)).toMatchObject([{ code: 'foreignNodes' }]);
+  });
+
   it('ends the alarm when it asks without its old bundle, or stays away', async () => {
     const site = await aSite({ nodes: [] });
     await site.assign('n1');
