@@ -150,7 +150,10 @@ test.each([
       const shown = store.keys().map((key) => Number(/^(?:log|snapshots)\/(\d+)/u.exec(key)?.[1] ?? 0));
       expect(end.index).toBeGreaterThanOrEqual(Math.max(...shown));
     }
-    if (verified === undefined) return expect(end).toBeInstanceOf(BackupError);
+    if (verified === undefined) {
+      expect(end).toBeInstanceOf(BackupError);
+      return;
+    }
 
     const allWork = results.every((result) => !isBackupError(result) || result.code === 'noSuchPoint');
     const isWhole = !isBackupError(end) && (!end.hasArchive || sound.keys('archive/').every(isIntact));

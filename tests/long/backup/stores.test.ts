@@ -131,7 +131,7 @@ test('the test for conditional writes leaves no object', async () => {
   }
 });
 
-test('large objects are uploaded in parts, with the encryption and the checksum from the URL', async () => {
+test('large objects are uploaded in parts, with a checksum and the encryption from the URL', async () => {
   const store = await openStore(s3.url('sse', '&sse=aws:kms&kms-key=alias/backup'));
   await store.write('chunks/large', sourceOf(Buffer.alloc(17 * 1024 * 1024)));
   await store.write('chunks/small', sourceOf(bytes('small')));
@@ -141,7 +141,7 @@ test('large objects are uploaded in parts, with the encryption and the checksum 
   expect(small).toMatchObject({
     'x-amz-server-side-encryption': 'aws:kms',
     'x-amz-server-side-encryption-aws-kms-key-id': 'alias/backup',
-    'x-amz-checksum-sha256': expect.stringMatching(/^[A-Za-z0-9+/]{43}=$/u) as string,
+    'content-md5': expect.stringMatching(/^[A-Za-z0-9+/]{22}==$/u) as string,
   });
 });
 

@@ -4,14 +4,12 @@ import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { openStore, prune, Repository, sourceOf } from '@pact-journal/journal-backup/internal/backup';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { runHere } from '../../support/server/run-cli.ts';
 import { needs } from '../../support/programs.ts';
 import { S3_ENVIRONMENT } from '../../support/server/s3-server.ts';
 import { freePorts } from '../../support/server/test-cluster.ts';
-import { verified, WAIT } from './exporting-cluster.ts';
-import { LocalCluster } from './local-cluster.ts';
+import { WAIT } from './exporting-cluster.ts';
+import { exportAndRestore } from './real-bucket.ts';
 
 const PASSWORD = 'only-for-this-test';
 
@@ -43,35 +41,11 @@ async function startMinio(directory: string): Promise<string> {
   );
   mkdirSync(join(data, 'backups'));
   Object.assign(process.env, S3_ENVIRONMENT, { AWS_SECRET_ACCESS_KEY: PASSWORD });
-  return `s3://backups/site%20a?endpoint=http://${address}&path-style=true`;
+  return `s3://backups/site%20a?endpoint=http://${address.replace('127.0.0.1', 'localhost')}`;
 }
 
 test('a journal exports to MinIO, deletes old restore points, and is restored', async (context) => {
   needs(context, 'minio');
   const directory = mkdtempSync(join(tmpdir(), 'pact-minio-'));
-  const url = await startMinio(directory);
-  const cluster = await LocalCluster.start(1, url, { 'backup-interval': '10ms' });
-  for (let round = 0; round < 3; round += 1) {
-    await cluster.commit(2);
-    await cluster.exported();
-    await cluster.journal.createBackup();
-  }
-  await cluster.commit(1);
-  await cluster.stop();
-
-  const store = await openStore(url);
-  const deleted = await prune(new Repository(store), { keepCount: 1, keepAgeMs: 0 }, Date.now());
-  expect(Math.min(deleted.snapshots, deleted.logObjects)).toBeGreaterThan(0);
-  expect(await new Repository(store).snapshots()).toHaveLength(1);
-  expect(await verified(url)).toMatchObject({ findings: [], gaps: 0, state: { entryCount: 7 } });
-  const restored = await runHere(['restore', '--from', url, '--data-dir', join(directory, 'new'), '--json']);
-  expect(JSON.parse(restored.stdout)).toMatchObject({ restored: true, entries: 7 });
-
-  // This object has two parts.
-  const large = Buffer.alloc(8 * 2 ** 20 + 17, 'pact');
-  await store.write('large', sourceOf(large));
-  expect(large.equals(await store.get('large', large.length))).toBe(true);
-  await expect(store.create('large', Buffer.from('other'))).rejects.toMatchObject({ code: 'exists' });
-  expect(store.exclusive).toBe(true);
-  store.close();
+  expect(await exportAndRestore(await startMinio(directory), directory)).toBe(true);
 });

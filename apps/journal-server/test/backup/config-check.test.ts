@@ -56,6 +56,23 @@ test.each(['GET', 'PUT', 'POST'])('a bucket must allow %s', async (denied) => {
   expect(await warnings('--backup-url', url)).toContain('access denied');
 });
 
+test.each([[[]], [['--settings-only']]])('a URL that can never work fails the check %j', async (flags) => {
+  const { code, stderr } = await runHere(['config', 'check', '--backup-url', places.s3.url('50%'), ...flags]);
+  expect([code, stderr]).toEqual([4, expect.stringContaining('%25')]);
+  expect(stderr).not.toContain('is valid');
+});
+
+test.each(['range', 'if-none-match', 'partNumber=2', 'continuation-token', 'start-after'])(
+  'a bucket must allow requests with %s',
+  async (feature) => {
+    places.s3.fault = ({ url = '', headers }) =>
+      feature in headers || url.includes(feature)
+        ? { kind: 'refuse', status: 403, code: 'AccessDenied' }
+        : undefined;
+    expect(await warnings('--backup-url', places.s3.url('features'))).toContain('access denied');
+  },
+);
+
 test.each([
   [204, '', /^$/u],
   [422, 'error at least one valid stream is required for ingestion', /^$/u],

@@ -11,6 +11,7 @@ const NAMES: Readonly<Record<string, BackupErrorCode>> = {
   InvalidAccessKeyId: 'denied',
   SignatureDoesNotMatch: 'denied',
   ExpiredToken: 'denied',
+  InvalidToken: 'denied',
   CredentialsProviderError: 'denied',
   QuotaExceeded: 'full',
   XMinioStorageFull: 'full',
@@ -75,6 +76,13 @@ export function isBusy({ cause }: BackupError): boolean {
   return (
     cause instanceof Error && (BUSY_STATUSES.includes(statusOf(cause)) || cause.name === 'InternalError')
   );
+}
+
+/** Returns true if the server has responded, and other credentials or settings could change its response. */
+export function isRefusal({ cause, code }: BackupError): boolean {
+  if (!(cause instanceof Error)) return false;
+  const status = statusOf(cause);
+  return code === 'denied' || cause.name === 'NoSuchBucket' || (status >= 300 && status <= 400);
 }
 
 export function isUnreachable({ cause }: BackupError): boolean {

@@ -1,5 +1,5 @@
 /** Stores objects in a bucket, through the S3 API. */
-import { getFips, hash, randomUUID } from 'node:crypto';
+import { randomUUID } from 'node:crypto';
 import { setMaxListeners } from 'node:events';
 import { Readable } from 'node:stream';
 import {
@@ -9,62 +9,45 @@ import {
   HeadObjectCommand,
   ListObjectsV2Command,
   PutObjectCommand,
-  S3Client,
   type PutObjectCommandInput,
+  type S3Client,
 } from '@aws-sdk/client-s3';
 import { Upload } from '@aws-sdk/lib-storage';
-import type { ExtraAuthority } from '@pact-journal/outgoing-http/internal/requests';
-import { within } from '../deadline.ts';
 import { BackupError } from '../errors.ts';
-import { isTimeout, s3Error } from './s3-errors.ts';
-import { S3Transport, type TransportOptions } from './s3-transport.ts';
+import { USES_MD5 } from './s3-client.ts';
+import { isTimeout } from './s3-errors.ts';
+import { S3Session } from './s3-session.ts';
+import type { TransportOptions } from './s3-transport.ts';
 import { assertKey, isKey, type ByteSource, type ObjectInfo, type ObjectStore } from './object-store.ts';
+import type { BucketUrl } from './store-url.ts';
 
-/** Larger objects are uploaded in parts. At most {@link PARTS_IN_FLIGHT} of them are in memory. */
-const PART_SIZE_BYTES = 8 * 1024 * 1024;
+/** At most this many parts of an object are in memory. */
 const PARTS_IN_FLIGHT = 2;
+const READ_SIZE_BYTES = 8 * 1024 * 1024;
 const REMOVED_AT_ONCE = 1_000;
 
-export interface S3StoreOptions {
-  readonly bucket: string;
-  /** Is added before every key. Empty, or ends with `/`. */
-  readonly prefix: string;
-  /** Undefined for AWS or the settings of the SDK. */
-  readonly endpoint: string | undefined;
-  readonly region: string | undefined;
-  /** True if the bucket is in the path instead of the host name. Most other servers than AWS need this. */
-  readonly pathStyle: boolean;
-  /** Undefined for the default of the bucket. */
-  readonly encryption: 'AES256' | 'aws:kms' | undefined;
-  readonly kmsKeyId: string | undefined;
-  readonly authority: ExtraAuthority;
-  /** Time limit without any data, in milliseconds. */
-  readonly requestTimeoutMs: number;
+export interface S3Sizes {
+  /** Larger objects are uploaded in parts. */
+  readonly partSizeBytes: number;
+  readonly keysPerPage: number;
 }
 
 export class S3Store implements ObjectStore {
   readonly url: string;
-  readonly #options: S3StoreOptions;
-  readonly #client: S3Client;
+  readonly #options: BucketUrl;
+  readonly #sizes: S3Sizes;
+  readonly #session: S3Session;
   readonly #closing = new AbortController();
   /** True if the server supports If-None-Match. Undefined before the first object. */
   #conditional: boolean | undefined;
 
   /** The SDK finds the credentials: environment, shared files, web identity or instance metadata. */
-  constructor(options: S3StoreOptions) {
-    const { bucket, prefix, endpoint, region, pathStyle, authority, requestTimeoutMs } = options;
+  constructor(options: BucketUrl, sizes: S3Sizes = { partSizeBytes: 8 * 1024 * 1024, keysPerPage: 1_000 }) {
     this.#options = options;
+    this.#sizes = sizes;
     setMaxListeners(0, this.#closing.signal);
-    this.url = `s3://${bucket}/${prefix}`;
-    this.#client = new S3Client({
-      ...(endpoint === undefined ? {} : { endpoint }),
-      ...(region === undefined ? {} : { region }),
-      forcePathStyle: pathStyle,
-      maxAttempts: 2,
-      // The transport does not support this header.
-      expectContinueHeader: false,
-      requestHandler: new S3Transport(authority, requestTimeoutMs, this.#closing.signal),
-    });
+    this.url = `s3://${options.bucket}/${options.prefix}`;
+    this.#session = new S3Session(options, this.#closing.signal);
   }
 
   get exclusive(): boolean {
@@ -73,38 +56,39 @@ export class S3Store implements ObjectStore {
 
   /** Rejects if there is no region. The SDK needs one for signing requests. */
   async requireRegion(): Promise<void> {
-    await this.#client.config.region();
+    await (await this.#session.client()).config.region();
   }
 
   async create(key: string, bytes: Uint8Array, signal?: AbortSignal): Promise<void> {
-    await this.#run('writing', key, async () => {
-      const honoured = await this.#honoursConditions(signal);
+    await this.#run('writing', key, async (client) => {
+      const honoured = await this.#honoursConditions(client, signal);
       // This is not atomic, as the documentation says. The terms of the writers are the remaining protection.
-      if (!honoured && (await this.#has(key, signal))) throw exists(key);
-      await this.#create(key, bytes, honoured, signal);
+      if (!honoured && (await this.#has(client, key, signal))) throw exists(key);
+      await this.#create(client, key, bytes, honoured, signal);
     });
   }
 
   async #create(
+    client: S3Client,
     key: string,
     bytes: Uint8Array,
     conditional: boolean,
     signal: AbortSignal | undefined,
   ): Promise<void> {
     const condition = conditional ? { IfNoneMatch: '*' } : {};
-    await this.#client.send(
+    await client.send(
       new PutObjectCommand({ ...this.#target(key), Body: bytes, ...condition }),
       this.#requestOptions(signal),
     );
   }
 
   /** Tests the server: it must refuse to create an object that exists. */
-  async #honoursConditions(signal: AbortSignal | undefined): Promise<boolean> {
+  async #honoursConditions(client: S3Client, signal: AbortSignal | undefined): Promise<boolean> {
     if (this.#conditional !== undefined) return this.#conditional;
     const probe = `probe-${randomUUID()}`;
     try {
       for (let attempt = 0; attempt < 2; attempt += 1)
-        await this.#create(probe, Buffer.from('conditional\n'), true, signal);
+        await this.#create(client, probe, Buffer.from('conditional\n'), true, signal);
       this.#conditional = false;
     } catch (error) {
       // Some servers ignore the condition, others refuse every request that has one.
@@ -117,9 +101,9 @@ export class S3Store implements ObjectStore {
     return this.#conditional;
   }
 
-  async #has(key: string, signal: AbortSignal | undefined): Promise<boolean> {
+  async #has(client: S3Client, key: string, signal: AbortSignal | undefined): Promise<boolean> {
     try {
-      await this.#client.send(new HeadObjectCommand(this.#at(key)), this.#requestOptions(signal));
+      await client.send(new HeadObjectCommand(this.#at(key)), this.#requestOptions(signal));
       return true;
     } catch (error) {
       if (error instanceof Error && error.name === 'NotFound') return false;
@@ -128,19 +112,19 @@ export class S3Store implements ObjectStore {
   }
 
   async write(key: string, source: ByteSource, signal?: AbortSignal): Promise<void> {
-    await this.#run('writing', key, async () => {
-      if (source.sizeBytes <= PART_SIZE_BYTES) {
+    await this.#run('writing', key, async (client) => {
+      if (source.sizeBytes <= this.#sizes.partSizeBytes) {
         const bytes = Buffer.concat(await collect(source));
-        await this.#client.send(
+        await client.send(
           new PutObjectCommand({ ...this.#target(key), Body: bytes }),
           this.#requestOptions(signal),
         );
         return;
       }
       const upload = new Upload({
-        client: this.#client,
+        client,
         params: { ...this.#target(key), Body: Readable.from(pieces(source)) },
-        partSize: PART_SIZE_BYTES,
+        partSize: this.#sizes.partSizeBytes,
         queueSize: PARTS_IN_FLIGHT,
       });
       const abort = (): void => void upload.abort();
@@ -172,12 +156,19 @@ export class S3Store implements ObjectStore {
 
   #get(key: string, range: string | undefined, maxBytes: number): Promise<Uint8Array> {
     const limit: TransportOptions = { maxObjectBytes: maxBytes };
-    return this.#run('reading', key, async () => {
-      const { Body, ContentLength } = await this.#client.send(
+    return this.#run('reading', key, async (client) => {
+      const { Body, ContentLength, ContentRange } = await client.send(
         new GetObjectCommand({ ...this.#at(key), ...(range === undefined ? {} : { Range: range }) }),
         { ...limit, ...this.#requestOptions() },
       );
       if (Body === undefined) return new Uint8Array(0);
+      // The whole object is a right response only if the range covers it.
+      const isWhole = range !== undefined && ContentRange === undefined;
+      if (isWhole && (!range.startsWith('bytes=0-') || (ContentLength ?? 0) > maxBytes))
+        throw new BackupError(
+          'unusable',
+          `${this.url} does not return a range of an object: use another server`,
+        );
       if (ContentLength !== undefined && ContentLength > maxBytes) {
         const what = `has ${String(ContentLength)} bytes, but the maximum is ${String(maxBytes)}`;
         throw new BackupError('damaged', `${key}: ${what}`, { key });
@@ -190,11 +181,12 @@ export class S3Store implements ObjectStore {
     const { bucket, prefix: base } = this.#options;
     let token: string | undefined;
     do {
-      const page = await this.#run('listing', prefix, () =>
-        this.#client.send(
+      const page = await this.#run('listing', prefix, (client) =>
+        client.send(
           new ListObjectsV2Command({
             Bucket: bucket,
             Prefix: base + prefix,
+            MaxKeys: this.#sizes.keysPerPage,
             ...(after === undefined || token !== undefined ? {} : { StartAfter: base + after }),
             ...(token === undefined ? {} : { ContinuationToken: token }),
           }),
@@ -222,32 +214,23 @@ export class S3Store implements ObjectStore {
   async remove(keys: readonly string[]): Promise<void> {
     for (let from = 0; from < keys.length; from += REMOVED_AT_ONCE) {
       const some = keys.slice(from, from + REMOVED_AT_ONCE);
-      await this.#run('removing', some[0] ?? '', () =>
-        this.#removeTogether(some).catch(async (error: unknown) => {
+      await this.#run('removing', some[0] ?? '', (client) =>
+        this.#removeTogether(client, some).catch(async (error: unknown) => {
           // Some servers can delete only single objects.
           if (!(error instanceof Error) || error.name !== 'NotImplemented') throw error;
           for (const key of some)
-            await this.#client.send(new DeleteObjectCommand(this.#at(key)), this.#requestOptions());
+            await client.send(new DeleteObjectCommand(this.#at(key)), this.#requestOptions());
         }),
       );
     }
   }
 
-  async #removeTogether(keys: readonly string[]): Promise<void> {
+  async #removeTogether(client: S3Client, keys: readonly string[]): Promise<void> {
     const command = new DeleteObjectsCommand({
       Bucket: this.#options.bucket,
       Delete: { Objects: keys.map((key) => ({ Key: this.#options.prefix + key })), Quiet: true },
     });
-    // Older servers, such as MinIO before 2025, need this header. The SDK sends only a newer checksum.
-    command.middlewareStack.add(
-      (next) => (input) => {
-        const { headers, body } = input.request as { headers: Record<string, string>; body: string };
-        if (getFips() === 0) headers['content-md5'] = hash('md5', body, 'base64');
-        return next(input);
-      },
-      { step: 'build' },
-    );
-    const { Errors: [first] = [] } = await this.#client.send(command, this.#requestOptions());
+    const { Errors: [first] = [] } = await client.send(command, this.#requestOptions());
     if (first === undefined) return;
     const { Key = 'an object', Code = 'an error' } = first;
     throw Object.assign(new Error(`the store reports ${Code} for ${Key}`), { name: Code });
@@ -260,7 +243,6 @@ export class S3Store implements ObjectStore {
 
   close(): void {
     this.#closing.abort();
-    this.#client.destroy();
   }
 
   #requestOptions(signal: AbortSignal = this.#closing.signal): { readonly abortSignal: AbortSignal } {
@@ -272,30 +254,27 @@ export class S3Store implements ObjectStore {
     return { Bucket: this.#options.bucket, Key: this.#options.prefix + key };
   }
 
-  /** The server verifies a SHA-256 and encrypts the object. */
+  /** The server verifies a checksum, and encrypts the object. */
   #target(key: string): PutObjectCommandInput {
     const { encryption, kmsKeyId } = this.#options;
     return {
       ...this.#at(key),
-      ChecksumAlgorithm: 'SHA256',
+      ...(USES_MD5 ? {} : { ChecksumAlgorithm: 'SHA256' }),
       ...(encryption === undefined ? {} : { ServerSideEncryption: encryption }),
       ...(kmsKeyId === undefined ? {} : { SSEKMSKeyId: kmsKeyId }),
     };
   }
 
-  async #run<Result>(doing: string, key: string, work: () => Promise<Result>): Promise<Result> {
+  async #run<Result>(
+    doing: string,
+    key: string,
+    work: (client: S3Client) => Promise<Result>,
+  ): Promise<Result> {
     try {
-      // The limit of the transport does not cover the sources of credentials, such as a program.
-      await within(
-        this.#options.requestTimeoutMs,
-        `getting credentials for ${this.url}`,
-        this.#client.config.credentials(),
-      );
-      return await work();
+      return await this.#session.run(`${doing} ${key} in ${this.url}`, key, work);
     } catch (error) {
-      if (error instanceof BackupError) throw error;
-      if (isPrecondition(error)) throw exists(key, error);
-      throw s3Error(error, `${doing} ${key} in ${this.url}`, key);
+      if (error instanceof BackupError && isPrecondition(error.cause)) throw exists(key, error.cause);
+      throw error;
     }
   }
 }
@@ -315,7 +294,7 @@ function isPrecondition(error: unknown): boolean {
 
 async function* pieces(source: ByteSource): AsyncGenerator<Uint8Array> {
   for (let offset = 0; offset < source.sizeBytes;) {
-    const bytes = await source.read(offset, PART_SIZE_BYTES);
+    const bytes = await source.read(offset, READ_SIZE_BYTES);
     // Copy the bytes, because the source can reuse its memory.
     yield Uint8Array.from(bytes);
     offset += bytes.length;

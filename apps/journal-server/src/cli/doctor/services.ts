@@ -1,6 +1,10 @@
 /** Tries the services that the configuration names. A service that fails now can work later, so it gets a warning. */
-import { randomUUID } from 'node:crypto';
+import { isBackupError } from '@pact-journal/journal-backup';
 import {
+  CHECK_SIZES,
+  checkStore,
+  holdsJournal,
+  parseStoreUrl,
   within,
   Repository,
   type ObjectStore,
@@ -15,6 +19,8 @@ import type { Finding } from './finding.ts';
 import { checkProvider } from './machine.ts';
 
 const TIMEOUT_MS = 10_000;
+/** The check of a store that has responded uploads 5 MiB. */
+const WRITE_TIMEOUT_MS = 60_000;
 
 /** Tries all services at the same time. */
 export async function checkServices(config: ServerConfig): Promise<readonly Finding[]> {
@@ -22,32 +28,40 @@ export async function checkServices(config: ServerConfig): Promise<readonly Find
   return (await Promise.all(checks.map((check) => check(config)))).flat();
 }
 
-async function checkBackup({ backup, cluster }: ServerConfig): Promise<readonly Finding[]> {
-  if (backup.url === '') return [];
+/** Returns a problem for a `backup.url` that works on no machine. */
+export function checkBackupUrl({ backup }: ServerConfig): readonly Finding[] {
+  try {
+    if (backup.url !== '') parseStoreUrl(backup.url);
+    return [];
+  } catch (error) {
+    return [{ check: 'backup store', status: 'problem', message: `backup.url: ${reasonOf(error)}` }];
+  }
+}
+
+async function checkBackup(config: ServerConfig): Promise<readonly Finding[]> {
+  const { backup, cluster } = config;
+  const problems = checkBackupUrl(config);
+  if (backup.url === '' || problems.length > 0) return problems;
   const check = 'backup store';
   let store: ObjectStore | undefined;
   try {
-    store = await openStore(backup.url);
-    return [
-      { check, status: 'ok', message: await within(TIMEOUT_MS, store.url, tryStore(store, cluster.id)) },
-    ];
+    store = await openStore(backup.url, CHECK_SIZES);
+    const contents = await within(TIMEOUT_MS, store.url, contentsOf(new Repository(store), cluster.id));
+    await within(WRITE_TIMEOUT_MS, store.url, checkStore(store));
+    return [{ check, status: 'ok', message: `${store.url} is writable, and contains ${contents}` }];
   } catch (error) {
     const message = `backup.url: ${reasonOf(error)}; the backup fails until this works`;
-    return [{ check, status: 'warning', message }];
+    return [{ check, status: isBackupError(error, 'unusable') ? 'problem' : 'warning', message }];
   } finally {
     store?.close();
   }
 }
 
-/** Lists, reads, creates and deletes, as the export does. Returns a description of the store. */
-async function tryStore(store: ObjectStore, clusterId: string): Promise<string> {
-  const repository = new Repository(store);
-  await repository.latestWriter();
+async function contentsOf(repository: Repository, clusterId: string): Promise<string> {
+  const hasJournal = await holdsJournal(repository, clusterId);
   const identity = await repository.ownIdentity(clusterId);
-  const probe = `probe-${randomUUID()}`;
-  await store.create(probe, Buffer.from('writable\n'));
-  await store.remove([probe]);
-  return `${store.url} is writable, and contains ${identity === undefined ? 'no backup' : 'a backup of this cluster'}`;
+  if (identity !== undefined) return 'a backup of this cluster';
+  return hasJournal ? 'a backup without its backup.json' : 'no backup';
 }
 
 /** Sends a request without entries, which passes the same authentication as the others. */

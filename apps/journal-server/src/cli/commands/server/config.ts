@@ -40,12 +40,12 @@ export function register(program: Command, context: CliContext): void {
   addSettingFlags(check).action(async (options: Readonly<Record<string, unknown>>) => {
     const sources = configSources(options, context.env);
     const { config: loaded, settings } = await loadConfig(sources).catch(asUsageError(context));
-    let findings: readonly Finding[] = [];
+    const { checkBackupUrl, checkServices } = await import('../../doctor/services.ts');
+    let findings = checkBackupUrl(loaded);
     if (options['settingsOnly'] !== true) {
       const { Materials } = await import('@pact-journal/journal-auth/internal/tls');
       (await Materials.load({ config: loaded, onFailure: () => undefined }).catch(serverFailure)).close();
       const { checkCertificates } = await import('../../doctor/machine.ts');
-      const { checkServices } = await import('../../doctor/services.ts');
       findings = [...(await checkCertificates(loaded)), ...(await checkServices(loaded))];
     }
     if (findings.some(({ status }) => status === 'problem')) report(findings, context);
