@@ -135,6 +135,9 @@ export class LokiReceiver {
     const received = { atMs: performance.now(), headers: request.headers, sizeBytes: body.length };
     this.requests.push(received);
     const problem = envelopeProblem(request, body.length);
+    // The exporter sends this to learn the time. Loki refuses it.
+    if (problem === undefined && body.toString() === '{"streams":[]}')
+      return void response.writeHead(422).end();
     const pushed = problem === undefined ? parsePush(body) : problem;
     if (typeof pushed === 'string') {
       this.violations.push(pushed);

@@ -26,14 +26,19 @@ export interface LokiTarget {
 }
 
 /** The result of a request. `code` is the HTTP status, or `unreachable`. */
-export type PushOutcome = { readonly code: string; readonly reason: string } & (
+export type PushOutcome = {
+  readonly code: string;
+  readonly reason: string;
+  /** The time of Loki, in milliseconds since 1970, if its response has one. */
+  readonly nowMs?: number;
+} & (
   | { readonly kind: 'accepted' }
   /** Try again, but not before `waitMs`. */
   | { readonly kind: 'later'; readonly waitMs: number }
   /** One of the entries is too old for Loki, or too far behind the newest entry of its stream. */
   | { readonly kind: 'tooOld' | 'behind' }
-  /** One of the entries lies too far in the future. `nowMs` is the time of Loki, in milliseconds since 1970. */
-  | { readonly kind: 'tooNew'; readonly nowMs: number }
+  /** One of the entries lies too far in the future. */
+  | { readonly kind: 'tooNew' }
   /** One of the lines is longer than the limit of Loki. */
   | { readonly kind: 'tooLong'; readonly limitBytes: number }
 );
@@ -82,14 +87,14 @@ async function secretIn(file: string): Promise<string> {
 
 /** Only the text tells a refused entry from a refused request. Both have the status 400. */
 function outcomeOf(response: ServiceResponse): PushOutcome {
-  const facts = { code: String(response.status), reason: excerptOf(response) };
+  const nowMs = Date.parse(response.headers['date'] ?? '');
+  const facts = { code: String(response.status), reason: excerptOf(response), ...(nowMs > 0 && { nowMs }) };
   if (CONFIRMATIONS.includes(response.status) && !isWebPage(response)) return { kind: 'accepted', ...facts };
   const said = response.status === 400 ? response.body.toString() : '';
   const limit = /max entry size '?(\d+)/i.exec(said)?.[1];
   if (limit !== undefined) return { kind: 'tooLong', limitBytes: Number(limit), ...facts };
   if (/timestamp too old/i.test(said)) return { kind: 'tooOld', ...facts };
-  if (/timestamp too new/i.test(said))
-    return { kind: 'tooNew', nowMs: Date.parse(response.headers['date'] ?? '') || Date.now(), ...facts };
+  if (/timestamp too new/i.test(said)) return { kind: 'tooNew', ...facts };
   if (/entry (?:too far behind|out of order)/i.test(said)) return { kind: 'behind', ...facts };
   return { kind: 'later', waitMs: retryAfterMs(response), ...facts };
 }

@@ -55,10 +55,21 @@ export class LokiSender {
   /** Sends the first entries from `from`, but none from the sequence `until` on. */
   async deliver(from: Position, until: number, signal: AbortSignal): Promise<Delivery> {
     const { journal, lineSizeBytesMax, entryAgeMsMax, nowMs } = this.#options;
-    const oldestNs = entryAgeMsMax === 0 ? 0n : BigInt(nowMs() - entryAgeMsMax) * 1_000_000n;
+    const oldestAt = (ms: number): bigint =>
+      entryAgeMsMax === 0 ? 0n : BigInt(ms - entryAgeMsMax) * 1_000_000n;
+    let oldestNs = oldestAt(nowMs());
+    let hasAskedForTime = false;
     for (let form: Form = { lineSizeBytesMax, isLate: false }; ;) {
       const limits = { ...this.#options, ...form, oldestNs, until, entriesMax: this.#entriesMax };
       const batch = await collect(journal, from, limits, this.#options.source);
+      if (batch.tooOld > 0 && !hasAskedForTime) {
+        // A clock that is ahead makes new entries look old. The response to an empty request has the time of Loki.
+        const answer = await push(this.#options.target, encodePush([]), signal);
+        if (answer.code === 'unreachable') return { kind: 'later', reason: answer.reason, waitMs: 0 };
+        oldestNs = oldestAt(Math.min(nowMs(), answer.nowMs ?? Infinity));
+        hasAskedForTime = true;
+        continue;
+      }
       const count = batch.entries.length;
       if (count === 0) return this.#done(from, batch, 0);
       const outcome = await this.#push(batch, signal);
@@ -116,7 +127,7 @@ export class LokiSender {
 function otherForm(form: Form, outcome: PushOutcome, entries: number): Form | undefined {
   if (outcome.kind === 'behind' && !form.isLate) return { ...form, isLate: true };
   if (outcome.kind === 'tooNew' && form.lokiNs === undefined)
-    return { ...form, lokiNs: BigInt(outcome.nowMs) * 1_000_000n };
+    return { ...form, lokiNs: BigInt(outcome.nowMs ?? Date.now()) * 1_000_000n };
   if (outcome.kind === 'tooLong' && outcome.limitBytes < form.lineSizeBytesMax)
     return { ...form, lineSizeBytesMax: outcome.limitBytes };
   if (outcome.code === '413' && entries === 1 && form.lineSizeBytesMax > 0)

@@ -55,6 +55,12 @@ test('they also arrive while the clock of the member is still wrong', async () =
   expect(sequences).toEqual([0, 1]);
 });
 
+test('a clock that is ahead does not make new entries too old, and old ones stay too old', async () => {
+  const { delivery, sequences } = await deliver([-8 * DAY_MS, -1_000], 30 * DAY_MS);
+  expect(delivery).toMatchObject({ kind: 'done', sent: 1, skipped: 1 });
+  expect(sequences).toEqual([1]);
+});
+
 test('a stored position in the future does not move later entries there', async () => {
   const lastNs = BigInt(Date.now() + 30 * DAY_MS) * 1_000_000n;
   const { delivery, sequences } = await deliver([-1_000, 0], 0, { next: 0, lastNs });
