@@ -89,7 +89,7 @@ export function isBefore(record: Beginning, target: Target): boolean {
     case 'sequence':
       return record.entries <= target.sequence;
     case 'time':
-      return record.clock <= target.time;
+      return record.clock <= target.time || record.entries < (target.minEntries ?? 0);
   }
 }
 
@@ -99,5 +99,6 @@ export function tooEarly(where: string, target: Target, oldest: Beginning | unde
     oldest === undefined
       ? 'it has no snapshot'
       : `the oldest point is sequence ${String(oldest.entries - 1)} of ${oldest.clock}`;
-  return noSuchPoint(`${where} does not go back to ${asked}: ${earliest}`);
+  const advice = target.kind === 'time' ? '. If a clock was wrong then, pass --to-sequence' : '';
+  return noSuchPoint(`${where} does not go back to ${asked}: ${earliest}${advice}`);
 }

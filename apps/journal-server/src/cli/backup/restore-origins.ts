@@ -36,7 +36,7 @@ export interface RestoreOrigin {
   /** The name of the cluster that has written the source. */
   readonly clusterId: string;
   /** Returns the source for the requested point. `target` can say more about that point than the request. */
-  readonly source: (target: Target) => RestoreSource;
+  readonly source: (target: Target) => Promise<RestoreSource>;
   /** Returns when the store has received this log index by its own clock, in milliseconds since 1970, if that is known. */
   readonly storedMs: (index: number) => number | undefined;
   /** Returns the source for the end of the backup or the directory, or for the last good state before it. */
@@ -47,8 +47,8 @@ export interface RestoreOrigin {
   readonly members: () => Promise<readonly Member[]>;
   /** The data directory, if the source is one. */
   readonly directory?: string;
-  /** Total number of bytes to read. */
-  readonly readBytes: number;
+  /** Returns the total number of bytes to read. Call `source` first. */
+  readonly readBytes: () => number;
   /** Completes the text "restored ..." or "would restore ...". */
   readonly description: string;
   /** Warnings for the operator. */
@@ -93,7 +93,8 @@ async function backupOrigin(
   flags: OriginFlags,
   target: Target,
 ): Promise<RestoreOrigin> {
-  let plan = await planRestore(repository, target);
+  // The restore point for a time depends on what the newest state says about the clocks.
+  let plan = await planRestore(repository, target.kind === 'time' ? { kind: 'end' } : target);
   const damage = flags.onlyNeeded === true ? [] : await findDamage(context, repository);
   let avoided: readonly string[] = [];
   const onArrival = (used: RestorePlan, warnings: readonly string[]): void => {
@@ -102,13 +103,16 @@ async function backupOrigin(
   };
   return {
     clusterId: plan.clusterId,
-    source: (exact) => backupSource(repository, { ...plan, target: exact }, { onArrival }),
+    source: async (exact) => {
+      if (exact.kind === 'time') plan = await planRestore(repository, exact);
+      return backupSource(repository, plan, { onArrival });
+    },
     storedMs: (index) => plan.contents.batches.findLast(({ firstIndex }) => firstIndex <= index)?.modifiedMs,
     newest: async () =>
       backupSource(repository, await planRestore(repository, { kind: 'end' }), { acceptsLess: true }),
     lastIndex: plan.reach.index,
     members: () => membersOfBackup(repository, plan.contents),
-    readBytes: plan.readBytes,
+    readBytes: () => plan.readBytes,
     description: `${describeTarget(target, 'the end of the backup')} of cluster ${plan.clusterId}`,
     warnings: (restored) => {
       const known =
@@ -144,13 +148,13 @@ function directoryOrigin(directory: string, remains: DirectoryRemains, target: T
   const unread = ({ index }: Restored): number => (target.kind === 'end' ? lastIndex - index : 0);
   return {
     clusterId: remains.clusterId ?? '',
-    source: (exact) => directorySource(directory, remains, exact),
+    source: (exact) => Promise.resolve(directorySource(directory, remains, exact)),
     storedMs: () => undefined,
     newest: () => Promise.resolve(directorySource(directory, remains, { kind: 'end' })),
     lastIndex,
     members: () => Promise.resolve(membersOfDirectory(remains)),
     directory,
-    readBytes: remains.snapshots[0]?.chunks.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) ?? 0,
+    readBytes: () => remains.snapshots[0]?.chunks.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) ?? 0,
     description: `${describeTarget(target, 'everything')} in ${directory}`,
     warnings: (restored) => (unread(restored) > 0 ? [lostEntries(remains, restored)] : []),
     lines: (restored) => [

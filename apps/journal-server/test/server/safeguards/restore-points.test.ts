@@ -128,6 +128,14 @@ describe('--to-time after a wrong clock', () => {
     expect((await restore('--to-time', at(120))).state?.entryCount).toBe(5);
   });
 
+  test('finds a point after the correction if all restore points have a wrong time', async () => {
+    const restore = await aBackup(async (leader) => {
+      await leader.submit({ type: 'SetClockBack', author, by_ms: 30 * DAY * 1_000 }, at(-30 * DAY));
+      for (const seconds of [10, 30]) await commitAt(leader, at(seconds - 30 * DAY));
+    });
+    expect((await restore('--to-time', at(20 - 30 * DAY))).state?.entryCount).toBe(3);
+  });
+
   test('is refused while the journal is ahead', async () => {
     const restore = await aBackup(async (leader) => {
       await wrongCommits(leader);

@@ -135,13 +135,14 @@ async function restoreTo(job: Job, target: Target, later: LaterJournal): Promise
   const { config, context, flags, founding, origin, where } = job;
   const dry = flags.dryRun === true;
   const isEarlier = target.kind !== 'end';
-  const progress = startByteProgress(context, origin.readBytes, dry ? 'tried' : 'restored');
+  const source = await origin.source(target);
+  const progress = startByteProgress(context, origin.readBytes(), dry ? 'tried' : 'restored');
   let leftToDo: readonly string[] = [];
   let decisions: { readonly repeated: readonly Decision[]; readonly left: readonly Decision[] } = {
     repeated: [],
     left: [],
   };
-  const restored = await (dry ? rehearseRestore : restore)(origin.source(target), {
+  const restored = await (dry ? rehearseRestore : restore)(source, {
     ...where,
     members: founding.members,
     learners: founding.learners ?? [],
