@@ -40,6 +40,7 @@ export class Replay {
   readonly state: JournalState;
   #index: number;
   #term: number;
+  #entryIndex: number | undefined;
   /** The snapshot from which the state reads its history. */
   readonly #held: HeldSnapshot | undefined;
 
@@ -113,6 +114,11 @@ export class Replay {
     return this.#index;
   }
 
+  /** The index of the command that has appended the newest journal entry. Undefined if the snapshot contains it. */
+  get entryIndex(): number | undefined {
+    return this.#entryIndex;
+  }
+
   get term(): number {
     return this.#term;
   }
@@ -140,7 +146,8 @@ export class Replay {
 
   /** Applies the next entry, or returns true if the target is reached. */
   advance(entry: Entry, target: Target): boolean {
-    if (this.reached(target) || isBeyond(target, entry, this.state.entryCount)) return true;
+    const { entryCount } = this.state;
+    if (this.reached(target) || isBeyond(target, entry, entryCount)) return true;
     try {
       if (entry.type === 'normal' && entry.data.length > 0) applyLogEntry(this.state, entry);
     } catch (cause) {
@@ -148,6 +155,7 @@ export class Replay {
       if (!(cause instanceof TypeError || cause instanceof RangeError)) throw cause;
       throw damagedObject(`log entry ${String(entry.index)}`, 'does not fit the snapshot before it', cause);
     }
+    if (this.state.entryCount > entryCount) this.#entryIndex = entry.index;
     this.#index = entry.index;
     this.#term = entry.term;
     return false;

@@ -29,6 +29,9 @@ export interface RestoreSource {
   ): Promise<Replay>;
 }
 
+/** Where a restore has stopped in the Raft log. */
+export type LogPosition = Pick<Replay, 'entryIndex' | 'index'>;
+
 export interface BackupRestoreOptions {
   /** Must be missing or empty. */
   readonly dataDir: string;
@@ -41,7 +44,11 @@ export interface BackupRestoreOptions {
   /** Appends a pause for each unfinished rollout. The result describes the state before these entries. @internal */
   readonly pausesRollouts?: boolean;
   /** Runs before the result appears. It can add durable files to `staging`, which a rehearsal does not have. */
-  readonly complete?: (state: JournalState, staging: string | undefined, index: number) => Promise<void>;
+  readonly complete?: (
+    state: JournalState,
+    staging: string | undefined,
+    position: LogPosition,
+  ) => Promise<void>;
   /** Runs after `complete`, and returns how many commands it has applied. The result describes the state before them. @internal */
   readonly append?: (state: JournalState) => number;
 }
@@ -93,7 +100,7 @@ export async function rehearseRestore(
 ): Promise<Restored> {
   await requireTarget(options.dataDir);
   const inspect = async (replay: Replay): Promise<Restored> => {
-    await options.complete?.(replay.state, undefined, replay.index);
+    await options.complete?.(replay.state, undefined, replay);
     const restored = outcomeOf(replay);
     options.append?.(replay.state);
     return restored;
@@ -131,7 +138,7 @@ async function fill(
   const snapshots = await openSnapshots(staging, clusterId, source.clusterId);
   try {
     const replay = await source.bringForward(snapshots, options.onProgress);
-    await options.complete?.(replay.state, staging, replay.index);
+    await options.complete?.(replay.state, staging, replay);
     // Certificates of compute nodes contain the name of the old cluster, and stay valid.
     if (clusterId !== source.clusterId) replay.state.addFormerCluster(source.clusterId);
     const restored = outcomeOf(replay);

@@ -99,6 +99,14 @@ class Site {
     expect(this.has(key), 'at its end').toBe(false);
   }
 
+  /** Follows the runbook: corrects the clock, restarts the member, and sets the time back. */
+  async repair(offMs: number): Promise<void> {
+    this.errorMs = 0;
+    await this.pass(0);
+    await this.restart(offMs, 0);
+    await resetTime(this.host, anIdentity());
+  }
+
   async restart(offMs: number, errorMs: number): Promise<void> {
     this.stop();
     await this.pass(offMs);
@@ -119,28 +127,28 @@ describe.each([HOUR, 30 * DAY, 3_650 * DAY])('after a clock was %i ms ahead', (e
   test('new entries have the right time, and a TTL counts the time without a member', async () => {
     const site = await afterRestartWith(errorMs);
     site.commit('vm.wrong');
-    await site.restart(MINUTE, 0);
+    await site.repair(MINUTE);
     expect(site.commit('vm.guest', 15 * MINUTE)).toBe(0);
     expect(site.host.clock.trouble().journalAheadMs).toBe(0);
     await site.restart(10 * MINUTE, 0);
     await site.expectEnd('vm.guest', 5 * MINUTE);
   });
 
-  test('a TTL from the wrong clock ends in time, although the clock was corrected during a stop', async () => {
+  test('a TTL from the wrong clock ends in time', async () => {
     const site = await afterRestartWith(errorMs);
     site.commit('vm.guest', 30 * MINUTE);
-    await site.restart(20 * MINUTE, 0);
+    await site.repair(20 * MINUTE);
     await site.expectEnd('vm.guest', 10 * MINUTE);
   });
 
   test('a search by time finds the entries after the correction, and only those', async () => {
     const site = await afterRestartWith(errorMs);
     for (let count = 0; count < 20; count += 1) site.commit('vm.wrong');
-    await site.restart(MINUTE, 0);
+    await site.repair(MINUTE);
     await site.pass(MINUTE);
     const since = new Date(site.realMs).toISOString();
     site.commit('vm.right');
-    expect([...site.journal.entries({ since })].map(({ sequence }) => sequence)).toEqual([22]);
+    expect([...site.journal.entries({ since })].map(({ sequence }) => sequence)).toEqual([23]);
   });
 
   test('requests and emergencies keep their remaining time', async () => {
@@ -161,9 +169,8 @@ describe.each([HOUR, 30 * DAY, 3_650 * DAY])('after a clock was %i ms ahead', (e
       return [...ends, ...starts].map((time) => Date.parse(time) - site.errorMs);
     };
     const before = times();
-    await site.restart(MINUTE, 0);
-    // The pause before the wrong entry counts as a part of the jump.
-    expect(times()).toEqual(before.map((ms) => ms - MINUTE / 2));
+    await site.repair(MINUTE);
+    expect(times()).toEqual(before);
     expect(before).toHaveLength(2);
   });
 });
@@ -174,7 +181,7 @@ test('a TTL from before the jump keeps its end', async () => {
   site.commit('vm.guest', 5 * DAY);
   await site.restart(0, 2 * DAY);
   site.commit('vm.wrong');
-  await site.restart(HOUR, 0);
+  await site.repair(HOUR);
   await site.expectEnd('vm.guest', 5 * DAY - HOUR);
 });
 
@@ -258,6 +265,17 @@ describe('a clock that is years behind, as after an empty battery', () => {
     await site.restart(10 * MINUTE, 0);
     await site.expectEnd('vm.guest', 40 * MINUTE);
   });
+});
+
+test('a clock that is hours behind after a quiet night neither ends a TTL nor dates an entry back', async () => {
+  const site = await afterRestartWith(0);
+  await site.pass(3 * HOUR);
+  site.commit('vm.guest', HOUR);
+  await site.restart(0, -2 * HOUR);
+  expect(site.host.clock.trouble().journalAheadMs).toBe(2 * HOUR);
+  expect(site.commit('vm.during')).toBe(0);
+  await site.restart(10 * MINUTE, 0);
+  await site.expectEnd('vm.guest', 50 * MINUTE);
 });
 
 test('right clocks add no entry', async () => {

@@ -9,8 +9,8 @@ import { runHere } from '../../support/server/run-cli.ts';
 import { TestCluster } from '../../support/server/test-cluster.ts';
 
 test.for([
-  ['repairs its time by itself', true],
-  ['that has begun with that clock is repaired by reset-time', false],
+  ['is repaired by reset-time', true],
+  ['that has begun with that clock is repaired too', false],
 ] as const)('an only member %s', { timeout: 600_000 }, async ([, hasRightEntry], context) => {
   needs(context, 'faketime');
   const directory = await mkdtemp(join(tmpdir(), 'pact-clock-'));
@@ -60,10 +60,8 @@ test.for([
   await restart('+30d');
   await done('set kernel vm.wrong 1 --global');
   await restart('+0');
-  if (!hasRightEntry) {
-    await expect.poll(alarms, SOON).toContain('journalAhead');
-    await done('reset-time');
-  }
+  await expect.poll(alarms, SOON).toContain('journalAhead');
+  await done('reset-time');
   await expect
     .poll(async () => (await entries()).at(-1)?.message, SOON)
     .toContain("set the journal's time back");

@@ -137,7 +137,7 @@ export class LokiReceiver {
     const problem = envelopeProblem(request, body.length);
     // The exporter sends this to learn the time. Loki refuses it.
     if (problem === undefined && body.toString() === '{"streams":[]}')
-      return void response.writeHead(422).end();
+      return void response.writeHead(422, { date: new Date(Date.now()).toUTCString() }).end();
     const pushed = problem === undefined ? parsePush(body) : problem;
     if (typeof pushed === 'string') {
       this.violations.push(pushed);

@@ -6,13 +6,6 @@ import { msToTimestamp, timestampToMs } from '../timestamp.ts';
 import type { EntrySeq, Timestamp } from '../types.ts';
 import { firstSteps } from './entries.ts';
 
-/** A leap of the journal's time between two entries. @internal */
-export interface ClockJump {
-  /** The entry after the leap. */
-  readonly first: EntrySeq;
-  readonly lengthMs: number;
-}
-
 const msOf = (time: Timestamp): number => timestampToMs(time) ?? 0;
 
 const firstAfter = (tables: Tables, time: Timestamp): EntrySeq =>
@@ -37,6 +30,11 @@ export class ClockQueries {
     return this.#tables.clockHistory.aheadMs;
   }
 
+  /** The entry from which on the journal has been ahead, or undefined if it is not. */
+  get aheadSince(): EntrySeq | undefined {
+    return this.#tables.clockHistory.aheadSince;
+  }
+
   /** Each time that the journal has set its time back, the oldest first. */
   get steps(): readonly TakenStep[] {
     return this.#tables.clockHistory.steps;
@@ -59,13 +57,12 @@ export class ClockQueries {
   }
 
   /**
-   * Returns the leap that has carried the journal past the present time of the clocks, or undefined if the history shows none.
+   * Returns the entry with which a wrong clock has carried the journal past `now`, or undefined if the history does not show it.
    *
-   * A journal that is ahead of the clocks either had a wrong clock earlier, or the clocks are behind now. In the first case, the
-   * present lies in a pause between two entries, which is at least as long as the journal is ahead. A much longer pause is no
+   * `now` then lies in a pause between two entries, which is at least as long as the journal is ahead. A much longer pause is no
    * evidence, because a quiet journal has such pauses anyway.
    */
-  jumpOver(now: Timestamp): ClockJump | undefined {
+  jumpOver(now: Timestamp): EntrySeq | undefined {
     const { clock, entries } = this.#tables;
     const first = firstAfter(this.#tables, now);
     const beforeMs = this.msOf(first - 1);
@@ -73,6 +70,6 @@ export class ClockQueries {
     const afterMs = first < entries.length ? (this.msOf(first) ?? 0) : msOf(clock);
     const lengthMs = afterMs - beforeMs;
     const aheadMs = msOf(clock) - msOf(now);
-    return lengthMs >= aheadMs && lengthMs <= 2 * aheadMs ? { first, lengthMs } : undefined;
+    return lengthMs >= aheadMs && lengthMs <= 2 * aheadMs ? first : undefined;
   }
 }

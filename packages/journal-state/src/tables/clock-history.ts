@@ -11,6 +11,8 @@ export interface TakenStep extends ClockStep {
 
 export interface ClockHistoryState {
   readonly aheadMs: number;
+  /** The entry that has first recorded the present difference. Missing without one. */
+  readonly aheadSince?: EntrySeq;
   readonly steps: readonly TakenStep[];
 }
 
@@ -38,6 +40,10 @@ export class ClockHistory {
     return this.#state?.aheadMs ?? 0;
   }
 
+  get aheadSince(): EntrySeq | undefined {
+    return this.#state?.aheadSince;
+  }
+
   /** The oldest first. */
   get steps(): readonly TakenStep[] {
     return this.#state?.steps ?? [];
@@ -46,7 +52,11 @@ export class ClockHistory {
   /** Returns the step that the entry has taken, if any. */
   follow({ sequence, timestamp }: ConfigEntry, notice: ClockNotice): TakenStep | undefined {
     const step = notice.step && { ...notice.step, sequence, time: timestamp };
-    this.#state = { aheadMs: notice.ahead_ms, steps: step ? [...this.steps, step] : this.steps };
+    this.#state = {
+      aheadMs: notice.ahead_ms,
+      ...(notice.ahead_ms > 0 && { aheadSince: this.aheadSince ?? sequence }),
+      steps: step ? [...this.steps, step] : this.steps,
+    };
     return step;
   }
 

@@ -1,9 +1,9 @@
 /**
  * On the leader, keeps deadlines in real time while the time of the journal is ahead of the clocks.
  *
- * Either an earlier clock was ahead, or the present ones are behind. If the history shows the jump, the keeper sets the journal's
- * time back. Otherwise only a person can tell. The journal then continues from its own time, and the keeper records the difference,
- * so that the next leader can count the time in which no member ran.
+ * Either an earlier clock was ahead, or the present ones are behind. Both leave the same history, so only a person can tell. The
+ * journal continues from its own time, and the keeper records the difference, so that the next leader can count the time in which no
+ * member ran. The difference ends when the clocks are set, or with `resetTime`.
  */
 import {
   msToTimestamp,
@@ -19,8 +19,6 @@ import { notPossible } from '../rpc/errors.ts';
 import { SKEW_MS_MAX } from './journal-clock.ts';
 
 const CHECK_INTERVAL_MS = 1_000;
-/** A member is seldom stopped for longer, so a larger difference that ends during a stop means that its clock was corrected. */
-const USUAL_STOP_MS_MAX = 86_400_000;
 
 type Host = Pick<JournalMember, 'checkLevel' | 'clock' | 'featureLevel' | 'journal' | 'log' | 'writer'>;
 
@@ -81,19 +79,11 @@ export class ClockKeeper {
     const { times } = journal();
     const recordedMs = times.aheadMs;
     const aheadMs = clock.aheadOfClocksMs();
-    const hasChanged = Math.abs(aheadMs - recordedMs) > SKEW_MS_MAX;
-    if (this.#hasWatched && !hasChanged) return undefined;
-    const { journalAheadMs } = clock.trouble();
-    const jump = journalAheadMs > 0 ? times.jumpOver(msToTimestamp(clock.agreed())) : undefined;
-    if (jump !== undefined) {
-      // An unknown time has passed since the newest entry, unless the difference was measured. The jump is its upper limit.
-      const isMeasured = this.#hasWatched || recordedMs > 0;
-      return setBack(this.#host, SYSTEM_IDENTITY, isMeasured ? journalAheadMs : jump.lengthMs, jump.first);
-    }
-    if (!hasChanged) return undefined;
-    // Without a leader, the clocks have passed the journal's newest time. Its deadlines still contain the difference.
-    if (!this.#hasWatched && aheadMs === 0 && recordedMs <= USUAL_STOP_MS_MAX)
-      return setBack(this.#host, SYSTEM_IDENTITY, recordedMs);
+    if (Math.abs(aheadMs - recordedMs) <= SKEW_MS_MAX) return undefined;
+    // The clocks have passed the journal during a stop, either by running or because they were set. Only in the first case do
+    // the deadlines since the record contain the difference. They move back, so that none ends late.
+    if (!this.#hasWatched && aheadMs === 0)
+      return setBack(this.#host, SYSTEM_IDENTITY, recordedMs, times.aheadSince);
     return writer.submitOwn({ type: 'NoteClock', ahead_ms: aheadMs, author: SYSTEM_IDENTITY });
   }
 }
@@ -114,14 +104,15 @@ export async function resetTime(host: Host, author: Identity): Promise<TimeReset
   if (jumpMs !== 0)
     throw notPossible('the clock of the leader has jumped: restart that member first, if its time is right');
   if (journalAheadMs === 0) return { sequence: undefined, byMs: 0 };
-  return { sequence: await setBack(host, author, journalAheadMs), byMs: journalAheadMs };
+  const first = host.journal().times.jumpOver(msToTimestamp(clock.agreed()));
+  return { sequence: await setBack(host, author, journalAheadMs, first), byMs: journalAheadMs };
 }
 
 async function setBack(
   host: Host,
   author: Identity,
   byMs: number,
-  first?: EntrySeq,
+  first: EntrySeq | undefined,
 ): Promise<EntrySeq | undefined> {
   const { clock, log, writer } = host;
   const aheadMs = clock.now() - clock.agreed();

@@ -37,7 +37,7 @@ export interface RestoreOrigin {
   readonly clusterId: string;
   /** Returns the source for the requested point. `target` can say more about that point than the request. */
   readonly source: (target: Target) => Promise<RestoreSource>;
-  /** Returns when the store has received this log index by its own clock, in milliseconds since 1970, if that is known. */
+  /** Returns when the store has received this log index by its own clock, in milliseconds since 1970. An earlier index counts as its oldest one. */
   readonly storedMs: (index: number) => number | undefined;
   /** Returns the source for the end of the backup or the directory, or for the last good state before it. */
   readonly newest: () => Promise<RestoreSource>;
@@ -107,7 +107,10 @@ async function backupOrigin(
       if (exact.kind === 'time') plan = await planRestore(repository, exact);
       return backupSource(repository, plan, { onArrival });
     },
-    storedMs: (index) => plan.contents.batches.findLast(({ firstIndex }) => firstIndex <= index)?.modifiedMs,
+    storedMs: (index) => {
+      const { batches } = plan.contents;
+      return (batches.findLast(({ firstIndex }) => firstIndex <= index) ?? batches[0])?.modifiedMs;
+    },
     newest: async () =>
       backupSource(repository, await planRestore(repository, { kind: 'end' }), { acceptsLess: true }),
     lastIndex: plan.reach.index,

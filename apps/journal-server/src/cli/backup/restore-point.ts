@@ -7,11 +7,15 @@ import type { RestoreOrigin } from './restore-origins.ts';
 
 /** Clocks that are right can differ by this much, in milliseconds. */
 const SKEW_MS_MAX = 30_000;
+/** An export usually takes less, in milliseconds. */
+const EXPORT_MS_MAX = 900_000;
 
 /** The state that a restore has reached, and its log index. */
 export interface Point {
   readonly state: JournalState;
   readonly index: number;
+  /** The log index of the newest entry, if that is known. */
+  readonly entryIndex: number | undefined;
 }
 
 /** If the journal has set its time back before the requested time, all earlier entries are older, whatever times they have. */
@@ -52,21 +56,38 @@ export function checkRealTime(
   if (target.kind !== 'time') return;
   const wantedMs = timestampToMs(target.time) ?? 0;
   const { entryCount, times } = point.state;
-  const nextMs = later.state?.times.realMsOf(entryCount);
-  // The restore has stopped at a command with a later time. The clock of the store shows when that command existed already.
-  const storedMs = origin.storedMs(point.index + 1);
-  const doubts = [
-    times.aheadMs > 0,
-    nextMs !== undefined && (nextMs <= wantedMs || nextMs > Date.now() + SKEW_MS_MAX),
-    nextMs !== undefined && storedMs !== undefined && storedMs < wantedMs - SKEW_MS_MAX,
-  ];
-  if (!doubts.includes(true)) return;
+  const isInDoubt =
+    times.aheadMs > 0 ||
+    (later.state !== undefined && mayBeOlder(later.state, entryCount, wantedMs)) ||
+    storeContradicts(point, wantedMs, origin);
+  if (!isInDoubt) return;
   const last = (later.state ?? point.state).entryCount - 1;
   throw new CliError(
     'refused',
-    `cannot tell which entries are older than ${target.time}, because a clock was wrong near entry ${String(Math.min(entryCount, last))}: ` +
+    `cannot tell which entries are older than ${target.time}, because a clock was wrong or the export was late near entry ${String(Math.min(entryCount, last))}: ` +
       `pass --to-sequence instead, with an entry up to ${String(last)}`,
   );
+}
+
+/** Returns true if the first entry that the restore leaves out has the time of a clock that was ahead. */
+function mayBeOlder(later: JournalState, sequence: number, wantedMs: number): boolean {
+  const entry = later.entry(sequence);
+  if (entry === undefined) return false;
+  const recordedMs = timestampToMs(entry.timestamp) ?? 0;
+  const endMs = Math.min((timestampToMs(later.clock) ?? 0) - later.times.aheadMs, Date.now());
+  const realMs = later.times.realMsOf(sequence) ?? 0;
+  const isCorrected = later.times.msOf(sequence) !== recordedMs;
+  return isCorrected || realMs <= wantedMs || recordedMs > endMs + SKEW_MS_MAX;
+}
+
+/** The clock of the store is a second witness, also for a wrong clock that the journal has not noticed. */
+function storeContradicts({ entryIndex, index }: Point, wantedMs: number, origin: RestoreOrigin): boolean {
+  const { lastIndex, storedMs } = origin;
+  // The restore has stopped at a command with a later time, but the store had that command before.
+  if (index < lastIndex && (storedMs(index + 1) ?? Infinity) < wantedMs - SKEW_MS_MAX) return true;
+  // The objects of a copy are all newer than their entries.
+  const mayBeCopy = (storedMs(0) ?? Infinity) > wantedMs;
+  return entryIndex !== undefined && !mayBeCopy && (storedMs(entryIndex) ?? 0) > wantedMs + EXPORT_MS_MAX;
 }
 
 /** What a restore leaves out. `entries` is a lower limit if the end of the source cannot be read. */

@@ -1,6 +1,6 @@
 /** Tests that a restore to an earlier point brings back what the operator expects, and no more. */
 import { hash } from 'node:crypto';
-import { existsSync } from 'node:fs';
+import { existsSync, readdirSync, utimesSync } from 'node:fs';
 import { join } from 'node:path';
 import { verifyDataDirectory } from '@pact-journal/journal-backup/internal/backup';
 import { SYSTEM_IDENTITY } from '@pact-journal/journal-state';
@@ -21,8 +21,7 @@ const commitAt = ({ submit }: Leader, time: string) =>
   submit({ type: 'AppendEntry', entry: aCommit('Global', { kernel: { 'vm.time': time } }) }, time);
 
 /** Returns a function that restores a backup with sequence 0, and with what `fill` adds. */
-async function aBackup(fill: (leader: Leader) => Promise<unknown>) {
-  const store = scratchDirectory();
+async function aBackup(fill: (leader: Leader) => Promise<unknown>, store = scratchDirectory()) {
   const leader = await aLeader(store);
   await leader.isExported();
   await fill(leader);
@@ -134,6 +133,15 @@ describe('--to-time after a wrong clock', () => {
       for (const seconds of [10, 30]) await commitAt(leader, at(seconds - 30 * DAY));
     });
     expect((await restore('--to-time', at(20 - 30 * DAY))).state?.entryCount).toBe(3);
+  });
+
+  test('is refused if the store has received the last entry long after that time', async () => {
+    const store = scratchDirectory();
+    const restore = await aBackup((leader) => commitAt(leader, at(10)), store);
+    expect((await restore('--to-time', at(20))).state?.entryCount).toBe(2);
+    const [oldest = ''] = readdirSync(join(store, 'log')).sort();
+    utimesSync(join(store, 'log', oldest), new Date(at(0)), new Date(at(0)));
+    expectRefusal(await restore('--to-time', at(20)));
   });
 
   test('is refused while the journal is ahead', async () => {

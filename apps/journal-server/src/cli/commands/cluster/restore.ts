@@ -148,9 +148,10 @@ async function restoreTo(job: Job, target: Target, later: LaterJournal): Promise
     learners: founding.learners ?? [],
     onProgress: ({ doneBytes, entries }) => progress.update(doneBytes, entries),
     pausesRollouts: isEarlier,
-    complete: async (state, into, index) => {
-      checkRealTime({ state, index }, target, later, origin);
-      checkNotEmpty({ state, index }, later, origin);
+    complete: async (state, into, { entryIndex, index }) => {
+      const point = { state, entryIndex, index };
+      checkRealTime(point, target, later, origin);
+      checkNotEmpty(point, later, origin);
       checkExactPoint(state, target);
       if (into !== undefined) await saveFormerMembers(into, await origin.members());
       const keys = await restoreKeys(state, {
