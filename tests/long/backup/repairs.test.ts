@@ -154,14 +154,14 @@ test('a restore point that no member can repair is reported until it is pruned',
   expect(await verified(url)).toMatchObject({ findings: [] });
 });
 
-test('a restore names the damaged object, and blames no member', async () => {
+test('a restore names the damaged object that it avoids, and blames no member', async () => {
   const url = newPlace();
   const { cluster, store, run } = await exporting(url);
   await cluster.stop();
   const key = await sharedChunk(store);
   await DAMAGES.overwritten(store, key);
   const { code, stderr } = await run(`restore --from ${url} --data-dir ${newPlace()} --only-needed`);
-  expect([code, stderr]).toEqual([5, expect.stringContaining(`${key}: its content does not match`)]);
+  expect([code, stderr]).toEqual([0, expect.stringContaining(`${key}: its content does not match`)]);
 });
 
 test('a cluster that was restored to an earlier point adds no restore point to the old backup', async () => {
