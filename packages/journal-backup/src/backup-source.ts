@@ -118,7 +118,9 @@ async function bringFrom(
     progress.entries = replay.state.entryCount;
     advance(listed.sizeBytes);
   };
-  return { replay, arrival: await followLog({ repository, contents, faults, target, onBatch }, replay) };
+  const reload = (): Promise<Replay> => Replay.from(snapshots, stored, snapshot);
+  const route = { repository, contents, faults, target, reload, onBatch };
+  return { replay, arrival: await followLog(route, replay) };
 }
 
 export function noSuchSequence(where: string, sequence: number, { state }: Replay): BackupError {

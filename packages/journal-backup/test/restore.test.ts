@@ -18,9 +18,9 @@ import {
   type RestoreSource,
   type Target,
 } from '../src/internal/backup.ts';
-import { aMember, CLUSTER } from './member.ts';
+import { aMember, CLUSTER, ModelMember } from './member.ts';
 import { scratchDirectory } from './scratch.ts';
-import { aBackup, archiveRecords, type BackupWriter } from './writer.ts';
+import { aBackup, archiveRecords, BackupWriter } from './writer.ts';
 
 const END = { kind: 'end' } as const;
 
@@ -181,6 +181,24 @@ describe('a restore refuses a backup', () => {
     writer.store.objects.delete(writer.store.keyAt(folder, position));
     await expect(entriesAt(writer, END)).rejects.toMatchObject({ code: 'damaged' });
   });
+});
+
+test('a point inside the first log object after a restore point is restored only if that object is right', async () => {
+  const writer = await aBackup();
+  const other = new BackupWriter(new ModelMember().commit(10));
+  await other.flush();
+  other.stop();
+  for (const each of [writer, other]) {
+    await each.createPoint();
+    each.member.commit(1, 2);
+    await each.flush();
+  }
+  const replace = async (key: string) => writer.store.objects.set(key, await other.store.get(key, Infinity));
+  const target = { kind: 'sequence', sequence: 1 } as const;
+  await replace(writer.store.keyAt('log/', -2));
+  expect(await entriesAt(writer, target)).toBe(2);
+  await replace(writer.store.keyAt('log/', -1));
+  await expect(entriesAt(writer, target)).rejects.toMatchObject({ code: 'damaged' });
 });
 
 describe('a restore of the end', () => {

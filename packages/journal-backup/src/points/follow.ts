@@ -21,6 +21,8 @@ export interface LogRoute {
   readonly target: Target;
   /** Stops after the log object that contains this index. */
   readonly untilIndex?: number | undefined;
+  /** Loads the restore point a second time. Needed if the target can lie inside a log object. */
+  readonly reload?: () => Promise<Replay>;
   readonly onEntry?: (replay: Replay) => void;
   /** `isLinked` is true if the object was also compared with the one before it. */
   readonly onBatch: (listed: ListedBatch, isLinked: boolean) => void;
@@ -57,9 +59,15 @@ export async function followLog(route: LogRoute, replay: Replay): Promise<LogOut
       if (read.runFirstIndex > replay.index + 1) break;
       checkSuccession(listed.key, read, before);
       const isReached = replay.apply(listed.key, read, target, route.onEntry);
-      // The recorded state at the end of this object was not reached, so only its neighbors can confirm it.
-      if (before === undefined && replay.index < read.lastIndex && replay.index > lastGood.index)
-        await checkNeighbors(route, listed, read);
+      // Neither the object before this one nor the recorded state at its end has confirmed the applied entries.
+      if (before === undefined && replay.index < read.lastIndex && replay.index > lastGood.index) {
+        const whole = await route.reload?.();
+        try {
+          whole?.apply(listed.key, read, { kind: 'end' });
+        } finally {
+          whole?.release();
+        }
+      }
       route.onBatch(listed, before !== undefined);
       before = read;
       lastGood = pointOf(replay);
@@ -88,22 +96,6 @@ async function endsBy(
   return (
     !isBackupError(header) && header.clusterId === contents.identity.clusterId && header.lastIndex <= index
   );
-}
-
-/** Throws if the object has intact neighbors, and none of them belongs to its chain. */
-async function checkNeighbors(route: LogRoute, listed: ListedBatch, batch: LogBatch): Promise<void> {
-  const { batches, identity } = route.contents;
-  const at = batches.indexOf(listed);
-  const links: boolean[] = [];
-  for (const neighbor of [batches[at - 1], batches[at + 1]]) {
-    const header = neighbor && (await orFault(route.repository.batchLine(neighbor.key)));
-    if (header === undefined || isBackupError(header) || header.clusterId !== identity.clusterId) continue;
-    const [earlier, later] = header.firstIndex < batch.firstIndex ? [header, batch] : [batch, header];
-    if (later.previous !== null && later.firstIndex === earlier.lastIndex + 1)
-      links.push(later.previous === earlier.sha256);
-  }
-  if (links.length > 0 && !links.includes(true))
-    throw damagedObject(listed.key, 'does not belong to the chain of the objects around it');
 }
 
 /** Throws unless a usable restore point follows the gap after `index`. */
