@@ -72,7 +72,8 @@ test.for([
   expect(Math.abs(Date.parse(good.at(-1)?.timestamp ?? '') - Date.now())).toBeLessThan(120_000);
   const time = new Date().toISOString();
   await done('set kernel vm.bad 1 --global');
-  await expect.poll(() => loki.sequences().length, SOON).toBe(good.length + 1);
+  // An entry from the future gets the time of Loki, so a restart before its confirmation can store it twice.
+  await expect.poll(() => new Set(loki.sequences()).size, SOON).toBe(good.length + 1);
 
   await restart('+20m');
   await expect.poll(async () => (await run('get kernel vm.guest --global')).code, SOON).not.toBe(0);
