@@ -262,7 +262,9 @@ describe('a clock that is years behind, as after an empty battery', () => {
 
   test('changes no TTL if it is set during a stop', async () => {
     const site = await behind();
+    site.commit('vm.later', 2 * HOUR);
     await site.restart(10 * MINUTE, 0);
+    expect(site.has('vm.later')).toBe(true);
     await site.expectEnd('vm.guest', 40 * MINUTE);
   });
 });

@@ -19,6 +19,10 @@ import { notPossible } from '../rpc/errors.ts';
 import { SKEW_MS_MAX } from './journal-clock.ts';
 
 const CHECK_INTERVAL_MS = 1_000;
+const TTL_MS_MAX = TTL_SECONDS_MAX * 1_000;
+
+/** These clocks have the new time already, and their journals do not have it yet. */
+const settingBack = new WeakSet<Host['clock']>();
 
 type Host = Pick<JournalMember, 'checkLevel' | 'clock' | 'featureLevel' | 'journal' | 'log' | 'writer'>;
 
@@ -32,7 +36,7 @@ export function continueClock(host: Pick<Host, 'clock' | 'journal'>): void {
   const isStillAhead = clock.isDecided && agreedMs < journalMs;
   const passedMs = isStillAhead ? agreedMs + journal().times.aheadMs - journalMs : 0;
   // The clocks can also have changed meanwhile. The longest TTL ends every deadline, so a longer leap could only do harm.
-  clock.continueFrom(journalMs, Math.min(Math.max(passedMs, 0), TTL_SECONDS_MAX * 1_000));
+  clock.continueFrom(journalMs, Math.min(Math.max(passedMs, 0), TTL_MS_MAX));
 }
 
 export class ClockKeeper {
@@ -62,7 +66,8 @@ export class ClockKeeper {
   /** Compares the journal with the clocks once. Never rejects. */
   async check(): Promise<void> {
     const { clock, featureLevel, log } = this.#host;
-    if (this.#isBusy || !clock.isDecided || featureLevel() < RULES_FOR_CLOCK_STEPS) return;
+    if (this.#isBusy || settingBack.has(clock) || !clock.isDecided || featureLevel() < RULES_FOR_CLOCK_STEPS)
+      return;
     this.#isBusy = true;
     try {
       await this.#compare();
@@ -81,8 +86,9 @@ export class ClockKeeper {
     const aheadMs = clock.aheadOfClocksMs();
     if (Math.abs(aheadMs - recordedMs) <= SKEW_MS_MAX) return undefined;
     // The clocks have passed the journal during a stop, either by running or because they were set. Only in the first case do
-    // the deadlines since the record contain the difference. They move back, so that none ends late.
-    if (!this.#hasWatched && aheadMs === 0)
+    // the deadlines since the record contain the difference. They move back, so that none ends late. A stop of more than the
+    // longest TTL is far less likely than a clock that was set.
+    if (!this.#hasWatched && aheadMs === 0 && recordedMs <= TTL_MS_MAX)
       return setBack(this.#host, SYSTEM_IDENTITY, recordedMs, times.aheadSince);
     return writer.submitOwn({ type: 'NoteClock', ahead_ms: aheadMs, author: SYSTEM_IDENTITY });
   }
@@ -118,6 +124,7 @@ async function setBack(
   const aheadMs = clock.now() - clock.agreed();
   // The commands that follow in the log must have the new time already, or they would move the journal ahead again.
   clock.stopContinuing();
+  settingBack.add(clock);
   const command = { type: 'SetClockBack', author, by_ms: byMs } as const;
   try {
     const { sequence } = await writer.submitOwn(first === undefined ? command : { ...command, first });
@@ -127,5 +134,7 @@ async function setBack(
   } catch (error) {
     if (newestMs(host) > clock.agreed()) clock.continueFrom(clock.agreed() + aheadMs);
     throw error;
+  } finally {
+    settingBack.delete(clock);
   }
 }
