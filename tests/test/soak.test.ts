@@ -51,7 +51,7 @@ test('the scripts have each kind of step, and each feature that is only an optio
     'start, write, burst, settle, pass, search, fetch, follow, certify, report, records, node-apply, node-commit',
     'leave, logins',
     'crash, stop, lag, heal, fill-disk, damage-member, replace, upgrade, member rebuild, member transfer',
-    'backup, restore, damage-backup, repair-backup, snapshot, overlay rebuild, loki resend, op record',
+    'backup, restore, damage-backup, repair-backup, snapshot, overlay rebuild, loki resend, reset-time, op record',
     'apply, rollback, promote, group set, group remove, policy set, policy approve, policy deny',
     'rollout pause, rollout resume, rollout abort, rollout acknowledge, rollout status, emergency start, emergency end',
     'secret encrypt, secret erase, certs issue, certs revoke, boot, diff, export, file get, history files, show, timeline',

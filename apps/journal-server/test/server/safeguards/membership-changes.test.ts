@@ -22,7 +22,11 @@ async function threeMembers() {
   const leaderId = group.node.id;
   const ids = () => group.facts().members.map(({ id }) => id);
   // The handlers run without the checks and the forwarding of a call.
-  const rpc = { unary: () => undefined, writeOnce: (_method: unknown, handler: unknown) => handler };
+  const rpc = {
+    unary: () => undefined,
+    write: () => undefined,
+    writeOnce: (_method: unknown, handler: unknown) => handler,
+  };
   const member = { ...host, rpc, group: { changes } };
   const service = clusterService(member as never, {} as never, { prepare: refuse } as never);
   /** Calls the ClusterService of the leader, whose handover always refuses. */
