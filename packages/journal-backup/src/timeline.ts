@@ -1,7 +1,7 @@
 /** Lists the content of a backup in order: snapshots, and runs of the log without gaps. */
 import { BackupError, damagedObject } from './errors.ts';
 import type { BackupIdentity, ListedBatch, ListedSnapshot, Repository } from './format/repository.ts';
-import type { LogBatch, SealedHeader } from './format/log-batch.ts';
+import type { SealedHeader } from './format/log-batch.ts';
 
 export interface Timeline {
   readonly identity: BackupIdentity;
@@ -50,15 +50,6 @@ export function checkSuccession(key: string, batch: SealedHeader, before: Sealed
     );
   }
   return false;
-}
-
-/** Returns the last batch of the listing, if any. */
-export async function lastBatch(
-  repository: Repository,
-  { batches, identity }: Timeline,
-): Promise<LogBatch | undefined> {
-  const last = batches.at(-1);
-  return last === undefined ? undefined : repository.batch(last.key, identity.clusterId);
 }
 
 /**

@@ -25,6 +25,12 @@ export async function checkEnd(
   { index, term, state }: Replay,
 ): Promise<string | undefined> {
   await requireListed(repository, contents, index + 1);
+  // The export writes the log between two restore points, and a prune always keeps the newest log object.
+  if (contents.batches.length === 0 && contents.records.size > 1)
+    throw damagedObject(
+      LOG,
+      'is empty, although there are several restore points, so the newest entries can be missing',
+    );
   const archived = await laterArchive(repository, contents, state);
   const traces = [
     ...(archived === undefined ? [] : [archived]),

@@ -43,6 +43,8 @@ export interface RestoreOrigin {
   readonly newest: () => Promise<RestoreSource>;
   /** The log index of that end. */
   readonly lastIndex: number;
+  /** The number of entries at that end, if the source records it. */
+  readonly lastEntries?: number | undefined;
   /** Returns the members at that end. */
   readonly members: () => Promise<readonly Member[]>;
   /** The data directory, if the source is one. */
@@ -114,6 +116,7 @@ async function backupOrigin(
     newest: async () =>
       backupSource(repository, await planRestore(repository, { kind: 'end' }), { acceptsLess: true }),
     lastIndex: plan.reach.index,
+    lastEntries: plan.reach.entries,
     members: () => membersOfBackup(repository, plan.contents),
     readBytes: () => plan.readBytes,
     description: `${describeTarget(target, 'the end of the backup')} of cluster ${plan.clusterId}`,
@@ -214,7 +217,7 @@ function unneededDamage(lines: readonly string[]): readonly string[] {
   return [
     ...lines
       .slice(0, DAMAGE_LINES_MAX)
-      .map((line) => `this restore is not affected by a problem of the backup: ${line}`),
+      .map((line) => `the backup has a problem in an object that this point does not need: ${line}`),
     ...(more > 0 ? [`the backup has ${plural(more, 'more problems')}`] : []),
   ];
 }

@@ -11,7 +11,7 @@ const SKEW_MS_MAX = 30_000;
 const EXPORT_MS_MAX = 900_000;
 
 /** The state that a restore has reached, and its log index. */
-export interface Point {
+export interface ReachedPoint {
   readonly state: JournalState;
   readonly index: number;
   /** The log index of the newest entry, if that is known. */
@@ -27,7 +27,7 @@ export function acrossClockSteps(target: Target, { state }: LaterJournal): Targe
 
 /** Refuses an empty journal from a source with entries, because nodes and revoked users would meet it like a new one. */
 export function checkNotEmpty(
-  { state, index }: Point,
+  { state, index }: ReachedPoint,
   later: LaterJournal,
   { lastIndex }: RestoreOrigin,
 ): void {
@@ -48,7 +48,7 @@ export function checkNotEmpty(
 
 /** Refuses a time if a wrong clock may have put an entry on the other side of it. */
 export function checkRealTime(
-  point: Point,
+  point: ReachedPoint,
   target: Target,
   later: LaterJournal,
   origin: RestoreOrigin,
@@ -77,11 +77,19 @@ function mayBeOlder(later: JournalState, sequence: number, wantedMs: number): bo
   const endMs = Math.min((timestampToMs(later.clock) ?? 0) - later.times.aheadMs, Date.now());
   const realMs = later.times.realMsOf(sequence) ?? 0;
   const isCorrected = later.times.msOf(sequence) !== recordedMs;
-  return isCorrected || realMs <= wantedMs || recordedMs > endMs + SKEW_MS_MAX;
+  // A step that names no jump leaves open since when the journal was ahead.
+  const isRight = (first: number): boolean => sequence < first && later.entry(first)?.clock === undefined;
+  const steps = later.times.steps.filter((step) => step.sequence > sequence && !isRight(step.first));
+  const earliestMs = steps.reduce((ms, step) => ms - step.by_ms, realMs);
+  return isCorrected || earliestMs <= wantedMs || recordedMs > endMs + SKEW_MS_MAX;
 }
 
 /** The clock of the store is a second witness, also for a wrong clock that the journal has not noticed. */
-function storeContradicts({ entryIndex, index }: Point, wantedMs: number, origin: RestoreOrigin): boolean {
+function storeContradicts(
+  { entryIndex, index }: ReachedPoint,
+  wantedMs: number,
+  origin: RestoreOrigin,
+): boolean {
   const { lastIndex, storedMs } = origin;
   // The restore has stopped at a command with a later time, but the store had that command before.
   if (index < lastIndex && (storedMs(index + 1) ?? Infinity) < wantedMs - SKEW_MS_MAX) return true;
@@ -96,10 +104,14 @@ export interface Discarded {
   readonly text: string;
 }
 
-export function discardedBy(restoredEntries: number, { state, fault }: LaterJournal): Discarded {
-  const entries = Math.max(0, (state?.entryCount ?? 0) - restoredEntries);
+export function discardedBy(
+  restoredEntries: number,
+  { state, fault }: LaterJournal,
+  { lastEntries }: RestoreOrigin,
+): Discarded {
+  const entries = Math.max(0, Math.max(state?.entryCount ?? 0, lastEntries ?? 0) - restoredEntries);
   const count = `${fault === undefined ? '' : 'at least '}${counted(entries, 'later entries')}`;
-  const newest = entries === 0 ? undefined : state?.entry(state.entryCount - 1);
+  const newest = entries === 0 || fault !== undefined ? undefined : state?.entry(state.entryCount - 1);
   return {
     entries,
     text: newest === undefined ? count : `${count}, up to ${formatMoment(newest.timestamp)}`,

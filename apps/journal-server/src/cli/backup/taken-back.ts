@@ -2,7 +2,7 @@
 import { formatScope, type JournalState, type NewConfigEntry, type Scope } from '@pact-journal/journal-state';
 import type { LaterJournal } from './later-journal.ts';
 
-export type Decision = ReturnType<JournalState['audit']['decisionsSince']>[number];
+export type DecisionAfterPoint = ReturnType<JournalState['audit']['decisionsSince']>[number];
 
 export interface GivenBack {
   readonly warnings: readonly string[];
@@ -25,11 +25,11 @@ export function accessGivenBack(restored: JournalState, { state, fault }: LaterJ
 }
 
 /** Returns the warning for a decision that the restore has not repeated. */
-export const takenBack = (decision: Decision): string =>
+export const takenBack = (decision: DecisionAfterPoint): string =>
   `this restore takes back ${nameOf(decision)}: ${remedyFor(decision)}`;
 
 /** Returns a text such as `the revocation of the user bob`. */
-export function nameOf(decision: Decision): string {
+export function nameOf(decision: DecisionAfterPoint): string {
   if ('hash' in decision) return `the ${decision.kind} of ${decision.file ?? 'an unused content'}`;
   switch (decision.kind) {
     case 'encryption':
@@ -62,7 +62,7 @@ const quoted = (word: string): string =>
 const run = (command: string, ...words: readonly string[]): string =>
   `run "${['pact-journal', command, ...words.map(quoted)].join(' ')}"`;
 
-function remedyFor(decision: Decision): string {
+function remedyFor(decision: DecisionAfterPoint): string {
   if ('hash' in decision) return aboutContent(decision);
   switch (decision.kind) {
     case 'encryption':
@@ -98,7 +98,7 @@ function remedyFor(decision: Decision): string {
   }
 }
 
-function aboutContent({ kind, hash, file }: Extract<Decision, { readonly hash: string }>): string {
+function aboutContent({ kind, hash, file }: Extract<DecisionAfterPoint, { readonly hash: string }>): string {
   if (file === undefined) return run('secret erase', hash);
   const remedies = {
     erasure: `change or unset each file with this content, and then ${run('secret erase', hash)}`,

@@ -81,6 +81,17 @@ describe('restore', () => {
     expect(await exitCodeOf(...args, '--to-sequence', '0')).toBe(0);
   });
 
+  test('and verify notice that the whole log is gone', async () => {
+    const { store, restore } = await aBackup(async ({ backup, commit }) => {
+      await commit(1);
+      await backup.create(NEVER);
+      await commit(2);
+    });
+    rmSync(join(store, 'log'), { recursive: true });
+    expect([await exitCodeOf('backup', 'verify', store), await restore()]).toEqual([DAMAGED, DAMAGED]);
+    expect(await restore('--to-sequence', '1')).toBe(0);
+  });
+
   test('and the checks all report a backup without a restore point', async () => {
     const { store, restore } = await aBackup();
     rmSync(join(store, 'snapshots'), { recursive: true });

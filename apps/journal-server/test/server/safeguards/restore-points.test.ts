@@ -144,6 +144,15 @@ describe('--to-time after a wrong clock', () => {
     expectRefusal(await restore('--to-time', at(20)));
   });
 
+  test('is refused near an entry from a clock that was only a little ahead', async () => {
+    const restore = await aBackup(async (leader) => {
+      await commitAt(leader, at(7_300));
+      await leader.submit({ type: 'SetClockBack', author, by_ms: 7_200_000 }, at(8_000));
+    });
+    expectRefusal(await restore('--to-time', at(1_800)));
+    expect((await restore('--to-time', at(50))).state?.entryCount).toBe(1);
+  });
+
   test('is refused while the journal is ahead', async () => {
     const restore = await aBackup(async (leader) => {
       await wrongCommits(leader);

@@ -175,7 +175,7 @@ async function list(context: CliContext, repository: Repository): Promise<void> 
 function describeSpan(oldest: BackupSnapshotRecord, { time, entries, index }: Reach): string {
   const from = `${formatMoment(oldest.clock)} (${counted(oldest.entries, 'entries')})`;
   const to = formatMoment(time) + (entries === undefined ? '' : ` (${counted(entries, 'entries')})`);
-  return `you can restore any point from ${from} to ${to}, log index ${String(index)}`;
+  return `you can restore any point from ${from} to ${to}, log index ${String(index)}, if "backup verify" passes`;
 }
 
 function registerPrune(backup: Command, context: CliContext): void {

@@ -32,7 +32,7 @@ import { withOrigin, type RestoreOrigin } from '../../backup/restore-origins.ts'
 import { withLaterJournal, type LaterJournal } from '../../backup/later-journal.ts';
 import { acrossClockSteps, checkNotEmpty, checkRealTime, discardedBy } from '../../backup/restore-point.ts';
 import { printRehearsed, printRestored, type Report } from '../../backup/restore-report.ts';
-import { accessGivenBack, nameOf, takenBack, type Decision } from '../../backup/taken-back.ts';
+import { accessGivenBack, nameOf, takenBack, type DecisionAfterPoint } from '../../backup/taken-back.ts';
 import { listedVotersWarnings } from '../../listed-voters.ts';
 import { asUsageError } from '../../server-errors.ts';
 import { readVersion } from '../../version.ts';
@@ -138,7 +138,10 @@ async function restoreTo(job: Job, target: Target, later: LaterJournal): Promise
   const source = await origin.source(target);
   const progress = startByteProgress(context, origin.readBytes(), dry ? 'tried' : 'restored');
   let leftToDo: readonly string[] = [];
-  let decisions: { readonly repeated: readonly Decision[]; readonly left: readonly Decision[] } = {
+  let decisions: {
+    readonly repeated: readonly DecisionAfterPoint[];
+    readonly left: readonly DecisionAfterPoint[];
+  } = {
     repeated: [],
     left: [],
   };
@@ -180,7 +183,7 @@ async function restoreTo(job: Job, target: Target, later: LaterJournal): Promise
     ...leftToDo,
     ...decisions.left.map(takenBack),
   ];
-  const discarded = isEarlier ? discardedBy(restored.entries, later) : undefined;
+  const discarded = isEarlier ? discardedBy(restored.entries, later, origin) : undefined;
   return { ...where, origin, restored, discarded, repeated: decisions.repeated.map(nameOf), warnings };
 }
 
