@@ -30,7 +30,7 @@ export interface RestoreSource {
 }
 
 /** Where a restore has stopped in the Raft log. */
-export type LogPosition = Pick<Replay, 'entryIndex' | 'index'>;
+export type RestorePosition = Pick<Replay, 'entryIndex' | 'index'>;
 
 export interface BackupRestoreOptions {
   /** Must be missing or empty. */
@@ -47,7 +47,7 @@ export interface BackupRestoreOptions {
   readonly complete?: (
     state: JournalState,
     staging: string | undefined,
-    position: LogPosition,
+    position: RestorePosition,
   ) => Promise<void>;
   /** Runs after `complete`, and returns how many commands it has applied. The result describes the state before them. @internal */
   readonly append?: (state: JournalState) => number;

@@ -43,7 +43,7 @@ const messages: Partial<Readonly<Record<AlarmCode, Message>>> = {
   },
   memberListsDiffer: ({ bootstrapMismatch }) =>
     bootstrapMismatch.length > 0
-      ? `${list(bootstrapMismatch)} and this member have different settings for the new cluster: use the same cluster.members on all of them, and restore all or none of them from the same backup`
+      ? `${list(bootstrapMismatch)} and this member have different settings for the new cluster: use the same cluster.members on all of them, and restore all or none of them from the same backup, with the same options`
       : undefined,
   dataLost: ({ waiting, unresponsive, recovering }) => {
     if (waiting !== 'dataLost') return undefined;
