@@ -1,11 +1,11 @@
-import type { EntrySeq, Timestamp } from './types.ts';
+import type { Timestamp } from './basic-types.ts';
 
 /** How the journal has set its time back. The time of the entry that contains this is the new time. */
 export interface ClockStep {
   /** How far the time was ahead, in milliseconds. */
   readonly by_ms: number;
   /** The first entry that can have a wrong time. The deadlines from this entry on move back by `by_ms`. */
-  readonly first: EntrySeq;
+  readonly first: number;
   /** The newest time of an earlier entry that is not after the new time. Missing if there is none. */
   readonly after?: Timestamp;
 }

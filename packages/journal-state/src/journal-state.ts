@@ -74,7 +74,7 @@ import type {
 import type { WithNumbers } from './with-numbers.ts';
 import type { LogReaderOptions, EntryWrites } from './written-types.ts';
 import type { Assignment } from './view.ts';
-import { repeatDecisions, type RepeatedDecisions } from './apply/repeated-decisions.ts';
+import { repeatDecisions, type RepeatedDecisions } from './query/repeated-decisions.ts';
 import { pauseAfterRestore } from './apply/rollout.ts';
 import { ClockQueries } from './query/clock-queries.ts';
 import { UnfinishedChanges } from './query/unfinished.ts';

@@ -8,7 +8,7 @@ import type { HttpRoute } from './health/http.ts';
 import { lokiExport } from './loki-export/loki-job.ts';
 import type { Feature, ServerMember } from './member.ts';
 import { members } from './members/members.ts';
-import { startOverWatch } from './raft/founding/start-over.ts';
+import { startOverWatch } from './data-protection/start-over.ts';
 import { secretsFeature } from './secrets/secret-service.ts';
 import { createClientPort, type ClientPort } from './wiring/client-port.ts';
 import { fleetHostOf } from './wiring/fleet-host.ts';

@@ -1,21 +1,11 @@
 /** Relates the times in the journal to real time, after a clock was wrong. */
-import { toEnd } from '../steps.ts';
+import { entrySeq } from '../parse/fields.ts';
 import type { TakenStep } from '../tables/clock-history.ts';
 import type { Tables } from '../tables/tables.ts';
-import { msToTimestamp, timestampToMs } from '../timestamp.ts';
+import { timestampToMs } from '../timestamp.ts';
 import type { EntrySeq, Timestamp } from '../types.ts';
-import { firstSteps } from './entries.ts';
 
 const msOf = (time: Timestamp): number => timestampToMs(time) ?? 0;
-
-const firstAfter = (tables: Tables, time: Timestamp): EntrySeq =>
-  toEnd(firstSteps(tables, { since: msToTimestamp(msOf(time) + 1) }));
-
-/** Returns the corrected time of the newest entry that is not after `time`, or undefined if there is none. */
-export function lastTimeUntil(tables: Tables, time: Timestamp): Timestamp | undefined {
-  const next = firstAfter(tables, time);
-  return next === 0 ? undefined : tables.clockHistory.timeOf(tables.entries.get(next - 1));
-}
 
 /** @internal */
 export class ClockQueries {
@@ -63,8 +53,8 @@ export class ClockQueries {
    * evidence, because a quiet journal has such pauses anyway.
    */
   jumpOver(now: Timestamp): EntrySeq | undefined {
-    const { clock, entries } = this.#tables;
-    const first = firstAfter(this.#tables, now);
+    const { clock, clockHistory, entries } = this.#tables;
+    const first = entrySeq(clockHistory.countUntil(entries, now));
     const beforeMs = this.msOf(first - 1);
     if (beforeMs === undefined) return undefined;
     const afterMs = first < entries.length ? (this.msOf(first) ?? 0) : msOf(clock);

@@ -1,4 +1,6 @@
+import { bisect } from '../bisect.ts';
 import type { ClockNotice, ClockStep } from '../clock-types.ts';
+import type { EntryLog } from '../log/entry-log.ts';
 import { msToTimestamp, timestampToMs } from '../timestamp.ts';
 import type { ConfigEntry, EntrySeq, Timestamp } from '../types.ts';
 
@@ -65,6 +67,11 @@ export class ClockHistory {
     let time = timestamp;
     for (const step of this.steps) if (step.sequence > sequence) time = beforeStep(time, step);
     return time;
+  }
+
+  /** Returns how many entries have a corrected time that is not after `time`. */
+  countUntil(entries: EntryLog, time: Timestamp): number {
+    return bisect(entries.length, (sequence) => this.timeOf(entries.get(sequence)) <= time);
   }
 
   /** Returns undefined for a journal whose time has always agreed with the clocks, so that its snapshots do not change. */

@@ -13,7 +13,7 @@ import { refuseForeignDirectory } from '../../../src/server/lifecycle/foreign-di
 import { refuseOtherMember } from '../../../src/server/lifecycle/other-member.ts';
 import { saveFormerMembers } from '../../../src/server/raft/founding/former-members.ts';
 import { FoundingVeto } from '../../../src/server/raft/founding/founding-veto.ts';
-import { startOverWatch } from '../../../src/server/raft/founding/start-over.ts';
+import { startOverWatch } from '../../../src/server/data-protection/start-over.ts';
 import { watchIsolation } from '../../../src/server/raft/isolation.ts';
 import { founders } from '../../../src/server/raft/members.ts';
 import { aConfig, addFile, log, scratchDirectory } from './scratch.ts';

@@ -5,14 +5,14 @@ import { entrySeq } from '../parse/fields.ts';
 import { RULES_FOR_LONG_HISTORIES, RULES_NEWEST } from '../parse/rules.ts';
 import { sameScope } from '../parse/scope.ts';
 import { PLATFORM_ADMIN } from '../policy/actions.ts';
-import { findEntries } from '../query/entries.ts';
-import { laterDecisions, type LaterDecision } from '../query/later-decisions.ts';
+import { findEntries } from './entries.ts';
+import { laterDecisions, type LaterDecision } from './later-decisions.ts';
 import { RESTORE_IDENTITY } from '../rollouts/restored.ts';
 import type { Tables } from '../tables/tables.ts';
 import type { ComputeNodeId, Identity, JournalCommand, Scope } from '../types.ts';
-import { removeApproved } from './assignment.ts';
-import { parseCommand, rowOf } from './commands.ts';
-import { raiseLevel } from './level.ts';
+import { removeApproved } from '../apply/assignment.ts';
+import { parseCommand, rowOf } from '../apply/commands.ts';
+import { raiseLevel } from '../apply/level.ts';
 
 /** @internal */
 export interface RepeatedDecisions {

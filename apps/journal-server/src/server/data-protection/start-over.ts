@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import type { FleetParts } from '@pact-journal/fleet/internal/server';
 import { ignoreMissing, reasonOf } from '@pact-journal/utilities/internal/system';
 import { pause } from '@pact-journal/utilities/internal/timing';
-import type { Feature, ServerMember } from '../../member.ts';
-import { START_OVER_FILE } from './earlier-journal.ts';
+import type { Feature, ServerMember } from '../member.ts';
+import { START_OVER_FILE } from '../raft/founding/earlier-journal.ts';
 
 const LOOK_MS = 1_000;
 
