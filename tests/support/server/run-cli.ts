@@ -8,5 +8,6 @@ import { SERVER_COMMANDS } from '../../../apps/journal-server/src/cli/registry.t
 
 export * from '../../../packages/journal-cli/test/run-cli.ts';
 
+/** `serve` does not wait for its parent process, but a test's process must. It would otherwise exit whenever it is idle. */
 export const runHere = (args: readonly string[], options: CliOptions = {}): Promise<CliResult> =>
-  runWith(args, options, SERVER_COMMANDS);
+  runWith(args, options, SERVER_COMMANDS).finally(() => process.channel?.ref());

@@ -128,7 +128,7 @@ describe('the metrics', () => {
       '',
     ];
     // `vitest -u` writes the page.
-    await expect(page.join('\n')).toMatchFileSnapshot('../../../../docs/reference/metrics.md');
+    await expect(page.join('\n')).toMatchFileSnapshot('../../../docs/reference/metrics.md');
   });
 
   test('of replication show the lag of a stopped follower', async () => {

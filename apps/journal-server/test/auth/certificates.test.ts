@@ -80,8 +80,7 @@ test('config check and serve refuse the same certificates, with the same message
       await runHere(['config', 'check', ...dataDir, ...flags]),
       await runHere(['serve', '--log-level', 'fatal', '--json', ...ports, ...dataDir, ...flags]),
     ];
-    // `serve` does not wait for its parent, but this process must. It also leaves signal handlers, so this file is @isolated.
-    process.channel?.ref();
+    // `serve` leaves signal handlers, so this file is @isolated.
     expect(checked.code).toBe(4);
     expect(failureLine(checked)).toMatch(words);
     expect([served.code, failureLine(served)]).toEqual([4, failureLine(checked)]);
