@@ -135,10 +135,13 @@ export class UpgradeRoom {
         records: [string, { line: string; progress: string }][];
       };
       const lines = [...printed.split('\n'), ...(await node.run(TRACES)).split('\n')];
-      return new Map([
+      const facts = [
         ...lines.map((line) => [line, 'present'] as const),
         ...records.map(([id, { line, progress }]) => [id, JSON.stringify([line, progress])] as const),
-      ]);
+      ];
+      // The one intended change: a node with mounts gets their generator, which changes the times of its directories too.
+      const generator = /^\/etc\/systemd(?:\/system-generators)? |\/system-generators\/pact-mounts/u;
+      return new Map(facts.filter((fact) => !generator.test(fact.join(' '))));
     };
     const before = await look();
     if (output !== undefined) {
