@@ -153,9 +153,11 @@ export class UpgradeRoom {
     await member.upgrade();
     await node.run(`cp -a /var/tmp/*.cjs ${PROGRAM_FOLDER}`);
     assertNone('the first run after the upgrade has changed the node:', differences(before, await look()));
+    // The generator stays, because the node keeps a mount.
+    const generator = [...(await recordOf(node))].filter(([name]) => name.includes('/system-generators'));
     await node.run('systemctl start pact-node');
     if (isEveryKind) await setPolicy('--set=record_sessions=false');
     await trial.command(['rollback', scope, `--to=${(entries[0] ?? 0) - 1}`]);
-    await trial.checkUndone(first);
+    await trial.checkUndone(new Map([...first, ...generator]));
   }
 }
