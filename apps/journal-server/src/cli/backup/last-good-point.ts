@@ -2,6 +2,7 @@
 import { BackupError } from '@pact-journal/journal-backup';
 import { BlockedRestore } from '@pact-journal/journal-backup/internal/backup';
 import { formatMoment } from '@pact-journal/journal-cli/internal/commands';
+import { quoted } from './taken-back.ts';
 
 const TARGET_FLAGS = ['--to-sequence', '--to-time'];
 
@@ -19,8 +20,4 @@ export function withLastGoodPoint(error: unknown, args: readonly string[]): unkn
       ? 'No entry before the damage can be restored'
       : `If you cannot repair that, restore the last good entry before it, which is not newer than ${formatMoment(clock)}: "${command}"`;
   return new BackupError(error.code, `nothing was restored: ${error.message}. ${advice}`, { cause: error });
-}
-
-function quoted(word: string): string {
-  return /^[\w@%+=:,./-]+$/u.test(word) ? word : `'${word.replaceAll("'", String.raw`'\''`)}'`;
 }

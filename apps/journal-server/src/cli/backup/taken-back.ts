@@ -57,7 +57,8 @@ export function nameOf(decision: DecisionAfterPoint): string {
   }
 }
 
-const quoted = (word: string): string =>
+/** Quotes a word of a command for the shell, if it needs that. */
+export const quoted = (word: string): string =>
   /^[\w@%+=:,./-]+$/u.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;
 const run = (command: string, ...words: readonly string[]): string =>
   `run "${['pact-journal', command, ...words.map(quoted)].join(' ')}"`;
