@@ -36,7 +36,7 @@ const SIZE_KIB_MAX = {
   'host-capture': 100,
   journal: 440,
   'journal-auth': 170,
-  'journal-backup': 230,
+  'journal-backup': 206,
   'journal-cli': 740,
   'journal-client': 190,
   'journal-proto': 540,
