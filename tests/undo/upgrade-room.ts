@@ -155,6 +155,8 @@ export class UpgradeRoom {
     assertNone('the first run after the upgrade has changed the node:', differences(before, await look()));
     // The generator stays, because the node keeps a mount.
     const generator = [...(await recordOf(node))].filter(([name]) => name.includes('/system-generators'));
+    if (!generator.some(([name]) => name.endsWith('/pact-mounts')))
+      throw new Error('the upgrade has not installed the generator of mounts');
     await node.run('systemctl start pact-node');
     if (isEveryKind) await setPolicy('--set=record_sessions=false');
     await trial.command(['rollback', scope, `--to=${(entries[0] ?? 0) - 1}`]);
