@@ -229,6 +229,31 @@ describe('a journal that began with a wrong clock', () => {
     await site.expectEnd('vm.guest', 30 * MINUTE);
   });
 
+  test('corrects the times of an open rollout, whose waits would otherwise not end', async () => {
+    const site = await ahead(30 * DAY);
+    const entry = aCommit('Global', { kernel: { 'vm.b': '1' } });
+    const rollout = { healthy_seconds: 30, silent_seconds: 90, timeout_seconds: 600, waves: '1' };
+    site.submit({ type: 'AppendEntry', entry, rollout });
+    const startedMs = site.realMs;
+    await site.pass(MINUTE);
+    await resetTime(site.host, anIdentity());
+    expect(site.journal.rollouts.active.map(({ since }) => Date.parse(since))).toEqual([startedMs]);
+  });
+
+  test('records nothing else while the step back waits for its commit', async () => {
+    const site = await ahead(30 * DAY);
+    const { writer } = site.host;
+    const submitOwn = writer.submitOwn.bind(writer);
+    writer.submitOwn = async (command) => {
+      writer.submitOwn = submitOwn;
+      await site.pass(0);
+      return submitOwn(command);
+    };
+    const { entryCount } = site.journal;
+    await resetTime(site.host, anIdentity());
+    expect(site.journal.entryCount).toBe(entryCount + 1);
+  });
+
   test('measures a correction of the running clock, so that the stop after it counts', async () => {
     const site = new Site();
     await site.start(30 * DAY);
