@@ -43,6 +43,13 @@
  */
 export const RULES_NEWEST = 18;
 
+/**
+ * The oldest release that this one works with, as a member of the same cluster or as a `pact-node` in a rollout.
+ * Members write only at its feature level or a higher one. The lower levels exist only in stored data.
+ * @internal
+ */
+export const OLDEST_RELEASE = { version: '0.21', level: 17 } as const;
+
 /** Before this version, a command that changes several nodes or removes nodes is malformed. */
 export const RULES_FOR_SEVERAL_NODES = 3;
 
