@@ -137,12 +137,6 @@ publish_dry_run() {
 
 long_system() { on_test_machine 'node scripts/test.mjs long'; }
 
-long_older_upgrade() {
-  local commit
-  commit=$(provide release lower-level)
-  on_test_machine "PACT_RELEASE=$commit npm test -- tests/system/upgrade tests/long/upgrade"
-}
-
 # Six of these seeds each find one of the injected bugs. tests/test/soak.test.ts names what else they must contain.
 long_soak() {
   on_test_machine 'node scripts/test.mjs soak --seed 703,1726,623,558,34,36,241,253,374,2444 --steps 40 --shorten 60'

@@ -16,7 +16,7 @@ test_programs() {
   micromamba create --quiet --yes --prefix "$PACT_CI_DIRECTORY/minio" --override-channels --channel conda-forge $S3_SERVER
 }
 
-newest_release() { provide release newest; }
+newest_release() { provide release; }
 
 test_machine() {
   needs first_start test_programs newest_release

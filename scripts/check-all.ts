@@ -15,9 +15,7 @@ const REST: Checks = {
   'wire contract lint': ['buf', 'lint'],
   'wire contract formatting': ['buf', 'format', '--diff', '--exit-code'],
   'generated code is current': ['node', 'scripts/generate.mjs', '--check'],
-  'editors show internal names as deprecated': ['node', 'scripts/check-deprecations.ts'],
   'API reference is current': ['node', 'scripts/api.mjs', '--check'],
-  'public surface and wire contract unbroken': ['node', 'scripts/surface.ts'],
   'import directions': [
     'depcruise',
     '--config=.dependency-cruiser.mjs',

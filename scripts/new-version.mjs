@@ -1,13 +1,12 @@
 /**
- * `node scripts/new-version.mjs`: raises the version of all packages, moves the texts in `.changeset/` to CHANGELOG.md, and records
- * the public surface. The packages that a changeset names decide whether it is listed for operators, library users or both.
+ * `node scripts/new-version.mjs`: raises the version of all packages, and moves the texts in `.changeset/` to CHANGELOG.md.
+ * The packages that a changeset names decide whether it is listed for operators, library users or both.
  * Each paragraph becomes one item. If it begins with `Incompatible:`, it goes under the first heading for those readers.
  * Upgrade notes belong in docs/operations/upgrade-notes.md, so a paragraph that begins with `Upgrade:` is refused.
- * `--no-surface` skips the surface, for a trial in a partial copy of the repository.
  */
 import { readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fail, root, runOrExit, scriptArgs } from './lib/workspace.mjs';
+import { fail, root, runOrExit } from './lib/workspace.mjs';
 
 const HEADINGS = {
   major: 'Incompatible changes',
@@ -20,7 +19,6 @@ const AUDIENCES = {
   both: 'For operators and library users',
   libraries: 'For library users',
 };
-const isWholeCheckout = !scriptArgs().includes('--no-surface');
 const read = (file) => readFileSync(join(root, file), 'utf8');
 
 const files = readdirSync(join(root, '.changeset')).filter((file) => file.endsWith('.md'));
@@ -44,8 +42,6 @@ const changes = files.sort().flatMap((file) => {
       };
     });
 });
-// A broken surface stops this command before it changes any file.
-await surface();
 // pact-node is private, and ships with the server.
 for (const file of files.map((name) => `.changeset/${name}`)) {
   const text = read(file);
@@ -73,11 +69,6 @@ writeFileSync(
   join(root, 'README.md'),
   read('README.md').replace(/(?<=This is version )\d+\.\d+/, version.split('.', 2).join('.')),
 );
-await surface('record', version);
-
-async function surface(...args) {
-  if (isWholeCheckout) await runOrExit('node', ['scripts/surface.ts', ...args]);
-}
 
 /** @param {string[]} packages */
 function audienceOf(packages) {

@@ -59,8 +59,7 @@ for (const file of tracked) {
       if (pattern.test(line) && !allowed?.test(file)) report(`${file}:${at + 1}`, what);
   }
   if (/\/src\/|\.proto$/.test(file)) for (const [word] of text.matchAll(/\w+/g)) words.add(word);
-  // A deprecated name stays, even if another package uses it now.
-  if (/\/src\/.*\.ts$/.test(file) && !/\/deprecated[./]/.test(file)) {
+  if (/\/src\/.*\.ts$/.test(file)) {
     for (const [, name] of text.matchAll(/^export (?:abstract )?(?:type|interface|class) (\w+)/gm)) {
       if (types.has(name)) report(file, `${types.get(name)} also exports a type ${name}: rename one`);
       types.set(name, file);

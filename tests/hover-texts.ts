@@ -14,7 +14,6 @@ export function namesWithoutHoverText(entries: readonly string[]): readonly stri
   });
   const checker = program.getTypeChecker();
   const isCurrent = (symbol: ts.Symbol): boolean =>
-    symbol.declarations?.[0]?.getSourceFile().fileName.endsWith('deprecated-internals.ts') !== true &&
     !symbol.getJsDocTags(checker).some(({ name, text }) => name === 'deprecated' && text !== undefined);
   const isSilent = (symbol: ts.Symbol): boolean =>
     isCurrent(symbol) && symbol.getDocumentationComment(checker).length === 0;

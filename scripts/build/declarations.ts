@@ -8,7 +8,6 @@ import { globSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { build } from 'tsup';
-import { deprecatedInternals, withDeprecations } from '../lib/deprecated-internals.ts';
 import { command, root } from '../lib/workspace.mjs';
 import { finished } from './finish-types.ts';
 import { readLibraries, type Library } from './libraries.ts';
@@ -58,8 +57,7 @@ function writeDeclarations(library: Library): void {
   const unprefixed = (chunk: string): string => chunk.replace(`${library.name}--`, '');
   const chunks = new Set(entriesOf(library).map(([chunk]) => chunk));
   for (const chunk of chunks) {
-    const deprecated = unprefixed(chunk) === 'index' ? deprecatedInternals(library.directory) : [];
-    const text = withDeprecations(finished(join(bundled, `${chunk}.d.ts`)), deprecated);
+    const text = finished(join(bundled, `${chunk}.d.ts`));
     for (const [, imported = ''] of text.matchAll(RELATIVE_IMPORT)) chunks.add(imported);
     for (const format of library.options.format) {
       const [types, code] = format === 'cjs' ? ['d.cts', 'cjs'] : ['d.ts', 'js'];

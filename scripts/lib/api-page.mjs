@@ -2,7 +2,6 @@
 import { readFileSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
 import ts from 'typescript';
-import { deprecatedInternals } from './deprecated-internals.ts';
 
 const NOTE = '<!-- `pnpm api` writes this page from the doc comments in the sources. -->';
 
@@ -25,10 +24,7 @@ export function apiPage(directory) {
     .filter(([path, target]) => typeof target?.import === 'object' && !/worker|^\.\/internal\b/.test(path))
     .map(([path, target]) => ({
       path: name + path.slice(1),
-      names: withoutInternalExports(
-        declarations.exportsOf(resolve(directory, target.import.types)),
-        directory,
-      ),
+      names: declarations.exportsOf(resolve(directory, target.import.types)),
     }));
 
   const deprecated = takeDeprecated(entries.map(({ names }) => names));
@@ -107,7 +103,7 @@ function deprecatedSection(deprecated) {
   const list = [...lines].map(([advice, names]) => `- ${names.join(', ')}: ${advice}\n`).join('');
   return list === ''
     ? ''
-    : `\n## Deprecated\n\nPrograms for earlier releases can still use these names.\n\n${list}`;
+    : `\n## Deprecated\n\nThese names still work, but the next release can remove them.\n\n${list}`;
 }
 
 const byName = ([left], [right]) => (left < right ? -1 : 1);
@@ -150,11 +146,6 @@ function commentOf(node, anchors) {
 const parsed = (path, text) => ts.createSourceFile(path, text, ts.ScriptTarget.Latest, true);
 
 const isInternal = (node) => ts.getJSDocTags(node).some(({ tagName }) => tagName.text === 'internal');
-
-function withoutInternalExports(names, directory) {
-  const hidden = deprecatedInternals(directory);
-  return new Map([...names].filter(([name]) => !hidden.includes(name)));
-}
 
 /** Removes the declarations and the members that have the tag `@internal`. */
 function withoutInternal(source) {

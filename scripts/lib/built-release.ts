@@ -1,5 +1,5 @@
 /** Builds an earlier release from the git history, once per commit. */
-import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { withFileLock } from './file-lock.ts';
@@ -35,31 +35,7 @@ function build(commit: string, directory: string): void {
   command('git', ['archive', `--output=${archive}`, commit]);
   const there = { cwd: directory, env: workspaceEnv({ CI: 'true' }) };
   command('tar', ['-xf', archive], there);
-  // A release with the zstd package also runs on the zstd in Node, which saves compiling one.
-  const scripts = existsSync(join(directory, 'packages', 'zstd')) ? ['--ignore-scripts'] : [];
-  command('pnpm', ['install', '--frozen-lockfile', ...scripts], there);
-  if (readFileSync(join(directory, 'package.json'), 'utf8').includes('"build:without-types"')) {
-    command('pnpm', ['run', 'build:without-types'], there);
-    return;
-  }
-  // Releases up to 0.16.0 do not have that script.
-  command(
-    'pnpm',
-    ['--filter=@pact-journal/console', '--filter=@pact-journal/pact-node', 'run', 'build'],
-    there,
-  );
-  // Declaration files and CommonJS would take most of the time, and no test reads them.
-  command(
-    'pnpm',
-    [
-      '--filter=@pact-journal/journal-server...',
-      '--filter=@pact-journal/raft',
-      'exec',
-      'tsup',
-      '--no-dts',
-      '--format=esm',
-      '--silent',
-    ],
-    there,
-  );
+  // The release also runs on the zstd in Node, which saves compiling one.
+  command('pnpm', ['install', '--frozen-lockfile', '--ignore-scripts'], there);
+  command('pnpm', ['run', 'build:without-types'], there);
 }

@@ -3,8 +3,6 @@ import { builtRelease } from './built-release.ts';
 
 /** Replace it with the tag of each new release. */
 export const NEWEST_RELEASE = '545b3acb';
-/** The last release with a lower feature level than the newest one. A long suite upgrades from it. */
-export const LOWER_LEVEL_RELEASE = '2c8e2907';
 
 export function setup(): void {
   process.env['PACT_RELEASE_DIRECTORY'] = builtRelease(process.env['PACT_RELEASE'] ?? NEWEST_RELEASE);

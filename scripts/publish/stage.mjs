@@ -51,7 +51,7 @@ export function stagePackages(directory, { raisesVersion }) {
   symlinkSync(join(root, 'node_modules'), join(directory, 'node_modules'));
   const hasChanges = readdirSync(join(root, '.changeset')).some((file) => file.endsWith('.md'));
   if (raisesVersion && hasChanges)
-    command(process.execPath, [join(directory, 'scripts', 'new-version.mjs'), '--no-surface'], {
+    command(process.execPath, [join(directory, 'scripts', 'new-version.mjs')], {
       cwd: directory,
     });
   for (const path of PUBLISHED) {

@@ -57,7 +57,7 @@ function copyOfRepository(): string {
 it('`node scripts/new-version.mjs` refuses an upgrade note in a changeset, and changes nothing', () => {
   const copy = copyOfRepository();
   writeFileSync(join(copy, '.changeset/server.md'), `${SERVER_FIX}\nUpgrade: Restart.\n`);
-  const args = ['scripts/new-version.mjs', '--no-surface'];
+  const args = ['scripts/new-version.mjs'];
   const { status, stderr } = spawnSync(process.execPath, args, { cwd: copy, encoding: 'utf8' });
 
   expect(stderr).toContain('server.md has an upgrade note: move it to docs/operations/upgrade-notes.md');
@@ -70,9 +70,7 @@ it('`node scripts/new-version.mjs` moves the texts in .changeset to CHANGELOG.md
   writeFileSync(join(copy, '.changeset/test.md'), CHANGE);
   writeFileSync(join(copy, '.changeset/a-fix.md'), FIX);
   writeFileSync(join(copy, '.changeset/server.md'), SERVER_FIX);
-  // The copy has no sources to read a surface from.
-  writeFileSync(join(copy, 'scripts/surface.ts'), "console.log('surface', ...process.argv.slice(2));");
-  const output = execFileSync(process.execPath, ['scripts/new-version.mjs'], { cwd: copy, stdio: 'pipe' });
+  execFileSync(process.execPath, ['scripts/new-version.mjs'], { cwd: copy, stdio: 'pipe' });
 
   const { version } = JSON.parse(readFileSync(join(copy, 'packages/zstd/package.json'), 'utf8'));
   const [, section] = readFileSync(join(copy, 'CHANGELOG.md'), 'utf8').split(/^## /m);
@@ -91,6 +89,5 @@ it('`node scripts/new-version.mjs` moves the texts in .changeset to CHANGELOG.md
     '**raft-core, zstd**',
     '- One line.\n  Another.\n- A second item.',
   ]);
-  expect(String(output)).toContain(`surface record ${version}`);
   expect(existsSync(join(copy, '.changeset/test.md'))).toBe(false);
 });

@@ -3,11 +3,11 @@
  *
  * - `provide.ts packages NAME...` installs Debian packages on this host.
  * - `provide.ts image NAME` prints the directory of one of the images below.
- * - `provide.ts release newest|lower-level` builds an earlier release, and prints its commit.
+ * - `provide.ts release` builds the newest release, and prints its commit.
  */
 import { basename } from 'node:path';
 import { builtRelease } from '../../scripts/lib/built-release.ts';
-import { LOWER_LEVEL_RELEASE, NEWEST_RELEASE } from '../../scripts/lib/release-setup.ts';
+import { NEWEST_RELEASE } from '../../scripts/lib/release-setup.ts';
 import { fail } from '../../scripts/lib/workspace.mjs';
 import { installPackages } from '../cluster/debian.ts';
 import { debianRoot, debianWith } from './debian-root.ts';
@@ -23,15 +23,10 @@ const IMAGES: Readonly<Record<string, () => string>> = {
   // The system tests compare this project with these programs, or test it against them.
   tests: () => debianWith([...Object.values(PACKAGES), 'g++', 'git', 'make']),
 };
-const RELEASES: Readonly<Record<string, string>> = {
-  newest: NEWEST_RELEASE,
-  'lower-level': LOWER_LEVEL_RELEASE,
-};
 
 const [kind, ...names] = process.argv.slice(2);
 const image = IMAGES[names.join()];
-const release = RELEASES[names.join()];
 if (kind === 'packages') installPackages(names);
 else if (kind === 'image' && image !== undefined) console.log(image());
-else if (kind === 'release' && release !== undefined) console.log(basename(builtRelease(release)));
-else fail('usage: provide.ts packages NAME... | image NAME | release newest|lower-level', 2);
+else if (kind === 'release') console.log(basename(builtRelease(NEWEST_RELEASE)));
+else fail('usage: provide.ts packages NAME... | image NAME | release', 2);

@@ -32,10 +32,7 @@ test('each method and route that changes state has a generator', () => {
   const methods = ROLES.flatMap(({ path }) =>
     path.startsWith('/pact.') && !READING.test(path) ? path.replace(/.*\./u, '') : [],
   );
-  const texts =
-    textsIn('surface', '.txt') +
-    textsIn('apps/journal-server/src/server', '.ts') +
-    textsIn('packages/fleet/src', '.ts');
+  const texts = textsIn('apps/journal-server/src/server', '.ts') + textsIn('packages/fleet/src', '.ts');
   const routes = [...texts.matchAll(/POST \/boot\/(?:NODE\/)?([a-z-]+)/gu)].flatMap(([, name = '']) =>
     READING_ROUTES.includes(name) ? [] : `POST ${name}`,
   );

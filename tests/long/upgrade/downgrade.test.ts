@@ -50,7 +50,7 @@ test('a cluster that holds its level goes back to the release with all data, and
   await mixed.done(release, ['verify', mixed.backupUrl]);
 });
 
-// The last release can have today's level. The suite `older-upgrade` always has a lower one.
+// The last release can have today's level.
 if (release.level < present.level)
   test('the level waits for the last member, and then the release is refused with both versions', async () => {
     await raisesLevel();
