@@ -176,7 +176,7 @@ const nodeOrder = [
 ];
 
 const STATE = '^packages/journal-state/src/';
-const STATE_TOP = '(journal-state|staged-journal|file-of-node|deprecated|deprecated-internals)[.]ts$';
+const STATE_TOP = '(journal-state|staged-journal|file-of-node)[.]ts$';
 /** The parts of journal-state, from bottom to top. The first one has the types and helpers that are in no folder. */
 const STATE_PARTS = [
   `(?!${STATE_TOP}|index[.]ts$)[^/]+$`,

@@ -5,6 +5,5 @@ export default defineConfig(
   libraryOptions({
     index: 'src/index.ts',
     'internal-plans': 'src/internal/plans.ts',
-    testing: 'src/deprecated/testing.ts',
   }),
 );

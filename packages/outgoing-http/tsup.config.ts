@@ -1,6 +1,4 @@
 import { defineConfig } from 'tsup';
 import { libraryOptions } from '../../tsup.base.ts';
 
-export default defineConfig(
-  libraryOptions({ index: 'src/index.ts', 'internal-requests': 'src/internal/requests.ts' }),
-);
+export default defineConfig(libraryOptions({ 'internal-requests': 'src/internal/requests.ts' }));

@@ -3,7 +3,6 @@ import { libraryOptions } from '../../tsup.base.ts';
 
 export default defineConfig(
   libraryOptions({
-    index: 'src/index.ts',
     'internal-text': 'src/internal/text.ts',
     'internal-system': 'src/internal/system.ts',
     'internal-threads': 'src/internal/threads.ts',

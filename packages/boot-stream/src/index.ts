@@ -37,4 +37,3 @@ export { statusOf } from './server/status.ts';
 export type { SubscriptionStats } from './server/subscriptions.ts';
 export type { BootSource } from './source.ts';
 export type { UpdateKind } from './wire/updates.ts';
-export * from './deprecated/index.ts';

@@ -41,7 +41,7 @@ export function checkSource(source: BootSource): void {
   if (refusal !== undefined) throw new BootStreamError('unavailable', `${refusal}: try another member`);
 }
 
-/** Returns true if the node can get certificates from the journal. Views for the first release have no registry. */
-export function isRegistered(view: Partial<Pick<JournalView, 'registry'>>, nodeId: string): boolean {
-  return view.registry?.get(nodeId) !== undefined;
+/** Returns true if the node can get certificates from the journal. */
+export function isRegistered(view: JournalView, nodeId: string): boolean {
+  return view.registry.get(nodeId) !== undefined;
 }

@@ -1,3 +1,2 @@
 /** Capturing a host's real state. */
 export { captureHost, completeDelta, type Capture, type CaptureOptions } from './capture.ts';
-export * from './deprecated-internals.ts';

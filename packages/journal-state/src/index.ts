@@ -109,6 +109,4 @@ export { PLATFORM_ADMIN, POLICY_ACTIONS } from './policy/actions.ts';
 export type { PolicyAction } from './policy/actions.ts';
 export type { Evaluation, EvaluationRequest } from './query/evaluate.ts';
 export type { ActiveEmergency } from './tables/emergencies.ts';
-export type { DriftedNode } from './deprecated.ts';
 export type { EntrySearch, OperationSearch } from './query/search.ts';
-export * from './deprecated-internals.ts';

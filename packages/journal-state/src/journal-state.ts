@@ -10,7 +10,6 @@ import { EffectiveConfigs } from './config/effective.ts';
 import { resolveKey } from './config/resolve.ts';
 import { layersIn } from './config/layers-of.ts';
 import { narrowDifferences, NodeDeltas } from './config/node-delta.ts';
-import { driftedNodes, withAssignment, type DriftedNode } from './deprecated.ts';
 import { checkSequence, type Moment } from './moment/moment.ts';
 import type { EvictOptions } from './past/cold-store.ts';
 import { AuditQueries } from './query/audit-queries.ts';
@@ -138,13 +137,13 @@ export class JournalState implements JournalView {
    */
   apply(envelope: CommandEnvelope): ApplyOutcome {
     this.#digest = undefined;
-    return withAssignment(applyEnvelope(this.#tables, envelope, undefined));
+    return applyEnvelope(this.#tables, envelope, undefined);
   }
 
   /** Applies the bytes of `encodeCommand`. Bytes that are not JSON are refused as `malformed`. */
   applyBytes(bytes: Uint8Array): ApplyOutcome {
     this.#digest = undefined;
-    return withAssignment(applyEncoded(this.#tables, bytes));
+    return applyEncoded(this.#tables, bytes);
   }
 
   /**
@@ -493,11 +492,6 @@ export class JournalState implements JournalView {
   /** Returns the nodes of one virtual cluster, or of all. `hasName` skips others before their summary is created. */
   nodes(vcluster?: VClusterId, hasName = (_id: ComputeNodeId): boolean => true): Generator<NodeSummary> {
     return nodeSummaries(this.#tables, this.#deltas, vcluster, hasName);
-  }
-
-  /** @deprecated Use `nodes`, and keep those whose `config_state` is `Drifted`. */
-  driftedNodes(): Iterable<DriftedNode> {
-    return driftedNodes(this);
   }
 
   /** What nodes have reported after their boot. */

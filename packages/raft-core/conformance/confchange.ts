@@ -3,7 +3,7 @@ import type { ChangedConfig, ConfChangeSingle } from '../src/core/index.ts';
 import { parseConfChanges } from './conf-changes.ts';
 import { parseBoolean, valueOf } from './data-file.ts';
 import type { Case } from './data-file.ts';
-import { describeConfig, describeError, describeProgressMap } from '../src/core/deprecated/index.ts';
+import { describeConfig, describeError, describeProgressMap } from './etcd-text/index.ts';
 
 /** Runs membership changes on one tracker, whose last index grows by one with every case. */
 export class ConfChanges {

@@ -29,7 +29,7 @@ import {
   describeMessage,
   describeReady,
   renderEvent,
-} from '../src/core/deprecated/index.ts';
+} from './etcd-text/index.ts';
 
 /** A log in memory whose snapshot is the newest of the node's history. */
 class NodeStorage extends MemoryStorage {

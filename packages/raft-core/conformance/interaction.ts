@@ -11,7 +11,7 @@ import { parseBoolean, parseCommand, parseInteger, positional, valueOf, valuesOf
 import type { Case, Command } from './data-file.ts';
 import { baseSnapshot, Group } from './group.ts';
 import type { GroupNode, NodeOptions } from './group.ts';
-import { describeError, describeProgressMap, ROLE_NAMES } from '../src/core/deprecated/index.ts';
+import { describeError, describeProgressMap, ROLE_NAMES } from './etcd-text/index.ts';
 
 /** Runs interaction scripts: each case is a command on a whole group of nodes. */
 export class Interaction {

@@ -1,4 +1,4 @@
-import type { LogLevel } from '../src/core/deprecated/index.ts';
+import type { LogLevel } from './etcd-text/index.ts';
 
 const LEVELS = ['DEBUG', 'INFO', 'WARN', 'ERROR', 'FATAL', 'NONE'];
 

@@ -20,7 +20,7 @@ import type {
 } from '../src/core/index.ts';
 import { parseInteger, valuesOf } from './data-file.ts';
 import type { Case } from './data-file.ts';
-import { describeMajority } from '../src/core/deprecated/index.ts';
+import { describeMajority } from './etcd-text/index.ts';
 
 type Acks = ReadonlyMap<NodeId, LogIndex>;
 

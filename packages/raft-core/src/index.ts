@@ -73,4 +73,3 @@ export type { SmallStateMachine } from './runtime/small-machine/small-machine.ts
 export type { MemberStatus, QueueSizes, RaftStatus } from './runtime/status.ts';
 export { systemClock } from './runtime/system-clock.ts';
 export { findUnknownOption } from './runtime/unknown-option.ts';
-export type { EntryType } from './core/deprecated/index.ts';

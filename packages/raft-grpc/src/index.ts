@@ -19,4 +19,3 @@ export type { CallerRefusal } from './inbound/caller-refusal.ts';
 export { compareVersions } from './inbound/version-rule.ts';
 export type { SoftwareRelease } from './inbound/version-rule.ts';
 export type { CallerRefusalCounts, GrpcPeerStats, RefusalCounts } from './stats.ts';
-export * from './deprecated-internals.ts';

@@ -1,12 +1,11 @@
 import type { Server } from 'node:net';
 import { createSecureContext } from 'node:tls';
 import type { SecureContextOptions, TlsOptions, TLSSocket } from 'node:tls';
-import type { ChannelCredentials, ChannelOptions, ServerCredentials } from '@grpc/grpc-js';
+import type { ChannelCredentials, ChannelOptions } from '@grpc/grpc-js';
 import { findUnknownOption } from '@pact-journal/raft-core';
 import type { Member, NodeId } from '@pact-journal/raft-core';
 import { findAddressProblem } from './address.ts';
 import type { DecodeLimits } from './codec/decode.ts';
-import { checkServerCredentials } from './deprecated.ts';
 import { RaftGrpcError } from './errors.ts';
 import type { TransportEvent } from './events.ts';
 import type { FeatureOptions } from './features.ts';
@@ -142,8 +141,6 @@ export interface GrpcTransportOptions {
   readonly timings?: Partial<TransportTimings>;
   /** Receives events about accepted and refused connections, for logs. Must not throw. */
   readonly onEvent?: (event: TransportEvent) => void;
-  /** @deprecated Use `serverTls`. `renewTls` and `onHandshakeFailure` do not work with these credentials. */
-  readonly serverCredentials?: ServerCredentials;
 }
 
 /** The default limits. */
@@ -202,7 +199,6 @@ const OPTIONS: Readonly<Record<keyof GrpcTransportOptions, true>> = {
   limits: true,
   timings: true,
   onEvent: true,
-  serverCredentials: true,
 };
 
 /** Checks the options and adds the defaults. Throws `invalidOption`. */
@@ -228,7 +224,6 @@ export function resolveOptions(options: GrpcTransportOptions): ResolvedTransport
     if (problem !== undefined) throw new RaftGrpcError('invalidOption', `${name} ${problem}`);
   }
   checkTls(options.serverTls);
-  checkServerCredentials(options);
   const limits = { ...defaultLimits, ...options.limits };
   const timings = { ...defaultTimings, ...options.timings };
   for (const [name, value] of [...Object.entries(limits), ...Object.entries(timings)]) {

@@ -109,16 +109,6 @@ export class GrpcTransport implements Transport {
     return Object.fromEntries(this.#refusedCallers);
   }
 
-  /** @deprecated Use `refusedMessages`. */
-  get refusals(): RefusalCounts {
-    return this.refusedMessages;
-  }
-
-  /** @deprecated Use `refusedCallers`. */
-  get callerRefusals(): CallerRefusalCounts {
-    return this.refusedCallers;
-  }
-
   /** Uses these certificates for new incoming connections. Call it after `start`, and only with `serverTls`. */
   renewTls(context: SecureContextOptions): void {
     this.#server?.renewTls(context);

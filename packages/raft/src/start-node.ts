@@ -115,7 +115,7 @@ export async function startNode<Result>(
         );
       const node = await RaftNode.start<Result | undefined>({
         // Followers answer their callers when they learn that an entry is committed.
-        commitIndexDelayMs: options.nodeOptions?.commitNoticeDelayMs ?? 0,
+        commitIndexDelayMs: 0,
         ...options.nodeOptions,
         id,
         logStore: log,

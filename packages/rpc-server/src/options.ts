@@ -1,7 +1,6 @@
-import type { IncomingHttpHeaders, SecureServerOptions, ServerHttp2Stream } from 'node:http2';
+import type { SecureServerOptions } from 'node:http2';
 import type { Socket } from 'node:net';
 import type { Admit } from './admission.ts';
-import type { Expiring } from './calls/deadlines.ts';
 import type { DuplexMethod } from './calls/duplex.ts';
 import type { GetOptions } from './calls/get.ts';
 import type { PublicPages } from './calls/public-pages.ts';
@@ -76,18 +75,6 @@ export interface RpcServerOptions<Identity = unknown> {
   readonly onNotGrpc?: (httpMethod: string, address: string | undefined) => void;
   /** Called for each connection whose TLS handshake fails. {@link addressOf} returns its address. Must not throw. */
   readonly onHandshakeFailure?: (error: Error, socket: Socket) => void;
-  /**
-   * Takes over the admitted calls of paths without a method. Default: they end with `UNIMPLEMENTED`. `breakOff` resets
-   * the stream, which then does not count as a reset by the client.
-   *
-   * @internal Only for the deprecated `BootFront` of boot-stream.
-   */
-  readonly forward?: (
-    stream: ServerHttp2Stream,
-    headers: IncomingHttpHeaders,
-    identity: Identity | undefined,
-    breakOff: (code: number) => void,
-  ) => Expiring;
 }
 
 /** The certificates and keys of the server, and the requirements for client certificates. */

@@ -156,10 +156,7 @@ export interface StorageWarning {
     | 'cleanupFailed'
     | 'writesPaused'
     | 'writesResumed'
-    | 'fileDamaged'
-    // Deprecated: these problems are reported as `removalFailed` and `cleanupFailed`.
-    | 'leftoverRemoved'
-    | 'notCollected';
+    | 'fileDamaged';
   /** One line for the operator's log. */
   readonly message: string;
   /** The affected file or directory. */

@@ -30,5 +30,3 @@ export type { PeerEntries, RepairOptions, RepairPeers, WalRepair } from './offli
 export type { IndexRange } from './offline/file-report.ts';
 export { verifyWal } from './offline/verify.ts';
 export type { OfflineOptions, WalVerification } from './offline/verify.ts';
-export type { Identity } from './deprecated.ts';
-export * from './deprecated-internals.ts';

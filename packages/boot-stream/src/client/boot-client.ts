@@ -1,8 +1,6 @@
 import type { VClusterPolicy } from '@pact-journal/journal-state';
 import { backoffMs } from '@pact-journal/utilities/internal/timing';
 import { loadZstd } from '@pact-journal/zstd';
-import { followUpdates } from '../deprecated/subscribe.ts';
-import type { ConfigUpdate, SubscribeOptions } from '../deprecated/subscribe.ts';
 import { BootStreamError } from '../errors.ts';
 import { DATA_SIZE_BYTES_MAX, RAW_SIZE_BYTES_MAX } from '../limits.ts';
 import { KNOWN_OVERLAY_KEY, MIN_SEQUENCE_KEY, NODE_DELTA_KEY } from '../metadata.ts';
@@ -132,11 +130,6 @@ export class BootClient {
     return this.#attempt(options, (fetched) => fetched);
   }
 
-  /** @deprecated Use `watch` of `@pact-journal/journal-client`. */
-  subscribe(options: SubscribeOptions): AsyncGenerator<ConfigUpdate, void> {
-    return followUpdates(this.#endpoints, options);
-  }
-
   /** Closes the connections. Open calls fail. */
   close(): void {
     this.#endpoints.close();
@@ -195,7 +188,6 @@ export class BootClient {
     if (known !== undefined) metadata.set(KNOWN_OVERLAY_KEY, known.checksum);
     const attemptStartedMs = performance.now();
     const timeoutMs = Math.min(attemptMsMax, endMs - attemptStartedMs);
-    // Older servers treat `lastKnownVersion` alone as proof that the overlay is current, so it is not sent.
     const deadline = Date.now() + timeoutMs;
     const call = endpoint.client.streamBootConfig({ nodeId, vclusterId }, metadata, { deadline });
     const cancel = (): void => call.cancel();

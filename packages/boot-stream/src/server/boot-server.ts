@@ -1,7 +1,5 @@
 import type { stream } from '@pact-journal/journal-proto';
 import type { ResponseStream } from '@pact-journal/rpc-server';
-import { conditionsOf, responseOf } from '../deprecated/server-call.ts';
-import type { ServerCall } from '../deprecated/server-call.ts';
 import { BootStreamError } from '../errors.ts';
 import { DEFAULT_BOOT_LIMITS } from '../limits.ts';
 import type { BootLimits } from '../limits.ts';
@@ -73,22 +71,10 @@ export class BootServer {
     return isAssigned ? { ...request, vclusterId: '' } : this.ofAssignedNode(request);
   }
 
-  /** @deprecated Pass a `ResponseStream`. Unless you pass conditions, call `admitBoot` first. */
-  boot(
-    call: ServerCall,
-    request: stream.BootConfigRequest,
-    conditions: BootConditions | number | undefined,
-  ): void;
   /** Serves a boot. Throws `overloaded` if too many are open. */
-  boot(call: ResponseStream, request: stream.BootConfigRequest, conditions: BootConditions): void;
-  boot(
-    call: ResponseStream | ServerCall,
-    request: stream.BootConfigRequest,
-    conditions?: BootConditions | number,
-  ): void {
-    const response = responseOf(call);
-    if (typeof conditions === 'object') this.#admit(response);
-    this.#boots.serve(response, request, conditionsOf(conditions));
+  boot(call: ResponseStream, request: stream.BootConfigRequest, conditions: BootConditions): void {
+    this.#admit(call);
+    this.#boots.serve(call, request, conditions);
   }
 
   /**
@@ -102,12 +88,6 @@ export class BootServer {
   }
 
   #admit(call: Pick<AdmittedBoot, 'onceClosed'>): void {
-    this.admitBoot();
-    call.onceClosed(() => this.releaseBoot());
-  }
-
-  /** @deprecated Use `admit`, which also releases the boot. */
-  admitBoot(): void {
     if (this.#closed) throw this.#shuttingDown();
     if (this.#bootsActive >= this.limits.bootStreamsMax) {
       this.#bootsRefused += 1;
@@ -116,26 +96,19 @@ export class BootServer {
     }
     this.#bootsActive += 1;
     this.#bootsAdmitted += 1;
+    call.onceClosed(() => this.#release());
   }
 
-  /** @deprecated Use `admit`, which also releases the boot. */
-  releaseBoot(): void {
+  #release(): void {
     this.#bootsActive -= 1;
     if (this.#bootsActive > 0) return;
     for (const resolve of this.#whenIdle.splice(0)) resolve();
   }
 
-  /** @deprecated Pass a `ResponseStream` and the terms. */
-  subscribe(call: ServerCall, request: stream.SubscribeRequest, terms?: SubscriptionTerms): void;
   /** Serves a subscription until the client or the server ends it. */
-  subscribe(call: ResponseStream, request: stream.SubscribeRequest, terms: SubscriptionTerms): void;
-  subscribe(
-    call: ResponseStream | ServerCall,
-    request: stream.SubscribeRequest,
-    terms: SubscriptionTerms = {},
-  ): void {
+  subscribe(call: ResponseStream, request: stream.SubscribeRequest, terms: SubscriptionTerms): void {
     if (this.#closed) call.end(statusOf(this.#shuttingDown()));
-    else this.#subscriptions.serve(responseOf(call), request, terms);
+    else this.#subscriptions.serve(call, request, terms);
   }
 
   /** Returns the counters of boots and subscriptions, for metrics. */

@@ -11,7 +11,6 @@ import type { BootSource } from '../source.ts';
 import { plannedEnd, plannedOverlay, type BootPlan } from '../wire/boot-plan.ts';
 import { isEmpty } from '../wire/frames.ts';
 import { DividedOverlays } from './divided-overlays.ts';
-import type { BootResponse } from './response.ts';
 import { withAgentMounts } from './rust-agent.ts';
 import { statusOf } from './status.ts';
 import { checkId } from './validate.ts';
@@ -60,7 +59,7 @@ export class Boots {
   }
 
   /** Answers the call, now or later. */
-  serve(call: BootResponse, request: stream.BootConfigRequest, conditions: BootConditions): void {
+  serve(call: ResponseStream, request: stream.BootConfigRequest, conditions: BootConditions): void {
     let hasWaited = false;
     inTurn(this.#queue, call, () => this.#serve(call, request, conditions, hasWaited));
     hasWaited = true;
@@ -77,7 +76,7 @@ export class Boots {
   }
 
   #serve(
-    call: BootResponse,
+    call: ResponseStream,
     request: stream.BootConfigRequest,
     conditions: BootConditions,
     hasWaited: boolean,
@@ -100,7 +99,7 @@ export class Boots {
   }
 
   async #serveFenced(
-    call: BootResponse,
+    call: ResponseStream,
     request: stream.BootConfigRequest,
     minSequence: number,
     conditions: BootConditions,
@@ -152,7 +151,7 @@ export class Boots {
   }
 
   #send(
-    call: BootResponse,
+    call: ResponseStream,
     { nodeDelta, overlay, divided }: BootContent,
     { knownOverlay }: BootConditions,
   ): void {
@@ -162,7 +161,7 @@ export class Boots {
         shared: { overlay: [parts?.portable ?? data] },
         own: { overlay: current, nodeDelta, knownOverlay },
       };
-      if (call.delegate?.({ name: 'streamResponse', plan }, fail) === true) return;
+      if (call.delegate({ name: 'streamResponse', plan }, fail)) return;
       this.#sendOverlay(call, plannedOverlay(plan), 0, (last) => this.#finish(call, plan, last));
     };
     if (divided === undefined && !(overlay instanceof Promise)) return send(overlay);
@@ -180,7 +179,7 @@ export class Boots {
    * the stream.
    */
   #sendOverlay(
-    call: BootResponse,
+    call: ResponseStream,
     frames: readonly Frame[],
     first: number,
     end: (last?: Frame) => void,
@@ -197,7 +196,7 @@ export class Boots {
     end(frames.at(-1));
   }
 
-  #finish(call: BootResponse, plan: BootPlan, last: Frame = []): void {
+  #finish(call: ResponseStream, plan: BootPlan, last: Frame = []): void {
     try {
       // The member may have stopped serving boots while the overlay was sent.
       checkSource(this.#source);

@@ -10,6 +10,7 @@ import type { Steps } from '@pact-journal/journal-state/internal/config';
 import { HistoryReadError } from '@pact-journal/journal-state/internal/history';
 import { FairQueue } from '@pact-journal/rpc-server';
 import { runSlice } from '@pact-journal/utilities/internal/timing';
+import type { ResponseStream } from '@pact-journal/rpc-server';
 import { BootStreamError } from '../errors.ts';
 import type { BootLimits } from '../limits.ts';
 import { checkSource } from '../source.ts';
@@ -18,7 +19,6 @@ import { newestRules } from '../wire/blacklist.ts';
 import { effectFrame, updateFrame, UpdateFrames, watcherFrame } from '../wire/updates.ts';
 import { changeFor, entriesOf, needsEffect, vclustersOfMove } from './interest.ts';
 import type { Interest } from './interest.ts';
-import type { BootResponse } from './response.ts';
 import { statusOf } from './status.ts';
 import { checkId } from './validate.ts';
 import { writtenFor } from './watched.ts';
@@ -38,7 +38,7 @@ export interface SubscriptionTerms {
  * connection has room. So no update is lost or repeated, and a slow subscriber needs no memory.
  */
 interface Subscriber {
-  readonly call: BootResponse;
+  readonly call: ResponseStream;
   readonly interest: Interest;
   /** Throws a BootStreamError if the caller may no longer get these updates. */
   readonly authorize: ((interest: Interest) => void) | undefined;
@@ -102,7 +102,7 @@ export class Subscriptions {
   }
 
   /** Serves the call until the client or the server ends it. */
-  serve(call: BootResponse, request: stream.SubscribeRequest, terms: SubscriptionTerms): void {
+  serve(call: ResponseStream, request: stream.SubscribeRequest, terms: SubscriptionTerms): void {
     const { follows } = terms;
     // If a member does not serve boots, its history can differ from the one that the client will follow.
     const isServing = this.#source.refusal?.() === undefined;
@@ -143,7 +143,7 @@ export class Subscriptions {
    * The client has seen more entries than this member has. Either the member is behind, or the journal was restored.
    */
   async #serveAhead(
-    call: BootResponse,
+    call: ResponseStream,
     request: stream.SubscribeRequest,
     terms: SubscriptionTerms,
   ): Promise<void> {
@@ -172,7 +172,7 @@ export class Subscriptions {
   }
 
   #begin(
-    call: BootResponse,
+    call: ResponseStream,
     request: stream.SubscribeRequest,
     { authorize, skipsHistory = false }: SubscriptionTerms,
   ): void {

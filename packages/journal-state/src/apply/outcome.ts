@@ -33,8 +33,6 @@ export interface StateChanges {
   readonly authority?: true;
   /** All nodes of this scope entered or left an emergency. */
   readonly emergency?: Scope;
-  /** @deprecated Use `assigned`. This is missing if several nodes have moved. */
-  readonly assignment?: ComputeNodeId;
 }
 
 /** The result of a command, and what it has changed. */

@@ -18,8 +18,6 @@ export interface Wording {
   readonly mark?: (key: string) => string;
   /** By their hashes: the contents for which `wantedContents` asks. Null stands for a secret. */
   readonly contents?: ReadonlyMap<string, string | null> | undefined;
-  /** @deprecated The hashes of files are now always hidden. */
-  readonly hidesHashes?: boolean;
   /** Returns the readable name of an author. */
   readonly nameOf?: (principal: string) => string;
 }

@@ -144,8 +144,6 @@ export class EntryLog {
     timestamp: Timestamp,
     scope: ScopePosition,
     extras?: EntryExtras,
-    /** @deprecated Ignored. */
-    _text?: unknown,
   ): ConfigEntry {
     const sequence = entrySeq(this.length);
     const unhashed = unhashedEntry(

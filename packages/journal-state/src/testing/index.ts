@@ -2,4 +2,3 @@ export * from './builders.ts';
 export { JournalFixture, restoreFrom } from './fixture.ts';
 export { ReferenceModel, plainConfigAt, unsetKeys } from './model.ts';
 export type { PlainConfig } from './model.ts';
-export { aimed, commandLogs, deltas, PROPERTY_SCOPES } from './deprecated.ts';

@@ -130,8 +130,6 @@ export type RaftEvent =
       /** The term of this node's entry at the index of `prev`, or 0 if it has none. */
       readonly ownTerm: Term;
       readonly prev: EntryId;
-      /** @deprecated Use `prev`, which has the same value. */
-      readonly anchor?: EntryId;
     }
   | {
       readonly type: 'rejectionReceived';

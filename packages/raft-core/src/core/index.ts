@@ -39,4 +39,3 @@ export type { BootstrapPeer } from './raft/bootstrap.ts';
 export type { ConfChangeOptions, ProposalPosition } from './rawnode.ts';
 export type { BasicStatus, Ready, Status } from './ready.ts';
 export * from './tracker/index.ts';
-export * from './deprecated/index.ts';

@@ -247,11 +247,6 @@ export class RawNode {
     this.#raft.campaignPriority = priority;
   }
 
-  /** @deprecated Use `setCampaignPriority`. True is `low`. */
-  setReluctant(reluctant: boolean): void {
-    this.setCampaignPriority(reluctant ? 'low' : 'normal');
-  }
-
   /**
    * Reports that this node may have lost votes and entries that were durable. It then grants no vote up to `term`.
    * Until its log contains `last`, it cannot become leader, and it votes only for logs with that entry. A leader steps

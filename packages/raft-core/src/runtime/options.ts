@@ -146,12 +146,10 @@ export interface RaftNodeOptions<Result, Machine = StateMachine<Result>> {
 
   /** Receives every decision of the core, for logs and tests. Default: none, which saves an object per decision. */
   readonly onCoreEvent?: RaftEventSink;
-  /** @deprecated Use `commitIndexDelayMs`. */
-  readonly commitNoticeDelayMs?: number;
 }
 
 type GivenOptions<Result> = RaftNodeOptions<Result, AsyncStateMachine<Result>>;
-type Optional = 'bootstrap' | 'initialPeers' | 'ownAddress' | 'onCoreEvent' | 'commitNoticeDelayMs';
+type Optional = 'bootstrap' | 'initialPeers' | 'ownAddress' | 'onCoreEvent';
 type Defaulted = Omit<RaftNodeOptions<never>, 'stateMachine' | Optional>;
 
 /** The options with all defaults. */
@@ -209,7 +207,6 @@ const OTHERS: Readonly<Record<OtherOption, true>> = {
   ownAddress: true,
   readOnlyOption: true,
   onCoreEvent: true,
-  commitNoticeDelayMs: true,
 };
 
 /** Applies defaults and validates the ranges. Throws `invalidArgument`. */
@@ -239,7 +236,7 @@ export function resolveOptions<Result>(options: GivenOptions<Result>): ResolvedN
     pendingProposalsMaxBytes: options.pendingProposalsMaxBytes ?? 64 * MIB,
     pendingReadsMax: options.pendingReadsMax ?? 100_000,
     messageMaxBytes,
-    commitIndexDelayMs: options.commitIndexDelayMs ?? options.commitNoticeDelayMs ?? 10,
+    commitIndexDelayMs: options.commitIndexDelayMs ?? 10,
     inflightMaxMessages: options.inflightMaxMessages ?? 256,
     inflightMaxBytes: options.inflightMaxBytes ?? Math.max(16 * MIB, messageMaxBytes),
     inboxMaxBytes: options.inboxMaxBytes ?? 64 * MIB,

@@ -170,18 +170,6 @@ export class RaftNode<Result> {
   }
 
   /**
-   * Lets a follower apply an entry that the leader's `proposeInOrder` has returned, without waiting for a message.
-   * @deprecated A forwarded batch does this by itself. @internal
-   */
-  learnCommit(entry: EntryId & { readonly groupId: string }): void {
-    const loop = this.#loop;
-    loop.call(() => {
-      const follows = loop.handshake.participates && loop.core.basicStatus().role === 'follower';
-      if (follows && entry.groupId === loop.groupId) loop.core.learnCommit(entry);
-    });
-  }
-
-  /**
    * Fails proposals that have waited for at least `ageMs` with `outcomeUnknown` and the given reason. Call it if they cannot
    * be committed soon, for example because the disks are full.
    */
@@ -294,11 +282,6 @@ export class RaftNode<Result> {
    */
   setCampaignPriority(priority: CampaignPriority): void {
     this.#loop.fitness.setPriority(priority);
-  }
-
-  /** @deprecated Use `setCampaignPriority`. True is `low`. */
-  setReluctant(reluctant: boolean): void {
-    this.setCampaignPriority(reluctant ? 'low' : 'normal');
   }
 
   /**

@@ -5,7 +5,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { normalize } from '../../conformance/compare.ts';
 import { parseDataFile } from '../../conformance/data-file.ts';
 import { runSuite } from '../../conformance/suite.ts';
-import { quoteBytes } from '../../src/core/deprecated/index.ts';
+import { quoteBytes } from '../../conformance/etcd-text/index.ts';
 import { bytes } from './network.ts';
 
 const folder = join(import.meta.dirname, 'scripts');

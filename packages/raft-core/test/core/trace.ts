@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { SeededRandom, toLogIndex, toNodeId } from '../../src/core/index.ts';
 import type { Message } from '../../src/core/index.ts';
 import { bytes, compactAt, ids, Network, stepQuietly } from './network.ts';
-import { describeReady, renderEvent } from '../../src/core/deprecated/index.ts';
+import { describeReady, renderEvent } from '../../conformance/etcd-text/index.ts';
 
 const STEPS = 3000;
 

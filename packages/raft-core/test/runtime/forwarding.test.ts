@@ -371,18 +371,3 @@ describe('a repeatable batch', () => {
     });
   });
 });
-
-it('learnCommit commits nothing for another term, another group, or an entry that the follower lacks', async () => {
-  const { clock, follower, leader, network, textsOf } = await start();
-  network.setFilter(
-    ({ type, entries }) => type !== 'MsgHeartbeat' && (type !== 'MsgApp' || entries.length > 0),
-  );
-  const committed = await clock.resolve(leader.proposeInOrder([bytes('a')]));
-  for (const other of [{ term: committed.term + 1 }, { groupId: 'other' }, { index: committed.index + 1 }])
-    follower.learnCommit({ ...committed, ...other } as never);
-  await clock.settle();
-  expect(textsOf(follower)).toEqual([]);
-  follower.learnCommit(committed);
-  await clock.settle();
-  expect(textsOf(follower)).toEqual(['a']);
-});

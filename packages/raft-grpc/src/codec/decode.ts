@@ -38,8 +38,6 @@ export interface DecodeLimits {
   readonly maxEntries: number;
   /** Size of a message's context. */
   readonly maxContextBytes: number;
-  /** @deprecated Use `maxEntryBytes` of `TransportLimits`. */
-  readonly maxEntryBytes?: number;
 }
 
 /** The content of a frame. */

@@ -41,10 +41,7 @@ export async function listen(host: InboundHost): Promise<PeerServer> {
   /** The local end of each connection, by its remote end. */
   const localEnds = new Map<string, string>();
   const service = createService(host, localEnds);
-  // With `serverCredentials`, the listener is plain and grpc-js does the TLS handshake.
-  const injector = service.createConnectionInjector(
-    options.serverCredentials ?? ServerCredentials.createInsecure(),
-  );
+  const injector = service.createConnectionInjector(ServerCredentials.createInsecure());
   const listener = createListener(options, (socket) => {
     const remote = `${String(socket.remoteAddress)}:${String(socket.remotePort)}`;
     localEnds.set(remote, `${String(socket.localAddress)}:${String(socket.localPort)}`);

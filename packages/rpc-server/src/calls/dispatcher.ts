@@ -1,11 +1,10 @@
 /** Decides about each call, and passes it to its method. It does not matter which process has the connection. */
-import type { IncomingHttpHeaders, ServerHttp2Stream } from 'node:http2';
+import type { IncomingHttpHeaders } from 'node:http2';
 import type { Admission, Admitted } from '../admission.ts';
 import { FairQueue } from '../fair-queue.ts';
 import type { RpcMethod, RpcServerOptions } from '../options.ts';
 import { CODES, RpcError, statusOf } from '../status.ts';
 import type { CallStatus } from '../status.ts';
-import { breakOff } from './break-off.ts';
 import type { CallConnection, CallStream } from './call-stream.ts';
 import { Deadlines } from './deadlines.ts';
 import type { Expiring } from './deadlines.ts';
@@ -128,13 +127,6 @@ export class Dispatcher<Identity> {
     const path = headers[':path'] ?? '';
     const method = this.#methods.get(path);
     const response = new ResponseStream(stream, share);
-    const { forward } = this.#options;
-    if (method === undefined && forward !== undefined) {
-      const forwarded = forward(stream as ServerHttp2Stream, headers, identity, (code) =>
-        breakOff(stream, code),
-      );
-      return this.#expireAt(expiresAtMs, response, forwarded);
-    }
     if (method === undefined)
       return response.end(
         new RpcError(CODES.unimplemented, `The server does not implement the method ${path}`),

@@ -1,7 +1,6 @@
 /** Accesses the local disk through `node:fs`. */
 import { fdatasync, fsync, ftruncate, promises, read, write } from 'node:fs';
 import { fstatSync, readSync, renameSync, statSync, writeSync } from 'node:fs';
-import { dirname } from 'node:path';
 import { ignoreMissing, listDirectory, systemCode } from '@pact-journal/utilities/internal/system';
 import { closeDescriptor, openDescriptor, reserveDescriptors, withDescriptor } from './descriptors.ts';
 import { acquireDirectoryLock } from './directory-lock.ts';
@@ -101,10 +100,6 @@ class DiskFile implements OpenFile {
   async close(): Promise<void> {
     closeDescriptor(this.#fd);
   }
-
-  empty(): Promise<void> {
-    return this.truncate(0);
-  }
 }
 
 function openFile(path: string, flags: string): DiskFile {
@@ -132,13 +127,7 @@ export class DiskFileSystem implements FileSystem {
     return (await promises.stat(path).catch(ignoreMissing))?.size;
   }
 
-  // The file has the deprecated `empty` too. With two generic signatures, a subclass may still return any `OpenFile`.
-  open<File extends OpenFile = Required<OpenFile>>(path: string, mode: 'read'): Promise<File>;
-  open<File extends OpenFile = Required<OpenFile>>(
-    path: string,
-    mode: 'read' | 'create' | 'update',
-  ): Promise<File>;
-  async open(path: string, mode: 'read' | 'create' | 'update'): Promise<Required<OpenFile>> {
+  async open(path: string, mode: 'read' | 'create' | 'update'): Promise<OpenFile> {
     if (mode === 'read') return openFile(path, 'r');
     if (mode === 'create') return openFile(path, 'wx+');
     try {
@@ -180,11 +169,5 @@ export class DiskFileSystem implements FileSystem {
 
   lock(directory: string, purpose?: LockPurpose): Promise<DirectoryLock> {
     return acquireDirectoryLock(directory, purpose);
-  }
-
-  /** @deprecated Use `rename`, then `syncDirectory`. */
-  async renameDurably(from: string, to: string): Promise<void> {
-    await this.rename(from, to);
-    await this.syncDirectory(dirname(to));
   }
 }

@@ -25,12 +25,7 @@ export interface OpenFile {
   isAt(path: string): boolean;
   /** Closes the file. This does not make its data durable. */
   close(): Promise<void>;
-  /** @deprecated Use `truncate(0)`. */
-  empty?(): Promise<void>;
 }
-
-/** A file of any file system. Those for the first release have neither `truncate` nor `isAt`. */
-export type AnyOpenFile = Omit<OpenFile, 'truncate' | 'isAt'> & Partial<OpenFile>;
 
 /** One result of `FileSystem.list`. */
 export interface DirectoryItem {
@@ -76,6 +71,4 @@ export interface FileSystem {
    * creates no files, so the disk can be read-only.
    */
   lock(directory: string, purpose?: LockPurpose): Promise<DirectoryLock>;
-  /** @deprecated Use `rename`, then `syncDirectory`. */
-  renameDurably?(from: string, to: string): Promise<void>;
 }

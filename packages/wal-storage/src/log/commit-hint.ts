@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { reasonOf } from '@pact-journal/utilities/internal/system';
 import { isShortage } from '../errors.ts';
 import type { WarningHandler } from '../errors.ts';
-import type { AnyOpenFile, FileSystem, OpenFile } from '../fs/file-system.ts';
+import type { FileSystem, OpenFile } from '../fs/file-system.ts';
 import { COMMITTED_FILE } from '../layout.ts';
 import { encodeCommitHint } from '../meta/metadata.ts';
 
@@ -35,7 +35,7 @@ export class CommitHint {
 
   /** Returns false if the open file was deleted or replaced, and undefined if none is open. */
   isInPlace(): boolean | undefined {
-    return (this.#file as AnyOpenFile | undefined)?.isAt?.(this.#path);
+    return this.#file?.isAt(this.#path);
   }
 
   /** Sets the index that was read from the file. */

@@ -1,11 +1,11 @@
 /** Reads and verifies the log files at startup. RECOVERY.md lists every case. */
-import { basename, dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { TimeSlicer } from '@pact-journal/utilities/internal/timing';
 import { WalStorageError, ioError, isShortage } from '../errors.ts';
 import type { WarningHandler } from '../errors.ts';
-import type { AnyOpenFile, DirectoryItem, FileSystem } from '../fs/file-system.ts';
+import type { DirectoryItem, FileSystem } from '../fs/file-system.ts';
 import { parseWalFileName, walFileName } from '../layout.ts';
-import { replaceFile, TEMPORARY_SUFFIX } from '../meta/replace-file.ts';
+import { TEMPORARY_SUFFIX } from '../meta/replace-file.ts';
 import type { Bounds } from '../meta/metadata.ts';
 import type { DecodedLine } from './line.ts';
 import { EntryLocations } from './entry-locations.ts';
@@ -222,24 +222,15 @@ async function rewriteLastAppend(
   path: string,
   { bytes, position }: NonNullable<LastFile['lastAppend']>,
 ): Promise<void> {
-  const opened: AnyOpenFile = await fileSystem.open(path, 'update');
+  const opened = await fileSystem.open(path, 'update');
   try {
     // A full disk must not prevent the start.
     await opened.write(bytes, position).catch((error: unknown) => {
       if (!isShortage(error)) throw error;
     });
-    await opened.truncate?.(position + bytes.length);
+    await opened.truncate(position + bytes.length);
     await opened.sync();
   } finally {
     await opened.close();
   }
-  if (opened.truncate === undefined) await shortenByCopy(fileSystem, path, position + bytes.length);
-}
-
-/** Shortens a file durably, on a file system without `truncate`. */
-async function shortenByCopy(fileSystem: FileSystem, path: string, sizeBytes: number): Promise<void> {
-  if ((await fileSystem.size(path)) === sizeBytes) return;
-  const kept = Buffer.alloc(sizeBytes);
-  if (fileSystem.readSync(path, kept, 0) < sizeBytes) throw new Error(`it has fewer than ${sizeBytes} bytes`);
-  await replaceFile(fileSystem, dirname(path), basename(path), [kept]);
 }

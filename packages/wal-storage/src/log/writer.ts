@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import type { Entry } from '@pact-journal/raft-core';
 import { TimeSlicer } from '@pact-journal/utilities/internal/timing';
 import { WalStorageError, ioError, isShortage } from '../errors.ts';
-import type { AnyOpenFile, FileSystem, OpenFile } from '../fs/file-system.ts';
+import type { FileSystem, OpenFile } from '../fs/file-system.ts';
 import { walFileName } from '../layout.ts';
 import { replaceFile } from '../meta/replace-file.ts';
 import { encodeAppend } from './line.ts';
@@ -183,23 +183,22 @@ export class LogWriter {
     if (this.#open === undefined && (await this.#fileSystem.size(this.#path)) === undefined)
       throw removedWhileOpen(this.#path);
     this.#open ??= await this.#openFile('update');
-    const file: AnyOpenFile = this.#open;
+    const file = this.#open;
     const needsFiller = !isLast && this.#end + bytes.length > this.#filledTo;
     try {
       const written = needsFiller ? this.#writeAndFill(file, bytes) : file.writeDurably(bytes, this.#end);
       // If the file was deleted, the write would succeed, but the entries would be lost.
-      const isThere = file.isAt?.(this.#path);
+      const isThere = file.isAt(this.#path);
       if (this.#nameIsDurable) await written;
       else await waitForAll(written, this.#fileSystem.syncDirectory(this.#directory));
       this.#nameIsDurable = true;
-      if (!(isThere ?? (await this.#fileSystem.size(this.#path)) !== undefined))
-        throw removedWhileOpen(this.#path);
+      if (!isThere) throw removedWhileOpen(this.#path);
     } catch (error) {
       throw ioError(error, 'appending to the log', this.#path);
     }
   }
 
-  async #writeAndFill(file: AnyOpenFile, bytes: Uint8Array): Promise<void> {
+  async #writeAndFill(file: OpenFile, bytes: Uint8Array): Promise<void> {
     await file.write(bytes, this.#end);
     const end = this.#end + bytes.length;
     const wanted = Math.min(Math.max(end, FILL_SIZE_BYTES_MIN), FILLER_SIZE_BYTES_MAX);

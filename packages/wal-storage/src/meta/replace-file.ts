@@ -3,7 +3,6 @@
  * uses the `FileSystem` interface, so that tests can fail each call.
  */
 import { join } from 'node:path';
-import { renameAtOnce } from '../fs/rename-at-once.ts';
 import { isShortage } from '../errors.ts';
 import type { FileSystem } from '../fs/file-system.ts';
 
@@ -38,7 +37,7 @@ export async function writeWholeFile(
   } finally {
     await file.close();
   }
-  const renamed = renameAtOnce(fileSystem, file, temporary, path);
+  const renamed = fileSystem.rename(temporary, path);
   onReplaced?.();
   await renamed;
 }

@@ -1,5 +1,4 @@
 /** Simulates a file system with errors, power failures and bit flips. */
-import { dirname } from 'node:path';
 import { WalStorageError } from '../errors.ts';
 import type { DirectoryItem, DirectoryLock, FileSystem, OpenFile } from '../fs/file-system.ts';
 import { MemoryDisk } from './memory-disk.ts';
@@ -19,9 +18,7 @@ export type SystemCall =
   | 'close'
   | 'rename'
   | 'remove'
-  | 'syncDirectory'
-  // Only the deprecated method `empty` makes this call.
-  | 'empty';
+  | 'syncDirectory';
 
 /** An error that a system call returns. */
 export interface InjectedFault {
@@ -150,13 +147,7 @@ export class FaultyFileSystem implements FileSystem {
     return this.disk.exists(path) ? this.disk.file(path).current.length : undefined;
   }
 
-  // The file has the deprecated `empty` too. With two generic signatures, a subclass may still return any `OpenFile`.
-  open<File extends OpenFile = Required<OpenFile>>(path: string, mode: 'read'): Promise<File>;
-  open<File extends OpenFile = Required<OpenFile>>(
-    path: string,
-    mode: 'read' | 'create' | 'update',
-  ): Promise<File>;
-  async open(path: string, mode: 'read' | 'create' | 'update'): Promise<Required<OpenFile>> {
+  async open(path: string, mode: 'read' | 'create' | 'update'): Promise<OpenFile> {
     this.#enterOrFail('open', path);
     const create = mode === 'create' || (mode === 'update' && !this.disk.exists(path));
     const file = create ? this.disk.create(path) : this.disk.file(path);
@@ -180,10 +171,6 @@ export class FaultyFileSystem implements FileSystem {
       sync,
       isAt: (place) => this.disk.exists(place) && this.disk.file(place) === file,
       close: async () => this.#enterOrFail('close', path),
-      empty: async () => {
-        this.#enterOrFail('empty', path);
-        this.disk.empty(file);
-      },
     };
   }
 
@@ -247,27 +234,6 @@ export class FaultyFileSystem implements FileSystem {
         this.#locks.delete(directory);
       },
     };
-  }
-
-  /** @deprecated Use `clearFaults`. */
-  heal(): void {
-    this.clearFaults();
-  }
-
-  /** @deprecated Use `putFile`. */
-  put(path: string, content: Uint8Array): void {
-    this.putFile(path, content);
-  }
-
-  /** @deprecated Use `deleteFile`. */
-  take(path: string): void {
-    this.deleteFile(path);
-  }
-
-  /** @deprecated Use `rename`, then `syncDirectory`. */
-  async renameDurably(from: string, to: string): Promise<void> {
-    await this.rename(from, to);
-    await this.syncDirectory(dirname(to));
   }
 }
 

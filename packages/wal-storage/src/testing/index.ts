@@ -7,4 +7,3 @@ export { FaultyFileSystem } from './faulty-file-system.ts';
 export type { SystemCallObserver, InjectedFault, SystemCall } from './faulty-file-system.ts';
 export { MemoryDisk } from './memory-disk.ts';
 export type { DirectoryNode, DiskNode, Fate, FileNode } from './memory-disk.ts';
-export type { CallObserver } from './deprecated.ts';

@@ -171,11 +171,6 @@ export class MemoryDisk {
     this.#pending.push({ kind: 'truncate', file, sizeBytes });
   }
 
-  /** @deprecated Use `truncate(file, 0)`. */
-  empty(file: FileNode): void {
-    this.truncate(file, 0);
-  }
-
   /** Makes the content of a file durable, but not its name. */
   syncFile(file: FileNode): void {
     this.#settle((item) => isContentsOf(item, file));

@@ -103,7 +103,6 @@ export function handleAppend(raft: Raft, message: Message): void {
     from: message.from,
     ownTerm: log.termOrZero(message.index),
     prev: { term: message.logTerm, index: message.index },
-    anchor: { term: message.logTerm, index: message.index },
   });
   // The leader's earlier entries have at most the term of `prev`, so entries with a later term cannot match. Skipping
   // them saves a round trip per entry.

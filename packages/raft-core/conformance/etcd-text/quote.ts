@@ -12,10 +12,7 @@ const SHORT: Readonly<Record<number, string>> = {
 
 const PRINTABLE = /^[\p{L}\p{M}\p{N}\p{P}\p{S} ]$/u;
 
-/**
- * Returns the bytes as a quoted string in Go's syntax: printable UTF-8 as text, everything else as escapes.
- * @deprecated Use `TextDecoder` and `JSON.stringify`.
- */
+/** Returns the bytes as a quoted string in Go's syntax: printable UTF-8 as text, everything else as escapes. */
 export function quoteBytes(bytes: Uint8Array): string {
   let text = '"';
   for (let at = 0; at < bytes.length;) {

@@ -1,9 +1,4 @@
-/**
- * Names of the first release. Most of them return text in the format of etcd's Raft library. The conformance scripts
- * compare that text, and the core does not use it.
- */
-import type { LogEntryType } from '../types.ts';
-
+/** Text in the format of etcd's Raft library. The conformance scripts compare that text. */
 export {
   describeConfChanges,
   describeConfig,
@@ -25,6 +20,3 @@ export { renderEvent } from './log-line.ts';
 export type { LogLevel, LogLine } from './log-line.ts';
 export { describeMajority } from './majority.ts';
 export { quoteBytes } from './quote.ts';
-
-/** @deprecated Use `LogEntryType`. */
-export type EntryType = LogEntryType;

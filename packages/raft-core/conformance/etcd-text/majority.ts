@@ -1,6 +1,6 @@
-import { NO_INDEX } from '../ids.ts';
-import type { LogIndex, NodeId } from '../types.ts';
-import type { AckedIndexer, MajorityConfig } from '../quorum/majority.ts';
+import { NO_INDEX } from '../../src/core/ids.ts';
+import type { LogIndex, NodeId } from '../../src/core/types.ts';
+import type { AckedIndexer, MajorityConfig } from '../../src/core/quorum/majority.ts';
 
 interface Row {
   readonly id: NodeId;
@@ -12,7 +12,6 @@ interface Row {
 /**
  * Describes the acknowledged index of each voter as text. The length of a bar is the number of voters with a lower
  * index. A question mark means that no index is known. Ids are hexadecimal.
- * @deprecated Log `ackedIndex` of each voter.
  */
 export function describeMajority(config: MajorityConfig, acked: AckedIndexer): string {
   const size = config.length;

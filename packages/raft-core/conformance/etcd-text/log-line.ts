@@ -1,12 +1,16 @@
-import type { ConfChangeIgnoreReason, LogPosition, RaftEvent } from '../events.ts';
-import type { ConfChange, ConfChangeTransition, ConfChangeType, ConfState, EntryId } from '../types.ts';
+import type { ConfChangeIgnoreReason, LogPosition, RaftEvent } from '../../src/core/events.ts';
+import type {
+  ConfChange,
+  ConfChangeTransition,
+  ConfChangeType,
+  ConfState,
+  EntryId,
+} from '../../src/core/types.ts';
 import { describeConfig, describeProgress, hex, ROLE_NAMES } from './describe.ts';
 import { quoteBytes } from './quote.ts';
 
-/** @deprecated Log the fields of the `RaftEvent`. */
 export type LogLevel = 'DEBUG' | 'INFO' | 'WARN' | 'ERROR';
 
-/** @deprecated Log the fields of the `RaftEvent`. */
 export interface LogLine {
   /** How important the line is. */
   readonly level: LogLevel;
@@ -16,10 +20,7 @@ export interface LogLine {
 
 type EventOf<Type extends RaftEvent['type']> = Extract<RaftEvent, { type: Type }>;
 
-/**
- * Returns the line that etcd's Raft library logs for this event, or undefined if it logs none.
- * @deprecated Log the fields of the `RaftEvent`.
- */
+/** Returns the line that etcd's Raft library logs for this event, or undefined if it logs none. */
 export function renderEvent(event: RaftEvent): LogLine | undefined {
   const node = 'node' in event ? hex(event.node) : '';
   switch (event.type) {

@@ -1,9 +1,9 @@
-import { decodeConfChange } from '../confchange/codec.ts';
-import { isRaftCoreError, isStorageError } from '../errors.ts';
-import { NO_INDEX } from '../ids.ts';
-import type { Ready } from '../ready.ts';
-import type { TrackerConfig } from '../tracker/configuration.ts';
-import type { ProgressState, ProgressStatus } from '../tracker/progress.ts';
+import { decodeConfChange } from '../../src/core/confchange/codec.ts';
+import { isRaftCoreError, isStorageError } from '../../src/core/errors.ts';
+import { NO_INDEX } from '../../src/core/ids.ts';
+import type { Ready } from '../../src/core/ready.ts';
+import type { TrackerConfig } from '../../src/core/tracker/configuration.ts';
+import type { ProgressState, ProgressStatus } from '../../src/core/tracker/progress.ts';
 import type {
   ConfChangeSingle,
   ConfChangeType,
@@ -16,8 +16,8 @@ import type {
   ReadState,
   Role,
   Snapshot,
-} from '../types.ts';
-import { LOCAL_APPEND_THREAD, LOCAL_APPLY_THREAD, NO_NODE } from '../types.ts';
+} from '../../src/core/types.ts';
+import { LOCAL_APPEND_THREAD, LOCAL_APPLY_THREAD, NO_NODE } from '../../src/core/types.ts';
 import { quoteBytes } from './quote.ts';
 
 /*
@@ -25,7 +25,6 @@ import { quoteBytes } from './quote.ts';
  * messages and configurations, and decimal in persisted data.
  */
 
-/** @deprecated Use the `Role` itself. */
 export const ROLE_NAMES: Readonly<Record<Role, string>> = {
   follower: 'StateFollower',
   candidate: 'StateCandidate',
@@ -52,16 +51,10 @@ const CHANGE_LETTERS: Readonly<Record<ConfChangeType, string>> = {
   updateNode: 'u',
 };
 
-/**
- * Returns the data of an entry as text.
- * @deprecated Format the data yourself.
- */
+/** Returns the data of an entry as text. */
 export type DataFormatter = (data: Uint8Array) => string;
 
-/**
- * Describes a message. The text has several lines if it has several entries, a snapshot or responses.
- * @deprecated Log the fields of the argument.
- */
+/** Describes a message. The text has several lines if it has several entries, a snapshot or responses. */
 export function describeMessage(message: Message, format: DataFormatter = quoteBytes, indent = ''): string {
   const { entries, snapshot, responses } = message;
   let text =
@@ -87,18 +80,15 @@ export function describeMessage(message: Message, format: DataFormatter = quoteB
   return text;
 }
 
-/** @deprecated Log the fields of the argument. */
 export function describeEntry(entry: Entry, format: DataFormatter = quoteBytes): string {
   const content = entry.type === 'normal' ? format(entry.data) : describeEncodedChange(entry.data);
   return `${entry.term}/${entry.index} ${ENTRY_NAMES[entry.type]}${content === '' ? '' : ` ${content}`}`;
 }
 
-/** @deprecated Log the fields of the argument. */
 export function describeEntries(entries: readonly Entry[], format: DataFormatter = quoteBytes): string {
   return entries.map((entry) => `${describeEntry(entry, format)}\n`).join('');
 }
 
-/** @deprecated Log the fields of the argument. */
 export function describeReady(ready: Ready, format: DataFormatter = quoteBytes): string {
   let text = '';
   if (ready.softState !== undefined) {
@@ -118,19 +108,16 @@ export function describeReady(ready: Ready, format: DataFormatter = quoteBytes):
   return text === '' ? '<empty Ready>' : `Ready MustSync=${ready.mustSync}:\n${text}`;
 }
 
-/** @deprecated Log the fields of the argument. */
 export function describeHardState(state: HardState): string {
   const vote = state.vote === NO_NODE ? '' : ` Vote:${state.vote}`;
   return `Term:${state.term}${vote} Commit:${state.commit}`;
 }
 
-/** @deprecated Log the fields of the argument. */
 export function describeSnapshot(snapshot: Snapshot): string {
   const { index, term, confState } = snapshot.metadata;
   return `Index:${index} Term:${term} ConfState:${describeConfState(confState)}`;
 }
 
-/** @deprecated Log the fields of the argument. */
 export function describeConfState(state: ConfState): string {
   return (
     `Voters:${list(state.voters)} VotersOutgoing:${list(state.votersOutgoing)}` +
@@ -138,10 +125,7 @@ export function describeConfState(state: ConfState): string {
   );
 }
 
-/**
- * Describes a configuration, for example `voters=(1 2 4)&&(1 2 3) learners=(5) autoleave`.
- * @deprecated Log the fields of the argument.
- */
+/** Describes a configuration, for example `voters=(1 2 4)&&(1 2 3) learners=(5) autoleave`. */
 export function describeConfig(config: TrackerConfig): string {
   const { incoming, outgoing } = config.voters;
   let text = `voters=${set(incoming)}${outgoing.length > 0 ? `&&${set(outgoing)}` : ''}`;
@@ -151,10 +135,7 @@ export function describeConfig(config: TrackerConfig): string {
   return text;
 }
 
-/**
- * Describes a progress, for example `StateReplicate match=14 next=17 paused inflight=2[full]`.
- * @deprecated Log the fields of the argument.
- */
+/** Describes a progress, for example `StateReplicate match=14 next=17 paused inflight=2[full]`. */
 export function describeProgress(progress: ProgressStatus): string {
   let text = `${PROGRESS_NAMES[progress.state]} match=${progress.match} next=${progress.next}`;
   if (progress.isLearner) text += ' learner';
@@ -167,10 +148,7 @@ export function describeProgress(progress: ProgressStatus): string {
   return text;
 }
 
-/**
- * Describes the progress of all members, one per line, sorted by id.
- * @deprecated Log the fields of the argument.
- */
+/** Describes the progress of all members, one per line, sorted by id. */
 export function describeProgressMap(progress: ReadonlyMap<NodeId, ProgressStatus>): string {
   return [...progress]
     .sort(([a], [b]) => a - b)
@@ -178,18 +156,12 @@ export function describeProgressMap(progress: ReadonlyMap<NodeId, ProgressStatus
     .join('');
 }
 
-/**
- * Describes membership changes, for example `v1 l2 r3`.
- * @deprecated Log the fields of the argument.
- */
+/** Describes membership changes, for example `v1 l2 r3`. */
 export function describeConfChanges(changes: readonly ConfChangeSingle[]): string {
   return changes.map(({ type, nodeId }) => `${CHANGE_LETTERS[type]}${nodeId}`).join(' ');
 }
 
-/**
- * Returns the message that etcd's library has for this error, or the error's own message.
- * @deprecated Use `code` and `message` of the error.
- */
+/** Returns the message that etcd's library has for this error, or the error's own message. */
 export function describeError(error: unknown): string {
   if (isRaftCoreError(error)) {
     switch (error.code) {
@@ -217,10 +189,7 @@ export function describeError(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }
 
-/**
- * Returns a node id in hexadecimal, or the name of a local storage thread.
- * @deprecated Use the id itself.
- */
+/** Returns a node id in hexadecimal, or the name of a local storage thread. */
 export function describeTarget(id: NodeId): string {
   switch (id) {
     case NO_NODE:
