@@ -1,5 +1,4 @@
 /** The readers of what people write: host lists, and the files of other systems. */
-import { RULES_NEWEST } from '../../packages/journal-state/src/parse/rules.ts';
 import { NewFiles } from '../../packages/site-config/src/internal/files.ts';
 import { groupsIn, nodesNamed, parseHostList } from '../../packages/site-config/src/internal/host-list.ts';
 import {
@@ -33,12 +32,11 @@ function importer(seeds: Target['seeds']): Target {
         name,
         omitted,
         files: new NewFiles(),
-        level: RULES_NEWEST,
         withGroups: true,
         force: false,
       };
       const site = siteOf(wantedBy(source, from, omitted), NOTHING_PRESENT, options);
-      planSite(site, NOTHING_PRESENT, { prune: false, hasSites: true });
+      planSite(site, NOTHING_PRESENT, { prune: false });
     },
   };
 }

@@ -82,9 +82,8 @@ function following(member: MemoryMember, first: readonly string[]) {
   };
 }
 
-function serverOf({ host, methods }: MemoryMember, hasSubmit: boolean, security: Security | undefined) {
+function serverOf({ host, methods }: MemoryMember, security: Security | undefined) {
   const details = { alarms: [], certificates: [], disk: undefined, insecure: true };
-  const served = Object.entries(methods).filter(([path]) => hasSubmit || !path.endsWith('/SubmitChange'));
   const enrolled = {
     registry: () => host.journal().registry,
     find: () => Promise.resolve(),
@@ -104,14 +103,13 @@ function serverOf({ host, methods }: MemoryMember, hasSubmit: boolean, security:
     ...security?.clientTls(),
     ...(admit && { admit }),
     statusOf: host.rpc.failure,
-    methods: { ...Object.fromEntries(served), ...byPath(journal.ClusterServiceDefinition, cluster) },
+    methods: { ...methods, ...byPath(journal.ClusterServiceDefinition, cluster) },
   });
 }
 
 /** `running`: the nodes that run pact-node. With `security`, the port has TLS, and callers need credentials. */
 export async function memoryJournal(
   running: readonly string[] = [],
-  hasSubmit = true,
   security?: Security,
 ): Promise<MemoryJournal> {
   const timers = new SimulatedTimers(Date.now());
@@ -129,7 +127,7 @@ export async function memoryJournal(
     waitsFor: 'the test',
   }));
   const setRunning = following(member, running);
-  const server = serverOf(member, hasSubmit, security);
+  const server = serverOf(member, security);
   const endpoint = `127.0.0.1:${String((await server.listen('127.0.0.1', 0)).port)}`;
   return {
     member,

@@ -10,9 +10,3 @@ it('warns if the right to change a policy could not be checked', async () => {
     'could not check whether you may change a policy: too many calls',
   ]);
 });
-
-it('does not warn if the server is too old to report roles', async () => {
-  expect(await warningsAfter(new JournalClientError('refused', 'unknown call', { grpcCode: 12 }))).toEqual(
-    [],
-  );
-});

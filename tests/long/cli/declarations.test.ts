@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { JournalClient } from '@pact-journal/journal-client';
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
+import { OLDEST_RELEASE } from '../../../packages/journal-state/src/parse/rules.ts';
 import { ScriptedNode } from '../../system/rollouts/scripted-node.ts';
 import { TestCluster } from '../../support/server/test-cluster.ts';
 import { runHere } from '../../support/server/run-cli.ts';
@@ -129,21 +130,16 @@ it('sends an accepted loss only with its change, and the ignored signs always', 
   expect(await refusal('policy set signs --set ignored_signs=["logins"]')).toContain('KIND:SUBJECT');
 });
 
-it('a rollout carries its accepted losses, and names the nodes without vital signs', async () => {
-  await pact('node assign t[1-2] trial --create');
-  const [present, older] = ['t1', 't2'].map((name) => new ScriptedNode(name, cluster.node(1).place.grpc)) as [
-    ScriptedNode,
-    ScriptedNode,
-  ];
-  await Promise.all([present.fetch(), older.fetch()]);
-  present.poll({ 'pact-level': '11' });
-  older.poll({ 'pact-level': '10' });
-  await vi.waitFor(async () => expect(await pact('node show t2')).toContain('current'), 60_000);
+it('a rollout carries its accepted losses', async () => {
+  await pact('node assign t1 trial --create');
+  const node = new ScriptedNode('t1', cluster.node(1).place.grpc);
+  await node.fetch();
+  node.poll({ 'pact-level': String(OLDEST_RELEASE.level) });
+  await vi.waitFor(async () => expect(await pact('node show t1')).toContain('current'), 60_000);
   await pact('set kernel vm.c 1 --vcluster trial --rollout 100% --accept-loss login:ada');
   await vi.waitFor(async () => {
-    await present.fetch();
-    expect(present.header['accept']).toBe('login:ada');
-    expect(await pact('rollout status')).toContain('\n  t2: cannot check its vital signs');
+    await node.fetch();
+    expect(node.header['accept']).toBe('login:ada');
   }, 60_000);
   await pact('rollout abort');
 });

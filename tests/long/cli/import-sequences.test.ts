@@ -88,8 +88,8 @@ const changes: fc.Arbitrary<Change> = fc.oneof(
     })
     .map(
       (to) => () =>
-        client.changes.commit(
-          {
+        client.submit({
+          change: {
             groups: [{ name: to.name, nodes: to.nodes }],
             moves: [],
             values: [
@@ -100,7 +100,7 @@ const changes: fc.Arbitrary<Change> = fc.oneof(
             ],
           },
           author,
-        ),
+        }),
     ),
 );
 

@@ -30,7 +30,7 @@ export async function securedJournal(running: readonly string[]) {
   const flags = { 'cluster-id': CLUSTER_ID, 'node-id': '1', 'auth-issuer': provider.issuer };
   const { config } = await loadConfig({ environment: {}, flags: { ...flags, ...protection(folder, 1) } });
   const security = await Security.open({ config, log: pino({ enabled: false }) });
-  const journal = await memoryJournal(running, true, security);
+  const journal = await memoryJournal(running, security);
   const { endpoint } = journal;
   const tokenOf = (subject: Person) => provider.token({ pact_role: [ROLES[subject]] }, { subject });
   const tokens = {

@@ -90,7 +90,7 @@ export const OPERATIONS: Readonly<Record<string, Feature>> = {
       ];
     },
   },
-  'older-clients': {
+  'rust-clients': {
     share: 0.35,
     weight: 8,
     methods: [

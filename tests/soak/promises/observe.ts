@@ -132,7 +132,7 @@ function checkEntry(ledger: Ledger, entry: Entry): void {
   demand(!ledger.model.entries.some(isTwin), `a change is in the log twice: entry ${sequence}`);
 }
 
-function checkReferences({ ledger, site }: Run, entry: Entry): void {
+function checkReferences({ ledger }: Run, entry: Entry): void {
   const { entry_type, parent, rollout, sequence } = entry;
   const { entries, failed } = ledger.model;
   if (rollout?.step === 'acknowledge' && (rollout.revision ?? rollout.wanted) === undefined) {
@@ -143,9 +143,8 @@ function checkReferences({ ledger, site }: Run, entry: Entry): void {
     );
     ledger.count('acknowledgements');
   }
-  // A rollback has its target as its parent, and an earlier feature level sets none.
-  if (!isConfiguration(entry) || entry_type === 'Rollback' || (parent === null && site.beganWithLastRelease))
-    return;
+  // A rollback has its target as its parent.
+  if (!isConfiguration(entry) || entry_type === 'Rollback') return;
   demand(
     parent === (entries.findLast(isConfiguration)?.sequence ?? null),
     `a parent is not the previous configuration entry: entry ${sequence} has ${String(parent)}`,

@@ -194,12 +194,6 @@ export const replace: Step = async (run, [position, way]) => {
   await cluster.add([added]);
   const view = () => cluster.client(added).view();
   await cluster.until(`member ${added} to join`, async () => (await view()).members.includes(added));
-  // The manual asks for this while a leader can be too old to hand over the keys.
-  if (site.beganWithLastRelease)
-    await cluster.until(`member ${added} to get the keys`, async () => {
-      await entriesOf(run, added, run.ledger.length);
-      return !(await site.ask(['secret', 'status'])).stdout.includes('lacks the key');
-    });
   await cluster.until(`member ${added} to replace member ${old}`, async () => {
     const { members, voters } = await view();
     if (!members.includes(old)) return true;

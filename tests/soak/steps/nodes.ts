@@ -1,4 +1,4 @@
-/** What compute nodes and older clients send. */
+/** What compute nodes and the Rust programs send. */
 import { generateKeyPairSync, X509Certificate } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { signingRequest } from '../../../apps/pact-node/src/identity/signing-request.ts';

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { gunzipSync } from 'node:zlib';
+import { OLDEST_RELEASE } from '../../../packages/journal-state/src/parse/rules.ts';
 import { FILES, markersIn, NODES } from '../names.ts';
 import { observe } from '../promises/observe.ts';
 import { pactNode, put } from './images.ts';
@@ -41,7 +42,7 @@ async function scriptedNode(
       const own = {
         'if-match': `"${field('stamp')}"`,
         'pact-applied': field('sequence'),
-        'pact-level': '14',
+        'pact-level': String(OLDEST_RELEASE.level),
       };
       const headers = { ...own, ...wave, ...turn };
       if ((await site.https.send(address, '/boot/self/changes', { node, headers, signal })).status === 412)

@@ -9,7 +9,7 @@ import { keepSecrets } from '../input/kept-secrets.ts';
 import { stepsOf, type CommitReason } from '../site/commit-plan.ts';
 import type { WayFlags } from '../site/carry-out.ts';
 import { checkRehearsal, rehearseOn, type RehearsalFlags } from '../site/omissions.ts';
-import { hasSites, levelOf, readPresent } from '../site/present.ts';
+import { readPresent } from '../site/present.ts';
 import { planRequests, type DryRun, type Step } from '../site/requests.ts';
 import { unlessDenied } from '../connection/endpoint-errors.ts';
 
@@ -40,11 +40,7 @@ export async function planImport(
     readonly flags: RehearsalFlags & WayFlags & { readonly plan?: boolean };
   },
 ): Promise<ImportPlan> {
-  const [known, present, level] = await Promise.all([
-    knownVClusters(journal),
-    readPresent(journal),
-    levelOf(journal),
-  ]);
+  const [known, present] = await Promise.all([knownVClusters(journal), readPresent(journal)]);
   const created = [...wanted.vclusters.keys()].filter((vcluster) => !known.includes(vcluster));
   for (const vcluster of created) await checkReadable(journal, vcluster);
   const attempt = async (withGroups: boolean): Promise<ImportPlan> => {
@@ -53,11 +49,10 @@ export async function planImport(
       name,
       files,
       omitted,
-      level,
       withGroups,
       force: flags.force === true,
     });
-    const plan = planSite(site, present, { prune: false, hasSites: hasSites(level) });
+    const plan = planSite(site, present, { prune: false });
     const keeping = keepSecrets(journal, files, plan);
     await (flags.plan === true ? unlessDenied(keeping) : keeping);
     const rehearsal = await rehearseOn(journal, present, plan, files);
@@ -66,7 +61,7 @@ export async function planImport(
     const contents =
       (await unlessDenied(files.missing(journal))) ??
       (await files.missing({ missingContents: (hashes) => Promise.resolve(hashes) }));
-    const steps = stepsOf(rehearsal.plan, reason, level);
+    const steps = stepsOf(rehearsal.plan, reason);
     const planned = await planRequests(
       journal,
       { ...flags, dryRun: flags.plan === true },
@@ -75,5 +70,5 @@ export async function planImport(
     return { contents, created, planned, rehearsal, steps, omitted, files };
   };
   // The administrator of a virtual cluster can import its nodes without the right to create groups.
-  return (await unlessDenied(attempt(hasSites(level)))) ?? attempt(false);
+  return (await unlessDenied(attempt(true))) ?? attempt(false);
 }

@@ -28,8 +28,8 @@ export const namedFields = (given: Table): readonly string[] | undefined =>
     : Object.keys(given).map((name) => (name === 'password' ? 'password_variable' : name));
 
 /**
- * Returns the account in effect with the given fields, for checks and plans. An empty text removes a field. From feature level 14 on, the
- * journal takes only the named fields from it.
+ * Returns the account in effect with the given fields, for checks and plans. An empty text removes a field. The journal takes
+ * only the named fields from it.
  */
 export async function accountDelta(
   journal: JournalClient,

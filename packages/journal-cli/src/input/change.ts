@@ -5,7 +5,7 @@ import {
   type EntrySeq,
   type StateDelta,
 } from '@pact-journal/journal-state';
-import { filePlanOf, RULES_FOR_INTENTS } from '@pact-journal/journal-state/internal/commands';
+import { filePlanOf } from '@pact-journal/journal-state/internal/commands';
 import { mapKinds } from '@pact-journal/journal-state/internal/config';
 import type { JournalClient } from '@pact-journal/journal-client';
 import { Option, type Command } from 'commander';
@@ -22,7 +22,6 @@ import { addCreateOption, checkNewNames, type CreateFlags } from './new-names.ts
 import { stepsOf, wholeStep } from '../site/commit-plan.ts';
 import { commitToGroup } from '../site/group-values.ts';
 import { checkRehearsal, reportRehearsal } from '../site/omissions.ts';
-import { levelOf } from '../site/present.ts';
 import { rehearsedEntries } from '../site/rehearsed-entries.ts';
 import { keepSecrets } from './kept-secrets.ts';
 import { selectScope } from './nodes.ts';
@@ -84,9 +83,8 @@ export async function commitChange(
     const fields = flags.fields ?? namedAttributes(read);
     const isPartial =
       fields !== undefined || [...read.files, ...read.mounts].some(({ action }) => action === 'Modify');
-    const intent =
-      isPartial && (await levelOf(journal)) >= RULES_FOR_INTENTS ? { ...(fields && { fields }) } : undefined;
-    const delta = flags.force === true || (intent && flags.fields) ? withoutPrevious(read) : read;
+    const intent = isPartial ? { ...(fields && { fields }) } : undefined;
+    const delta = flags.force === true || flags.fields !== undefined ? withoutPrevious(read) : read;
     if (scope !== 'Global' && 'Group' in scope)
       return commitToGroup(context, journal, { scope, delta, intent }, files, flags);
     const entry = checkedEntry({
@@ -136,7 +134,7 @@ export async function commitChange(
       ...(plan !== undefined &&
         isPlain &&
         (delta.network.some(hasRange)
-          ? { commit: undefined, whole: undefined, steps: stepsOf(plan, reason, await levelOf(journal)) }
+          ? { commit: undefined, whole: undefined, steps: stepsOf(plan, reason) }
           : entries.length > 1 && { whole: wholeStep(plan, reason) })),
       hasPackages: delta.packages.length > 0,
       remark: () => reportRehearsal(context, rehearsal, flags),

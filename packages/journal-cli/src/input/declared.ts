@@ -14,7 +14,6 @@ import {
 } from '@pact-journal/journal-state';
 import { mapKinds } from '@pact-journal/journal-state/internal/config';
 import type { JournalClient } from '@pact-journal/journal-client';
-import { isUnimplemented } from '../connection/endpoint-errors.ts';
 import { CliError } from '../errors.ts';
 import { describeScope } from '../output/render.ts';
 import { QUESTIONS_MAX } from './known-nodes.ts';
@@ -73,13 +72,8 @@ export async function declaredKeys(
 /** Returns the keys whose values a rollback keeps only until a wider scope changes them, such as `kernel vm.swappiness`. */
 export async function keptKeys(journal: JournalClient, scope: EntryScope): Promise<readonly string[]> {
   const keys = new Set<string>();
-  try {
-    for await (const { kind, item, kept } of declarationsIn(journal, scope))
-      if (kept === true) keys.add(`${kind} ${item.key}`);
-  } catch (error) {
-    // A server of the first release lists no declarations, and its rollbacks keep no values in this way.
-    if (!isUnimplemented(error)) throw error;
-  }
+  for await (const { kind, item, kept } of declarationsIn(journal, scope))
+    if (kept === true) keys.add(`${kind} ${item.key}`);
   return [...keys];
 }
 

@@ -15,7 +15,6 @@ import { describeScope } from '../output/render.ts';
 import { formatCount } from '../output/tables.ts';
 import { checkedPreview } from '../output/preview.ts';
 import { dividedNote, fittingEntries } from './entry-sized.ts';
-import { withStoredSpellings } from './stored-spellings.ts';
 import type { StepReceipt } from '../site/sender.ts';
 
 /** Maximum number of simultaneous calls. */
@@ -89,9 +88,8 @@ export async function appendEach(
   describe: (appended: AppendedEntries) => Promise<string> | string,
   appending?: Appending,
 ): Promise<void> {
-  const whole = await withStoredSpellings(journal, entries);
-  const parts = whole.flatMap(fittingEntries);
-  const isDivided = parts.length > whole.length;
+  const parts = entries.flatMap(fittingEntries);
+  const isDivided = parts.length > entries.length;
   if (isDivided) {
     // A refusal of a later part would leave half of the change.
     for (const part of parts) await checkedPreview(journal, part, appending?.checking);

@@ -40,7 +40,6 @@ export async function keepSecrets(
   const kept = new Set<string>();
   for (const [at, { hash, path }] of open.entries()) {
     const verdict = verdicts[at];
-    // An older server has no verdicts.
     if (verdict === undefined) break;
     if (verdict.refusal !== '' && contents.get(hash)?.notSecret !== true)
       throw new CliError('refused', verdict.refusal);

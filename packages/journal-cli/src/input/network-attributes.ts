@@ -31,14 +31,13 @@ const namesAttributes = ({ action, value }: DeltaItem): boolean =>
   action === 'Modify' && value !== null && isAttributes(value);
 
 /**
- * Returns the delta of each scope. Nodes take the addresses of a range in the order of their numbers. `canInherit`: a scope
+ * Returns the delta of each scope. Nodes take the addresses of a range in the order of their numbers. A scope
  * without this interface gets the other attributes from the wider scopes, instead of a copy of them.
  */
 export function withWholeInterfaces(
   present: Present,
   scope: EntryScope | GroupScope,
   delta: StateDelta,
-  canInherit: boolean,
 ): readonly ChangePart[] {
   const scopes: readonly PartScope[] = scope !== 'Global' && 'Group' in scope ? [scope] : scopesIn(scope);
   if (!delta.network.some((item) => namesAttributes(item) || hasRange(item)))
@@ -57,9 +56,7 @@ export function withWholeInterfaces(
           (each !== 'Global' && 'Group' in each ? undefined : draft.effectiveItem(each, 'network', item.key))
             ?.value ?? null;
         const isPartial =
-          canInherit &&
-          each !== 'Global' &&
-          (own === undefined || inherits(own.value) || inherits(item.value));
+          each !== 'Global' && (own === undefined || inherits(own.value) || inherits(item.value));
         const value = storedInterface(
           mergedInterface(isPartial || own !== undefined ? own?.value : inEffect, item.value ?? ''),
           isPartial,

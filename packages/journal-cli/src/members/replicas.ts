@@ -40,6 +40,6 @@ async function digestOf(context: CliContext, member: Member): Promise<StateDiges
   const digest = await withMember(context, member, (journal, at) =>
     journal.digest({ ...at, deadlineMs: ANSWER_MS }),
   ).catch(() => undefined);
-  // Another member can have the address now. An older version does not forward the call, and answers itself.
+  // Another member can have the address now.
   return digest?.node_id === member.id ? digest : undefined;
 }

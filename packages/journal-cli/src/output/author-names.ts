@@ -21,7 +21,7 @@ export class NameCache {
       const { names, entries } = await journal.authorNames({ deadlineMs: TIMEOUT_MS });
       [this.#names, this.#end] = [names, entries];
     } catch (error) {
-      // Older servers have no names, and compute nodes cannot read them.
+      // Compute nodes cannot read the names.
       if (isRecord(error) && error['code'] === 'refused') this.#end = Infinity;
       else this.#end = sequence + RETRY_ENTRIES;
     }

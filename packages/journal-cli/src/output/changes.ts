@@ -81,7 +81,7 @@ export async function printStory(
   const entries: ConfigEntry[] = [];
   let change: ChangeSummary | undefined;
   for await (const entry of journal.search.entries({}, true, { ofChange: sequence })) {
-    // An older server ignores the condition.
+    // Only the first entry has the summary, and the caller can lack the right to read it.
     if ((change ??= entry.summary) === undefined) break;
     entries.push(entry);
   }

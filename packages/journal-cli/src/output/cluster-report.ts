@@ -45,7 +45,7 @@ export interface ClusterReport extends ClusterStatus {
   readonly approvals: Awaited<ReturnType<JournalClient['approvals']>>;
   /** Those that have not ended. Only the leader lists them. */
   readonly rollouts: readonly RolloutStatus[];
-  /** Missing if it could not be read, or if the members are too old for it. */
+  /** Missing if it could not be read, and for a journal of the library. */
   readonly overview?: ChangeOverview;
   /** The lists that could not be read, and so are empty, each with the reason. Missing if all were read. */
   readonly unchecked?: Readonly<Record<string, string>>;
@@ -95,16 +95,9 @@ export async function reportCluster(context: CliContext, journal: JournalClient)
   ]);
   const approvals = listed.filter(({ status }) => status === 'pending');
   if (approvals.length > 0) await context.out.names.load(journal);
-  // The first member can be an older one, which reports no level.
-  const levels = answers.flatMap(({ status }) => status?.feature_level ?? []);
-  const feature_level = levels.length === 0 ? null : Math.max(...levels);
-  const known = answers
-    .map(({ status }) => status)
-    .find((status) => typeof status?.feature_level === 'number');
-  const members = first.members.map((member, at) => describe(withLevel(member, known), answers[at] ?? {}));
+  const members = first.members.map((member, at) => describe(member, answers[at] ?? {}));
   return {
     ...first,
-    feature_level,
     members,
     alarms,
     emergencies,
@@ -124,7 +117,7 @@ async function ask(context: CliContext, journal: JournalClient, member: MemberSu
     const status = await withMember(context, member, (own, at) => own.status({ ...call, ...at }));
     if (status.node_id === id) return { status };
     const other = `member ${String(status.node_id)} (version ${status.version}) answers instead`;
-    return { problem: `${other}: finish the upgrade, or correct the address` };
+    return { problem: `${other}: correct the address` };
   } catch (error) {
     const problem = noAnswerReason(error, grpc);
     if (active === false) return { problem };
@@ -132,12 +125,6 @@ async function ask(context: CliContext, journal: JournalClient, member: MemberSu
     const status = await journal.status({ ...call, member: id }).catch(() => undefined);
     return status?.node_id === id ? { status, problem } : { problem };
   }
-}
-
-function withLevel(member: MemberSummary, status: ClusterStatus | undefined): MemberSummary {
-  const { feature_level = null, holds_feature_level = false } =
-    status?.members.find(({ id }) => id === member.id) ?? member;
-  return { ...member, feature_level, holds_feature_level };
 }
 
 function describe(member: MemberSummary, { status, problem }: Answer): MemberReport {

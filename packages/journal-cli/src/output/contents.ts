@@ -30,8 +30,8 @@ export class ContentCache {
         [])
         this.add([found]);
     } catch (error) {
-      // Some roles can read entries but no contents, and old servers cannot send them.
-      if (!isRecord(error) || !['refused', 'unsupported'].includes(String(error['code']))) throw error;
+      // Some roles can read entries but no contents.
+      if (!isRecord(error) || error['code'] !== 'refused') throw error;
     }
     return new Map(
       hashes.flatMap((hash) => [this.#known.get(hash) ?? []].flat().map((known) => [hash, known])),

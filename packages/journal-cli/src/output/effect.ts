@@ -18,8 +18,8 @@ export type DescribedChange = Omit<Parameters<JournalClient['changes']['effect']
 
 /** The contents in one request. The server names the files whose content is missing. */
 const SENT_BYTES_MAX = 8 * 1024 * 1024;
-/** PERMISSION_DENIED, RESOURCE_EXHAUSTED and UNIMPLEMENTED: some people can commit what they cannot read, and a plan can exceed a request. */
-const NOT_DESCRIBED: readonly unknown[] = [7, 8, 12];
+/** PERMISSION_DENIED and RESOURCE_EXHAUSTED: some people can commit what they cannot read, and a plan can exceed a request. */
+const NOT_DESCRIBED: readonly unknown[] = [7, 8];
 
 export const WHOLE: Wording = { mark: markSpaces };
 export const SHORT: Wording = { ...WHOLE, limits: { items: 20, lines: 100, hint: '--full' } };
@@ -37,7 +37,7 @@ export function sentContents(
     });
 }
 
-/** Returns undefined if the server does not describe it, for example because it is too old. */
+/** Returns undefined if the change is too large, or the caller cannot read it. */
 export async function effectOf(
   journal: JournalClient,
   subject: DescribedChange,

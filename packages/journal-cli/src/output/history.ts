@@ -39,7 +39,7 @@ type KeyEntry = ConfigEntry & {
 
 const NOTHING = new Uint8Array();
 
-/** Some roles cannot read this, and an old server cannot answer. Any other error would leave a gap in the history. */
+/** Some roles cannot read this. Any other error would leave a gap in the history. */
 function noneIfRefused(error: unknown): readonly never[] {
   if (isJournalClientError(error, 'refused')) return [];
   throw error;

@@ -10,7 +10,7 @@ import { inSiteWords, siteKey } from '@pact-journal/journal-state/internal/effec
 
 type Explanation = wire.ExplainNodeResponse;
 
-/** Returns undefined if the server is older. */
+/** Returns undefined for a journal of the library, which does not track its nodes. */
 export const explain = (journal: JournalClient, node: string): Promise<Explanation | undefined> =>
   journal.fleet.explain(node).catch(ifUnimplemented(undefined));
 

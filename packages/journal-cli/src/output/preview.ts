@@ -49,7 +49,7 @@ export async function printPreview(
   else
     throw new CliError(
       'refused',
-      '--markdown: the server does not describe this change, because it is older than 0.4.0, the change is too large, or you cannot read all of it; use --plan',
+      '--markdown: the server does not describe this change, because it is too large, or you cannot read all of it; use --plan',
     );
 }
 

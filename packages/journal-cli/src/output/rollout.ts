@@ -29,9 +29,6 @@ export function rolloutHeadline(status: RolloutStatus): string {
   return `${name}: ${state}${progress}${reason === '' ? '' : `; ${waitWords(status)}`}`;
 }
 
-export const withoutSigns = (names: string): string =>
-  `${names}: cannot check its vital signs: needs a newer pact-node`;
-
 export const restoredAccessWords = (access: readonly string[]): string =>
   `the revert gives access back: ${accessWords(access)}`;
 
@@ -77,5 +74,4 @@ export function printRollout({ globals, out }: CliContext, status: ListedRollout
     );
   for (const { names, reason } of status.out_of_service ?? [])
     out.line(`  out of service: ${names} (${reason})`);
-  if (status.without_signs !== undefined) out.line(`  ${withoutSigns(status.without_signs)}`);
 }

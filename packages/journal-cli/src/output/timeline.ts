@@ -129,7 +129,7 @@ export async function printOthers(
   filter: TimelineFilter,
 ): Promise<void> {
   const isFull = filter.limit === 0;
-  // The listing itself has succeeded, also with an older server, or without the right to read the other log.
+  // The listing itself has succeeded, even without the right to read the other log.
   const rows = await readTimeline(out, journal, scope, isFull ? { ...filter, limit: 1 } : filter).catch(
     () => [],
   );

@@ -5,7 +5,7 @@ import { addressConflicts, type Plan, type Present } from '@pact-journal/site-co
 import type { CliContext } from '../context.ts';
 import { groupByVCluster } from '../input/assign-nodes.ts';
 import { knownNodes } from '../input/known-nodes.ts';
-import { all, declarationsOf, ifImplemented, readPresent } from './present.ts';
+import { all, declarationsOf, readPresent } from './present.ts';
 
 export function warnAboutGroup(context: CliContext, journal: JournalClient, group: NodeGroup): Promise<void> {
   return warnAboutPlan(context, journal, { groups: [group], moves: [], parts: [] });
@@ -67,7 +67,7 @@ async function inheritsAddresses(
     'Global',
     ...[...new Set(vclusters)].flatMap((VCluster) => (VCluster === null ? [] : [{ VCluster }])),
   ];
-  if ((await ifImplemented(journal.changes.groupValues())).some(hasAddress)) return true;
+  if ((await all(journal.changes.groupValues())).some(hasAddress)) return true;
   for (const scope of scopes) if ((await declarationsOf(journal, scope)).some(hasAddress)) return true;
   return false;
 }

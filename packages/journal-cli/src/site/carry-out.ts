@@ -1,10 +1,8 @@
 /** The one way of a change: a command reads and checks it, and this plans it, or commits it and waits. */
 import type { AppendOptions, JournalClient } from '@pact-journal/journal-client';
 import type { NewConfigEntry } from '@pact-journal/journal-state';
-import { RULES_FOR_VITAL_SIGNS } from '@pact-journal/journal-state/internal/commands';
 import { asksForRolling, rolloutName } from '@pact-journal/journal-state/internal/rollouts';
 import {
-  acceptedLossesIn,
   isSignName,
   SIGN_KINDS,
   SIGN_NAMES_MAX,
@@ -93,17 +91,6 @@ export interface CheckedChange extends Requests {
   readonly remark?: () => void;
 }
 
-/** An older member stores the message, but does not tell its nodes what it accepts. */
-async function warnOfOlderMembers({ out }: CliContext, journal: JournalClient): Promise<void> {
-  // An author can have the right to commit, but not to read.
-  const status = await journal.status().catch(() => undefined);
-  const levels = status?.members.map(({ feature_level }) => feature_level ?? status.feature_level ?? 0);
-  if (levels?.some((level) => level < RULES_FOR_VITAL_SIGNS) === true)
-    out.warn(
-      '--accept-loss has no effect on nodes that follow a member older than 0.13.0: upgrade all members',
-    );
-}
-
 export async function carryOut(
   context: CliContext,
   journal: JournalClient,
@@ -111,7 +98,6 @@ export async function carryOut(
   change: CheckedChange,
 ): Promise<void> {
   const { contents = [], steps, whole } = change;
-  if (acceptedLossesIn(flags.message).length > 0) await warnOfOlderMembers(context, journal);
   context.out.contents.add(contents);
   if (flags.dryRun === true) {
     const planned = change.planned ?? (await planRequests(journal, flags, change));

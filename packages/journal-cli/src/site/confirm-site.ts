@@ -53,7 +53,7 @@ export async function confirmSite(
     // Any reader can apply a site that changes nothing.
     const isReader =
       change === undefined && isJournalClientError(error) && error.grpcCode === PERMISSION_DENIED;
-    // The site is applied, so the command has succeeded.
+    // The site is applied, so the command has succeeded. A journal of the library has no status of sites.
     if (!isUnimplemented(error) && !isReader)
       context.out.warn(
         `cannot update the status of the site: ${describeFailure(error).message}: apply it again`,

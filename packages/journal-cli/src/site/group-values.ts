@@ -13,7 +13,7 @@ import { DRY_RUN, NEEDS_APPROVAL, previewOfPlan, printPreview } from '../output/
 import { formatCount } from '../output/tables.ts';
 import { stepsOf, type CommitReason } from './commit-plan.ts';
 import { checkRehearsal, rehearseOn, reportRehearsal, type RehearsalFlags } from './omissions.ts';
-import { levelOf, readPresent } from './present.ts';
+import { readPresent } from './present.ts';
 import { carryOut, wordsOf, type WayFlags } from './carry-out.ts';
 import { overrideWarnings } from './overrides.ts';
 import { stagedKeys } from './staged.ts';
@@ -73,11 +73,11 @@ export async function commitToGroup(
   const rehearsal = await rehearseOn(
     journal,
     present,
-    { groups: [], moves: [], parts: withWholeInterfaces(present, scope, wanted, true) },
+    { groups: [], moves: [], parts: withWholeInterfaces(present, scope, wanted) },
     files,
   );
   checkRehearsal(rehearsal, flags);
-  const steps = stepsOf(rehearsal.plan, { ...wordsOf(flags), intent }, await levelOf(journal));
+  const steps = stepsOf(rehearsal.plan, { ...wordsOf(flags), intent });
   for (const warning of overrideWarnings(present, rehearsal.plan)) context.out.warn(warning);
   reportRehearsal(context, rehearsal, flags);
   await carryOut(context, journal, flags, {

@@ -11,7 +11,7 @@ const PAUSE_MS = 100;
 
 const hasEnded = ({ commit, ended_by }: ChangeSummary): boolean => (commit ?? ended_by) !== undefined;
 
-/** Returns null if the member lacks the entry or the change has not ended there, and undefined if the member is too old to summarize it. */
+/** Returns null if the member lacks the entry or the change has not ended there, and undefined if the caller cannot read its summary. */
 async function summaryOf(
   journal: JournalClient,
   sequence: number,
@@ -24,7 +24,7 @@ async function summaryOf(
 /** Throws if the committed change of this entry has an open removal of access. */
 export async function checkAccessRemoved(journal: JournalClient, sequence: number): Promise<void> {
   const endMs = performance.now() + LAG_MS_MAX;
-  let summary = await summaryOf(journal, sequence).catch(ifUnimplemented(undefined));
+  let summary = await summaryOf(journal, sequence);
   while (summary === null) {
     if (performance.now() > endMs)
       throw new CliError(
@@ -44,6 +44,7 @@ export async function checkAccessRemoved(journal: JournalClient, sequence: numbe
 
 /** Throws if any change of a site has an open removal of access. A repeated `apply` can have nothing left to commit for it. */
 export async function checkSiteAccessRemoved(journal: JournalClient, id: string): Promise<void> {
+  // A journal of the library has no overview.
   const overview = await journal.changes.rollouts.overview().catch(ifUnimplemented(undefined));
   const open = overview?.changes.find(
     ({ restores_access, site }) => restores_access && `site:${site ?? ''}` === id,

@@ -12,7 +12,7 @@ const NAMES_MAX = 10;
 export function leftoverNotes(site: Site, present: Present, planned: Plan): readonly string[] {
   const declarations = present.declarations.filter((each) => site.id !== undefined && each.site === site.id);
   if (declarations.length === 0) return [];
-  const { moves, parts } = planSite(site, { ...present, declarations }, { prune: true, hasSites: true });
+  const { moves, parts } = planSite(site, { ...present, declarations }, { prune: true });
   const removals = parts.map(({ scope, delta }) => ({
     scope,
     delta: mapKinds((kind) => delta[kind].filter(({ action }) => action === 'Unset')),

@@ -12,7 +12,6 @@ import {
   type Rehearsal,
 } from '@pact-journal/site-config/internal/plan';
 import { markSpaces } from '@pact-journal/site-config/internal/text';
-import { ifUnimplemented } from '../connection/endpoint-errors.ts';
 import type { CliContext } from '../context.ts';
 import { CliError } from '../errors.ts';
 import { counted, formatCount, shorten } from '../output/tables.ts';
@@ -29,18 +28,16 @@ export interface RehearsalFlags {
   readonly dryRun?: boolean;
 }
 
-/** Tries a plan. An older server cannot tell which contents it has, so then nothing is reported about files. */
+/** Tries a plan on a copy of the journal's declarations. */
 export async function rehearseOn(
   journal: JournalClient,
   present: Present,
   plan: Plan,
   files?: NewFiles,
 ): Promise<NotedRehearsal> {
-  const contents = await readContents(journal, present, plan, files).catch(ifUnimplemented(undefined));
-  const rehearsal = await located(rehearse(present, plan, contents ?? new Map()), files);
-  return contents === undefined
-    ? { ...rehearsal, omissions: rehearsal.omissions.filter(({ kind }) => kind !== 'files') }
-    : withSharedSecrets(journal, rehearsal, files);
+  const contents = await readContents(journal, present, plan, files);
+  const rehearsal = await located(rehearse(present, plan, contents), files);
+  return withSharedSecrets(journal, rehearsal, files);
 }
 
 /** Adds the line of the site file to the first objection. */

@@ -24,7 +24,6 @@ export function overrideWarnings(present: Present, plan: Plan, site?: Site): rea
 function warningOf({ declaration, hidesChange, isInPlace }: Override, nodes: string): string {
   const { item, kept, lasting, origin } = declaration;
   const { kind, key } = siteKey({ kind: declaration.kind, key: item.key });
-  // An older server reports no origins.
   const entry = origin ? `entry ${String(origin.sequence)} by ${origin.author}` : 'another entry';
   const cause = `${entry}${kept ? ', a rollback,' : ''} overrides it${lasting ? ' until its TTL ends' : ''}`;
   const remedy = isInPlace

@@ -1,14 +1,8 @@
 /** The fields of policies that a site declares. */
 import { isJournalClientError, type JournalClient } from '@pact-journal/journal-client';
-import {
-  defaultPolicy,
-  parsePolicy,
-  type ConfigEntry,
-  type VClusterPolicy,
-} from '@pact-journal/journal-state';
+import { defaultPolicy, type ConfigEntry, type VClusterPolicy } from '@pact-journal/journal-state';
 import { policyChanges, policyWords } from '@pact-journal/journal-state/internal/effect';
 import type { Site, Table } from '@pact-journal/site-config/internal/files';
-import { isUnimplemented } from '../connection/endpoint-errors.ts';
 import type { CliContext } from '../context.ts';
 import { all } from './present.ts';
 import {
@@ -28,7 +22,6 @@ export const recordingNotes = ({ record_sessions }: VClusterPolicy): readonly st
 export interface ChangedPolicy {
   readonly changed: PolicyFields;
   readonly present: VClusterPolicy;
-  readonly wanted: VClusterPolicy;
   /** Lines for people. */
   readonly notes: readonly string[];
 }
@@ -92,7 +85,6 @@ export async function changedPolicies(
       changed.push({
         changed: { fields: fieldsOfPolicy(wanted, names), vcluster_id: vcluster },
         present,
-        wanted,
         notes,
       });
   }
@@ -118,30 +110,8 @@ export async function policyRightWarnings(
       : ['you cannot apply this site: changing a policy needs the role pact-platform-admin'];
   } catch (error) {
     if (!isJournalClientError(error)) throw error;
-    return isUnimplemented(error)
-      ? []
-      : [`could not check whether you may change a policy: ${error.message}`];
+    return [`could not check whether you may change a policy: ${error.message}`];
   }
-}
-
-/**
- * For a cluster below feature level 14: returns the policies to set before and after the values of the site. The values were checked against the present rules for
- * approvals and rollouts, so new rules begin after them.
- */
-export function aroundValues(
-  changed: readonly ChangedPolicy[],
-): readonly [before: readonly VClusterPolicy[], after: readonly VClusterPolicy[]] {
-  const steps = changed.map(({ present, wanted }) => {
-    const { required_rollout, two_person_approval } = present;
-    const first = two_person_approval
-      ? wanted
-      : parsePolicy({ ...wanted, required_rollout, two_person_approval });
-    return {
-      before: policyChanges(present, first).length > 0 ? [first] : [],
-      after: policyChanges(first, wanted).length > 0 ? [wanted] : [],
-    };
-  });
-  return [steps.flatMap(({ before }) => before), steps.flatMap(({ after }) => after)];
 }
 
 /** Returns the fields that differ from their defaults, by virtual cluster. */

@@ -1,6 +1,5 @@
 /** Reads what a plan needs to know about the journal. */
 import type { ComputeNodeId, Declaration, DeltaItem, Scope, StateDelta } from '@pact-journal/journal-state';
-import { RULES_FOR_LARGE_SITES, RULES_FOR_SITES } from '@pact-journal/journal-state/internal/commands';
 import type { JournalClient } from '@pact-journal/journal-client';
 import type { NewFiles } from '@pact-journal/site-config/internal/files';
 import {
@@ -13,7 +12,6 @@ import {
   type Plan,
   type Present,
 } from '@pact-journal/site-config/internal/plan';
-import { ifUnimplemented } from '../connection/endpoint-errors.ts';
 import { isNotFound, knownNodes, QUESTIONS_MAX } from '../input/known-nodes.ts';
 
 export async function all<Item>(items: AsyncIterable<Item>): Promise<Item[]> {
@@ -22,30 +20,16 @@ export async function all<Item>(items: AsyncIterable<Item>): Promise<Item[]> {
   return list;
 }
 
-/** An older server has no items of this kind. */
-export const ifImplemented = <Item>(items: AsyncIterable<Item>): Promise<Item[]> =>
-  all(items).catch(ifUnimplemented([]));
-
-/** Returns the feature level of the cluster. Servers that report none have at most level 3. */
-export async function levelOf(journal: JournalClient): Promise<number> {
-  return (await journal.settledLevel()) ?? 0;
-}
-
-export const hasSites = (level: number): boolean => level >= RULES_FOR_SITES;
-
-/** From this level on, all members report TTLs and the groups of a site. Before, a client must read the log. */
-export const reportsOrigins = (level: number): boolean => level >= RULES_FOR_LARGE_SITES;
-
 /** Returns the groups of a node. The one whose values win comes last. */
 export async function groupsOfNode(journal: JournalClient, node: ComputeNodeId): Promise<readonly string[]> {
-  const groups = (await ifImplemented(journal.groups())).filter(({ nodes }) => nodes.includes(node));
+  const groups = (await all(journal.groups())).filter(({ nodes }) => nodes.includes(node));
   return groups.sort((a, b) => (a.order ?? 0) - (b.order ?? 0)).map(({ name }) => name);
 }
 
 /** Returns the keys that the groups of a node declare, by `nameOfKey`. */
 export async function groupKeysOf(journal: JournalClient, node: ComputeNodeId): Promise<ReadonlySet<string>> {
   const groups = await groupsOfNode(journal, node);
-  const declarations = groups.length === 0 ? [] : await ifImplemented(journal.changes.groupValues());
+  const declarations = groups.length === 0 ? [] : await all(journal.changes.groupValues());
   return new Set(
     declarations.flatMap(({ group, kind, item }) =>
       group !== undefined && groups.includes(group) ? [nameOfKey(kind, item.key)] : [],
@@ -60,8 +44,8 @@ export async function readPresent(
 ): Promise<Present> {
   const [scopes, groups, ofGroups] = await Promise.all([
     nodes.length > 0 && nodes.length <= QUESTIONS_MAX ? readSome(journal, nodes) : readAll(journal),
-    ifImplemented(journal.groups()),
-    ifImplemented(journal.changes.origins('groups')),
+    all(journal.groups()),
+    all(journal.changes.origins('groups')),
   ]);
   const declarations = [...scopes.declarations, ...ofGroups];
   const isPartial = nodes.length > 0 && nodes.length <= QUESTIONS_MAX;
@@ -79,7 +63,7 @@ export async function readNarrower(
   const [only, other] = new Set(itemsIn(delta).map(({ kind }) => kind));
   const lists = await Promise.all([
     all(journal.changes.origins('scopes', other === undefined ? only : undefined)),
-    ifImplemented(journal.changes.origins('groups')),
+    all(journal.changes.origins('groups')),
   ]);
   const isNarrower = (each: Declaration): boolean =>
     each.group !== undefined || (each.scope !== 'Global' && (scope === 'Global' || 'Node' in each.scope));
@@ -87,10 +71,7 @@ export async function readNarrower(
     .flat()
     .filter((each) => isNarrower(each) && keys.has(nameOfKey(each.kind, each.item.key)));
   if (declarations.length === 0) return NOTHING_PRESENT;
-  const [assignments, groups] = await Promise.all([
-    readAssignments(journal),
-    ifImplemented(journal.groups()),
-  ]);
+  const [assignments, groups] = await Promise.all([readAssignments(journal), all(journal.groups())]);
   return { assignments, declarations, groups };
 }
 

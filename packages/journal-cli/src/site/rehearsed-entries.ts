@@ -13,7 +13,7 @@ import {
 } from '@pact-journal/site-config/internal/plan';
 import { withWholeInterfaces } from '../input/network-attributes.ts';
 import { rehearseOn, type RehearsalFlags } from './omissions.ts';
-import { hasSites, levelOf, readNarrower, readPresent, seesOtherNodes } from './present.ts';
+import { readNarrower, readPresent, seesOtherNodes } from './present.ts';
 import { overrideWarnings } from './overrides.ts';
 
 type Entry = NewConfigEntry & { readonly state_delta: StateDelta };
@@ -44,12 +44,7 @@ export async function rehearsedEntries(
   if (isPlain) return { entries: [entry], hidden: await hiddenIn(journal, entry), ...NOTHING_FOUND };
   const hasInterfaces = delta.network.length > 0;
   const present = await presentFor(journal, entry);
-  const parts = withWholeInterfaces(
-    present ?? NOTHING_PRESENT,
-    scope,
-    delta,
-    hasInterfaces && hasSites(await levelOf(journal)),
-  );
+  const parts = withWholeInterfaces(present ?? NOTHING_PRESENT, scope, delta);
   const entries = hasInterfaces ? entriesOf(entry, parts) : [entry];
   if (present === undefined) return { entries, ...NOTHING_FOUND };
   const rehearsal = await rehearseOn(
@@ -94,7 +89,7 @@ function entriesOf(entry: Entry, parts: readonly ChangePart[]): readonly NewConf
   }));
 }
 
-/** Returns undefined if the server is too old, or the author can commit but not read. A Modify of an interface needs the answer. */
+/** Returns undefined if the author can commit but not read. A Modify of an interface needs the answer. */
 async function presentFor(
   journal: JournalClient,
   { scope, state_delta: { files, network } }: Entry,

@@ -45,8 +45,8 @@ export interface DryRun {
 /** A real request usually has ten seconds for each member, which leaves room for a leader that is five times as slow by then. */
 const SLOW_DRY_RUN_MS = 2_000;
 
-/** PERMISSION_DENIED, RESOURCE_EXHAUSTED and UNIMPLEMENTED. */
-const ONLY_IN_STEPS: readonly unknown[] = [7, 8, 12];
+/** PERMISSION_DENIED and RESOURCE_EXHAUSTED. */
+const ONLY_IN_STEPS: readonly unknown[] = [7, 8];
 
 /** Commands validate new items while they read them, to name the line. Other items come from the journal, and must stay movable. */
 export const submit = (
@@ -113,11 +113,7 @@ export async function planRequests(
 }
 
 function unlessOnlyInSteps(error: unknown): undefined {
-  if (
-    isJournalClientError(error) &&
-    (ONLY_IN_STEPS.includes(error.grpcCode) || error.validationCode === 'featureLevelTooLow')
-  )
-    return undefined;
+  if (isJournalClientError(error) && ONLY_IN_STEPS.includes(error.grpcCode)) return undefined;
   throw error;
 }
 

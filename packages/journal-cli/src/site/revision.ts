@@ -49,7 +49,7 @@ export function withdrawals(
   const { groups, moves, parts } = planSite(
     { ...site, isComplete: true },
     { ...expected, declarations },
-    { prune: false, hasSites: true, ownGroups, ownNodes },
+    { prune: false, ownGroups, ownNodes },
   );
   const unsets = parts.map(({ scope, delta }) => ({
     scope,

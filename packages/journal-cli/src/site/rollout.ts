@@ -13,7 +13,7 @@ import type { CliContext } from '../context.ts';
 import { CliError, describeFailure, EXIT_CODES } from '../errors.ts';
 import { parseCount, parseDuration } from '../input/parse.ts';
 import { sinceWords } from '../output/node-explanation.ts';
-import { printRollout, rolloutHeadline, withoutSigns } from '../output/rollout.ts';
+import { printRollout, rolloutHeadline } from '../output/rollout.ts';
 import { checkAccessRemoved } from './kept-access.ts';
 import type { DeliveryOptions } from '@pact-journal/journal-state/internal/effect';
 
@@ -185,7 +185,6 @@ export async function reportStart(
     )
       continue;
     if (isQueued(status)) out.note(rolloutHeadline(status));
-    if (status.without_signs !== undefined) out.warn(withoutSigns(status.without_signs));
     for (const { names, output } of status.nodes)
       if (['subscriber', 'cannotReboot'].includes(reasonIn(output).code)) out.warn(`${names}: ${output}`);
     return;

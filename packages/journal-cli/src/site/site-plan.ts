@@ -3,8 +3,6 @@ import type { JournalClient } from '@pact-journal/journal-client';
 import { formatScope, nodesIn, type Declaration } from '@pact-journal/journal-state';
 import {
   partsOf,
-  RULES_FOR_INTENTS,
-  RULES_FOR_OPEN_CHANGES,
   type Holding,
   type Intent,
   type TurnedDown,
@@ -24,9 +22,8 @@ import { checkConflicts, replacedBy } from './conflicts.ts';
 import { leftoverNotes } from './leftovers.ts';
 import { ownGroups } from './own-groups.ts';
 import { changedPolicies, wantedFields, type ChangedPolicy } from './policies.ts';
-import { all, hasSites, levelOf, readPresent } from './present.ts';
+import { all, readPresent } from './present.ts';
 import { isStrict, nameOf, rolloutsWith, stagedEntries, withStaged } from './staged.ts';
-import { withTtls } from './temporary.ts';
 import { overrideWarnings } from './overrides.ts';
 import { earlierRevisions, joinedPlan, withdrawals } from './revision.ts';
 
@@ -40,15 +37,14 @@ export interface PlanFlags {
 }
 
 interface SitePlan {
-  readonly level: number;
   readonly present: Present;
   readonly wanted: Plan;
   readonly policies: readonly ChangedPolicy[];
   /** The rollouts that already contain a part of the site. */
   readonly running: readonly number[];
   readonly intent: Intent | undefined;
-  /** The earlier values of the changed items that were turned down. Undefined if the member is too old to tell. */
-  readonly turnedDown: readonly TurnedDown[] | undefined;
+  /** The earlier values of the changed items that were turned down. */
+  readonly turnedDown: readonly TurnedDown[];
   readonly notes: readonly string[];
   readonly warnings: readonly string[];
   /** Warns of the newer values that the plan, or this part of it, would overwrite. Throws if the site refuses that. */
@@ -66,26 +62,23 @@ export async function sitePlanOf(
   flags: PlanFlags,
   checkout: Checkout | undefined,
 ): Promise<SitePlan> {
-  const level = await levelOf(journal);
-  const hasIntents = level >= RULES_FOR_INTENTS;
   const [prune, isComplete] = [flags.prune === true, site.isComplete === true];
   const isProtected = site.refusesConflicts === true && flags.overwrite !== true;
   // A rollout that is committed between these two reads is in both, which is harmless.
-  const staged = await stagedEntries(journal, level, site.id);
-  const [stored, held] = await Promise.all([
+  const staged = await stagedEntries(journal, site.id);
+  const [present, held] = await Promise.all([
     readPresent(journal),
-    hasIntents && site.id !== undefined && (isComplete || site.refusesConflicts === true)
+    site.id !== undefined && (isComplete || site.refusesConflicts === true)
       ? all(journal.changes.siteHoldings(site.id))
       : undefined,
   ]);
-  const present = { ...stored, declarations: await withTtls(journal, stored.declarations, level) };
   const compared = held
     ? { ...present, declarations: claimed(present.declarations, site, held, isProtected) }
     : present;
   const expected = staged.reduce<Present>(withStaged, compared);
   // With --now, the site also commits what its strict rollouts contain.
   const continuing = staged.filter((each) => flags.now !== true || !isStrict(each));
-  const earlier = level < RULES_FOR_OPEN_CHANGES ? [] : await earlierRevisions(staged, site, checkout);
+  const earlier = await earlierRevisions(staged, site, checkout);
   const policies = await changedPolicies(journal, site, continuing, held, earlier);
   const ownNodes = [
     ...(held ?? []).flatMap((each) => ('key' in each ? [] : nodesIn(each.scope))),
@@ -95,28 +88,23 @@ export async function sitePlanOf(
   ];
   const options = {
     prune,
-    hasSites: hasSites(level),
     keptSecrets: new Set(files.absent.keys()),
-    ...((prune || isComplete) && { ownGroups: await ownGroups(journal, site, present, level) }),
+    ...((prune || isComplete) && { ownGroups: await ownGroups(journal, site, present) }),
     ...(isComplete && { ownNodes: new Set(ownNodes) }),
   };
 
   const intent =
-    hasIntents && (site.isWhole === true || checkout?.version.git_commit !== undefined)
-      ? checkout?.version
-      : undefined;
+    site.isWhole === true || checkout?.version.git_commit !== undefined ? checkout?.version : undefined;
   const isFirst =
     expected.declarations.length + expected.assignments.size + policies.length === 0 &&
     !isProtected &&
     intent?.git_commit === undefined;
   const ask = async (plan: Plan): ReturnType<typeof replacedBy> =>
-    hasIntents && !isFirst
-      ? replacedBy(journal, { ...plan, policies: policies.map(({ changed }) => changed) })
-      : [];
+    isFirst ? [] : replacedBy(journal, { ...plan, policies: policies.map(({ changed }) => changed) });
 
   const planOfSite = (): Plan => {
     const plan = planSite(site, expected, options);
-    if (staged.length === 0 || level < RULES_FOR_OPEN_CHANGES) return plan;
+    if (staged.length === 0) return plan;
     const overtaken =
       continuing.length < staged.length
         ? [planSite(site, continuing.reduce<Present>(withStaged, compared), options)]
@@ -125,10 +113,7 @@ export async function sitePlanOf(
   };
   let wanted = planOfSite();
   let replaced = await ask(wanted);
-  const warnings =
-    isProtected && !hasIntents
-      ? [`on_conflict has no effect before feature level ${String(RULES_FOR_INTENTS)}: finish the upgrade`]
-      : [];
+  const warnings: string[] = [];
   for (const hash of flags.restoreSecrets === true
     ? []
     : replaced.flatMap(({ old_secrets }) => old_secrets)) {
@@ -152,7 +137,7 @@ export async function sitePlanOf(
     change && running.includes(sequence) ? [...partsOf(change)] : [],
   );
   return {
-    ...{ level, present, wanted, policies, running, warnings },
+    ...{ present, wanted, policies, running, warnings },
     overrides: (plan) =>
       overrideWarnings(
         staged.reduce<Present>(withStaged, present),
@@ -163,9 +148,7 @@ export async function sitePlanOf(
       ...wholeSite(site, expected, options, plan),
       policies: wantedFields(site, policies),
     }),
-    turnedDown: replaced.every(({ turned_down }) => turned_down !== undefined)
-      ? replaced.flatMap(({ turned_down = [] }) => turned_down)
-      : undefined,
+    turnedDown: replaced.flatMap(({ turned_down = [] }) => turned_down),
     // Without an ID, the site's own entries look like those of other commands.
     conflicts: async (part) =>
       flags.overwrite === true || site.id === undefined

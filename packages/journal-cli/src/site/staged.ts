@@ -7,14 +7,9 @@ import {
   type Declaration,
   type DeltaItem,
 } from '@pact-journal/journal-state';
-import {
-  partsOf,
-  RULES_FOR_BUSY_CLUSTERS,
-  RULES_FOR_OPEN_CHANGES,
-} from '@pact-journal/journal-state/internal/commands';
+import { partsOf } from '@pact-journal/journal-state/internal/commands';
 import { itemsIn, nameOfKey, type Plan, type Present } from '@pact-journal/site-config/internal/plan';
 import { ifUnimplemented } from '../connection/endpoint-errors.ts';
-import { levelOf } from './present.ts';
 import type { ChangedScope } from '../input/present-files.ts';
 
 /** Returns the first entries of the uncommitted rollouts, the oldest first, each with what is left of its change. */
@@ -36,14 +31,11 @@ export async function openEntries(journal: JournalClient): Promise<readonly Conf
 /** A rollout with a TTL declares nothing that lasts. A strict one counts only if the site can replace it as its own. */
 export async function stagedEntries(
   journal: JournalClient,
-  level: number,
   site: string | undefined,
 ): Promise<readonly ConfigEntry[]> {
-  const entries = level < RULES_FOR_BUSY_CLUSTERS ? [] : await openEntries(journal);
+  const entries = await openEntries(journal);
   return entries.filter(
-    (entry) =>
-      entry.ttl_seconds === null &&
-      (!isStrict(entry) || (level >= RULES_FOR_OPEN_CHANGES && entry.policy_ref === site)),
+    (entry) => entry.ttl_seconds === null && (!isStrict(entry) || entry.policy_ref === site),
   );
 }
 
@@ -108,7 +100,7 @@ export async function stagedKeys(
   scopes: readonly Plan['parts'][number]['scope'][],
 ): Promise<ReadonlySet<string>> {
   const names = new Set(scopes.map(formatScope));
-  const entries = (await levelOf(journal)) < RULES_FOR_OPEN_CHANGES ? [] : await openEntries(journal);
+  const entries = await openEntries(journal);
   const parts = entries
     .flatMap(({ change }) => (change ? [...partsOf(change)] : []))
     .filter(({ scope }) => names.has(formatScope(scope)));
@@ -123,7 +115,7 @@ export async function stagedFile(
   scope: ChangedScope,
   path: string,
 ): Promise<DeltaItem | undefined> {
-  const entries = (await levelOf(journal)) < RULES_FOR_OPEN_CHANGES ? [] : await openEntries(journal);
+  const entries = await openEntries(journal);
   return entries
     .flatMap(({ change, ttl_seconds }) => (ttl_seconds === null ? (change?.values ?? []) : []))
     .filter((part) => part.node_values === undefined && formatScope(part.scope) === formatScope(scope))

@@ -182,9 +182,6 @@ export async function repetitionIn(
   };
 }
 
-export const UNCHECKED_REPETITION =
-  'cannot check whether --now repeats a reverted change, because the member is too old: read the list of changes, and finish the upgrade';
-
 export const repetitionWarnings = (
   repetition: Repetition | undefined,
   isLeftOut: boolean,

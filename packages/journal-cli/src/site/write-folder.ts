@@ -35,7 +35,7 @@ export async function writeSiteFolder(
   const stored = await readPresent(journal);
   const present = {
     ...stored,
-    declarations: await lastingDeclarations(context, journal, stored.declarations),
+    declarations: lastingDeclarations(context, stored.declarations),
   };
   const hashes = new Set(
     present.declarations.flatMap(({ kind, item }) =>

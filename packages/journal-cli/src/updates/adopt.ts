@@ -10,13 +10,11 @@ import {
 } from '@pact-journal/boot-files/internal/protocol';
 import type { JournalClient } from '@pact-journal/journal-client';
 import { foldNames } from '@pact-journal/journal-state';
-import { RULES_FOR_SELECTED_REBOOTS } from '@pact-journal/journal-state/internal/rollouts';
 import type { CliContext } from '../context.ts';
 import { CliError } from '../errors.ts';
 import { printPreview } from '../output/preview.ts';
 import { counted, shorten } from '../output/tables.ts';
 import type { WayFlags } from '../site/carry-out.ts';
-import { levelOf } from '../site/present.ts';
 import { adoptedIn, adoptedSoonIn, checkNoRequestedAdoption } from './adopted.ts';
 import {
   isAdoptable,
@@ -70,26 +68,20 @@ export async function adopt(
   }
   const rebootNodes =
     (flags.now ?? flags.reboot) === true ? [] : impacts.flatMap((each) => each.rebootNodes).sort();
-  const canSelect = (await levelOf(journal)) >= RULES_FOR_SELECTED_REBOOTS;
-  const obstacles = [
-    unacceptedLoss(adoptions, flags),
-    canSelect ? undefined : needlessReboots(adoptions, rebootNodes),
-  ].flatMap((text) => text ?? []);
-  if (obstacles.length > 0 && flags.dryRun !== true) throw new CliError('refused', obstacles.join('; '));
+  const obstacle = unacceptedLoss(adoptions, flags);
+  if (obstacle !== undefined && flags.dryRun !== true) throw new CliError('refused', obstacle);
   const notes = [
     ...impacts.flatMap(({ lines }) => lines),
     ...exceptions,
     "a package's own scripts can restart further services",
-    ...(rebootNodes.length === 0
-      ? []
-      : [`the rollout reboots ${canSelect ? foldNames(rebootNodes) : 'all its nodes'}`]),
-    ...obstacles.map((text) => `warning: ${text}`),
+    ...(rebootNodes.length === 0 ? [] : [`the rollout reboots ${foldNames(rebootNodes)}`]),
+    ...(obstacle === undefined ? [] : [`warning: ${obstacle}`]),
   ];
   const waves = flags.now === true ? undefined : await defaultWaves(journal, vclusters);
   const way = {
     message: selection.onlySecurity ? 'adopt security updates' : 'adopt updates',
     ...(waves !== undefined && { drain: true, rollout: waves }),
-    ...(rebootNodes.length > 0 && { reboot: true, rebootNodes: canSelect ? rebootNodes : undefined }),
+    ...(rebootNodes.length > 0 && { reboot: true, rebootNodes }),
     ...flags,
   };
   const id = new Date(reports.nowMs).toISOString() + (named.size === 0 ? OR_NEWER : '');
@@ -187,11 +179,4 @@ function unacceptedLoss(adoptions: readonly Adoption[], { message }: WayFlags): 
   if (first === undefined) return undefined;
   const nodes = shorten(foldNames(losses.flatMap((each) => each.nodes).sort()), 200);
   return `the update of ${shorten(names.join(', '), 200)} cannot be reverted on ${nodes}, because the installed version of a package is neither in a repository nor can be saved: with apt, install dpkg-repack. Or accept that with --accept-loss ${signName('package', first)}, or for all with --accept-loss package`;
-}
-
-/** For a feature level at which a rollout reboots all its nodes or none. */
-function needlessReboots(adoptions: readonly Adoption[], nodes: readonly string[]): string | undefined {
-  const total = adoptions.flatMap(({ groups }) => groups).reduce((sum, { count }) => sum + count, 0);
-  if (nodes.length === 0 || nodes.length === total) return undefined;
-  return `cannot reboot only ${shorten(foldNames(nodes), 200)} below feature level ${String(RULES_FOR_SELECTED_REBOOTS)}: finish the upgrade of the members, or reboot all nodes with --reboot`;
 }

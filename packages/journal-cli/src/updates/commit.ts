@@ -6,7 +6,6 @@ import type { CliContext } from '../context.ts';
 import { DRY_RUN, NEEDS_APPROVAL, previewOfPlan, printPreview } from '../output/preview.ts';
 import { carryOut, wordsOf, type WayFlags } from '../site/carry-out.ts';
 import { stepsOf } from '../site/commit-plan.ts';
-import { levelOf } from '../site/present.ts';
 
 const WAVES = '1,10%,100%';
 
@@ -59,7 +58,7 @@ export async function commitUpdates(
   const [plan, contents] = [{ groups: [], moves: [], parts }, await added.checked(journal)];
   await carryOut(context, journal, flags, {
     contents,
-    steps: stepsOf(plan, { ...wordsOf(flags), intent: { base } }, await levelOf(journal)),
+    steps: stepsOf(plan, { ...wordsOf(flags), intent: { base } }),
     plan: async ({ effect, isWaiting }) => {
       await printPreview(context, flags, previewOfPlan(context, plan, effect, isInPlan ? notes : []));
       context.out.note(isWaiting ? `${DRY_RUN}; ${NEEDS_APPROVAL}` : DRY_RUN);

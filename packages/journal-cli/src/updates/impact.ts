@@ -91,10 +91,6 @@ function disagreementLines({ name, version }: Choice, claims: readonly Claim[]):
 
 function restartWords({ awaits_restart }: UpdateGroup, updates: readonly ListedUpdate[]): readonly string[] {
   if (updates.length === 0) return [];
-  if (updates.some(({ restarts }) => restarts === undefined))
-    return [
-      'the restarts are unknown, and can include excluded services: upgrade pact-node and the members first',
-    ];
   const units = sortedSet([...awaits_restart, ...updates.flatMap(({ restarts = [] }) => restarts)]);
   return units.length === 0 ? [] : [`will restart ${units.join(', ')}`];
 }

@@ -2,12 +2,11 @@
 import type { AdoptedUpdates, UpdateGroup } from '@pact-journal/boot-files/internal/protocol';
 import type { JournalClient } from '@pact-journal/journal-client';
 import { foldNames } from '@pact-journal/journal-state';
-import { ROLLING_DEFAULTS, RULES_FOR_SELECTED_REBOOTS } from '@pact-journal/journal-state/internal/rollouts';
+import { ROLLING_DEFAULTS } from '@pact-journal/journal-state/internal/rollouts';
 import type { CliContext } from '../context.ts';
 import { CliError } from '../errors.ts';
 import { printPreview } from '../output/preview.ts';
 import type { WayFlags } from '../site/carry-out.ts';
-import { levelOf } from '../site/present.ts';
 import { adoptedIn, adoptedSoonIn, checkNoRequestedAdoption } from './adopted.ts';
 import { keyOf, offersOf, withChoices } from './choice.ts';
 import { commitUpdates, defaultWaves, printLines } from './commit.ts';
@@ -40,11 +39,6 @@ export async function rebootForUpdates(
     const notes = [...unknown, 'no node with a disk reports that it needs a reboot'];
     return printPreview(context, flags, { effect: undefined, json: () => printLines(context, notes), notes });
   }
-  if ((await levelOf(journal)) < RULES_FOR_SELECTED_REBOOTS)
-    throw new CliError(
-      'refused',
-      `cannot reboot only some nodes below feature level ${String(RULES_FOR_SELECTED_REBOOTS)}: finish the upgrade of the members`,
-    );
   const files = new Map<string, AdoptedUpdates>();
   let drains = false;
   for (const vcluster of new Set(due.flatMap(({ vcluster_id }) => vcluster_id ?? []).sort())) {

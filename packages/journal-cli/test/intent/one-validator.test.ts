@@ -54,13 +54,6 @@ test('an item that nodes do not get has the same warning', async () => {
   expect((await client.submit({ entry }, NOW)).notes).toEqual(warnings);
 });
 
-test('the client validates for older members', async () => {
-  await startJournal(false);
-  const entry = aCommit(scope, { kernel: { 'vm swappiness': 1 } });
-  await expect(client.submit({ entry }, NOW)).rejects.toThrow('such as vm.swappiness');
-  expect(await client.submit({ entry }, { ...NOW, force: true })).toMatchObject({ outcome: 'commit' });
-});
-
 test('a site can keep an invalid item that the journal has, but cannot add one', async () => {
   await startJournal();
   const site = '[vclusters.a]\nservices."nvidia*" = "disabled"\n';

@@ -9,8 +9,8 @@ export let journal: MemoryJournal;
 export let client: JournalClient;
 
 /** Call this before each test. It leaves 5 entries, and `vm.a` is 1. */
-export async function startJournal(hasSubmit = true): Promise<void> {
-  journal = await memoryJournal(['n1', 'n2'], hasSubmit);
+export async function startJournal(): Promise<void> {
+  journal = await memoryJournal(['n1', 'n2']);
   client = new JournalClient({ endpoints: [journal.endpoint] });
   onTestFinished(async () => {
     client.close();

@@ -102,10 +102,10 @@ it('the plan names the restarts of each node, or that they are unknown', async (
     pending: [{ ...SSL_FIX, restarts: ['ssh.service'] }],
     awaitsRestart: ['cron.service'],
   });
-  await report('i2');
+  await report('i2', { pending: [{ ...SSL_FIX, restarts: [] }] });
   await report('i3', {});
   expect(await pact('updates adopt --vcluster i --plan')).toMatch(
-    /i1: will restart cron.service, ssh.service\ni2: .*unknown.*upgrade pact-node.*\ni3: .*unknown/u,
+    /i1: will restart cron.service, ssh.service\ni3: .*unknown/u,
   );
 });
 

@@ -26,8 +26,6 @@ export interface ImportOptions {
   readonly omitted: Omissions;
   /** Without groups, their settings go to the nodes. */
   readonly withGroups: boolean;
-  /** The feature level of the journal. */
-  readonly level?: number;
   /** Accepts values that no node can use. */
   readonly force: boolean;
 }
@@ -124,7 +122,7 @@ const unset = ({ kind, item: { key } }: Declaration): ImportedItem => ({
 function placedGroups(
   wanted: Wanted,
   present: Present,
-  { level = RULES_NEWEST, omitted, withGroups }: ImportOptions,
+  { omitted, withGroups }: ImportOptions,
 ): ReadonlyMap<string, PlacedGroup> {
   const vclusters = new Set(present.assignments.values());
   // A group with such a name would hide these nodes from `@NAME`.
@@ -141,7 +139,7 @@ function placedGroups(
       (count < GROUPS_MAX &&
         (!vclusters.has(name) || (wanted.vclusters.has(name) && !withOtherNodes.has(name))) &&
         /^[^\s,@[\]]+$/u.test(name));
-    if (withGroups && isFree && group.nodes.length + others.length <= sizeLimits(level).listedNodes) {
+    if (withGroups && isFree && group.nodes.length + others.length <= sizeLimits(RULES_NEWEST).listedNodes) {
       groups.set(name, { ...group, others });
       if (stored === undefined) count += 1;
     } else omitted.add(vclusters.has(name) ? SHADOWING : NO_GROUP, name);

@@ -2,7 +2,7 @@
 import { SiteConfigError } from '../errors.ts';
 import { combinations, NodeBudget, numberRange, type NamePart } from './name-ranges.ts';
 
-/** `=NAME` is one node, also if the name looks like a list. The first release accepted such names. */
+/** `=NAME` is one node, also if the name looks like a list. Stored data can have such names. */
 const LITERAL = '=';
 
 /** `@NAME` and `file:PATH` stand for several nodes. */

@@ -6,12 +6,9 @@ import type { Plan } from './present.ts';
 /** Room for the author, the message and the other fields of an entry. */
 const OTHER_FIELDS_BYTES = 80 * 1024;
 
-/** Returns one change, or several if the plan is too large for one entry at this feature level. The moves come first, and the policies last. */
-export function changesOf(
-  { groups, moves, parts, policies = [] }: Plan,
-  level = RULES_NEWEST,
-): readonly Change[] {
-  const limits = sizeLimits(level);
+/** Returns one change, or several if the plan is too large for one entry. The moves come first, and the policies last. */
+export function changesOf({ groups, moves, parts, policies = [] }: Plan): readonly Change[] {
+  const limits = sizeLimits(RULES_NEWEST);
   const pieces: readonly Change[] = [
     ...moves.map((move) => ({ groups: [], moves: [move], values: [] })),
     ...groups.map((group) => ({ groups: [group], moves: [], values: [] })),

@@ -65,11 +65,11 @@ export class Inventory {
   }
 
   /** Returns the groups whose nodes or order change. */
-  groups(withOrder: boolean): readonly NodeGroup[] {
+  groups(): readonly NodeGroup[] {
     return [...this.#groups].flatMap(([name, members]): readonly NodeGroup[] => {
       const present = this.#present.groups.find((group) => group.name === name);
       const nodes = this.#selected(name, members.where);
-      const order = withOrder ? (members.order ?? present?.order ?? 0) : 0;
+      const order = members.order ?? present?.order ?? 0;
       const isSame =
         foldNames(nodes) === foldNames(present?.nodes ?? []) &&
         (present === undefined || order === (present.order ?? 0));

@@ -23,8 +23,6 @@ export interface PlanOptions {
    * their kind in their scope. Only a whole site prunes scopes that it does not mention.
    */
   readonly prune: boolean;
-  /** False below feature level 5. Interfaces then inherit nothing, and groups have no order. */
-  readonly hasSites: boolean;
   /** The groups whose nodes this site has set. `prune` removes no others. */
   readonly ownGroups?: ReadonlySet<string>;
   /** The nodes that a complete site has assigned. */
@@ -48,16 +46,13 @@ export function planSite(site: Site, present: Present, options: PlanOptions): Pl
     const declared = declaring.get(name)?.declared ?? NO_DECLARATIONS;
     const isCovered = site.isWhole === true || wanted.has(name);
     const pruned = removes && isCovered ? prunedKeys(items, declared, site.id, options.prune) : [];
-    const delta = deltaFrom([
-      ...changedItems(items, declared, options.hasSites && scope !== 'Global'),
-      ...pruned,
-    ]);
+    const delta = deltaFrom([...changedItems(items, declared, scope !== 'Global'), ...pruned]);
     if (deltaSize(delta) > 0) parts.push({ scope, delta });
   }
   const dropped = (removes && site.isWhole === true ? present.groups : [])
     .filter(({ name }) => options.ownGroups?.has(name) === true && !wanted.has(formatScope({ Group: name })))
     .map(({ name }): NodeGroup => ({ name, nodes: null }));
-  return { moves: inventory.moves(), groups: [...inventory.groups(options.hasSites), ...dropped], parts };
+  return { moves: inventory.moves(), groups: [...inventory.groups(), ...dropped], parts };
 }
 
 const NO_ITEMS: WantedScope['items'] = new Map();

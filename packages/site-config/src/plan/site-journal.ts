@@ -31,7 +31,7 @@ export class SiteJournal extends Draft {
       assignments: new Map(this.inventory.nodes().map((node) => [node, this.assignment(node) ?? null])),
       groups: [...this.groups()],
     };
-    const wanted = planSite(site, present, { prune: false, hasSites: true });
+    const wanted = planSite(site, present, { prune: false });
     this.#keepSecrets(wanted, files);
     const added = await files.checkedForSecrets({
       missingContents: async (hashes) => hashes.filter((hash) => !this.#contents.has(hash)),

@@ -111,7 +111,7 @@ async function apply(journal: JournalState, site: string | object, prune: boolea
       data: Buffer.from(content).toString('base64'),
       ...(secret === true ? { secret } : {}),
     });
-  const plan = () => planSite(read, presentOf(journal), { prune, hasSites: true });
+  const plan = () => planSite(read, presentOf(journal), { prune });
   const changes = changesOf(plan());
   expect(changes.length).toBeLessThanOrEqual(1);
   for (const change of changes) {

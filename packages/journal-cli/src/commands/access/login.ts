@@ -48,7 +48,6 @@ export function register(program: Command, context: CliContext): void {
     });
 }
 
-const UNIMPLEMENTED = 12;
 const UNAUTHENTICATED = 16;
 
 /** Throws if the journal refuses the token. A missing role is only a warning, because the next token can have one. */
@@ -68,8 +67,7 @@ async function tryToken(context: CliContext, token: string): Promise<void> {
     const { message } = describeFailure(cause);
     if (code === UNAUTHENTICATED)
       throw new CliError('refused', `the journal refuses the token of this login: ${message}`, { cause });
-    // An older server checks the token before it reports the unknown call.
-    if (code !== UNIMPLEMENTED) out.warn(`cannot try the token: ${message}`);
+    out.warn(`cannot try the token: ${message}`);
   }
 }
 

@@ -1,5 +1,5 @@
 /** `pact-journal apply`: makes the journal declare what a site says, for workflows with Git. */
-import { nodesIn, scopeOfNodes, type EntryScope, type VClusterPolicy } from '@pact-journal/journal-state';
+import { nodesIn, scopeOfNodes, type EntryScope } from '@pact-journal/journal-state';
 import type { JournalClient } from '@pact-journal/journal-client';
 import type { Command } from 'commander';
 import { checkWellFormed, NewFiles, type Site } from '@pact-journal/site-config/internal/files';
@@ -12,12 +12,10 @@ import { checkPatterns } from '../../input/known-nodes.ts';
 import { addCreateOption, checkNewNames, type CreateFlags } from '../../input/new-names.ts';
 import { NEEDS_APPROVAL, previewOfPlan, printPreview } from '../../output/preview.ts';
 import { counted } from '../../output/tables.ts';
-import { printPending } from '../../policy/approvals.ts';
 import { stepsOf } from '../../site/commit-plan.ts';
 import { checkRehearsal, rehearseOn, reportRehearsal } from '../../site/omissions.ts';
 import { checkoutOf } from '../../site/checkout.ts';
-import { aroundValues, policyRightWarnings } from '../../site/policies.ts';
-import { hasSites } from '../../site/present.ts';
+import { policyRightWarnings } from '../../site/policies.ts';
 import { addSiteOptions, siteAt, type SiteFlags } from '../../site/read-site.ts';
 import { ignoredLosses } from '../../site/sender.ts';
 import { touchesEmergency } from '../../site/temporary.ts';
@@ -25,11 +23,7 @@ import { addWayOptions, carryOut, wordsOf, type WayFlags } from '../../site/carr
 import { inSiteWords, replacementWords } from '@pact-journal/journal-state/internal/effect';
 import { printPlan, printShortPlan } from '../../output/plan.ts';
 import { sitePlanOf, type PlanFlags } from '../../site/site-plan.ts';
-import {
-  gitVersionOf,
-  RULES_FOR_OPEN_CHANGES,
-  RULES_FOR_INTENTS,
-} from '@pact-journal/journal-state/internal/commands';
+import { gitVersionOf } from '@pact-journal/journal-state/internal/commands';
 import { rolloutName } from '@pact-journal/journal-state/internal/rollouts';
 import {
   acceptedLossesIn,
@@ -44,7 +38,6 @@ import {
   hasRest,
   repetitionIn,
   repetitionWarnings,
-  UNCHECKED_REPETITION,
 } from '../../site/turned-down.ts';
 import { parseCount } from '../../input/parse.ts';
 import { checkSiteAccessRemoved } from '../../site/kept-access.ts';
@@ -110,7 +103,6 @@ export async function apply(
       : await checkoutOf(site.file, files.sources.keys(), (text) => context.out.warn(text));
   const {
     intent,
-    level,
     policies,
     present,
     running,
@@ -138,7 +130,7 @@ export async function apply(
   context.out.contents.add(contents);
   const repetition = await repetitionIn(
     { ...whole.plan, policies: changed },
-    turnedDown ?? [],
+    turnedDown,
     flags.repeat ?? [],
     context.out.contents,
   );
@@ -149,15 +141,13 @@ export async function apply(
   const { policies: restOfPolicies = changed, ...wanted } = leftOut?.rest ?? asked;
   const rehearsal = leftOut === undefined ? whole : await rehearseOn(journal, present, wanted, files);
   checkRehearsal(rehearsal, flags);
-  const isAtomic = level >= RULES_FOR_INTENTS;
-  const plan = isAtomic ? { ...rehearsal.plan, policies: restOfPolicies } : rehearsal.plan;
+  const plan = { ...rehearsal.plan, policies: restOfPolicies };
   const scopes = wanted.parts.length + wanted.groups.length + wanted.moves.length;
   const way = withLossesOf(site, flags);
   const steps = stepsOf(
     plan,
     { ...wordsOf(way), intent, policyRef: site.id },
-    level,
-    hasSites(level) && (await touchesEmergency(journal, wanted, present)),
+    await touchesEmergency(journal, wanted, present),
   );
   const planned = await planRequests(journal, way, { steps, contents });
   if (repetition !== undefined && leftOut === undefined) checkRolledOut(repetition, planned);
@@ -178,7 +168,6 @@ export async function apply(
     ...remarks.warnings,
     ...conflicts,
     ...repetitionWarnings(repetition, leftOut !== undefined),
-    ...(turnedDown === undefined && flags.now === true ? [UNCHECKED_REPETITION] : []),
     ...(flags.dryRun === true && policies.length > 0 ? await policyRightWarnings(journal) : []),
     ...overrides,
     ...running.flatMap((sequence) => ignoredLosses(flags.message, sequence)),
@@ -223,28 +212,13 @@ export async function apply(
   );
   if (flags.markdown !== true) for (const warning of warnings) context.out.warn(warning);
   reportRehearsal(context, rehearsal, flags);
-  const setPolicies = async (list: readonly VClusterPolicy[]): Promise<void> => {
-    for (const policy of flags.dryRun === true || isAtomic ? [] : list) {
-      const outcome = await journal.setPolicy(
-        policy.vcluster_id,
-        policy,
-        wordsOf(flags).author,
-        flags.message ?? '',
-      );
-      if ('pending_approval' in outcome && !context.globals.json) printPending(context, outcome.approval_id);
-    }
-  };
-  const [before, after] =
-    steps.length === 0 ? [policies.map((each) => each.wanted), []] : aroundValues(policies);
-  await setPolicies(before);
   await carryOut(context, journal, way, {
     planned,
     contents,
     waitsForAll: running.length === 0,
     running,
     finish: async (receipts) => {
-      await setPolicies(after);
-      if (site.id === undefined || level < RULES_FOR_OPEN_CHANGES) return;
+      if (site.id === undefined) return;
       await confirmSite(context, journal, {
         id: site.id,
         author: wordsOf(flags).author,

@@ -40,7 +40,7 @@ export function register(program: Command, context: CliContext): void {
     const files = new NewFiles({ ...flags, allowAbsent: true });
     const site = await siteAt(context, path, files, flags);
     await files.checked({ missingContents: (hashes) => Promise.resolve(hashes) });
-    const plan = planSite(site, NOTHING_PRESENT, { prune: false, hasSites: true });
+    const plan = planSite(site, NOTHING_PRESENT, { prune: false });
     const rehearsal = await located(rehearse(NOTHING_PRESENT, plan, files.contents), files);
     checkRehearsal(rehearsal, flags);
     for (const objection of rehearsal.objections) context.out.warn(objection);

@@ -40,7 +40,7 @@ export function register(program: Command, context: CliContext): void {
     .argument('<key-file>', 'the key; a new one is created if the file does not exist');
   addAuthorOptions(encrypt).action((path: string, flags: AuthorFlags) =>
     withJournal(context, async (journal) => {
-      // A server that is too old, or a caller without the right, must not leave a useless key.
+      // A journal of the library, or a caller without the right, must not leave a useless key.
       const before = await journal.secrets.status();
       if (await createKeyFile(path))
         context.out.note(

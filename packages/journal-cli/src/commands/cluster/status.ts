@@ -171,7 +171,7 @@ function share(part: number, whole: number): string {
   return `${String(whole === 0 ? 0 : Math.floor((100 * part) / whole))}%`;
 }
 
-/** Shows the feature level, and the members that keep it from rising. Older servers report none. */
+/** Shows the feature level, and the members that keep it from rising. */
 function levelFields({
   feature_level: level,
   members,

@@ -4,16 +4,10 @@ import {
   formatScope,
   isNodeList,
   operationScope,
-  scopesIn,
   type AdminOperationType,
-  type EntryScope,
   type Scope,
 } from '@pact-journal/journal-state';
-import {
-  HOST_LIST_SIZE_BYTES_MAX,
-  RULES_FOR_LONG_HISTORIES,
-} from '@pact-journal/journal-state/internal/commands';
-import type { JournalClient } from '@pact-journal/journal-client';
+import { HOST_LIST_SIZE_BYTES_MAX } from '@pact-journal/journal-state/internal/commands';
 import { type Command, Option } from 'commander';
 import type { CliContext } from '../../context.ts';
 import { changeEach } from '../../input/each-node.ts';
@@ -59,11 +53,12 @@ export function registerRecord(op: Command, context: CliContext): void {
   record.action(async (flags: RecordFlags) => {
     requireScope(flags);
     await withJournal(context, async (journal) => {
-      const scopes = await scopesOfRecords(journal, (await selectScope(context, journal, flags)) ?? 'Global');
+      const selected = (await selectScope(context, journal, flags)) ?? 'Global';
+      const scopes = isNodeList(selected) ? asRanges(selected.Nodes) : [selected];
       if (flags.id !== undefined && scopes.length > 1)
         throw new CliError(
           'usage',
-          `--id: these nodes need ${formatCount(scopes.length)} records, each with its own id: omit --id. One record for several nodes needs feature level 7, and a host list of at most 256 KiB`,
+          `--id: these nodes need ${formatCount(scopes.length)} records, each with its own id: omit --id. One record can have a host list of at most 256 KiB`,
         );
       const operations = scopes.map((scope) => ({
         operation_id: flags.id ?? randomUUID(),
@@ -86,13 +81,6 @@ export function registerRecord(op: Command, context: CliContext): void {
       if (failure !== undefined) throw failure;
     });
   });
-}
-
-/** Below feature level 7, each node needs its own record. */
-async function scopesOfRecords(journal: JournalClient, scope: EntryScope): Promise<readonly Scope[]> {
-  if (!isNodeList(scope)) return [scope];
-  const { feature_level } = await journal.status();
-  return (feature_level ?? 0) < RULES_FOR_LONG_HISTORIES ? scopesIn(scope) : asRanges(scope.Nodes);
 }
 
 /** Divides names that do not fit in one host list. */

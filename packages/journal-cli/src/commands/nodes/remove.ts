@@ -13,7 +13,6 @@ import { printPending } from '../../policy/approvals.ts';
 import { afterEntries, groupByVCluster, moveNodes, planOfMoves } from '../../input/assign-nodes.ts';
 import { addCheckOptions, wordsOf, type WayFlags } from '../../site/carry-out.ts';
 import { wholeStep } from '../../site/commit-plan.ts';
-import { hasSites, levelOf } from '../../site/present.ts';
 import { submit } from '../../site/requests.ts';
 import { optionsOf } from '../../site/rollout.ts';
 import { Sender, type StepReceipt } from '../../site/sender.ts';
@@ -59,7 +58,6 @@ async function retire(
 ): Promise<void> {
   const whole = wholeStep(planOfMoves(known.keys(), known, null), wordsOf(flags));
   if (whole === undefined || flags.now === true) return;
-  if (flags.rollout === undefined && !hasSites(await levelOf(journal))) return;
   const trial = { dryRun: true, withRefusal: true, delivery: { ...optionsOf(flags), is_removal: true } };
   const { notes, outcome, plan } = await submit(journal, whole.request, flags, trial);
   for (const note of notes) context.out.note(note);

@@ -85,7 +85,7 @@ async function outputChanges(
     try {
       for await (const entry of journal.search.values(search)) if ('output' in entry) found.set(item, entry);
     } catch (error) {
-      // A compute node cannot search, and an old server has no search.
+      // A compute node cannot search.
       if (!isJournalClientError(error, 'refused')) throw error;
     }
   }

@@ -80,7 +80,7 @@ async function itemsOf(
   flags: ExportFlags,
 ): Promise<StateDelta> {
   if (flags.effective === true) return effectiveItems(journal, scope);
-  return deltaFrom(await lastingDeclarations(context, journal, await all(journal.declarations(scope))));
+  return deltaFrom(lastingDeclarations(context, await all(journal.declarations(scope))));
 }
 
 async function exportScope(
@@ -121,7 +121,7 @@ async function exportAll(
   }
   // Without the nodes of each virtual cluster, because scripts that apply this text do not expect moves.
   const { groups, ...stored } = await readPresent(journal);
-  const declarations = await lastingDeclarations(context, journal, stored.declarations);
+  const declarations = lastingDeclarations(context, stored.declarations);
   const withValues = groups.filter(({ name }) => declarations.some(({ group }) => group === name));
   // JSON is for programs, so it has the stored form.
   const items =

@@ -3,7 +3,6 @@ import { canonicalKey, type ConfigEntry, type DeltaKind } from '@pact-journal/jo
 import type { JournalClient } from '@pact-journal/journal-client';
 import type { Command } from 'commander';
 import type { CliContext } from '../../context.ts';
-import { isUnimplemented } from '../../connection/endpoint-errors.ts';
 import { withJournal } from '../../connection/journal.ts';
 import { addScopeOptions, scopeOf, type ScopeFlags } from '../../options.ts';
 import { storedAs } from '../../input/accounts.ts';
@@ -44,7 +43,7 @@ export function register(program: Command, context: CliContext): void {
   });
 }
 
-async function* changesOf(
+function changesOf(
   context: CliContext,
   journal: JournalClient,
   kind: DeltaKind,
@@ -52,13 +51,7 @@ async function* changesOf(
   flags: HistoryFlags,
 ): AsyncGenerator<ConfigEntry> {
   const [scope, limit] = [scopeOf(flags), flags.limit];
-  try {
-    if (scope !== undefined && (scope === 'Global' ? !context.globals.json : flags.own !== true))
-      return yield* journal.search.values({ kind, key, scope, limit });
-  } catch (error) {
-    if (!isUnimplemented(error)) throw error;
-    if (scope !== 'Global')
-      context.out.note('inherited changes are missing, because the server is older than this command');
-  }
-  yield* journal.history(kind, key, { scope, limit });
+  if (scope !== undefined && (scope === 'Global' ? !context.globals.json : flags.own !== true))
+    return journal.search.values({ kind, key, scope, limit });
+  return journal.history(kind, key, { scope, limit });
 }

@@ -29,7 +29,6 @@ import {
   type SiteKind,
 } from '@pact-journal/journal-state/internal/effect';
 import { effectOf, itemsOfEffect, printEffect, WHOLE, wordingFor } from '../../output/effect.ts';
-import { CliError } from '../../errors.ts';
 import { printChangeLine, progressReader } from '../../output/changes.ts';
 
 interface LogFlags extends ScopeFlags {
@@ -185,15 +184,14 @@ async function printChanges(
     { onlyChanges: true },
     { follows },
   )) {
-    if (summary === undefined)
-      throw new CliError('refused', 'the server is too old for --changes: upgrade it');
+    if (summary === undefined) continue;
     const progress = await progressOf(summary);
     if (globals.json) out.json({ ...summary, progress });
     else printChangeLine(out, summary, progress);
   }
 }
 
-/** An old server has no search, and some callers can only list entries. */
+/** Some callers can list entries, but cannot search. */
 async function* entriesOf(
   journal: JournalClient,
   { follows, ...filter }: ContinuedSearch,

@@ -55,7 +55,7 @@ export function register(program: Command, context: CliContext): void {
         }
         await printOwnValues(out, entry, maxItems);
         await printStory(out, journal, sequence, flags.full === true).catch((error: unknown) => {
-          // An old server has no search, and some callers can only read entries.
+          // Some callers can read entries, but cannot search.
           if (!isJournalClientError(error, 'refused')) throw error;
         });
       });

@@ -225,7 +225,7 @@ test('AppendEntry commits at once, unless the policy requires a rollout', async 
     restores: entrySeq(0),
     values: [{ scope: entry.scope, state_delta }],
   };
-  await expect(client.changes.commit(change, entry.author)).rejects.toThrow('only the journal sets');
+  await expect(client.submit({ change, author: entry.author })).rejects.toThrow('only the journal sets');
 });
 
 test('a whole rollback that waits shows a key that a rollout has staged', async () => {
