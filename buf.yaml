@@ -8,8 +8,6 @@ lint:
   # The fielded contract (proto/pact) predates these rules: package names without a version, one folder for all
   # packages, message names shared between calls. raft/v1 is ours and follows every rule.
   ignore_only:
-    IMPORT_NO_PUBLIC:
-      - proto/pact/journal_admin.proto
     PACKAGE_VERSION_SUFFIX:
       - proto/pact
     PACKAGE_DIRECTORY_MATCH:

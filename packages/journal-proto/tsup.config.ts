@@ -5,6 +5,6 @@ export default defineConfig(
   libraryOptions({
     index: 'src/index.ts',
     'internal-pool': 'src/pool.ts',
-    'internal-formats': 'src/internal/formats.ts',
+    'internal-reads': 'src/reads.ts',
   }),
 );

@@ -10,12 +10,10 @@ import type {
 } from '@grpc/grpc-js';
 import { backoffMs, pause } from '@pact-journal/utilities/internal/timing';
 import { CallConsistency, ClientPosition } from './consistency.ts';
-import type { AttemptWatcher } from './consistency.ts';
 import type { Endpoint, Endpoints } from './endpoints.ts';
 import { JournalClientError } from './errors.ts';
 import { asClientError, errorOf, failureOf, retryPauseMs, noResponse } from './failures.ts';
 import type { AttemptFailure } from './failures.ts';
-import { requestFor } from './first-release.ts';
 import { checkedConsistency } from './options.ts';
 import type { CallOptions, ResolvedClientOptions, WriteOptions } from './options.ts';
 import { noteOtherJournal } from './other-journal.ts';
@@ -48,7 +46,8 @@ interface Attempt {
   readonly metadata: Metadata;
   /** The end of this attempt, in milliseconds since 1970. */
   readonly deadline: number;
-  readonly watcher: AttemptWatcher;
+  /** Takes the headers and the trailers of the response. */
+  readonly observe: (metadata: Metadata) => void;
 }
 
 export class Calls {
@@ -73,16 +72,14 @@ export class Calls {
     convert: (response: Response) => Result,
     wanted?: (response: Response) => boolean,
   ): Promise<Result> {
-    const attempt = async ({ endpoint, metadata, deadline, watcher }: Attempt): Promise<Response> => {
-      const sent = await requestFor({ ...endpoint, metadata, deadline }, method.path, request);
-      if (isAborted(call)) throw aborted(call);
-      const answer = await new Promise<Response>((resolve, reject) => {
+    const attempt = ({ endpoint, metadata, deadline, observe }: Attempt): Promise<Response> =>
+      new Promise<Response>((resolve, reject) => {
         const empty = `${call.doing}: ${endpoint.address} sent an empty answer`;
         const running = endpoint.client.makeUnaryRequest(
           method.path,
           method.requestSerialize,
           method.responseDeserialize,
-          sent,
+          request,
           metadata,
           { deadline },
           (error: ServiceError | null, response?: Response) => {
@@ -93,15 +90,12 @@ export class Calls {
           },
         );
         running.on('status', ({ metadata: trailers }) => {
-          watcher.observe(trailers);
+          observe(trailers);
           if (call.repeat !== 'read') noteOtherJournal(this.#options, endpoint.address, trailers);
         });
         const abort = (): void => running.cancel();
         call.signal?.addEventListener('abort', abort, { once: true });
       });
-      watcher.check();
-      return answer;
-    };
     try {
       return convert(await this.#repeat(call, attempt, wanted));
     } catch (error) {
@@ -155,30 +149,27 @@ export class Calls {
     call: CallDescription,
   ): AsyncGenerator<Response, void> {
     let address = '';
-    const opened = await this.#repeat(call, async ({ endpoint, metadata, deadline, watcher }) => {
+    const opened = await this.#repeat(call, async ({ endpoint, metadata, observe }) => {
       address = endpoint.address;
-      const sent = await requestFor({ ...endpoint, metadata, deadline }, method.path, request);
-      if (isAborted(call)) throw aborted(call);
       const messages: ClientReadableStream<Response> = endpoint.client.makeServerStreamRequest(
         method.path,
         method.requestSerialize,
         method.responseDeserialize,
-        sent,
+        request,
         metadata,
         {},
       );
       // The iterator reports errors to the loop. This listener only prevents uncaught late errors.
       messages.on('error', () => undefined);
       messages.on('metadata', (headers: Metadata) => call.onHeaders?.(headers));
-      messages.on('metadata', watcher.observe);
-      messages.on('status', (end: StatusObject) => watcher.observe(end.metadata));
+      messages.on('metadata', observe);
+      messages.on('status', (end: StatusObject) => observe(end.metadata));
       const abort = (): void => messages.cancel();
       call.signal?.addEventListener('abort', abort, { once: true });
       const timer = setTimeout(abort, call.attemptTimeoutMs ?? this.#options.attemptTimeoutMs);
       const iterator: AsyncIterator<Response> = messages[Symbol.asyncIterator]();
       try {
         const first = await iterator.next();
-        watcher.check();
         return { messages, iterator, first, abort };
       } catch (error) {
         call.signal?.removeEventListener('abort', abort);
@@ -236,8 +227,10 @@ export class Calls {
         try {
           const metadata = await this.#endpoints.metadata(call.requestId);
           for (const [key, value] of Object.entries(call.headers ?? {})) metadata.set(key, value);
-          const watcher = consistency.begin(metadata, address);
-          const result = await attempt({ endpoint, metadata, deadline, watcher });
+          // The token can take a while.
+          if (isAborted(call)) throw aborted(call);
+          const observe = consistency.begin(metadata, address);
+          const result = await attempt({ endpoint, metadata, deadline, observe });
           if (wanted(result)) {
             this.#endpoints.prefer(address);
             return result;

@@ -9,7 +9,6 @@ import {
   scopeToWire,
   toJson,
 } from '@pact-journal/journal-proto';
-import { firstRelease } from '@pact-journal/journal-proto/internal/formats';
 import type { BlamedItem, NodeDetail } from '@pact-journal/journal-proto';
 import { canonicalJson, entrySeq, parseNewEntry } from '@pact-journal/journal-state';
 import type {
@@ -257,7 +256,7 @@ export class JournalClient extends PolicyCalls {
       { sequence },
       options,
       ({ entry, ownValues }) => ({
-        ...firstRelease.entry.decode(entry, 'entry'),
+        ...fromJson<ConfigEntry>(entry, 'entry'),
         ...(ownValues === undefined
           ? {}
           : { own_values: fromJson<NonNullable<EntryDetail['own_values']>>(ownValues, 'own_values') }),
@@ -285,9 +284,6 @@ export class JournalClient extends PolicyCalls {
       toSequence: filter.to_sequence,
       since: filter.since,
     };
-    // A server of the first release ignores `since`.
-    const isRecent = ({ timestamp }: ConfigEntry): boolean =>
-      filter.since === undefined || Date.parse(timestamp) >= Date.parse(filter.since);
     const found = resumed<ConfigEntry>(
       this.#calls.position,
       { from: filter.from_sequence, limit: filter.limit, follows },
@@ -298,8 +294,7 @@ export class JournalClient extends PolicyCalls {
           query.listJournalEntries,
           { ...request, fromSequence: rest.from, limit: rest.limit },
           following(options, rest.follows),
-          ({ entries }) =>
-            entries.map((entry) => firstRelease.entry.decode(entry, 'entries')).filter(isRecent),
+          ({ entries }) => entries.map((entry) => fromJson<ConfigEntry>(entry, 'entries')),
         ),
     );
     return written === true ? completed(found, this.#calls, filter.scope, options) : found;
@@ -315,7 +310,7 @@ export class JournalClient extends PolicyCalls {
     const request = { kind, key, scope: optionalScope(filter.scope), limit: filter.limit };
     const doing = `reading the history of ${kind} ${key}`;
     return this.#calls.list(doing, query.getHistory, request, options, ({ entries }) =>
-      entries.map((entry) => firstRelease.entry.decode(entry, 'entries')),
+      entries.map((entry) => fromJson<ConfigEntry>(entry, 'entries')),
     );
   }
 
@@ -328,7 +323,7 @@ export class JournalClient extends PolicyCalls {
       rightAsOf: right.as_of,
     };
     return await this.#calls.read('comparing configurations', query.diff, request, options, ({ delta }) =>
-      firstRelease.delta.decode(delta, 'delta'),
+      fromJson<StateDelta>(delta, 'delta'),
     );
   }
 
@@ -344,7 +339,7 @@ export class JournalClient extends PolicyCalls {
       query.getEffectiveConfig,
       request,
       options,
-      ({ items }) => items.map((item) => firstRelease.item.decode(item, 'items')),
+      ({ items }) => items.map((item) => fromJson<BlamedItem>(item, 'items')),
     );
   }
 
@@ -363,7 +358,7 @@ export class JournalClient extends PolicyCalls {
   ): Promise<readonly EmergencyStatus[]> {
     const request = { staleOnly: filter.stale_only };
     return await this.#calls.read('listing emergencies', query.listEmergencies, request, options, (answer) =>
-      answer.emergencies.map((emergency) => firstRelease.emergency.decode(emergency, 'emergencies')),
+      answer.emergencies.map((emergency) => fromJson<EmergencyStatus>(emergency, 'emergencies')),
     );
   }
 

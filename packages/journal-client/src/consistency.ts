@@ -1,7 +1,7 @@
 /** Remembers what a client has seen, and tells the servers how current each answer must be. */
 import { status } from '@grpc/grpc-js';
 import type { Metadata } from '@grpc/grpc-js';
-import { reads } from '@pact-journal/journal-proto/internal/formats';
+import * as reads from '@pact-journal/journal-proto/internal/reads';
 import { JournalClientError } from './errors.ts';
 import type { ReadConsistency, ResolvedClientOptions } from './options.ts';
 
@@ -17,7 +17,7 @@ export class ClientPosition {
   #history: string | undefined;
   #restores = 0;
 
-  /** Forgets the positions of another history, which a restored journal may never reach. Older servers name no history. */
+  /** Forgets the positions of another history, which a restored journal may never reach. */
   sawHistory(history: string | undefined): void {
     if (history === undefined || history === this.#history) return;
     if (this.#history !== undefined) {
@@ -44,14 +44,6 @@ export class ClientPosition {
   }
 }
 
-/** What one attempt does with the response. */
-export interface AttemptWatcher {
-  /** Takes the headers, and the trailers. */
-  readonly observe: (metadata: Metadata) => void;
-  /** Throws `refused` if the server has ignored that the read must be linearizable. */
-  readonly check: () => void;
-}
-
 /** The consistency of one call, across its attempts. */
 export class CallConsistency {
   readonly #position: ClientPosition;
@@ -74,36 +66,27 @@ export class CallConsistency {
     this.#hasGivenUp = wanted === 'preferLinearizable' && performance.now() < position.withoutMajorityUntilMs;
   }
 
-  /** Adds the requirements to the metadata of an attempt. */
-  begin(metadata: Metadata, endpoint: string): AttemptWatcher {
+  /** Adds the requirements to the metadata of an attempt. Returns a function that takes the headers and the trailers of its response. */
+  begin(metadata: Metadata, endpoint: string): (response: Metadata) => void {
     const wanted = this.#wanted;
     const hasGivenUp = this.#hasGivenUp;
     const isLinearizable = wanted === 'linearizable' || (wanted === 'preferLinearizable' && !hasGivenUp);
     metadata.set(reads.MODE_KEY, isLinearizable ? 'linearizable' : 'local');
     if (wanted !== 'local') metadata.set(reads.SEEN_KEY, reads.formatSeen(this.#position));
     let hasPosition = false;
-    return {
-      observe: (response) => {
-        const index = reads.positionIn(response);
-        if (response.get(reads.REFUSED_KEY).length > 0) this.#wasRefused = true;
-        else if (index !== undefined) {
-          const isFirst = !hasPosition;
-          hasPosition = true;
-          this.#position.sawHistory(response.get(reads.HISTORY_KEY)[0]?.toString());
-          this.#position.saw({ index });
-          const isUnconfirmed = hasGivenUp || response.get(reads.NO_LEADER_KEY).length > 0;
-          // An error of the listener must not interrupt grpc-js.
-          if (isFirst && isUnconfirmed && wanted !== 'local')
-            queueMicrotask(() => this.#onUnconfirmed({ endpoint, doing: this.#doing }));
-        }
-      },
-      check: () => {
-        if (hasPosition || wanted !== 'linearizable') return;
-        const reason = `the versions differ: ${endpoint} has no linearizable reads: upgrade it`;
-        throw new JournalClientError('refused', `${this.#doing}: ${reason}`, {
-          grpcCode: status.UNIMPLEMENTED,
-        });
-      },
+    return (response) => {
+      const index = reads.positionIn(response);
+      if (response.get(reads.REFUSED_KEY).length > 0) this.#wasRefused = true;
+      else if (index !== undefined) {
+        const isFirst = !hasPosition;
+        hasPosition = true;
+        this.#position.sawHistory(response.get(reads.HISTORY_KEY)[0]?.toString());
+        this.#position.saw({ index });
+        const isUnconfirmed = hasGivenUp || response.get(reads.NO_LEADER_KEY).length > 0;
+        // An error of the listener must not interrupt grpc-js.
+        if (isFirst && isUnconfirmed && wanted !== 'local')
+          queueMicrotask(() => this.#onUnconfirmed({ endpoint, doing: this.#doing }));
+      }
     };
   }
 

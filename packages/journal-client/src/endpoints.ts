@@ -1,6 +1,5 @@
 import { Client, credentials, Metadata } from '@grpc/grpc-js';
 import { REQUEST_ID_KEY } from '@pact-journal/journal-proto';
-import { firstRelease } from '@pact-journal/journal-proto/internal/formats';
 import { ConnectionPool, type PooledConnection } from '@pact-journal/journal-proto/internal/pool';
 import { JournalClientError } from './errors.ts';
 import type { ResolvedClientOptions } from './options.ts';
@@ -48,7 +47,6 @@ export class Endpoints extends ConnectionPool {
   /** Returns the metadata of a call, with a current token. */
   async metadata(requestId?: string): Promise<Metadata> {
     const metadata = new Metadata();
-    metadata.set(firstRelease.READS_JSON_KEY, '1');
     const token = await this.#options.token();
     if (token !== undefined) metadata.set('authorization', `Bearer ${token}`);
     if (requestId !== undefined) metadata.set(REQUEST_ID_KEY, requestId);

@@ -2,7 +2,7 @@
 import { status } from '@grpc/grpc-js';
 import type { StatusObject } from '@grpc/grpc-js';
 import { isWireError, OUTCOME_KEY, VALIDATION_CODE_KEY } from '@pact-journal/journal-proto';
-import { firstRelease, reads } from '@pact-journal/journal-proto/internal/formats';
+import * as reads from '@pact-journal/journal-proto/internal/reads';
 import { isServiceError } from '@pact-journal/journal-proto/internal/pool';
 import { isJournalStateError } from '@pact-journal/journal-state';
 import { backoffMs } from '@pact-journal/utilities/internal/timing';
@@ -129,11 +129,6 @@ export function errorOf(
 /** Converts errors of the conversion to `malformed`. Returns other errors unchanged. */
 export function asClientError(error: unknown, doing: string): unknown {
   if (isJournalClientError(error)) return error;
-  if (error instanceof firstRelease.VersionsDifferError) {
-    // A spool keeps a record that fails with this code.
-    const details = { cause: error, grpcCode: status.UNIMPLEMENTED };
-    return new JournalClientError('refused', `${doing}: ${error.message}`, details);
-  }
   if (isWireError(error) || isJournalStateError(error))
     return new JournalClientError('malformed', `${doing}: ${error.message}`, { cause: error });
   return error;

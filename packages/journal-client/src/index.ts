@@ -26,4 +26,3 @@ export type * from './types.ts';
 export type { BlamedItem, NodeDetail, OverlayInfo } from '@pact-journal/journal-proto';
 export { openSpool } from './spool/spool.ts';
 export type { Spool, SpoolEvent, SpoolOptions, SpoolStatus } from './spool/spool.ts';
-export type * from './deprecated.ts';

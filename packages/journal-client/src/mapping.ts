@@ -3,7 +3,6 @@
  * it.
  */
 import { fromJson, identityToWire, scopeToWire, timestampFromWire } from '@pact-journal/journal-proto';
-import { firstRelease } from '@pact-journal/journal-proto/internal/formats';
 import type { config, journal, policy } from '@pact-journal/journal-proto';
 import type { Scope, StateDelta, VClusterId } from '@pact-journal/journal-state';
 import { JournalClientError } from './errors.ts';
@@ -45,7 +44,7 @@ export function assignReceiptFromWire(answer: journal.AssignNodeResponse): Assig
 
 export function previewFromWire(answer: journal.PreviewEntryResponse): EntryPreview {
   return {
-    delta: firstRelease.delta.decode(answer.delta, 'delta'),
+    delta: fromJson<StateDelta>(answer.delta, 'delta'),
     nodes: answer.nodes.map(({ nodeIds, delta }) => ({
       node_ids: nodeIds,
       delta: fromJson<StateDelta>(delta, 'nodes.delta'),

@@ -1,5 +1,5 @@
 import type { Metadata } from '@grpc/grpc-js';
-import { reads } from '@pact-journal/journal-proto/internal/formats';
+import * as reads from '@pact-journal/journal-proto/internal/reads';
 import type { ResolvedClientOptions } from './options.ts';
 
 /** Calls `onOtherJournal` if the response to a write names members with another journal. */

@@ -245,7 +245,7 @@ describe('the leader', () => {
     await client.append(entry);
     shared.leaderId = 2;
     shared.term = 2;
-    // The new stream opens before its server has responded, so only an append shows that the client has moved.
+    // The client moves in the background, so only an append shows that the client has moved.
     await vi.waitFor(async () => {
       await client.append(entry);
       expect(two.itemsSeen).toBeGreaterThan(0);
@@ -275,13 +275,13 @@ describe('the leader', () => {
       const shared = new TestJournal();
       const peers: TestServer[] = [];
       const [one, two] = [await TestServer.start(1, shared, peers), await TestServer.start(2, shared, peers)];
-      one.answersProbes = false;
+      one.behaviours = ['ignore'];
       const append = clientOf([one, two]).append(entry);
-      await clock.waitFor(() => expect(one.streams).toBe(1));
+      await clock.waitFor(() => expect(one.itemsSeen).toBe(1));
       shared.leaderId = 2;
       expect((await clock.run(append)).sequence).toBe(0);
       expect(clock.elapsedMs).toBeLessThan(10_000);
-      expect(one.itemsSeen).toBe(0);
+      expect([one.itemsSeen, two.itemsSeen]).toEqual([1, 1]);
     }),
   );
 

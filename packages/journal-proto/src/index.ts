@@ -26,6 +26,3 @@ export * from './map/node.ts';
 export * from './map/report.ts';
 export * from './map/overlay.ts';
 export * from './map/json.ts';
-
-export * from './deprecated.ts';
-export * from './deprecated-internals.ts';

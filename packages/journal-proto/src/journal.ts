@@ -1,6 +1,5 @@
-/** The package pact.journal: the older service, and the journal's other services. */
+/** The package pact.journal: ConfigService, which the design's contract fixes, and the journal's own services. */
 export * from './gen/pact/journal.ts';
-export * from './gen/pact/journal_admin.ts';
 export * from './gen/pact/journal_append.ts';
 export * from './gen/pact/journal_audit.ts';
 export * from './gen/pact/journal_backup.ts';

@@ -36,7 +36,7 @@ export function parseSeen(text: string): Seen | undefined {
   return match === null ? undefined : { index: Number(match[1]), entries: Number(match[2]) };
 }
 
-/** Returns undefined if the metadata has no valid position. Servers up to version 0.5.0 send none. */
+/** Returns undefined if the metadata has no valid position. */
 export function positionIn(metadata: Metadata): number | undefined {
   const text = String(metadata.get(POSITION_KEY)[0] ?? '');
   return /^\d{1,16}$/u.test(text) ? Number(text) : undefined;

@@ -10,7 +10,6 @@ import { FIRST_LEVEL } from './levels/feature-levels.ts';
 import { LevelWait } from './levels/level-wait.ts';
 import { encodeOwn } from './machine/own-commands.ts';
 import type { MemberHost, MemberParts } from './member/member.ts';
-import { ClientForms } from './rpc/client-forms.ts';
 import { LagGuard } from './rpc/lag-guard.ts';
 import { LeaderClient } from './rpc/leader-client.ts';
 import { LeaderHold } from './rpc/leader-hold.ts';
@@ -105,7 +104,7 @@ function encoderOf(
 function createCalls(
   base: MemberHost & Basics,
   names: CallerNames,
-): Pick<MemberParts, 'access' | 'forms' | 'lag' | 'leaderClient' | 'leaderHold' | 'rpc'> {
+): Pick<MemberParts, 'access' | 'lag' | 'leaderClient' | 'leaderHold' | 'rpc'> {
   const { group, journal, maxMessageBytes, security } = base;
   const { node } = group;
   const access = new Access({
@@ -133,5 +132,5 @@ function createCalls(
     refusal: (call) => base.removal?.() ?? duplicate(call),
   });
   const rpc = new RpcHost({ ...base, ...parts, readGate, requestSizeBytesMax: maxMessageBytes });
-  return { ...parts, rpc, forms: new ClientForms(base.plainMounts) };
+  return { ...parts, rpc };
 }

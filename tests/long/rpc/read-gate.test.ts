@@ -2,7 +2,7 @@ import { Metadata, status } from '@grpc/grpc-js';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { JournalClient, type JournalClientOptions } from '@pact-journal/journal-client';
 import { journal } from '@pact-journal/journal-proto';
-import { reads } from '@pact-journal/journal-proto/internal/formats';
+import * as reads from '@pact-journal/journal-proto/internal/reads';
 import { runHere } from '../../../packages/journal-cli/test/run-cli.ts';
 import { SecuredCluster } from '../../support/server/secured-cluster.ts';
 

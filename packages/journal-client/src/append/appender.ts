@@ -5,7 +5,7 @@
 import type { Metadata } from '@grpc/grpc-js';
 import { randomUUID } from 'node:crypto';
 import { status } from '@grpc/grpc-js';
-import type { journal } from '@pact-journal/journal-proto';
+import { firstConnected, type journal } from '@pact-journal/journal-proto';
 import { backoffMs } from '@pact-journal/utilities/internal/timing';
 import type { Endpoint, Endpoints } from '../endpoints.ts';
 import { JournalClientError } from '../errors.ts';
@@ -29,6 +29,8 @@ const RETRY_PAUSE_MAX_MS = 250;
  * If a server rejects appends for longer than this because it has no leader, it was probably removed from the journal.
  */
 const NO_LEADER_MAX_MS = 3_000;
+/** If a new leader accepts no connection in this time, the present server keeps forwarding the appends. */
+const LEADER_CONNECT_MS = 2_000;
 
 export class Appender implements SessionHost {
   readonly #endpoints: Endpoints;
@@ -43,8 +45,6 @@ export class Appender implements SessionHost {
   #pendingBytes = 0;
   #nextId = 1;
   #session: AppendSession | undefined;
-  /** The stream to a new leader, until it is writable. Appends use the old stream meanwhile, so they do not pause. */
-  #successor: AppendSession | undefined;
   #isLocating = false;
   readonly #finishing = new Set<AppendSession>();
   #opening = false;
@@ -120,7 +120,6 @@ export class Appender implements SessionHost {
     }
     this.#outbox = [];
     this.#session?.cancel();
-    this.#successor?.cancel();
     for (const session of this.#finishing) session.cancel();
     this.#session = undefined;
   }
@@ -210,6 +209,7 @@ export class Appender implements SessionHost {
       const metadata = await this.#endpoints.metadata();
       if (this.#closed) return;
       this.#session = new AppendSession(endpoint, leads, metadata, this.#options.attemptTimeoutMs, this);
+      this.#flush();
     } catch (error) {
       // Without a token, or after `close`, other attempts would fail too.
       for (const pending of this.#outbox.splice(0)) this.#reject(pending, error);
@@ -240,11 +240,7 @@ export class Appender implements SessionHost {
     noteOtherJournal(this.#options, endpoint.address, headers);
   }
 
-  writable(session: AppendSession): void {
-    if (session === this.#successor && this.#session !== undefined) {
-      this.#successor = undefined;
-      this.#leave(this.#session, session);
-    }
+  writable(): void {
     this.#flush();
   }
 
@@ -252,15 +248,6 @@ export class Appender implements SessionHost {
   stalled(session: AppendSession): void {
     this.#endpoints.defer(session.endpoint.address);
     void this.#followLeader(session);
-  }
-
-  unsupported(pending: PendingAppend, error: unknown): void {
-    const { doing, lastFailure, uncertain } = pending;
-    // Another server may have appended it in an earlier attempt.
-    this.#reject(
-      pending,
-      uncertain && lastFailure !== undefined ? errorOf(doing, [lastFailure], true) : error,
-    );
   }
 
   outcome(
@@ -311,21 +298,14 @@ export class Appender implements SessionHost {
 
   /** Sends new appends elsewhere. The old stream still receives its answers. */
   #leave(session: AppendSession, next?: AppendSession): void {
-    this.#successor?.cancel();
     this.#session = next;
     this.#finishing.add(session);
     session.finish();
   }
 
   over(session: AppendSession, unanswered: readonly PendingAppend[], failure: AttemptFailure): void {
-    if (this.#successor === session) {
-      this.#successor = undefined;
-      return;
-    }
     this.#finishing.delete(session);
     if (this.#session === session) {
-      // The successor's server may never respond, so the next stream selects one again.
-      this.#successor?.cancel();
       this.#session = undefined;
       this.#noLeaderSinceMs = undefined;
     }
@@ -410,23 +390,18 @@ export class Appender implements SessionHost {
     void this.#followLeader(session);
   }
 
-  /** Opens the successor of a stream if another server leads. Never rejects. */
+  /** Moves to the leader if it is another server. Appends use the old stream until the leader is connected, so they do not pause. Never rejects. */
   async #followLeader(session: AppendSession): Promise<void> {
-    if (this.#session !== session || this.#isLocating || this.#successor !== undefined) return;
+    if (this.#session !== session || this.#isLocating) return;
     this.#isLocating = true;
     try {
       const leader = await this.#locateLeader();
       if (leader === undefined || leader === session.endpoint.address) return;
-      const { attemptTimeoutMs } = this.#options;
+      const endpoint = await firstConnected([this.#endpoints.at(leader)], LEADER_CONNECT_MS);
       const metadata = await this.#endpoints.metadata();
-      if (this.#session === session)
-        this.#successor = new AppendSession(
-          this.#endpoints.at(leader),
-          true,
-          metadata,
-          attemptTimeoutMs,
-          this,
-        );
+      if (endpoint === undefined || this.#session !== session) return;
+      this.#leave(session, new AppendSession(endpoint, true, metadata, this.#options.attemptTimeoutMs, this));
+      this.#scheduleFlush();
     } catch {
       // The client is closed or has no token. The next new stream reports that to the callers.
     } finally {

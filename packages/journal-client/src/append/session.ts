@@ -1,9 +1,8 @@
 import { Metadata, status } from '@grpc/grpc-js';
 import type { ClientDuplexStream, ServiceError, StatusObject } from '@grpc/grpc-js';
 import { journal } from '@pact-journal/journal-proto';
-import { firstRelease } from '@pact-journal/journal-proto/internal/formats';
 import type { Endpoint } from '../endpoints.ts';
-import { asClientError, failureOfStatus } from '../failures.ts';
+import { failureOfStatus } from '../failures.ts';
 import type { AttemptFailure } from '../failures.ts';
 import { encodeRequest } from './pending.ts';
 import type { PendingAppend } from './pending.ts';
@@ -27,10 +26,8 @@ export interface SessionHost {
   ): void;
   /** Reports the end of the stream. The outcome of unanswered appends is unknown. */
   over(session: AppendSession, unanswered: readonly PendingAppend[], failure: AttemptFailure): void;
-  /** Reports an append that was not sent, because the release of the server cannot do it. */
-  unsupported(pending: PendingAppend, error: unknown): void;
-  /** Reports that the stream accepts messages, for the first time or again. */
-  writable(session: AppendSession): void;
+  /** Reports that the stream accepts messages again. */
+  writable(): void;
   /** Reports the metadata with which the server begins its answers. */
   headers(session: AppendSession, headers: Metadata): void;
   /** Reports that an answer is late. This repeats until the answer comes or the stream ends. */
@@ -59,8 +56,6 @@ export class AppendSession {
   #answeredMs = 0;
   /** Runs while there are unanswered appends. */
   #watch: NodeJS.Timeout | undefined;
-  /** Undefined until the server has answered. Nothing is sent before. */
-  #isFirstRelease: boolean | undefined;
   #blocked = false;
   #isFinished = false;
   #over = false;
@@ -85,56 +80,25 @@ export class AppendSession {
     this.#call.on('metadata', (headers: Metadata) => this.#host.headers(this, headers));
     this.#call.on('drain', () => {
       this.#blocked = false;
-      this.#host.writable(this);
+      this.#host.writable();
     });
     this.#call.on('error', (error: ServiceError) => this.#end(error, error));
     this.#call.on('status', (end: StatusObject) => this.#end(end, undefined));
-    const probing = setInterval(() => this.#host.stalled(this), STALL_MS).unref();
-    const probe = firstRelease.runsOn({
-      client: endpoint.client,
-      metadata,
-      deadline: Date.now() + patienceMs,
-    });
-    probe
-      .finally(() => clearInterval(probing))
-      .then(
-        (isFirstRelease) => {
-          if (this.#over) return;
-          this.#isFirstRelease = isFirstRelease;
-          this.#host.writable(this);
-        },
-        (error: ServiceError) => {
-          this.#end(error, error);
-          this.#call.cancel();
-        },
-      );
   }
 
   get writable(): boolean {
-    return !this.#over && !this.#blocked && this.#isFirstRelease !== undefined;
+    return !this.#over && !this.#blocked;
   }
 
   /** Sends the appends in one message. The caller checks the limits. */
   send(batch: readonly PendingAppend[]): void {
     const sentMs = performance.now();
-    const items: Uint8Array[] = [];
     for (const pending of batch) {
-      try {
-        items.push(this.#isFirstRelease === true ? this.#forFirstRelease(pending.item) : pending.item);
-      } catch (error) {
-        this.#host.unsupported(pending, asClientError(error, pending.doing));
-        continue;
-      }
       pending.inFlight = true;
       this.#unanswered.set(pending.correlationId, { pending, sentMs, overtaken: false });
     }
     this.#watchOldest();
-    if (items.length > 0) this.#blocked = !this.#call.write(encodeRequest(items));
-  }
-
-  #forFirstRelease(item: Uint8Array): Uint8Array {
-    const converted = firstRelease.encodeItem(journal.AppendItem.decode(item), this.endpoint.address);
-    return journal.AppendItem.encode(converted).finish();
+    this.#blocked = !this.#call.write(encodeRequest(batch.map(({ item }) => item)));
   }
 
   /** Ends the requests, because another server gets them now. Answers are still processed, unless they are late. */

@@ -101,8 +101,6 @@ export class TestServer {
   #slowAnswers = Promise.resolve();
   messages = 0;
   itemsSeen = 0;
-  /** The client sends no append before it knows the release of the server. */
-  answersProbes = true;
   streams = 0;
   statusCalls = 0;
   unaryCalls = 0;
@@ -144,11 +142,6 @@ export class TestServer {
     server.addService(journal.NodeServiceDefinition, {
       assignNode: this.#assignNode,
     });
-    const same = (bytes: Buffer): Buffer => bytes;
-    const probe: handleUnaryCall<Buffer, Buffer> = (_call, callback) => {
-      if (this.answersProbes) callback(null, Buffer.alloc(0));
-    };
-    server.register('/grpc.health.v1.Health/Check', probe, same, same, 'unary');
     this.#server = server;
     this.#port = await new Promise<number>((resolve, reject) => {
       server.bindAsync(`127.0.0.1:${this.#port}`, ServerCredentials.createInsecure(), (error, port) => {

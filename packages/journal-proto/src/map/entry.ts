@@ -1,10 +1,9 @@
 import type { ConfigEntry, EntrySeq, Author, NewConfigEntry } from '@pact-journal/journal-state';
 import type * as config from '../gen/pact/config.ts';
-import type { NewEntry } from '../gen/pact/journal_admin.ts';
 import type { Duration } from '../gen/google/protobuf/duration.ts';
 import { stateDeltaFromWire, stateDeltaToWire } from './delta.ts';
 import { entryTypeFromWire, entryTypeToWire } from './enums.ts';
-import { malformed, present, required, WireError } from './errors.ts';
+import { malformed, required, WireError } from './errors.ts';
 import { entryScopeFromWire, authorFromWire, identityToWire, scopeToWire } from './scope.ts';
 import { timestampFromWire, timestampToWire } from './time.ts';
 
@@ -37,16 +36,7 @@ function durationFromWire(duration: Duration | undefined, field: string): number
 }
 
 /** Encodes an entry for AppendEntry. The author's message is sent in `policy_ref` if this field is free. */
-export function newEntryToWire(entry: NewConfigEntry): config.ConfigEntry & NewEntry {
-  const wire = commonToWire(entry);
-  // Programs of the first release use the result as a NewEntry. Its fields are hidden from all others.
-  return Object.defineProperties(wire, {
-    entry: { value: { ...wire, policyRef: entry.policy_ref ?? '' } },
-    message: { value: entry.message },
-  }) as config.ConfigEntry & NewEntry;
-}
-
-function commonToWire(entry: NewConfigEntry): config.ConfigEntry {
+export function newEntryToWire(entry: NewConfigEntry): config.ConfigEntry {
   return {
     sequence: 0,
     timestamp: undefined,
@@ -80,10 +70,10 @@ function commonFromWire(
   };
 }
 
-/** Encodes an entry for the older services. */
+/** Encodes an entry for the services of the design's contract, such as ConfigService. */
 export function entryToWire(entry: Omit<ConfigEntry, 'hash'>): config.ConfigEntry {
   return {
-    ...commonToWire(entry),
+    ...newEntryToWire(entry),
     sequence: entry.sequence,
     timestamp: timestampToWire(entry.timestamp, 'entry.timestamp'),
   };
@@ -101,14 +91,11 @@ export function entryFromWire(wire: config.ConfigEntry | undefined, at = 'entry'
 
 /** Decodes an entry that a client wants to append. Throws a `WireError` if it is malformed. */
 export function newEntryFromWire(
-  wire: config.ConfigEntry | NewEntry | undefined,
+  wire: config.ConfigEntry | undefined,
   options: EntryFromWireOptions = {},
   at = 'entry',
 ): NewConfigEntry {
-  const given = required(wire, at);
-  if ('entryType' in given) return commonFromWire(given, at, options);
-  const entry = commonFromWire(required(given.entry, `${at}.entry`), `${at}.entry`, options);
-  return { ...entry, ...present('message', given.message) };
+  return commonFromWire(required(wire, at), at, options);
 }
 
 /** Returns the decision of a person. Throws a `WireError` if it is neither an approval nor a rejection. */

@@ -6,7 +6,7 @@ import { WireError } from './errors.ts';
 const encoder = new TextEncoder();
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
-/** Encodes a value as canonical JSON. The journal's newer services send these bytes, so no field can get lost. */
+/** Encodes a value as canonical JSON. The journal's own services send these bytes, so no field can get lost. */
 export function toJson(value: object): Uint8Array {
   return encoder.encode(canonicalJson(value));
 }

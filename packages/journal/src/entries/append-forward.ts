@@ -1,8 +1,7 @@
 /** Forwards the append stream of a client to the leader. */
-import { status, type ClientDuplexStream, type ServiceError } from '@grpc/grpc-js';
-import { journal, OUTCOME_KEY } from '@pact-journal/journal-proto';
+import { status, type Client, type ClientDuplexStream, type ServiceError } from '@grpc/grpc-js';
+import { firstConnected, journal, OUTCOME_KEY } from '@pact-journal/journal-proto';
 import { NotLeaderError, type Member } from '@pact-journal/raft-core';
-import { conversionFailure, leaderForm, type ItemConverter } from './append-leader-form.ts';
 import type { LeaderClient, ReceivedCall } from '../rpc/leader-client.ts';
 import { statusOf } from '../rpc/grpc-status.ts';
 import { failureOutcome } from './append-outcome.ts';
@@ -14,15 +13,10 @@ const SPARE_MS = 2_000;
 
 interface Onward {
   readonly leaderId: number;
+  readonly client: Client;
   readonly stream: ClientDuplexStream<journal.AppendStreamRequest, journal.AppendStreamResponse>;
   /** Number of unanswered items per correlation id. A client can use the same id several times. */
   readonly pending: Map<number, number>;
-  /** Undefined until the leader has reported which form of entries it reads. */
-  convert: ItemConverter | undefined;
-  /** The messages that wait for this report. */
-  readonly waiting: journal.AppendStreamRequest[];
-  /** Resolves after this report, or when the stream has failed. */
-  ready?: Promise<void>;
 }
 
 export class ForwardedAppends {
@@ -54,7 +48,7 @@ export class ForwardedAppends {
     try {
       const onward = this.#towards(leader);
       for (const id of ids) onward.pending.set(id, (onward.pending.get(id) ?? 0) + 1);
-      this.#write(onward, message);
+      if (!onward.stream.write(message)) this.#hold(true);
     } catch (error) {
       const known = statusOf(error);
       if (known === undefined) throw error;
@@ -66,10 +60,10 @@ export class ForwardedAppends {
     for (const { stream } of this.#streams) stream.cancel();
   }
 
-  /** Opens a stream to a member that can become the leader soon. Never rejects. */
+  /** Opens a stream to a member that can become the leader soon, and waits for its connection. Never rejects. */
   async prepare(member: Member): Promise<void> {
     try {
-      await (this.#spares.get(member.id) ?? this.#openSpare(member)).ready;
+      await firstConnected([this.#spares.get(member.id) ?? this.#openSpare(member)], SPARE_MS);
     } catch {
       // If that member leads, `send` gets the same error, and reports it.
     }
@@ -95,26 +89,6 @@ export class ForwardedAppends {
     return spare;
   }
 
-  /** Sends the items in the form that the leader reads. Items that have no such form fail. */
-  #write(onward: Onward, message: journal.AppendStreamRequest): void {
-    const { convert } = onward;
-    if (convert === undefined) {
-      onward.waiting.push(message);
-      return;
-    }
-    const refused: journal.AppendOutcome[] = [];
-    const items = message.items.flatMap((item) => {
-      try {
-        return convert(item);
-      } catch (error) {
-        refused.push(failureOutcome(item.correlationId, conversionFailure(error)));
-        return [];
-      }
-    });
-    if (items.length > 0 && !onward.stream.write({ items })) this.#hold(true);
-    if (refused.length > 0) this.#answered(onward, refused);
-  }
-
   #answered(onward: Onward, outcomes: readonly journal.AppendOutcome[]): void {
     for (const { correlationId: id } of outcomes) {
       const left = (onward.pending.get(id) ?? 0) - 1;
@@ -128,9 +102,9 @@ export class ForwardedAppends {
     if (this.#current?.leaderId === leader.leaderId) return this.#current;
     const onward = this.#spares.get(leader.leaderId) ?? this.#open(leader);
     this.#spares.delete(leader.leaderId);
-    if (this.#current?.convert !== undefined) this.#current.stream.end();
+    this.#current?.stream.end();
     this.#current = onward;
-    this.#hold(onward.convert === undefined);
+    this.#hold(false);
     return onward;
   }
 
@@ -142,13 +116,7 @@ export class ForwardedAppends {
       appendStream.responseDeserialize,
       metadata,
     );
-    const onward: Onward = {
-      leaderId: leader.leaderId,
-      stream,
-      pending: new Map(),
-      convert: undefined,
-      waiting: [],
-    };
+    const onward: Onward = { leaderId: leader.leaderId, client, stream, pending: new Map() };
     this.#streams.add(onward);
     stream.on('data', ({ outcomes }: journal.AppendStreamResponse) => {
       if (this.#streams.has(onward)) this.#answered(onward, outcomes);
@@ -162,21 +130,6 @@ export class ForwardedAppends {
     stream.on('end', () => {
       this.#ended(onward, status.UNAVAILABLE, 'the leader ended the stream');
     });
-    onward.ready = leaderForm(client, metadata, this.#call.caller, leader.leaderId).then(
-      (convert) => {
-        if (!this.#streams.has(onward)) return;
-        onward.convert = convert;
-        this.#hold(false);
-        for (const message of onward.waiting.splice(0)) this.#write(onward, message);
-        if (this.#current !== onward && this.#spares.get(onward.leaderId) !== onward) stream.end();
-      },
-      (error: ServiceError) => {
-        if (!this.#streams.has(onward)) return;
-        const isTransient = error.code === status.CANCELLED || error.code === status.DEADLINE_EXCEEDED;
-        this.#ended(onward, isTransient ? status.UNAVAILABLE : error.code, error.details);
-        stream.cancel();
-      },
-    );
     return onward;
   }
 

@@ -1,7 +1,6 @@
 /** JournalAppendService: many commands at the same time on one stream. */
 import { status } from '@grpc/grpc-js';
 import { journal, fromJson, newOperationFromWire } from '@pact-journal/journal-proto';
-import { firstRelease } from '@pact-journal/journal-proto/internal/formats';
 import { parseIdentity } from '@pact-journal/journal-state';
 import type { JournalCommand, NewConfigEntry } from '@pact-journal/journal-state';
 import { ParsedAppend } from '@pact-journal/journal-state/internal/commands';
@@ -166,9 +165,6 @@ class AppendSession implements DuplexListener {
       const count = `${String(message.items.length)} items in one message`;
       throw invalid(`items: ${count}; at most ${String(ITEMS_PER_MESSAGE_MAX)} are allowed`);
     }
-    const entry = message.items.find(({ command }) => command?.$case === 'entry')?.command?.value;
-    if (entry instanceof Uint8Array)
-      this.#context.forms.noteEntry(this.#call, firstRelease.isNewEntry(entry));
     if (this.#context.tracing !== undefined) {
       for (const { correlationId, requestId } of message.items)
         this.#traced.set(correlationId, { requestId, startedMs: performance.now() });
@@ -243,15 +239,12 @@ class AppendSession implements DuplexListener {
       case 'entry':
       case 'replacement': {
         const { $case, value } = item.command;
-        const isFirstRelease = $case === 'entry' && firstRelease.isNewEntry(value);
-        const json = isFirstRelease ? firstRelease.newEntryAsJson(value) : value;
-        const claimed = fromJson<Partial<NewConfigEntry>>(json, 'entry');
+        const claimed = fromJson<Partial<NewConfigEntry>>(value, 'entry');
         const { author } = access.authorizeBy(ENTRY_ROW, caller, claimed, this.#call);
         const by = entryAuthor(caller, author, claimed.entry_type, () =>
           claimed.author === undefined ? undefined : parseIdentity(claimed.author, 'entry.author'),
         );
-        // In the first release, `previous` is a note and no condition.
-        const mode = isFirstRelease ? 'plain' : $case === 'entry' ? 'checked' : 'replacing';
+        const mode = $case === 'entry' ? 'checked' : 'replacing';
         return ParsedAppend.parse({ ...claimed, ...authored(by) }, mode);
       }
       case 'operation': {

@@ -32,7 +32,7 @@ export const methods: typeof journal.ConfigServiceDefinition = withLimits(journa
 const ALL_NODES = 'local';
 
 export function configService(context: JournalMember): ServiceMethods<typeof methods> {
-  const { forms, rpc, writer, journal: state, overlays } = context;
+  const { rpc, writer, journal: state, overlays } = context;
   return {
     appendEntry: rpc.write(
       methods.appendEntry,
@@ -63,10 +63,9 @@ export function configService(context: JournalMember): ServiceMethods<typeof met
       (request, caller) => listedMessages(request, caller, context),
       ({ fromSequence }, call) => checkFollows(context, call, 'entries', fromSequence),
     ),
-    getOverlay: rpc.unary(methods.getOverlay, async (request, { call }) => {
+    getOverlay: rpc.unary(methods.getOverlay, async (request) => {
       const vclusterId = requiredId(request.vclusterId, 'vcluster_id');
       const overlay = await overlays.current(vclusterId);
-      forms.noteOverlay(call, overlay.version);
       return overlayToWire({ ...overlay, version: overlay.version as EntrySeq });
     }),
   };

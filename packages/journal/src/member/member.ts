@@ -18,7 +18,6 @@ import type { JournalClock } from '../cluster/journal-clock.ts';
 import type { LevelWait } from '../levels/level-wait.ts';
 import type { JournalMachine } from '../machine/journal-machine.ts';
 import type { MemberLog, SpanRecorder } from '../observers.ts';
-import type { ClientForms } from '../rpc/client-forms.ts';
 import type { LagGuard } from '../rpc/lag-guard.ts';
 import type { LeaderClient } from '../rpc/leader-client.ts';
 import type { LeaderHold } from '../rpc/leader-hold.ts';
@@ -88,7 +87,6 @@ export interface MemberParts {
   readonly overlays: OverlayManager;
   readonly access: Access;
   readonly rpc: RpcHost;
-  readonly forms: ClientForms;
   readonly lag: LagGuard;
   readonly leaderClient: LeaderClient;
   readonly leaderHold: LeaderHold;

@@ -8,7 +8,6 @@ import {
   toJson,
   type BlamedItem,
 } from '@pact-journal/journal-proto';
-import { firstRelease } from '@pact-journal/journal-proto/internal/formats';
 import {
   deltaSize,
   DELTA_KINDS,
@@ -37,8 +36,6 @@ import { newest, readableBy, readableEntries, readableScopes } from '../services
 import { groupsReadableBy } from '../effect/reader.ts';
 import { readableEntryAt } from '../effect/readable-part.ts';
 import { filterOf, searchMethods } from './search-methods.ts';
-import { listMethod } from './query-lists.ts';
-import { withBothForms } from '../rpc/client-forms.ts';
 import type { ServiceMethods } from '../rpc/rpc.ts';
 import { withLimits } from '../rpc/request-limits.ts';
 import { gitVersionOf } from '@pact-journal/journal-state/internal/commands';
@@ -49,59 +46,39 @@ const methods = withLimits(journal.JournalQueryServiceDefinition, {
 const ENTRIES_PER_MESSAGE = 256;
 const ITEMS_PER_MESSAGE = 2_000;
 
-/** Converts an entry of the first release to JSON, before the table of roles reads it. */
-const previewEntry = {
-  ...methods.previewEntry,
-  requestDeserialize: (bytes: Buffer): journal.PreviewEntryRequest & { readonly isFirstRelease: boolean } => {
-    const { entry, ...rest } = methods.previewEntry.requestDeserialize(bytes);
-    const isFirstRelease = firstRelease.isNewEntry(entry);
-    return { entry: isFirstRelease ? firstRelease.newEntryAsJson(entry) : entry, ...rest, isFirstRelease };
-  },
-};
-
 export function queryService(context: JournalMember): ServiceMethods<typeof methods> {
-  const { forms, rpc, journal: state, now } = context;
+  const { rpc, journal: state, now } = context;
   return {
     ...searchMethods(context),
-    getJournalEntry: rpc.unary(withBothForms(methods.getJournalEntry), ({ sequence }, { caller, call }) => {
+    getJournalEntry: rpc.unary(methods.getJournalEntry, ({ sequence }, { caller }) => {
       const entry = readableEntryAt(sequence, caller, context, 'follow');
       const ownValues = valuesThatMove(context, entry, caller);
-      const { bytes, first } = forms.single(call, firstRelease.entry, entry);
-      return { entry: bytes, first, ownValues: ownValues && toJson(ownValues) };
+      return { entry: toJson(entry), ownValues: ownValues && toJson(ownValues) };
     }),
-    listJournalEntries: listMethod(
-      context,
+    listJournalEntries: rpc.stream(
       methods.listJournalEntries,
-      'entries',
-      (request, { caller, encoder }) => {
+      (request, caller) => {
         const filter = filterOf(request, state());
         const found =
           request.withWritten === true
             ? writtenEntries(filter, caller, context)
             : readableEntries(filter, caller, context);
-        const field = isWholeChain(request) ? firstRelease.hashedEntry : firstRelease.entry;
-        return map(entryPages(found, encoder(field)), (entries) => ({ entries }));
+        return map(entryPages(found), (entries) => ({ entries }));
       },
       ({ fromSequence }, call) => checkFollows(context, call, 'entries', fromSequence),
     ),
-    getEffectiveConfig: listMethod(
-      context,
-      methods.getEffectiveConfig,
-      'items',
-      function* ({ scope, asOf }, { call, encoder }) {
-        const now = state();
-        const latest = now.entryCount === 0 ? undefined : now.entryCount - 1;
-        const config = yield* pausing(configSteps(now, scopeFromWire(scope), asOf));
-        const field = forms.hasOverlay(call, asOf) ? firstRelease.overlayItem : firstRelease.item;
-        const items = map(effectiveItems(now, config), encoder(field));
-        const answered = asOf ?? latest;
-        const messages = map(pages(items, ITEMS_PER_MESSAGE), (page) => ({
-          items: page,
-          asOf: answered,
-        }));
-        yield* orOne(messages, { items: [], asOf: answered });
-      },
-    ),
+    getEffectiveConfig: rpc.stream(methods.getEffectiveConfig, function* ({ scope, asOf }) {
+      const now = state();
+      const latest = now.entryCount === 0 ? undefined : now.entryCount - 1;
+      const config = yield* pausing(configSteps(now, scopeFromWire(scope), asOf));
+      const items = map(effectiveItems(now, config), toJson);
+      const answered = asOf ?? latest;
+      const messages = map(pages(items, ITEMS_PER_MESSAGE), (page) => ({
+        items: page,
+        asOf: answered,
+      }));
+      yield* orOne(messages, { items: [], asOf: answered });
+    }),
     listDeclarations: rpc.stream(methods.listDeclarations, function* ({ kind, scope, withOrigins }, caller) {
       const wanted = optionalScopeFromWire(scope);
       checkKnown(state(), wanted ?? 'Global');
@@ -117,37 +94,30 @@ export function queryService(context: JournalMember): ServiceMethods<typeof meth
       const declarations = map(withOrigins === true ? map(listed, state().originFinder()) : listed, toJson);
       yield* map(pages(declarations, ITEMS_PER_MESSAGE), (page) => ({ declarations: page }));
     }),
-    diff: rpc.unary(withBothForms(methods.diff), async (request, { call }) => {
+    diff: rpc.unary(methods.diff, async (request) => {
       const leftScope = scopeFromWire(request.leftScope, 'left_scope');
       const rightScope = scopeFromWire(request.rightScope, 'right_scope');
       const left = await runWithPauses(configSteps(state(), leftScope, request.leftAsOf));
       const right = await runWithPauses(configSteps(state(), rightScope, request.rightAsOf));
-      const { bytes, first } = forms.single(call, firstRelease.delta, diffConfigs(left, right));
-      return { delta: bytes, first };
+      return { delta: toJson(diffConfigs(left, right)) };
     }),
-    getHistory: listMethod(
-      context,
-      methods.getHistory,
-      'entries',
-      ({ kind, key, scope, limit }, { caller, encoder }) => {
-        const deltaKind = deltaKindFromWire(kind);
-        const wanted = optionalScopeFromWire(scope);
-        const isReadable = wanted === undefined ? readableBy(caller, context) : undefined;
-        const filter = { scope: wanted, limit: isReadable === undefined ? limit : undefined };
-        const all = withPauses(state().search.keyChangeSteps(deltaKind, requiredId(key, 'key'), filter));
-        const isGroupReadable = groupsReadableBy(caller, context);
-        const changes =
-          isReadable === undefined
-            ? all
-            : newest(all, limit ?? Infinity, (change) =>
-                change.group === undefined ? isReadable(change) : isGroupReadable(change.group),
-              );
-        const found = map(changes, (change) => entryOfChange(state(), deltaKind, key, change));
-        return map(entryPages(found, encoder(firstRelease.entry)), (entries) => ({ entries }));
-      },
-    ),
-    previewEntry: rpc.unary(previewEntry, async (request, { call }) => {
-      forms.noteEntry(call, request.isFirstRelease);
+    getHistory: rpc.stream(methods.getHistory, ({ kind, key, scope, limit }, caller) => {
+      const deltaKind = deltaKindFromWire(kind);
+      const wanted = optionalScopeFromWire(scope);
+      const isReadable = wanted === undefined ? readableBy(caller, context) : undefined;
+      const filter = { scope: wanted, limit: isReadable === undefined ? limit : undefined };
+      const all = withPauses(state().search.keyChangeSteps(deltaKind, requiredId(key, 'key'), filter));
+      const isGroupReadable = groupsReadableBy(caller, context);
+      const changes =
+        isReadable === undefined
+          ? all
+          : newest(all, limit ?? Infinity, (change) =>
+              change.group === undefined ? isReadable(change) : isGroupReadable(change.group),
+            );
+      const found = map(changes, (change) => entryOfChange(state(), deltaKind, key, change));
+      return map(entryPages(found), (entries) => ({ entries }));
+    }),
+    previewEntry: rpc.unary(methods.previewEntry, async (request) => {
       const entry = await runWithPauses(entryInSteps(request.entry, 'entry'));
       const staged = request.rollout && {
         rollout: parseRolloutPlan(fromJson(request.rollout, 'rollout'), 'rollout'),
@@ -163,21 +133,15 @@ export function queryService(context: JournalMember): ServiceMethods<typeof meth
       );
       const { delta, nodes, ...preview } = await runWithPauses(steps);
       const changes = nodes.map((change) => ({ ...change, delta: toJson(change.delta) }));
-      const encode = request.isFirstRelease ? firstRelease.delta.encode : toJson;
-      return { ...preview, delta: encode(delta), nodes: changes };
+      return { ...preview, delta: toJson(delta), nodes: changes };
     }),
-    listEmergencies: listMethod(
-      context,
-      methods.listEmergencies,
-      'emergencies',
-      ({ staleOnly }, { caller, encoder }) => {
-        const found = state()
-          .emergencies(now())
-          .filter(readableBy(caller, context) ?? (() => true));
-        const wanted = found.filter(({ stale }) => stale || !staleOnly);
-        return [{ emergencies: wanted.map(encoder(firstRelease.emergency)) }];
-      },
-    ),
+    listEmergencies: rpc.stream(methods.listEmergencies, ({ staleOnly }, caller) => {
+      const found = state()
+        .emergencies(now())
+        .filter(readableBy(caller, context) ?? (() => true));
+      const wanted = found.filter(({ stale }) => stale || !staleOnly);
+      return [{ emergencies: wanted.map(toJson) }];
+    }),
   };
 }
 
@@ -210,22 +174,13 @@ function valuesThatMove(
   return Object.fromEntries(values.filter(([, delta]) => deltaSize(delta) > 0));
 }
 
-/** Returns true for the request of `verify`, which computes the hash of each entry. */
-function isWholeChain({ toSequence, entryTypes, ...others }: journal.ListJournalEntriesRequest): boolean {
-  const isFiltered = entryTypes.length > 0 || Object.values(others).some((value) => value !== undefined);
-  return toSequence !== undefined && !isFiltered;
-}
-
 function* declarationsIn(state: JournalState, scopes: readonly Scope[]): Generator<Declaration> {
   for (const scope of scopes) yield* state.declarations(scope);
 }
 
 /** Splits entries into messages. */
-function entryPages(
-  entries: Iterable<ConfigEntry | Pause>,
-  encode: (entry: ConfigEntry) => Uint8Array,
-): Iterable<Uint8Array[] | Pause> {
-  return pages(map(entries, encode), ENTRIES_PER_MESSAGE);
+function entryPages(entries: Iterable<ConfigEntry | Pause>): Iterable<Uint8Array[] | Pause> {
+  return pages(map(entries, toJson), ENTRIES_PER_MESSAGE);
 }
 
 /** Throws for an unknown name, because an empty result would hide a misspelled one. */

@@ -1,7 +1,7 @@
 /** Lets a reader notice a restore: a call that continues a list can name the hash of the last record that it has read. */
 import { status } from '@grpc/grpc-js';
 import { FOLLOWS_KEY, VALIDATION_CODE_KEY } from '@pact-journal/journal-proto';
-import { reads } from '@pact-journal/journal-proto/internal/formats';
+import * as reads from '@pact-journal/journal-proto/internal/reads';
 import type { JournalState } from '@pact-journal/journal-state';
 import { RpcError, type IncomingCall } from '@pact-journal/rpc-server';
 import type { JournalMember } from '../member/member.ts';

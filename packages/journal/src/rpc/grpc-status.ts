@@ -1,7 +1,6 @@
 /** Maps errors to gRPC statuses and trailers. See https://grpc.io/docs/guides/status-codes/. */
 import { status } from '@grpc/grpc-js';
 import { isWireError, OUTCOME_KEY, VALIDATION_CODE_KEY } from '@pact-journal/journal-proto';
-import { firstRelease } from '@pact-journal/journal-proto/internal/formats';
 import { isJournalStateError, type CommandResult, type ValidationCode } from '@pact-journal/journal-state';
 import { HistoryReadError } from '@pact-journal/journal-state/internal/history';
 import { isOverlayError, type OverlayErrorCode } from '@pact-journal/overlay-builder';
@@ -70,7 +69,6 @@ export function statusOf(error: unknown): CallStatus | undefined {
   if (error instanceof Error && error.name === 'AbortError')
     return failed(status.UNAVAILABLE, { message: 'the call was cancelled, or this member stops: try again' });
   if (isWireError(error)) return failed(status.INVALID_ARGUMENT, error);
-  if (error instanceof firstRelease.VersionsDifferError) return failed(status.FAILED_PRECONDITION, error);
   if (isOverlayError(error)) return failed(overlayStatus[error.code], error);
   // This member repairs the file or still copies it, and the others have their own.
   if (error instanceof HistoryReadError)

@@ -1,7 +1,7 @@
 /** Forwards calls to the client port of the leader. */
 import { Client, Metadata, status, type MethodDefinition, type ServiceError } from '@grpc/grpc-js';
 import { FOLLOWS_KEY, OUTCOME_KEY, REQUEST_ID_KEY } from '@pact-journal/journal-proto';
-import { reads } from '@pact-journal/journal-proto/internal/formats';
+import * as reads from '@pact-journal/journal-proto/internal/reads';
 import type { Member, NotLeaderError } from '@pact-journal/raft-core';
 import { peerTarget } from '@pact-journal/raft-grpc/internal/peers';
 import { RpcError, type IncomingCall } from '@pact-journal/rpc-server';

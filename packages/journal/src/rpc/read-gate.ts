@@ -1,6 +1,6 @@
 /** Holds a read until this member is as current as its client requires, and reports the position of each answer. */
 import { status } from '@grpc/grpc-js';
-import { reads } from '@pact-journal/journal-proto/internal/formats';
+import * as reads from '@pact-journal/journal-proto/internal/reads';
 import { RpcError, type IncomingCall } from '@pact-journal/rpc-server';
 import type { LagGuard } from './lag-guard.ts';
 import { answersFromJournal } from './refusals.ts';

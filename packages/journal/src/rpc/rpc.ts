@@ -86,13 +86,6 @@ type OpenStream = (message: Buffer, call: IncomingCall<Caller>, response: Messag
 /** Rejects if an allowed call must not be answered. */
 export type StreamCheck<Request> = (request: Request, call: IncomingCall<Caller>) => Promise<void>;
 
-/** The response to a call with several messages. */
-interface EncodedResponse {
-  readonly messages: Iterable<Buffer | Pause>;
-  /** The call ends when this has resolved. */
-  readonly beforeEnd?: (() => Promise<void>) | undefined;
-}
-
 export type ServiceMethods<Definition> = { readonly [Name in keyof Definition]: RpcMethod<Caller> };
 
 /** Returns the methods of a service by their paths. */
@@ -283,19 +276,6 @@ export class RpcHost {
     handler: (request: Request, caller: Caller) => Iterable<Response | Pause>,
     check?: StreamCheck<Request>,
   ): ServerStreamMethod<Caller> {
-    return this.encodedStream(
-      method,
-      (request, caller) => ({ messages: map(handler(request, caller), method.responseSerialize) }),
-      check,
-    );
-  }
-
-  /** Like {@link stream}, but the handler encodes the messages. */
-  encodedStream<Request, Response>(
-    method: MethodDefinition<Request, Response>,
-    handler: (request: Request, caller: Caller, call: IncomingCall<Caller>) => EncodedResponse,
-    check?: StreamCheck<Request>,
-  ): ServerStreamMethod<Caller> {
     const { access, observer, readGate, requestSizeBytesMax } = this.#options;
     const open: OpenStream = async (message, call, response) => {
       const current = readGate.enter(call);
@@ -313,7 +293,7 @@ export class RpcHost {
         await this.#writeAll(
           method.path,
           request,
-          () => handler(request, caller, call),
+          () => map(handler(request, caller), method.responseSerialize),
           call,
           response,
           sent,
@@ -374,7 +354,7 @@ export class RpcHost {
   async #writeAll(
     path: string,
     request: unknown,
-    answer: () => EncodedResponse,
+    answer: () => Iterable<Buffer | Pause>,
     call: IncomingCall<Caller>,
     response: Messages,
     sent: { messages: number },
@@ -382,8 +362,7 @@ export class RpcHost {
     const { access } = this.#options;
     const caller = access.callerOf(call.identity);
     const slicer = new TimeSlicer(TURN_MS);
-    const { messages, beforeEnd } = answer();
-    for (const message of messages) {
+    for (const message of answer()) {
       if (response.closed) return;
       if (message !== PAUSE) sent.messages += 1;
       if (message !== PAUSE && !response.write([framed(message)])) await response.drained();
@@ -392,7 +371,6 @@ export class RpcHost {
       access.authorize(caller, path, request, call);
       slicer.restart();
     }
-    if (beforeEnd !== undefined) await beforeEnd();
     response.end(OK);
   }
 

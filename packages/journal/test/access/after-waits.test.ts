@@ -11,7 +11,7 @@ import {
 } from '@grpc/grpc-js';
 import type { Caller } from '@pact-journal/journal-auth/internal/access';
 import { journal, policy, scopeToWire, stream } from '@pact-journal/journal-proto';
-import { reads } from '@pact-journal/journal-proto/internal/formats';
+import * as reads from '@pact-journal/journal-proto/internal/reads';
 import { anIdentity, aPolicy } from '@pact-journal/journal-state/testing';
 import { RpcServer, type ResponseStream, type ServerStreamMethod } from '@pact-journal/rpc-server';
 import { describe, expect, it, onTestFinished } from 'vitest';

@@ -2,7 +2,6 @@
 import type { BootServer } from '@pact-journal/boot-stream';
 import type { Caller } from '@pact-journal/journal-auth/internal/access';
 import { BOOT_PATHS } from '@pact-journal/journal-auth/internal/wire';
-import { firstRelease } from '@pact-journal/journal-proto/internal/formats';
 import {
   RpcServer,
   type AddressLimits,
@@ -44,7 +43,7 @@ export function createClientPort(
   const tls = security.clientTls();
   const services = methodsOf(features);
   const names = Object.keys(services).map((path) => path.split('/')[1] ?? '');
-  const health = healthAndReflection([...new Set(names), firstRelease.READS_BOTH_FORMS]);
+  const health = healthAndReflection([...new Set(names)]);
   const served = { methods: { ...services, ...health.methods }, statusOf: member.rpc.failure };
   const server = new RpcServer<Caller>({
     ...served,

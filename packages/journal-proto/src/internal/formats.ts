@@ -1,2 +1,0 @@
-export * as firstRelease from '../first-release/index.ts';
-export * as reads from '../reads.ts';
