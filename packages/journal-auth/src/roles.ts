@@ -40,7 +40,6 @@ import {
   assigning,
   booting,
   changeIn,
-  committing,
   configAt,
   describing,
   entryAt,
@@ -55,7 +54,6 @@ import {
   isForOneScope,
   proposal,
   recording,
-  rolledOut,
   scope,
   several,
   steered,
@@ -246,10 +244,6 @@ export const ROLES: readonly Row[] = [
   OPERATION_ROW,
   row(audit.listOperations, 'audit'),
 
-  varying(
-    row(changing.commitChange, 'write', { on: (request, view) => committing(changeIn(request), view) }),
-    (request: journal.CommitChangeRequest) => actionOfChange(changeIn(request)),
-  ),
   varying(row(changing.submitChange, 'read', { on: submitting }), actionOfSubmission),
   row(changing.previewChange, 'read', { on: (request, view) => ofChange(changeIn(request), view) }),
   row(changing.describeEffect, 'read', {
@@ -260,10 +254,6 @@ export const ROLES: readonly Row[] = [
   row(changing.listGroupValues, 'read'),
   row(changing.listSiteGroups, 'read', { on: () => GLOBAL }),
 
-  varying(row(rollouts.startRollout, 'write', { on: rolledOut }), (request: journal.StartRolloutRequest) =>
-    request.change.length === 0 ? 'write' : actionOfChange(changeIn(request)),
-  ),
-  row(rollouts.previewRollout, 'read', { on: ({ start }, view) => (start ? rolledOut(start, view) : []) }),
   row(rollouts.steerRollout, 'write', { on: steered }),
   row(rollouts.listRollouts, 'follow'),
   row(rollouts.getOverview, 'follow'),

@@ -183,7 +183,7 @@ export function ofChange(
 }
 
 /** Undoing restores values from a time when the nodes could belong to others. */
-export function committing(change: Change, view: JournalView): readonly CallTarget[] {
+function committing(change: Change, view: JournalView): readonly CallTarget[] {
   const { undoes, values } = change;
   if (undoes === undefined) return ofChange(change, view);
   const former = values.flatMap(({ scope: of }) =>
@@ -250,15 +250,6 @@ export function submitting(
       return EVERYTHING;
   }
 }
-
-/** A rollout needs the same rights as its change or its entry. */
-export const rolledOut = (
-  request: { readonly change: Uint8Array; readonly entry: Uint8Array },
-  view: JournalView,
-): readonly CallTarget[] =>
-  request.change.length > 0
-    ? ofChange(changeIn(request), view)
-    : ofEntry(fromJson(request.entry, 'entry'), view);
 
 /**
  * Everyone who could make the change of a rollout can pause, resume and abort it. An entry without a change starts none.

@@ -251,7 +251,7 @@ describe('a refusal', () => {
     const site = new Site();
     const tried = ({ path, request }: Call): unknown =>
       site.access.ifAllowed((access) => access.authorize(OPS, path, request, ORIGIN).caller);
-    const malformed = call(journal.ChangeServiceDefinition.commitChange, { change: Buffer.from('{') });
+    const malformed = call(journal.ChangeServiceDefinition.previewChange, { change: Buffer.from('{') });
     expect([tried(READ), tried(JOIN)]).toEqual([OPS, undefined]);
     expect(() => tried(malformed)).toThrow('change');
     expect(() => site.allows(OPS, malformed)).toThrow('change');

@@ -29,8 +29,7 @@ import {
 const { appendEntry, getEntry, getNodeState, listEntries } = journal.ConfigServiceDefinition;
 const { getEffectiveConfig, getJournalEntry } = journal.JournalQueryServiceDefinition;
 const { listOperations, recordOperation } = journal.AuditServiceDefinition;
-const { commitChange, describeEffect, submitChange } = journal.ChangeServiceDefinition;
-const { startRollout } = journal.RolloutServiceDefinition;
+const { describeEffect, submitChange } = journal.ChangeServiceDefinition;
 const { decideApproval, updatePolicy } = policy.PolicyServiceDefinition;
 const { renewCert } = enrollment.EnrollmentServiceDefinition;
 const { appendStream } = journal.JournalAppendServiceDefinition;
@@ -46,10 +45,8 @@ type Actions = Readonly<Record<string, (vclusterId: string, site: Site) => Call>
 const submit = (request: Parameters<typeof journal.SubmitChangeRequest.create>[0]): Call =>
   call(submitChange, journal.SubmitChangeRequest.create(request));
 
-const committedOrRolledOut = (what: string, change: (id: string) => object): Actions => ({
-  [`commit ${what}`]: (id) => call(commitChange, { change: json(change(id)) }),
+const submitted = (what: string, change: (id: string) => object): Actions => ({
   [`submit ${what}`]: (id) => submit({ subject: { $case: 'change', value: { change: json(change(id)) } } }),
-  [`roll out ${what}`]: (id) => call(startRollout, { change: json(change(id)) }),
 });
 
 const ENTRIES_AND_STATES: Actions = {
@@ -75,8 +72,7 @@ const COLUMNS: Readonly<Record<string, Actions>> = {
     'roll back': (id) => append('Rollback', inVCluster(id)),
     'change a service': (id) => append('ServiceLifecycle', inVCluster(id)),
     'submit an entry': (id) => submit({ subject: { $case: 'entry', value: json(aCommit(vcluster(id))) } }),
-    'roll out an entry': (id) => call(startRollout, { entry: json(aCommit(vcluster(id))) }),
-    ...committedOrRolledOut('values', (id) => valuesIn(vcluster(id))),
+    ...submitted('values', (id) => valuesIn(vcluster(id))),
     approve: (id, site) => {
       site.setPolicy(aPolicy(id, { two_person_approval: true }));
       return call(decideApproval, {
@@ -91,7 +87,7 @@ const COLUMNS: Readonly<Record<string, Actions>> = {
     'submit a removal': (id) =>
       submit({ subject: { $case: 'move', value: { nodeIds: [`${id}1`], remove: true } } }),
     'unassign a node': (id) => call(journal.NodeServiceDefinition.assignNode, { nodeId: `${id}1` }),
-    ...committedOrRolledOut('a move', (id) => ({ moves: [{ from: id, nodes: [`${id}1`], to: null }] })),
+    ...submitted('a move', (id) => ({ moves: [{ from: id, nodes: [`${id}1`], to: null }] })),
   },
   'policies, members': {
     'set a policy': (vclusterId) => call(updatePolicy, { vclusterId }),
@@ -99,10 +95,10 @@ const COLUMNS: Readonly<Record<string, Actions>> = {
     'submit a group': (id) =>
       submit({ subject: { $case: 'group', value: { name: 'g', nodeIds: [`${id}1`] } } }),
     'append a policy': (id) => append('PolicyUpdate', inVCluster(id)),
-    ...committedOrRolledOut('a policy', (id) => ({
+    ...submitted('a policy', (id) => ({
       policies: [{ vcluster_id: id, fields: { regulated: true } }],
     })),
-    ...committedOrRolledOut('the nodes of a group', (id) => ({ groups: [{ name: 'g', nodes: [`${id}1`] }] })),
+    ...submitted('the nodes of a group', (id) => ({ groups: [{ name: 'g', nodes: [`${id}1`] }] })),
     'remove a member': () => call(journal.ClusterServiceDefinition.removeMember),
   },
 };

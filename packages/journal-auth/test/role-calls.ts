@@ -142,7 +142,6 @@ export const CALLS: Readonly<
   'FileService/StoreContent': [() => journal.StoreContentRequest.create(), { ...ADMIN, ops: PLACES }],
   'FileService/FindMissingContents': [() => ({ hashes: [] }), { ...ADMIN, ops: PLACES }],
   'FileService/GetContents': [() => journal.GetContentsRequest.create(), LIST_ALL],
-  'ChangeService/CommitChange': [(place) => changeOf(place), WRITE_USERS],
   'ChangeService/SubmitChange': [
     (place) => journal.SubmitChangeRequest.create({ subject: { $case: 'change', value: changeOf(place) } }),
     WRITE_USERS,
@@ -155,14 +154,6 @@ export const CALLS: Readonly<
   'ChangeService/GetInverse': [() => ({ sequence: 1_000_000 }), LIST_ALL],
   'ChangeService/ListGroupValues': [() => ({}), LIST_ALL],
   'ChangeService/ListSiteGroups': [() => ({ site: 'site:a' }), LIST_ALL],
-  'RolloutService/StartRollout': [
-    (place) => journal.StartRolloutRequest.create(changeOf(place)),
-    WRITE_USERS,
-  ],
-  'RolloutService/PreviewRollout': [
-    (place) => ({ start: journal.StartRolloutRequest.create(changeOf(place)) }),
-    READ_USERS,
-  ],
   'RolloutService/SteerRollout': [
     () => ({ sequence: 1_000_000, action: 'pause' }),
     { ...ADMIN, ops: PLACES },

@@ -38,8 +38,8 @@ import {
 const { appendEntry, getEntry, getNodeState } = journal.ConfigServiceDefinition;
 const { diff, getEffectiveConfig, getJournalEntry, getValueHistory, previewEntry, searchEntries } =
   journal.JournalQueryServiceDefinition;
-const { commitChange, describeEffect, getInverse, previewChange } = journal.ChangeServiceDefinition;
-const { previewRollout, startRollout, steerRollout } = journal.RolloutServiceDefinition;
+const { describeEffect, getInverse, previewChange, submitChange } = journal.ChangeServiceDefinition;
+const { steerRollout } = journal.RolloutServiceDefinition;
 const { assignNode, assignNodes, listNodes } = journal.NodeServiceDefinition;
 const { recordOperation } = journal.AuditServiceDefinition;
 const { decideApproval, listPendingApprovals } = policy.PolicyServiceDefinition;
@@ -50,8 +50,10 @@ const [ML, HPC, GROUP] = [vcluster('ml'), vcluster('hpc'), { Group: 'g' }];
 
 const recordOn = (hosts: string): Call =>
   call(recordOperation, { operation: journal.Operation.create({ scope: onNode(`list:${hosts}`) }) });
-const rollBack = (scope: EntryScope, parent: number): Call =>
-  call(startRollout, { entry: json(aRollback(scope, parent)) });
+const submitEntry = (value: Uint8Array): Call => call(submitChange, { subject: { $case: 'entry', value } });
+const submit = (change: Uint8Array): Call =>
+  call(submitChange, { subject: { $case: 'change', value: journal.CommitChangeRequest.create({ change }) } });
+const rollBack = (scope: EntryScope, parent: number): Call => submitEntry(json(aRollback(scope, parent)));
 
 function entryAt(site: Site, sequence: number): ConfigEntry {
   const entry = site.journal.entry(seq(sequence));
@@ -113,7 +115,6 @@ it.each<readonly [string, Needed, Call]>([
     'ml or hpc',
     call(decideApproval, { approvalId: '9'.repeat(400) }),
   ],
-  ['a preview without a rollout', 'ml or hpc', call(previewRollout)],
   ['a search without a filter', 'ml or hpc', call(searchEntries)],
   ['listing nodes without a filter', 'ml or hpc', call(listNodes)],
   ['listing requests without a filter', 'ml or hpc', call(listPendingApprovals)],
@@ -136,15 +137,14 @@ describe('a change', () => {
     ['a group with an unassigned node', 'an administrator', [GROUP], ['ml1', 'spare']],
     ['a group without nodes', 'an administrator', [GROUP, { Group: 'empty' }], ['ml1']],
   ])(
-    'of %s needs %s to be planned, committed, rolled out, steered and undone',
+    'of %s needs %s to be planned, submitted, steered and undone',
     ([, needed, scopes, members = ['ml1']]) => {
       const site = new Site();
       site.group('g', members);
       const [change, sequence] = [json(valuesIn(...scopes)), site.change(valuesIn(...scopes))];
       for (const made of [
         call(previewChange, { change }),
-        call(commitChange, { change }),
-        call(startRollout, { change }),
+        submit(change),
         call(steerRollout, { sequence }),
         call(getInverse, { sequence }),
       ])
@@ -161,7 +161,7 @@ describe('a change', () => {
   });
 
   it('cannot claim to restore earlier values', () => {
-    const made = call(startRollout, { change: json({ ...valuesIn(ML), restores: 0 }) });
+    const made = submit(json({ ...valuesIn(ML), restores: 0 }));
     expect(() => new Site().needs(made)).toThrow('change.restores: only the journal sets this field');
   });
 
@@ -203,10 +203,7 @@ describe('a node that has moved from hpc to ml', () => {
       (parent) => call(previewEntry, { entry: json(aRollback(node('hpc1'), parent)) }),
     ],
     ['the rollout of a rollback', (parent) => rollBack(nodes('hpc1', 'ml1'), parent)],
-    [
-      'an undo',
-      (before) => call(commitChange, { change: json({ ...valuesIn(node('hpc1')), undoes: before + 1 }) }),
-    ],
+    ['an undo', (before) => submit(json({ ...valuesIn(node('hpc1')), undoes: before + 1 }))],
   ])('%s from before the move needs both roles', (_what, callAt) => {
     const site = new Site();
     const move = site.move('hpc1', 'ml');
@@ -226,7 +223,7 @@ describe('a node that has moved from hpc to ml', () => {
     [
       'a rollout with an earlier parent',
       'ml',
-      call(startRollout, { entry: json({ entry_type: 'Commit', scope: node('hpc1'), parent: 2 }) }),
+      submitEntry(json({ entry_type: 'Commit', scope: node('hpc1'), parent: 2 })),
     ],
     ['an open subscription', 'ml', call(subscribeConfigUpdates, { nodeId: 'hpc1', fromSequence: -1 })],
     [
@@ -284,9 +281,7 @@ describe('the earlier values of a group', () => {
     const site = new Site();
     site.group('g', ['ml1']);
     const undoes = site.change(valuesIn(GROUP));
-    expect(site.needs(call(commitChange, { change: json({ ...valuesIn(GROUP), undoes }) }))).toBe(
-      'an administrator',
-    );
+    expect(site.needs(submit(json({ ...valuesIn(GROUP), undoes })))).toBe('an administrator');
   });
 });
 

@@ -1,17 +1,16 @@
-import { fromJson, identityToWire, journal, scopeToWire, toJson } from '@pact-journal/journal-proto';
+import { fromJson, journal, scopeToWire, toJson } from '@pact-journal/journal-proto';
 import type {
   Change,
   Declaration,
   EntrySeq,
-  Identity,
   NewConfigEntry,
   VClusterPolicy,
 } from '@pact-journal/journal-state';
 import type { Effect } from '@pact-journal/journal-state/internal/effect';
 import type { Calls } from './calls.ts';
-import type { CallOptions, WriteOptions } from './options.ts';
-import { entryReceiptOf, RolloutCalls, timeoutsFor } from './rollouts.ts';
-import type { ConfigPoint, EntryReceipt } from './types.ts';
+import type { CallOptions } from './options.ts';
+import { RolloutCalls, timeoutsFor } from './rollouts.ts';
+import type { ConfigPoint } from './types.ts';
 import type { Holding, Replaced } from '@pact-journal/journal-state/internal/commands';
 
 const changes = journal.ChangeServiceDefinition;
@@ -19,19 +18,8 @@ const changes = journal.ChangeServiceDefinition;
 /** A member compares the nodes for up to 20 seconds. */
 export const LONG_CALL: CallOptions = { attemptTimeoutMs: 60_000, deadlineMs: 120_000 };
 
-export interface ChangeOptions extends WriteOptions {
-  readonly message?: string | undefined;
-  readonly policyRef?: string | undefined;
-}
-
 /** What `ChangeCalls.effect` describes: a stored entry, two configurations, or the other fields as one proposed change. */
 export interface EffectSubject {
-  /** The change would be a rollout with reboots. @internal */
-  readonly reboot?: boolean | undefined;
-  /** Asks whether the change would be a rollout. @internal */
-  readonly rolloutOptions?: object | undefined;
-  /** @internal */
-  readonly onlyDelivery?: boolean | undefined;
   readonly sequence?: number;
   readonly between?: readonly [ConfigPoint, ConfigPoint];
   readonly changes?: readonly Change[];
@@ -41,7 +29,7 @@ export interface EffectSubject {
   readonly contents?: readonly journal.ProposedContent[];
 }
 
-/** The calls about changes of several scopes. They need feature level 5. */
+/** The calls about changes of several scopes. */
 export class ChangeCalls {
   readonly rollouts: RolloutCalls;
   readonly #calls: Calls;
@@ -51,39 +39,7 @@ export class ChangeCalls {
     this.rollouts = new RolloutCalls(calls);
   }
 
-  /** Appends one entry with the whole change, or changes nothing. */
-  async commit(
-    change: Change,
-    author: Identity,
-    { message, policyRef, ...options }: ChangeOptions = {},
-  ): Promise<EntryReceipt> {
-    const request = { change: toJson(change), author: identityToWire(author), message, policyRef };
-    return await this.#calls.write(
-      'committing a change',
-      changes.commitChange,
-      request,
-      { ...timeoutsFor(request.change), ...options },
-      entryReceiptOf,
-    );
-  }
-
-  /** Returns why the journal would refuse a change, or an empty text, and whether it needs a second person. */
-  async preview(
-    change: Change,
-    author: Identity,
-    options: CallOptions = {},
-  ): Promise<journal.PreviewChangeResponse> {
-    const request = { change: toJson(change), author: identityToWire(author) };
-    const call = {
-      ...timeoutsFor(request.change),
-      ...options,
-      doing: 'checking a change',
-      repeat: 'read',
-    } as const;
-    return await this.#calls.unary(changes.previewChange, request, call, (answer) => answer);
-  }
-
-  /** Returns what a change does. It needs a server of version 0.4.0, and works at every feature level. */
+  /** Returns what a change does. */
   async effect(
     {
       sequence,
@@ -93,9 +49,6 @@ export class ChangeCalls {
       replace = false,
       policy,
       contents = [],
-      reboot,
-      rolloutOptions,
-      onlyDelivery,
     }: EffectSubject,
     options: CallOptions = {},
   ): Promise<Effect> {
@@ -113,9 +66,6 @@ export class ChangeCalls {
       policy: policy && toJson(policy),
       vclusterId: policy?.vcluster_id ?? '',
       contents: [...contents],
-      reboot,
-      rolloutOptions: rolloutOptions && toJson(rolloutOptions),
-      onlyDelivery,
     };
     const call = { ...LONG_CALL, ...options, doing: 'describing a change', repeat: 'read' } as const;
     return await this.#calls.unary(changes.describeEffect, request, call, ({ effect }) =>
@@ -146,7 +96,7 @@ export class ChangeCalls {
     );
   }
 
-  /** Returns the groups whose nodes were last set by a site. It needs a server of version 0.4.0. */
+  /** Returns the groups whose nodes were last set by a site. */
   siteGroups(site: string, options: CallOptions = {}): AsyncGenerator<string, void> {
     return this.#calls.list(
       'listing the groups of a site',
@@ -157,16 +107,16 @@ export class ChangeCalls {
     );
   }
 
-  /** Returns the entries whose work a change would replace. It needs feature level 14. @internal */
+  /** Returns the entries whose work a change would replace. @internal */
   async replaced(change: Change): Promise<Replaced> {
-    const request = { change: toJson(change), author: undefined, onlyReplaced: true };
+    const request = { change: toJson(change), onlyReplaced: true };
     const call = { ...timeoutsFor(request.change), doing: 'checking a change', repeat: 'read' } as const;
     return await this.#calls.unary(changes.previewChange, request, call, ({ replaced = new Uint8Array() }) =>
       fromJson<Replaced>(replaced, 'replaced'),
     );
   }
 
-  /** Returns what a site has set, apart from its groups and its unchanged values. It needs feature level 14. @internal */
+  /** Returns what a site has set, apart from its groups and its unchanged values. @internal */
   siteHoldings(site: string): AsyncGenerator<Holding, void> {
     return this.#calls.list(
       'listing what a site has set',

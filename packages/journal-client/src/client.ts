@@ -124,10 +124,10 @@ export class JournalClient extends PolicyCalls {
 
   /**
    * Sends a change to the leader, which holds it for approval, rolls it out or commits it, as the policies and the options require.
-   * The change replaces what it overlaps in open rollouts. Below feature level 16, an overlap fails with `refused`.
+   * The change replaces what it overlaps in open rollouts.
    */
   async submit(request: ChangeRequest, options: SubmitOptions = {}): Promise<SubmitResult> {
-    return await submit(this.#calls, this, request, options);
+    return await submit(this.#calls, request, options);
   }
 
   /**

@@ -50,10 +50,10 @@ export class ClusterCalls {
     const hasLeader = ({ leaderId }: journal.GetStatusResponse): boolean => leaderId !== 0;
     const levelIn = ({ featureLevel }: journal.GetStatusResponse): number | undefined => featureLevel;
     const doing = "reading the cluster's status";
-    return await this.#ask(doing, cluster.getStatus, { awaitLevel: true }, {}, 'read', levelIn, hasLeader);
+    return await this.#ask(doing, cluster.getStatus, {}, {}, 'read', levelIn, hasLeader);
   }
 
-  /** Returns the identity and the roles of this client. Needs a server of version 0.5.0. */
+  /** Returns the identity and the roles of this client. */
   async whoAmI(options: CallOptions = {}): Promise<CallerIdentity> {
     return await this.#ask('checking your identity', identity.whoAmI, {}, options, 'read', (answer) => ({
       principal: answer.principal || null,
@@ -66,7 +66,7 @@ export class ClusterCalls {
     }));
   }
 
-  /** Returns the readable names of authors. Needs a server of version 0.5.0. */
+  /** Returns the readable names of authors. */
   async authorNames(options: CallOptions = {}): Promise<AuthorNames> {
     const doing = 'reading the names of authors';
     return await this.#calls.read(doing, identity.listAuthorNames, {}, options, ({ authors, entries }) => ({

@@ -3,10 +3,11 @@ import { userInfo } from 'node:os';
 import type { BlamedItem } from '@pact-journal/journal-proto';
 import { PLATFORM_ADMIN, DELTA_KINDS, deltaOf } from '@pact-journal/journal-state';
 import type { NewValues, DeltaKind, Identity, NewConfigEntry } from '@pact-journal/journal-state';
+import { toEnd } from '@pact-journal/journal-state/internal/config';
+import { validationSteps } from '@pact-journal/journal-state/internal/items';
 import type { CommitOptions } from './options.ts';
 import { entryScopeOf } from './target.ts';
 import type { CommitTarget } from './target.ts';
-import { verdictOn } from './verdict.ts';
 
 /** The values in effect, by kind and key. A mount and a file also have attributes. */
 export type Configuration = {
@@ -33,7 +34,7 @@ export function newCommit(target: CommitTarget, changes: NewValues, options: Com
 
 /** `commit` has always accepted these items, so it only warns. */
 export function warnOfItems(entry: NewConfigEntry): void {
-  const { mistake, warnings } = verdictOn({ entry });
+  const { mistake, warnings } = toEnd(validationSteps({ entry }));
   for (const text of mistake === undefined ? warnings : [mistake])
     process.emitWarning(text, 'JournalClientWarning');
 }

@@ -37,7 +37,7 @@ export class FileCalls extends ClusterCalls {
   }
 
   /**
-   * Stores the content of a file, at most 16 MiB (less below feature level 7), and returns its hash. Then append an entry with this hash. If the
+   * Stores the content of a file, at most 16 MiB, and returns its hash. Then append an entry with this hash. If the
    * journal has the content already, nothing changes.
    */
   async storeContent(
@@ -91,11 +91,10 @@ export class FileCalls extends ClusterCalls {
     return await this.#calls.unary(files.getFile, request, call, ({ content, hash }) => ({ content, hash }));
   }
 
-  /** Like `file`, right after an entry. Returns undefined if the server is too old for this. @internal */
-  async pastFile(scope: Scope, path: string, asOf: number): Promise<StoredFile | undefined> {
+  /** Like `file`, right after an entry. @internal */
+  async pastFile(scope: Scope, path: string, asOf: number): Promise<StoredFile> {
     const request = { scope: scopeToWire(scope), path, asOf };
     const call = { doing: `reading ${path}`, repeat: 'read' } as const;
-    const answer = await this.#calls.unary(files.getFile, request, call, (found) => found);
-    return answer.asOf === undefined ? undefined : { content: answer.content, hash: answer.hash };
+    return await this.#calls.unary(files.getFile, request, call, ({ content, hash }) => ({ content, hash }));
   }
 }

@@ -5,7 +5,7 @@ import type { CallOptions } from './options.ts';
 const fleet = journal.FleetServiceDefinition;
 const hardware = journal.HardwareServiceDefinition;
 
-/** The calls about the conditions of compute nodes. They need a server of version 0.4.0. */
+/** The calls about the conditions of compute nodes. */
 export class FleetCalls {
   readonly #calls: Calls;
 

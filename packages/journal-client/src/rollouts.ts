@@ -1,23 +1,13 @@
-import { fromJson, identityToWire, journal, toJson } from '@pact-journal/journal-proto';
-import { entrySeq, type Change, type Identity, type NewConfigEntry } from '@pact-journal/journal-state';
-import type { ListedRollout, RolloutPlan } from '@pact-journal/journal-state/internal/rollouts';
+import { fromJson, identityToWire, journal } from '@pact-journal/journal-proto';
+import { entrySeq, type Identity } from '@pact-journal/journal-state';
+import type { ListedRollout } from '@pact-journal/journal-state/internal/rollouts';
 import type { Calls } from './calls.ts';
 import { receiptFromWire } from './mapping.ts';
-import type { CallOptions, WriteOptions } from './options.ts';
+import type { CallOptions } from './options.ts';
 import type { EntryReceipt } from './types.ts';
 import type { ChangeOverview } from '@pact-journal/journal-state/internal/effect';
 
 const rollouts = journal.RolloutServiceDefinition;
-
-/** What a rollout gives to its nodes: a change, or the values of a commit. */
-export type RolledOut =
-  | {
-      readonly change: Change;
-      readonly author: Identity;
-      readonly message?: string | undefined;
-      readonly policyRef?: string | undefined;
-    }
-  | { readonly entry: NewConfigEntry; readonly replace?: boolean | undefined };
 
 const LARGE_REQUEST_BYTES = 1024 * 1024;
 
@@ -25,58 +15,17 @@ const LARGE_REQUEST_BYTES = 1024 * 1024;
 export const timeoutsFor = (change: Uint8Array): CallOptions =>
   change.length > LARGE_REQUEST_BYTES ? { attemptTimeoutMs: 60_000, deadlineMs: 120_000 } : {};
 
-export const entryReceiptOf = (
-  answer: journal.SteerRolloutResponse & { readonly pendingApproval?: boolean },
-): EntryReceipt => ({
+const entryReceiptOf = (answer: journal.SteerRolloutResponse): EntryReceipt => ({
   ...receiptFromWire(answer.receipt),
   sequence: entrySeq(answer.sequence),
-  ...(answer.pendingApproval === true ? { pending_approval: true as const } : {}),
 });
 
-const requestOf = (what: RolledOut, plan: RolloutPlan): journal.StartRolloutRequest =>
-  journal.StartRolloutRequest.create({
-    plan: toJson(plan),
-    ...('entry' in what
-      ? {
-          entry: toJson(what.entry),
-          replace: what.replace === true,
-          author: identityToWire(what.entry.author),
-        }
-      : { ...what, change: toJson(what.change), author: identityToWire(what.author) }),
-  });
-
-/** Members up to 0.19.0 name the rollout for which a queued one waits only in these fixed words. */
-function withBlocker(status: ListedRollout): ListedRollout {
-  const id = status.plan.rolling?.queue && /^the end of rollout-(\d+)$/u.exec(status.reason)?.[1];
-  return id === undefined ? status : { blocked_by: Number(id), ...status };
-}
-
-/** The calls about staged rollouts. They need feature level 6. */
+/** The calls about staged rollouts. */
 export class RolloutCalls {
   readonly #calls: Calls;
 
   constructor(calls: Calls) {
     this.#calls = calls;
-  }
-
-  /** The sequence in the receipt identifies the rollout, unless it waits for approval. */
-  async start(what: RolledOut, plan: RolloutPlan, given: WriteOptions = {}): Promise<EntryReceipt> {
-    const request = requestOf(what, plan);
-    const options = { ...timeoutsFor(request.change), ...given };
-    return await this.#calls.write(
-      'starting a rollout',
-      rollouts.startRollout,
-      request,
-      options,
-      entryReceiptOf,
-    );
-  }
-
-  /** Returns why the journal would refuse the rollout, or an empty text, and whether it needs a second person. */
-  async preview(what: RolledOut, plan: RolloutPlan): Promise<journal.PreviewRolloutResponse> {
-    const request = requestOf(what, plan);
-    const call = { ...timeoutsFor(request.change), doing: 'checking a rollout', repeat: 'read' } as const;
-    return await this.#calls.unary(rollouts.previewRollout, { start: request }, call, (answer) => answer);
   }
 
   async steer(
@@ -121,7 +70,7 @@ export class RolloutCalls {
   ): Promise<readonly ListedRollout[]> {
     const call = { ...options, doing: 'reading rollouts', repeat: 'read' } as const;
     return await this.#calls.unary(rollouts.listRollouts, { sequence, ended }, call, (answer) =>
-      answer.rollouts.map((each) => withBlocker(fromJson<ListedRollout>(each, 'rollouts'))),
+      answer.rollouts.map((each) => fromJson<ListedRollout>(each, 'rollouts')),
     );
   }
 }

@@ -1,4 +1,3 @@
-import { status } from '@grpc/grpc-js';
 import {
   entryTypeToWire,
   fromJson,
@@ -8,7 +7,6 @@ import {
 } from '@pact-journal/journal-proto';
 import type { AdminOperation, ConfigEntry, EntrySearch, OperationSearch } from '@pact-journal/journal-state';
 import type { ValueInEffect, ValueSearch } from '@pact-journal/journal-state/internal/history';
-import { JournalClientError } from './errors.ts';
 import { operationsIn, type ArchiveListener } from './operation-pages.ts';
 import { following, resumed } from './resumed.ts';
 import { completed, type WrittenEntry } from './written.ts';
@@ -20,13 +18,13 @@ const query = journal.JournalQueryServiceDefinition;
 /** An entry with only its effect on one key. `in_effect` is null if the key is absent afterward. */
 export type ValueEntry = ConfigEntry & { readonly in_effect: ValueInEffect | null };
 
-/** Servers up to version 0.13.0 send no `counts`. */
+/** `counts` and `summary` are present only on request. */
 type CountedEntry = WrittenEntry & {
   readonly summary?: ChangeSummary;
   readonly counts?: Readonly<Record<'added' | 'modified' | 'removed', number>>;
 };
 
-/** Queries with filters that run on the server. They need a server of version 0.4.0. */
+/** Queries with filters that run on the server. */
 export class SearchCalls {
   readonly #calls: Calls;
 
@@ -79,10 +77,7 @@ export class SearchCalls {
       : found;
   }
 
-  /**
-   * `scopes` has nodes, or one other scope. A server of version 0.4.0 ignores `operation_types` and `operation_id`. The call then
-   * fails with `refused` at the first operation that does not match.
-   */
+  /** `scopes` has nodes, or one other scope. */
   operations({
     scopes = [],
     onArchived,
@@ -100,18 +95,6 @@ export class SearchCalls {
       operationId: operation_id,
       operationTypes,
     };
-    const isMatch = (found: AdminOperation): boolean =>
-      found.operation_id === (operation_id ?? found.operation_id) &&
-      (operation_types.length === 0 || operation_types.includes(found.operation_type));
-    const matches = (page: journal.ListOperationsResponse): readonly AdminOperation[] => {
-      const found = operationsIn(page, { onArchived });
-      if (found.every(isMatch)) return found;
-      throw new JournalClientError(
-        'refused',
-        'searching operations: the server is too old to select by type or ID: upgrade it',
-        { grpcCode: status.UNIMPLEMENTED },
-      );
-    };
     return resumed<AdminOperation>(
       this.#calls.position,
       { from: search.from, limit: search.limit },
@@ -122,7 +105,7 @@ export class SearchCalls {
           query.searchOperations,
           { ...request, ...rest },
           following({}, follows),
-          matches,
+          (page) => operationsIn(page, { onArchived }),
         ),
     );
   }

@@ -16,7 +16,7 @@ export class SecretCalls {
     this.#calls = calls;
   }
 
-  /** Returns one verdict per asked file, or fewer if the server is too old. `secret`: the secret files of the same change. */
+  /** Returns one verdict per asked file, or fewer if there is no leader. `secret`: the secret files of the same change. */
   async verdicts(
     asked: readonly FileTarget[],
     secret: readonly FileTarget[],
@@ -27,8 +27,6 @@ export class SecretCalls {
     const ask = (targets: journal.FileTargets): Promise<journal.TargetVerdicts | undefined> =>
       this.#calls.unary(findMissingContents, { hashes: [], targets }, call, ({ verdicts }) => verdicts);
     const found: journal.TargetVerdict[] = [];
-    // An older server would refuse a large request.
-    if (asked.length === 0 || (await ask({ asked: [], secret: [] })) === undefined) return found;
     for (let at = 0; at < asked.length && at === found.length; at += TARGETS_PER_CALL) {
       const answer = await ask({
         asked: asked.slice(at, at + TARGETS_PER_CALL).map(toWire),

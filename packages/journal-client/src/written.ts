@@ -11,7 +11,7 @@ import type { Calls } from './calls.ts';
 import { JournalClientError } from './errors.ts';
 import type { CallOptions } from './options.ts';
 
-/** An entry with what it has written. Servers up to version 0.20.0 send no `written`. */
+/** An entry with what it has written, if the request has asked for that. */
 export type WrittenEntry = ConfigEntry & { readonly written?: EntryWrites };
 
 const { listEntries } = journal.ConfigServiceDefinition;

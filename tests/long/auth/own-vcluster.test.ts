@@ -3,7 +3,7 @@ import { mkdtemp, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { status } from '@grpc/grpc-js';
-import { journal, toJson } from '@pact-journal/journal-proto';
+import { fromJson, journal, toJson } from '@pact-journal/journal-proto';
 import { aCommit, vcluster } from '@pact-journal/journal-state/testing';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { call } from '../../support/server/calls.ts';
@@ -229,12 +229,21 @@ it('a foreign rollout cannot be aborted while its first entry is on its way', as
   onTestFinished(() => client.close());
   const headersOf = async (role: string) => (await cluster.as(role)).getMap() as Record<string, string>;
   const [admin, olga] = [await headersOf('pact-platform-admin'), await headersOf('pact-ops-ml')];
-  const request = journal.StartRolloutRequest.fromPartial({
-    entry: toJson(aCommit(vcluster('hpc'), { kernel: { 'vm.raced': '1' } })),
-    plan: toJson({ waves: '100%', healthy_seconds: 30, silent_seconds: 90, timeout_seconds: 3_600 }),
+  const changes = new journal.ChangeServiceClient(cluster.only.grpc, cluster.channel());
+  onTestFinished(() => changes.close());
+  const request = journal.SubmitChangeRequest.fromPartial({
+    subject: { $case: 'entry', value: toJson(aCommit(vcluster('hpc'), { kernel: { 'vm.raced': '1' } })) },
+    options: toJson({ waves: '100%', healthy_seconds: 30, silent_seconds: 90, timeout_seconds: 3_600 }),
   });
-  const start = (): Promise<journal.StartRolloutResponse> =>
-    call(client, client.startRollout.bind(client), request, admin);
+  const start = async (): Promise<{ sequence: number }> => {
+    const { result } = await call<journal.SubmitChangeRequest, journal.SubmitChangeResponse>(
+      changes,
+      changes.submitChange.bind(changes),
+      request,
+      admin,
+    );
+    return fromJson(result, 'result');
+  };
   const abort = (sequence: number, headers: Record<string, string>): Promise<journal.SteerRolloutResponse> =>
     call(
       client,

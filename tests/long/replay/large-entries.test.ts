@@ -40,8 +40,8 @@ test('a change that gives many nodes more than 4 MiB is readable', async (contex
   const python = await pythonClient(context);
   const cluster = await LocalCluster.start(1, '');
   const nodes = Array.from({ length: 1200 }, (_, at) => `n${1000 + at}`);
-  await cluster.journal.changes.commit(
-    {
+  await cluster.journal.submit({
+    change: {
       groups: [{ name: 'all', nodes, order: 1 }],
       moves: [{ from: null, nodes, to: 'lab' }],
       values: [
@@ -52,7 +52,7 @@ test('a change that gives many nodes more than 4 MiB is readable', async (contex
         })),
       ],
     },
-    anIdentity(),
-  );
+    author: anIdentity(),
+  });
   await expectReadable(python, cluster, ['n1000', 'n1600', 'n2199']);
 });

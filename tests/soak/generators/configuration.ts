@@ -106,7 +106,7 @@ export const CONFIGURATION: Readonly<Record<string, Feature>> = {
   sites: {
     share: 0.5,
     weight: 6,
-    methods: ['ChangeService/CommitChange', 'ChangeService/SubmitChange'],
+    methods: ['ChangeService/SubmitChange'],
     draw: (dice) => [
       `write site.json ${siteFile(dice)}`,
       ...dice.change(`apply $dir/site.json --create${dice.one('', ' --prune')}`),
@@ -196,7 +196,7 @@ export const CONFIGURATION: Readonly<Record<string, Feature>> = {
   rollouts: {
     share: 0.5,
     weight: 5,
-    methods: ['RolloutService/StartRollout', 'RolloutService/SteerRollout', 'POST observed', 'POST slurm'],
+    methods: ['RolloutService/SteerRollout', 'POST observed', 'POST slurm'],
     draw: (dice) =>
       dice.chance(0.3)
         ? policy(dice, `required_rollout=${dice.one('1,100%', '', '')}`)

@@ -1,21 +1,10 @@
 /** RolloutService: starts, steers and shows staged rollouts. */
 import { status as grpcStatus } from '@grpc/grpc-js';
-import { changeIn } from '@pact-journal/journal-auth/internal/roles';
-import { fromJson, identityFromWire, journal, toJson } from '@pact-journal/journal-proto';
-import {
-  appendChecked,
-  entrySeq,
-  foldNames,
-  parseNewEntry,
-  type Change,
-  type Identity,
-  type JournalCommand,
-  type JournalState,
-} from '@pact-journal/journal-state';
+import { identityFromWire, journal, toJson } from '@pact-journal/journal-proto';
+import { entrySeq, foldNames, type Change, type JournalState } from '@pact-journal/journal-state';
 import { RULES_FOR_LONG_HISTORIES } from '@pact-journal/journal-state/internal/commands';
 import {
   CANNOT_TAKE_PART,
-  parseRolloutPlan,
   rolloutName,
   type ActiveRollout,
   type ListedRollout,
@@ -25,7 +14,6 @@ import {
   notFound,
   readableBy,
   runWithPauses,
-  stagedStart,
   validationError,
   withLimits,
   type ServiceMethods,
@@ -50,8 +38,6 @@ import { reviewStatus } from './slurm/review.ts';
 import type { UndoWatch } from './undo-watch.ts';
 
 const methods = withLimits(journal.RolloutServiceDefinition, {
-  previewRollout: { size: 'largest' },
-  startRollout: { size: 'largest' },
   steerRollout: { size: 'largest' },
 });
 const ENDED_MAX = 100;
@@ -79,13 +65,6 @@ export function rolloutService(
   { driver, waits, contacts, fleet, news, observations, outputs, slurm, undos }: RolloutServiceOptions,
 ): ServiceMethods<typeof methods> {
   const { rpc, writer, journal: state } = context;
-  const submit = async (
-    command: JournalCommand,
-    id: string | undefined,
-  ): Promise<journal.StartRolloutResponse> => {
-    const { sequence = 0, pendingApproval, index, term } = await writer.submit(command, id);
-    return { receipt: { index, term }, sequence, pendingApproval };
-  };
   const olderNodes = new OlderNodes(fleet, context.timers);
   const withoutSigns = async (id: number, active: ActiveRollout | undefined): Promise<readonly string[]> => {
     const [newest = id] = state().rollouts.newestIds();
@@ -95,21 +74,6 @@ export function rolloutService(
     return [...older].filter((nodeId) => affected.has(nodeId)).sort();
   };
   return {
-    startRollout: rpc.write(methods.startRollout, async (request, { requestId, author }) =>
-      submit(await stagedStart(state, startOf(request, author)), requestId),
-    ),
-    previewRollout: rpc.unary(methods.previewRollout, async ({ start }) => {
-      if (start === undefined) throw invalid('start: is missing');
-      const command = await stagedStart(state, startOf(start, undefined));
-      await context.checkLevel(command);
-      const result = state().check(command);
-      if (result?.type === 'ValidationError') return { refusal: result.reason, wantsApproval: false };
-      const wantsApproval =
-        command.type === 'AppendEntry'
-          ? state().wantsApproval(command.entry)
-          : state().review.wantsApproval(command.change);
-      return { refusal: '', wantsApproval };
-    }),
     steerRollout: rpc.write(methods.steerRollout, async (request, { requestId, author: proven, caller }) => {
       const { action, message, revision, sequence: id } = request;
       const step = STEPS.get(action);
@@ -154,7 +118,12 @@ export function rolloutService(
         step === 'undo'
           ? { id, reason, step }
           : { id, ...words, step, ...(wanted !== undefined && { wanted }) };
-      return submit({ author, rollout, type: 'StepRollout' }, requestId);
+      const {
+        index,
+        sequence = 0,
+        term,
+      } = await writer.submit({ author, rollout, type: 'StepRollout' }, requestId);
+      return { receipt: { index, term }, sequence };
     }),
     listRollouts: rpc.leader(methods.listRollouts, async ({ sequence, ended }, { caller }) => {
       const elsewhere = context.whoLeads();
@@ -252,27 +221,5 @@ function explainOff(
     const [place, contact] = [places.get(nodeId), nodes.get(nodeId)?.contact];
     const lacksChange = place?.wasOff === true && (contact?.entryCount ?? 0) <= place.wave;
     return lacksChange && contact?.subscribes === true ? CANNOT_TAKE_PART : output;
-  };
-}
-
-function startOf(
-  request: journal.StartRolloutRequest,
-  proven: Identity | undefined,
-): Extract<JournalCommand, { readonly type: 'AppendEntry' | 'CommitChange' }> {
-  const { change, entry, message, plan, policyRef, replace } = request;
-  if (change.length > 0 === entry.length > 0) throw invalid('change, entry: set exactly one of them');
-  const author = proven ?? identityFromWire(request.author);
-  const rollout = parseRolloutPlan(fromJson(plan, 'plan'), 'plan');
-  if (entry.length > 0) {
-    const command = appendChecked(parseNewEntry({ ...fromJson<object>(entry, 'entry'), author }, 'entry'));
-    return { ...command, ...(replace && { replace }), rollout };
-  }
-  return {
-    author,
-    change: changeIn(request),
-    ...(message === undefined ? {} : { message }),
-    ...(policyRef === undefined ? {} : { policy_ref: policyRef }),
-    rollout,
-    type: 'CommitChange',
   };
 }

@@ -8,10 +8,11 @@ import { expect, test } from 'vitest';
 import { OUTSIDER, twoClusters, VIEWER } from '../delivery/http.ts';
 import { asNode } from '../requests/http.ts';
 import { ADMIN, checks, type Site } from '../site.ts';
+import { change, send } from './requests.ts';
 
 const { listEntries } = journal.ConfigServiceDefinition;
 const { listJournalEntries, searchEntries } = journal.JournalQueryServiceDefinition;
-const { startRollout, steerRollout } = journal.RolloutServiceDefinition;
+const { steerRollout } = journal.RolloutServiceDefinition;
 const PLAN = { healthy_seconds: 30, silent_seconds: 90, timeout_seconds: 600, waves: '100%' };
 const valueIn = (VCluster: string, value: string) => ({
   scope: { VCluster },
@@ -25,15 +26,8 @@ const steer = ({ group }: Site, caller: Caller, fields: Partial<journal.SteerRol
 async function abortedSite() {
   const site = await twoClusters();
   site.node('m1').follow(checks('checking'));
-  const subject = {
-    change: toJson({ values: [valueIn('ml', 'hidden-value')] }),
-    policyRef: 'site:hidden-site',
-  };
-  const { sequence } = await site.group.leader.call(
-    OUTSIDER,
-    startRollout,
-    journal.StartRolloutRequest.create({ ...subject, plan: toJson(PLAN) }),
-  );
+  const subject = change({ values: [valueIn('ml', 'hidden-value')] }, { policyRef: 'site:hidden-site' });
+  const { sequence = -1 } = await send(site, subject, PLAN, {}, OUTSIDER);
   await site.pass(2);
   await steer(site, OUTSIDER, { sequence, action: 'abort', message: 'hidden-mistake' });
   return { sequence, site };
@@ -87,13 +81,16 @@ test('the record of a site can have only scopes that its author reads, and only 
 test('a rollout cannot be aborted while its first entry is on its way, because its scope is unknown', async () => {
   const site = await twoClusters();
   const sequence = site.state.entryCount;
-  const start = { change: toJson({ values: [valueIn('lab', '1')] }), plan: toJson(PLAN) };
+  const start = journal.SubmitChangeRequest.create({
+    subject: change({ values: [valueIn('lab', '1')] }),
+    options: toJson(PLAN),
+  });
   const { writer } = site.group.leader.host;
   const submit = writer.submit.bind(writer);
   // The rollout starts between the check of the abort and its proposal.
   writer.submit = async (...command) => {
     writer.submit = submit;
-    await site.group.leader.call(ADMIN, startRollout, journal.StartRolloutRequest.create(start));
+    await site.group.leader.call(ADMIN, journal.ChangeServiceDefinition.submitChange, start);
     return submit(...command);
   };
   await expect(steer(site, OUTSIDER, { sequence, action: 'abort' })).rejects.toThrow('does not exist');

@@ -1,15 +1,15 @@
 /** Who can steer a rollout, and what each role reads about it. */
 import { status } from '@grpc/grpc-js';
-import { fromJson, identityToWire, journal, toJson } from '@pact-journal/journal-proto';
+import { fromJson, journal } from '@pact-journal/journal-proto';
 import type { ChangeOverview } from '@pact-journal/journal-state/internal/effect';
 import type { ListedRollout } from '@pact-journal/journal-state/internal/rollouts';
 import { aCommit, anIdentity } from '@pact-journal/journal-state/testing';
 import { expect, test } from 'vitest';
 import { declareSecret, OPERATOR, OUTSIDER, twoClusters, VIEWER } from '../delivery/http.ts';
 import { ADMIN, checks, SYSCTL, type Site } from '../site.ts';
+import { entry, send } from './requests.ts';
 
-const { getOverview, listRollouts, previewRollout, startRollout, steerRollout } =
-  journal.RolloutServiceDefinition;
+const { getOverview, listRollouts, steerRollout } = journal.RolloutServiceDefinition;
 const PLAN = { healthy_seconds: 1, silent_seconds: 90, timeout_seconds: 600, waves: '100%' };
 const OUTPUT = 'services a.service: failed: the key is 1234';
 
@@ -21,12 +21,8 @@ async function list({ group }: Site, user: typeof ADMIN, request: journal.ListRo
   return rollouts.map((each) => fromJson<ListedRollout>(each, 'rollout'));
 }
 
-const startOf = (scope: Parameters<typeof aCommit>[0]) =>
-  journal.StartRolloutRequest.create({
-    entry: toJson(aCommit(scope, SYSCTL)),
-    plan: toJson(PLAN),
-    author: identityToWire(anIdentity()),
-  });
+const start = (site: Site, user: typeof ADMIN, scope: Parameters<typeof aCommit>[0], fields = {}) =>
+  send(site, entry(aCommit(scope, SYSCTL)), PLAN, fields, user);
 
 async function openRollout() {
   const site = await twoClusters();
@@ -75,10 +71,10 @@ test('a rollout is hidden from other virtual clusters', async () => {
 });
 
 test('an operator sees only their own nodes in a global rollout and in its undo', async () => {
-  const site = await twoClusters();
+  const site = await twoClusters({ rollout: undefined });
   for (const name of ['n1', 'n2', 'm1'])
     site.node(name).follow((header) => ({ ...checks('checking')(header), level: 1 }));
-  const { sequence } = await site.group.leader.call(ADMIN, startRollout, startOf('Global'));
+  const { sequence = -1 } = await start(site, ADMIN, 'Global');
   await site.pass(5);
   const textFor = async (user: typeof ADMIN) =>
     JSON.stringify(await list(site, user, { sequence, ended: 0 }));
@@ -108,11 +104,10 @@ test('the list has all open rollouts, and as many ended ones as requested', asyn
 
 test('an operator starts a rollout in their own name, and only in their virtual cluster', async () => {
   const site = await twoClusters();
-  const { leader } = site.group;
-  await expect(leader.call(OUTSIDER, startRollout, startOf({ VCluster: 'lab' }))).rejects.toMatchObject({
+  await expect(start(site, OUTSIDER, { VCluster: 'lab' })).rejects.toMatchObject({
     code: status.PERMISSION_DENIED,
   });
-  const { sequence } = await leader.call(OPERATOR, startRollout, startOf({ VCluster: 'lab' }));
+  const { sequence = -1 } = await start(site, OPERATOR, { VCluster: 'lab' });
   expect((await site.status(sequence)).author).toBe(OPERATOR.principal);
 });
 
@@ -121,10 +116,8 @@ test.each([false, true])(
   async (wantsApproval) => {
     const site = await twoClusters({ two_person_approval: wantsApproval });
     const { entryCount } = site.state;
-    const preview = await site.group.leader.call(ADMIN, previewRollout, {
-      start: startOf({ VCluster: 'lab' }),
-    });
-    expect([preview, site.state.entryCount]).toEqual([{ refusal: '', wantsApproval }, entryCount]);
+    const { outcome } = await start(site, ADMIN, { VCluster: 'lab' }, { dryRun: true });
+    expect([outcome, site.state.entryCount]).toEqual([wantsApproval ? 'approval' : 'rollout', entryCount]);
   },
 );
 

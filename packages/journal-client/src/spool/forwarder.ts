@@ -21,7 +21,7 @@ export interface ForwarderHost {
 /** Timeout of one attempt for a batch. The next attempt uses the same request IDs. */
 const ATTEMPT_DEADLINE_MS = 30_000;
 
-/** Reasons that may disappear, such as an expired token, a missing role or an older server. */
+/** Reasons that may disappear, such as an expired token, a missing role or a wrong endpoint. */
 const LATER: ReadonlySet<number> = new Set<number>([
   status.UNAUTHENTICATED,
   status.PERMISSION_DENIED,

@@ -1,15 +1,13 @@
 /** Sends a change with `SubmitChange`. */
-import { status } from '@grpc/grpc-js';
 import { fromJson, identityToWire, journal, toJson } from '@pact-journal/journal-proto';
 import { parseNewEntry, type ConfigEntry } from '@pact-journal/journal-state';
 import type { Calls } from '../calls.ts';
 import { LONG_CALL } from '../changes.ts';
-import { isJournalClientError, JournalClientError } from '../errors.ts';
+import { JournalClientError } from '../errors.ts';
 import { asClientError } from '../failures.ts';
 import { receiptFromWire } from '../mapping.ts';
 import { policyRequest } from '../policies.ts';
 import { timeoutsFor } from '../rollouts.ts';
-import { submitToOlderMembers, type ReleasedCalls } from './older-members.ts';
 import type { ChangeRequest, SubmitOptions, SubmitResult } from './types.ts';
 
 const { submitChange } = journal.ChangeServiceDefinition;
@@ -87,16 +85,12 @@ async function send(
 
 export async function submit(
   calls: Calls,
-  released: ReleasedCalls,
   request: ChangeRequest,
   options: SubmitOptions,
 ): Promise<SubmitResult> {
   const doing = options.dryRun === true ? 'checking a change' : 'submitting a change';
   try {
-    const result = await send(calls, doing, request, options).catch((error: unknown) => {
-      if (!isJournalClientError(error) || error.grpcCode !== Number(status.UNIMPLEMENTED)) throw error;
-      return submitToOlderMembers(released, request, options);
-    });
+    const result = await send(calls, doing, request, options);
     if (!result.refusal || options.withRefusal === true) return result;
     throw new JournalClientError('refused', `the journal would refuse this: ${result.refusal}`);
   } catch (error) {

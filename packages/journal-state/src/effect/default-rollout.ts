@@ -1,24 +1,10 @@
 /** Combines the policies of the virtual clusters that a change reaches with the options of its command. */
-import { arrayOf, objectOf, type Parser } from '../parse/object.ts';
-import { parsePolicy } from '../parse/policy.ts';
-import { optional, parseRolloutPlan } from '../parse/rollout.ts';
-import { DELIVERY_FIELDS } from '../parse/submission.ts';
+import { parseRolloutPlan } from '../parse/rollout.ts';
 import { waveSizes } from '../parse/waves.ts';
 import type { RolloutPlan } from '../rollout-types.ts';
 import { countOf, ROLLING_DEFAULTS } from '../rollouts/settings.ts';
 import type { DeliveryOptions } from '../submission-types.ts';
 import type { VClusterPolicy } from '../types.ts';
-
-/** The options of `DescribeEffect`, with which older clients choose a method. */
-export interface RolloutOptions extends DeliveryOptions {
-  /** The policies after the change, for the first request, which does not contain the change. */
-  readonly policies?: readonly VClusterPolicy[] | undefined;
-}
-
-export const parseRolloutOptions: Parser<RolloutOptions> = objectOf<RolloutOptions>({
-  ...DELIVERY_FIELDS,
-  policies: optional(arrayOf((json, path) => parsePolicy(json, undefined, path), 'an array')),
-});
 
 /** Returns true if the options ask for a rolling plan even without the policy. */
 export function asksForRolling({
@@ -89,7 +75,7 @@ function smallestWaves(candidates: readonly string[], total: number): string {
 /** Returns the plan for a change of `total` nodes. The most careful value of the policies wins. */
 export function rollingPlanOf(
   policies: readonly VClusterPolicy[],
-  options: RolloutOptions,
+  options: DeliveryOptions,
   total: number,
 ): RolloutPlan {
   const opted = policies.filter(({ rollout }) => rollout !== undefined);

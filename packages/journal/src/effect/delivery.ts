@@ -1,13 +1,13 @@
 /** Decides whether a proposed change becomes a rollout, from the policies and from the nodes that are running. */
 import type { ComputeNodeId, JournalState } from '@pact-journal/journal-state';
 import type { Steps } from '@pact-journal/journal-state/internal/config';
+import type { DeliveryOptions } from '@pact-journal/journal-state/internal/effect';
 import {
   asksForRolling,
   POLICY_ADVICE,
   rollingPlanOf,
   strictPlanOf,
   type ChangeDelivery,
-  type RolloutOptions,
 } from '@pact-journal/journal-state/internal/rollouts';
 import type { Compared, Reader } from './describe.ts';
 import { hostsOf, nodesAmong } from './findings.ts';
@@ -63,11 +63,11 @@ function* untriedPackages(
   return `with manage_packages, ${nodes} would install and remove the declared packages at once, without a rollout: pass --now to accept that`;
 }
 
-/** A client of the released methods chooses a strict plan itself, so only a superseding change gets one here. */
+/** Returns the plan of the rollout, or the reason why there is none. */
 export function* deliveryOf(
   { state, rights, supersedes = false }: Reader,
   compared: Compared,
-  options: RolloutOptions,
+  options: DeliveryOptions,
   isRunning: (id: ComputeNodeId) => boolean,
 ): Steps<ChangeDelivery> {
   const { after, before, findings } = compared;
@@ -123,7 +123,7 @@ export function* deliveryOf(
     return {
       has_policy,
       ...(available.size > 0 && options.waves === undefined && { note: UNPROTECTED }),
-      ...(supersedes && options.waves !== undefined && { plan: strictPlanOf(options, nodes.size) }),
+      ...(options.waves !== undefined && { plan: strictPlanOf(options, nodes.size) }),
     };
   if (has_policy && options.waves === undefined) {
     if (nodes.size === 0) return { has_policy };

@@ -5,7 +5,7 @@ import { parsePolicy } from '@pact-journal/journal-state';
 import type { Proposed, Steps } from '@pact-journal/journal-state/internal/config';
 import type { JournalState } from '@pact-journal/journal-state';
 import type { Effect } from '@pact-journal/journal-state/internal/effect';
-import { effectBetween, NO_EFFECT, proposedEffect, storedEffect, type Reader } from './describe.ts';
+import { effectBetween, proposedEffect, storedEffect, type Reader } from './describe.ts';
 import { unsupportedNotes } from './notes.ts';
 import { readableEntryAt } from './readable-part.ts';
 import type { CallContext, ServiceMethods } from '../rpc/rpc.ts';
@@ -14,10 +14,8 @@ import type { JournalMember } from '../member/member.ts';
 import { runWithPauses } from '../rpc/pages.ts';
 import { entryInSteps } from './preview.ts';
 import { withLimits } from '../rpc/request-limits.ts';
-import { asksForRolling, parseRolloutOptions } from '@pact-journal/journal-state/internal/rollouts';
 import { checkNotes } from './check-notes.ts';
-import { deliveryOf } from './delivery.ts';
-import { disklessNotes, rolloutNotes, summaryOf } from './rollout-notes.ts';
+import { disklessNotes, rolloutNotes } from './rollout-notes.ts';
 import type { ComparisonResult, ComparisonRunner } from './comparisons.ts';
 import { checkTarget, completed, contentOf, PLAIN_COMMIT } from './proposals.ts';
 
@@ -36,48 +34,27 @@ export function effectMethod(
       const planned = await ofRequest(request.sequence, call);
       if (planned !== undefined) return { effect: toJson(planned) };
     }
-    // Only clients that cannot use SubmitChange ask for the delivery.
-    const { onlyDelivery = false, rolloutOptions } = request;
-    const options =
-      rolloutOptions && parseRolloutOptions(fromJson(rolloutOptions, 'rollout_options'), 'rollout_options');
-    const has_policy =
-      state.review.hasRolloutPolicy() ||
-      options?.policies?.some(({ rollout }) => rollout !== undefined) === true;
-    const isOnlyNote = onlyDelivery && !has_policy && !asksForRolling(options ?? {});
-    if (onlyDelivery && request.changes.length + request.entries.length === 0) {
-      const matters = !isOnlyNote || (await comparisons.hasRunningNodes(await comparisons.presence(true)));
-      return { effect: toJson({ ...NO_EFFECT, ...(matters && { delivery: { has_policy } }) }) };
-    }
-    const complete = async ({ compared, effect, reader }: ComparisonResult): Promise<object> => {
+    const complete = async ({ compared, effect }: ComparisonResult): Promise<object> => {
       const mark = compared?.changes[0]?.rollout;
-      if (compared === undefined || (compared.findings.needs.size === 0 && !options && !mark)) return effect;
-      const { contacts, isRunning } = await comparisons.presence(isOnlyNote);
-      const delivery = options && (await runWithPauses(deliveryOf(reader, compared, options, isRunning)));
-      if (onlyDelivery) return { ...NO_EFFECT, delivery };
-      const plan = mark?.step === 'start' ? mark.plan : delivery?.plan;
+      if (compared === undefined || (compared.findings.needs.size === 0 && !mark)) return effect;
+      const { contacts } = await comparisons.presence();
+      const plan = mark?.step === 'start' ? mark.plan : undefined;
       const notes = [
         ...(effect.notes ?? []),
         ...(await runWithPauses(unsupportedNotes(compared.findings.needs, contacts))),
         ...(request.sequence === undefined
           ? await runWithPauses(disklessNotes(compared, plan, contacts))
           : []),
-        ...summaryOf(delivery ?? {}),
-        ...(request.sequence === undefined && (plan ?? options?.waves) !== undefined
+        ...(request.sequence === undefined && plan !== undefined
           ? await runWithPauses(checkNotes(state, compared, contacts))
           : []),
         ...(plan?.rolling ? await runWithPauses(rolloutNotes(compared, plan, contacts)) : []),
       ];
       const hasNotes = notes.length + compared.findings.needs.size > 0;
-      return { ...effect, ...(hasNotes && { notes }), delivery };
-    };
-    const settings = {
-      isOnlyNote,
-      isQueued: options?.queue,
-      rebootNodes: options?.reboot_nodes,
-      reboots: request.reboot,
+      return { ...effect, ...(hasNotes && { notes }) };
     };
     return {
-      effect: toJson(await comparisons.run(call, settings, (reader) => stepsOf(reader, request), complete)),
+      effect: toJson(await comparisons.run(call, {}, (reader) => stepsOf(reader, request), complete)),
     };
   });
 }

@@ -7,44 +7,31 @@ import type { JournalMember } from '../member/member.ts';
 import { effectMethod } from '../effect/effect-method.ts';
 import { groupsReadableBy } from '../effect/reader.ts';
 import { map, pages, pausing, runWithPauses, take } from '../rpc/pages.ts';
+import { invalid } from '../rpc/errors.ts';
 import { checkFollows } from '../rpc/follows.ts';
 import { readableBy } from '../services/readable.ts';
 import { withLimits } from '../rpc/request-limits.ts';
 import { effectOfApproval } from '../submit/approval.ts';
-import { changeCommand } from '../submit/commands.ts';
 import type { Planner } from '../submit/planner.ts';
-import { checkSiteName, mayReadAll } from '../writes/site-names.ts';
 import { submitMethod } from '../submit/submit-method.ts';
 import { writesIn } from './list-writes.ts';
 
 const methods = withLimits(journal.ChangeServiceDefinition, {
-  commitChange: { size: 'largest' },
   previewChange: { size: 'largest' },
 });
 const ITEMS_PER_MESSAGE = 2_000;
 
 export function changeService(context: JournalMember, planner: Planner): ServiceMethods<typeof methods> {
-  const { rpc, writer, journal: state } = context;
+  const { rpc, journal: state } = context;
   return {
     submitChange: submitMethod(context, planner),
-    commitChange: rpc.write(methods.commitChange, async (request, { requestId, author, caller }) => {
-      const command = await changeCommand(request, author);
-      await checkSiteName(command, state, mayReadAll(context, caller));
-      const { sequence = 0, pendingApproval = false, index, term } = await writer.submit(command, requestId);
-      return { receipt: { index, term }, sequence, pendingApproval };
-    }),
     previewChange: rpc.unary(methods.previewChange, async (request) => {
-      if (request.onlyReplaced === true) {
-        const change = changeIn(request);
-        const replaced = await runWithPauses(state().review.siteOrigins().replacedBy(change));
-        const turned_down = await runWithPauses(state().review.changes.turnedDownIn(change));
-        return { refusal: '', wantsApproval: false, replaced: toJson({ ...replaced, turned_down }) };
-      }
-      const command = await changeCommand(request, undefined);
-      await context.checkLevel(command);
-      const result = state().check(command);
-      if (result?.type === 'ValidationError') return { refusal: result.reason, wantsApproval: false };
-      return { refusal: '', wantsApproval: state().review.wantsApproval(command.change) };
+      if (request.onlyReplaced !== true)
+        throw invalid('only_replaced: must be true: to check a change, use SubmitChange with dry_run');
+      const change = changeIn(request);
+      const replaced = await runWithPauses(state().review.siteOrigins().replacedBy(change));
+      const turned_down = await runWithPauses(state().review.changes.turnedDownIn(change));
+      return { replaced: toJson({ ...replaced, turned_down }) };
     }),
     listWrites: rpc.stream(
       methods.listWrites,

@@ -41,6 +41,5 @@ export { atMember, statusMethods } from '../services/status-methods.ts';
 export { EARLIER_JOURNAL_CURSOR, earlierJournalOf, START_OVER_CURSOR } from '../writes/earlier-journal.ts';
 export { hashOf, storeCommand } from '../writes/store-command.ts';
 export type { Forecaster } from '../submit/forecast.ts';
-export { stagedStart } from '../submit/start.ts';
 export { JournalWriter, type WriteReceipt } from '../writes/writer.ts';
 export { readablePart } from '../effect/readable-part.ts';

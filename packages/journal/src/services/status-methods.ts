@@ -41,12 +41,11 @@ export function statusMethods(
       .unary(methods.listMembers, {}, passed, elsewhere, deadlineMs)
       .catch(members);
     group.node.off('leaderChange', abort);
-    return withLevels(answer, facts());
+    return answer;
   };
   return {
     listMembers: member.rpc.unary(methods.listMembers, (_request, context) => membersByLeader(context)),
-    getStatus: atMember(member, methods.getStatus, async ({ awaitLevel }, context) => {
-      if (awaitLevel === true) await member.levelWait.forRise();
+    getStatus: atMember(member, methods.getStatus, async (_request, context) => {
       const [details, byLeader] = await Promise.all([host.details(), membersByLeader(context)]);
       const { entryCount: entries, operationCount: operations, headHash } = state();
       return {
@@ -87,20 +86,6 @@ export function atMember<Request extends { readonly member?: number | undefined 
       throw new RpcError(status.NOT_FOUND, `member ${String(nodeId)} knows no member ${String(id)}`);
     return leaderClient.toMember(other, method, request, context);
   });
-}
-
-/** Adds what this member knows about feature levels, because an older leader reports none. */
-function withLevels(
-  { members }: journal.ListMembersResponse,
-  own: ClusterFacts,
-): { members: journal.MemberStatus[] } {
-  return {
-    members: members.map((member) => {
-      const known = member.featureLevel === undefined && own.members.find(({ id }) => id === member.id);
-      if (known === false || known === undefined) return member;
-      return { ...member, featureLevel: known.featureLevel, holdsFeatureLevel: known.holdsFeatureLevel };
-    }),
-  };
 }
 
 /**

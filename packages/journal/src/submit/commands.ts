@@ -1,4 +1,4 @@
-/** Turns requests into commands. `SubmitChange` and the released methods share this, so they check the same things. */
+/** Turns requests into commands. `SubmitChange` and the methods for nodes, groups and policies share this, so they check the same things. */
 import { setTimeout } from 'node:timers/promises';
 import { changeIn } from '@pact-journal/journal-auth/internal/roles';
 import {
@@ -30,7 +30,7 @@ const LARGE_BYTES = 256 * 1024;
 const HEARTBEAT_PAUSE_MS = 20;
 /** `parseNewEntry` drops the fields that the journal adds. Without one of these, the entry would mean something else. */
 const NOT_IN_NEW_ENTRIES = ['assignment', 'change', 'group', 'policy', 'rollout'];
-/** The author for older clients that send none, without authentication. */
+/** The author of a request that has none, without authentication. */
 export const UNNAMED: Identity = { principal: 'unknown', principal_type: 'Human', role: 'unknown' };
 
 /** Returns the command that would commit the change at once. `author`: from the credentials. */
@@ -70,7 +70,7 @@ export async function submittedCommand(
   }
 }
 
-export async function changeCommand(
+async function changeCommand(
   { change, message, policyRef, ...request }: journal.CommitChangeRequest,
   author: Identity | undefined,
 ): Promise<CommandOfType<'CommitChange'>> {
@@ -149,7 +149,7 @@ function setPolicyOf(
       `policy.vcluster_id: is ${named}, but the request is for ${vcluster_id}: use the same name`,
     );
   }
-  // An older client does not know these fields, and must not turn them off by accident.
+  // The Rust programs do not know these fields, and must not turn them off by accident.
   const given = request.policy && {
     ...request.policy,
     requiredRollout: request.policy.requiredRollout ?? present.required_rollout,

@@ -40,7 +40,7 @@ import {
 
 const { appendEntry } = journal.ConfigServiceDefinition;
 const { appendStream } = journal.JournalAppendServiceDefinition;
-const { commitChange, submitChange } = journal.ChangeServiceDefinition;
+const { submitChange } = journal.ChangeServiceDefinition;
 const { listOperations, recordOperation } = journal.AuditServiceDefinition;
 const { decideApproval, evaluate, updatePolicy } = policy.PolicyServiceDefinition;
 const SYSCTL = { kernel: { 'vm.a': '1' } };
@@ -86,7 +86,8 @@ describe('the author that a user claims is ignored', () => {
       entry: () => site.call(ADMIN, appendEntry, { entry: newEntryToWire(entry) }),
       stream: () => openStream(site, ADMIN)(entryItem({ ...entry, scope: LAB1 })),
       submission: () => site.call(ADMIN, submitChange, { subject: entryItem({ ...entry, scope: 'Global' }) }),
-      change: () => site.call(ADMIN, commitChange, { author, change }),
+      change: () =>
+        site.call(ADMIN, submitChange, { subject: { $case: 'change', value: { author, change } } }),
       move: () => site.call(ADMIN, nodes.assignNode, { author, nodeId: 'lab2', vclusterId: 'vault' }),
       moves: () =>
         site.call(ADMIN, nodes.assignNodes, { author, nodeIds: ['lab2', 'vault1'], vclusterId: 'lab' }),
@@ -201,7 +202,9 @@ describe('a request for approval', () => {
   it('cannot be required without an OpenID provider, because no person could approve', async () => {
     const site = await aSite({ hasProvider: false });
     const change = toJson({ policies: [{ vcluster_id: 'lab', fields: { two_person_approval: true } }] });
-    await expect(site.call(ADMIN, commitChange, { change })).rejects.toThrow('OpenID provider');
+    await expect(
+      site.call(ADMIN, submitChange, { subject: { $case: 'change', value: { author: undefined, change } } }),
+    ).rejects.toThrow('OpenID provider');
     await expect(
       site.call(ADMIN, updatePolicy, { vclusterId: 'lab', policy: policyToWire(PROTECTING) }),
     ).rejects.toThrow('OpenID provider');

@@ -105,7 +105,9 @@ describe('the next content of a secret file', () => {
       async (site) => {
         const { state_delta } = aCommit(LAB, { files: { [PATH]: await site.store(NEXT, {}, OPERATOR) } });
         const change = toJson({ values: [{ scope: LAB, state_delta }] });
-        await site.call(OPERATOR, journal.ChangeServiceDefinition.commitChange, { change });
+        await site.call(OPERATOR, journal.ChangeServiceDefinition.submitChange, {
+          subject: { $case: 'change', value: { author: undefined, change } },
+        });
       },
     ],
     ['after its hash', (site) => declare(site, hashOf(NEXT)).then(() => site.store(NEXT, {}, OPERATOR))],

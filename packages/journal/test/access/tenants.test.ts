@@ -298,9 +298,15 @@ const decisionOn = ({ state }: Site) => ({ pending: entrySeq(state.entryCount - 
 it('an operator can neither use the name of a foreign site nor read what it holds', async () => {
   const site = await aSite();
   const submit = (caller: Caller, scope: typeof LAB, name: string) =>
-    site.read(caller, changes.commitChange, {
-      change: toJson({ values: [valueIn(scope, name)] }),
-      policyRef: `site:${name}`,
+    site.read(caller, changes.submitChange, {
+      subject: {
+        $case: 'change',
+        value: {
+          author: undefined,
+          change: toJson({ values: [valueIn(scope, name)] }),
+          policyRef: `site:${name}`,
+        },
+      },
     });
   await submit(aUser('val', 'pact-ops-vault'), VAULT, 'theirs');
   expect(await submit(OPERATOR, LAB, 'theirs')).toBe(DENIED);

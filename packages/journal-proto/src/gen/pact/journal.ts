@@ -633,7 +633,7 @@ export const OverlayResponse: MessageFns<OverlayResponse> = {
   },
 };
 
-/** The service that older clients use. */
+/** The service that the Rust programs of pact call. The design fixes its names and numbers. */
 export type ConfigServiceDefinition = typeof ConfigServiceDefinition;
 export const ConfigServiceDefinition = {
   /**

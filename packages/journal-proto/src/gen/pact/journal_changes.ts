@@ -86,36 +86,16 @@ export interface CommitChangeRequest {
   policyRef?: string | undefined;
 }
 
-/** The appended entry. */
-export interface CommitChangeResponse {
-  /** The position in the Raft log. */
-  receipt:
-    | CommandReceipt
-    | undefined;
-  /** The entry with the change. */
-  sequence: number;
-  /** The entry is a PendingApproval. Its sequence is the ID of the approval. */
-  pendingApproval: boolean;
-}
-
-/** A change to check. */
+/** A proposed change. */
 export interface PreviewChangeRequest {
   /** The change as JSON. */
   change: Uint8Array;
-  /** The author. With authentication, the token decides. */
-  author:
-    | Identity
-    | undefined;
-  /** Returns only `replaced`. Servers before 0.18.0 ignore this field. */
+  /** Must be true, because this method does not check the change. */
   onlyReplaced?: boolean | undefined;
 }
 
-/** What would happen to the change. */
+/** What the change would replace. */
 export interface PreviewChangeResponse {
-  /** Why it would be refused. Empty if it would be accepted. */
-  refusal: string;
-  /** It would need approval by a second person. */
-  wantsApproval: boolean;
   /** The entries that have last changed what the change would replace, as JSON. */
   replaced?: Uint8Array | undefined;
 }
@@ -144,16 +124,6 @@ export interface DescribeEffectRequest {
   vclusterId: string;
   /** The contents that the proposed change would store. */
   contents: ProposedContent[];
-  /** The proposed change would be a rollout with reboots. */
-  reboot?:
-    | boolean
-    | undefined;
-  /** The rollout options of the command, as JSON. The effect then has a `delivery`, which says whether the change is a rollout. */
-  rolloutOptions?:
-    | Uint8Array
-    | undefined;
-  /** Returns only the `delivery`. Without a proposed change, it is missing if no policy has `rollout` and no node is running. */
-  onlyDelivery?: boolean | undefined;
 }
 
 /** The content of a file in a proposed change. It is not stored. */
@@ -182,13 +152,13 @@ export interface GetInverseRequest {
 
 /** The change that restores all keys, nodes and groups that the entry has changed. */
 export interface GetInverseResponse {
-  /** The change as JSON. Pass it to CommitChange unchanged. */
+  /** The change as JSON. Pass it to SubmitChange unchanged. */
   change: Uint8Array;
 }
 
 /** Lists the values of all groups. */
 export interface ListGroupValuesRequest {
-  /** Adds `origin` to each declaration, with the entry and its author. Servers up to 0.19.0 ignore this field. */
+  /** Adds `origin` to each declaration, with the entry and its author. */
   withOrigins?: boolean | undefined;
 }
 
@@ -202,7 +172,7 @@ export interface ListGroupValuesResponse {
 export interface ListSiteGroupsRequest {
   /** The `policy_ref` of the site's changes. */
   site: string;
-  /** Returns `holdings` in place of `names`. Servers before 0.18.0 ignore this field. */
+  /** Returns `holdings` in place of `names`. */
   holdings?: boolean | undefined;
 }
 
@@ -628,98 +598,14 @@ export const CommitChangeRequest: MessageFns<CommitChangeRequest> = {
   },
 };
 
-function createBaseCommitChangeResponse(): CommitChangeResponse {
-  return { receipt: undefined, sequence: 0, pendingApproval: false };
-}
-
-export const CommitChangeResponse: MessageFns<CommitChangeResponse> = {
-  encode(message: CommitChangeResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
-    if (message.receipt !== undefined) {
-      CommandReceipt.encode(message.receipt, writer.uint32(10).fork()).join();
-    }
-    if (message.sequence !== 0) {
-      writeUint64(writer.uint32(16), message.sequence);
-    }
-    if (message.pendingApproval !== false) {
-      writer.uint32(24).bool(message.pendingApproval);
-    }
-    return writer;
-  },
-
-  decode(input: BinaryReader | Uint8Array, length?: number): CommitChangeResponse {
-    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
-    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
-    if (previousRecursionDepth >= 100) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
-    }
-    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
-    try {
-      const end = length === undefined ? reader.len : reader.pos + length;
-      const message = createBaseCommitChangeResponse();
-      while (reader.pos < end) {
-        const tag = reader.uint32();
-        switch (tag >>> 3) {
-          case 1: {
-            if (tag !== 10) {
-              break;
-            }
-
-            message.receipt = CommandReceipt.decode(reader, reader.uint32());
-            continue;
-          }
-          case 2: {
-            if (tag !== 16) {
-              break;
-            }
-
-            message.sequence = readUint64(reader);
-            continue;
-          }
-          case 3: {
-            if (tag !== 24) {
-              break;
-            }
-
-            message.pendingApproval = reader.bool();
-            continue;
-          }
-        }
-        if ((tag & 7) === 4 || tag === 0) {
-          break;
-        }
-        reader.skip(tag & 7);
-      }
-      return message;
-    } finally {
-      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
-    }
-  },
-
-  create(base?: DeepPartial<CommitChangeResponse>): CommitChangeResponse {
-    return CommitChangeResponse.fromPartial(base ?? {});
-  },
-  fromPartial(object: DeepPartial<CommitChangeResponse>): CommitChangeResponse {
-    const message = createBaseCommitChangeResponse();
-    message.receipt = (object.receipt !== undefined && object.receipt !== null)
-      ? CommandReceipt.fromPartial(object.receipt)
-      : undefined;
-    message.sequence = object.sequence ?? 0;
-    message.pendingApproval = object.pendingApproval ?? false;
-    return message;
-  },
-};
-
 function createBasePreviewChangeRequest(): PreviewChangeRequest {
-  return { change: new Uint8Array(0), author: undefined, onlyReplaced: undefined };
+  return { change: new Uint8Array(0), onlyReplaced: undefined };
 }
 
 export const PreviewChangeRequest: MessageFns<PreviewChangeRequest> = {
   encode(message: PreviewChangeRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     if (message.change.length !== 0) {
       writer.uint32(10).bytes(message.change);
-    }
-    if (message.author !== undefined) {
-      Identity.encode(message.author, writer.uint32(18).fork()).join();
     }
     if (message.onlyReplaced !== undefined) {
       writer.uint32(24).bool(message.onlyReplaced);
@@ -748,14 +634,6 @@ export const PreviewChangeRequest: MessageFns<PreviewChangeRequest> = {
             message.change = reader.bytes();
             continue;
           }
-          case 2: {
-            if (tag !== 18) {
-              break;
-            }
-
-            message.author = Identity.decode(reader, reader.uint32());
-            continue;
-          }
           case 3: {
             if (tag !== 24) {
               break;
@@ -782,26 +660,17 @@ export const PreviewChangeRequest: MessageFns<PreviewChangeRequest> = {
   fromPartial(object: DeepPartial<PreviewChangeRequest>): PreviewChangeRequest {
     const message = createBasePreviewChangeRequest();
     message.change = object.change ?? new Uint8Array(0);
-    message.author = (object.author !== undefined && object.author !== null)
-      ? Identity.fromPartial(object.author)
-      : undefined;
     message.onlyReplaced = object.onlyReplaced ?? undefined;
     return message;
   },
 };
 
 function createBasePreviewChangeResponse(): PreviewChangeResponse {
-  return { refusal: "", wantsApproval: false, replaced: undefined };
+  return { replaced: undefined };
 }
 
 export const PreviewChangeResponse: MessageFns<PreviewChangeResponse> = {
   encode(message: PreviewChangeResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
-    if (message.refusal !== "") {
-      writer.uint32(10).string(message.refusal);
-    }
-    if (message.wantsApproval !== false) {
-      writer.uint32(16).bool(message.wantsApproval);
-    }
     if (message.replaced !== undefined) {
       writer.uint32(26).bytes(message.replaced);
     }
@@ -821,22 +690,6 @@ export const PreviewChangeResponse: MessageFns<PreviewChangeResponse> = {
       while (reader.pos < end) {
         const tag = reader.uint32();
         switch (tag >>> 3) {
-          case 1: {
-            if (tag !== 10) {
-              break;
-            }
-
-            message.refusal = reader.string();
-            continue;
-          }
-          case 2: {
-            if (tag !== 16) {
-              break;
-            }
-
-            message.wantsApproval = reader.bool();
-            continue;
-          }
           case 3: {
             if (tag !== 26) {
               break;
@@ -862,8 +715,6 @@ export const PreviewChangeResponse: MessageFns<PreviewChangeResponse> = {
   },
   fromPartial(object: DeepPartial<PreviewChangeResponse>): PreviewChangeResponse {
     const message = createBasePreviewChangeResponse();
-    message.refusal = object.refusal ?? "";
-    message.wantsApproval = object.wantsApproval ?? false;
     message.replaced = object.replaced ?? undefined;
     return message;
   },
@@ -879,9 +730,6 @@ function createBaseDescribeEffectRequest(): DescribeEffectRequest {
     policy: undefined,
     vclusterId: "",
     contents: [],
-    reboot: undefined,
-    rolloutOptions: undefined,
-    onlyDelivery: undefined,
   };
 }
 
@@ -910,15 +758,6 @@ export const DescribeEffectRequest: MessageFns<DescribeEffectRequest> = {
     }
     for (const v of message.contents ?? []) {
       ProposedContent.encode(v!, writer.uint32(66).fork()).join();
-    }
-    if (message.reboot !== undefined) {
-      writer.uint32(72).bool(message.reboot);
-    }
-    if (message.rolloutOptions !== undefined) {
-      writer.uint32(82).bytes(message.rolloutOptions);
-    }
-    if (message.onlyDelivery !== undefined) {
-      writer.uint32(88).bool(message.onlyDelivery);
     }
     return writer;
   },
@@ -1000,30 +839,6 @@ export const DescribeEffectRequest: MessageFns<DescribeEffectRequest> = {
             message.contents.push(ProposedContent.decode(reader, reader.uint32()));
             continue;
           }
-          case 9: {
-            if (tag !== 72) {
-              break;
-            }
-
-            message.reboot = reader.bool();
-            continue;
-          }
-          case 10: {
-            if (tag !== 82) {
-              break;
-            }
-
-            message.rolloutOptions = reader.bytes();
-            continue;
-          }
-          case 11: {
-            if (tag !== 88) {
-              break;
-            }
-
-            message.onlyDelivery = reader.bool();
-            continue;
-          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1051,9 +866,6 @@ export const DescribeEffectRequest: MessageFns<DescribeEffectRequest> = {
     message.policy = object.policy ?? undefined;
     message.vclusterId = object.vclusterId ?? "";
     message.contents = object.contents?.map((e) => ProposedContent.fromPartial(e)) || [];
-    message.reboot = object.reboot ?? undefined;
-    message.rolloutOptions = object.rolloutOptions ?? undefined;
-    message.onlyDelivery = object.onlyDelivery ?? undefined;
     return message;
   },
 };
@@ -1720,12 +1532,12 @@ export const ListWritesResponse: MessageFns<ListWritesResponse> = {
   },
 };
 
-/** Changes that span several scopes, such as a whole site. They need feature level 5. */
+/** Changes that span several scopes, such as a whole site. */
 export type ChangeServiceDefinition = typeof ChangeServiceDefinition;
 export const ChangeServiceDefinition = {
   /**
    * Plans any change, and then holds it for approval, rolls it out or commits it. It replaces what it overlaps in open rollouts.
-   * Forwarded to the leader. UNIMPLEMENTED below feature level 16.
+   * Forwarded to the leader.
    */
   submitChange: {
     path: "/pact.journal.ChangeService/SubmitChange" as const,
@@ -1737,18 +1549,7 @@ export const ChangeServiceDefinition = {
       asBuffer(SubmitChangeResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): SubmitChangeResponse => SubmitChangeResponse.decode(value),
   },
-  /** Appends one entry with the whole change, or changes nothing. Forwarded to the leader. */
-  commitChange: {
-    path: "/pact.journal.ChangeService/CommitChange" as const,
-    requestStream: false as const,
-    responseStream: false as const,
-    requestSerialize: (value: CommitChangeRequest): Buffer => asBuffer(CommitChangeRequest.encode(value).finish()),
-    requestDeserialize: (value: Buffer): CommitChangeRequest => CommitChangeRequest.decode(value),
-    responseSerialize: (value: CommitChangeResponse): Buffer =>
-      asBuffer(CommitChangeResponse.encode(value).finish()),
-    responseDeserialize: (value: Buffer): CommitChangeResponse => CommitChangeResponse.decode(value),
-  },
-  /** Returns whether the journal would accept a change now. Changes nothing. */
+  /** Returns the entries whose work a change would replace. Changes nothing. To check a change, use SubmitChange with `dry_run`. */
   previewChange: {
     path: "/pact.journal.ChangeService/PreviewChange" as const,
     requestStream: false as const,
@@ -1759,7 +1560,7 @@ export const ChangeServiceDefinition = {
       asBuffer(PreviewChangeResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): PreviewChangeResponse => PreviewChangeResponse.decode(value),
   },
-  /** Describes what a change does, as far as the caller can read it. Works at every feature level. Servers before 0.4.0 lack it. */
+  /** Describes what a change does, as far as the caller can read it. */
   describeEffect: {
     path: "/pact.journal.ChangeService/DescribeEffect" as const,
     requestStream: false as const,
@@ -1773,7 +1574,7 @@ export const ChangeServiceDefinition = {
   },
   /**
    * Streams only the committed declarations of ConfigService.ListEntries, with one message per scope. Only for administrators.
-   * Accepts `x-pact-follows`. Servers up to 0.19.0 lack it.
+   * Accepts `x-pact-follows`.
    */
   listWrites: {
     path: "/pact.journal.ChangeService/ListWrites" as const,
@@ -1806,7 +1607,7 @@ export const ChangeServiceDefinition = {
       asBuffer(ListGroupValuesResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): ListGroupValuesResponse => ListGroupValuesResponse.decode(value),
   },
-  /** Lists the groups whose nodes a site has set. Servers before 0.4.0 lack it. */
+  /** Lists the groups whose nodes a site has set. */
   listSiteGroups: {
     path: "/pact.journal.ChangeService/ListSiteGroups" as const,
     requestStream: false as const,
@@ -1823,32 +1624,30 @@ export const ChangeServiceDefinition = {
 export interface ChangeServiceServer extends UntypedServiceImplementation {
   /**
    * Plans any change, and then holds it for approval, rolls it out or commits it. It replaces what it overlaps in open rollouts.
-   * Forwarded to the leader. UNIMPLEMENTED below feature level 16.
+   * Forwarded to the leader.
    */
   submitChange: handleUnaryCall<SubmitChangeRequest, SubmitChangeResponse>;
-  /** Appends one entry with the whole change, or changes nothing. Forwarded to the leader. */
-  commitChange: handleUnaryCall<CommitChangeRequest, CommitChangeResponse>;
-  /** Returns whether the journal would accept a change now. Changes nothing. */
+  /** Returns the entries whose work a change would replace. Changes nothing. To check a change, use SubmitChange with `dry_run`. */
   previewChange: handleUnaryCall<PreviewChangeRequest, PreviewChangeResponse>;
-  /** Describes what a change does, as far as the caller can read it. Works at every feature level. Servers before 0.4.0 lack it. */
+  /** Describes what a change does, as far as the caller can read it. */
   describeEffect: handleUnaryCall<DescribeEffectRequest, DescribeEffectResponse>;
   /**
    * Streams only the committed declarations of ConfigService.ListEntries, with one message per scope. Only for administrators.
-   * Accepts `x-pact-follows`. Servers up to 0.19.0 lack it.
+   * Accepts `x-pact-follows`.
    */
   listWrites: handleServerStreamingCall<ListWritesRequest, ListWritesResponse>;
   /** Returns the change that undoes an entry. */
   getInverse: handleUnaryCall<GetInverseRequest, GetInverseResponse>;
   /** Lists what the groups declare, for the groups whose nodes the caller can read. */
   listGroupValues: handleServerStreamingCall<ListGroupValuesRequest, ListGroupValuesResponse>;
-  /** Lists the groups whose nodes a site has set. Servers before 0.4.0 lack it. */
+  /** Lists the groups whose nodes a site has set. */
   listSiteGroups: handleServerStreamingCall<ListSiteGroupsRequest, ListSiteGroupsResponse>;
 }
 
 export interface ChangeServiceClient extends Client {
   /**
    * Plans any change, and then holds it for approval, rolls it out or commits it. It replaces what it overlaps in open rollouts.
-   * Forwarded to the leader. UNIMPLEMENTED below feature level 16.
+   * Forwarded to the leader.
    */
   submitChange(
     request: SubmitChangeRequest,
@@ -1865,23 +1664,7 @@ export interface ChangeServiceClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: SubmitChangeResponse) => void,
   ): ClientUnaryCall;
-  /** Appends one entry with the whole change, or changes nothing. Forwarded to the leader. */
-  commitChange(
-    request: CommitChangeRequest,
-    callback: (error: ServiceError | null, response: CommitChangeResponse) => void,
-  ): ClientUnaryCall;
-  commitChange(
-    request: CommitChangeRequest,
-    metadata: Metadata,
-    callback: (error: ServiceError | null, response: CommitChangeResponse) => void,
-  ): ClientUnaryCall;
-  commitChange(
-    request: CommitChangeRequest,
-    metadata: Metadata,
-    options: Partial<CallOptions>,
-    callback: (error: ServiceError | null, response: CommitChangeResponse) => void,
-  ): ClientUnaryCall;
-  /** Returns whether the journal would accept a change now. Changes nothing. */
+  /** Returns the entries whose work a change would replace. Changes nothing. To check a change, use SubmitChange with `dry_run`. */
   previewChange(
     request: PreviewChangeRequest,
     callback: (error: ServiceError | null, response: PreviewChangeResponse) => void,
@@ -1897,7 +1680,7 @@ export interface ChangeServiceClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: PreviewChangeResponse) => void,
   ): ClientUnaryCall;
-  /** Describes what a change does, as far as the caller can read it. Works at every feature level. Servers before 0.4.0 lack it. */
+  /** Describes what a change does, as far as the caller can read it. */
   describeEffect(
     request: DescribeEffectRequest,
     callback: (error: ServiceError | null, response: DescribeEffectResponse) => void,
@@ -1915,7 +1698,7 @@ export interface ChangeServiceClient extends Client {
   ): ClientUnaryCall;
   /**
    * Streams only the committed declarations of ConfigService.ListEntries, with one message per scope. Only for administrators.
-   * Accepts `x-pact-follows`. Servers up to 0.19.0 lack it.
+   * Accepts `x-pact-follows`.
    */
   listWrites(request: ListWritesRequest, options?: Partial<CallOptions>): ClientReadableStream<ListWritesResponse>;
   listWrites(
@@ -1949,7 +1732,7 @@ export interface ChangeServiceClient extends Client {
     metadata?: Metadata,
     options?: Partial<CallOptions>,
   ): ClientReadableStream<ListGroupValuesResponse>;
-  /** Lists the groups whose nodes a site has set. Servers before 0.4.0 lack it. */
+  /** Lists the groups whose nodes a site has set. */
   listSiteGroups(
     request: ListSiteGroupsRequest,
     options?: Partial<CallOptions>,

@@ -25,14 +25,7 @@ export interface GetStatusRequest {
    * The member that answers. Any other member forwards the call to it. If missing, the member that receives the call
    * answers.
    */
-  member?:
-    | number
-    | undefined;
-  /**
-   * If the feature level is about to rise, as in the first seconds of a cluster, the member answers after that. It waits
-   * at most 8 seconds.
-   */
-  awaitLevel?: boolean | undefined;
+  member?: number | undefined;
 }
 
 /** A member of the cluster. */
@@ -134,7 +127,7 @@ export interface GetStatusResponse {
     | undefined;
   /** The certificates that it uses and trusts. Empty without TLS. */
   certificates: CertificateStatus[];
-  /** The feature level of the cluster. No member writes anything above it. Missing on servers of version 0.1. */
+  /** The feature level of the cluster. No member writes anything above it. */
   featureLevel?: number | undefined;
 }
 
@@ -329,7 +322,7 @@ export interface GetDigestResponse {
   removed: boolean;
   /** A random ID that the cluster gets when it is created or restored. Empty before that. */
   groupId: string;
-  /** The member has a `backup.url`. Missing up to version 0.10. */
+  /** The member has a `backup.url`. */
   hasBackup?: boolean | undefined;
 }
 
@@ -405,16 +398,13 @@ export interface BootPeriod {
 }
 
 function createBaseGetStatusRequest(): GetStatusRequest {
-  return { member: undefined, awaitLevel: undefined };
+  return { member: undefined };
 }
 
 export const GetStatusRequest: MessageFns<GetStatusRequest> = {
   encode(message: GetStatusRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     if (message.member !== undefined) {
       writeUint64(writer.uint32(8), message.member);
-    }
-    if (message.awaitLevel !== undefined) {
-      writer.uint32(16).bool(message.awaitLevel);
     }
     return writer;
   },
@@ -440,14 +430,6 @@ export const GetStatusRequest: MessageFns<GetStatusRequest> = {
             message.member = readUint64(reader);
             continue;
           }
-          case 2: {
-            if (tag !== 16) {
-              break;
-            }
-
-            message.awaitLevel = reader.bool();
-            continue;
-          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -466,7 +448,6 @@ export const GetStatusRequest: MessageFns<GetStatusRequest> = {
   fromPartial(object: DeepPartial<GetStatusRequest>): GetStatusRequest {
     const message = createBaseGetStatusRequest();
     message.member = object.member ?? undefined;
-    message.awaitLevel = object.awaitLevel ?? undefined;
     return message;
   },
 };

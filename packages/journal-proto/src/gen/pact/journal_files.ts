@@ -102,7 +102,7 @@ export interface TargetVerdict {
 export interface FindMissingContentsResponse {
   /** Those of the request that the journal does not have. Secret ones are always included. */
   hashes: string[];
-  /** Missing if the request has no targets, if there is no leader, and from a server before version 0.7.0. */
+  /** Missing if the request has no targets, or if there is no leader. */
   verdicts?: TargetVerdicts | undefined;
 }
 
@@ -124,7 +124,7 @@ export interface GetFileResponse {
   content: Uint8Array;
   /** The hash in the journal. For a template, it is the hash of the template. */
   hash: string;
-  /** The one of the request. A server before version 0.4.0 ignores it, and returns none. */
+  /** The one of the request. */
   asOf?: number | undefined;
 }
 

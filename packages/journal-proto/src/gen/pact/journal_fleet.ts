@@ -161,7 +161,7 @@ export interface NodeContact {
   bootRefusal?:
     | number
     | undefined;
-  /** While it follows: the time since its last long poll has begun. Members up to 0.13.0 do not send it. */
+  /** While it follows: the time since its last long poll has begun. */
   pollAgoMs?: number | undefined;
 }
 

@@ -35,7 +35,7 @@ export interface ChangeRegistryResponse {
 export interface ListSessionsRequest {
   /** Only this node. Empty: all. */
   nodeId: string;
-  /** Only a part of all nodes. The first page is 0. Without it, and from older members: all at once. */
+  /** Only a part of all nodes. The first page is 0. Without it: all at once. */
   page?: number | undefined;
 }
 

@@ -72,7 +72,7 @@ export interface ListJournalEntriesRequest {
   since?:
     | string
     | undefined;
-  /** Adds the field `written` to each entry that has one. The hash does not cover it. Servers up to 0.20.0 ignore this field. */
+  /** Adds the field `written` to each entry that has one. The hash does not cover it. */
   withWritten?: boolean | undefined;
 }
 
@@ -109,11 +109,11 @@ export interface ListDeclarationsRequest {
   scope:
     | Scope
     | undefined;
-  /** Adds `origin` to each declaration, with the entry and its author. Servers up to 0.19.0 ignore this field. */
+  /** Adds `origin` to each declaration, with the entry and its author. */
   withOrigins?:
     | boolean
     | undefined;
-  /** Lists only this kind of item, such as `kernel`. Servers up to 0.19.0 ignore this field. */
+  /** Lists only this kind of item, such as `kernel`. */
   kind?: string | undefined;
 }
 
@@ -240,15 +240,15 @@ export interface SearchEntriesRequest {
   inherited: boolean;
   /** Returns only those entries. */
   onlyInherited: boolean;
-  /** With a scope in the filter: an entry for several nodes has that scope in place of their names. Servers up to 0.5.0 ignore it. */
+  /** With a scope in the filter: an entry for several nodes has that scope in place of their names. */
   withoutNodeLists?:
     | boolean
     | undefined;
-  /** Adds the field `counts` to each entry with values: how many items it has `added`, `modified` and `removed`. Servers up to 0.13.0 ignore it. */
+  /** Adds the field `counts` to each entry with values: how many items it has `added`, `modified` and `removed`. */
   withCounts?:
     | boolean
     | undefined;
-  /** Leaves out the steps of rollouts. Servers up to 0.19.0 ignore this field and the next two. */
+  /** Leaves out the steps of rollouts. */
   withoutSteps?:
     | boolean
     | undefined;
@@ -302,9 +302,9 @@ export interface SearchOperationsRequest {
   limit?:
     | number
     | undefined;
-  /** Returns only operations of these kinds. Servers up to version 0.4.0 ignore it. */
+  /** Returns only operations of these kinds. */
   operationTypes: OperationType[];
-  /** Returns only the operation with this ID. Servers up to version 0.4.0 ignore it. */
+  /** Returns only the operation with this ID. */
   operationId?: string | undefined;
 }
 

@@ -19,59 +19,11 @@ import {
 import { Identity, TextList } from "./config.ts";
 import { CommandReceipt } from "./journal_receipt.ts";
 
-/** A change, and how to roll it out. */
-export interface StartRolloutRequest {
-  /** A change as JSON, as in CommitChangeRequest. Empty if there is an entry. */
-  change: Uint8Array;
-  /** A Commit as JSON. It has its own message and policy_ref. */
-  entry: Uint8Array;
-  /** The entry also unsets the other keys of its kinds. */
-  replace: boolean;
-  /** JSON with `waves`, `healthy_seconds`, `silent_seconds`, `timeout_seconds` and optionally `reboot` and `rolling`. */
-  plan: Uint8Array;
-  /** The author. With authentication, the token decides. */
-  author:
-    | Identity
-    | undefined;
-  /** Why the change is made. */
-  message?:
-    | string
-    | undefined;
-  /** Stored in the entry. */
-  policyRef?: string | undefined;
-}
-
-/** The appended entry. */
-export interface StartRolloutResponse {
-  /** The position in the Raft log. */
-  receipt:
-    | CommandReceipt
-    | undefined;
-  /** The entry. It identifies the rollout, unless it waits for approval. */
-  sequence: number;
-  /** The entry is a PendingApproval. Its sequence is the ID of the approval. */
-  pendingApproval: boolean;
-}
-
-/** A rollout to check. */
-export interface PreviewRolloutRequest {
-  /** The request that would start it. */
-  start: StartRolloutRequest | undefined;
-}
-
-/** What would happen to the request. */
-export interface PreviewRolloutResponse {
-  /** Why it would be refused. Empty if it would be accepted. */
-  refusal: string;
-  /** It would need approval by a second person. */
-  wantsApproval: boolean;
-}
-
 /** What a person does with a rollout. */
 export interface SteerRolloutRequest {
   /** The entry that has started the rollout. */
   sequence: number;
-  /** `pause`, `resume` or `abort`. From feature level 16 on also `acknowledge`, which takes the ID of any change. */
+  /** `pause`, `resume`, `abort` or `acknowledge`. The last one takes the ID of any change. */
   action: string;
   /** The author. With authentication, the token decides. */
   author:
@@ -152,7 +104,7 @@ export interface ListFollowersResponse {
   slurmReports?:
     | TextList
     | undefined;
-  /** Changes whenever this member learns something that can concern a rollout. Missing on members before 0.21.0. */
+  /** Changes whenever this member learns something that can concern a rollout. */
   revision?: string | undefined;
 }
 
@@ -187,348 +139,6 @@ export interface GetOverviewResponse {
   /** The JSON that `status --json` prints as `overview`. */
   overview: Uint8Array;
 }
-
-function createBaseStartRolloutRequest(): StartRolloutRequest {
-  return {
-    change: new Uint8Array(0),
-    entry: new Uint8Array(0),
-    replace: false,
-    plan: new Uint8Array(0),
-    author: undefined,
-    message: undefined,
-    policyRef: undefined,
-  };
-}
-
-export const StartRolloutRequest: MessageFns<StartRolloutRequest> = {
-  encode(message: StartRolloutRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
-    if (message.change.length !== 0) {
-      writer.uint32(10).bytes(message.change);
-    }
-    if (message.entry.length !== 0) {
-      writer.uint32(18).bytes(message.entry);
-    }
-    if (message.replace !== false) {
-      writer.uint32(24).bool(message.replace);
-    }
-    if (message.plan.length !== 0) {
-      writer.uint32(34).bytes(message.plan);
-    }
-    if (message.author !== undefined) {
-      Identity.encode(message.author, writer.uint32(42).fork()).join();
-    }
-    if (message.message !== undefined) {
-      writer.uint32(50).string(message.message);
-    }
-    if (message.policyRef !== undefined) {
-      writer.uint32(58).string(message.policyRef);
-    }
-    return writer;
-  },
-
-  decode(input: BinaryReader | Uint8Array, length?: number): StartRolloutRequest {
-    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
-    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
-    if (previousRecursionDepth >= 100) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
-    }
-    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
-    try {
-      const end = length === undefined ? reader.len : reader.pos + length;
-      const message = createBaseStartRolloutRequest();
-      while (reader.pos < end) {
-        const tag = reader.uint32();
-        switch (tag >>> 3) {
-          case 1: {
-            if (tag !== 10) {
-              break;
-            }
-
-            message.change = reader.bytes();
-            continue;
-          }
-          case 2: {
-            if (tag !== 18) {
-              break;
-            }
-
-            message.entry = reader.bytes();
-            continue;
-          }
-          case 3: {
-            if (tag !== 24) {
-              break;
-            }
-
-            message.replace = reader.bool();
-            continue;
-          }
-          case 4: {
-            if (tag !== 34) {
-              break;
-            }
-
-            message.plan = reader.bytes();
-            continue;
-          }
-          case 5: {
-            if (tag !== 42) {
-              break;
-            }
-
-            message.author = Identity.decode(reader, reader.uint32());
-            continue;
-          }
-          case 6: {
-            if (tag !== 50) {
-              break;
-            }
-
-            message.message = reader.string();
-            continue;
-          }
-          case 7: {
-            if (tag !== 58) {
-              break;
-            }
-
-            message.policyRef = reader.string();
-            continue;
-          }
-        }
-        if ((tag & 7) === 4 || tag === 0) {
-          break;
-        }
-        reader.skip(tag & 7);
-      }
-      return message;
-    } finally {
-      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
-    }
-  },
-
-  create(base?: DeepPartial<StartRolloutRequest>): StartRolloutRequest {
-    return StartRolloutRequest.fromPartial(base ?? {});
-  },
-  fromPartial(object: DeepPartial<StartRolloutRequest>): StartRolloutRequest {
-    const message = createBaseStartRolloutRequest();
-    message.change = object.change ?? new Uint8Array(0);
-    message.entry = object.entry ?? new Uint8Array(0);
-    message.replace = object.replace ?? false;
-    message.plan = object.plan ?? new Uint8Array(0);
-    message.author = (object.author !== undefined && object.author !== null)
-      ? Identity.fromPartial(object.author)
-      : undefined;
-    message.message = object.message ?? undefined;
-    message.policyRef = object.policyRef ?? undefined;
-    return message;
-  },
-};
-
-function createBaseStartRolloutResponse(): StartRolloutResponse {
-  return { receipt: undefined, sequence: 0, pendingApproval: false };
-}
-
-export const StartRolloutResponse: MessageFns<StartRolloutResponse> = {
-  encode(message: StartRolloutResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
-    if (message.receipt !== undefined) {
-      CommandReceipt.encode(message.receipt, writer.uint32(10).fork()).join();
-    }
-    if (message.sequence !== 0) {
-      writeUint64(writer.uint32(16), message.sequence);
-    }
-    if (message.pendingApproval !== false) {
-      writer.uint32(24).bool(message.pendingApproval);
-    }
-    return writer;
-  },
-
-  decode(input: BinaryReader | Uint8Array, length?: number): StartRolloutResponse {
-    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
-    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
-    if (previousRecursionDepth >= 100) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
-    }
-    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
-    try {
-      const end = length === undefined ? reader.len : reader.pos + length;
-      const message = createBaseStartRolloutResponse();
-      while (reader.pos < end) {
-        const tag = reader.uint32();
-        switch (tag >>> 3) {
-          case 1: {
-            if (tag !== 10) {
-              break;
-            }
-
-            message.receipt = CommandReceipt.decode(reader, reader.uint32());
-            continue;
-          }
-          case 2: {
-            if (tag !== 16) {
-              break;
-            }
-
-            message.sequence = readUint64(reader);
-            continue;
-          }
-          case 3: {
-            if (tag !== 24) {
-              break;
-            }
-
-            message.pendingApproval = reader.bool();
-            continue;
-          }
-        }
-        if ((tag & 7) === 4 || tag === 0) {
-          break;
-        }
-        reader.skip(tag & 7);
-      }
-      return message;
-    } finally {
-      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
-    }
-  },
-
-  create(base?: DeepPartial<StartRolloutResponse>): StartRolloutResponse {
-    return StartRolloutResponse.fromPartial(base ?? {});
-  },
-  fromPartial(object: DeepPartial<StartRolloutResponse>): StartRolloutResponse {
-    const message = createBaseStartRolloutResponse();
-    message.receipt = (object.receipt !== undefined && object.receipt !== null)
-      ? CommandReceipt.fromPartial(object.receipt)
-      : undefined;
-    message.sequence = object.sequence ?? 0;
-    message.pendingApproval = object.pendingApproval ?? false;
-    return message;
-  },
-};
-
-function createBasePreviewRolloutRequest(): PreviewRolloutRequest {
-  return { start: undefined };
-}
-
-export const PreviewRolloutRequest: MessageFns<PreviewRolloutRequest> = {
-  encode(message: PreviewRolloutRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
-    if (message.start !== undefined) {
-      StartRolloutRequest.encode(message.start, writer.uint32(10).fork()).join();
-    }
-    return writer;
-  },
-
-  decode(input: BinaryReader | Uint8Array, length?: number): PreviewRolloutRequest {
-    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
-    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
-    if (previousRecursionDepth >= 100) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
-    }
-    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
-    try {
-      const end = length === undefined ? reader.len : reader.pos + length;
-      const message = createBasePreviewRolloutRequest();
-      while (reader.pos < end) {
-        const tag = reader.uint32();
-        switch (tag >>> 3) {
-          case 1: {
-            if (tag !== 10) {
-              break;
-            }
-
-            message.start = StartRolloutRequest.decode(reader, reader.uint32());
-            continue;
-          }
-        }
-        if ((tag & 7) === 4 || tag === 0) {
-          break;
-        }
-        reader.skip(tag & 7);
-      }
-      return message;
-    } finally {
-      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
-    }
-  },
-
-  create(base?: DeepPartial<PreviewRolloutRequest>): PreviewRolloutRequest {
-    return PreviewRolloutRequest.fromPartial(base ?? {});
-  },
-  fromPartial(object: DeepPartial<PreviewRolloutRequest>): PreviewRolloutRequest {
-    const message = createBasePreviewRolloutRequest();
-    message.start = (object.start !== undefined && object.start !== null)
-      ? StartRolloutRequest.fromPartial(object.start)
-      : undefined;
-    return message;
-  },
-};
-
-function createBasePreviewRolloutResponse(): PreviewRolloutResponse {
-  return { refusal: "", wantsApproval: false };
-}
-
-export const PreviewRolloutResponse: MessageFns<PreviewRolloutResponse> = {
-  encode(message: PreviewRolloutResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
-    if (message.refusal !== "") {
-      writer.uint32(10).string(message.refusal);
-    }
-    if (message.wantsApproval !== false) {
-      writer.uint32(16).bool(message.wantsApproval);
-    }
-    return writer;
-  },
-
-  decode(input: BinaryReader | Uint8Array, length?: number): PreviewRolloutResponse {
-    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
-    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
-    if (previousRecursionDepth >= 100) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
-    }
-    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
-    try {
-      const end = length === undefined ? reader.len : reader.pos + length;
-      const message = createBasePreviewRolloutResponse();
-      while (reader.pos < end) {
-        const tag = reader.uint32();
-        switch (tag >>> 3) {
-          case 1: {
-            if (tag !== 10) {
-              break;
-            }
-
-            message.refusal = reader.string();
-            continue;
-          }
-          case 2: {
-            if (tag !== 16) {
-              break;
-            }
-
-            message.wantsApproval = reader.bool();
-            continue;
-          }
-        }
-        if ((tag & 7) === 4 || tag === 0) {
-          break;
-        }
-        reader.skip(tag & 7);
-      }
-      return message;
-    } finally {
-      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
-    }
-  },
-
-  create(base?: DeepPartial<PreviewRolloutResponse>): PreviewRolloutResponse {
-    return PreviewRolloutResponse.fromPartial(base ?? {});
-  },
-  fromPartial(object: DeepPartial<PreviewRolloutResponse>): PreviewRolloutResponse {
-    const message = createBasePreviewRolloutResponse();
-    message.refusal = object.refusal ?? "";
-    message.wantsApproval = object.wantsApproval ?? false;
-    return message;
-  },
-};
 
 function createBaseSteerRolloutRequest(): SteerRolloutRequest {
   return { sequence: 0, action: "", author: undefined, message: undefined, revision: undefined, wanted: undefined };
@@ -1271,32 +881,9 @@ export const GetOverviewResponse: MessageFns<GetOverviewResponse> = {
   },
 };
 
-/** Gives a change to one wave of compute nodes at a time. It needs feature level 6. */
+/** Gives a change to one wave of compute nodes at a time. ChangeService.SubmitChange starts a rollout. */
 export type RolloutServiceDefinition = typeof RolloutServiceDefinition;
 export const RolloutServiceDefinition = {
-  /** Appends the entry that starts a rollout, or its PendingApproval. Forwarded to the leader. */
-  startRollout: {
-    path: "/pact.journal.RolloutService/StartRollout" as const,
-    requestStream: false as const,
-    responseStream: false as const,
-    requestSerialize: (value: StartRolloutRequest): Buffer => asBuffer(StartRolloutRequest.encode(value).finish()),
-    requestDeserialize: (value: Buffer): StartRolloutRequest => StartRolloutRequest.decode(value),
-    responseSerialize: (value: StartRolloutResponse): Buffer =>
-      asBuffer(StartRolloutResponse.encode(value).finish()),
-    responseDeserialize: (value: Buffer): StartRolloutResponse => StartRolloutResponse.decode(value),
-  },
-  /** Returns whether the journal would start the rollout now. Changes nothing. */
-  previewRollout: {
-    path: "/pact.journal.RolloutService/PreviewRollout" as const,
-    requestStream: false as const,
-    responseStream: false as const,
-    requestSerialize: (value: PreviewRolloutRequest): Buffer =>
-      asBuffer(PreviewRolloutRequest.encode(value).finish()),
-    requestDeserialize: (value: Buffer): PreviewRolloutRequest => PreviewRolloutRequest.decode(value),
-    responseSerialize: (value: PreviewRolloutResponse): Buffer =>
-      asBuffer(PreviewRolloutResponse.encode(value).finish()),
-    responseDeserialize: (value: Buffer): PreviewRolloutResponse => PreviewRolloutResponse.decode(value),
-  },
   /** Pauses, resumes or aborts a rollout. Forwarded to the leader. */
   steerRollout: {
     path: "/pact.journal.RolloutService/SteerRollout" as const,
@@ -1319,7 +906,7 @@ export const RolloutServiceDefinition = {
       asBuffer(ListRolloutsResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): ListRolloutsResponse => ListRolloutsResponse.decode(value),
   },
-  /** Returns whether each site is in effect, and the changes that need a person. Forwarded to the leader. Servers up to 0.19.0 lack it. */
+  /** Returns whether each site is in effect, and the changes that need a person. Forwarded to the leader. */
   getOverview: {
     path: "/pact.journal.RolloutService/GetOverview" as const,
     requestStream: false as const,
@@ -1343,53 +930,17 @@ export const RolloutServiceDefinition = {
 } as const;
 
 export interface RolloutServiceServer extends UntypedServiceImplementation {
-  /** Appends the entry that starts a rollout, or its PendingApproval. Forwarded to the leader. */
-  startRollout: handleUnaryCall<StartRolloutRequest, StartRolloutResponse>;
-  /** Returns whether the journal would start the rollout now. Changes nothing. */
-  previewRollout: handleUnaryCall<PreviewRolloutRequest, PreviewRolloutResponse>;
   /** Pauses, resumes or aborts a rollout. Forwarded to the leader. */
   steerRollout: handleUnaryCall<SteerRolloutRequest, SteerRolloutResponse>;
   /** Returns the rollouts that the caller can read, with their progress. Forwarded to the leader. */
   listRollouts: handleUnaryCall<ListRolloutsRequest, ListRolloutsResponse>;
-  /** Returns whether each site is in effect, and the changes that need a person. Forwarded to the leader. Servers up to 0.19.0 lack it. */
+  /** Returns whether each site is in effect, and the changes that need a person. Forwarded to the leader. */
   getOverview: handleUnaryCall<GetOverviewRequest, GetOverviewResponse>;
   /** Returns the compute nodes that follow this member. The leader asks each member. */
   listFollowers: handleUnaryCall<ListFollowersRequest, ListFollowersResponse>;
 }
 
 export interface RolloutServiceClient extends Client {
-  /** Appends the entry that starts a rollout, or its PendingApproval. Forwarded to the leader. */
-  startRollout(
-    request: StartRolloutRequest,
-    callback: (error: ServiceError | null, response: StartRolloutResponse) => void,
-  ): ClientUnaryCall;
-  startRollout(
-    request: StartRolloutRequest,
-    metadata: Metadata,
-    callback: (error: ServiceError | null, response: StartRolloutResponse) => void,
-  ): ClientUnaryCall;
-  startRollout(
-    request: StartRolloutRequest,
-    metadata: Metadata,
-    options: Partial<CallOptions>,
-    callback: (error: ServiceError | null, response: StartRolloutResponse) => void,
-  ): ClientUnaryCall;
-  /** Returns whether the journal would start the rollout now. Changes nothing. */
-  previewRollout(
-    request: PreviewRolloutRequest,
-    callback: (error: ServiceError | null, response: PreviewRolloutResponse) => void,
-  ): ClientUnaryCall;
-  previewRollout(
-    request: PreviewRolloutRequest,
-    metadata: Metadata,
-    callback: (error: ServiceError | null, response: PreviewRolloutResponse) => void,
-  ): ClientUnaryCall;
-  previewRollout(
-    request: PreviewRolloutRequest,
-    metadata: Metadata,
-    options: Partial<CallOptions>,
-    callback: (error: ServiceError | null, response: PreviewRolloutResponse) => void,
-  ): ClientUnaryCall;
   /** Pauses, resumes or aborts a rollout. Forwarded to the leader. */
   steerRollout(
     request: SteerRolloutRequest,
@@ -1422,7 +973,7 @@ export interface RolloutServiceClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: ListRolloutsResponse) => void,
   ): ClientUnaryCall;
-  /** Returns whether each site is in effect, and the changes that need a person. Forwarded to the leader. Servers up to 0.19.0 lack it. */
+  /** Returns whether each site is in effect, and the changes that need a person. Forwarded to the leader. */
   getOverview(
     request: GetOverviewRequest,
     callback: (error: ServiceError | null, response: GetOverviewResponse) => void,
