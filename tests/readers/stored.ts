@@ -20,11 +20,19 @@ import { toLogIndex } from '../../packages/raft-core/src/index.ts';
 import { checksum, hex32 } from '../../packages/wal-storage/src/checksum.ts';
 import { inspectWal, openWalStorage, repairWal } from '../../packages/wal-storage/src/index.ts';
 import { FaultyFileSystem } from '../../packages/wal-storage/src/testing/index.ts';
-import { root } from '../../scripts/lib/workspace.mjs';
+import { unpackFolder } from '../system/stored/archives.ts';
 import { edited, editSeeds as seeds, filesIn, type Files } from './edits.ts';
 import { accepts, once, type Target } from './target.ts';
 
-const RELEASE = join(root, 'tests/system/stored/releases/ee2626f1');
+function releasedFiles(name: 'data' | 'backup'): ReadonlyMap<string, Buffer> {
+  const folder = mkdtempSync(join(tmpdir(), 'pact-readers-'));
+  try {
+    unpackFolder('ee2626f1', name, folder);
+    return filesIn(folder);
+  } finally {
+    rmSync(folder, { recursive: true });
+  }
+}
 
 const textsOf = (files: ReadonlyMap<string, Buffer>, pattern: RegExp): Files =>
   new Map([...files].flatMap(([name, bytes]) => (pattern.test(name) ? [[name, String(bytes)]] : [])));
@@ -86,7 +94,7 @@ function sectionsOf(state: JournalState): Files {
   );
 }
 
-const dataFiles = once(() => filesIn(join(RELEASE, 'data')));
+const dataFiles = once(() => releasedFiles('data'));
 const dataTexts = once(() => textsOf(dataFiles(), /(?<!snap-1-1|snap-2-7)\.json$/u));
 
 const log: Target = {
@@ -163,7 +171,7 @@ const snapshots: Target = {
   },
 };
 
-const backupFiles = once(() => filesIn(join(RELEASE, 'backup')));
+const backupFiles = once(() => releasedFiles('backup'));
 /** In the order in which objects refer to each other, and without compression. */
 const backupTexts = once(
   (): Files =>

@@ -1,5 +1,5 @@
 /** Runs the clients of a real release against the present server, and the reverse. */
-import { cpSync, mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { JournalClient } from '@pact-journal/journal-client';
@@ -13,6 +13,7 @@ import {
 import { anOperation, aPolicy, aRollback, seq, vcluster } from '@pact-journal/journal-state/testing';
 import { expect, onTestFinished, test } from 'vitest';
 import { LocalCluster } from '../../system/backup/local-cluster.ts';
+import { unpackFolder } from '../../system/stored/archives.ts';
 import { all } from '../../system/stored/contents.ts';
 import { TestCluster } from '../../support/server/test-cluster.ts';
 import { loadRelease, present, type Program } from '../../system/upgrade/support/programs.ts';
@@ -153,9 +154,7 @@ test.runIf(release.level >= 5)(
     // This data has a group with values, and a TTL in `debug` that ends at the start.
     const dataDir = mkdtempSync(join(tmpdir(), 'pact-released-'));
     onTestFinished(() => rmSync(dataDir, { recursive: true }));
-    cpSync(join(import.meta.dirname, '../../system/stored/releases/2c8e2907/data'), dataDir, {
-      recursive: true,
-    });
+    unpackFolder('2c8e2907', 'data', dataDir);
     const cluster = await LocalCluster.start(1, '', { 'data-dir': dataDir });
     const env = { PACT_ENDPOINT: cluster.address(1) };
     const stored = () => all(cluster.journal.entries());

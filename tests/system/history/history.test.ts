@@ -6,6 +6,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { runHere, type CliResult } from '../../support/server/run-cli.ts';
 import { largeOperation, operationChunks, recordSegments } from '../../support/server/history.ts';
 import { TestCluster, TestNode, type NodePlace } from '../../support/server/test-cluster.ts';
+import { unpackFolder } from '../stored/archives.ts';
 
 const WAIT = { timeout: 60_000, interval: 50 };
 const SEGMENTS = 4;
@@ -39,7 +40,7 @@ beforeAll(async () => {
   two = await cluster.newPlace(2);
   backup = join(dirname(one.dataDir), 'backup');
   mkdirSync(backup);
-  cpSync(join(import.meta.dirname, '../stored/releases/182fc43f/data'), one.dataDir, { recursive: true });
+  unpackFolder('182fc43f', 'data', one.dataDir);
   await cluster.startNode(1, { flags: ['--hold-feature-level'] }).ready();
   client = new JournalClient({ endpoints: [one.grpc] });
   await recordSegments(client, SEGMENTS);

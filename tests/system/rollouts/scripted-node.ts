@@ -12,10 +12,11 @@ export class ScriptedNode {
   readonly #member: string;
   #session: ClientHttp2Session | undefined;
 
-  constructor(name: string, member: string) {
+  /** `atEnd` gets the function that closes its connection. */
+  constructor(name: string, member: string, atEnd: (close: () => void) => void = onTestFinished) {
     this.#name = name;
     this.#member = member;
-    onTestFinished(() => this.switchOff());
+    atEnd(() => this.switchOff());
   }
 
   /** Fetches a bundle that has at least this entry. */

@@ -1,12 +1,13 @@
 /** Opens what each release has stored. `record.ts` writes these fixtures with the real release. */
-import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { cpSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { zstdDecompressSync } from 'node:zlib';
 import { credentials } from '@grpc/grpc-js';
 import { BootClient } from '@pact-journal/boot-stream';
 import { JournalClient, openSpool } from '@pact-journal/journal-client';
-import { changesConfiguration } from '@pact-journal/journal-state';
+import { changesConfiguration, RULES_NEWEST } from '@pact-journal/journal-state';
+import { aCommit } from '@pact-journal/journal-state/testing';
 import { pino } from 'pino';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { freePlaces, groupFlags, type NodePlace } from '../../launcher/flags.ts';
@@ -15,10 +16,10 @@ import type { RunningServer } from '../../../apps/journal-server/src/server/serv
 import { runHere } from '../../support/server/run-cli.ts';
 import { effective, usePythonClient } from '../replay/python-client.ts';
 import { clientOf } from '../../support/server/raw-call.ts';
+import { storedReleases, unpackRelease } from './archives.ts';
 import { all, contentsOf, type Contents } from './contents.ts';
 import { JOB, SPOOLED } from './story.ts';
 
-const RELEASES = join(import.meta.dirname, 'releases');
 const pythonClient = usePythonClient();
 
 /** Runs a single member in this process, because new processes would take most of the time. */
@@ -28,8 +29,8 @@ async function serve(place: NodePlace): Promise<RunningServer> {
   return server;
 }
 
-describe.each(readdirSync(RELEASES))('what %s has stored', (release) => {
-  const expected = JSON.parse(readFileSync(join(RELEASES, release, 'contents.json'), 'utf8')) as Contents;
+describe.each(storedReleases())('what %s has stored', (release) => {
+  let expected: Contents;
   let server: RunningServer;
   let directory: string;
   let dataDir: string;
@@ -60,7 +61,8 @@ describe.each(readdirSync(RELEASES))('what %s has stored', (release) => {
     directory = mkdtempSync(join(tmpdir(), 'pact-stored-'));
     const [place = expect.fail()] = await freePlaces(directory, 1);
     ({ dataDir, grpc: endpoint } = place);
-    cpSync(join(RELEASES, release), directory, { recursive: true });
+    unpackRelease(release, directory);
+    expected = JSON.parse(readFileSync(join(directory, 'contents.json'), 'utf8')) as Contents;
     cpSync(join(directory, 'data'), dataDir, { recursive: true });
     server = await serve(place);
     client = new JournalClient({ endpoints: [endpoint] });
@@ -87,9 +89,7 @@ describe.each(readdirSync(RELEASES))('what %s has stored', (release) => {
   test('is restored from its backup', async () => {
     const [place = expect.fail()] = await freePlaces(mkdtempSync(join(directory, 'restored-')), 1);
     const { dataDir: restored, grpc } = place;
-    await done(
-      `restore --from file://${directory}/backup --data-dir ${restored} --node-id 1 --same-cluster-id`,
-    );
+    await done(`restore --from file://${directory}/backup --data-dir ${restored} --node-id 1`);
     const other = await serve(place);
     const journal = new JournalClient({ endpoints: [grpc] });
     onTestFinished(async () => {
@@ -124,6 +124,15 @@ describe.each(readdirSync(RELEASES))('what %s has stored', (release) => {
     }
     for (const { sequence, values } of chain)
       expect(values, `after link ${sequence}`).toEqual(steps[sequence]?.values);
+  });
+
+  test('accepts a commit, and rises to the newest feature level', async () => {
+    const { sequence } = await client.append(aCommit({ VCluster: 'jobs' }, { kernel: { 'vm.new': '1' } }));
+    expect(sequence).toBeGreaterThanOrEqual(expected.entries.length);
+    expect(await done('blame --vcluster jobs')).toContain('vm.new = 1');
+    await expect
+      .poll(async () => JSON.parse(await done('status --json')) as unknown)
+      .toMatchObject({ feature_level: RULES_NEWEST });
   });
 
   test('gives a repeated request its first answer', async () => {
@@ -173,6 +182,9 @@ describe.each(readdirSync(RELEASES))('what %s has stored', (release) => {
     await done(`rollback --to ${String(expected.entries.length - 1)} --vcluster ml`);
     for await (const { kind, item } of client.declarations({ VCluster: 'ml' }))
       await done(`unset ${kind} ${item.key} --vcluster ml`);
+    // The entry that ends a node's revert would list the node again after its removal.
+    for (const { name, undo } of await client.changes.rollouts.list({}))
+      if (undo?.others.length) await done(`rollout abort ${name}`);
     for await (const { node_id } of client.nodes()) {
       await done(`set kernel c 3 --node =${node_id}`);
       await done(`node remove =${node_id}`);

@@ -32,29 +32,20 @@ export const UNUSUAL = aCommit(
   },
 );
 
-/** Only the first release accepts these. */
-export const FIRST_RELEASE_ONLY = [
-  aCommit({ Node: 'c[1-2]' }, { kernel: { a: '1' } }),
-  aCommit({ VCluster: 'ml' }, { mounts: { '/untyped': 'nas:/untyped' } }),
-];
-
-/** Commands that the first release does not have. */
+/**
+ * A release has stored those of these commands that it had. Only the first one has accepted, and stored, a node with the name `c[1-2]`
+ * and a mount without a type.
+ */
 export const LATER_COMMANDS = [
   'set files /etc/issue --content welcome --global',
   'set kernel b 2 --node n[1-3] --create',
   'group set rack1 n[1-2]',
-];
-
-/** Commands that need feature level 5. */
-export const SITE_COMMANDS = [
   'set kernel d 4 --group rack1',
   'set network eth0 ip=10.0.0.[1-3]/24 --node n[1-3]',
+  'node assign r[1-3] rolled --create',
 ];
 
-/** Commands that need feature level 6: one rollout is undone, and one still runs. */
-export const ROLLOUT_COMMANDS = [
-  'node assign r[1-3] rolled --create',
-  'set kernel e 5 --vcluster rolled --rollout 1,100%',
-  'rollout abort',
-  'set kernel e 6 --vcluster rolled --rollout 1,100%',
-];
+export const STRICT_ROLLOUTS = {
+  aborted: 'set kernel e 5 --vcluster rolled --rollout 1,100%',
+  open: 'set kernel e 6 --vcluster rolled --rollout 1,100%',
+};
