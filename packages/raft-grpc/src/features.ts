@@ -10,8 +10,6 @@ export interface PeerFeatures {
   readonly level: number | undefined;
   /** True if it asks the group not to raise its level. */
   readonly holds: boolean;
-  /** True if its raft-core cannot answer `MsgHello`. */
-  readonly predatesHello: boolean;
 }
 
 /** @internal */
@@ -28,7 +26,5 @@ export function featuresOf(hello: Hello): PeerFeatures {
     softwareVersion: hello.softwareVersion.slice(0, 64),
     level: hello.featureLevel,
     holds: hello.holdsFeatureLevel ?? false,
-    // Every release with `MsgHello` sends its limit, and no release before it does.
-    predatesHello: hello.maxEntryBytes === 0,
   };
 }

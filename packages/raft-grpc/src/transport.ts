@@ -280,7 +280,7 @@ export class GrpcTransport implements Transport {
 
   #handshakeDone(peer: NodeId, hello: Hello): void {
     const { softwareVersion, timeMs, maxEntryBytes } = hello;
-    if (maxEntryBytes > 0) this.#entryLimits.set(peer, maxEntryBytes);
+    this.#entryLimits.set(peer, maxEntryBytes);
     this.#updateEntryLimit();
     const link = this.#links.get(peer);
     if (link !== undefined) {

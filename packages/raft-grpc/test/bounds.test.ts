@@ -180,7 +180,7 @@ describe('invalid input from a peer', () => {
     softwareVersion: '',
     oldestPeerVersion: '',
     timeMs: 0,
-    maxEntryBytes: 0,
+    maxEntryBytes: 1024 * 1024,
   };
   const helloFrame = Buffer.from(SendRequest.encode({ hello, messages: [] }).finish());
 

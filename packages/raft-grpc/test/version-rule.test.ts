@@ -6,7 +6,14 @@ const node = (
   softwareVersion: string,
   oldestPeerVersion: string,
   [oldestProtocolVersion, protocolVersion]: readonly [number, number] = [1, 1],
-) => ({ nodeId, softwareVersion, oldestPeerVersion, oldestProtocolVersion, protocolVersion });
+) => ({
+  nodeId,
+  softwareVersion,
+  oldestPeerVersion,
+  oldestProtocolVersion,
+  protocolVersion,
+  maxEntryBytes: 1,
+});
 
 /** Checks both directions, which must have the same result. */
 function mismatch(...[one, other]: [ReturnType<typeof node>, ReturnType<typeof node>]): string | undefined {
@@ -29,6 +36,20 @@ describe('the version rule', () => {
   it('applies the minimum version of the newer node', () => {
     expect(mismatch(node(1, '1.2.9', '0.1.0'), node(2, '1.4.0', '1.3.0'))).toMatch(/node 1 runs 1\.2\.9/);
     expect(mismatch(node(1, '1.2.9', '1.2.9'), node(2, '1.4.0', '1.0.0'))).toBeUndefined();
+  });
+
+  it('names both versions and the step', () => {
+    const first = { ...node(1, '0.1.0', '0'), maxEntryBytes: 0 };
+    for (const old of [first, node(1, '0.20.0', '0')])
+      expect(mismatch(old, node(2, '0.22.0', '0.21.0'))).toBe(
+        `node 2 runs version 0.22.0, which is compatible with 0.21.0 and later; node 1 runs ${old.softwareVersion}: stop all members, install, and start them`,
+      );
+  });
+
+  it('refuses the first transport, even if its program names no version', () => {
+    expect(mismatch({ ...node(1, '', ''), maxEntryBytes: 0 }, node(2, '', ''))).toBe(
+      'node 2 is compatible with raft-grpc 0.21 and later; node 1 runs raft-grpc 0.1: stop all members, install, and start them',
+    );
   });
 
   it('accepts a node without a version', () => {

@@ -77,7 +77,6 @@ export function relayToLeader(
   if (leaderId === 0 || leaderId === id || leaderId === from) return undefined;
   return call(caller, leaderId, RELAYED, packFrames([encoder.encode(String(from)), request])).then(
     () => new Uint8Array(),
-    // An older leader does not know the call, which is no final refusal.
     (error: unknown) =>
       encoder.encode(
         `${isRaftError(error, 'membershipInvalid') ? error.code : 'notLeader'} ${describeFailure(error)}`,
@@ -123,13 +122,7 @@ export async function askToJoin(
   ownAddress: string,
   isAgain = false,
 ): Promise<void> {
-  try {
-    await call(caller, member, isAgain ? REJOIN : JOIN, encoder.encode(ownAddress));
-  } catch (error) {
-    // Older members know only one way to join.
-    if (!isAgain || !isRaftError(error, 'invalidArgument')) throw error;
-    await askToJoin(caller, member, ownAddress);
-  }
+  await call(caller, member, isAgain ? REJOIN : JOIN, encoder.encode(ownAddress));
 }
 
 /** Asks a member to remove this one from the group. Only the leader can do it. Does nothing if this one is no member. */

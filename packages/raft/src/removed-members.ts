@@ -8,7 +8,7 @@ import type { ProposalFilter } from './proposal-filter.ts';
 
 type Node = Pick<RaftNode<unknown>, 'changeMembership' | 'checkMembership' | 'proposeInOrder' | 'status'>;
 
-/** Its proposals have the number 0, so no machine gets them, and older members store the counter too. */
+/** Its proposals have the number 0, so no machine gets them. */
 const senderOf = (id: NodeId): string => `raft/removed/${id}`;
 
 export class RemovedMembers {

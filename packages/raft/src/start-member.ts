@@ -1,5 +1,6 @@
 import { isRaftError, RaftError, systemClock } from '@pact-journal/raft-core';
 import type { LogIndex, LogStore, NodeId, RaftNode } from '@pact-journal/raft-core';
+import { UPGRADE_STEP } from '@pact-journal/raft-grpc/internal/peers';
 import { writeBackup } from './backup-file.ts';
 import { ProposalQueue } from './calls/proposal-queue.ts';
 import { SharedReads } from './calls/shared-reads.ts';
@@ -13,6 +14,7 @@ import { leaveAtStop, leaveGroup } from './leave-group.ts';
 import type { LeavingHost } from './leave-group.ts';
 import { answerCall, askToJoin, askToLeave, forwardProposals, relayToLeader } from './member-calls.ts';
 import { describeLoopback, Refusals } from './missing-leader.ts';
+import { describeOldRelease } from './oldest-release.ts';
 import { checkOptions } from './options.ts';
 import type { MemberOptions } from './options.ts';
 import { encodeVersion, ProposalFilter } from './proposal-filter.ts';
@@ -30,7 +32,7 @@ export interface StartedMember<Result> {
   readonly filter: ProposalFilter<Result>;
   /** Sends proposals to the leader. */
   readonly deliver: (batch: readonly Uint8Array[]) => Promise<void>;
-  /** Returns the level that another member has announced, or 0. */
+  /** Returns the level that another member has announced, or the lowest one that it can have. */
   readonly levelOf: (member: NodeId) => number;
   readonly explain: () => string;
   readonly warn: (message: string) => void;
@@ -52,11 +54,11 @@ export interface ClientHooks {
 export const STOP_PATIENCE_MS = 3_000;
 const TICK_MS = 1_000;
 
-/** Wires a member together. It announces `level` as the highest one that its state machine can apply. */
+/** Wires a member together. `levels` are what every member must be able to apply, and the most that this one can. */
 export async function startMember<Result>(
   options: MemberOptions<Result>,
   clients?: ClientHooks,
-  level?: number,
+  levels?: { readonly oldest: number; readonly newest: number },
 ): Promise<StartedMember<Result>> {
   const checked = checkOptions(options);
   const { id, own, members, replicas, isFounder, removeLostAfterMs, warn } = checked;
@@ -79,6 +81,7 @@ export async function startMember<Result>(
   const admit = (entry: Uint8Array): Uint8Array => clients?.admit?.(entry) ?? entry;
   filter.admitRepeatable = admit;
   reportBlockingApply(filter, warn);
+  const oldestLevel = levels?.oldest ?? 0;
   const { node, transport, log, snapshots, founding } = await startNode(options, checked, {
     stateMachine: filter,
     answerCall: async (from, data): Promise<Uint8Array> => {
@@ -86,12 +89,15 @@ export async function startMember<Result>(
       return await (clients?.answer(from, data) ?? answerMember(from, data));
     },
     features: {
-      level: level ?? filter.machineVersion,
+      level: levels?.newest ?? filter.machineVersion,
       holds: false,
-      refusal: (peer, { level: theirs = 0 }) =>
-        theirs < filter.version
-          ? `the group uses machineVersion ${filter.version}, but member ${peer} has ${theirs}: upgrade it`
-          : undefined,
+      refusal: (peer, { level }) => {
+        if (level === undefined || level < oldestLevel)
+          return `${describeOldRelease(`member ${peer}`)}: ${UPGRADE_STEP}`;
+        return level < filter.version
+          ? `the group uses machineVersion ${filter.version}, but member ${peer} has ${level}: upgrade it`
+          : undefined;
+      },
     },
     onEvent: (event) => {
       refusals.observe(event);
@@ -236,7 +242,7 @@ export async function startMember<Result>(
       queue.close(endOf(node) ?? new RaftError('stopped', 'proposing: this node is stopped'));
     },
   });
-  const levelOf = (peer: NodeId): number => transport.stats(peer)?.features?.level ?? 0;
+  const levelOf = (peer: NodeId): number => transport.stats(peer)?.features?.level ?? oldestLevel;
   raiseVersion({
     node,
     levelOf,

@@ -10,10 +10,16 @@ it('a stopped member refuses the polls of a connection that is still open', asyn
   const all = await group.startThree();
   await Promise.all(all.map(({ member }) => member.catchUp()));
   const follower = all.find(({ member }) => member.node.status().role !== 'leader') ?? all[0];
-  const feed = new Feed({} as never);
+  const feed = new Feed();
   feed.start({ member: follower.member } as never);
   await follower.stop();
   const { appliedIndex: index, groupId, term } = follower.member.node.status();
-  const poll = encodeMessage({ type: 'entries', client: 'a', after: { groupId, index, term }, waitMs: 0 });
+  const poll = encodeMessage({
+    type: 'entries',
+    client: 'a',
+    level: 3,
+    after: { groupId, index, term },
+    waitMs: 0,
+  });
   await expect(feed.answer(CLIENT_ID, poll)).rejects.toThrow('the member has stopped');
 });

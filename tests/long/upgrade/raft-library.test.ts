@@ -1,8 +1,8 @@
 /** Runs members and clients of a real release together with the present ones. */
-import { existsSync, readdirSync, truncateSync } from 'node:fs';
+import { readdirSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { beforeEach, expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import * as present from '../../../packages/raft/src/index.ts';
 import type { CoordinationClient, RaftMember } from '../../../packages/raft/src/index.ts';
 import { freeAddresses, freePattern, LocalGroup } from '../../../packages/raft/test/local-group.ts';
@@ -11,11 +11,6 @@ import { ownGroup, Versions } from '../../../packages/raft/test/own-group.ts';
 const built = join(process.env['PACT_RELEASE_DIRECTORY'] ?? '', 'packages/raft/dist/index.js');
 const loadRelease = async (): Promise<typeof present> =>
   (await import(pathToFileURL(built).href)) as typeof present;
-
-beforeEach(async (context) => {
-  const hasClients = existsSync(built) && 'connectCoordination' in (await loadRelease());
-  context.skip(!hasClients, 'the release is older than the clients of the library');
-});
 
 async function stateOf(shared: CoordinationClient): Promise<unknown> {
   await shared.map('m').get('k');
@@ -104,16 +99,10 @@ it('a state machine gets its version after a rolling upgrade, and the release is
   await last.propose('x');
   expect(await states()).toEqual(['000001', '000001', '000001']);
   expect(warnings()).not.toContain('differs');
-  // From 0.9.0 on, a member refuses itself.
-  if (founders.every((member) => 'machineVersion' in member)) {
-    await last.node.snapshot();
-    await expect(start(3, new Versions(), release)).rejects.toThrow(
-      'uses machineVersion 1, but this member has 0',
-    );
-    return;
-  }
-  await start(3, new Versions(), release);
-  await expect.poll(warnings, { timeout: 60_000 }).toContain('uses machineVersion 1, but member 3 has 0');
+  await last.node.snapshot();
+  await expect(start(3, new Versions(), release)).rejects.toThrow(
+    'uses machineVersion 1, but this member has 0',
+  );
 });
 
 it('an upgraded member with a damaged snapshot fills a member of the release', async () => {
@@ -168,9 +157,8 @@ it('a deep value of the release stops no upgraded member, and a client of the re
   expect(await stateOf(client)).toEqual(await stateOf(upgraded));
 });
 
-it('small machines of both versions read and compare the snapshots of each other', async (context) => {
+it('small machines of both versions read and compare the snapshots of each other', async () => {
   const [group, release, members] = [new LocalGroup(), await loadRelease(), await freeAddresses(3)];
-  context.skip(!('createStateMachine' in release), 'the release is older than the small machine');
   const running = new Map<number, RaftMember<number>>();
   onTestFinished(async () => {
     await Promise.all([...running.values()].map((member) => member.stop()));

@@ -77,8 +77,8 @@ export class FeatureLevels {
 }
 
 /** Returns the highest level that a peer can read. */
-export function levelOf({ level, predatesHello }: PeerFeatures): number {
-  return level ?? (predatesHello ? FIRST_LEVEL : SECOND_LEVEL);
+export function levelOf({ level }: PeerFeatures): number {
+  return level ?? SECOND_LEVEL;
 }
 
 /** Returns what an operator must do before the cluster can reach a level. */

@@ -47,11 +47,11 @@ describe('the level', () => {
   });
 
   test('decides which peers are refused', () => {
-    const first = { softwareVersion: '0.1.0', level: undefined, holds: false, predatesHello: true };
-    const second = { ...first, predatesHello: false };
+    const first = { softwareVersion: '0.1.0', level: undefined, holds: false };
+    const second = { ...first, level: 3 };
     expect(levelsAt(0).refusal(2, first, () => false)).toBeUndefined();
     expect(levelsAt(3).refusal(2, second, () => true)).toBeUndefined();
-    expect(levelsAt(0).refusal(2, first, () => true)).toContain('without data');
+    expect(levelsAt(0).refusal(2, { ...first, level: 0 }, () => true)).toContain('without data');
     expect(levelsAt(4).refusal(2, second, () => false)).toBe(
       'member 2 runs version 0.1.0 with feature level 3, but member 1 runs version 0.2.0 at feature level 4: upgrade member 2',
     );

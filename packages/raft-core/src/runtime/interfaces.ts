@@ -278,8 +278,8 @@ export interface StateMachine<Result> {
     checkState(): void;
     /** Returns the warnings since the last call. */
     takeWarnings(): readonly string[];
-    /** Returns the warnings that still apply. A machine from an earlier release lacks it. */
-    currentWarnings?(): readonly string[];
+    /** Returns the warnings that still apply. */
+    currentWarnings(): readonly string[];
   };
 }
 
@@ -359,8 +359,6 @@ export interface TransportPeerStats {
   readonly droppedMessages: number;
   /** Connections after the first one. */
   readonly reconnects: number;
-  /** True if the peer runs a version of raft-core that cannot answer `MsgHello`. @internal */
-  readonly predatesHello?: boolean;
 }
 
 /** Sends messages between members. Raft tolerates loss, delay, duplication and reordering, but not corruption. */

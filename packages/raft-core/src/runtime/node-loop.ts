@@ -97,7 +97,7 @@ export class NodeLoop<Result> implements TransportHandler, NodeParts<Result> {
   readonly #slowEntries: SlowEntries;
   #ticker: Ticker | undefined;
   #durable: Message[] = [];
-  /** An offer from before this node participated. An older leader would repeat it only after `snapshotTimeoutMs`. */
+  /** An offer from before this node participated. The node handles it as soon as it participates. */
   #earlySnapshot: Message | undefined;
   #calls: (() => void)[] = [];
   readonly #whenHalted = new Set<(error: RaftError) => void>();

@@ -114,7 +114,7 @@ export class RaftNode<Result> {
       /**
        * Any member accepts the command, and sends it to the leader. During a change of leader it waits, for up to `proposalTimeoutMs`. It is
        * never applied twice, and the forwarded commands of one member that succeed are applied in the order of their calls. It fails with
-       * `outcomeUnknown` if the leader has crashed just after replicating it, and with `notLeader` if the leader runs an earlier release.
+       * `outcomeUnknown` if the leader has crashed just after replicating it, and with `notLeader` if the leader does not respond to this member.
        */
       readonly forward?: boolean;
       /** The caller never changes the bytes, so the log keeps them instead of a copy. @internal */
@@ -147,13 +147,13 @@ export class RaftNode<Result> {
     batch: readonly Uint8Array[],
     waiter?: NodeId,
     isRepeatable = false,
-  ): Promise<EntryId & { readonly groupId: string }> {
-    const { proposals, outbox, forwarding, groupId } = this.#loop;
+  ): Promise<EntryId> {
+    const { proposals, outbox, forwarding } = this.#loop;
     const sent =
       isRepeatable &&
       this.#loop.running &&
       forwarding.sendRepeatable(batch, waiter === undefined ? 'repeatable' : 'quiet');
-    if (sent) return { ...(await sent), groupId };
+    if (sent) return await sent;
     const open = { waiter };
     outbox.commitBatcher.batches.add(open);
     const outcomes: Promise<EntryId>[] = [];
@@ -165,8 +165,7 @@ export class RaftNode<Result> {
     if (proposals.shouldSendNow) this.#loop.runNow();
     else this.#loop.wake();
     const entries = await Promise.all(outcomes).finally(() => outbox.commitBatcher.batches.delete(open));
-    const { index, term } = entries.at(-1) ?? this.#loop.core.committedEntry();
-    return { index, term, groupId: this.#loop.groupId };
+    return entries.at(-1) ?? this.#loop.core.committedEntry();
   }
 
   /**

@@ -14,7 +14,7 @@ const READ_SLICE_BYTES = 64 * 1024;
 const NEWLINE = 10;
 /**
  * Marks a chunk in which a line with the size precedes each record, because a record contains a newline. It is a prefix
- * of the hash in the manifest, so that earlier versions fail to find the chunk instead of misreading it.
+ * of the hash in the manifest.
  */
 const SIZED = 'sized:';
 const encoder = new TextEncoder();

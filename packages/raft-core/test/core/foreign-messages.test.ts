@@ -2,6 +2,20 @@ import { describe, expect, it } from 'vitest';
 import { entry, ids, message, Network } from './network.ts';
 
 describe('messages from other nodes', () => {
+  it('a reported commit counts only for an entry that the log has, with the same term', () => {
+    const network = new Network(ids(1, 2, 3));
+    network.elect(1);
+    const follower = network.member(2);
+    const { raw, term, committed } = follower;
+    const next = entry(term, committed + 1, 'a');
+    raw.step(message('MsgApp', { from: 1, to: 2, term, logTerm: term, index: committed, entries: [next] }));
+    raw.learnCommit(entry(term + 1, next.index));
+    raw.learnCommit(entry(term, next.index + 1));
+    expect(follower.committed).toBe(committed);
+    raw.learnCommit(next);
+    expect(follower.committed).toBe(next.index);
+  });
+
   it.each([1, 2])('a proposal without entries is refused (node %i)', (id) => {
     const network = new Network(ids(1, 2, 3));
     network.elect(1);

@@ -200,7 +200,7 @@ it('a restarted member does not get the answers of its earlier process', async (
   expect(textsOf(leader)).toEqual(['a']);
 });
 
-describe('a leader of an earlier release', () => {
+describe('a leader that does not hear a member', () => {
   it('makes the write fail with notLeader, at once from the second one on', async () => {
     const { clock, cluster, leader, network, other, textsOf } = await start();
     network.setFilter((message) => !isNote(message));
@@ -211,7 +211,7 @@ describe('a leader of an earlier release', () => {
     expect([clock.now(), textsOf(leader)]).toEqual([failedAt, []]);
   });
 
-  it('would drop a late batch, because it begins with an invalid membership change', async () => {
+  it('cannot append a batch as a proposal, because it begins with an invalid membership change', async () => {
     const { clock, follower, network } = await start();
     const sent: Message[] = [];
     network.setFilter((message) => sent.push(message) > 0);
@@ -222,7 +222,7 @@ describe('a leader of an earlier release', () => {
   });
 });
 
-describe('a leader that has not answered yet does not count as too old', () => {
+describe('a leader that has not answered yet still gets the write', () => {
   it('after a partition', async () => {
     const { clock, network, other, textsOf } = await start();
     network.isolate(other.id);

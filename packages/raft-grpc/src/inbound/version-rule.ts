@@ -15,7 +15,10 @@ export interface SoftwareRelease {
 }
 
 type Versions = Pick<Hello, 'nodeId' | 'protocolVersion' | 'oldestProtocolVersion' | 'softwareVersion'> &
-  Pick<Hello, 'oldestPeerVersion'>;
+  Pick<Hello, 'oldestPeerVersion' | 'maxEntryBytes'>;
+
+/** What a refusal tells the operator to do. @internal */
+export const UPGRADE_STEP = 'stop all members, install, and start them';
 
 /** Returns why two nodes cannot be in one group, or undefined if they can. The order of the nodes does not matter. */
 export function findVersionMismatch(one: Versions, other: Versions): string | undefined {
@@ -23,6 +26,10 @@ export function findVersionMismatch(one: Versions, other: Versions): string | un
   if (from > other.protocolVersion || to > one.protocolVersion) {
     return `node ${one.nodeId} supports ${range(one)} of the Raft protocol, and node ${other.nodeId} supports ${range(other)}`;
   }
+  return findOldProgram(one, other) ?? findOldTransport(one, other) ?? findOldTransport(other, one);
+}
+
+function findOldProgram(one: Versions, other: Versions): string | undefined {
   const order = compareVersions(one.softwareVersion, other.softwareVersion);
   // Without a version there is nothing to compare.
   if (order === undefined || order === 0) return undefined;
@@ -31,9 +38,14 @@ export function findVersionMismatch(one: Versions, other: Versions): string | un
   if (distance === undefined || distance >= 0) return undefined;
   return (
     `node ${newer.nodeId} runs version ${clip(newer.softwareVersion)}, which is compatible with ` +
-    `${clip(newer.oldestPeerVersion)} and later; node ${older.nodeId} runs ${clip(older.softwareVersion)}, ` +
-    `so upgrade it to a version in between first`
+    `${clip(newer.oldestPeerVersion)} and later; node ${older.nodeId} runs ${clip(older.softwareVersion)}: ${UPGRADE_STEP}`
   );
+}
+
+/** Only raft-grpc 0.1 sends no limit for entries. Its node cannot answer `MsgHello`, so a group would wait for it forever. */
+function findOldTransport(older: Versions, newer: Versions): string | undefined {
+  if (older.maxEntryBytes > 0) return undefined;
+  return `node ${newer.nodeId} is compatible with raft-grpc 0.21 and later; node ${older.nodeId} runs raft-grpc 0.1: ${UPGRADE_STEP}`;
 }
 
 /**

@@ -21,7 +21,6 @@ export class CallStreams {
   readonly #idle = new Set<Line>();
   #busy = 0;
   #isClosed = false;
-  #hasStreams = true;
 
   constructor(client: Client) {
     this.client = client;
@@ -34,13 +33,11 @@ export class CallStreams {
     doing: string,
     signal?: AbortSignal,
   ): Promise<Uint8Array> {
-    if (this.#hasStreams && this.#busy < STREAMS_MAX) {
-      const outcome = await this.#exchange(request, timeoutMs, signal);
-      if ('data' in outcome) return plain(outcome.data);
-      if (outcome.code !== status.UNIMPLEMENTED || this.#isClosed) throw asError(outcome, signal, doing);
-      this.#hasStreams = false;
-    }
-    return plain((await ask(this.client, call, request, timeoutMs, doing, signal)).data);
+    if (this.#busy >= STREAMS_MAX)
+      return plain((await ask(this.client, call, request, timeoutMs, doing, signal)).data);
+    const outcome = await this.#exchange(request, timeoutMs, signal);
+    if ('data' in outcome) return plain(outcome.data);
+    throw asError(outcome, signal, doing);
   }
 
   /** Calls in progress continue. */

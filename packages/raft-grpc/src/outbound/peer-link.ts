@@ -54,7 +54,7 @@ export class PeerLink {
       droppedMessages: control.droppedMessages + bulk.droppedMessages,
       reconnects: Math.max(0, control.connections - 1) + Math.max(0, bulk.connections - 1),
       softwareVersion: this.softwareVersion,
-      ...(features === undefined ? {} : { features, predatesHello: features.predatesHello }),
+      ...(features === undefined ? {} : { features }),
       lastError: control.lastError ?? bulk.lastError,
     };
   }

@@ -16,7 +16,7 @@ export interface FeedPosition {
 
 export type FeedRequest = {
   readonly client: string;
-  /** The highest level that the client can apply. Older versions send none. */
+  /** The highest level that the client can apply. A read needs none. */
   readonly level?: number;
 } & (
   | { readonly type: 'entries'; readonly after: FeedPosition; readonly waitMs: number }
@@ -33,12 +33,11 @@ export type FeedAnswer =
       readonly position: FeedPosition;
       readonly leaderId: number;
       readonly indexes: readonly number[];
-      /** Only members that take requests in pieces name them. */
-      readonly members?: readonly MemberAddress[];
+      readonly members: readonly MemberAddress[];
       /** True if the further frames of a request for entries can be proposals. */
-      readonly takesProposals?: boolean;
+      readonly takesProposals: boolean;
       /** True if those are committed. Otherwise the client repeats them in a separate call, and gets the error there. */
-      readonly isDelivered?: boolean;
+      readonly isDelivered: boolean;
     }
   /** The further frames are pairs: the key of a section, and a record. */
   | { readonly type: 'records'; readonly position: FeedPosition; readonly isLast: boolean }
@@ -51,7 +50,7 @@ export function encodeMessage<Head>(head: Head, frames: readonly Uint8Array[] = 
 }
 
 export function decodeMessage<Head>(message: Uint8Array): { head: Head; frames: readonly Uint8Array[] } {
-  if (message[0] !== FEED) throw new Error('it serves no clients: it must run a newer startCoordination');
+  if (message[0] !== FEED) throw new Error('it serves no clients: it must run startCoordination');
   const frames = unpackFrames(message.subarray(1));
   return { head: JSON.parse(new TextDecoder().decode(frames[0])) as Head, frames: frames.slice(1) };
 }

@@ -53,7 +53,6 @@ export class FeedReader {
   #visit = new AbortController();
   readonly #members: KnownMembers;
   #member: MemberAddress;
-  #takesPieces = false;
   #takesProposals = false;
   /** Exists only between two polls. */
   #nextPoll: { carried?: Carried } | undefined;
@@ -142,7 +141,6 @@ export class FeedReader {
     const answer = await caller.call(leader, question, CALL_TIMEOUT_MS, signal).catch(() => undefined);
     if (answer === undefined || signal.aborted) return;
     this.#member = leader;
-    this.#takesPieces = false;
   }
 
   async #fetchEntries(after: FeedPosition): Promise<void> {
@@ -164,15 +162,14 @@ export class FeedReader {
       poll.carried?.batch,
     );
     const answer = this.#call(request, pollMs + LATE_MS * (isFirst ? 2 : 1)).then(decodeMessage<FeedAnswer>);
-    poll.carried?.resolve(answer.then(({ head }) => head.type === 'entries' && head.isDelivered === true));
+    poll.carried?.resolve(answer.then(({ head }) => head.type === 'entries' && head.isDelivered));
     const { head, frames } = await answer;
     if (head.type !== 'entries') {
       this.#position = undefined;
       return;
     }
     this.#members.learn(head.members);
-    this.#takesPieces = head.members !== undefined;
-    this.#takesProposals = head.takesProposals === true;
+    this.#takesProposals = head.takesProposals;
     // The locks and maps do not use the terms of entries.
     const term = toTerm(head.position.term);
     const entries = frames.map((data, at) => ({
@@ -232,7 +229,7 @@ export class FeedReader {
       signal.throwIfAborted();
       return this.#host.caller.call(member, piece, ms, signal);
     };
-    return await callInPieces(call, data, timeoutMs, this.#takesPieces);
+    return await callInPieces(call, data, timeoutMs);
   }
 }
 

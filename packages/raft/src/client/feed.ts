@@ -1,13 +1,12 @@
 import { RaftError, toLogIndex } from '@pact-journal/raft-core';
 import type { Entry, LogStore, NodeId, SnapshotContent } from '@pact-journal/raft-core';
 import { orAfter } from '@pact-journal/utilities/internal/timing';
-import { LEVEL_SECTION } from '../coordination/coordination-machine.ts';
-import { SETS } from '../coordination/state/commands.ts';
+import { LEVEL_NEWEST, SETS } from '../coordination/state/commands.ts';
 import { answerCall } from '../member-calls.ts';
+import { describeOldRelease } from '../oldest-release.ts';
 import type { ClientHooks, StartedMember } from '../start-member.ts';
 import { CLIENT_ID, decodeMessage, encodeMessage, FEED } from './feed-protocol.ts';
 import type { FeedAnswer, FeedRequest, FeedPosition } from './feed-protocol.ts';
-import type { OlderClients } from './older-clients.ts';
 import { PIECE, PieceTransfers } from './pieces.ts';
 import { Polls } from './polls.ts';
 
@@ -34,11 +33,6 @@ export class Feed<Result> implements ClientHooks {
   readonly polls = new Polls();
   readonly #transfers = new Map<string, Transfer>();
   readonly #pieces = new PieceTransfers();
-  readonly #older: OlderClients;
-
-  constructor(older: OlderClients) {
-    this.#older = older;
-  }
 
   start(started: StartedMember<Result>): void {
     this.#started = started;
@@ -64,8 +58,9 @@ export class Feed<Result> implements ClientHooks {
     if (request[0] !== FEED)
       return await answerCall(started.member.node, CLIENT_ID, request, started.deliver);
     const { head, frames } = decodeMessage<FeedRequest>(request);
-    const answer = await this.#serve(started, head, frames);
-    return (head.level ?? 0) < 2 ? answer : this.#pieces.begin(answer);
+    if (head.type !== 'read' && (head.level ?? 0) < LEVEL_NEWEST)
+      throw new Error(`${describeOldRelease('this client')}: upgrade the client`);
+    return this.#pieces.begin(await this.#serve(started, head, frames));
   }
 
   applied(client: string): void {
@@ -88,7 +83,7 @@ export class Feed<Result> implements ClientHooks {
     if (request.type === 'more') return this.#page(client);
     const index = await node.linearizableRead();
     if (request.type === 'state') {
-      this.#beginTransfer(started, request);
+      this.#beginTransfer(started, client);
       return this.#page(client);
     }
     this.applied(client);
@@ -97,7 +92,7 @@ export class Feed<Result> implements ClientHooks {
 
   async #entries(
     started: StartedMember<Result>,
-    { client, level = 0, after, waitMs }: Extract<FeedRequest, { type: 'entries' }>,
+    { client, after, waitMs }: Extract<FeedRequest, { type: 'entries' }>,
     batch: readonly Uint8Array[],
     before: number,
   ): Promise<Uint8Array> {
@@ -117,14 +112,11 @@ export class Feed<Result> implements ClientHooks {
       groupId === after.groupId &&
       last >= log.firstIndex() - 1 &&
       last <= appliedIndex &&
-      this.#older.canContinueAfter(last, level) &&
       log.term(last) === after.term;
     const entries = follows ? entriesAfter(log, last, appliedIndex) : undefined;
     if (entries === undefined) return encodeMessage<FeedAnswer>({ type: 'gap' });
     const { index, term } = entries.at(-1) ?? after;
-    const commands = entries
-      .filter(({ type, data }) => type === 'normal' && data.length > 0)
-      .flatMap((entry) => this.#older.dataOf(entry, level).map((data) => ({ data, index: entry.index })));
+    const commands = entries.filter(({ type, data }) => type === 'normal' && data.length > 0);
     const indexes = commands.map((entry) => entry.index);
     return encodeMessage<FeedAnswer>(
       {
@@ -140,7 +132,7 @@ export class Feed<Result> implements ClientHooks {
     );
   }
 
-  #beginTransfer({ member, log, filter }: StartedMember<Result>, { client, level }: FeedRequest): void {
+  #beginTransfer({ member, log, filter }: StartedMember<Result>, client: string): void {
     const { appliedIndex: index, groupId } = member.node.status();
     // The log is reset before a snapshot replaces the state, so `term` throws in that time.
     const position = { groupId, index, term: log.term(index) };
@@ -148,7 +140,7 @@ export class Feed<Result> implements ClientHooks {
     const idle = setTimeout(() => this.#endTransfer(client), TRANSFER_IDLE_MS).unref();
     this.#transfers.set(client, {
       position,
-      records: recordsOf(filter.snapshot() as SnapshotContent, level ?? 0),
+      records: recordsOf(filter.snapshot() as SnapshotContent),
       idle,
     });
   }
@@ -189,16 +181,10 @@ function entriesAfter(log: LogStore, after: number, upTo: number): readonly Entr
   }
 }
 
-function* recordsOf(content: SnapshotContent, level: number): Generator<readonly [string, Uint8Array]> {
+function* recordsOf(content: SnapshotContent): Generator<readonly [string, Uint8Array]> {
   try {
-    for (const section of content.sections.filter(({ key }) => level > 0 || key !== LEVEL_SECTION))
-      for (const record of section.records())
-        yield [
-          section.key,
-          section.key === LEVEL_SECTION && Number(Buffer.from(record).toString()) > level
-            ? encoder.encode(String(level))
-            : record,
-        ];
+    for (const section of content.sections)
+      for (const record of section.records()) yield [section.key, record];
   } finally {
     content.release();
   }

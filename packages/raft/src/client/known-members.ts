@@ -16,9 +16,9 @@ export class KnownMembers {
   }
 
   /** Call it with each answer of a member. */
-  learn(members: readonly MemberAddress[] | undefined): void {
+  learn(members: readonly MemberAddress[]): void {
     this.#failed.clear();
-    this.#newest = members ?? this.#newest;
+    this.#newest = members;
     this.#first ??= members;
   }
 

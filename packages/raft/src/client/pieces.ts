@@ -32,13 +32,8 @@ function decode(message: Uint8Array): PieceHead & { readonly data: Uint8Array } 
 /** Other answers are texts, or begin with another letter. */
 const isPiece = (message: Uint8Array): boolean => message[0] === PIECE && message[1] === 0;
 
-/** Makes a call of a client. An older member does not take a request in pieces. */
-export async function callInPieces(
-  call: Call,
-  request: Uint8Array,
-  timeoutMs: number,
-  takesPieces: boolean,
-): Promise<Uint8Array> {
+/** Makes a call of a client. */
+export async function callInPieces(call: Call, request: Uint8Array, timeoutMs: number): Promise<Uint8Array> {
   let size = PIECE_BYTES_MIN;
   const timed = async (data: Uint8Array): Promise<Uint8Array> => {
     const startedMs = performance.now();
@@ -50,7 +45,7 @@ export async function callInPieces(
     return answer;
   };
   let last = request;
-  if (takesPieces && request.length > 2 * size) {
+  if (request.length > 2 * size) {
     const id = globalThis.crypto.randomUUID();
     for (let at = 0; at < request.length;) {
       const data = request.subarray(at, at + size);

@@ -1,4 +1,4 @@
-/** The leader keeps entries out of the log that would stop a member or a client of an earlier version. */
+/** The leader keeps entries out of the log that are no commands, or that would stop a member or a client. */
 import { RaftError } from '@pact-journal/raft-core';
 import { decodeProposal } from '../proposal-filter.ts';
 import { SETS } from './state/commands.ts';

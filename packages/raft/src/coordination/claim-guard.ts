@@ -1,7 +1,7 @@
 /** The state has no clock, so the leader compares each claim with its own before it enters the log. */
 import { decodeProposal, encodeProposal } from '../proposal-filter.ts';
 import type { Group } from './group.ts';
-import { CLOCK_ERROR_MAX_MS, NO_CHANGE } from './state/commands.ts';
+import { CLOCK_ERROR_MAX_MS } from './state/commands.ts';
 import type { Command } from './state/commands.ts';
 
 const CLAIM = Buffer.from('\n{"type":"claim"');
@@ -24,8 +24,7 @@ export function claimGuard(group: Group, resign: () => void): (entry: Uint8Array
     const claim = JSON.parse(new TextDecoder().decode(proposal.data)) as Extract<Command, { type: 'claim' }>;
     const replaced = (command: Command): Uint8Array => encodeProposal(proposal, JSON.stringify(command));
     if (Math.abs(claim.timeMs - Date.now()) <= CLOCK_ERROR_MAX_MS) {
-      const isBlocked =
-        state.level >= 2 && state.runs.newest(claim.job) > claim.timeMs + 2 * CLOCK_ERROR_MAX_MS;
+      const isBlocked = state.runs.newest(claim.job) > claim.timeMs + 2 * CLOCK_ERROR_MAX_MS;
       return isBlocked ? replaced({ ...claim, dropsFuture: true }) : entry;
     }
     if (!refused.has(proposal.sender)) {
@@ -33,6 +32,6 @@ export function claimGuard(group: Group, resign: () => void): (entry: Uint8Array
       clock.setTimer(FORGET_AFTER_MS, () => refused.delete(proposal.sender));
       if (refused.add(proposal.sender).size === 2) resign();
     }
-    return replaced({ ...NO_CHANGE, isMistimed: true });
+    return replaced({ type: 'renew', session: '', isMistimed: true });
   };
 }

@@ -1,17 +1,16 @@
-import type { Entry, SnapshotContent, StateMachine, StoredSnapshot } from '@pact-journal/raft-core';
-import { OlderClients } from '../client/older-clients.ts';
+import type { Entry, SnapshotContent, StateMachine } from '@pact-journal/raft-core';
 import type { Answer, StateChange } from './state/commands.ts';
 import { CoordinationState, knownLevel } from './state/coordination-state.ts';
 import type { SessionRecord } from './state/coordination-state.ts';
 import type { QueuedRequest } from './state/locks.ts';
 import type { StoredValue } from './state/maps.ts';
-import { isTooDeep, parseCommand } from './state/parse-command.ts';
+import { parseCommand } from './state/parse-command.ts';
 import type { ClaimedRuns } from './state/claimed-runs.ts';
 
 type Records = AsyncIterable<{ readonly key: string; readonly records: AsyncIterable<Uint8Array> }>;
 
-/** Absent at level 0, so that members without levels can read the snapshot. */
-export const LEVEL_SECTION = 'level';
+/** Absent at level 0. */
+const LEVEL_SECTION = 'level';
 const FIRST_SECTIONS = ['sessions', 'locks', 'jobs', 'maps', LEVEL_SECTION];
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
@@ -19,7 +18,6 @@ const decoder = new TextDecoder();
 /** Connects the state to Raft. */
 export class CoordinationMachine implements StateMachine<Answer> {
   readonly state = new CoordinationState();
-  readonly olderClients = new OlderClients();
   readonly #onChange: (change: StateChange) => void;
   readonly #onRestored: () => void;
 
@@ -30,13 +28,10 @@ export class CoordinationMachine implements StateMachine<Answer> {
 
   apply(entries: readonly Entry[]): readonly Answer[] {
     return entries.map(({ data, index }) => {
-      const json = decoder.decode(data);
-      const command = parseCommand(json);
-      // A value that is too deep still applies, because an earlier version may have acknowledged it.
-      if (command === undefined || isTooDeep(json, command)) this.olderClients.withhold(index);
+      // A value that is too deep for a new proposal still applies, because a stored log can have acknowledged it.
+      const command = parseCommand(decoder.decode(data));
       if (command === undefined) return 'refused';
       const outcome = this.state.apply(command, index);
-      if (outcome.level !== undefined) this.olderClients.note(index, command, outcome);
       for (const change of outcome.changes) this.#onChange(change);
       // Only the queue proposes `sets`, and it takes the array apart.
       return (outcome.answers ?? outcome.answer) as Answer;
@@ -65,7 +60,7 @@ export class CoordinationMachine implements StateMachine<Answer> {
     };
   }
 
-  async restore(sections: Records, snapshot?: StoredSnapshot): Promise<void> {
+  async restore(sections: Records): Promise<void> {
     const { sessions, locks, runs, maps } = this.state;
     const savedSessions: [string, SessionRecord][] = [];
     const values: [string, string, StoredValue][] = [];
@@ -98,7 +93,6 @@ export class CoordinationMachine implements StateMachine<Answer> {
     locks.load(requests);
     runs.load(jobs);
     this.state.level = level;
-    if (level > 0) this.olderClients.forgetUpTo(snapshot?.meta.index ?? 0);
     this.#onRestored();
   }
 }

@@ -1,6 +1,6 @@
 import type { SharedMap } from './shared-map.ts';
 
-/** When a tag was revalidated, in milliseconds since 1970, in the form of Next.js. Older versions store `true`. */
+/** When a tag was revalidated, in milliseconds since 1970, in the form of Next.js. Stored maps can also have `true`. */
 export type TagRecord = true | Times;
 type Times = { stale?: number; expired?: number };
 

@@ -8,7 +8,7 @@ import type { HeldLock } from './held-lock.ts';
 import type { JsonValue, TransactCommand } from './state/commands.ts';
 import type { StoredValue } from './state/maps.ts';
 import type { SessionKeeper } from './session-keeper.ts';
-import { checkKey, jsonOf, prepareTransaction, transactionOf } from './transaction.ts';
+import { checkKey, jsonOf, transactionOf, waitForSession } from './transaction.ts';
 import type { MapChange } from './transaction.ts';
 
 /** A value of a {@link SharedMap}. */
@@ -129,16 +129,9 @@ export class SharedMap<Value> {
   async #transact(command: TransactCommand, options: SetOptions): Promise<boolean> {
     const [group, { ephemeral = false }] = [this.#group, options];
     if (typeof ephemeral !== 'boolean') refuse('ephemeral', 'it must be true or false');
-    const prepare = (): ReturnType<typeof prepareTransaction> =>
-      prepareTransaction(group, ephemeral ? this.#sessions : undefined, options);
-    return (
-      (await proposeFenced(
-        group,
-        command,
-        options,
-        ephemeral || group.state.level < 2 ? prepare : undefined,
-      )) === 'done'
-    );
+    const sessions = ephemeral ? this.#sessions : undefined;
+    const prepare = sessions && (() => waitForSession(group, sessions, options));
+    return (await proposeFenced(group, command, options, prepare)) === 'done';
   }
 
   async #write(

@@ -13,15 +13,12 @@ import { Coordination } from './coordination.ts';
 import { GroupBuilder } from './create-group.ts';
 import type { SharingOptions } from './create-group.ts';
 import { SessionExpiry } from './session-expiry.ts';
-import { LEVEL_NEWEST } from './state/commands.ts';
+import { LEVEL_COMMON, LEVEL_NEWEST } from './state/commands.ts';
 import type { Answer } from './state/commands.ts';
 
 /** Options of {@link startCoordination}. */
 export interface StartCoordinationOptions
   extends Omit<StartRaftOptions<Answer>, 'stateMachine' | 'joinSplitRecords'>, SharingOptions {}
-
-/** What the next level brings, by the present one. */
-const LACKS = ['refuse late changes under a lost lock', 'run transactions', 'write at full speed'];
 
 /** Starts a member of a group that shares locks, leaders, maps and cron jobs. Resolves before there is a majority. */
 export async function startCoordination(
@@ -29,14 +26,14 @@ export async function startCoordination(
 ): Promise<Coordination> {
   const { sessionMs, onError, group: name = 'coordination', ...raftOptions } = options;
   const builder = new GroupBuilder({ sessionMs, onError });
-  const feed = new Feed<Answer>(builder.machine.olderClients);
+  const feed = new Feed<Answer>();
   // A member that would refuse shared entries keeps its group from using them.
-  const newest = (options.nodeOptions?.proposalMaxBytes ?? Infinity) < SHARED_BYTES_MAX ? 2 : LEVEL_NEWEST;
-  const started = await startMember(
-    { ...raftOptions, group: name, stateMachine: builder.machine },
-    feed,
+  const newest =
+    (options.nodeOptions?.proposalMaxBytes ?? Infinity) < SHARED_BYTES_MAX ? LEVEL_COMMON : LEVEL_NEWEST;
+  const started = await startMember({ ...raftOptions, group: name, stateMachine: builder.machine }, feed, {
+    oldest: LEVEL_COMMON,
     newest,
-  );
+  });
   const { member } = started;
   const isLeader = (): boolean => member.node.status().role === 'leader';
   const { group, sessions } = builder.build(started, nameOf(options.directory), isLeader);
@@ -66,7 +63,7 @@ export async function startCoordination(
     current: () => group.state.level,
     newest,
     propose: (level) => group.propose({ type: 'raise', level }),
-    describeLack: () => `maps cannot ${LACKS[group.state.level] ?? ''} yet`,
+    describeLack: () => 'maps cannot write at full speed yet',
   });
   group.onChange((change) => {
     if (change.type === 'written') feed.polls.written();

@@ -5,7 +5,6 @@ import type { WaitingOptions } from '../calls/waiting.ts';
 import { checkInteger, checkNames, refuse } from '../checks.ts';
 import type { Group } from './group.ts';
 import { findJsonLoss } from './json-loss.ts';
-import { pause } from './leases.ts';
 import type { SessionKeeper } from './session-keeper.ts';
 import type { JsonValue, TransactCommand } from './state/commands.ts';
 import { DEPTH_MAX, isDeeperThan, TOO_DEEP } from './state/json-text.ts';
@@ -18,8 +17,6 @@ export interface MapChange<Value> {
   /** The key must still have this version; 0 if there must be no value. */
   readonly ifVersion?: number;
 }
-
-const LEVEL_POLL_MS = 50;
 
 export function checkKey(key: unknown): void {
   if (typeof key !== 'string') refuse('key', `it must be a string, not a ${typeof key}`);
@@ -83,22 +80,17 @@ export function transactionOf(map: string, changes: readonly MapChange<unknown>[
   };
 }
 
-/** Resolves when all members know transactions. With `sessions`, also returns the session of this process. */
-export async function prepareTransaction(
+/** Waits for the session of this process, with which ephemeral keys end. */
+export async function waitForSession(
   group: Group,
-  sessions: SessionKeeper | undefined,
+  sessions: SessionKeeper,
   options: WaitingOptions,
 ): Promise<Pick<TransactCommand, 'session'>> {
   const limit = AbortSignal.timeout(TIMEOUT_MS);
-  const why = (): string =>
-    `${group.state.level < 2 ? 'transactions and ephemeral keys need version 0.9 on all members' : 'waiting for a session'}; ${group.explain()}`;
+  const why = (): string => `waiting for a session; ${group.explain()}`;
   const prepare = async (): Promise<Pick<TransactCommand, 'session'>> => {
-    while (group.state.level < 2 && options.signal?.aborted !== true) {
-      await group.catchUp({ signal: limit });
-      if (group.state.level < 2) await pause(group, LEVEL_POLL_MS);
-    }
-    sessions?.leases.stopping.throwIfAborted();
-    return { session: (await sessions?.get(limit))?.name };
+    sessions.leases.stopping.throwIfAborted();
+    return { session: (await sessions.get(limit)).name };
   };
   return await waitFor(prepare(), options, why).catch((error: unknown) => {
     throw limit.aborted ? new RaftError('notCommitted', why()) : error;

@@ -28,6 +28,6 @@ export async function askForReport(
   timeoutMs: number,
 ): Promise<GroupReport> {
   const response = Buffer.from(await caller.call(member, Uint8Array.of(REPORT), timeoutMs)).toString();
-  // An older version responds with an error, and may well have a group.
+  // A member that responds with an error may well have a group.
   return response.startsWith('{') ? (JSON.parse(response) as GroupReport) : { knowsGroup: true };
 }

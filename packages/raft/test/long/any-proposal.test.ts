@@ -9,7 +9,7 @@ const nested = (levels: number, core = ''): string => '['.repeat(levels) + core 
 const setting = (key: string, json: string): string =>
   `{"type":"set","map":"m","key":"${key}","value":${json}}`;
 
-/** Appends an entry as a leader of an earlier version does, without any check. */
+/** Appends an entry without any check, as it can be in a stored log. */
 async function append(members: readonly Coordination[], data: string | Uint8Array): Promise<void> {
   await members[0]?.member.catchUp();
   const leader = members.find(({ member }) => member.node.status().role === 'leader');

@@ -48,7 +48,7 @@ export function differ(one: MachineSummary, other: MachineSummary): boolean {
   return one.kind === other.kind && one.digest !== other.digest;
 }
 
-/** Returns the answer of `stateDigest` if it is a text: older machines can use that name for something else. Throws `stateMachineFailed`. */
+/** Returns the answer of `stateDigest` if it is a string. Throws `stateMachineFailed`. */
 export function ownDigest(machine: AsyncStateMachine<unknown>): string | undefined {
   try {
     const digest = typeof machine.stateDigest === 'function' && machine.stateDigest();

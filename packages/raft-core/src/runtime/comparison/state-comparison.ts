@@ -2,7 +2,7 @@
  * Compares the states of running members. At each empty entry, all members summarize their state and send the summary to
  * each other. A new leader appends such an entry, and a member asks for one after its start and at intervals.
  *
- * The notes travel in a `MsgHelloResp`. Earlier releases ignore both them and the empty entries.
+ * The notes travel in a `MsgHelloResp`.
  */
 import { isRaftCoreError } from '../../core/errors.ts';
 import { createMessage } from '../../core/message.ts';
@@ -145,7 +145,6 @@ export class StateComparison<Result> {
   #send(to: NodeId, note: Note): void {
     const { id: from, transport } = this.#loop.options;
     if (to === from) return this.#take(from, note);
-    if (transport.stats(to)?.predatesHello === true) return;
     const context = new TextEncoder().encode(`${PREFIX}${this.#loop.groupId} ${JSON.stringify(note)}`);
     transport.send(to, [createMessage({ type: 'MsgHelloResp', to, from, context })]);
   }

@@ -57,7 +57,7 @@ export class StateWarnings {
   }
 
   problems(): readonly Problem[] {
-    const messages = this.#loop.options.stateMachine.smallMachineHooks?.currentWarnings?.() ?? [];
+    const messages = this.#loop.options.stateMachine.smallMachineHooks?.currentWarnings() ?? [];
     return messages.concat(this.#failure ?? []).map((message) => ({ message }));
   }
 

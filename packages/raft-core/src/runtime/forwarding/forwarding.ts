@@ -194,7 +194,7 @@ export class Forwarding<Result> {
   }
 
   #ignoredBy(leader: NodeId): RaftError {
-    const doing = 'proposing, because the leader accepts no forwarded writes, as in an earlier release';
+    const doing = 'proposing, because the leader does not respond to this member';
     return new NotLeaderError(leader, this.#node.directory.get(leader), doing);
   }
 }

@@ -18,7 +18,7 @@ interface Delivery {
 const BYTES_PER_MS_MIN = 500;
 /** The longest wait for an answer, in election timeouts. */
 const PATIENCE = 5;
-/** A leader that has ignored this member for so many election timeouts is too old to accept batches, or cannot hear it. */
+/** A leader that has ignored this member for so many election timeouts cannot hear it. */
 const IGNORED_AFTER = 2;
 
 type Node = Pick<NodeParts<unknown>, 'core' | 'groupId' | 'options' | 'peers'>;
@@ -61,7 +61,7 @@ export class LeaderLink {
   open(): boolean {
     if (this.#state !== 'unconfirmed') return this.#state === 'open';
     const { clock, transport, tickIntervalMs } = this.#node.options;
-    if (clock.now() < this.#askAgainMs || transport.stats(this.leader)?.predatesHello === true) return false;
+    if (clock.now() < this.#askAgainMs) return false;
     this.#askAgainMs = clock.now() + (this.isIgnored ? this.#electionMs : tickIntervalMs / 2);
     transport.send(this.leader, [encodeNote(this.#route, { kind: 'open', term: this.term, run: this.#run })]);
     return false;

@@ -1,9 +1,8 @@
 /**
  * The messages between a member that forwards commands and its leader. They use the types that every transport already carries.
  *
- * A batch is a `MsgProp` whose first entry is its header. That entry has the type of a membership change, and is not a valid one. So a
- * leader of an earlier release drops the whole message instead of appending it. All else is a note in a `MsgHelloResp`, which
- * earlier releases ignore.
+ * A batch is a `MsgProp` whose first entry is its header. That entry has the type of a membership change, and is not a valid one. So the
+ * core would drop the whole message instead of appending it. All else is a note in a `MsgHelloResp`.
  */
 import { NO_INDEX, NO_TERM } from '../../core/ids.ts';
 import { createMessage } from '../../core/message.ts';

@@ -1,5 +1,4 @@
 import { NO_NODE } from '../../core/types.ts';
-import type { NodeId } from '../../core/types.ts';
 import type { NodeParts } from '../node-parts.ts';
 import type { Recovered } from '../storage/recovery.ts';
 import { isTemporary } from '../refusal.ts';
@@ -11,7 +10,6 @@ import { memberAddressChanged, ownAddressChange, ownMember } from './address-cha
 /** Creates the handshake of a node. */
 export function createHandshake<Result>(loop: NodeParts<Result>, recovered: Recovered): MemberHandshake {
   const { id, electionTicks, bootstrap, transport, newId } = loop.options;
-  const predatesHello = (peer: NodeId): boolean => transport.stats(peer)?.predatesHello === true;
   const handshake: MemberHandshake = new MemberHandshake(
     {
       id,
@@ -43,10 +41,7 @@ export function createHandshake<Result>(loop: NodeParts<Result>, recovered: Reco
         findNextVoters(loop.options.logStore, loop.applyWorker.appliedIndex, loop.directory.confState.voters),
       conflictsWithCommitted: (entry) => loop.core.conflictsWithCommitted(entry),
       acknowledgedBy: (peer) => loop.core.acknowledgedBy(peer),
-      predatesHello,
-      send: (to, message) => {
-        if (!predatesHello(to)) transport.send(to, [message]);
-      },
+      send: (to, message) => transport.send(to, [message]),
       ownAddressChange: () => ownAddressChange(loop),
       ownMember: () => ownMember(loop),
       memberAddressChanged: (member) => memberAddressChanged(loop, member),

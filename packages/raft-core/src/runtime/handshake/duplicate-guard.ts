@@ -75,7 +75,7 @@ export class DuplicateGuard {
     this.#reports.set(from, { hello, foundedAt, hasLeader: hello.hasLeader === true });
   }
 
-  /** Records a heartbeat from another group. Earlier releases do not mention their leader in a hello. */
+  /** Records a heartbeat from another group. It shows a leader that was elected after the last hello. */
   noteHeartbeat(from: NodeId): void {
     const report = this.#reports.get(from);
     if (report !== undefined) report.hasLeader = true;

@@ -37,8 +37,6 @@ export interface HandshakeHost {
   conflictsWithCommitted(entry: EntryId): boolean;
   /** Returns the last entry that `peer` has acknowledged to this node as the leader. */
   acknowledgedBy(peer: NodeId): EntryId;
-  /** Returns true if the transport knows that `peer` cannot answer `MsgHello`. */
-  predatesHello(peer: NodeId): boolean;
   send(to: NodeId, message: Message): void;
   /** Returns this node with its current address if the group may have an old one. */
   ownAddressChange(): Member | undefined;

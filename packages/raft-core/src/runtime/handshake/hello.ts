@@ -34,19 +34,19 @@ export interface Hello {
   readonly run: string;
   /** The receiver's `run` at the time when the sender bootstrapped its group. */
   readonly foundedWith?: string;
-  /** True if members without data may recover from the present ones. Older versions ignore it. */
+  /** True if members without data may recover from the present ones. */
   readonly acceptsLoss?: boolean;
   /** True if the loss was accepted on the sender. The voter with the newest log then skips the lost indexes and terms. */
   readonly requestsSkip?: boolean;
-  /** The data that the sender brings into a new group. Older versions omit it. */
+  /** The data that the sender brings into a new group. */
   readonly initial?: InitialState | undefined;
-  /** The age of the sender's group, if it is known. Older versions omit this and the next fields. */
+  /** The age of the sender's group, if it is known. */
   readonly groupAgeMs?: number;
   /** True if the sender leads, or has a leader that responds. */
   readonly hasLeader?: boolean;
   /** See `SnapshotMeta.duplicateOf`. */
   readonly duplicateOf?: readonly NodeId[];
-  /** See `Bootstrap.vetoes`. Older versions ignore it. */
+  /** See `Bootstrap.vetoes`. */
   readonly vetoes?: boolean;
   /** See `findNextVoters`. Only a node that has lost data gets it. */
   readonly nextVoters?: readonly NodeId[] | undefined;

@@ -22,8 +22,6 @@
  *
  * If too many nodes lost their data, that never happens. Then a person can accept the loss on a node that has data. This is
  * safe if all voters answer, because no other one can return with entries that the group has replaced.
- *
- * Versions without group ids cannot answer. A group that they founded has no id, and admits members without a report.
  */
 import { createMessage } from '../../core/message.ts';
 import type { ConfState, EntryId, Message, NodeId, Term } from '../../core/types.ts';
@@ -31,7 +29,7 @@ import { findSource } from '../comparison/initial-states.ts';
 import type { InitialState } from '../comparison/initial-states.ts';
 import { AcceptedLoss } from './accepted-loss.ts';
 import type { HandshakeHost } from './handshake-host.ts';
-import { canHold, decodeHello, encodeHello, reaches, replaces, sameGroup, UNNAMED_GROUP } from './hello.ts';
+import { canHold, decodeHello, encodeHello, reaches, replaces, sameGroup } from './hello.ts';
 import type { Hello } from './hello.ts';
 import type { Participation } from './participation.ts';
 
@@ -75,7 +73,6 @@ export class MemberHandshake {
   readonly #companions = new Set<NodeId>();
   #reported = '';
   readonly #loss: AcceptedLoss;
-  #hasOlderVoters = false;
   /** An index that the group had applied when this node joined it without a vote. */
   #joinedAfter = 0;
 
@@ -195,7 +192,6 @@ export class MemberHandshake {
     }
     if (this.#waiting === 'bootstrapping' && !this.#host.founders.includes(from) && this.#hasNoData())
       this.#enterDataLost();
-    if (this.#joinsOlderMembers(message)) return true;
     if (!this.#knows(from)) {
       if (type === 'MsgHeartbeat') this.#host.duplicates.noteHeartbeat(from);
       this.stopIfDuplicate();
@@ -288,8 +284,7 @@ export class MemberHandshake {
   /** Called when the group was bootstrapped on this node, or joined through the leader's snapshot. */
   joined(): void {
     this.#bootstrapFrom = undefined;
-    const isLearner = !votersOf(this.#host.localReport().confState).includes(this.#host.id);
-    if (this.#waiting === 'bootstrapping' || (this.#hasOlderVoters && isLearner)) this.#wait(undefined);
+    if (this.#waiting === 'bootstrapping') this.#wait(undefined);
     else this.#sendHellos('all');
   }
 
@@ -302,26 +297,13 @@ export class MemberHandshake {
   }
 
   #enterDataLost(): void {
-    this.#hasOlderVoters = false;
     this.#answered.clear();
     this.#wait('dataLost');
-  }
-
-  /** Returns true for the first data of a new node whose group has voters that cannot answer. A voter still waits. */
-  #joinsOlderMembers({ type, from, commit }: Message): boolean {
-    if (this.#waiting !== 'dataLost' || !this.#hasNoData()) return false;
-    const report = this.#known.get(from);
-    const voters = report?.groupId === UNNAMED_GROUP ? votersOf(report.confState) : [];
-    if (voters.includes(this.#host.id) || ![from, ...voters].some((id) => this.#host.predatesHello(id)))
-      return false;
-    this.#hasOlderVoters = true;
-    return type === 'MsgApp' || type === 'MsgSnap' || (type === 'MsgHeartbeat' && commit === 0);
   }
 
   /** Returns true for members of this group that have sent a report. Requests the report if it is missing. */
   #knows(peer: NodeId): boolean {
     if (this.#known.has(peer)) return !this.#isOtherGroup(peer);
-    if (this.#host.localReport().groupId === UNNAMED_GROUP) return true;
     this.#ask(peer);
     return false;
   }
@@ -345,7 +327,7 @@ export class MemberHandshake {
     // An existing group may have more members than the list. They call this node as soon as it runs.
     if (!this.#isRestored && this.#ticks < CALL_ELECTIONS * electionTicks) return;
     const others = this.#others(founders);
-    if (others.some((other) => this.#bootstrapDiffers(other) || this.#host.predatesHello(other))) return;
+    if (others.some((other) => this.#bootstrapDiffers(other))) return;
     const patient = allowIncomplete && this.#ticks > 4 * electionTicks;
     const present = others.filter((other) => this.#known.has(other) || !patient);
     if (this.#isRestored) {

@@ -9,7 +9,7 @@ import { STALLED_MS } from '../health/storage-problems.ts';
 import type { NodeParts } from '../node-parts.ts';
 
 /**
- * From best to worst. The position travels as the `rejectHint` of a `MsgHeartbeatResp`. Older versions send 0, and ignore the field.
+ * From best to worst. The position travels as the `rejectHint` of a `MsgHeartbeatResp`.
  *
  * - `reluctant`: the member has the priority `low`, or a job has recently failed on it
  * - `slow`: it stores or applies entries late, or has just done so

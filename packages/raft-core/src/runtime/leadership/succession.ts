@@ -11,7 +11,7 @@ import { reaches } from '../handshake/hello.ts';
 import type { NodeParts } from '../node-parts.ts';
 import type { Fitness } from './fitness.ts';
 
-/** The `rejectHint` of a heartbeat from a leader that uses no lease. Older versions send 0, and ignore the field. */
+/** The `rejectHint` of a heartbeat from a leader that uses no lease. */
 const WITHOUT_LEASE = 1 as LogIndex;
 /** The voters take turns at this interval, so that they rarely split the votes. */
 const TURN_MS = 10;

@@ -3,7 +3,7 @@
  *
  * Objects are numbered breadth first, so no state can exhaust the stack, and an object that occurs twice stays one object.
  * A row has the enumerable data of its object. Whatever else `apply` can observe, such as a prototype or a read-only
- * property, goes into a list of details. That list follows the rows of the state, where earlier releases ignore it.
+ * property, goes into a list of details. That list follows the rows of the state.
  */
 import { RaftError } from '../errors.ts';
 import { BINARY_KINDS, builtInName, bytesOf, classOf, isObject, isProxy } from './value-kinds.ts';

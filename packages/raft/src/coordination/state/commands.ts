@@ -19,18 +19,18 @@ type JsonField<Value> = Value extends JsonValue | undefined
 
 /** The version of the rules. A group begins at level 0, where the state ignores the fields of later levels. */
 export const LEVEL_NEWEST = 3;
+/** Every member can apply this level, so a leader raises its group this far without asking the others. */
+export const LEVEL_COMMON = 2;
 
 /** The start of the command `sets` as JSON. */
 export const SETS = '{"type":"sets","sets":[';
 
 export const CLOCK_ERROR_MAX_MS = 600_000;
-/** Every level refuses it. */
-export const NO_CHANGE = { type: 'renew', session: '' } as const;
 
 /**
  * A change of the state. None contains a time of day: the state has no clock.
  *
- * Never change the meaning of a command, because an older member would get another state. Add a level instead. A
+ * Never change the meaning of a command, because a stored log would give another state. Add a level instead. A
  * member that does not know the level stops.
  */
 export type Command =

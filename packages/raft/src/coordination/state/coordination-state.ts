@@ -20,20 +20,12 @@ export interface SessionRecord {
 export interface Outcome {
   readonly answer: Answer;
   readonly changes: readonly StateChange[];
-  /** A process below this level needs other commands to get the same state. @internal */
-  readonly level?: number;
   /** The answer to each write of `sets`. */
   readonly answers?: readonly Answer[];
 }
 
 const DONE: Outcome = { answer: 'done', changes: [] };
 const REFUSED: Outcome = { answer: 'refused', changes: [] };
-
-const afterEnd = (changes: readonly StateChange[]): Outcome => ({
-  answer: 'done',
-  changes,
-  ...(changes.some(({ type }) => type === 'written') && { level: 2 }),
-});
 
 /** Throws if this version cannot apply the level. */
 export function knownLevel(level: number): number {
@@ -53,11 +45,11 @@ export class CoordinationState {
   /** Applies the command of the log entry at `index`. Throws if this version does not know the command. */
   apply(command: Command, index: number): Outcome {
     const answer = this.level === 0 ? undefined : this.#answerWithoutChange(command);
-    if (answer !== undefined) return { answer, changes: [], level: command.type === 'transact' ? 2 : 1 };
+    if (answer !== undefined) return { answer, changes: [] };
     switch (command.type) {
       case 'raise':
         this.level = Math.max(this.level, knownLevel(command.level));
-        return { ...DONE, level: command.level };
+        return DONE;
       case 'open':
         return this.#open(command, index);
       case 'renew': {
@@ -70,7 +62,7 @@ export class CoordinationState {
         const session = this.sessions.get(command.session);
         if (session === undefined) return REFUSED;
         if (command.renewals !== undefined && command.renewals !== session.renewals) return REFUSED;
-        return afterEnd(this.#end(command.session, index));
+        return { answer: 'done', changes: this.#end(command.session, index) };
       }
       case 'acquire': {
         const token = this.sessions.has(command.session) ? this.locks.acquire(command, index) : undefined;
@@ -85,11 +77,10 @@ export class CoordinationState {
       }
       case 'claim': {
         if (command.dropsFuture) this.runs.dropFuture(command.job, command.timeMs);
-        const outcome = this.runs.claim(command.job, command.timeMs) ? DONE : REFUSED;
-        return command.dropsFuture ? { ...outcome, level: 2 } : outcome;
+        return this.runs.claim(command.job, command.timeMs) ? DONE : REFUSED;
       }
       case 'transact':
-        return { ...this.#transact(command, index), level: 2 };
+        return this.#transact(command, index);
       case 'set': {
         const changes: StateChange[] = [];
         return { answer: this.#set(command, index, changes), changes };
@@ -99,7 +90,7 @@ export class CoordinationState {
         const answers = command.sets.map(
           (each) => this.#answerWithoutChange(each) ?? this.#set(each, index, changes),
         );
-        return { answer: 'done', answers, changes, level: 3 };
+        return { answer: 'done', answers, changes };
       }
       default: {
         const { type } = command as { readonly type: string };
@@ -142,7 +133,7 @@ export class CoordinationState {
     if (former.some(([, { openedAt }]) => openedAt > after)) return REFUSED;
     const ended = former.flatMap(([each]) => this.#end(each, index));
     this.sessions.set(session, { directory, openedAt: index, ttlMs, renewals: 0 });
-    return afterEnd([...ended, { type: 'renewed', session }]);
+    return { answer: 'done', changes: [...ended, { type: 'renewed', session }] };
   }
 
   #end(session: string, index: number): readonly StateChange[] {

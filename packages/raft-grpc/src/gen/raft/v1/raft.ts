@@ -127,7 +127,7 @@ export interface Hello {
   oldestPeerVersion: string;
   /** The time of day as the node counts it, in milliseconds since 1970; 0 where it does not say. */
   timeMs: number;
-  /** The largest entry that the node lets the group have, in bytes of its data; 0 if it does not say. */
+  /** The largest entry that the node lets the group have, in bytes of its data. A node that sends 0 is refused. */
   maxEntryBytes: number;
   /** The highest feature level that the program can read. The program defines the levels. Missing if it has none. */
   featureLevel?:
@@ -155,7 +155,7 @@ export interface SendResponse {
     | undefined;
   /**
    * The IP address and the port that have accepted this connection. If the caller has connected to others, there is a proxy
-   * between the two. Older versions omit it.
+   * between the two.
    */
   acceptedAt?:
     | string
@@ -2461,7 +2461,7 @@ export const RaftTransportServiceDefinition = {
     responseSerialize: (value: CallResponse): Buffer => asBuffer(CallResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): CallResponse => CallResponse.decode(value),
   },
-  /** Like `Call`, for one request after the other. A failure ends the stream. Earlier versions have only `Call`. */
+  /** Like `Call`, for one request after the other. A failure ends the stream. */
   calls: {
     path: "/raft.v1.RaftTransportService/Calls" as const,
     requestStream: true as const,
@@ -2490,7 +2490,7 @@ export interface RaftTransportServiceServer extends UntypedServiceImplementation
    * answers none.
    */
   call: handleUnaryCall<CallRequest, CallResponse>;
-  /** Like `Call`, for one request after the other. A failure ends the stream. Earlier versions have only `Call`. */
+  /** Like `Call`, for one request after the other. A failure ends the stream. */
   calls: handleBidiStreamingCall<CallsRequest, CallsResponse>;
 }
 
@@ -2560,7 +2560,7 @@ export interface RaftTransportServiceClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: CallResponse) => void,
   ): ClientUnaryCall;
-  /** Like `Call`, for one request after the other. A failure ends the stream. Earlier versions have only `Call`. */
+  /** Like `Call`, for one request after the other. A failure ends the stream. */
   calls(): ClientDuplexStream<CallsRequest, CallsResponse>;
   calls(options: Partial<CallOptions>): ClientDuplexStream<CallsRequest, CallsResponse>;
   calls(metadata: Metadata, options?: Partial<CallOptions>): ClientDuplexStream<CallsRequest, CallsResponse>;
