@@ -128,6 +128,7 @@ function summaryPattern(): RegExp {
         'absent',
         'applying',
         'subscriber',
+        'tooOld',
         'needsReboot',
       ] as const
     ).map((code) => wordsPattern(code)),

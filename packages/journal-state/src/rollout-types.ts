@@ -180,8 +180,6 @@ export interface RolloutStatus {
   };
   /** After the end: its nodes that Slurm has out of service, by the last report of an observer. */
   readonly out_of_service?: readonly { readonly reason: string; readonly names: string }[];
-  /** A host list of the affected nodes whose `pact-node` is too old to check its vital signs. Missing after an undo. */
-  readonly without_signs?: string;
   /** The affected nodes, by state and output. After the end: those that have failed, or all of a complete rollout. */
   readonly nodes: readonly {
     readonly state: RolloutNodeState;

@@ -10,7 +10,6 @@ import type { NodeKind, RolloutFacts, Sighting } from '../src/rollouts/facts.ts'
 import { findingsIn, type ObserverFinding, type ObserverOrder } from '../src/rollouts/observers/findings.ts';
 import { aCommit, anIdentity, aPolicy, JournalFixture, restoreFrom, vcluster } from '../src/testing/index.ts';
 import { timestampToMs } from '../src/timestamp.ts';
-import { withoutSlurm } from '../src/rollouts/without-slurm.ts';
 
 const STRICT = { healthy_seconds: 0, silent_seconds: 90, timeout_seconds: 600, waves: '1,10%,100%' };
 const ROLLING = { ...STRICT, rolling: { max_down: 500, max_failed: 500 } };
@@ -85,7 +84,6 @@ class Cluster extends JournalFixture {
     const nowMs = (timestampToMs(rollout.since) ?? 0) + laterMs;
     const sight = (name: string): Sighting => ({
       seenMs: nowMs,
-      canObserve: true,
       check: { rollout: this.id, state: 'passed', output: this.ownOutput },
       turn: {
         entry: this.id,
@@ -101,7 +99,6 @@ class Cluster extends JournalFixture {
       sightings: new Map(
         [...this.nodes, ...this.living].map((name) => [name, this.sighted(sight(name), name)]),
       ),
-      sharesDrains: this.kindOf('n1').jobProof !== undefined,
       isInEmergency: () => false,
       policyOf: () => this.rules,
       acceptedLosses: this.acceptedLosses,
@@ -268,7 +265,8 @@ test('a late node stays drained while the observer works, and its loss pauses th
   cluster.run();
   cluster.busy.delete('n7');
   cluster.hook = () => undefined;
-  expect([cluster.step(), cluster.step(10_000)]).toEqual(['observe', 'invite']);
+  expect([cluster.step(), cluster.step(10_000)]).toEqual(['observe', undefined]);
+  expect(cluster.journal.rollouts.dutyOf('n7').turn?.task).toBe('drain');
   cluster.hook = changing('works login *', 'broken login *');
   expect(cluster.run()).toMatch(/^complete paused[^]*n7 aside observer:login/u);
 });
@@ -371,22 +369,6 @@ describe.each([
     expect(cluster.run()).toMatch(/^complete/u);
   });
 });
-
-test.each([
-  ['used', ROLLING, /^complete\n.*slurm is not checked/u, 3],
-  ['used', DRAINING, /^running/u, 0],
-  ['used', STRICT, /^undone some nodes cannot protect/u, 0],
-  ['changed', ROLLING, /^undone some nodes cannot protect/u, 0],
-] as const)(
-  'a node that is too old for Slurm support is neither checked nor drained: %#',
-  (slurm, plan, expected, reached) => {
-    const [cluster, kind] = [new Cluster(3, plan), { ...WORKER, slurm }];
-    cluster.kindOf = () => kind;
-    cluster.sighted = (sighting) => withoutSlurm({ ...sighting, lacksSlurm: true });
-    expect(cluster.run()).toMatch(expected);
-    expect(cluster.journal.rollouts.places(cluster.id).size).toBe(reached);
-  },
-);
 
 test('the planned canary keeps its place if it lists its jobs a moment later than the others', () => {
   const cluster = new Cluster(4, DRAINING);

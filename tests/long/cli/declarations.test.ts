@@ -203,8 +203,8 @@ it('the plan and the progress name the nodes that cannot carry out an item', asy
     await sequenceOf('set gpu 0 A100'),
   ];
   await Promise.all([present.fetch(), older.fetch(), named('n3').request('user-data')]);
-  present.poll({ 'pact-level': '10' });
-  older.poll();
+  present.poll();
+  older.poll({ 'pact-level': '' });
   const client = new JournalClient({ endpoints: [cluster.node(1).place.grpc] });
   onTestFinished(() => client.close());
   const problemsOf = async (sequence: number): Promise<unknown> =>
@@ -220,7 +220,7 @@ it('the plan and the progress name the nodes that cannot carry out an item', asy
       { n2: 'gpu 0: needs a newer pact-node', n3: 'gpu 0: needs pact-node' },
     ]);
     expect(await pact('set files /etc/d --line d --vcluster ml --plan')).toMatch(
-      /only some lines.*\+d\n.*\nn2: an older pact-node cannot edit files \/etc\/d\nn3: an archive or cloud-init cannot edit/su,
+      /only some lines.*\+d\n.*\nn3: an archive or cloud-init cannot edit/su,
     );
   }, 60_000);
 });

@@ -121,11 +121,11 @@ it('pact-node needs no second request for a change', async () => {
   await image.stop();
 });
 
-it('an older node, and one whose certificate was replaced during its wait, are only told of the change', async () => {
-  const older = await beginWait('n1', await whole('n1'), {});
+it('a node that does not ask for the bundle, and one whose certificate was replaced during its wait, are only told of the change', async () => {
+  const plain = await beginWait('n1', await whole('n1'), {});
   const replaced = await beginWait('n2', await whole('n2'));
   vi.spyOn(Security.prototype, 'isCurrent').mockReturnValueOnce(false);
   await pact('set', 'kernel', 'vm.swappiness', '1', '--vcluster', 'a');
-  for (const { answered } of [older, replaced])
+  for (const { answered } of [plain, replaced])
     expect(await answered).toMatchObject({ status: 412, body: Buffer.of() });
 });

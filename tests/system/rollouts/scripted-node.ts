@@ -1,6 +1,7 @@
 /** A compute node that sends the requests of `pact-node` one at a time, to a member without TLS. */
 import { connect, type ClientHttp2Session, type IncomingHttpHeaders } from 'node:http2';
 import { gunzipSync } from 'node:zlib';
+import { OLDEST_RELEASE } from '@pact-journal/journal-state/internal/commands';
 import { onTestFinished } from 'vitest';
 
 type Fields = Readonly<Record<string, string>>;
@@ -30,8 +31,7 @@ export class ScriptedNode {
 
   /** Waits in the background, until the configuration changes or the node sends another long poll. */
   poll(fields: Fields = {}): void {
-    const { stamp = '', sequence = '' } = this.header;
-    this.request('changes', { 'if-match': `"${stamp}"`, 'pact-applied': sequence, ...fields }).then(
+    this.#wait(fields).then(
       ({ status }) => status === 204 && this.poll(fields),
       () => undefined,
     );
@@ -43,13 +43,21 @@ export class ScriptedNode {
     const session = this.#session;
     const repeat = async (): Promise<void> => {
       while (this.#session === session) {
-        const { stamp = '', sequence = '' } = this.header;
-        const own = { 'if-match': `"${stamp}"`, 'pact-applied': sequence, 'pact-level': '14' };
-        await this.request('changes', { ...own, ...fieldsOf(this.header) });
+        await this.#wait(fieldsOf(this.header));
         if (this.#session === session) await this.fetch();
       }
     };
     repeat().catch(() => undefined);
+  }
+
+  #wait(fields: Fields): ReturnType<ScriptedNode['request']> {
+    const { stamp = '', sequence = '' } = this.header;
+    const own = {
+      'if-match': `"${stamp}"`,
+      'pact-applied': sequence,
+      'pact-level': String(OLDEST_RELEASE.level),
+    };
+    return this.request('changes', { ...own, ...fields });
   }
 
   async report(version: number, ...differences: readonly string[]): Promise<void> {

@@ -27,9 +27,6 @@ export const vclusterOf = (place: Place, stage: Stage): string => `${place}-${st
 export const nodesOf = (vcluster: string): readonly [string, string] => [`${vcluster}1`, `${vcluster}2`];
 export const observerOf = (place: Place): string => `${place}-observer`;
 
-/** The level of `pact-node` 0.21. */
-const NODE_LEVEL = '17';
-
 function reportAsObserver(
   node: ScriptedNode,
   { observe = [], stamp }: BundleHeader,
@@ -60,7 +57,6 @@ export function takePart(
     reportAsObserver(node, header, awaitsJob);
     const withoutJob = turn?.task === 'drain' ? 'drained' : 'idle';
     return {
-      'pact-level': NODE_LEVEL,
       'pact-boot': 'a1',
       ...(rollout && { 'pact-rollout': `${String(rollout.id)} ${isSlow === true ? 'checking' : 'passed'}` }),
       ...(turn && { 'pact-turn': `${String(turn.entry)} ${hasJob === true ? 'busy' : withoutJob}` }),

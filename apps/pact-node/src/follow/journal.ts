@@ -33,7 +33,7 @@ const LONG_WAIT_SECONDS = 5;
 const FRESH_SECONDS = 1;
 
 export class Journal {
-  /** From the last answer to a request for the bundle. Older members do not send it. */
+  /** From the last answer to a request for the bundle. */
   memberUptimeSeconds: number | undefined;
   readonly #host: Host;
   readonly #members: MemberList;

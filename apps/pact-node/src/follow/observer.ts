@@ -149,7 +149,7 @@ export class Observer {
         return `unknown job * cannot reserve the node: ${failure.replaceAll(/\s+/gu, ' ')}`;
       return observe(host, order, signal, onWait);
     }
-    // An older leader lists the candidates for a proof.
+    // A survey that version 0.21 has begun can list several candidates for a proof.
     const nodes = order.awaitsJob ? order.nodes.slice(0, 1) : order.nodes;
     const results = this.#queue.then(() =>
       signal.aborted ? '' : observe(host, { ...order, nodes }, signal),

@@ -109,7 +109,7 @@ function editItem(
   };
 }
 
-/** These are separate items, so that an older node still gets the path itself, and reports what it cannot do. */
+/** Returns the items that accompany the item of a path: its commands, its purge and its account. */
 function companionsOf(
   { type, key, name, jobs = [] }: ManifestItem,
   { check, run, timeout, wait_for, purge }: FileSpec,

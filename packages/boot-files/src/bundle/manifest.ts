@@ -189,7 +189,6 @@ function listsOf(items: readonly ManifestItem[], suffix: string): readonly Syste
     lists.set(list, lines.set(id, `${encodeItem({ id, name, jobs: jobsOf(item) }, item)}\n`));
   }
   return Array.from(lists, ([name, lines]) => ({
-    // Older nodes would report each captured package as a problem, so packages are in a folder that they ignore.
     path: `/${name === 'packages' ? 'optional' : 'lists'}/${String(LISTS.indexOf(name))}-${name}.${suffix}`,
     content: Buffer.from([...lines.values()].join('')),
   }));

@@ -56,7 +56,7 @@ export interface BuiltBundle {
   read(header: string): Promise<readonly Uint8Array[]>;
 }
 
-/** Returns the digest of the node's own items in a tag. Returns undefined for the tag of an older member, or without a version. */
+/** Returns the digest of the node's own items in a tag. Returns undefined for a tag without one. */
 export const ownDigestIn = (tag: string): string | undefined => /^"[\w-]{22}([\w-]{22})\./u.exec(tag)?.[1];
 
 const filesOf = ({ lists, contents }: Manifest): readonly SystemFile[] => [

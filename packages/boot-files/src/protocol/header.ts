@@ -9,7 +9,7 @@ import { coversSign } from '@pact-journal/journal-state/internal/signs';
 export interface BundleHeader {
   /** Encoded as in a URL. */
   readonly node: string;
-  /** Encoded in the same way, and empty without an assignment. Older members do not send it. */
+  /** Encoded in the same way, and empty without an assignment. */
   readonly vcluster?: string | undefined;
   readonly sequence: number;
   readonly stamp: string;
@@ -131,7 +131,6 @@ const FIELDS: { readonly [Field in keyof Required<BundleHeader>]: HeaderField<Bu
   isPartial: flag('partial', 'yes'),
   rollout: {
     encode: ({ id, healthySeconds, names, phase, isLive = false }) => ({
-      // An older node would drain for the line `rollout`.
       [isLive ? 'live' : 'rollout']: [id, healthySeconds].join(' '),
       ...(phase !== undefined && { phase }),
       // As in the lists, UTF-8 replaces half of a surrogate pair.

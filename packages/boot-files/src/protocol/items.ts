@@ -19,7 +19,6 @@ const wholeFile = { path, sha256, mode: field.mode, owner, isSecret };
 const edit = { path, sha256, mode: field.modeOrEmpty, owner, isSecret, rules: field.json<EditRules>() };
 
 export const FILE = itemFormat('file', wholeFile);
-/** Its own type keeps an older node from overwriting the file. */
 export const INITIAL = itemFormat('initial', wholeFile);
 export const LINK = itemFormat('link', { path, target: field.text });
 export const DIRECTORY = itemFormat('directory', { path, mode: field.mode, owner });

@@ -1,4 +1,4 @@
-/** The refusals of a member on which a node acts. Released nodes read these words, so they must never change. */
+/** The refusals of a member on which a node acts. Nodes read these words, so they must never change. */
 
 export type MemberRefusal =
   | { readonly code: 'TPM_CHALLENGE'; readonly challenge: string }

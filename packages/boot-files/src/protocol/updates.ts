@@ -29,7 +29,7 @@ export interface PendingUpdate {
   readonly heldBy?: string | undefined;
   /** It is a kernel, the distribution demands a reboot for it, or a service that cannot be restarted uses it. */
   readonly needsReboot?: boolean | undefined;
-  /** The services that the node would restart. An older node omits this, and ignores the site's exclusions. */
+  /** The services that the node would restart. */
   readonly restarts?: readonly string[] | undefined;
   /** The node cannot save the installed version of this package, or of one that needs its update, and no repository has it. */
   readonly isIrreversible?: boolean | undefined;

@@ -45,7 +45,7 @@ export interface Follower {
   readonly problems: readonly { readonly since: number; readonly text: string }[];
   /** The entry of its first configuration. Problems with this entry have an unknown age. */
   readonly booted?: number | undefined;
-  /** The feature level of its `pact-node`. Undefined before level 10. */
+  /** The feature level of its `pact-node`. */
   readonly level?: number | undefined;
   /** The entry at which the output of one of its templates has last changed, or -1. Undefined without templates. */
   readonly rendered: number | undefined;
@@ -269,15 +269,13 @@ export class ChangeWaits {
     const waiting = this.#nodes.get(nodeId);
     if (waiting === undefined || waiting.connectedUntilMs < this.#timers.now()) return undefined;
     const { applied, askedMs, booted, check, compared, current, level, problems, rendered } = waiting;
-    const newest = Math.max(applied, this.#options.view.sequence);
     return {
       applied,
       askedMs,
       check,
       booted,
       level,
-      // After a restore, an older pact-node still dates its problems by the lost entries.
-      problems: problems.map((each) => (each.since > newest ? { ...each, since: -1 } : each)),
+      problems,
       rendered,
       current: compared === this.#changes ? this.#options.view.sequence : current,
     };

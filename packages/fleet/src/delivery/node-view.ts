@@ -302,7 +302,7 @@ export class NodeView {
     const patches = takesPatches ? patcher?.patches(holder, bundle.parts, known) : undefined;
     patcher?.remember(holder, bundle.parts);
     const items = patcher?.ownItems(nodeId);
-    // Older nodes, and the requests of a node that repairs its bundle, need all items.
+    // A separate request for the bundle, as from a node that repairs it, needs all items.
     const canKeep =
       exchange.header(HEADERS.answer) !== undefined && items?.digest === ownDigestIn(ifNoneMatch ?? '');
     const keptDigest = canKeep ? items?.digest : undefined;
@@ -354,7 +354,7 @@ export class NodeView {
     return this.#options.files.of(nodeId).bundle(nodeId).publicPart(hash);
   }
 
-  /** Returns the newest entry that has declared a package, and the GPUs. An older pact-node would report them as unknown items. */
+  /** Returns the newest entry that has declared a package, and the GPUs. They belong to the header, not to the items. */
   #declared(nodeId: string): Declared {
     const journal = journalOfWave(this.#options.journal(), nodeId);
     const { inventory } = journal;

@@ -33,7 +33,7 @@ export class SlurmNames {
     return this.#reported(nodeId).length > 0;
   }
 
-  /** Returns the names that the node has reported. A released pact-node reports none, so it can have its full or its short name. */
+  /** Returns the names that the node has reported. Until it reports some, it can have its full or its short name. */
   namesOf(nodeId: string): readonly string[] {
     const reported = this.#reported(nodeId);
     return reported.length > 0 ? reported : guessesFor(nodeId);

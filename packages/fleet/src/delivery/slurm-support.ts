@@ -1,7 +1,6 @@
 /** Finds the nodes that have Slurm support. */
 import type { JournalState, StateDelta } from '@pact-journal/journal-state';
 import { fileSpecOf, SLURM_PATH } from '@pact-journal/journal-state/internal/items';
-import { RULES_FOR_RESERVATIONS } from '@pact-journal/journal-state/internal/rollouts';
 
 /** Returns true if the node has Slurm support, after the change `effect` if there is one. */
 export function usesSlurm(journal: JournalState, Node: string, effect?: StateDelta): boolean {
@@ -9,10 +8,6 @@ export function usesSlurm(journal: JournalState, Node: string, effect?: StateDel
   const item = changed ?? journal.effectiveItem({ Node }, 'files', SLURM_PATH);
   return item !== undefined && changed?.action !== 'Remove' && fileSpecOf(item).type !== 'absent';
 }
-
-/** Returns true if an observer with a new enough pact-node would reserve canaries. */
-export const mayReserve = (journal: JournalState, observer: string): boolean =>
-  journal.level.applied >= RULES_FOR_RESERVATIONS && usesSlurm(journal, observer);
 
 const known = new WeakMap<
   JournalState,

@@ -9,13 +9,13 @@ const CHECK_EVERY_MS = 10_000;
 
 type Load = Pick<journal.GetBootLoadResponse, 'subscribers' | 'subscribersMax' | 'waits' | 'waitsMax'>;
 
-/** `loads`: of the members that answer. Older ones do not tell their limits. */
+/** `loads`: of the members that answer. */
 export function lackOfRoom(loads: readonly Load[]): string | undefined {
   const kinds = [
     ['waits', 'waitsMax'],
     ['subscribers', 'subscribersMax'],
   ] as const;
-  if (loads.length < 2 || loads.some(({ waitsMax }) => waitsMax === undefined)) return undefined;
+  if (loads.length < 2) return undefined;
   for (const [used, most] of kinds) {
     const limits = loads.map((load) => load[most] ?? 0).sort((a, b) => a - b);
     const room = limits.slice(0, -1).reduce((sum, limit) => sum + limit, 0);

@@ -37,8 +37,6 @@ export interface NodeCertificatesOptions {
   readonly lag: Pick<LagGuard, 'catchUp' | 'catchUpIfPossible'>;
   /** Returns the addresses that a node itself declares, in the form `10.0.0.5/24`. */
   readonly addresses: (nodeId: string) => readonly string[];
-  /** Returns true if the feature level allows to pin addresses and TPM keys. */
-  readonly hasProofs: () => boolean;
   /** Returns true if this member can issue certificates before their commit. */
   readonly canDecideAlone: () => boolean;
   readonly issued: IssuedCertificates;
@@ -118,7 +116,7 @@ export class NodeCertificates {
   }
 
   async #recordEnrollment(admitted: Admitted, certificate: NodeCertificate): Promise<void> {
-    const { canDecideAlone, hasProofs, writer } = this.#options;
+    const { canDecideAlone, writer } = this.#options;
     const { committed, hardware, isProven, node, pin } = admitted;
     const [present] = node.certificates;
     const pinned = pin === undefined ? {} : { pin };
@@ -129,8 +127,8 @@ export class NodeCertificates {
         certificate,
         ...pinned,
       });
-    const proof = hasProofs() ? { proof: { replaces: committed, ...pinned } } : {};
-    return writer.submit({ type: 'EnrollNode', node_id: node.node_id, hardware, certificate, ...proof });
+    const proof = { replaces: committed, ...pinned };
+    return writer.submit({ type: 'EnrollNode', node_id: node.node_id, hardware, certificate, proof });
   }
 
   #recordLater(
@@ -195,15 +193,13 @@ export class NodeCertificates {
   }
 
   async #check(applicant: Applicant): Promise<Admitted> {
-    const { addresses, clusterId, hasProofs, issued, registry, sessions, timers } = this.#options;
+    const { addresses, clusterId, issued, registry, sessions, timers } = this.#options;
     const { hardware, node: stored } = findNode(registry(), applicant.hardware);
     const { node_id } = stored;
     const node = { ...stored, ...issued.get(node_id) };
-    const verdict = hasProofs()
-      ? weighEvidence(applicant, { clusterId, node, declared: addresses(node_id) })
-      : { isProven: false, pin: undefined };
+    const verdict = weighEvidence(applicant, { clusterId, node, declared: addresses(node_id) });
     if (!verdict.isProven && node.state !== 'Registered') {
-      const hasExpired = hasProofs() && Date.parse(node.certificates[0]?.expires_at ?? '') <= timers.wallMs();
+      const hasExpired = Date.parse(node.certificates[0]?.expires_at ?? '') <= timers.wallMs();
       if (!hasExpired) registry().toEnroll(hardware);
       // The registry learns of connections only after some seconds.
       if ((await sessions.all(node_id)).has(node_id))

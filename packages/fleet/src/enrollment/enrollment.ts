@@ -2,7 +2,6 @@
 import { randomUUID } from 'node:crypto';
 import { enrollment as enrollmentProto, journal as journalProto } from '@pact-journal/journal-proto';
 import { timestampToMs, type JournalState } from '@pact-journal/journal-state';
-import { RULES_FOR_LARGE_SITES } from '@pact-journal/journal-state/internal/commands';
 import { byPath } from '@pact-journal/journal/internal/member';
 import type { FleetFeature, FleetHost } from '../host.ts';
 import { otherMembers } from '../requests/other-members.ts';
@@ -32,8 +31,7 @@ export function enrollment(
   const sessions = new Sessions(member);
   const { clusterId } = member.settings;
   const memberId = member.group.node.id;
-  const hasProofs = (): boolean => member.featureLevel() >= RULES_FOR_LARGE_SITES;
-  const canDecideAlone = (): boolean => hasProofs() && member.refusal() === undefined;
+  const canDecideAlone = (): boolean => member.refusal() === undefined;
   const attempts = new FailedAttempts({
     record: (detail) => {
       const principal = `member:${String(memberId)}`;
@@ -75,7 +73,7 @@ export function enrollment(
   });
   const unknown = new UnknownMachines(registry, timers);
   const certificates = new NodeCertificates({
-    ...{ ...member, addresses, attempts, authority, canDecideAlone, clusterId, hasProofs },
+    ...{ ...member, addresses, attempts, authority, canDecideAlone, clusterId },
     ...{ issued, registry, sessions, unknown, writer },
   });
   const presence = new Presence({

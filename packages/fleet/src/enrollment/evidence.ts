@@ -65,7 +65,7 @@ function weighAddress({ address, isRoot, tpm }: Applicant, { declared, node }: C
   const pin = { kind: 'Address', value: source } as const;
   if (declared.some((each) => isSame(each, source))) return { isProven: isRoot, pin };
   const pinned = node.pin?.value ?? '';
-  // An address on another network, such as InfiniBand, may not reach the members. Older clients cannot choose theirs.
+  // An address on another network, such as InfiniBand, may not reach the members. Only `pact-node` chooses its source address.
   const canChoose = isRoot || tpm !== undefined;
   const expected = declared.filter(
     (each) => isSame(each, pinned) || (canChoose && inNetworks([each])(source)),

@@ -33,11 +33,10 @@ export class Sessions {
     this.#options = options;
   }
 
-  /** Returns the connections of this member. With a node or a page, the cost does not depend on the number of nodes. */
-  list({ nodeId, page }: journal.ListSessionsRequest): journal.ListSessionsResponse {
+  /** Returns the connections of this member. The cost does not depend on the number of nodes. */
+  list({ nodeId, page = 0 }: journal.ListSessionsRequest): journal.ListSessionsResponse {
     const nowMs = this.#options.timers.now();
     if (nodeId !== '') return { nodes: connectedOf([this.#byName.get(nodeId)], nowMs) };
-    if (page === undefined) return { nodes: connectedOf(this.#nodes, nowMs) };
     const end = (page + 1) * NODES_PER_PAGE;
     return {
       nodes: connectedOf(this.#nodes.slice(end - NODES_PER_PAGE, end), nowMs),

@@ -2,12 +2,11 @@
 import { status } from '@grpc/grpc-js';
 import { isReserved } from '@pact-journal/journal-auth/internal/access';
 import { journal } from '@pact-journal/journal-proto';
-import { RULES_FOR_MANAGED_NODES } from '@pact-journal/journal-state/internal/commands';
 import { parseActivityBatch, type ActivityBatch } from '@pact-journal/journal-state/internal/history';
 import { RpcError } from '@pact-journal/rpc-server';
 import { reasonOf } from '@pact-journal/utilities/internal/system';
 import { TOO_DEEP, tooDeepAt } from '@pact-journal/journal-state/internal/nesting';
-import { invalid, notPossible } from '@pact-journal/journal/internal/member';
+import { invalid } from '@pact-journal/journal/internal/member';
 import type { RegistryWriter } from '../enrollment/registry-writer.ts';
 import type { FleetHost, NodeRequest } from '../host.ts';
 import { answerAs, type HttpResponse } from '../requests/http-response.ts';
@@ -72,8 +71,6 @@ export class HttpRecords {
       throw new RpcError(status.PERMISSION_DENIED, 'only the node can send records: use its certificate');
     const body = await request.body(BODY_BYTES_MAX);
     const batch = parseBatch(nodeId, String(body));
-    if (state().level.applied < RULES_FOR_MANAGED_NODES)
-      throw notPossible(`records need feature level ${String(RULES_FOR_MANAGED_NODES)}: upgrade all members`);
     if (!state().audit.hasRoomFor(nodeId))
       throw new RpcError(
         status.RESOURCE_EXHAUSTED,

@@ -19,8 +19,6 @@ interface SharingOptions {
   /** Commits wait for such a step. */
   readonly nodesPerStep: number;
   readonly method: MethodDefinition<{ page: string }, object>;
-  /** From this feature level on, all members have the method. */
-  readonly level: number;
   readonly file: string;
   /** Multiplies the rest after each write of the file. */
   readonly savingPatience?: number;
@@ -157,11 +155,8 @@ export class SharedTable {
     );
   }
 
-  /** Returns the other members, as soon as all of them have the method. */
   #receivers(): readonly Receiver[] {
-    const { facts, featureLevel } = this.#member;
-    if (featureLevel() < this.#options.level) return [];
-    const { members, nodeId } = facts();
+    const { members, nodeId } = this.#member.facts();
     return members.filter(({ id }) => id !== nodeId);
   }
 

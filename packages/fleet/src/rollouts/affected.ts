@@ -1,5 +1,4 @@
 /** Finds the nodes that a rollout changes, and what the change means for each of them. */
-import { UPDATES_PATH } from '@pact-journal/boot-files/internal/protocol';
 import { factsIn } from '@pact-journal/host-capture/internal/readers';
 import { DELTA_KINDS, deltaSize, type JournalState, type StateDelta } from '@pact-journal/journal-state';
 import { policyAfter } from '@pact-journal/journal-state/internal/commands';
@@ -24,14 +23,7 @@ import { ProvenValues } from './slurm/proven-values.ts';
 
 export type Affected = Pick<
   RolloutFacts,
-  | 'affected'
-  | 'followers'
-  | 'installsPackages'
-  | 'installsUpdates'
-  | 'isReturn'
-  | 'isTogether'
-  | 'kinds'
-  | 'trials'
+  'affected' | 'followers' | 'isReturn' | 'isTogether' | 'kinds' | 'trials'
 > & { readonly canBreakJobs?: boolean };
 
 export interface AffectedOptions {
@@ -156,7 +148,6 @@ async function followersIn({ fleet }: AffectedOptions): Promise<ReadonlySet<stri
 /** Lists the nodes in the order of their waves. Works in short turns. */
 export async function affectedBy(options: AffectedOptions, rollout: ActiveRollout): Promise<Affected> {
   if (rollout.isResting === true) return { affected: [] };
-  let [installsPackages, installsUpdates] = [false, false];
   let isReturn = true;
   const trials = new RolloutTrials(rollout.change);
   const kinds = new Kinds(options, rollout);
@@ -182,10 +173,6 @@ export async function affectedBy(options: AffectedOptions, rollout: ActiveRollou
     const manages =
       effect.packages.length > 0 &&
       policyAfter(journal.policy(vcluster ?? ''), rollout.change).manage_packages === true;
-    installsPackages ||= manages;
-    // A move can bring the file too, but its versions have had their own rollout.
-    installsUpdates ||=
-      moves.length === 0 && effect.files.some(({ key, value }) => key === UPDATES_PATH && value !== null);
     const differs =
       deltaSize(effect) > 0 || (reachesTemplates && (await options.files.changesOutputs(rollout, nodeId)));
     if (!differs && !rollouts.replacesOn(rollout, nodeId)) continue;
@@ -205,8 +192,6 @@ export async function affectedBy(options: AffectedOptions, rollout: ActiveRollou
   return {
     affected: orderNodes(byVCluster.values(), kinds.ofNodes),
     trials,
-    installsPackages,
-    installsUpdates,
     isReturn: isReturn && groups.length + moves.length === 0 && !rollouts.changesScopes(rollout),
     kinds: kinds.ofNodes,
     canBreakJobs: [...kinds.ofNodes.values()].some(({ jobProof }) => jobProof !== undefined),

@@ -5,7 +5,6 @@ import {
   mostDraining,
   rebootOf,
   RESERVED_MAX,
-  RULES_FOR_RESERVATIONS,
   settingsOf,
   whyNoProof,
   type ActiveRollout,
@@ -13,41 +12,28 @@ import {
 } from '@pact-journal/journal-state/internal/rollouts';
 import { acceptedLossesIn } from '@pact-journal/journal-state/internal/signs';
 import type { Forecaster, JournalMember } from '@pact-journal/journal/internal/member';
-import { mayReserve, slurmWatchers } from '../delivery/slurm-support.ts';
+import { slurmWatchers } from '../delivery/slurm-support.ts';
 import { affectedBy, type Affected, type AffectedOptions } from './affected.ts';
 
 type Remarks = Map<string, string[]>;
 
 const UNPROTECTED = "users' jobs are not protected";
 
-/** Returns the observers that can keep users off a canary. One that is not connected is assumed to be new enough. */
-async function reservingObservers({ fleet, journal }: AffectedOptions): Promise<ReadonlySet<string>> {
-  const nodes = await fleet.byName();
-  const levelOf = (observer: string): number => {
-    const poll = nodes.get(observer)?.contact?.lastPoll;
-    return poll === undefined ? Infinity : (poll.level ?? 0);
-  };
-  const watchers = [...slurmWatchers(journal())];
-  return new Set(
-    watchers.filter((each) => mayReserve(journal(), each) && levelOf(each) >= RULES_FOR_RESERVATIONS),
-  );
-}
-
 /** Groups the nodes with Slurm support by whether the rollout waits for test jobs, and keeps users away meanwhile. */
 function jobRemarks(
-  { review, rollouts }: JournalState,
+  journal: JournalState,
   rollout: ActiveRollout,
   affected: Affected & { readonly acceptedLosses: readonly string[] },
-  reserving: ReadonlySet<string>,
 ): Remarks {
-  const facts = { ...affected, ...rollouts.facts, policyOf: (nodeId: string) => review.policyOfNode(nodeId) };
+  const facts = { ...affected, policyOf: (nodeId: string) => journal.review.policyOfNode(nodeId) };
+  const reserving = slurmWatchers(journal);
   const proofWords = (nodeId: string): string => {
     const obstacle = whyNoProof(rollout, facts, nodeId);
     if (obstacle !== undefined)
       return `the change can break jobs, but will not wait for a test job, because ${obstacle}: ${UNPROTECTED}`;
     const waits = 'the change can break jobs, so it widens only after a test job';
     if (facts.policyOf(nodeId)?.observers?.some((each) => reserving.has(each)) !== true)
-      return `${waits}; no observer is new enough to reserve the canary, or has Slurm support: ${UNPROTECTED}`;
+      return `${waits}; no observer has the Slurm support to reserve the canary: ${UNPROTECTED}`;
     const most = Math.min(RESERVED_MAX, Math.max(2, settingsOf(rollout.plan).maxDraining));
     const excess =
       most > settingsOf(rollout.plan).maxDraining
@@ -96,11 +82,10 @@ export async function forecast(
   };
   const affected = await affectedBy(options, rollout);
   const acceptedLosses = acceptedLossesIn(message ?? undefined);
-  const reserving = await reservingObservers(options);
   return {
     ...forecastOf(plan, affected),
     remarks: new Map([
-      ...jobRemarks(options.journal(), rollout, { ...affected, acceptedLosses }, reserving),
+      ...jobRemarks(options.journal(), rollout, { ...affected, acceptedLosses }),
       ...drainRemarks(plan, affected),
     ]),
   };

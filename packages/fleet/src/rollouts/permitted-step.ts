@@ -1,29 +1,17 @@
 /** Decides whether a rollout may take the step that its nodes are ready for. */
-import {
-  SYSTEM_IDENTITY,
-  timestampToMs,
-  type JournalCommand,
-  type JournalState,
-} from '@pact-journal/journal-state';
+import { SYSTEM_IDENTITY, type JournalCommand, type JournalState } from '@pact-journal/journal-state';
 import type { ActiveRollout } from '@pact-journal/journal-state/internal/rollouts';
-
-/** An older `apply` starts a strict rollout, and then sets the policies of the same site. Such a rollout has not waited. */
-const SAME_COMMAND_MS = 3_000;
-
-const canHaveWaited = ({ id, last, plan, since }: ActiveRollout, nowMs: number): boolean =>
-  plan.rolling !== undefined || last !== id || nowMs - (timestampToMs(since) ?? 0) > SAME_COMMAND_MS;
 
 /** Returns `next`, or an undo if the change is no longer permitted, or undefined while the rollout waits for a person. */
 export function permittedStep(
   { rollouts, unfinished }: JournalState,
   rollout: ActiveRollout,
   next: JournalCommand | undefined,
-  nowMs: number,
 ): JournalCommand | undefined {
   const { id, last, reached } = rollout;
   const step = unfinished.awaitsDecision(rollout) ? undefined : next;
   if (rollouts.endOf(id) !== undefined) return step;
-  const starts = step !== undefined && reached.size === 0 && canHaveWaited(rollout, nowMs);
+  const starts = step !== undefined && reached.size === 0;
   const reason = starts ? unfinished.objectionToStart(rollout) : unfinished.revocationOf(rollout);
   return reason === undefined
     ? step

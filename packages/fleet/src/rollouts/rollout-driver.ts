@@ -3,6 +3,7 @@ import { entrySeq, msToTimestamp, type JournalCommand, type JournalState } from 
 import {
   decisionSteps,
   decodedReports,
+  rollbackTargetIn,
   rolloutName,
   wayBackSteps,
   type ActiveRollout,
@@ -12,7 +13,7 @@ import {
 } from '@pact-journal/journal-state/internal/rollouts';
 import { acceptedLossesIn } from '@pact-journal/journal-state/internal/signs';
 import { runWithPauses, type MemberLog } from '@pact-journal/journal/internal/member';
-import { mayReserve } from '../delivery/slurm-support.ts';
+import { usesSlurm } from '../delivery/slurm-support.ts';
 import { affectedBy, type Affected, type AffectedOptions } from './affected.ts';
 import type { FailureOutputs } from './failure-outputs.ts';
 import { hasOwedReboots } from './owed-reboots.ts';
@@ -32,7 +33,9 @@ export interface RolloutDriverOptions
 
 /** What this leader has learned about a rollout. */
 interface Watched
-  extends Affected, Pick<RolloutFacts, 'acceptedLosses' | 'blocker' | 'isReplaced' | 'watchedSinceMs'> {
+  extends
+    Affected,
+    Pick<RolloutFacts, 'acceptedLosses' | 'blocker' | 'isReplaced' | 'isRollback' | 'watchedSinceMs'> {
   /** The number of entries that this knowledge covers. */
   entryCount: number;
   /** It is not computed again before this time of `timers.now`, unless the rollout is about to be committed. */
@@ -199,10 +202,7 @@ export class RolloutDriver {
     const { journal, slurm } = this.#options;
     const { schedule, sightings, watched } = memory;
     const withBoots = rollouts.some(
-      (rollout) =>
-        rollout.plan.reboot !== undefined ||
-        watched.get(rollout)?.installsPackages === true ||
-        watched.get(rollout)?.canBreakJobs === true,
+      (rollout) => rollout.plan.reboot !== undefined || watched.get(rollout)?.canBreakJobs === true,
     );
     const request = { withBoots, only: only && named([...only]) };
     const { hasMovedNodes, haveAllAnswered, revisions, ...heard } = await sightings.update(
@@ -223,7 +223,7 @@ export class RolloutDriver {
       isGone: (nodeId) =>
         state.nodeState(nodeId) === undefined || state.registry.get(nodeId)?.state === 'Revoked',
       isOutOfService: (nodeId) => slurm.isOutOfService(nodeId),
-      mayReserve: (observer) => mayReserve(state, observer),
+      mayReserve: (observer) => usesSlurm(state, observer),
       computeNodesOf: (observer) => this.#options.slurmNames.computeNodesOf(observer),
       runsSlurmd: (nodeId) => this.#options.slurmNames.hasReportedNames(nodeId),
       reasonOf: (sequence) => {
@@ -252,13 +252,15 @@ export class RolloutDriver {
       }
     }
     const affected = await affectedBy(this.#options, rollout);
+    const start = state.entry(rollout.id);
     watched.set(rollout, {
       ...affected,
-      acceptedLosses: acceptedLossesIn(state.entry(rollout.id)?.message),
+      acceptedLosses: acceptedLossesIn(start?.message),
       blocker,
       entryCount,
       isReplaced:
         rollout.end !== undefined && rollouts.isReplaced(rollout) && !hasOwedReboots(state, rollout),
+      isRollback: (rollout.change.undoes ?? rollbackTargetIn(start?.policy_ref)) !== undefined,
       keptUntilMs: startedMs + BACKGROUND_FACTOR * (this.#options.timers.now() - startedMs),
       verdict: known?.verdict,
       watchedSinceMs: known !== undefined && known.blocker === undefined ? known.watchedSinceMs : clock.now(),
@@ -274,7 +276,7 @@ export class RolloutDriver {
       if (known === undefined || memory !== this.#memory || !rollouts.facts.open.includes(rollout)) return;
       const facts: RolloutFacts = { ...seen, ...known, ...rollouts.facts, memberLostAgoMs };
       known.verdict = await runWithPauses(decisionSteps(rollout, facts));
-      const command = permittedStep(this.#options.journal(), rollout, known.verdict.command, seen.nowMs);
+      const command = permittedStep(this.#options.journal(), rollout, known.verdict.command);
       const completes = command?.type === 'StepRollout' && command.rollout.step === 'complete';
       if (completes && !isCurrent && (isCurrent = await this.#learn(memory, rollout, true))) continue;
       if (!(await this.#submit(memory, command))) return;

@@ -1,11 +1,13 @@
 /** RolloutService: starts, steers and shows staged rollouts. */
 import { status as grpcStatus } from '@grpc/grpc-js';
 import { identityFromWire, journal, toJson } from '@pact-journal/journal-proto';
-import { entrySeq, foldNames, type Change, type JournalState } from '@pact-journal/journal-state';
-import { RULES_FOR_LONG_HISTORIES } from '@pact-journal/journal-state/internal/commands';
+import { entrySeq, type Change, type JournalState } from '@pact-journal/journal-state';
 import {
   CANNOT_TAKE_PART,
+  isOutdated,
+  NEEDS_UPGRADE,
   rolloutName,
+  UNCHECKED,
   type ActiveRollout,
   type ListedRollout,
 } from '@pact-journal/journal-state/internal/rollouts';
@@ -28,7 +30,6 @@ import type { FleetHost } from '../host.ts';
 import { outputFilter } from '../requests/node-output.ts';
 import type { FailureOutputs } from './failure-outputs.ts';
 import type { Observations } from './observations.ts';
-import { OlderNodes } from './older-nodes.ts';
 import { overview } from './overview.ts';
 import type { RolloutDriver } from './rollout-driver.ts';
 import { ownFollowers } from './sightings.ts';
@@ -65,14 +66,6 @@ export function rolloutService(
   { driver, waits, contacts, fleet, news, observations, outputs, slurm, undos }: RolloutServiceOptions,
 ): ServiceMethods<typeof methods> {
   const { rpc, writer, journal: state } = context;
-  const olderNodes = new OlderNodes(fleet, context.timers);
-  const withoutSigns = async (id: number, active: ActiveRollout | undefined): Promise<readonly string[]> => {
-    const [newest = id] = state().rollouts.newestIds();
-    const older = await olderNodes.list(newest);
-    if (older.size === 0) return [];
-    const affected = (active && driver.verdictOf(active)?.nodes) ?? state().rollouts.places(id);
-    return [...older].filter((nodeId) => affected.has(nodeId)).sort();
-  };
   return {
     steerRollout: rpc.write(methods.steerRollout, async (request, { requestId, author: proven, caller }) => {
       const { action, message, revision, sequence: id } = request;
@@ -108,8 +101,7 @@ export function rolloutService(
           ? undefined
           : await runWithPauses(state().review.changes.recordOf(id, author.role, site, authorize));
       if (site !== undefined && wanted === undefined) return { receipt: undefined, sequence: id };
-      const hasNames = caller.kind === 'user' && context.featureLevel() >= RULES_FOR_LONG_HISTORIES;
-      const reason = `aborted by ${(hasNames ? caller.name : undefined) ?? author.principal}${message ? `: ${message}` : ''}`;
+      const reason = `aborted by ${(caller.kind === 'user' ? caller.name : undefined) ?? author.principal}${message ? `: ${message}` : ''}`;
       const words = step === 'acknowledge' && {
         ...(message && { reason: message }),
         ...(revision !== undefined && { revision }),
@@ -153,7 +145,6 @@ export function rolloutService(
           );
         }
         const undo = status?.state === 'undone' ? await undos.statusOf(id, isShown, filter) : undefined;
-        const older = status?.state === 'undone' ? [] : (await withoutSigns(id, active)).filter(isShown);
         const jobsEnd = returning?.waiting && driver.jobsEndOf([...returning.waiting.keys()].filter(isShown));
         const review =
           undo && reviewStatus(state(), id, isShown, outputOf, (rollout) => driver.reviewWaitOf(rollout));
@@ -161,7 +152,6 @@ export function rolloutService(
           ...(undo && { undo: { ...undo, ...review } }),
           ...outOfServiceAfter(state(), slurm, id, { filter, isShown }),
           ...(jobsEnd !== undefined && { jobs_end_by: jobsEnd }),
-          ...(older.length > 0 && { without_signs: foldNames(older) }),
         };
         if (status !== undefined) found.push({ ...status, ...notes, ...revisionFacts(state(), status) });
         if (status?.ended_by !== undefined && endedLeft > 0) endedLeft -= 1;
@@ -212,13 +202,14 @@ function revisionFacts(
   };
 }
 
-/** The journal lists a subscriber as off. The returned function marks those that have not booted since their wave. */
+/** The journal lists subscribers and outdated nodes as off. The returned function names that cause, unless a subscriber has booted since its wave. */
 function explainOff(
   nodes: ReadonlyMap<string, NodeFacts>,
   places: ActiveRollout['reached'],
 ): (nodeId: string, output: string) => string {
   return (nodeId, output) => {
     const [place, contact] = [places.get(nodeId), nodes.get(nodeId)?.contact];
+    if (output === UNCHECKED.output && isOutdated(contact?.lastPoll)) return NEEDS_UPGRADE;
     const lacksChange = place?.wasOff === true && (contact?.entryCount ?? 0) <= place.wave;
     return lacksChange && contact?.subscribes === true ? CANNOT_TAKE_PART : output;
   };

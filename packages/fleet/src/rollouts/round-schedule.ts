@@ -47,7 +47,7 @@ export class RoundSchedule {
     this.addDeadline(-Infinity);
   }
 
-  /** Asks for a round when another member has news. One without a revision is down or older, and can have news at any time. */
+  /** Asks for a round when another member has news. One without a revision is down, and can have news at any time. */
   watch(revisions: readonly string[]): void {
     this.#otherRevisions = revisions;
     this.addDeadline(this.#options.clock.now() + UNWATCHED_MS_MAX);

@@ -2,22 +2,17 @@
 import { decodeCheck, decodeTurn } from '@pact-journal/boot-files/internal/protocol';
 import { journal } from '@pact-journal/journal-proto';
 import type { JournalState } from '@pact-journal/journal-state';
-import { RULES_FOR_BUSY_CLUSTERS } from '@pact-journal/journal-state/internal/commands';
 import {
   hasRecorded,
+  isOutdated,
   nextSighting,
   OUTPUT_LENGTH_MAX,
-  RULES_FOR_OBSERVERS,
-  RULES_FOR_RESERVATIONS,
-  RULES_FOR_SLURM,
-  withoutSlurm,
   type RolloutFacts,
   type Sighting,
 } from '@pact-journal/journal-state/internal/rollouts';
 import type { ChangeWaits } from '../contacts/change-waits.ts';
 import type { Contacts } from '../contacts/contacts.ts';
 import type { News } from '../contacts/news.ts';
-import { usesSlurm } from '../delivery/slurm-support.ts';
 import { otherMembers, type OtherMembersOptions } from '../requests/other-members.ts';
 import { newestFindings, type Observations } from './observations.ts';
 
@@ -74,8 +69,7 @@ export function ownFollowers(
 
 /** Returns the `revision` of each other member, with an empty string for one that does not answer. */
 export async function otherRevisions(options: OtherMembersOptions): Promise<readonly string[]> {
-  // An older member ignores `onlyRevision`.
-  const request = { onlyRevision: true, only: named([]) };
+  const request = { onlyRevision: true };
   const answers = await Promise.all(otherMembers(options).map((ask) => ask(listFollowers, request)));
   return answers.map((answer) => answer?.revision ?? '');
 }
@@ -100,7 +94,7 @@ interface SeenRequest {
 }
 
 function reportOf(
-  { check: header, level = 0, turn, unseenSeconds }: journal.Followers,
+  { check: header, level, turn, unseenSeconds }: journal.Followers,
   nowMs: number,
 ): GroupReport {
   const check = decodeCheck(header);
@@ -109,10 +103,7 @@ function reportOf(
     seenMs: nowMs - unseenSeconds * 1000,
     check: check && { ...check, output: check.output.slice(0, OUTPUT_LENGTH_MAX) },
     turn: decodeTurn(turn),
-    isOlder: level < RULES_FOR_BUSY_CLUSTERS,
-    canObserve: level >= RULES_FOR_OBSERVERS,
-    knowsReservations: level >= RULES_FOR_RESERVATIONS,
-    lacksSlurm: level < RULES_FOR_SLURM,
+    isOutdated: isOutdated({ level }),
   };
 }
 
@@ -189,13 +180,8 @@ export class Sightings {
 
   #add(nodeId: string, { boot, report }: SeenRequest, seenMs: number): void {
     const state = this.#options.journal();
-    const { canObserve, check, isOlder, knowsReservations, lacksSlurm, turn } = report;
-    const seen = { seenMs, check, boot, turn, isOlder, canObserve, knowsReservations, lacksSlurm };
-    const isMisleading = lacksSlurm === true && usesSlurm(state, nodeId);
+    const seen = { seenMs, boot, check: report.check, turn: report.turn, isOutdated: report.isOutdated };
     const isRecorded = (rollout: number): boolean => hasRecorded(state.rollouts.dutyOf(nodeId), rollout);
-    this.known.set(
-      nodeId,
-      nextSighting(this.known.get(nodeId), isMisleading ? withoutSlurm(seen) : seen, isRecorded),
-    );
+    this.known.set(nodeId, nextSighting(this.known.get(nodeId), seen, isRecorded));
   }
 }

@@ -12,7 +12,7 @@ import {
 } from '@pact-journal/boot-files/internal/protocol';
 import type { journal } from '@pact-journal/journal-proto';
 import { entrySeq, timestampToMs, type ConfigEntry, type JournalState } from '@pact-journal/journal-state';
-import type { ActiveRollout } from '@pact-journal/journal-state/internal/rollouts';
+import { isOutdated, type ActiveRollout } from '@pact-journal/journal-state/internal/rollouts';
 import type { NodeFacts } from '../contacts/condition.ts';
 import { isTemplate, itemsIn } from '../delivery/own-items.ts';
 
@@ -93,6 +93,7 @@ export class Undo {
     const skipped = this.#state.rollouts.skippedBy(this.id);
     if (skipped && (this.#skipped ??= new Set(skipped)).has(node_id))
       return { reason: 'was not rebooted', weight: 'harmless' };
+    if (this.reached.get(node_id)?.boot && isOutdated(contact?.lastPoll)) return doubt('tooOld', 'harmless');
     const { boot, bootBack } = this.returning?.reached.get(node_id) ?? {};
     const check = decodeCheck(contact?.rolloutCheck ?? '');
     const state = check?.rollout === this.#end ? check.state : undefined;
@@ -112,7 +113,7 @@ export class Undo {
     const { wave = Infinity, wasOff = true } = this.reached.get(nodeId) ?? {};
     const hadChange = !wasOff || reported >= wave || this.#failed.has(nodeId);
     const weight = hadChange ? 'open' : 'harmless';
-    const [poll, end] = [lastPollOf(contact), this.#endFor(nodeId)];
+    const [poll, end] = [contact?.lastPoll, this.#endFor(nodeId)];
     // A node that takes long to apply a later commit only shows that it is alive, and names no entry.
     if (poll?.entryCount === 0 && this.#confirmed.has(nodeId)) return undefined;
     this.#confirmed.delete(nodeId);
@@ -162,7 +163,7 @@ export class Undo {
     }
     if (isOwn) return true;
     if (since === booted || (to > from && isTemplate(this.#state, Node, name))) return false;
-    // An older pact-node dates all problems to its boot, and sends no `pact-booted`.
+    // A node with a disk sends no `pact-booted`, so a problem that it had before the rollout has an unknown age.
     return (
       booted !== undefined ||
       AFTER_A_CHANGE.includes(reasonIn(text).code) ||
@@ -202,11 +203,3 @@ export class Undo {
 
 const differencesIn = ({ state_delta }: ConfigEntry): readonly string[] =>
   Array.from(itemsIn(state_delta ? [state_delta] : []), nameIn);
-
-/** An older member passes on no dates, so its problems have an unknown age, as after a boot. */
-function lastPollOf(contact: journal.NodeContact | undefined): journal.NodePoll | undefined {
-  if (contact?.follows !== true || contact.lastPoll !== undefined) return contact?.lastPoll;
-  const { entryCount = 0, problems } = contact;
-  const since = entryCount - 1;
-  return { entryCount, booted: since, problems: problems.map((text) => ({ since, text })) };
-}

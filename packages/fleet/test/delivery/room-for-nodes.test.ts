@@ -22,11 +22,10 @@ it.each([
   expect(waitMsOf(open, allowed)).toBe(seconds * 1_000);
 });
 
-it('the largest member counts as failed, and an older or a single one raises no alarm', () => {
+it('the largest member counts as failed, and a single one raises no alarm', () => {
   expect(lackOfRoom([load(10, 10), load(10, 10), load(0, 50)])).toBeUndefined();
   expect(lackOfRoom([load(10, 10), load(10, 10), load(1, 50)])).toMatch(/^21 nodes .* only 20:/u);
   expect(lackOfRoom([{ ...load(0, 10), subscribers: 11 }, load(0, 10)])).toMatch(/^11 nodes/u);
-  expect(lackOfRoom([load(10, 10), load(10, 10), load(10)])).toBeUndefined();
   expect(lackOfRoom([load(10, 10)])).toBeUndefined();
 });
 

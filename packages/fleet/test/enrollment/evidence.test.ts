@@ -57,7 +57,7 @@ describe('without a TPM', () => {
     },
   );
 
-  it('an older client that never had the declared address is not refused', () => {
+  it('a client that cannot choose its address, and never had the declared one, is not refused', () => {
     expect(weigh({ address: '10.0.0.99', isRoot: false }, {}, '10.0.0.5/24')).toEqual({ isProven: false });
   });
 

@@ -33,7 +33,7 @@ it('a node counts as connected for five minutes after a request to any member', 
   expect([...(await sessions.all()).keys()]).toEqual(['n2']);
 });
 
-it('many nodes arrive in pages, and an older leader gets them at once', async () => {
+it('many nodes arrive in pages', async () => {
   const members = [1, 2].map((id) => ({ id, grpc: `10.0.0.${String(id)}:9443` }));
   const sizes: number[] = [];
   const ask = (
@@ -56,5 +56,4 @@ it('many nodes arrive in pages, and an older leader gets them at once', async ()
   for (let at = 0; at < count; at += 1) other.requested(`n${String(at)}`);
   expect((await member(1).all()).size).toBe(count);
   expect(sizes).toEqual([NODES_PER_PAGE, NODES_PER_PAGE, 1]);
-  expect(other.list({ nodeId: '' }).nodes).toHaveLength(count);
 });

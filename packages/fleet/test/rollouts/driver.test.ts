@@ -1,7 +1,7 @@
 /** The leader's loop, from a request to the entries of its rollout. */
 import { textOf } from '@pact-journal/boot-files/internal/protocol';
 
-import { RULES_FOR_MANAGED_NODES } from '@pact-journal/journal-state/internal/commands';
+import { OLDEST_RELEASE } from '@pact-journal/journal-state/internal/commands';
 import { aCommit, anEmergencyStart, anIdentity } from '@pact-journal/journal-state/testing';
 import { describe, expect, test, vi } from 'vitest';
 import { aUser } from '../../src/internal/testing.ts';
@@ -143,7 +143,7 @@ describe('an older pact-node', () => {
   test.each([
     ['reboot', {}, SYSCTL, { reboot: true }],
     ['change packages', { manage_packages: true }, { packages: { htop: '3' } }, {}],
-  ])('cannot %s, so such a rollout changes no node', async (task, policy, items, options) => {
+  ])('cannot %s, so such a rollout changes no node', async (_, policy, items, options) => {
     const site = await aSite({ nodes: ['n1'], policy });
     site.node('n1').follow(() => older);
     const id = await site.submit(items, options);
@@ -151,19 +151,31 @@ describe('an older pact-node', () => {
     expect(await site.status(id)).toMatchObject({
       state: 'undone',
       wave: 0,
-      nodes: [{ names: 'n1', output: `cannot ${task}: needs a newer pact-node` }],
+      nodes: [{ names: 'n1', output: 'needs a newer pact-node' }],
     });
   });
 
   test('does not pass a rollout of adopted updates', async () => {
     const site = await aSite({ nodes: ['n1'] });
-    site.node('n1').follow(() => ({ level: RULES_FOR_MANAGED_NODES }));
+    site.node('n1').follow(() => ({ level: OLDEST_RELEASE.level - 1 }));
     const id = await site.submit({ files: { '/etc/pact/updates': await site.store('adoptions') } });
     await site.pass(5);
     expect(await site.status(id)).toMatchObject({
       state: 'undone',
-      reason: 'some nodes cannot change packages',
+      reason: expect.stringContaining('some nodes need a newer pact-node'),
     });
+  });
+});
+
+test('an image cannot reboot, so such a rollout changes no node', async () => {
+  const site = await aSite({ nodes: ['n1'] });
+  site.node('n1').follow(() => ({ boot: '0' }));
+  const id = await site.submit(SYSCTL, { reboot: true });
+  await site.pass(5);
+  expect(await site.status(id)).toMatchObject({
+    state: 'undone',
+    wave: 0,
+    nodes: [{ names: 'n1', output: 'cannot reboot' }],
   });
 });
 

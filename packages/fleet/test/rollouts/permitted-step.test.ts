@@ -69,7 +69,7 @@ class Site extends JournalFixture {
       author: SYSTEM_IDENTITY,
       rollout: { id: open.id, step: 'wave' },
     } as const;
-    const command = permittedStep(this.journal, open, wave, Infinity);
+    const command = permittedStep(this.journal, open, wave);
     return command?.type === 'StepRollout' ? (command.rollout.reason ?? command.rollout.step) : 'waits';
   }
 }

@@ -123,7 +123,7 @@ describe('under the policy rollout', () => {
     site.node('n2').follow(() => ({ level: undefined }));
     const notes = notesOf(await send(site, entry(aCommit(LAB, { packages: { htop: '3' } })), {}, DESCRIBE));
     expect(notes).toContain('a revert cannot take back what package scripts have done');
-    expect(notes).toContain('an older pact-node cannot compare or manage packages htop');
+    expect(notes).toContain('needs a newer pact-node to take part in a rollout: install pact-node 0.21');
     expect(notes).toContain('this will be a rollout in');
   });
 

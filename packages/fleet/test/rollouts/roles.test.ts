@@ -72,13 +72,12 @@ test('a rollout is hidden from other virtual clusters', async () => {
 
 test('an operator sees only their own nodes in a global rollout and in its undo', async () => {
   const site = await twoClusters({ rollout: undefined });
-  for (const name of ['n1', 'n2', 'm1'])
-    site.node(name).follow((header) => ({ ...checks('checking')(header), level: 1 }));
+  for (const name of ['n1', 'n2', 'm1']) site.node(name).follow(checks('checking'));
   const { sequence = -1 } = await start(site, ADMIN, 'Global');
   await site.pass(5);
   const textFor = async (user: typeof ADMIN) =>
     JSON.stringify(await list(site, user, { sequence, ended: 0 }));
-  expect((await site.status(sequence)).without_signs).toBe('m1,n[1-2]');
+  expect(await textFor(ADMIN)).toContain('m1');
   expect(await textFor(OPERATOR)).toContain('n[1-2]');
   expect(await textFor(OPERATOR)).not.toContain('m1');
   await site.steer(sequence, 'abort');

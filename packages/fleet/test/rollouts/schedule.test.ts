@@ -81,7 +81,7 @@ test('the nodes of a member that fails have their whole limit to find another on
   expect(await site.secondsUntil(id, 'pass n1')).toBeLessThan(0.6);
 });
 
-test('a member that tells no revision, as older ones do, is asked in every round', async () => {
+test('a member that tells no revision is asked in every round', async () => {
   const { id, memberId, site } = await duringCheck(3);
   vi.spyOn(site.group.member(memberId).parts.boots.news, 'revision', 'get').mockReturnValue(
     undefined as never,

@@ -404,7 +404,7 @@ describe('the plan', () => {
       { policy: { observers: undefined } },
       /names no observer: users' jobs are not protected/u,
     ],
-    ['an old observer', { level: 16 }, /no observer is new enough .*: users' jobs are not protected/u],
+    ['an old observer', { level: 16 }, /observer is not checked: login needs a newer pact-node/u],
   ])('tells about %s', async (_, options, words) => {
     expect(await planOf(await slurmSite(options), 'second')).toMatch(words);
   });
@@ -449,18 +449,15 @@ describe('the plan', () => {
   });
 });
 
-test('an observer of the last release gets the orders that it knows', async () => {
+test('an outdated observer gets no order, and the rollout pauses for its test job', async () => {
   const { site, slurm } = await slurmSite({ level: 16 });
-  slurm.results['before'] = undefined;
   const id = await slurm.submit('second');
   await site.pass(5);
-  expect([slurm.order, slurm.reserved]).toMatchObject([
-    { awaitsJob: true, nodes: ['n1', 'n2', 'n3'], phase: 'before' },
-    [],
-  ]);
-  slurm.results['before'] = 'works job n2';
-  await slurm.report();
-  expect([(await site.status(id)).state, wavesOf(site.steps(id))[0]]).toEqual(['complete', 'wave n2']);
+  expect([slurm.order, slurm.reserved, wavesOf(site.steps(id))]).toEqual([undefined, [], []]);
+  expect(await site.status(id)).toMatchObject({
+    state: 'paused',
+    reason: 'the required check observer:job is unknown: login needs a newer pact-node',
+  });
 });
 
 test('a site without an observer commits a reboot without a pause', async () => {

@@ -63,5 +63,5 @@ it('an older pact-node cannot install adopted updates, and the plan says so', as
   const { stdout } = await journal.run(
     'set files /etc/pact/updates --content adoptions --vcluster z --rollout 1 --plan',
   );
-  expect(stdout).toContain('an older pact-node cannot install the updates');
+  expect(stdout).toContain('z1: needs a newer pact-node to take part in a rollout');
 });

@@ -36,11 +36,12 @@ export {
 export { record, withoutSample } from '../rollouts/observers/record.ts';
 export { RESERVED_MAX } from '../rollouts/observers/reservation.ts';
 export { hasCome, isConnected, isSilentFor } from '../rollouts/deadlines.ts';
+export { UNCHECKED } from '../rollouts/judge.ts';
 export { owesReboot } from '../rollouts/phases.ts';
 export { mostDraining } from '../rollouts/invitations.ts';
 export type { Replacement } from '../intent/replacements.ts';
 export { forecastOf, orderNodes, type RolloutForecast } from '../rollouts/order.ts';
-export { withoutSlurm } from '../rollouts/without-slurm.ts';
+export { isOutdated, NEEDS_UPGRADE, UPGRADE_ADVICE } from '../rollouts/outdated.ts';
 export { isTurnedOff, JOB_CHECK, whyNoProof } from '../rollouts/observers/proofs.ts';
 export type { Precaution } from '../query/changes/precautions.ts';
 export { namesAbsentClasses } from '../rollouts/observers/absent-reason.ts';

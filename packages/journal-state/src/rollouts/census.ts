@@ -12,7 +12,7 @@ import {
   type NodeVerdict,
   type RolloutFacts,
 } from './facts.ts';
-import { judge, OFF, SUBSCRIBER, UNCHECKED, WAITS_FOR_JOBS } from './judge.ts';
+import { judge, OFF, OUTDATED, SUBSCRIBER, UNCHECKED, WAITS_FOR_JOBS } from './judge.ts';
 import { phaseOf, PHASES, type NodePhase, type Readiness } from './phases.ts';
 import { withOutageFirst } from './reports.ts';
 import { rebootOf, settingsOf, type RolloutSettings } from './settings.ts';
@@ -63,16 +63,14 @@ export function isDisturbed(census: Census, nodeId: ComputeNodeId): boolean {
   );
 }
 
-/** Such a node counts as off in any phase. An older pact-node cannot switch together with the others, because it would drain first. */
-export const cannotTakePart = ({ facts, rollout, settings }: Census, nodeId: ComputeNodeId): boolean =>
+/** Such a node counts as off in any phase. */
+export const cannotTakePart = ({ facts, rollout }: Census, nodeId: ComputeNodeId): boolean =>
   facts.subscribers?.has(nodeId) === true ||
-  (rebootOf(rollout.plan, nodeId) !== undefined && facts.reportOf(nodeId).lacksReboots) ||
-  (settings.isTogether && facts.reportOf(nodeId).isOlder);
+  (rebootOf(rollout.plan, nodeId) !== undefined && facts.reportOf(nodeId).lacksReboots);
 
 /** Returns true if the node must drain or prepare before its wave. */
 export const needsTurn = (census: Census, nodeId: ComputeNodeId): boolean =>
-  census.settings.tracksNodes &&
-  (census.settings.isTogether || census.facts.reportOf(nodeId).isOlder || isDisturbed(census, nodeId));
+  census.settings.tracksNodes && (census.settings.isTogether || isDisturbed(census, nodeId));
 
 /** The job on such a node can be the observer's own, and a drain would spoil that test. A wait in the queue can take hours, so it does not count. */
 const isBeingTested = ({ facts, rollout }: Census, nodeId: ComputeNodeId): boolean =>
@@ -113,6 +111,7 @@ function pendingVerdict(
   { name }: NodePhase,
 ): NodeVerdict {
   if (facts.subscribers?.has(nodeId) === true) return SUBSCRIBER;
+  if (facts.reportOf(nodeId).isOutdated) return OUTDATED;
   if (!settings.tracksNodes) return PENDING;
   if (readiness !== 'busy') return VERDICTS[readiness] ?? PENDING;
   const { endsAt, output = '' } = facts.reportOf(nodeId).turn ?? {};

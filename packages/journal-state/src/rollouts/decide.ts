@@ -3,6 +3,7 @@
  * docs/internals/rollouts.md describes the design.
  */
 import { FAILURES_MAX } from '../parse/rollout.ts';
+import { textOf } from '../reasons.ts';
 import { rolloutName } from '../parse/step-in.ts';
 import type { RolloutFailure, RolloutStep } from '../rollout-types.ts';
 import { toEnd, type Steps } from '../steps.ts';
@@ -20,7 +21,7 @@ import {
   takeCensus,
   type Census,
 } from './census.ts';
-import { hasCome, hasPassed, isSilentFor } from './deadlines.ts';
+import { hasCome, hasPassed, isSilentFor, isUnseenFor } from './deadlines.ts';
 import {
   commandOf,
   type RolloutDecision,
@@ -29,13 +30,14 @@ import {
   type WaitCause,
 } from './facts.ts';
 import { holdBack, pauseForLostNodes } from './in-service.ts';
-import { SKIPPED, SUBSCRIBER, TOO_SLOW, UNCHECKED } from './judge.ts';
+import { OUTDATED, SKIPPED, SUBSCRIBER, TOO_SLOW, UNCHECKED } from './judge.ts';
 import { pauseForUnknown } from './observers/required.ts';
 import { continueSurvey, withSurvey } from './observers/survey.ts';
 import { addObservations } from './observers/verdicts.ts';
 import { rebootOf } from './settings.ts';
 import { openRank } from './candidates.ts';
 import { rankOf, RANKS } from './order.ts';
+import { NEEDS_UPGRADE, UPGRADE_ADVICE } from './outdated.ts';
 import { PHASES } from './phases.ts';
 
 /** A catch-up ends if its last nodes have been off for this long. */
@@ -93,7 +95,7 @@ function* decide(census: Census): Steps<readonly [RolloutDecision, (WaitCause | 
 /** Other changes can have replaced or hidden the items for which a node had to drain. */
 function releaseNeedless(census: Census): RolloutDecision | undefined {
   const { facts, rollout } = census;
-  if (facts.sharesDrains !== true || rollout.end !== undefined) return undefined;
+  if (rollout.end !== undefined) return undefined;
   const nodes = [...(rollout.waiting?.keys() ?? [])].filter(
     (nodeId) => !census.nodes.has(nodeId) || (facts.reportOf(nodeId).isKnown && !needsTurn(census, nodeId)),
   );
@@ -147,7 +149,10 @@ function endOfCatchUp(census: Census): RolloutDecision | undefined {
   const late = [...nodes].filter(
     ([, each]) => each.state !== 'passed' && each !== UNCHECKED && each !== SUBSCRIBER && each !== SKIPPED,
   );
-  if (late.length === 0) return { step: 'settle' };
+  // The end would give an outdated node the change without its drain.
+  const isUnchecked = ([nodeId, verdict]: (typeof late)[number]): boolean =>
+    verdict === OUTDATED && rollout.reached.has(nodeId) && rollout.reached.get(nodeId)?.drains !== true;
+  if (late.every(isUnchecked)) return { step: 'settle' };
   if (facts.isReplaced === true) return { reason: 'later commits have replaced its change', step: 'settle' };
   const isOverdue = !rollout.isPaused && hasPassed(facts, lastStepMs(census) + CATCH_UP_DAYS * 86_400_000);
   return isOverdue && late.every(([nodeId]) => isSilentFor(facts, nodeId, rollout.plan.silent_seconds * 1000))
@@ -158,43 +163,36 @@ function endOfCatchUp(census: Census): RolloutDecision | undefined {
 /** Undoes a rollout that cannot work, before any node has its change. */
 function refusalOf(census: Census): RolloutDecision | undefined {
   const { facts, remaining, rollout, settings } = census;
-  const { reboot } = rollout.plan;
   if (remaining.length > 0 && remaining.every((nodeId) => facts.subscribers?.has(nodeId) === true))
     return { reason: ONLY_SUBSCRIBERS, step: 'undo' };
   if (settings.isTogether && remaining.some((nodeId) => isDisturbed(census, nodeId)))
     return { reason: TOGETHER_WITH_DRAIN, step: 'undo' };
-  const onlyWrites = (nodeId: string): boolean =>
-    facts.installsUpdates === true && facts.reportOf(nodeId).lacksUpdates;
-  const old = remaining.filter(
-    (nodeId) =>
-      onlyWrites(nodeId) ||
-      (rebootOf(rollout.plan, nodeId)
-        ? facts.reportOf(nodeId).lacksReboots
-        : facts.installsPackages === true && facts.reportOf(nodeId).lacksPackages),
+  const images = remaining.filter(
+    (nodeId) => rebootOf(rollout.plan, nodeId) && facts.reportOf(nodeId).lacksReboots,
   );
-  const unprotected = remaining.filter((nodeId) => endangersJobs(census, nodeId));
   return (
-    refusalFor(old, reboot && !old.some(onlyWrites) ? 'reboot' : 'change packages') ??
-    refusalFor(unprotected, "protect Slurm's jobs")
+    refusalFor(outdatedIn(census), NEEDS_UPGRADE, `some nodes need a newer pact-node: ${UPGRADE_ADVICE}`) ??
+    refusalFor(images, textOf({ code: 'cannotReboot' }), 'some nodes cannot reboot')
   );
 }
 
-/** Returns true if the node lacks the Slurm support that this change needs: its restart guard, or a drain within its wave. */
-function endangersJobs(census: Census, nodeId: ComputeNodeId): boolean {
-  const { slurm } = kindOf(census, nodeId);
-  const { isOlder, lacksSlurm } = census.facts.reportOf(nodeId);
-  if (slurm === undefined || !lacksSlurm) return false;
-  return slurm === 'changed' || isOlder || !census.settings.tracksNodes;
+/** Returns the outdated nodes that are running. They never keep the other nodes from taking a change back. */
+function outdatedIn({ facts, remaining, settings }: Census): readonly ComputeNodeId[] {
+  const outdated = remaining.filter((nodeId) => {
+    const report = facts.reportOf(nodeId);
+    return report.isOutdated && !isUnseenFor(facts, report, settings.limits.silentMs);
+  });
+  const goesBack =
+    facts.isReturn === true || (facts.isRollback === true && outdated.length < remaining.length);
+  return goesBack ? [] : outdated;
 }
 
-function refusalFor(old: readonly ComputeNodeId[], task: string): RolloutDecision | undefined {
-  if (old.length === 0) return undefined;
-  return {
-    failures: [{ nodes: old.toSorted(), output: `cannot ${task}: needs a newer pact-node` }],
-    reason: `some nodes cannot ${task}`,
-    step: 'undo',
-  };
-}
+const refusalFor = (
+  nodes: readonly ComputeNodeId[],
+  output: string,
+  reason: string,
+): RolloutDecision | undefined =>
+  nodes.length === 0 ? undefined : { failures: [{ nodes: nodes.toSorted(), output }], reason, step: 'undo' };
 
 /** Returns true if no node has tried a rolling plan, and all that could go first have been stuck for the whole time limit. */
 function isHopeless(census: Census): boolean {

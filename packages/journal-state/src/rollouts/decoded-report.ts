@@ -1,10 +1,10 @@
-/** Turns what the leader has seen of a node into the one record that decisions read. Only this file knows how older agents report. */
+/** Turns what the leader has seen of a node into the one record that decisions read. */
 import type { ComputeNodeId } from '../types.ts';
 import type { DecodedReport, Sighting } from './facts.ts';
 import { codeOf, warnsOfOutage } from './reports.ts';
 
 function decode(sighting: Sighting | undefined): DecodedReport {
-  const { accepted, blocked, boot, canObserve, check, turn } = sighting ?? {};
+  const { accepted, blocked, boot, check, turn } = sighting ?? {};
   const isImage = boot === '0';
   return {
     isKnown: sighting !== undefined,
@@ -19,13 +19,8 @@ function decode(sighting: Sighting | undefined): DecodedReport {
     boot,
     isOutOfService: turn !== undefined && warnsOfOutage(turn.output),
     isImage,
-    isOlder: sighting?.isOlder === true,
-    canObserve: canObserve === true,
-    knowsReservations: sighting?.knowsReservations === true,
-    lacksSlurm: sighting?.lacksSlurm === true,
+    isOutdated: sighting?.isOutdated === true,
     lacksReboots: boot === '' || isImage,
-    lacksPackages: boot === '',
-    lacksUpdates: canObserve === false,
   };
 }
 

@@ -147,9 +147,9 @@ export class Drains {
     return (next ?? rollout) !== rollout || this.#newerOn(rollout, nodeId).length > 0;
   }
 
-  /** Returns the other rollouts that the node will take in this drain. An older pact-node resumes after each change. */
+  /** Returns the other rollouts that the node will take in this drain. */
   followersOf(rollout: ActiveRollout, nodeId: ComputeNodeId): readonly ActiveRollout[] {
-    return this.canReserve(nodeId)
+    return this.canReserve
       ? this.queueOf(nodeId).filter((each) => each !== rollout && each.waiting?.has(nodeId))
       : [];
   }
@@ -167,7 +167,7 @@ export class Drains {
       rebootOf(each.plan, nodeId) !== undefined && each.waiting?.has(nodeId) === true;
     return (
       reboots(rollout) &&
-      this.canReserve(nodeId) &&
+      this.canReserve &&
       this.#isDue(rollout, nodeId) &&
       this.#facts.open.some(
         (other) =>
@@ -178,9 +178,10 @@ export class Drains {
     );
   }
 
-  canReserve(nodeId: ComputeNodeId): boolean {
-    const { open, reportOf, returning, sharesDrains } = this.#facts;
-    return sharesDrains === true && open.length + returning.length > 1 && !reportOf(nodeId).isOlder;
+  /** Only another rollout can need a node's drain, or take its place. */
+  get canReserve(): boolean {
+    const { open, returning } = this.#facts;
+    return open.length + returning.length > 1;
   }
 
   /** Returns the step that another rollout must take before these drained nodes take this one. */
@@ -238,7 +239,7 @@ export class Drains {
       reached.get(nodeId)?.result === undefined &&
       (plan.rolling === undefined ||
         (survey?.nodes.includes(nodeId) === true && requiredOfObserver({ facts }, nodeId) !== undefined));
-    return this.canReserve(nodeId) && !facts.open.some(mustResume);
+    return this.canReserve && !facts.open.some(mustResume);
   }
 
   /** Returns true if the node must first take a newer value, which has not passed its canaries yet. */

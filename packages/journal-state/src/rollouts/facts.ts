@@ -36,21 +36,15 @@ export interface TurnReport {
 export interface Sighting {
   readonly seenMs: number;
   readonly check?: NodeCheck | undefined;
-  /** Identifies its present boot. `0` for an image, empty for an older pact-node, and undefined if the leader has not asked. */
+  /** Identifies its present boot. `0` for an image, empty if it has sent none, and undefined if the leader has not asked. */
   readonly boot?: string | undefined;
   readonly turn?: TurnReport | undefined;
   /** Since when its reports have had this state of its turn. @internal */
   readonly turnSinceMs?: number | undefined;
   /** The first and the last failure in a series of attempts to drain. @internal */
   readonly blocked?: { readonly sinceMs: number; readonly lastMs: number } | undefined;
-  /** Its pact-node does not know rolling plans: it drains for every change, and only in its wave. */
-  readonly isOlder?: boolean | undefined;
-  /** Its pact-node runs the hook `observe`. */
-  readonly canObserve?: boolean | undefined;
-  /** Its pact-node is too old for Slurm support. @internal */
-  readonly lacksSlurm?: boolean | undefined;
-  /** Its pact-node has the level `RULES_FOR_RESERVATIONS`. @internal */
-  readonly knowsReservations?: boolean | undefined;
+  /** See `outdated.ts`. */
+  readonly isOutdated?: boolean | undefined;
   /** When it last waited for a job within its wave. That time does not count toward its timeout. */
   readonly drainingMs?: number | undefined;
   /** The rollout whose change it has last begun to apply. */
@@ -72,14 +66,9 @@ export interface DecodedReport extends Pick<Sighting, 'accepted' | 'boot' | 'che
   readonly isOutOfService: boolean;
   /** It is a directory, so it neither boots nor runs jobs. */
   readonly isImage: boolean;
-  readonly isOlder: boolean;
-  readonly canObserve: boolean;
-  readonly knowsReservations: boolean;
-  /** These four are true only if its report shows that it lacks the ability. */
-  readonly lacksSlurm: boolean;
+  readonly isOutdated: boolean;
+  /** Its report shows that it cannot reboot. */
   readonly lacksReboots: boolean;
-  readonly lacksPackages: boolean;
-  readonly lacksUpdates: boolean;
 }
 
 /** What a rolling plan needs to know about a node. Nodes that are alike share one object. */
@@ -102,15 +91,8 @@ export interface NodeKind {
   readonly itemCount?: number;
 }
 
-/** What another rollout does with a node: a short check, or something that keeps the node out of service. */
-type Occupation = 'checking' | 'down' | undefined;
-
 /** What the leader knows besides the journal. Times come from the clock of the journal, in ms since 1970. */
 export interface RolloutFacts {
-  /** The change has packages that nodes must install or remove. An older pact-node would pass without them. */
-  readonly installsPackages?: boolean;
-  /** Only nodes that can observe can install adopted updates. */
-  readonly installsUpdates?: boolean;
   readonly nowMs: number;
   /** Since when this leader has watched the nodes. It cannot know about earlier contacts. */
   readonly watchedSinceMs: number;
@@ -118,6 +100,8 @@ export interface RolloutFacts {
   readonly affected: readonly ComputeNodeId[];
   /** The change only returns these nodes to their committed values, so none of them needs to try it. @internal */
   readonly isReturn?: boolean;
+  /** The change is a rollback. @internal */
+  readonly isRollback?: boolean;
   /** Missing if all of them get the same values. */
   readonly trials?: RolloutTrials;
   /** Nodes are of one kind if they have the same hardware, services and virtual cluster, and the same keys change for them. */
@@ -134,7 +118,7 @@ export interface RolloutFacts {
   readonly memberLostAgoMs?: number;
   /** Returns true if an observer has seen that the scheduler has the node out of service. @internal */
   readonly isOutOfService?: (nodeId: ComputeNodeId) => boolean;
-  /** Returns true if the feature level allows reservations, and this observer has Slurm support. @internal */
+  /** Returns true if this observer has Slurm support. @internal */
   readonly mayReserve?: (observer: ComputeNodeId) => boolean;
   /** Returns the nodes that can run jobs in the Slurm of this observer. @internal */
   readonly computeNodesOf?: (observer: ComputeNodeId) => readonly ComputeNodeId[];
@@ -144,8 +128,6 @@ export interface RolloutFacts {
   readonly reasonOf?: (entry: number) => string | undefined;
   /** Returns true for a removed or decommissioned node. */
   readonly isGone?: (nodeId: ComputeNodeId) => boolean;
-  /** Only for callers that do not pass `open`. A result overrides the node's phase. */
-  readonly occupationOf?: (nodeId: ComputeNodeId) => Occupation;
   /** All rollouts that are uncommitted or catching up. */
   readonly open?: readonly ActiveRollout[];
   /** The undone rollouts whose nodes are not back yet. @internal */
@@ -154,8 +136,6 @@ export interface RolloutFacts {
   readonly knownAbout?: (
     rollout: ActiveRollout,
   ) => Pick<RolloutFacts, 'affected' | 'kinds' | 'trials'> | undefined;
-  /** The feature level allows the steps `reserve` and `release`, shared reboots, and surveys that await a job. @internal */
-  readonly sharesDrains?: boolean;
   /** The rollout for which this one is queued. */
   readonly blocker?: number | undefined;
   /** The change is committed, and later commits have replaced all of it. */
@@ -179,10 +159,7 @@ export interface RoundFacts {
 }
 
 /** The facts that are the same for all rollouts. */
-export type SharedFacts = Pick<
-  RolloutFacts,
-  'isInEmergency' | 'nowMs' | 'occupationOf' | 'policyOf' | 'sharesDrains' | 'watchedSinceMs'
-> &
+export type SharedFacts = Pick<RolloutFacts, 'isInEmergency' | 'nowMs' | 'policyOf' | 'watchedSinceMs'> &
   RoundFacts &
   Required<Pick<RolloutFacts, 'knownAbout' | 'open' | 'returning'>>;
 

@@ -14,7 +14,7 @@ import { rolloutName } from '../parse/step-in.ts';
 import { conflicts, movesSameNode, type ChangeMethod } from './conflicts.ts';
 import { waveSizes } from '../parse/waves.ts';
 
-/** Only the released methods, and a queued rollout, can conflict. @throws JournalStateError `rolloutActive` */
+/** Only a command without `supersedes`, such as a queued rollout, can conflict. @throws JournalStateError `rolloutActive` */
 export function checkOverlap(tables: Tables, change: Change, proposal: ChangeMethod = {}): void {
   if (tables.supersedes) return;
   const { active, returning } = tables.rollouts;
@@ -68,7 +68,7 @@ export function checkRequired(tables: Tables, change: Change, plan: RolloutPlan 
       vclusters.add(present).add(moved.get(nodeId)).add(arrivals.get(nodeId));
   }
   const sizes = plan && waveSizes(plan.waves, nodes.length);
-  // Digests contain the refusals of the released methods.
+  // Digests contain the refusals of stored commands without `supersedes`.
   const advice = tables.supersedes
     ? 'give the policy "rollout" such waves, and leave out --now'
     : 'add --rollout, or use "apply" if the command has no such option';

@@ -6,11 +6,13 @@ import type { ComputeNodeId } from '../types.ts';
 import { isConnected, isSilentFor, isUnseenFor } from './deadlines.ts';
 import { CANNOT_TAKE_PART, NOT_REBOOTED, type DecisionFacts, type NodeVerdict } from './facts.ts';
 import { namesAbsentClasses } from './observers/absent-reason.ts';
+import { NEEDS_UPGRADE } from './outdated.ts';
 import { rebootOf, type RolloutSettings, type TimeLimits } from './settings.ts';
 import { isOccupied, isOverdue, type NodePhase } from './phases.ts';
 import { codeOf, recordedCodeOf } from './reports.ts';
 
 export const SUBSCRIBER: NodeVerdict = { state: 'off', output: CANNOT_TAKE_PART };
+export const OUTDATED: NodeVerdict = { state: 'off', output: NEEDS_UPGRADE };
 export const OFF: NodeVerdict = { state: 'off', output: '' };
 /** The node will never be checked, so no catch-up waits for it. */
 export const UNCHECKED: NodeVerdict = { state: 'off', output: 'was not checked' };
@@ -36,6 +38,11 @@ function observe(
   const report = facts.reportOf(nodeId);
   const check = report.check?.rollout === checkedAs(id, place) ? report.check : undefined;
   if (check?.state === 'failed') return { state: 'failed', output: check.output };
+  if (report.isOutdated && result !== 'passed') {
+    if (wasOff || result === 'aside') return OUTDATED;
+    // The wave must not wait for this node. A strict plan cannot set it aside, and is undone.
+    return plan.rolling ? excused(NEEDS_UPGRADE) : { state: 'failed', output: NEEDS_UPGRADE };
+  }
   if (facts.isInEmergency(nodeId))
     return { state: wasOff ? 'off' : 'checking', output: 'the node has an emergency' };
   if (wasOff && facts.subscribers?.has(nodeId) === true) return SUBSCRIBER;
@@ -57,11 +64,9 @@ function lacksChange(
   nodeId: ComputeNodeId,
   { sinceMs = 0 }: Place,
 ): boolean {
-  const { accepted, check, code, isOlder, seenMs } = facts.reportOf(nodeId);
+  const { accepted, check, code, seenMs } = facts.reportOf(nodeId);
   if (accepted?.rollout === id) return false;
   const wasDraining = check?.rollout === id && code === 'draining';
-  // An older node confirms nothing. The change can have ended it right after its last report.
-  if (isOlder) return false;
   return wasDraining || (seenMs > 0 && facts.watchedSinceMs <= sinceMs);
 }
 
@@ -82,6 +87,7 @@ export function judge(
   if (!tracksNodes) return seen;
   const { drains, output = '', result, sinceMs = 0, wasOff } = place;
   if (facts.isGone?.(nodeId) === true) return UNCHECKED;
+  if (seen === OUTDATED) return seen;
   if (result === 'aside') {
     // A lockout can show later than the first failure. The journal records only a summary, which makes it count once.
     if (seen.state === 'failed' && recordedCodeOf(seen) === 'lockout' && codeOf(place) !== 'lockout')
@@ -91,7 +97,7 @@ export function judge(
       codeOf(place) === 'observedLoss' && (rollout.forgivenMs ?? 0) <= (place.failedMs ?? 0);
     return seen.state === 'passed' && !needsPerson ? seen : { state: 'aside', output };
   }
-  const { accepted, check, drainingMs, isOlder } = facts.reportOf(nodeId);
+  const { accepted, check, drainingMs } = facts.reportOf(nodeId);
   const hasFailed = seen.state === 'failed' || seen.state === 'silent';
   if (result === 'passed') {
     const isAsleep = seen.state === 'silent' && maySleep(rollout, facts, place);
@@ -104,7 +110,7 @@ export function judge(
       accepted.rollout !== rollout.id &&
       accepted.rollout !== place.lead &&
       check?.state !== 'passed';
-    return { ...seen, isExcused: isOthers && !isOlder };
+    return { ...seen, isExcused: isOthers };
   }
   const [id, code] = [checkedAs(rollout.id, place), codeOf(seen)];
   const own = accepted?.rollout === id ? accepted : undefined;
@@ -113,7 +119,6 @@ export function judge(
       return excused(textOf({ code: 'wasUnhealthy' }));
     return code === 'idleFails' ? excused(seen.output) : seen;
   }
-  if (wasOff && isOlder && drains !== true) return UNCHECKED;
   if (wasOff) return code === 'draining' ? WAITS_FOR_JOBS : seen;
   if (isSilentFor(facts, nodeId, limits.silentMs) && lacksChange(id, facts, nodeId, place))
     return excused('never got the change');

@@ -168,11 +168,8 @@ function addTurn(orders: Orders, { isPaused }: ActiveRollout, turn: NodeTurn | u
 }
 
 /** Returns the phase of a connected node that is in no wave. */
-function reportedPhase(
-  { isAsked, invited, reservedMs }: Orders,
-  { isOlder, turn }: DecodedReport,
-): PhaseName {
-  if (!isAsked || isOlder) return 'serving';
+function reportedPhase({ isAsked, invited, reservedMs }: Orders, { turn }: DecodedReport): PhaseName {
+  if (!isAsked) return 'serving';
   // A node that is drained without an invitation is about to resume.
   if (turn === undefined || (turn.state === 'drained' && invited === undefined)) return 'asked';
   if (turn.state === 'failed') return 'blocked';
@@ -226,13 +223,7 @@ function updating(facts: SharedFacts, id: number, place: Place, nodeId: ComputeN
 export function phaseOf(facts: SharedFacts, limits: TimeLimits, nodeId: ComputeNodeId): NodePhase {
   const report = facts.reportOf(nodeId);
   const seenMs = Math.max(report.seenMs, facts.watchedSinceMs);
-  const given = facts.occupationOf?.(nodeId);
-  if (given !== undefined)
-    return {
-      name: given === 'down' ? 'updating' : given,
-      sinceMs: facts.watchedSinceMs,
-      isDown: given === 'down',
-    };
+  if (report.isOutdated) return phaseSince(facts, limits, 'off', facts.watchedSinceMs);
   const orders: Orders = { isAsked: false, invited: undefined, reservedMs: undefined };
   let checkedMs: number | undefined;
   for (const rollout of facts.open) {

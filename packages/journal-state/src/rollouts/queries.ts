@@ -31,7 +31,6 @@ import { reachesTemplates } from '../policy/reach.ts';
 import type { ActiveRollout } from '../tables/rollouts.ts';
 import { ItemMerge } from '../moment/item-merge.ts';
 import { arrivalOf, replacementsBy, type ChangingEntry, type Replacement } from '../intent/replacements.ts';
-import { RULES_FOR_OPEN_CHANGES } from '../parse/rules.ts';
 import { wasDrained } from '../tables/rollout-nodes.ts';
 import { disruptionBy } from '../policy/disruptions.ts';
 import { rebootOf } from './settings.ts';
@@ -59,11 +58,10 @@ export class RolloutQueries {
   }
 
   /** What each decision must know about the other rollouts. @internal */
-  get facts(): Pick<SharedFacts, 'open' | 'returning' | 'sharesDrains'> {
+  get facts(): Pick<SharedFacts, 'open' | 'returning'> {
     return {
       open: [...this.catchingUp, ...this.active],
       returning: this.returning,
-      sharesDrains: this.#tables.featureLevel >= RULES_FOR_OPEN_CHANGES,
     };
   }
 

@@ -1,5 +1,5 @@
 /**
- * Decodes the check that a node reports. Released nodes and stored entries carry a fixed beginning in place of a code. Only this module
+ * Decodes the check that a node reports. Nodes and stored entries carry a fixed beginning in place of a code. Only this module
  * knows those words, and decisions use its codes.
  */
 import { isLockout, SERVICE_CHECKS, summaryOf, textOf, uncheckedIn, uncheckedLine } from '../reasons.ts';

@@ -20,7 +20,7 @@ function withEarlierWarnings(check: Sighting['check'], earlier: Sighting['check'
 /** A failure stays until `isRecorded` returns true for its rollout, so that a reboot of the node cannot hide it. */
 export function nextSighting(
   earlier: Sighting | undefined,
-  { seenMs, check, boot, turn, isOlder, canObserve, knowsReservations, lacksSlurm }: Sighting,
+  { seenMs, check, boot, turn, isOutdated }: Sighting,
   isRecorded: (rollout: number) => boolean,
 ): Sighting {
   const hasFailed = earlier?.check?.state === 'failed' && !isRecorded(earlier.check.rollout);
@@ -40,10 +40,7 @@ export function nextSighting(
     turn,
     turnSinceMs: (isUnchanged ? earlier?.turnSinceMs : undefined) ?? seenMs,
     blocked: turn?.state === 'failed' ? { sinceMs: blockedMs, lastMs: seenMs } : blocked,
-    isOlder,
-    canObserve,
-    knowsReservations,
-    lacksSlurm,
+    isOutdated,
     drainingMs: code === 'draining' ? seenMs : earlier?.drainingMs,
     accepted: accepts ? { rollout: check.rollout, wasUnhealthy: code === 'wasUnhealthy' } : earlier?.accepted,
   };

@@ -48,7 +48,9 @@ function* revertedNodes(rollout: ActiveRollout, facts: Facts): Steps<Reverted> {
     if ((count += 1) % NODES_PER_STEP === 0) yield;
     if (wasOff || facts.isGone(nodeId) || waiting?.has(nodeId) === true) continue;
     const report = facts.reportOf(nodeId);
-    const { boot, check, turn } = report;
+    const { boot, check, isOutdated, turn } = report;
+    // It might never report its reboot, and must not hold up the others.
+    if (isOutdated) continue;
     if (rebootOf(plan, nodeId) === undefined) {
       // The node replaces this report once it has reverted and resumed.
       if (turn?.state === 'drained' && !isUnseenFor(facts, report, silentMs)) counts.down += 1;
@@ -102,9 +104,10 @@ function mustRevertNow(
   { name }: NodePhase,
 ): boolean {
   const { id, partOf = id, plan, reached } = rollout;
-  const { check, code, isKnown, isOlder } = facts.reportOf(nodeId);
+  const { check, code, isKnown, isOutdated } = facts.reportOf(nodeId);
   const hasReported = isKnown || name === 'off';
-  if ((check?.rollout === partOf && check.state === 'failed') || facts.isGone(nodeId)) return true;
+  if ((check?.rollout === partOf && check.state === 'failed') || facts.isGone(nodeId) || isOutdated)
+    return true;
   // Without a result, it is still drained or lacks the change. The check of a replaced part continues with the rest of its rollout.
   const isBeingChecked =
     facts.open.some((rest) => rest.id === partOf) && name !== 'off' && code !== 'draining';
@@ -115,7 +118,7 @@ function mustRevertNow(
   if (awaitsSuccessor(rollout, facts, nodeId)) return false;
   const isHarmless =
     !wasDrained(reached.get(nodeId)) || (facts.isReplaced === true && !rebootOf(plan, nodeId));
-  return isHarmless || name === 'blocked' || name === 'off' || isOlder;
+  return isHarmless || name === 'blocked' || name === 'off';
 }
 
 /** Gives the free places to the drained nodes that still have the change, and then invites idle ones. */
@@ -197,7 +200,7 @@ function* decide(rollout: ActiveRollout, facts: Facts): Steps<RolloutDecision | 
   if (counts.open + (waiting?.size ?? 0) === 0 && !isInUse && !awaitsNewerReboot(rollout, facts))
     return { step: 'settle' };
   // The node's next check for another rollout replaces the report that it is back.
-  if (back.length > 0 && plan.rolling && facts.sharesDrains === true) return { nodes: back, step: 'release' };
+  if (back.length > 0 && plan.rolling) return { nodes: back, step: 'release' };
   const room = (used: number): number => Math.max(0, settingsOf(plan).maxDown - used);
   // A drained node is down already, so a dead one does not hold it up.
   const nodes = [...drained.slice(0, room(counts.rebooting)), ...working.slice(0, room(counts.down))].sort();

@@ -29,13 +29,6 @@ test('a node that still fails after the undo of a later change counts against th
   expect(site.set('c01', { reports: [fails()] }).wait(1).outcome).toMatch(/^undone/u);
 });
 
-test('an older node cannot show that a later change has ended it', () => {
-  const site = underJobs(2, 3, { maxFailed: 0 })
-    .set('c01', { agent: 'older', reports: [checking()] })
-    .rollOut();
-  expect(site.set('c01', { isOff: true }).wait(SILENT_AFTER).outcome).toMatch(/^undone/u);
-});
-
 test('three canaries that are found broken at once stop the rollout', () => {
   expect(
     siteOf(9)

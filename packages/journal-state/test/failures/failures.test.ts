@@ -196,10 +196,6 @@ describe('a node uses up no budget', () => {
   test.each([
     ['dies after it has begun', { reports: [checking(), 'dies' as const] }],
     ['dies after its drain', { reports: [DRAINING, checking(), 'dies' as const] }],
-    [
-      'dies, and is too old to report that it begins',
-      { reports: [DRAINING, 'dies' as const], agent: 'older' as const },
-    ],
     ['was healthy before', { reports: [checking(), fails(UNHEALTHY)] }],
     ['was unhealthy before, and now fails in another way', { reports: [checking(WAS_UNHEALTHY), fails()] }],
   ])('but is evidence if it %s', (_, behavior) => {

@@ -187,8 +187,7 @@ export class Site {
     const request: Sighting = {
       seenMs: this.#nowMs,
       boot: 'b1',
-      isOlder: node.agent === 'older',
-      canObserve: true,
+      isOutdated: node.agent === 'older',
       check: duty.check && report && { rollout: duty.check.rollout.id, ...report },
       turn: duty.turn && {
         entry: duty.turn.entry,

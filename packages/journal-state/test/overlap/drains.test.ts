@@ -166,20 +166,6 @@ test.each([false, true])('an undo shares the drain too (with a reboot: %s)', (re
   expect(fleet.rollouts.returning).toEqual([]);
 });
 
-test('before all members are upgraded, a node takes its changes in separate drains', () => {
-  const fleet = busyFleet('c2', 15);
-  for (const key of ['/b', '/a']) fleet.change({ [key]: '1' });
-  expect(fleet.endJobs('c2').story('c2')).toBe('drain /b=1 resume drain /a=1 resume');
-});
-
-test('an older pact-node reboots once per change', () => {
-  const fleet = new Fleet('c1 c2').set('c2', { isOlder: true }).run().set('c2', { isOff: true }).run(90);
-  for (const key of ['vm.k', 'vm.l']) fleet.change({ [key]: '1' }, REBOOT);
-  expect(fleet.set('c2', { isOff: false }).run().story('c2')).toBe(
-    'drain vm.k=1 reboot resume drain vm.l=1 reboot resume',
-  );
-});
-
 test.each([false, true])(
   'a canary returns to service for a test job only if that is required (%s)',
   (isRequired) => {

@@ -53,7 +53,6 @@ export class Machine {
   /** Its check does not end. */
   isSlow = false;
   isSick = false;
-  isOlder = false;
   isDrained = false;
   values: Values = Object.fromEntries(KEYS.map((key) => [key, '0']));
   #boot = 1;
@@ -66,7 +65,7 @@ export class Machine {
     const isInWave = rollout?.isLive === false;
     const begins = isInWave && rollout.id !== this.#applied;
     const mustReboot = reboot?.phase !== 'wait' && reboot?.boot === String(this.#boot);
-    const report = { boot: String(this.#boot), isOlder: this.isOlder };
+    const report = { boot: String(this.#boot) };
     if (begins || mustReboot) this.#setDrained(true);
     if ((begins || mustReboot) && this.hasJob)
       return {
@@ -83,8 +82,7 @@ export class Machine {
     const turn = this.#turn(isInWave && rollout.phase !== 'retry' ? undefined : duty.turn);
     const check = this.#check(duty);
     if (turn?.state === 'drained') this.#setDrained(true);
-    else if ((check?.state ?? 'passed') === 'passed' && (!staysDrained || this.isOlder))
-      this.#setDrained(false);
+    else if ((check?.state ?? 'passed') === 'passed' && !staysDrained) this.#setDrained(false);
     return { ...report, check, turn };
   }
 
@@ -112,7 +110,7 @@ export class Machine {
   #turn(order: Duty['turn']): Sighting['turn'] {
     if (order?.entry !== this.#offer.entry || this.hasJob)
       this.#offer = { entry: order?.entry ?? -1, ticks: 0 };
-    if (order === undefined || this.isMute || this.isOlder) return undefined;
+    if (order === undefined || this.isMute) return undefined;
     const { entry, task } = order;
     if (task === 'prepare') return { entry, state: 'prepared' };
     if (this.cannotDrain || this.hasJob) return { entry, state: this.cannotDrain ? 'failed' : 'busy' };
@@ -141,8 +139,8 @@ export class Fleet {
   #leaderSinceMs: number;
   #checkedEntries = 0;
 
-  constructor(names: string, rules: number | 'newest' = 'newest') {
-    this.fixture = new JournalFixture({ sha256, rules });
+  constructor(names: string) {
+    this.fixture = new JournalFixture({ sha256, rules: 'newest' });
     this.#machines = new Map(names.split(' ').map((name) => [name, new Machine()]));
     for (const name of this.#machines.keys()) this.fixture.assign(name, 'hpc');
     this.#leaderSinceMs = this.#nowMs;
@@ -189,7 +187,7 @@ export class Fleet {
       type: 'AppendEntry',
       entry: aCommit(vcluster('hpc'), { mounts, kernel }),
       ...(!now && { rollout }),
-      ...(this.rollouts.facts.sharesDrains && { supersedes: true }),
+      supersedes: true,
     });
     return id;
   }
@@ -339,7 +337,7 @@ export class Fleet {
 
   /** A test job needs a free node in service. */
   #observe() {
-    this.#sightings.set('login1', { seenMs: this.#nowMs, canObserve: true });
+    this.#sightings.set('login1', { seenMs: this.#nowMs });
     for (const { entry, nodes } of this.observerIsSlow
       ? []
       : (this.rollouts.dutyOf('login1').observe ?? [])) {
@@ -396,5 +394,4 @@ export class Fleet {
 }
 
 /** Returns a fleet in which c1 is idle, and the other nodes have jobs. */
-export const busyFleet = (busy = 'c2 c3 c4', rules?: number) =>
-  new Fleet(`c1 ${busy}`, rules).set(busy, { hasJob: true });
+export const busyFleet = (busy = 'c2 c3 c4') => new Fleet(`c1 ${busy}`).set(busy, { hasJob: true });

@@ -136,11 +136,3 @@ test('the design has the same phases and limits', () => {
     );
   }
 });
-
-test.each([
-  ['down', 'updating, down'],
-  ['checking', 'checking'],
-  [undefined, 'serving'],
-])('a caller can still report the occupation %s itself', (occupation, expected) => {
-  expect(phase([], {}, 0, { occupationOf: () => occupation })).toBe(expected);
-});

@@ -48,7 +48,7 @@ export function effectMethod(
         ...(request.sequence === undefined && plan !== undefined
           ? await runWithPauses(checkNotes(state, compared, contacts))
           : []),
-        ...(plan?.rolling ? await runWithPauses(rolloutNotes(compared, plan, contacts)) : []),
+        ...(plan?.rolling ? await runWithPauses(rolloutNotes(compared, plan)) : []),
       ];
       const hasNotes = notes.length + compared.findings.needs.size > 0;
       return { ...effect, ...(hasNotes && { notes }) };

@@ -73,7 +73,6 @@ export function* compareKey(
   );
 }
 
-/** Older clients show these actions too, although they know neither field. */
 function commandsOf(old: Item | undefined, now: Item | undefined): readonly Reaction[] {
   const [was, is] = [old && fileSpecOf(old), now && fileSpecOf(now)];
   const commands = { 'as a check': is?.check, 'after the change': is?.run ?? was?.run };

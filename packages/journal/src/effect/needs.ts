@@ -1,4 +1,4 @@
-/** What only `pact-node` can carry out, from feature level 10 on. */
+/** What only `pact-node` can carry out. */
 import { UPDATES_PATH } from '@pact-journal/boot-files/internal/protocol';
 import {
   accountAt,
@@ -7,9 +7,7 @@ import {
   LOADED_PATHS,
 } from '@pact-journal/boot-files/internal/translation';
 import type { journal } from '@pact-journal/journal-proto';
-import { RULES_FOR_MANAGED_NODES, RULES_FOR_TAKEOVERS } from '@pact-journal/journal-state/internal/commands';
 import type { ItemEffect } from '@pact-journal/journal-state/internal/effect';
-import { RULES_FOR_OBSERVERS, RULES_FOR_SLURM } from '@pact-journal/journal-state/internal/rollouts';
 import { SLURM_PATH } from '@pact-journal/journal-state/internal/items';
 
 export type Need =
@@ -45,12 +43,6 @@ function endOf({ note, previous, value }: ItemEffect): readonly Need[] {
   return [['', '*'].includes(previous ?? '') ? 'undeclare' : 'unpin'];
 }
 
-const LEVELS: Readonly<Partial<Record<Need, number>>> = {
-  slurm: RULES_FOR_SLURM,
-  takeover: RULES_FOR_TAKEOVERS,
-  updates: RULES_FOR_OBSERVERS,
-};
-
 export function needsOf(item: ItemEffect): readonly Need[] {
   if (
     item.action !== 'Remove' &&
@@ -80,14 +72,10 @@ export function needsOf(item: ItemEffect): readonly Need[] {
   return [account.type, ...(account.type === 'user' && concernsHome ? ['home' as const] : []), ...fields];
 }
 
-export const isOlderNode = ({ level = 0 }: Pick<journal.NodePoll, 'level'>): boolean =>
-  level < RULES_FOR_MANAGED_NODES;
-
-/** Returns what configures a node in place of a present `pact-node`. Undefined also if no member has heard from the node. */
-export function lesserClient(contact: journal.NodeContact | undefined, need?: Need): string | undefined {
-  const level = (need && LEVELS[need]) ?? RULES_FOR_MANAGED_NODES;
+/** Returns what configures a node in place of `pact-node`. Undefined also if no member has heard from the node. */
+export function lesserClient(contact: journal.NodeContact | undefined): string | undefined {
   if (contact?.subscribes === true) return 'the Rust agent';
-  if (contact?.lastPoll !== undefined)
-    return (contact.lastPoll.level ?? 0) < level ? 'an older pact-node' : undefined;
-  return contact?.entryCount === undefined ? undefined : 'an archive or cloud-init';
+  return contact?.entryCount === undefined || contact.lastPoll !== undefined
+    ? undefined
+    : 'an archive or cloud-init';
 }

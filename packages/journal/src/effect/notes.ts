@@ -49,7 +49,7 @@ const CANNOT: Readonly<Partial<Record<Need, string>>> = {
   reboot: 'reboot',
   run: 'run the command of',
   slurm: 'drain or check Slurm, and only writes',
-  takeover: 'apply the fields of feature level 12 in',
+  takeover: 'apply initial, part, wait_for, exclusive or password_variable in',
   updates: 'install the updates, and only writes',
   user: 'manage',
 };
@@ -158,7 +158,7 @@ export function unsupportedNotes(needs: Findings['needs'], contacts: NodeContact
   const lists = new Map(Array.from(needs, ([need, { names }]) => [need, listed(names)]));
   return notesBy('unsupported', needs, (need, id) => {
     const contact = contacts.get(id)?.contact;
-    const client = need === 'mount' && contact?.subscribes !== true ? undefined : lesserClient(contact, need);
+    const client = need === 'mount' && contact?.subscribes !== true ? undefined : lesserClient(contact);
     const action = CANNOT[need];
     return client && action && `${client} cannot ${action} ${lists.get(need) ?? ''}`;
   });

@@ -1,7 +1,6 @@
 /** Describes what a rollout does to the nodes, and finds the plans that cannot work. */
 import { DOWNGRADE_NOTE } from '@pact-journal/boot-files/internal/protocol';
 import type { ComputeNodeId } from '@pact-journal/journal-state';
-import { RULES_FOR_BUSY_CLUSTERS } from '@pact-journal/journal-state/internal/commands';
 import type { Steps } from '@pact-journal/journal-state/internal/config';
 import {
   planWords,
@@ -59,22 +58,13 @@ const optionThatDrains = ({ reboot, rolling }: RolloutPlan): string | undefined 
   reboot && !reboot.nodes ? '--reboot' : rolling ? rolling.drain && '--drain' : 'the strict rollout';
 
 /** Returns which nodes drain and why, and whether they switch together. */
-export function* rolloutNotes(compared: Compared, plan: RolloutPlan, contacts: NodeContacts): Steps<Note[]> {
+export function* rolloutNotes(compared: Compared, plan: RolloutPlan): Steps<Note[]> {
   const option = optionThatDrains(plan);
   const drains = option === undefined ? yield* demanded(compared, 'drain') : [];
-  const others = yield* nodesAmong(compared.findings.affected, (id) => {
-    const poll = contacts.get(id)?.contact?.lastPoll;
-    return (
-      takesPart(compared, id) &&
-      (option !== undefined || (poll !== undefined && (poll.level ?? 0) < RULES_FOR_BUSY_CLUSTERS))
-    );
-  });
-  if (others.size > 0)
-    drains.push({
-      topic: 'rollout',
-      text: option ?? 'an older pact-node, which drains for every change',
-      ...(yield* hostsOf(others)),
-    });
+  if (option !== undefined) {
+    const all = yield* nodesAmong(compared.findings.affected, (id) => takesPart(compared, id));
+    if (all.size > 0) drains.push({ topic: 'rollout', text: option, ...(yield* hostsOf(all)) });
+  }
   const together = plan.rolling && (yield* whyTogether(compared, plan));
   return [
     ...(plan.rolling ? [] : [generalNote(STRICT)]),

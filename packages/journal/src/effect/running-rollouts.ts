@@ -84,7 +84,7 @@ export function* overlapOf(
  * Returns the sides for the nodes whose configuration is not the committed one. For example, a canary already has a template of its
  * rollout, so a new variable changes that file there.
  *
- * Returns undefined if a released method sets a value of an open rollout. It can then only take effect after that rollout.
+ * Returns undefined if a queued change, or one from `AppendEntry`, sets a value of an open rollout. It can then only take effect after that rollout.
  */
 export function* sidesInRollouts(
   {

@@ -8,7 +8,7 @@ export { JournalGroup } from '../cluster/group.ts';
 export { JournalClock, type ClockTrouble } from '../cluster/journal-clock.ts';
 export { createMember } from '../create-member.ts';
 export { proposedEffect } from '../effect/describe.ts';
-export { isOlderNode, lesserClient, needsOf } from '../effect/needs.ts';
+export { lesserClient, needsOf } from '../effect/needs.ts';
 export { methods as configMethods } from '../entries/config-service.ts';
 export { encodeEntry } from '../entries/for-pact.ts';
 export { journalFeature } from '../journal-feature.ts';

@@ -252,7 +252,7 @@ export class Planner {
     return [
       ...notes,
       ...(await runWithPauses(checkNotes(reader.state, compared, contacts))),
-      ...(await runWithPauses(rolloutNotes(compared, plan, contacts))),
+      ...(await runWithPauses(rolloutNotes(compared, plan))),
       ...(forecast ? await runWithPauses(forecastNotes(forecast, plan, reader.rights)) : []),
     ];
   }

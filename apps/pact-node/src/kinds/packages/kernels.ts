@@ -71,7 +71,7 @@ export function hasOldKernelPins(scene: Scene): boolean {
 export async function isKernelNamedAfter(scene: Scene, since: number, wasNamed: boolean): Promise<boolean> {
   const { node, sequence } = scene.bundle.header;
   if (sequence <= since) return false;
-  // Older members answer no to both questions, so only a yes may change the decision.
+  // A failed request counts as no, so only a yes may change the decision.
   const type = `package-${wasNamed ? 'kept' : 'set'} ${String(since)} ${String(sequence)}`;
   for (const pin of kernelPins(scene)) {
     const isYes = (await scene.askJournal?.({ ...pin, type }, [node]).catch(() => false)) === true;

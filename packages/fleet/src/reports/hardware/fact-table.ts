@@ -50,7 +50,7 @@ export class FactTable {
     const { text, atMs } = row.atMs >= other.atMs ? row : other;
     const { first, firstMs } = row.firstMs < other.firstMs ? row : other;
     const hasVaried = row.hasVaried || other.hasVaried || row.text !== other.text;
-    // An older member passes a row on without the names.
+    // A report can lack the names, and the earlier ones then stay.
     const slurm = row.atMs >= other.atMs ? (row.slurm ?? other.slurm) : (other.slurm ?? row.slurm);
     if (known === undefined) this.nodes.push(nodeId);
     if (known?.text !== text || known.first !== first || known.slurm !== slurm) this.revision += 1;

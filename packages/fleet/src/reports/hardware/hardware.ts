@@ -3,7 +3,6 @@ import { hash } from 'node:crypto';
 import { factsIn, formatFacts } from '@pact-journal/host-capture/internal/readers';
 import { journal } from '@pact-journal/journal-proto';
 import { nodesIn } from '@pact-journal/journal-state';
-import { RULES_FOR_MANAGED_NODES } from '@pact-journal/journal-state/internal/commands';
 import { runWithPauses } from '@pact-journal/journal/internal/member';
 import type { FleetHost } from '../../host.ts';
 import { drain, SharedTable } from '../table-sharing.ts';
@@ -27,7 +26,6 @@ export class Hardware {
       receive: (page) => this.receive(page),
       nodesPerStep: 200,
       method: journal.HardwareServiceDefinition.shareFacts,
-      level: RULES_FOR_MANAGED_NODES,
       file: 'hardware.jsonl',
       afterLoss: 'the nodes report their hardware again within an hour',
     });
@@ -64,8 +62,8 @@ export class Hardware {
   }
 
   async #record(): Promise<void> {
-    const { catchUp, clock, facts, featureLevel, journal: state, timers, writer } = this.#options;
-    if (this.table.nodes.length === 0 || featureLevel() < RULES_FOR_MANAGED_NODES) return;
+    const { catchUp, clock, facts, journal: state, timers, writer } = this.#options;
+    if (this.table.nodes.length === 0) return;
     const { role, term } = facts();
     if (this.#leadership?.term !== term) this.#leadership = undefined;
     if (role !== 'leader') return;

@@ -9,7 +9,6 @@ import {
   toJson,
 } from '@pact-journal/journal-proto';
 import { entrySeq, type Identity } from '@pact-journal/journal-state';
-import { RULES_FOR_OPEN_CHANGES } from '@pact-journal/journal-state/internal/commands';
 import { replacementWords, type ChangeOutcome } from '@pact-journal/journal-state/internal/effect';
 import { IncomingCall, RpcError, type RpcMethod } from '@pact-journal/rpc-server';
 import type { Caller } from '@pact-journal/journal-auth/internal/access';
@@ -39,7 +38,7 @@ export function serveCommit(request: NodeRequest, member: FleetHost, methods: Me
 async function commit(
   request: NodeRequest,
   Node: string,
-  { access, catchUp, featureLevel, journal: state, timers }: FleetHost,
+  { access, catchUp, journal: state, timers }: FleetHost,
   methods: Methods,
 ): Promise<HttpResponse> {
   const caller = access.callerOf(request.identity);
@@ -79,23 +78,18 @@ async function commit(
       author: identityToWire(UNNAMED),
     });
   const entry = { ...scoped, state_delta: delta, message };
-  const submit = async (): Promise<Pick<ChangeOutcome, 'replaces' | 'sequence'>> => {
-    if (featureLevel() < RULES_FOR_OPEN_CHANGES)
-      return { ...(await call(appendEntry, { entry: newEntryToWire(entry) })), replaces: [] };
-    const { result } = await call(journal.ChangeServiceDefinition.submitChange, {
-      subject: { $case: 'entry', value: toJson(entry) },
-      // The node already has the change, so a rollout would try nothing.
-      options: toJson({ now: true }),
-      replace: false,
-      dryRun: false,
-      withEffect: false,
-      // `pact-node commit` records what a node already has.
-      force: true,
-      contents: [],
-    });
-    return fromJson<ChangeOutcome>(result, 'result');
-  };
-  const { replaces, sequence = 0 } = await submit();
+  const submitted = await call(journal.ChangeServiceDefinition.submitChange, {
+    subject: { $case: 'entry', value: toJson(entry) },
+    // The node already has the change, so a rollout would try nothing.
+    options: toJson({ now: true }),
+    replace: false,
+    dryRun: false,
+    withEffect: false,
+    // `pact-node commit` records what a node already has.
+    force: true,
+    contents: [],
+  });
+  const { replaces, sequence = 0 } = fromJson<ChangeOutcome>(submitted.result, 'result');
   if (sequence >= state().entryCount) await catchUp();
   const number = String(sequence);
   const result =

@@ -2,7 +2,7 @@
  * `POST /boot/NODE/declared`: before a node restores a path on shared storage, it asks whether other nodes still declare it.
  * With the type `dropped N`, it asks whether the declaration that it had at that entry was replaced, and not undone.
  * With the type `package-set N M`, it asks whether a commit after entry N, up to entry M, has set a package. `package-kept` asks the opposite.
- * Released nodes send these forms. A further question gets its own fields, instead of more arguments inside `type`.
+ * A further question gets its own fields, instead of more arguments inside `type`.
  */
 import { status } from '@grpc/grpc-js';
 import { fileSpecOf } from '@pact-journal/boot-files/internal/translation';

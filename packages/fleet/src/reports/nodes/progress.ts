@@ -10,13 +10,8 @@ import {
   type Scope,
 } from '@pact-journal/journal-state';
 import type { Caller } from '@pact-journal/journal-auth/internal/access';
-import {
-  invalid,
-  isOlderNode,
-  lesserClient,
-  notFound,
-  readableBy,
-} from '@pact-journal/journal/internal/member';
+import { isOutdated, NEEDS_UPGRADE } from '@pact-journal/journal-state/internal/rollouts';
+import { invalid, lesserClient, notFound, readableBy } from '@pact-journal/journal/internal/member';
 import type { Follower } from '../../contacts/change-waits.ts';
 import type { Fleet } from '../../contacts/fleet.ts';
 import type { Followers } from '../../delivery/followers.ts';
@@ -83,11 +78,11 @@ export async function progressOf(
       .some((end) => sequences.length === 0 || sequences.includes(end));
   for (const [nodeId, follower] of waits.followers()) {
     const own = progressOfFollower(nodeId, follower, change);
-    const client = isOlderNode(follower) ? 'older' : 'present';
+    const ignored = isOutdated(follower) ? unreported?.(nodeId, NEEDS_UPGRADE) : undefined;
     found.set(
       nodeId,
       own.progress === NodeProgress.APPLIED
-        ? withProblem(own, isHeld(nodeId) ? textOf({ code: 'busy' }) : unreported?.(nodeId, client))
+        ? withProblem(own, isHeld(nodeId) ? textOf({ code: 'busy' }) : ignored)
         : own,
     );
   }
@@ -110,8 +105,8 @@ export async function progressOf(
     }
     for (const [nodeId, { contact }] of unreported ? await fleet.byName() : []) {
       const own = found.get(nodeId);
-      if (own?.entryCount === 0 && contact?.lastPoll === undefined && lesserClient(contact) !== undefined)
-        found.set(nodeId, withProblem(own, unreported?.(nodeId, 'none')));
+      if (own?.entryCount === 0 && lesserClient(contact) !== undefined)
+        found.set(nodeId, withProblem(own, unreported?.(nodeId, 'needs pact-node')));
     }
     await creditBoots(found, last, context.journal(), fleet);
   }

@@ -3,8 +3,8 @@ import { entrySeq, isNodeList, type JournalState } from '@pact-journal/journal-s
 import { itemsOfDelta, type ItemEffect } from '@pact-journal/journal-state/internal/effect';
 import { needsOf } from '@pact-journal/journal/internal/member';
 
-/** Returns the problem of a node, or undefined. `client`: a present `pact-node`, an older one, or none. */
-export type Unreported = (nodeId: string, client: 'present' | 'older' | 'none') => string | undefined;
+/** Returns the problem of a node without a present `pact-node`, or undefined. `reason` follows the name of the item. */
+export type Unreported = (nodeId: string, reason: string) => string | undefined;
 
 /** Returns undefined if all nodes can carry out the entries. A move brings only items that were declared earlier. */
 export function unreportedIn(state: JournalState, sequences: readonly number[]): Unreported | undefined {
@@ -23,18 +23,13 @@ export function unreportedIn(state: JournalState, sequences: readonly number[]):
       (item) => item.kind === 'gpu' || needsOf(item).some((need) => need !== 'mount' && need !== 'sudo'),
     );
   if (all.length === 0) return undefined;
-  const none = [...new Map(all.map((item) => [`${item.kind} ${item.key}`, item])).values()];
-  const ignored = {
-    none,
-    older: none.filter((item) => item.kind !== 'files' || needsOf(item).includes('load')),
-    present: [],
-  };
-  return (Node, client) => {
+  const ignored = [...new Map(all.map((item) => [`${item.kind} ${item.key}`, item])).values()];
+  return (Node, reason) => {
     const reaches = ({ kind, key }: ItemEffect): boolean => {
       const statement = state.config.at().config({ Node }).origin(kind, key)?.get(kind, key);
       return statement === 'forbidden' ? kind === 'packages' : Boolean(statement);
     };
-    const item = ignored[client].find(reaches);
-    return item && `${item.kind} ${item.key}: needs ${client === 'older' ? 'a newer ' : ''}pact-node`;
+    const item = ignored.find(reaches);
+    return item && `${item.kind} ${item.key}: ${reason}`;
   };
 }

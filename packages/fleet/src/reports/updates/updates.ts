@@ -3,7 +3,6 @@ import { status } from '@grpc/grpc-js';
 import { UPDATES_PATH } from '@pact-journal/boot-files/internal/protocol';
 import type { Caller } from '@pact-journal/journal-auth/internal/access';
 import { journal, toJson } from '@pact-journal/journal-proto';
-import { RULES_FOR_OBSERVERS } from '@pact-journal/journal-state/internal/rollouts';
 import type { Steps } from '@pact-journal/journal-state/internal/config';
 import {
   byPath,
@@ -53,7 +52,6 @@ export function updatesFeature(member: FleetHost): FleetFeature & {
     receive: (page) => table.mergePage(page),
     nodesPerStep: 5_000,
     method: methods.shareInventories,
-    level: RULES_FOR_OBSERVERS,
     file: 'updates.jsonl',
     // Unlike hardware facts, each report changes the file, because its time counts.
     savingPatience: 6,

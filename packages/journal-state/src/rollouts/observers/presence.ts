@@ -2,6 +2,7 @@
 import type { ComputeNodeId } from '../../types.ts';
 import type { Census } from '../census.ts';
 import { hasCome, isSilentFor, isUnseenFor } from '../deadlines.ts';
+import { NEEDS_UPGRADE } from '../outdated.ts';
 
 /** A running observer has found a member within this time. */
 const RECONNECT_MS = 20_000;
@@ -16,7 +17,7 @@ export function whyAbsent({ facts, rollout }: Census, observer: ComputeNodeId): 
   const report = facts.reportOf(observer);
   if (isUnseenFor(facts, report, rollout.plan.silent_seconds * 1000)) return `${observer} is not connected`;
   if (facts.isInEmergency(observer)) return `${observer} has an emergency`;
-  return report.canObserve ? undefined : `${observer} needs a newer pact-node`;
+  return report.isOutdated ? `${observer} ${NEEDS_UPGRADE}` : undefined;
 }
 
 /** Returns true if this leader has watched too briefly to tell whether the observer is dead. */

@@ -17,7 +17,7 @@ import { settingsOf } from '../settings.ts';
 export const JOB_CHECK = 'observer:job';
 export const STEP_CHECK = 'observer:step';
 
-type ProofFacts = Pick<RolloutFacts, 'acceptedLosses' | 'isTogether' | 'kinds' | 'policyOf' | 'sharesDrains'>;
+type ProofFacts = Pick<RolloutFacts, 'acceptedLosses' | 'isTogether' | 'kinds' | 'policyOf'>;
 
 export const isTurnedOff = (facts: ProofFacts, nodeId: ComputeNodeId, check: string): boolean =>
   coversSign([...(facts.policyOf?.(nodeId)?.ignored_signs ?? []), ...(facts.acceptedLosses ?? [])], check);
@@ -30,7 +30,6 @@ export function whyNoProof(
 ): string | undefined {
   const { observers = [] } = facts.policyOf?.(nodeId) ?? {};
   const { isTogether, tracksNodes } = settingsOf(plan, facts.isTogether);
-  if (facts.sharesDrains !== true) return 'that needs feature level 16';
   if (observers.length === 0) return 'the policy names no observer';
   if (isTogether) return 'all nodes switch together';
   if (!tracksNodes) return 'the rollout is strict';

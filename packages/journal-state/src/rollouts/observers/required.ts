@@ -35,12 +35,9 @@ function firstUnknown(
   ];
   if (required.length === 0) return undefined;
   const { unobserved = [] } = nodes.get(nodeId) ?? {};
-  // An older pact-node does not report what it could not check.
-  const own = facts.reportOf(nodeId).isOlder
-    ? required
-    : unknownChecksOf(nodes.get(nodeId))
-        .filter((check) => !OUTAGES.includes(check))
-        .map((check) => (isSignName(check) ? check : 'health'));
+  const own = unknownChecksOf(nodes.get(nodeId))
+    .filter((check) => !OUTAGES.includes(check))
+    .map((check) => (isSignName(check) ? check : 'health'));
   const unknown = [...own.filter((name) => !isObserved(name)), ...unobserved];
   return required.find((name) =>
     unknown.some((each) => coversSign([name], each) || coversSign([each], name)),

@@ -36,8 +36,10 @@ const CANDIDATES_MS = 900_000;
 /** How long the canaries that have room wait for the next kind. A change with a drain holds up the drains of their whole kinds meanwhile. */
 const GATHERING_MS = { live: CANDIDATES_MS, drain: 60_000 };
 
-export const canReserve = ({ facts, settings }: Census, observer: ComputeNodeId): boolean =>
-  settings.tracksNodes && facts.mayReserve?.(observer) === true && facts.reportOf(observer).knowsReservations;
+export function canReserve({ facts, settings }: Census, observer: ComputeNodeId): boolean {
+  const { isKnown, isOutdated } = facts.reportOf(observer);
+  return settings.tracksNodes && facts.mayReserve?.(observer) === true && isKnown && !isOutdated;
+}
 
 /** Even the smallest `max_draining` leaves a proof its canary and its peer. */
 const countFor = (census: Census, kinds = 1): number =>

@@ -20,7 +20,7 @@ import { pauseFor } from './required.ts';
 import { AWAITS_OBSERVER } from './verdicts.ts';
 import { isReservedFor } from '../drains.ts';
 import { requiredOfObserver } from './policy.ts';
-import { isTurnedOff, JOB_CHECK, proofCandidates, STEP_CHECK, unprovenAmong } from './proofs.ts';
+import { isTurnedOff, JOB_CHECK, STEP_CHECK, unprovenAmong } from './proofs.ts';
 
 type Nodes = readonly ComputeNodeId[];
 type StepFor = (census: Census, next: NextNodes) => RolloutDecision;
@@ -31,11 +31,7 @@ const ROUNDS = { ordinary: 1, canary: 4, server: 8 };
 const CATCH_UP_STAGE = 100;
 /** After a longer pause, the results from before say too little about the present. */
 const BASELINE_MS_MAX = 600_000;
-/** A drained node of a released version withdraws after 15 seconds, unless it gets a new invitation. */
-const INVITATION_MS = 8_000;
 const WAITS = 'the observer';
-/** An observer that cannot reserve nodes queues a job for any one of this many. */
-const QUEUED_CANDIDATES = 128;
 
 /** Returns true if the next wave is the single first canary. */
 const choosesCanary = ({ nodes, rollout: { plan, waves }, settings }: Census): boolean =>
@@ -64,7 +60,7 @@ export function continueSurvey(census: Census): RolloutDecision | undefined {
   const { survey } = rollout;
   if (survey?.phase === 'reserve') return chooseNodes(census, survey);
   if (survey?.phase === 'before') {
-    // The observer has been upgraded since the survey began.
+    // The observer has become able to reserve nodes since the survey began.
     if (survey.awaits_job && !survey.reviews && canReserve(census, survey.observer))
       return record(withoutSample(survey));
     const findings = finalFindings(rollout, facts.observations);
@@ -193,31 +189,21 @@ function beginProof(census: Census, first: ComputeNodeId): RolloutDecision {
     round: rounds + 1,
     stage,
   };
-  if (canReserve(census, observer)) return record(reserveCandidates(census, survey, first));
-  // An observer without Slurm support would test all candidates.
-  if (mustDrain(census, first) || census.facts.reportOf(observer).lacksSlurm) return record(survey);
-  return record({ ...survey, nodes: proofCandidates(census, first, observer, QUEUED_CANDIDATES) });
+  return record(canReserve(census, observer) ? reserveCandidates(census, survey, first) : survey);
 }
 
 /** Keeps the sample's drained nodes from taking another long job while the observer works. */
 function keepDrained(census: Census, sample: Nodes): RolloutDecision {
-  const { by, drains, facts, rollout } = census;
+  const { by, drains, rollout } = census;
   // Another rollout could take their places meanwhile.
   const exposed = sample.filter(
     (nodeId) =>
       mustDrain(census, nodeId) &&
       by.ready.includes(nodeId) &&
-      drains.canReserve(nodeId) &&
+      drains.canReserve &&
       !isReservedFor(rollout, nodeId),
   );
   if (exposed.length > 0) return { nodes: exposed, step: 'reserve' };
-  const nodes = sample.filter(
-    (nodeId) =>
-      !facts.reportOf(nodeId).knowsReservations &&
-      hasCome(facts, (rollout.waiting?.get(nodeId)?.invited?.atMs ?? Infinity) + INVITATION_MS) &&
-      by.ready.includes(nodeId),
-  );
-  if (nodes.length > 0) return { nodes, step: 'invite' };
   return rollout.survey?.awaits_job ? testJobWait(census) : WAITS;
 }
 

@@ -118,13 +118,10 @@ function verdictOf(
 }
 
 /** Tells what becomes of a reserved canary without its observer. */
-function lapseWords({ facts, rollout }: Census, nodeId: ComputeNodeId): string {
-  if (rollout.survey?.reserves !== true) return '';
-  const fate = facts.reportOf(nodeId).knowsReservations
-    ? 'the node drains itself'
-    : "users' jobs can start there";
-  return `, so its reservation ends within ten minutes, and ${fate}`;
-}
+const lapseWords = ({ rollout }: Census): string =>
+  rollout.survey?.reserves === true
+    ? ', so its reservation ends within ten minutes, and the node drains itself'
+    : '';
 
 /** A canary that has missed its test stays set aside, and so drained, while another node can still prove the change. */
 function awaitProof(census: Census): void {
@@ -159,10 +156,7 @@ export function addObservations(census: Census): void {
     const unreported =
       absence === undefined
         ? AWAITS_OBSERVER
-        : passedWith(
-            [own.output, uncheckedLine('observer', absence + lapseWords(census, nodeId))],
-            ['observer'],
-          );
+        : passedWith([own.output, uncheckedLine('observer', absence + lapseWords(census))], ['observer']);
     const verdict = findings === undefined ? unreported : verdictOf(census, survey, findings, nodeId);
     nodes.set(nodeId, verdict);
     if (verdict.state === 'passed') continue;
