@@ -1,5 +1,5 @@
 /**
- * The rules for purity, clocks and imports. If two overrides match a file and set the same rule, the later one replaces
+ * The rules for purity, clocks, imports and old feature levels. If two overrides match a file and set the same rule, the later one replaces
  * the options of the earlier one.
  */
 import type { OxlintOverride } from 'oxlint';
@@ -29,6 +29,11 @@ const IMPURE_GLOBALS = [
 ];
 
 export const RESTRICTIONS: OxlintOverride[] = [
+  {
+    files: ['{apps,packages}/*/src/**/*.{ts,tsx}'],
+    excludeFiles: ['packages/journal-state/**'],
+    rules: { 'pact/no-old-levels': 'error' },
+  },
   {
     files: ['apps/pact-node/src/**/*.ts'],
     rules: {

@@ -21,6 +21,13 @@ const MISTAKES = [
   [LIBRARY, 'export type Value = any;', 'no-explicit-any'],
   [LIBRARY, 'export const f = (n?: number) => n!;', 'no-non-null-assertion'],
   [LIBRARY, UNSAFE_ACCESS, 'no-unsafe-member-access'],
+  [
+    FLEET,
+    "export { RULES_FOR_SITES } from '@pact-journal/journal-state/internal/commands';",
+    'no-old-levels',
+  ],
+  [FLEET, 'export const f = (poll: { level?: number }) => (poll.level ?? 0) < 14;', 'no-old-levels'],
+  [LIBRARY, 'export const f = (featureLevel: () => number) => 17 <= featureLevel();', 'no-old-levels'],
   [CONSOLE, 'Promise.resolve();', 'no-floating-promises'],
   ['scripts/*.mjs', 'missing();', 'no-undef'],
   [PURE, 'void process;', 'no-restricted-globals'],
@@ -38,6 +45,8 @@ const MISTAKES = [
   [PACT_NODE, "readFileSync('/etc/hosts');", 'no-restricted-syntax'],
 ] as const;
 const ALLOWED = [
+  ['packages/journal-state/src/*.ts', 'export const f = (rules: number) => rules < 7;'],
+  [FLEET, 'export const f = (level: number) => level < 18;'],
   ['packages/journal-state/src/node/*.ts', "import 'node:fs';"],
   ['apps/pact-node/src/system/*.ts', "import 'node:os';"],
   ['packages/zstd/test/long/*.ts', UNSAFE_ACCESS],
@@ -61,7 +70,7 @@ function rulesThatReport(pattern: string, code: string): string {
 }
 
 beforeAll(() => {
-  for (const path of ['oxlint.config.ts', 'scripts/lint-rules'])
+  for (const path of ['oxlint.config.ts', 'scripts/lint-rules', 'packages/journal-state/src/parse/rules.ts'])
     cpSync(join(root, path), join(directory, path), { recursive: true });
   symlinkSync(join(root, 'node_modules'), join(directory, 'node_modules'));
   writeFileSync(join(directory, 'package.json'), '{ "type": "module" }');

@@ -118,7 +118,7 @@ export function authorOf(caller: Caller, role: string): Identity | undefined {
 }
 
 /** Returns the author of what a compute node does itself. */
-export function nodeIdentity(nodeId: string): Identity {
+function nodeIdentity(nodeId: string): Identity {
   return { principal: `node:${nodeId}`, principal_type: 'Agent', role: NODE_ROLE };
 }
 

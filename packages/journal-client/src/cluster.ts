@@ -41,18 +41,6 @@ export class ClusterCalls {
     return await this.#ask(doing, cluster.getStatus, { member }, options, 'read', statusFromWire, hasLeader);
   }
 
-  /**
-   * Returns the feature level. Waits some seconds if it is about to rise. Servers that report none have at most level 3.
-   *
-   * @internal
-   */
-  async settledLevel(): Promise<number | undefined> {
-    const hasLeader = ({ leaderId }: journal.GetStatusResponse): boolean => leaderId !== 0;
-    const levelIn = ({ featureLevel }: journal.GetStatusResponse): number | undefined => featureLevel;
-    const doing = "reading the cluster's status";
-    return await this.#ask(doing, cluster.getStatus, {}, {}, 'read', levelIn, hasLeader);
-  }
-
   /** Returns the identity and the roles of this client. */
   async whoAmI(options: CallOptions = {}): Promise<CallerIdentity> {
     return await this.#ask('checking your identity', identity.whoAmI, {}, options, 'read', (answer) => ({

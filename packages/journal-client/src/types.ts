@@ -163,7 +163,7 @@ export interface ClusterStatus {
   readonly version: string;
   readonly uptime_ms: number;
   readonly insecure: boolean;
-  /** The feature level of the cluster. Null if the server has version 0.1. */
+  /** The feature level of the cluster. */
   readonly feature_level?: number | null;
   /** Null if the file system does not report its size. */
   readonly disk: DiskStatus | null;

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { encodeCommand, JournalState, parseStateDelta, type FileSpec } from '@pact-journal/journal-state';
-import { addedInVersion5 } from '@pact-journal/journal-state/internal/commands';
+import { missingFeature } from '@pact-journal/journal-state/internal/commands';
 import {
   aCommit,
   anEnvelope,
@@ -89,10 +89,14 @@ it('a rollback that only hides the file of a wider scope does not forbid the pat
 
 it('a Liquid template needs feature level 5, and a plain one does not', () => {
   const added = (spec: FileSpec): string | undefined =>
-    addedInVersion5({
-      type: 'AppendEntry',
-      entry: aCommit('Global', { files: { '/f': { value: 'sha256:1', spec } } }),
-    });
+    missingFeature(
+      {
+        type: 'AppendEntry',
+        entry: aCommit('Global', { files: { '/f': { value: 'sha256:1', spec } } }),
+      },
+      4,
+      'apply',
+    )?.purpose;
   expect(added({ template: true })).toBeUndefined();
   expect(added({ template: true, syntax: 'liquid' })).toContain('Liquid templates');
 });

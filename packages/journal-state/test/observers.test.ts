@@ -302,7 +302,7 @@ test.each([{ observers: ['o1'] }, { required_checks: ['login'] }, { ignored_sign
       { type: 'SetPolicy', author, vcluster_id: 'hpc', policy: aPolicy('hpc', fields) },
       { type: 'CommitChange', author, change: parseChange({ policies: [{ vcluster_id: 'hpc', fields }] }) },
     ];
-    expect(commands.map((command) => missingFeature(command, 14, 'leader')?.level)).toEqual([15, 15]);
+    expect(commands.map((command) => missingFeature(command, 14, 'writer')?.level)).toEqual([15, 15]);
   },
 );
 

@@ -12,7 +12,7 @@ import {
   formatScope,
   operationScope,
 } from '../src/index.ts';
-import { addedInVersion7 } from '../src/apply/features.ts';
+import { missingFeature } from '../src/apply/features.ts';
 import { NodeSet, nodeSetOf } from '../src/parse/node-set.ts';
 import type { CommandEnvelope, JournalCommand, RestoreOptions } from '../src/index.ts';
 import { foldLists, unfoldLists } from '../src/parse/folded-lists.ts';
@@ -183,7 +183,7 @@ describe('the length of a list', () => {
     const state = new JournalState({ sha256 });
     const long = commit(names(100_001));
     expect(state.apply(envelope(long, 6)).result).toMatchObject({ code: 'tooLarge' });
-    expect(addedInVersion7(long)).toBe('change more than 100000 nodes at once');
+    expect(missingFeature(long, 6, 'writer')?.purpose).toBe('to change more than 100000 nodes at once');
     expect(state.check(commit(names(250_000)), at(1))).toBeUndefined();
     expect(state.check(commit(names(250_001)), at(1))).toMatchObject({ code: 'tooLarge' });
   });

@@ -1,6 +1,6 @@
 /** Everything that can refuse a command before it reaches the Raft log, in the order in which it runs. */
 import type { OverlayCompressor } from '@pact-journal/overlay-builder';
-import { FIRST_LEVEL } from './levels/feature-levels.ts';
+import type { LevelWait } from './levels/level-wait.ts';
 import type { JournalMember } from './member/member.ts';
 import { checkAcknowledgement } from './writes/acknowledgements.ts';
 import { checkSiteName } from './writes/site-names.ts';
@@ -17,20 +17,18 @@ type Checked = Pick<
   JournalMember,
   | 'clock'
   | 'diskCheck'
-  | 'featureLevel'
   | 'journal'
   | 'leads'
-  | 'levelWait'
   | 'machine'
   | 'memoryCheck'
   | 'secrecy'
   | 'security'
   | 'hasProvider'
->;
+> & { readonly levelWait: LevelWait };
 
 /** A follower forwards the command, so it leaves the checks that need the newest state to the leader. */
 export function commitChecks(member: Checked, compressor: OverlayCompressor): readonly CommitCheck[] {
-  const { featureLevel, journal, leads, levelWait, machine, secrecy } = member;
+  const { journal, leads, levelWait, machine, secrecy } = member;
   const overlayLimit = new OverlayLimit(journal, compressor);
   return [
     { ofCallers: (command) => (leads() ? checkEarlierJournal(command, journal) : undefined) },
@@ -41,11 +39,11 @@ export function commitChecks(member: Checked, compressor: OverlayCompressor): re
       : {},
     { ofCallers: (command) => (leads() ? checkRequester(command, journal) : undefined) },
     { ofCallers: (command) => (leads() ? checkWithdrawnTemplates(command, journal) : undefined) },
-    { first: (command) => (leads() || featureLevel() > FIRST_LEVEL ? levelWait.before(command) : undefined) },
+    { first: (command) => levelWait.before(command) },
     { first: (command) => (leads() ? checkSiteName(command, journal) : undefined) },
     { first: (command) => (leads() ? checkAcknowledgement(command, member) : undefined) },
     { first: (command) => (leads() ? overlayLimit.check(command) : undefined) },
-    { inOrder: (command) => (leads() ? checkContents(journal, command, featureLevel()) : undefined) },
+    { inOrder: (command) => (leads() ? checkContents(journal, command) : undefined) },
     precheckOf(machine, leads),
     { last: (propose, envelope) => secrecy.check(propose, envelope) },
     member.memoryCheck ?? {},

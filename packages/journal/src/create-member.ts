@@ -1,13 +1,12 @@
 /** Builds the parts that all features share: the path of a call, and the path of a command to the Raft log. */
 import { Access } from '@pact-journal/journal-auth/internal/access';
 import { authorOf, type CommandEnvelope } from '@pact-journal/journal-state';
-import { RULES_FOR_LONG_HISTORIES } from '@pact-journal/journal-state/internal/commands';
 import { WorkerCompressor } from '@pact-journal/overlay-builder';
 import { createOverlays } from './boots/overlays.ts';
 import { commitChecks } from './commit-checks.ts';
-import { checkSiteLevel } from './levels/command-at-level.ts';
-import { FIRST_LEVEL } from './levels/feature-levels.ts';
+import { LevelRaiser } from './levels/level-raiser.ts';
 import { LevelWait } from './levels/level-wait.ts';
+import { requireLevel } from './levels/require-level.ts';
 import { encodeOwn } from './machine/own-commands.ts';
 import type { MemberHost, MemberParts } from './member/member.ts';
 import { LagGuard } from './rpc/lag-guard.ts';
@@ -24,7 +23,7 @@ import { JournalWriter } from './writes/writer.ts';
 type CallerNames = Map<string, string>;
 type Basics = Pick<
   MemberParts,
-  'catchUp' | 'facts' | 'featureLevel' | 'journal' | 'leads' | 'now' | 'plainMounts' | 'whoLeads'
+  'catchUp' | 'facts' | 'featureLevel' | 'journal' | 'leads' | 'now' | 'whoLeads'
 >;
 
 export function createMember<Supplied extends MemberHost>(host: Supplied): Supplied & MemberParts {
@@ -39,7 +38,6 @@ export function createMember<Supplied extends MemberHost>(host: Supplied): Suppl
     whoLeads: () => group.whoLeads(),
     catchUp: () => node.linearizableRead(),
     featureLevel: () => level.levels.current,
-    plainMounts: () => level.levels.current === FIRST_LEVEL,
   };
   const levelWait = new LevelWait({ current: base.featureLevel, members: () => level.members(), log });
   const noteLeader = ({ leaderId }: { readonly leaderId: number }): void => {
@@ -57,11 +55,21 @@ export function createMember<Supplied extends MemberHost>(host: Supplied): Suppl
   // A copy of the bytes would lose the parsed command that they carry.
   const proposer = { propose: (data: Uint8Array) => node.propose(data, { isImmutable: true }) };
   const writer: JournalWriter = new JournalWriter(proposer, encoderOf(host, names), base.now, host, checks);
-  const calls = createCalls(base, names);
+  const raiser = new LevelRaiser({
+    levels: level.levels,
+    members: () => level.members(),
+    applied: () => machine.state.level.applied,
+    writer,
+    log,
+  });
+  // A change is planned and checked against the state before it is proposed, so old data must get today's rules first.
+  const raiseOldData = (): Promise<void> | undefined =>
+    machine.state.level.isOutdated && machine.state.entryCount > 0 ? raiser.raise() : undefined;
+  const calls = createCalls(base, names, new LagGuard(node, raiseOldData));
   return {
     ...base,
     ...calls,
-    levelWait,
+    raiser,
     secrecy,
     writer,
     overlays: createOverlays({ ...base, writer }, compressor),
@@ -72,7 +80,7 @@ export function createMember<Supplied extends MemberHost>(host: Supplied): Suppl
     },
     checkLevel: async (command) => {
       await levelWait.before(command);
-      checkSiteLevel(command, base.featureLevel(), () => level.members());
+      requireLevel(command, base.featureLevel(), () => level.members());
     },
     close: () => {
       calls.leaderClient.close();
@@ -86,15 +94,15 @@ function encoderOf(
   names: CallerNames,
 ): (envelope: CommandEnvelope) => Uint8Array {
   return (envelope) => {
-    const writable = group.level.writable(envelope, group.whoLeads());
-    const { command, rules = 0 } = writable;
-    // An older leader would record a repeated request differently, and refuse it.
-    if (rules < RULES_FOR_LONG_HISTORIES) return encodeOwn({ ...writable, rules });
+    const { command } = envelope;
+    const rules = group.level.levels.current;
+    requireLevel(command, rules, () => group.level.members());
     const principal = authorOf(command)?.principal ?? '';
     const name = names.get(principal);
     const isNew = name !== undefined && name !== machine.state.audit.names.get(principal);
     return encodeOwn({
-      ...writable,
+      ...envelope,
+      rules,
       command: withoutPasswords(command),
       ...(isNew && { author_name: name }),
     });
@@ -104,6 +112,7 @@ function encoderOf(
 function createCalls(
   base: MemberHost & Basics,
   names: CallerNames,
+  lag: LagGuard,
 ): Pick<MemberParts, 'access' | 'lag' | 'leaderClient' | 'leaderHold' | 'rpc'> {
   const { group, journal, maxMessageBytes, security } = base;
   const { node } = group;
@@ -122,7 +131,6 @@ function createCalls(
     channel: (memberId) => security.memberChannel(memberId),
     shortage: () => group.shortage(),
   });
-  const lag = new LagGuard(node);
   const parts = { access, lag, leaderClient, leaderHold: new LeaderHold({ ...base, node }) };
   const duplicate = watchDuplicate(node);
   const readGate = new ReadGate({

@@ -7,7 +7,6 @@ import type { NodeContacts } from './effect/notes.ts';
 import { AppendService } from './entries/append-service.ts';
 import { changeService } from './entries/change-service.ts';
 import { configService } from './entries/config-service.ts';
-import { LevelRaiser } from './levels/level-raiser.ts';
 import type { JournalFeature } from './member/feature.ts';
 import type { JournalMember } from './member/member.ts';
 import { fileService } from './queries/file-service.ts';
@@ -27,19 +26,11 @@ export function journalFeature(
   contacts: () => Promise<NodeContacts>,
   checkReports?: ReportCheck,
   forecast?: Forecaster,
-): Required<Omit<JournalFeature, 'stop'>> & { readonly raiser: LevelRaiser } {
-  const { level } = member.group;
+): Required<Omit<JournalFeature, 'stop'>> {
   const planner = new Planner(member, contacts, forecast);
   const appends = new AppendService(member);
-  const raiser = new LevelRaiser({
-    ...member,
-    levels: level.levels,
-    members: () => level.members(),
-    applied: () => member.journal().level.applied,
-  });
   return {
-    raiser,
-    jobs: [raiser, new ClockKeeper(member), rebuildJob(member), new Expirer(member)],
+    jobs: [member.raiser, new ClockKeeper(member), rebuildJob(member), new Expirer(member)],
     drain: () => appends.drain(),
     methods: {
       ...byPath(journal.JournalAppendServiceDefinition, appends),

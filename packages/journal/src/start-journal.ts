@@ -9,6 +9,7 @@ import {
   type JournalCommand,
   type JournalState,
 } from '@pact-journal/journal-state';
+import { OLDEST_RELEASE } from '@pact-journal/journal-state/internal/commands';
 import type { RaftNode, StateMachine } from '@pact-journal/raft-core';
 import { isRpcError, RpcError, type Admit, type RpcServerOptions } from '@pact-journal/rpc-server';
 import { orAfter } from '@pact-journal/utilities/internal/timing';
@@ -18,7 +19,6 @@ import { JournalClock } from './cluster/journal-clock.ts';
 import { watchDuplicate } from './member/duplicate.ts';
 import { createMember } from './create-member.ts';
 import { journalFeature } from './journal-feature.ts';
-import { SECOND_LEVEL } from './levels/feature-levels.ts';
 import { GroupLevel } from './levels/group-level.ts';
 import { JournalMachine } from './machine/journal-machine.ts';
 import { methodsOf, runLeaderJobs, type JournalFeature } from './member/feature.ts';
@@ -49,7 +49,7 @@ export interface JournalOptions {
   readonly channelCredentials?: ChannelCredentials;
   /**
    * The feature level to rise to. Pass it only when all members run a version that has it. By default, a new journal gets
-   * the newest level, and an existing one keeps its level.
+   * the newest level, and an existing one keeps its level. The lowest level is 17, and a journal below it rises to it.
    */
   readonly featureLevel?: number;
   /** Receives the problems of the work in the background. The default is `process.emitWarning`. */
@@ -139,8 +139,8 @@ function checked(options: JournalOptions): JournalOptions & { readonly machine: 
     throw new TypeError(
       "admit: pass a function that identifies the caller, or 'everyone' to let all callers change everything",
     );
-  if (!Number.isInteger(featureLevel) || featureLevel <= SECOND_LEVEL || featureLevel > RULES_NEWEST)
-    throw new TypeError(`featureLevel: must be from ${String(SECOND_LEVEL + 1)} to ${String(RULES_NEWEST)}`);
+  if (!Number.isInteger(featureLevel) || featureLevel < OLDEST_RELEASE.level || featureLevel > RULES_NEWEST)
+    throw new TypeError(`featureLevel: must be from ${String(OLDEST_RELEASE.level)} to ${String(RULES_NEWEST)}: pass ${String(OLDEST_RELEASE.level)} while a member runs version ${OLDEST_RELEASE.version}`);
   // Any other object can be the program's wrapper around `machine`.
   if (
     node.machine !== machine &&
@@ -241,10 +241,10 @@ function watchRemoval(node: RaftNode<CommandResult>): () => string | undefined {
 function levelOf({ featureLevel, node }: JournalOptions, machine: JournalMachine): GroupLevel {
   const shared = (): number => {
     const { applied } = machine.state.level;
-    return featureLevel ?? (applied > SECOND_LEVEL ? applied : RULES_NEWEST);
+    return featureLevel ?? (applied === 0 ? RULES_NEWEST : Math.max(applied, OLDEST_RELEASE.level));
   };
   const advice = 'upgrade all members, and then pass that featureLevel to startJournal';
-  const level = new GroupLevel({ id: node.id, version: '', holds: false }, machine, () => 'named');
+  const level = new GroupLevel({ id: node.id, version: '', holds: false }, machine);
   level.attach(node, (id) => ({ id, version: '', level: shared(), holds: false, isConnected: true, advice }));
   return level;
 }

@@ -34,7 +34,7 @@ export async function aMember(host: Partial<MemberHost> = {}): Promise<JournalMe
   await clock.until(() => node.status().role === 'leader', 60_000, 500);
   // A single member commits without time, but not without its deferred work.
   clock.defer = (callback) => void setImmediate(callback);
-  const level = new GroupLevel({ id, version: '', holds: false }, machine, () => 'named');
+  const level = new GroupLevel({ id, version: '', holds: false }, machine);
   const member = createMember({
     group: new JournalGroup(node, level, 'memory'),
     machine,

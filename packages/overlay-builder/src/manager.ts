@@ -22,8 +22,6 @@ export interface OverlayManagerOptions {
   readonly observer?: OverlayObserver;
   /** Limit on the overlays in memory that are not stored yet. Default 64 MiB. */
   readonly cacheSizeBytesMax?: number;
-  /** Returns true while overlays need the form of feature level 0. @internal */
-  readonly plainMounts?: () => boolean;
 }
 
 interface Build<Result> {
@@ -40,9 +38,6 @@ export class OverlayManager {
   readonly #options: OverlayManagerOptions;
   /** The state that the builds below belong to. */
   #builtFrom: JournalView | undefined;
-  #plainMounts = false;
-  /** Builds with plain mounts. They must not be stored after the form has changed. */
-  readonly #plain = new WeakSet<Overlay>();
   readonly #meter: OverlayMeter;
   readonly #building = new Map<VClusterId, Build<Promise<Overlay>>>();
   readonly #built = new Map<VClusterId, Build<Overlay>>();
@@ -114,15 +109,10 @@ export class OverlayManager {
     };
   }
 
-  /**
-   * Forgets all builds if the member has replaced its state or the form has changed, because the same version may then
-   * have another content.
-   */
+  /** Forgets all builds if the member has replaced its state, because the same version may then have another content. */
   #view(): JournalView {
     const view = this.#options.view();
-    const plainMounts = this.#options.plainMounts?.() ?? false;
-    if (view !== this.#builtFrom || plainMounts !== this.#plainMounts) {
-      this.#plainMounts = plainMounts;
+    if (view !== this.#builtFrom) {
       this.#builtFrom = view;
       this.#building.clear();
       this.#built.clear();
@@ -157,7 +147,7 @@ export class OverlayManager {
     if (tooLarge !== undefined && tooLarge.version === version) return Promise.reject(tooLarge.error);
     this.#tooLarge.delete(vclusterId);
 
-    const content = { ...overlayContentOf(this.#view(), vclusterId), plainMounts: this.#plainMounts };
+    const content = overlayContentOf(this.#view(), vclusterId);
     const overlay = this.#meter.measure(vclusterId, reason, () =>
       buildOverlay(content, this.#options.compressor, priority),
     );
@@ -170,7 +160,6 @@ export class OverlayManager {
     };
     overlay.then(
       (built) => {
-        if (content.plainMounts) this.#plain.add(built);
         if (finished()) this.#remember(vclusterId, { version, overlay: built });
       },
       (error: unknown) => {
@@ -186,7 +175,6 @@ export class OverlayManager {
     const version = view.vclusterVersion(vclusterId);
     const storedVersion = view.overlay(vclusterId)?.version ?? -1;
     if (version === undefined || overlay.version <= storedVersion) return Promise.resolve();
-    if (!this.#plainMounts && this.#plain.has(overlay)) return Promise.resolve();
 
     const key = `${overlay.version} ${vclusterId}`;
     const running = this.#storing.get(key);

@@ -53,7 +53,7 @@ async function startMember() {
     },
     async restore({ entry }: Position): Promise<void> {
       await cluster.stop();
-      const point = `--to-sequence ${entry.sequence} --node-id 1 --same-cluster-id`;
+      const point = `--to-sequence ${entry.sequence} --node-id 1`;
       await done(`restore --from file://${directory}/backup --data-dir ${directory}/restored ${point}`);
       await cluster.startMember(1, { 'data-dir': `${directory}/restored`, 'backup-url': '' });
       await done('log --linearizable');

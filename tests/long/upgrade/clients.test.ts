@@ -1,4 +1,4 @@
-/** Runs the clients of a real release against the present server, and the reverse. */
+/** Runs the clients of a real release against the present server. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -24,7 +24,7 @@ const spec = { fs_type: 'nfs4', options: 'hard', read_only: false, source: 'nas:
 const first = aCommit(ml, { kernel: { a: '1' }, mounts: { '/home': { value: spec.source, spec } } });
 const second = aCommit(ml, { kernel: { a: '2' } }, { message: 'why', ttl_seconds: 900 });
 
-/** The calls of a program that was written for the first release. */
+/** The calls of a program that was written for the release. */
 const CALLS: Readonly<Record<string, (client: JournalClient) => Promise<unknown>>> = {
   append: async (client) => (await client.append(first)).sequence,
   preview: async (client) => (await client.preview(second)).delta,
@@ -66,14 +66,10 @@ const COMMANDS = [
   'status',
 ];
 
-/** Times and hashes differ between two journals. A commit without a parent gets one from feature level 16 on. */
+/** Times and hashes differ between two journals. */
 const VARIES = /^(?:hash|timestamp|\w+_at)$/u;
 const comparable = (answer: unknown): unknown =>
-  JSON.parse(
-    JSON.stringify(answer, (name, value: unknown) =>
-      VARIES.test(name) || (name === 'parent' && value === null) ? undefined : value,
-    ),
-  );
+  JSON.parse(JSON.stringify(answer, (name, value: unknown) => (VARIES.test(name) ? undefined : value)));
 
 async function serve(server: Program): Promise<{ readonly endpoint: string; readonly dataDir: string }> {
   const cluster = await TestCluster.prepare();
@@ -96,33 +92,18 @@ async function answersOf(program: Program, server: Program): Promise<Record<stri
   return answers;
 }
 
-const PAIRS = [
-  { name: 'the release against the present server', program: release, server: present },
-  { name: 'the present version against the release', program: present, server: release },
-];
-
-test.for(PAIRS)(
-  'journal-client and its spool get the answers of the release: $name',
-  async ({ program, server }) => {
-    const expected = await answersOf(release, release);
-    expect(expected).toMatchObject({ append: 0, request: 1, repeat: 1, refusal: 'parentNotBefore' });
-    expect(await answersOf(program, server)).toMatchObject(expected);
-  },
-);
-
-test.for([release, present])('--accept-loss warns only of an older member: $name', async (server) => {
-  const env = { PACT_ENDPOINT: (await serve(server)).endpoint };
-  const command = 'set kernel vm.a 1 --global --author ada --accept-loss sudo';
-  const { code, stderr } = await present.run(command.split(' '), { env });
-  expect([code, stderr.includes('--accept-loss has no effect')], stderr).toEqual([0, server.level < 11]);
+test('journal-client and its spool get the same answers as from the release', async () => {
+  const expected = await answersOf(release, release);
+  expect(expected).toMatchObject({ append: 0, request: 1, repeat: 1, refusal: 'parentNotBefore' });
+  expect(await answersOf(release, present)).toMatchObject(expected);
 });
 
-test.for(PAIRS)('the command line works: $name', async ({ program, server }) => {
-  const { endpoint } = await serve(server);
+test('the command line works', async () => {
+  const { endpoint } = await serve(present);
   for (const [turn, command] of COMMANDS.entries()) {
     const stdin = JSON.stringify({ kernel: [{ action: 'Add', key: 'vm.swappiness', value: String(turn) }] });
     const author = /^(?:commit|rollback|emergency)/u.test(command) ? ['--author', 'ada'] : [];
-    const { code, stdout, stderr } = await program.run([...command.split(' '), ...author], {
+    const { code, stdout, stderr } = await release.run([...command.split(' '), ...author], {
       env: { PACT_ENDPOINT: endpoint },
       stdin,
     });
@@ -140,98 +121,70 @@ test('the release lists and verifies what the present server stores as ranges', 
   await client.recordOperation(
     anOperation('many', { scope: present.state.operationScope(nodes) ?? 'Global' }),
   );
-  // The first release knows no entry for several nodes.
-  if (release.level > 0) await client.commit({ nodes }, { kernel: { a: '1' } });
-  expect((await release.run(['op', 'list'], { env })).stdout).toContain(
-    release.level < 7 ? 'list:n[100,102,' : 'nodes n[100,102,',
-  );
+  await client.commit({ nodes }, { kernel: { a: '1' } });
+  expect((await release.run(['op', 'list'], { env })).stdout).toContain('nodes n[100,102,');
   expect(await release.run(['verify'], { env })).toMatchObject({ code: 0 });
 });
 
-test.runIf(release.level >= 5)(
-  'the release reads and watches rollbacks, the end of a TTL, and groups',
-  async () => {
-    // This data has a group with values, and a TTL in `debug` that ends at the start.
-    const dataDir = mkdtempSync(join(tmpdir(), 'pact-released-'));
-    onTestFinished(() => rmSync(dataDir, { recursive: true }));
-    unpackFolder('2c8e2907', 'data', dataDir);
-    const cluster = await LocalCluster.start(1, '', { 'data-dir': dataDir });
-    const env = { PACT_ENDPOINT: cluster.address(1) };
-    const stored = () => all(cluster.journal.entries());
-    await expect.poll(async () => (await stored()).some(({ expires }) => expires !== undefined)).toBe(true);
-    for (const line of [
-      'group set rack2 n[1-2] --order 1 --create',
-      'set kernel vm.a 1 --group rack2',
-      'node assign n1 debug',
-      'set kernel vm.b 1 --vcluster debug',
-      'rollback --to 1 --node n1',
-      'rollback --to 1 --vcluster debug',
-    ])
-      expect(await present.run([...line.split(' '), '--now'], { env }), line).toMatchObject({ code: 0 });
-    const client = new release.client.JournalClient({ endpoints: [env.PACT_ENDPOINT] });
-    onTestFinished(() => client.close());
-    const entries = await stored();
-    expect((await all(client.entries())).slice(0, entries.length)).toEqual(entries);
-    const last = entries.findLast(({ entry_type }) => entry_type === 'Rollback')?.sequence;
-    for (const target of [{ vcluster: 'debug' }, { node: 'n1' }]) {
-      const rollbacks: number[] = [];
-      const options = {
-        from: 0,
-        onInterruption: (error: Error) => expect.fail(error.message),
-        signal: AbortSignal.timeout(15_000),
-      };
-      for await (const { entry, sequence } of client.watch(target, options)) {
-        if (entry?.entry_type === 'Rollback') rollbacks.push(sequence);
-        if (sequence === last) break;
-      }
-      expect(rollbacks, JSON.stringify(target)).toContain(last);
-      expect(rollbacks.length).toBeGreaterThanOrEqual(2);
-    }
-    for (const command of ['log', 'verify'])
-      expect(await release.run([command], { env })).toMatchObject({ code: 0 });
-  },
-);
-
-test('the present command line changes what the release has stored, and loses no field of it', async () => {
-  const { endpoint } = await serve(release);
-  const client = new release.client.JournalClient({ endpoints: [endpoint] });
+test('the release reads and watches rollbacks, the end of a TTL, and groups', async () => {
+  // This data has a group with values, and a TTL in `debug` that ends at the start.
+  const dataDir = mkdtempSync(join(tmpdir(), 'pact-released-'));
+  onTestFinished(() => rmSync(dataDir, { recursive: true }));
+  unpackFolder('2c8e2907', 'data', dataDir);
+  const cluster = await LocalCluster.start(1, '', { 'data-dir': dataDir });
+  const env = { PACT_ENDPOINT: cluster.address(1) };
+  const stored = () => all(cluster.journal.entries());
+  await expect.poll(async () => (await stored()).some(({ expires }) => expires !== undefined)).toBe(true);
+  for (const line of [
+    'group set rack2 n[1-2] --order 1 --create',
+    'set kernel vm.a 1 --group rack2',
+    'node assign n1 debug',
+    'set kernel vm.b 1 --vcluster debug',
+    'rollback --to 1 --node n1',
+    'rollback --to 1 --vcluster debug',
+  ])
+    expect(await present.run([...line.split(' '), '--now'], { env }), line).toMatchObject({ code: 0 });
+  const client = new release.client.JournalClient({ endpoints: [env.PACT_ENDPOINT] });
   onTestFinished(() => client.close());
-  await client.append(first);
-  await client.append(aCommit(ml, { services: { sshd: { key: 'sshd', value: 'enabled' } } }));
-  const run = (command: string): ReturnType<Program['run']> =>
-    present.run([...command.split(' '), '--vcluster', 'ml'], { env: { PACT_ENDPOINT: endpoint } });
-  expect(await run('set services sshd disabled')).toMatchObject({ code: 0 });
-  const partial = await run('set mounts /home --options ro');
-  const refused = { code: 4, stderr: expect.stringContaining('the versions differ') as string };
-  expect(partial).toMatchObject(release.level === 0 ? refused : { code: 0 });
-  const items = await all(client.effectiveConfig(ml));
-  expect(items.filter(({ kind }) => kind !== 'kernel')).toMatchObject([
-    { key: '/home', value: spec.source, spec: { fs_type: 'nfs4' } },
-    { key: 'sshd', value: 'disabled' },
-  ]);
+  const entries = await stored();
+  expect((await all(client.entries())).slice(0, entries.length)).toEqual(entries);
+  const last = entries.findLast(({ entry_type }) => entry_type === 'Rollback')?.sequence;
+  for (const target of [{ vcluster: 'debug' }, { node: 'n1' }]) {
+    const rollbacks: number[] = [];
+    const options = {
+      from: 0,
+      onInterruption: (error: Error) => expect.fail(error.message),
+      signal: AbortSignal.timeout(15_000),
+    };
+    for await (const { entry, sequence } of client.watch(target, options)) {
+      if (entry?.entry_type === 'Rollback') rollbacks.push(sequence);
+      if (sequence === last) break;
+    }
+    expect(rollbacks, JSON.stringify(target)).toContain(last);
+    expect(rollbacks.length).toBeGreaterThanOrEqual(2);
+  }
+  for (const command of ['log', 'verify'])
+    expect(await release.run([command], { env })).toMatchObject({ code: 0 });
 });
 
-test.runIf(release.level >= 6)(
-  'the release keeps the fields of level 10, and shows their commands',
-  async () => {
-    const env = { PACT_ENDPOINT: (await serve(present)).endpoint };
-    const run = async (program: Program, line: string): Promise<string> => {
-      const { code, stdout, stderr } = await program.run(line.split(' '), { env });
-      expect(code, `${line}: ${stderr}`).toBe(0);
-      return stdout;
-    };
-    await run(present, 'set files /etc/a --line a --run sync --vcluster ml');
-    await run(present, 'policy set ml --set manage_packages=true --set record_sessions=true');
-    await run(release, 'policy set ml --set enforcement_mode=warn');
-    expect(JSON.parse(await run(present, 'policy get ml --json'))).toMatchObject({
-      enforcement_mode: 'warn',
-      manage_packages: true,
-      record_sessions: ['root'],
-    });
-    expect(await run(release, 'show 0')).toContain('runs ["sync"]');
-    for (const line of ['log', 'verify', 'set files /etc/b --content b --vcluster ml'])
-      await run(release, line);
-    const { stderr } = await release.run('set files /etc/a --content b --vcluster ml'.split(' '), { env });
-    expect(stderr).toContain('is declared as lines');
-  },
-);
+test('the release keeps the fields of policies and files that it does not set', async () => {
+  const env = { PACT_ENDPOINT: (await serve(present)).endpoint };
+  const run = async (program: Program, line: string): Promise<string> => {
+    const { code, stdout, stderr } = await program.run(line.split(' '), { env });
+    expect(code, `${line}: ${stderr}`).toBe(0);
+    return stdout;
+  };
+  await run(present, 'set files /etc/a --line a --run sync --vcluster ml');
+  await run(present, 'policy set ml --set manage_packages=true --set record_sessions=true');
+  await run(release, 'policy set ml --set enforcement_mode=warn');
+  expect(JSON.parse(await run(present, 'policy get ml --json'))).toMatchObject({
+    enforcement_mode: 'warn',
+    manage_packages: true,
+    record_sessions: ['root'],
+  });
+  expect(await run(release, 'show 0')).toContain('runs ["sync"]');
+  for (const line of ['log', 'verify', 'set files /etc/b --content b --vcluster ml'])
+    await run(release, line);
+  const { stderr } = await release.run('set files /etc/a --content b --vcluster ml'.split(' '), { env });
+  expect(stderr).toContain('is declared as lines');
+});

@@ -1,22 +1,23 @@
 /** Gives a real release the commands that a leader of the present version writes at its level. */
 import { encodeCommand, isJournalStateError, JournalState, parseEnvelope } from '@pact-journal/journal-state';
 import type { CommandEnvelope } from '@pact-journal/journal-state';
+import { missingFeature } from '@pact-journal/journal-state/internal/commands';
 import { commandLogs } from '@pact-journal/journal-state/properties';
 import { restoreFrom } from '@pact-journal/journal-state/testing';
-import { RpcError } from '@pact-journal/rpc-server';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { commandAtLevel } from '@pact-journal/journal/internal/member';
 import { loadRelease } from '../../system/upgrade/support/programs.ts';
 
 const release = await loadRelease();
 
 /** Returns undefined if the leader refuses the command. */
-function written(envelope: CommandEnvelope, journal: JournalState): Uint8Array | undefined {
+function written(envelope: CommandEnvelope): Uint8Array | undefined {
   try {
-    return encodeCommand(commandAtLevel(parseEnvelope(envelope), release.level, journal, () => []));
+    const parsed = parseEnvelope(envelope);
+    if (missingFeature(parsed.command, release.level, 'writer') !== undefined) return undefined;
+    return encodeCommand({ ...parsed, rules: release.level });
   } catch (error) {
-    if (error instanceof RpcError || isJournalStateError(error)) return undefined;
+    if (isJournalStateError(error)) return undefined;
     throw error;
   }
 }
@@ -35,7 +36,7 @@ test('both versions get the same answers and digests, and read the snapshots of 
   const property = fc.property(commandLogs(fc), (log) => {
     const [earlier, journal] = [new release.state.JournalState(), new JournalState()];
     for (const envelope of log) {
-      const bytes = written(envelope, journal);
+      const bytes = written(envelope);
       if (bytes === undefined) continue;
       expect(earlier.applyBytes(bytes).result).toEqual(journal.applyBytes(bytes).result);
       applied += 1;

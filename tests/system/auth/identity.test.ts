@@ -1,8 +1,7 @@
 /** The tokens of real providers: their claims, groups and names. The JSON file has the claims of tokens from a real Keycloak. */
-import { readdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { readFileSync } from 'node:fs';
 import type { JWTPayload } from 'jose';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { tokenParameters } from '@pact-journal/rpc-server/internal/network';
 import { loadConfig } from '../../../apps/journal-server/src/config/index.ts';
 import { runHere, type CliResult } from '../../support/server/run-cli.ts';
@@ -58,12 +57,8 @@ beforeAll(async () => {
   loki = await LokiReceiver.start();
   cluster = await SecuredCluster.start({ nodes: 2, flags: { ...MAPPING, 'loki-url': loki.url } });
   follower = cluster.node(1);
-  const status = async () => JSON.parse(await output(OPERATOR1, 'status --json')) as Record<string, number>;
-  await vi.waitFor(async () => expect((await status())['feature_level']).toBeGreaterThanOrEqual(7), {
-    timeout: 60_000,
-    interval: 200,
-  });
-  if ((await status())['leader_id'] === 1) follower = cluster.node(2);
+  const status = JSON.parse(await output(OPERATOR1, 'status --json')) as Record<string, number>;
+  if (status['leader_id'] === 1) follower = cluster.node(2);
 });
 
 afterAll(async () => {
@@ -171,7 +166,7 @@ describe('names', () => {
     await output(OPERATOR1, 'emergency end --vcluster ml');
   });
 
-  it('are not a part of entries and operations, whose hashes older clients verify', async () => {
+  it('are not a part of entries and operations, whose hashes clients verify', async () => {
     for (const line of ['log --json', 'op list --json'])
       expect(await output(OPERATOR1, line)).toMatch(/^(?![^]*operator)[^]*"principal"/u);
   });
@@ -193,21 +188,6 @@ describe('names', () => {
     expect((await as(OPERATOR1, 'log --author operator1')).stderr).toContain(
       'several authors have the name "operator1"',
     );
-  });
-
-  it('are not stored below feature level 7', async () => {
-    const held = await SecuredCluster.start({ flags: { ...MAPPING, 'hold-feature-level': 'true' } });
-    onTestFinished(() => held.stop());
-    const run = (line: string): Promise<CliResult> => as(OPERATOR1, line, held, held.only);
-    expect(await run('set kernel vm.swappiness 1 --global')).toMatchObject({ code: 0 });
-    expect((await run('log')).stdout).toContain(OPERATOR1.sub);
-    const wal = join(held.folder, '../node-1/raft/wal');
-    const stored = Buffer.concat(
-      readdirSync(wal, { withFileTypes: true })
-        .filter((file) => file.isFile())
-        .map(({ name }) => readFileSync(join(wal, name))),
-    );
-    expect([stored.includes(OPERATOR1.sub), stored.includes('operator1')]).toEqual([true, false]);
   });
 });
 

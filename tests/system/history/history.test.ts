@@ -2,14 +2,18 @@
 import { cpSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { JournalClient } from '@pact-journal/journal-client';
+import { encodeCommand } from '@pact-journal/journal-state';
+import { toLogIndex } from '@pact-journal/raft-core';
+import { openWalStorage } from '@pact-journal/wal-storage';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { runHere, type CliResult } from '../../support/server/run-cli.ts';
-import { largeOperation, operationChunks, recordSegments } from '../../support/server/history.ts';
+import { largeOperation, operationChunks, OPERATIONS_PER_SEGMENT } from '../../support/server/history.ts';
 import { TestCluster, TestNode, type NodePlace } from '../../support/server/test-cluster.ts';
 import { unpackFolder } from '../stored/archives.ts';
 
 const WAIT = { timeout: 60_000, interval: 50 };
 const SEGMENTS = 4;
+const LARGE = Array.from({ length: SEGMENTS * OPERATIONS_PER_SEGMENT + 1 }, (_, at) => largeOperation(at));
 
 let cluster: TestCluster;
 let one: NodePlace;
@@ -17,7 +21,7 @@ let two: NodePlace;
 let learner: TestNode;
 let client: JournalClient;
 let backup: string;
-/** The output of `op list --json` before anything has left the memory. */
+/** The output of `op list --json` before anything is damaged or archived. */
 let recorded: string;
 
 const run = (command: string, { grpc }: NodePlace = one): Promise<CliResult> =>
@@ -34,6 +38,24 @@ const json = async (command: string, place = one): Promise<Record<string, unknow
 
 const parsed = (lines: string): unknown => JSON.parse(`[${lines.trim().replaceAll('\n', ',')}]`);
 
+/** Adds audit records to the log of a stopped member, as version 0.4.0 writes them. */
+async function appendSegments(dataDir: string): Promise<void> {
+  const { log } = openWalStorage({ dataDir, clusterId: 'pact', nodeId: 1, payload: 'json' });
+  const { hardState, lastIndex } = await log.open();
+  const entries = LARGE.map((operation, at) => ({
+    type: 'normal' as const,
+    term: hardState.term,
+    index: toLogIndex(lastIndex + 1 + at),
+    data: encodeCommand({
+      command: { type: 'RecordOperation', operation },
+      rules: 6,
+      time: new Date().toISOString(),
+    }),
+  }));
+  await log.append({ entries, hardState: undefined, mustSync: true });
+  await log.close();
+}
+
 beforeAll(async () => {
   cluster = await TestCluster.prepare();
   [one] = cluster.places as [NodePlace];
@@ -41,11 +63,8 @@ beforeAll(async () => {
   backup = join(dirname(one.dataDir), 'backup');
   mkdirSync(backup);
   unpackFolder('182fc43f', 'data', one.dataDir);
-  await cluster.startNode(1, { flags: ['--hold-feature-level'] }).ready();
+  await appendSegments(one.dataDir);
   client = new JournalClient({ endpoints: [one.grpc] });
-  await recordSegments(client, SEGMENTS);
-  await done('snapshot');
-  recorded = await done('op list --json');
 });
 
 afterAll(async () => {
@@ -55,12 +74,12 @@ afterAll(async () => {
 
 test('the history moves to the disk when the level rises, and keeps its hashes', async () => {
   expect(operationChunks(one.dataDir)).toEqual([]);
-  const { head_hash } = await json('verify');
-  await cluster.stopAll('SIGKILL');
+  const { head_hash } = await json(`verify ${one.dataDir}`);
   await cluster.startNode(1).ready();
   await expect.poll(() => operationChunks(one.dataDir), WAIT).toHaveLength(SEGMENTS);
   expect(await json(`verify --expect ${String(head_hash)}`)).toMatchObject({ ok: true });
-  expect(await done('op list --json')).toBe(recorded);
+  recorded = await done('op list --json');
+  expect((parsed(recorded) as unknown[]).slice(-LARGE.length)).toMatchObject(LARGE);
 });
 
 test('a learner serves boots while a file of the history is missing, and joins when it has all', async () => {
@@ -128,7 +147,7 @@ test('pruning keeps the archive, a restore keeps the link to it, and verify find
   await done(`backup prune file://${backup} --keep-count 1 --keep-age 0s`);
   expect(await done(`backup verify file://${backup}`)).toMatch(/archived +operations 0 to \d+, checked/u);
   expect(
-    await run(`restore --from file://${backup} --data-dir ${backup}.restored --node-id 1 --same-cluster-id`),
+    await run(`restore --from file://${backup} --data-dir ${backup}.restored --node-id 1`),
   ).toMatchObject({
     code: 0,
     stderr: expect.stringContaining(`archived audit records in file://${backup}`) as string,

@@ -7,6 +7,7 @@ import {
   type JournalCommand,
 } from '@pact-journal/journal-state';
 import { nativeSha256 } from '@pact-journal/journal-state/node';
+import { OLDEST_RELEASE } from '@pact-journal/journal-state/internal/commands';
 import { anEntry, anIdentity } from '@pact-journal/journal-state/testing';
 import { saveDataset } from '../backup/dataset.ts';
 import { nodeName } from '../years/site.ts';
@@ -19,8 +20,8 @@ const NODES = Array.from({ length: 100 }, (_, at) => nodeName(at));
 /** There are few keys, so that each one gets a long history. */
 const KEYS = 23;
 const MS_PER_ENTRY = 180_000;
-/** The newest rules that the release 0.20.0 knows, so that it can open the same data. */
-const RULES = 16;
+/** The previous release can open the same data. */
+const RULES = OLDEST_RELEASE.level;
 
 export async function writeHistory(entries: number, dataDir: string): Promise<void> {
   const state = new JournalState({ sha256: nativeSha256 });

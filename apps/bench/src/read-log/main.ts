@@ -20,7 +20,7 @@ import { FIRST_ROLLBACKS, PAGE_ENTRIES, writeHistory } from './history.ts';
 
 const PROGRAM = join(import.meta.dirname, '../../../journal-server/dist/cli.js');
 const DEFAULTS = { peer: '', entries: 1_000_000, short: 10_000, rounds: 41, keep: '' };
-/** An earlier release must still be able to open the data. */
+/** The previous release must still be able to open the data. */
 const FLAGS = ['--hold-feature-level'];
 /** These rounds let V8 compile, and are not counted. */
 const WARM_UP_ROUNDS = 10;

@@ -5,7 +5,7 @@ import {
   type ConfigEntry,
   type JournalState,
 } from '@pact-journal/journal-state';
-import { AUDIT_CURSOR, RULES_FOR_MANAGED_NODES } from '@pact-journal/journal-state/internal/commands';
+import { AUDIT_CURSOR } from '@pact-journal/journal-state/internal/commands';
 
 export type LokiRecord = ConfigEntry | AdminOperation;
 
@@ -27,7 +27,6 @@ export const ENTRIES: LokiSource = {
 export const AUDIT_RECORDS: LokiSource = {
   cursor: AUDIT_CURSOR,
   start: (journal) => journal.audit.archive.at(-1)?.end ?? 0,
-  // Members of a lower level would refuse the cursor.
-  end: (journal) => (journal.level.applied < RULES_FOR_MANAGED_NODES ? 0 : journal.operationCount),
+  end: (journal) => journal.operationCount,
   at: (journal, from) => [...journal.operations({ from, limit: 1 })][0],
 };

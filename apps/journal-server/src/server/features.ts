@@ -23,8 +23,6 @@ export interface Features {
   readonly console: Console;
   /** Ends the append streams, so that their clients continue on another member. */
   readonly endAppends: () => unknown;
-  /** Resolves when the leader has tried to raise the feature level. */
-  readonly raiseLevel: () => Promise<void>;
 }
 
 /** Nothing listens yet, and no job runs. */
@@ -56,6 +54,5 @@ export function createFeatures(member: ServerMember): Features {
     clientPort,
     endpoints,
     console: page,
-    raiseLevel: () => journal.raiser.raise(),
   };
 }

@@ -1,6 +1,5 @@
 /** One journal server, from start to stop. */
 import { join } from 'node:path';
-import { RULES_FOR_LONG_HISTORIES } from '@pact-journal/journal-state/internal/commands';
 import { loadHttpClient } from '@pact-journal/outgoing-http/internal/requests';
 import type { RaftError } from '@pact-journal/raft-core';
 import { Security } from '@pact-journal/journal-auth/internal/tls';
@@ -181,7 +180,7 @@ export class RunningServer {
     this.#index = new HistoryIndex({
       dataDir: config.node.dataDir,
       journal: () => machine.state,
-      isWanted: () => group.level.levels.current >= RULES_FOR_LONG_HISTORIES && !machine.hasPreview,
+      isWanted: () => group.level.levels.hasRisen && !machine.hasPreview,
       log,
     });
     const member = this.#createMember({ group, history, index: this.#index, machine, security });
@@ -343,7 +342,7 @@ export class RunningServer {
       throw new Error('assertion failed: a server is opened before it is asked whether it is ready');
     // With a full disk, it cannot become the leader, but it serves reads and boots.
     if (group.isSoleVoter())
-      await Promise.race([group.leads().then(() => this.#features?.raiseLevel()), group.waitsForRoom]);
+      await Promise.race([group.leads().then(() => this.#member?.raiser.raise()), group.waitsForRoom]);
     const { node, listen } = this.#config;
     const { role } = group.facts();
     return {

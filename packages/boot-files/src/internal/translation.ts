@@ -34,13 +34,7 @@ export {
 } from '@pact-journal/journal-state/internal/items';
 export { parseInterface } from '../network/interface.ts';
 export { Preparer } from '../templates/preparer.ts';
-export {
-  ignoredWordSteps,
-  isFromAnsible,
-  problemOfContent,
-  problemSteps,
-  syntaxOf,
-} from '../templates/syntax.ts';
+export { ignoredWordSteps, problemOfContent, problemSteps, syntaxOf } from '../templates/syntax.ts';
 export { renderedSteps, templatesOf } from '../templates/templates.ts';
 export { fileSpecOf, type OmittedItem } from '../system-file.ts';
 export { fileItems, generatedItem } from '../bundle/file-items.ts';

@@ -124,10 +124,6 @@ export function* ignoredWordSteps(content: Uint8Array): Steps<string | undefined
   return problem && withJinjaHint(problem, text);
 }
 
-/** Returns true if a template needs the members to know `{% ansible %}`. */
-export const isFromAnsible = (content: Uint8Array): boolean =>
-  hasAnsibleHeader(Buffer.from(content.subarray(0, 64)).toString());
-
 /** Forms in a tag that only Jinja has, and how to write them in Liquid. */
 const JINJA_FORMS: readonly (readonly [form: RegExp, liquid?: string])[] = [
   [/\|\s*\w+\(/u, '| filter: argument'],

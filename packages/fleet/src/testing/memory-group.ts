@@ -52,7 +52,7 @@ export class MemoryGroup {
     const group = new MemoryGroup(options);
     for (const id of group.#disks.keys()) await group.restart(id);
     await group.awaitLeader();
-    await group.run(group.leader.parts.journal.raiser.raise());
+    await group.run(group.leader.host.raiser.raise());
     return group;
   }
 

@@ -72,7 +72,7 @@ async function hostOf(options: MemoryMemberOptions, signal: AbortSignal): Promis
   const { askMember, dataFiles, hasSilentMembers, id, raft, timers, waitMs } = options;
   const machine = new JournalMachine();
   const node = await RaftNode.start({ ...raft, id, stateMachine: machine, randomSeed: id });
-  const level = new GroupLevel({ id, version: '', holds: false }, machine, () => 'named');
+  const level = new GroupLevel({ id, version: '', holds: false }, machine);
   level.attach(node, (each) => ({
     id: each,
     version: '',

@@ -86,8 +86,8 @@ import { parseSubmission } from '../parse/submission.ts';
 
 export type CommandOf<Type> = Extract<JournalCommand, { readonly type: Type }>;
 
-/** Who asks for the level of a command: `apply` to refuse it, `encodeCommand` for the default, or the leader before it proposes. */
-export type LevelReader = 'apply' | 'default' | 'leader';
+/** Who asks for the level of a command: `apply` to refuse it, or a writer to choose its rules. */
+export type LevelReader = 'apply' | 'writer';
 
 export type Since = readonly [level: number, words: string, ...ignoredBy: LevelReader[]];
 
@@ -320,7 +320,7 @@ const COMMANDS: { readonly [Type in JournalCommand['type']]: CommandRow<CommandO
       type: () => 'RecordCertificates',
     }),
     apply: (tables, command) => done(recordCertificates(tables, command)),
-    since: [6, 'record issued certificates', 'leader'],
+    since: [6, 'record issued certificates'],
   },
   MarkNodes: {
     parse: objectOf<CommandOf<'MarkNodes'>>({
@@ -359,7 +359,7 @@ const COMMANDS: { readonly [Type in JournalCommand['type']]: CommandRow<CommandO
   RaiseFeatureLevel: {
     parse: objectOf<CommandOf<'RaiseFeatureLevel'>>({ type: () => 'RaiseFeatureLevel' }),
     apply: () => done(NO_CHANGES),
-    since: [4, 'raise the feature level', 'leader', 'apply'],
+    since: [4, 'raise the feature level', 'apply'],
   },
   StoreContent: {
     parse: objectOf<CommandOf<'StoreContent'>>({

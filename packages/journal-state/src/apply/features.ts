@@ -35,8 +35,6 @@ export interface MissingFeature {
 }
 
 const SEVERAL_NODES = 'change several nodes at once';
-/** The leader refuses what an older member would apply in another way. */
-const ONLY_LEADER = ['apply', 'default'] as const;
 
 const feature = (
   level: number,
@@ -98,24 +96,6 @@ const FEATURES: readonly Feature[] = [
       restoredKeys(command.entry.state_delta) !== undefined,
   ),
   feature(3, 'remove nodes', (command) => 'remove' in command && command.remove === true),
-  feature(
-    3,
-    'replace all values of a scope',
-    (command) => 'replace' in command && command.replace === true,
-    ONLY_LEADER,
-  ),
-  feature(
-    3,
-    'unset a value',
-    hasItem(({ action }) => action === 'Unset'),
-    ONLY_LEADER,
-  ),
-  feature(
-    3,
-    'clear an attribute of a mount',
-    hasItem(({ cleared }) => cleared !== undefined),
-    ONLY_LEADER,
-  ),
 
   feature(
     5,
@@ -132,7 +112,6 @@ const FEATURES: readonly Feature[] = [
     6,
     'enroll a node with a proof',
     (command) => command.type === 'EnrollNode' && command.proof !== undefined,
-    ['leader'],
   ),
   { level: 6, usedBy: usesRollouts, ignoredBy: [] },
   // The older rules have their own refusals for a size, and read a host list as a name.
@@ -157,13 +136,6 @@ const FEATURES: readonly Feature[] = [
     ['apply'],
   ),
 
-  // `apply` takes an account for a file. An older member would deliver it as one.
-  feature(
-    10,
-    'declare users and Unix groups',
-    hasFile(({ key, value }) => value !== null && /^\/etc\/pact\/(?:users|groups)\//u.test(key)),
-    ONLY_LEADER,
-  ),
   feature(
     10,
     'record the hardware of several nodes',
@@ -280,7 +252,7 @@ export function featuresOf(command: JournalCommand, level: number, reader: Level
   return [...own, ...rows.flatMap(({ usedBy }) => usedBy(command) || [])];
 }
 
-/** Returns a feature of the command that this level lacks. `apply` names the oldest one, and the others the newest one. */
+/** Returns a feature of the command that this level lacks. `apply` names the oldest one, and a writer the newest one. */
 export function missingFeature(
   command: JournalCommand,
   present: number,
@@ -298,24 +270,9 @@ export function missingFeature(
 
 /** Returns the version of the rules for a new command that contains none. */
 export const rulesFor = (command: JournalCommand): number =>
-  missingFeature(command, RULES_BEFORE_NODE_LISTS, 'default')?.level ?? RULES_BEFORE_NODE_LISTS;
+  missingFeature(command, RULES_BEFORE_NODE_LISTS, 'writer')?.level ?? RULES_BEFORE_NODE_LISTS;
 
 /** Returns what a command does that also needs version 3 of the rules, or undefined for other commands. */
 export function addedInVersion3(command: JournalCommand): string | undefined {
-  return featuresOf(command, 3, 'default').find((words) => words !== SEVERAL_NODES);
-}
-
-/** Returns what a command does that older members would refuse or misread, or undefined. */
-export function addedInVersion5(command: JournalCommand): string | undefined {
-  return featuresOf(command, 5, 'default')[0];
-}
-
-/** Returns what a command does that needs version 7 of the rules, or undefined. @internal */
-export function addedInVersion7(command: JournalCommand): string | undefined {
-  return featuresOf(command, 7, 'default')[0];
-}
-
-/** Returns what a command does that needs version 10 of the rules, or undefined. @internal */
-export function addedInVersion10(command: JournalCommand): string | undefined {
-  return featuresOf(command, 10, 'default')[0];
+  return featuresOf(command, 3, 'writer').find((words) => words !== SEVERAL_NODES);
 }

@@ -2,14 +2,14 @@
 export { ParsedAppend } from '../apply/parsed-append.ts';
 export { writeCommand } from '../apply/envelope.ts';
 export { sizeBytesMaxOf } from '../apply/commands.ts';
-export { addedInVersion5, addedInVersion7, missingFeature } from '../apply/features.ts';
+export { missingFeature } from '../apply/features.ts';
 export { exceedsSmallLimits } from '../apply/large.ts';
 export { decodeBase64, decodeBase64With } from '../base64.ts';
 export * from '../limits.ts';
 export { parseChange } from '../parse/change.ts';
 export * from '../parse/change-parts.ts';
 export { AUDIT_CURSOR } from '../parse/features.ts';
-export { fileFieldsWith, hasSiteFields, reactionsOf } from '../parse/file-spec.ts';
+export { fileFieldsWith, reactionsOf } from '../parse/file-spec.ts';
 export * from '../parse/rules.ts';
 export { sizeLimits } from '../parse/sizes.ts';
 export { fileTargets, type FilePlan, type FileTarget } from '../query/file-targets.ts';

@@ -59,10 +59,10 @@ export const RULES_BEFORE_NODE_LISTS = 2;
 /** From this version on, the feature level is a part of the digest and of snapshots. */
 export const RULES_WITH_LEVELS = 4;
 
-/** Before this version, a command that `addedInVersion5` describes is malformed. */
+/** Version 5. */
 export const RULES_FOR_SITES = 5;
 
-/** Version 6. The leader refuses its commands at lower levels. */
+/** Version 6. */
 export const RULES_FOR_LARGE_SITES = 6;
 
 /** Version 7. From this level on, a member can keep the history on disk. */
@@ -74,7 +74,7 @@ export const RULES_FOR_TEMPLATE_APPROVALS = 8;
 /** Version 9. */
 export const RULES_FOR_LASTING_DRIFT = 9;
 
-/** Before this version, a command that `addedInVersion10` describes is malformed. @internal */
+/** Version 10. @internal */
 export const RULES_FOR_MANAGED_NODES = 10;
 
 /** Version 11. A `pact-node` with this level checks its vital signs. @internal */

@@ -1,9 +1,9 @@
-import { findRequest, isSameCommand, requestOf } from '../apply/requests.ts';
 import { withStoredSpellings } from '../apply/spelling.ts';
+import { OLDEST_RELEASE } from '../parse/rules.ts';
 import type { Tables } from '../tables/tables.ts';
-import type { CommandEnvelope, NewConfigEntry } from '../types.ts';
+import type { NewConfigEntry } from '../types.ts';
 
-/** What a leader needs to write commands for older members. @internal */
+/** The feature level of a journal, and what its data has kept from lower levels. @internal */
 export class LevelQueries {
   readonly #tables: Tables;
 
@@ -16,15 +16,13 @@ export class LevelQueries {
     return this.#tables.featureLevel;
   }
 
+  /** True until the first command raises a new journal, or the data of an old release, to a level at which members write. */
+  get isOutdated(): boolean {
+    return this.applied < OLDEST_RELEASE.level;
+  }
+
   /** Returns the entry with each key as the journal has stored it, such as `sshd` for `sshd.service`. */
   withStoredSpellings(entry: NewConfigEntry): NewConfigEntry {
     return withStoredSpellings(this.#tables, entry);
-  }
-
-  /** Returns true if the request ID is stored, and does not belong to a different command. */
-  isRepeat(envelope: CommandEnvelope): boolean {
-    const request = requestOf({ ...envelope }, envelope.command);
-    const first = request && findRequest(this.#tables, request, envelope.command);
-    return request !== undefined && first !== undefined && isSameCommand(request, first);
   }
 }

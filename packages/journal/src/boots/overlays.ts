@@ -11,13 +11,7 @@ const NEXT_PROPOSAL_MS = 10;
 const TAKEOVER_MS = 250;
 
 export function createOverlays(
-  {
-    journal,
-    leads,
-    onOverlay,
-    plainMounts,
-    writer,
-  }: Pick<JournalMember, 'journal' | 'leads' | 'onOverlay' | 'plainMounts' | 'writer'>,
+  { journal, leads, onOverlay, writer }: Pick<JournalMember, 'journal' | 'leads' | 'onOverlay' | 'writer'>,
   compressor: OverlayCompressor,
 ): OverlayManager {
   const store = async (overlay: StoredOverlay): Promise<void> => {
@@ -26,9 +20,7 @@ export function createOverlays(
     const { data } = overlay;
     const base64 = Buffer.from(data.buffer, data.byteOffset, data.byteLength).toString('base64');
     const command = { type: 'SetOverlay', overlay: { ...overlay, data: base64 } } as const;
-    // An overlay with plain mounts must not wait, because the level could rise meanwhile.
-    const waitMs = plainMounts() ? 0 : NEXT_PROPOSAL_MS;
-    const proposed = await writer.proposeWithNext(command, waitMs).catch((error: unknown) => {
+    const proposed = await writer.proposeWithNext(command, NEXT_PROPOSAL_MS).catch((error: unknown) => {
       if (leads()) throw error;
       return undefined; // The next leader builds the overlay.
     });
@@ -36,7 +28,7 @@ export function createOverlays(
     if (result?.type === 'ValidationError' && result.code !== 'overlayVersion')
       throw new Error(`the journal refused the overlay: ${result.reason}`);
   };
-  return new OverlayManager({ view: journal, compressor, store, observer: onOverlay, plainMounts });
+  return new OverlayManager({ view: journal, compressor, store, observer: onOverlay });
 }
 
 /** Returns the job that builds the outdated overlays ahead of the boots. */

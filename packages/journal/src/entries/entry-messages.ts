@@ -48,7 +48,7 @@ function onlyPart(
 /** A change of one scope gets that scope and its delta. The notes about its rollout get only the scope, because they declare nothing. */
 function withOneScope(entry: ConfigEntry, { isReadable, scope: listed, state }: EntryView): ConfigEntry {
   const { change, entry_type, rollout, scope } = entry;
-  // Older clients do not know entries for several nodes. The reader of one node gets them with this node.
+  // The Rust programs do not know entries for several nodes. The reader of one node gets them with this node.
   if (listed !== undefined) return isNodeList(scope) ? { ...entry, scope: listed } : entry;
   if (entry_type !== 'PolicyUpdate') return change === undefined ? entry : { ...entry, ...onlyPart(change) };
   if (rollout === undefined || scope !== 'Global') return entry;

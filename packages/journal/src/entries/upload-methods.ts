@@ -12,7 +12,6 @@ import { alreadyPublic, unclearSecrecy } from '../writes/secrecy-guard.ts';
 import { hashOf, storeCommand } from '../writes/store-command.ts';
 import type { JournalMember } from '../member/member.ts';
 import { withLimits } from '../rpc/request-limits.ts';
-import { FIRST_LEVEL } from '../levels/feature-levels.ts';
 
 const methods = withLimits(journal.FileServiceDefinition, {
   findMissingContents: { size: 'largest', hasManyItems: true },
@@ -28,8 +27,6 @@ export function uploadMethods(
   context: JournalMember,
 ): Pick<ServiceMethods<typeof methods>, 'findMissingContents' | 'storeContent'> {
   const { rpc, writer, keys, requireLeader, secrecy: guard, journal: state } = context;
-  /** A leader at the first level can be too old to know contents. The writer then names the members to upgrade. */
-  const hasContents = (): boolean => context.featureLevel() > FIRST_LEVEL;
   const seenBy = (caller: Caller): ((scope: Scope | GroupScope) => boolean) => {
     const isReadable = readableBy(caller, context);
     return (scope) => scope === 'Global' || 'Group' in scope || isReadable?.({ scope }) !== false;
@@ -72,7 +69,7 @@ export function uploadMethods(
         throw invalid(
           `content: has ${String(content.length)} bytes, but a file can have only ${String(SIZE_LIMITS.contentBytes)}`,
         );
-      if (hasContents()) await requireLeader();
+      await requireLeader();
       const hash = await hashOf(content);
       const known = state().contentAccess(hash);
       const isOpen = !notSecret && known !== 'public';
@@ -103,10 +100,10 @@ export function uploadMethods(
       async (request, { caller }) => {
         checkHashCount(request.hashes);
         // A preview works without a leader. It gets no verdicts then, and the leader still checks the upload and the commit.
-        const hasLeader = hasContents() && context.whoLeads()?.leaderId !== 0;
+        const hasLeader = context.whoLeads()?.leaderId !== 0;
         if (hasLeader) await requireLeader();
         // Secrets are always missing, or anybody could find out if a short one has a certain value. A refused content is
-        // missing once, because an older client sends `not_secret` only with a missing content.
+        // missing once, so that a client which stores only missing contents can send `not_secret`.
         const isMissing = (hash: string): boolean =>
           state().contentAccess(hash) !== 'public' || guard.take(hash, 'refused');
         const verdicts =

@@ -4,11 +4,8 @@
  * See docs/operations/upgrading.md.
  */
 import { RULES_NEWEST } from '@pact-journal/journal-state';
+import { OLDEST_RELEASE } from '@pact-journal/journal-state/internal/commands';
 import type { PeerFeatures } from '@pact-journal/raft-grpc/internal/peers';
-
-/** The levels of the two releases that announce none. */
-export const FIRST_LEVEL = 0;
-export const SECOND_LEVEL = 3;
 
 /** The announcement of a member, and its connection. */
 export interface MemberLevel {
@@ -26,15 +23,13 @@ export interface FeatureLevelsOptions {
   readonly self: Pick<MemberLevel, 'id' | 'version' | 'holds'>;
   /** Returns the level of the applied commands. */
   readonly applied: () => number;
-  /** Returns true if the cluster has a group id. The first release cannot found such a cluster. */
-  readonly hasGroupId: () => boolean;
 }
 
 export class FeatureLevels {
   readonly self: MemberLevel;
   readonly #options: FeatureLevelsOptions;
   /** The level that this member has chosen as the leader. Its first command might not be applied yet. */
-  #chosen = FIRST_LEVEL;
+  #chosen = 0;
 
   constructor(options: FeatureLevelsOptions) {
     this.#options = options;
@@ -43,42 +38,28 @@ export class FeatureLevels {
 
   /** The level at which this member writes. */
   get current(): number {
-    const { applied, hasGroupId } = this.#options;
-    const level = Math.max(applied(), this.#chosen);
-    return level === FIRST_LEVEL && hasGroupId() ? SECOND_LEVEL : level;
+    return Math.max(OLDEST_RELEASE.level, this.#options.applied(), this.#chosen);
   }
 
-  /** The format of the data directory for this level. Each release refuses the formats of later levels. */
-  get directoryFormat(): number {
-    const { current } = this;
-    if (current === FIRST_LEVEL) return 1;
-    return current === SECOND_LEVEL ? 2 : 3;
+  /** False while the data is still as an old release has written it. A member that was upgraded alone can then go back. */
+  get hasRisen(): boolean {
+    return Math.max(this.#options.applied(), this.#chosen) >= OLDEST_RELEASE.level;
   }
 
   /** On the leader: rises to the level that all members share. A member that is away may be downgraded, so it waits for all. */
   raise(members: readonly MemberLevel[]): void {
-    if (members.some(({ holds, isConnected }) => holds || !isConnected)) return;
-    const shared = Math.min(RULES_NEWEST, ...members.map(({ level }) => level ?? FIRST_LEVEL));
-    this.#chosen = Math.max(this.#chosen, shared);
+    const mayRise = members.every(({ holds, isConnected }) => isConnected && !holds);
+    const shared = mayRise ? Math.min(RULES_NEWEST, ...members.map(({ level = 0 }) => level)) : 0;
+    this.#chosen = Math.max(this.current, shared);
   }
 
-  /** Returns why a peer cannot be in this cluster, or undefined. `isFounding`: this member has no data yet. */
-  refusal(id: number, features: PeerFeatures, isFounding: () => boolean): string | undefined {
-    const level = levelOf(features);
-    const isBehind = level < this.current;
-    if (!isBehind && (level > FIRST_LEVEL || !isFounding())) return undefined;
-    const theirs = `member ${String(id)} runs version ${features.softwareVersion} with feature level ${String(level)}`;
-    const own = `member ${String(this.self.id)} runs version ${this.self.version}`;
-    const needs = isBehind
-      ? `at feature level ${String(this.current)}`
-      : `without data, which needs feature level ${String(SECOND_LEVEL)}`;
-    return `${theirs}, but ${own} ${needs}: upgrade member ${String(id)}`;
+  /** Returns why a peer cannot be in this cluster, or undefined. */
+  refusal(id: number, { level = 0, softwareVersion }: PeerFeatures): string | undefined {
+    if (level >= this.current) return undefined;
+    const theirs = `member ${String(id)} runs version ${softwareVersion} with feature level ${String(level)}`;
+    const own = `member ${String(this.self.id)} runs version ${this.self.version} at feature level ${String(this.current)}`;
+    return `${theirs}, but ${own}: upgrade member ${String(id)}`;
   }
-}
-
-/** Returns the highest level that a peer can read. */
-export function levelOf({ level }: PeerFeatures): number {
-  return level ?? SECOND_LEVEL;
 }
 
 /** Returns what an operator must do before the cluster can reach a level. */

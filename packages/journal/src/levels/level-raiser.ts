@@ -1,7 +1,7 @@
 /** On the leader, commits a higher feature level as soon as all members can read it. */
 import { RULES_NEWEST, type JournalCommand } from '@pact-journal/journal-state';
 import type { MemberLog } from '../observers.ts';
-import { SECOND_LEVEL, type FeatureLevels, type MemberLevel } from './feature-levels.ts';
+import { type FeatureLevels, type MemberLevel } from './feature-levels.ts';
 
 const INTERVAL_MS = 100;
 
@@ -47,8 +47,7 @@ export class LevelRaiser {
     if (applied() === RULES_NEWEST) return this.stop();
     levels.raise(members());
     const level = levels.current;
-    // Members of the second level do not know this command. The next ordinary command commits their level.
-    if (level <= Math.max(applied(), SECOND_LEVEL)) return;
+    if (level <= applied()) return;
     try {
       await writer.propose({ type: 'RaiseFeatureLevel' }, undefined);
       log.info({ feature_level: level }, 'raised the feature level: older versions can no longer be members');

@@ -1,9 +1,9 @@
 /** Holds calls while the feature level is about to rise without an operator, as in the first seconds of a cluster. */
 import { setTimeout } from 'node:timers/promises';
 import { RULES_NEWEST, type JournalCommand } from '@pact-journal/journal-state';
+import { missingFeature } from '@pact-journal/journal-state/internal/commands';
 import type { MemberLog } from '../observers.ts';
-import { needsHigherLevel } from './command-at-level.ts';
-import { SECOND_LEVEL, type MemberLevel } from './feature-levels.ts';
+import type { MemberLevel } from './feature-levels.ts';
 
 /** Clients end an attempt after 10 seconds. */
 const WAIT_MS_MAX = 8_000;
@@ -32,15 +32,14 @@ export class LevelWait {
     this.#connectUntilMs = Math.min(this.#connectUntilMs, performance.now() + CONNECT_MS);
   }
 
-  /** Resolves when the level has risen, or has not risen in time. Returns undefined if no rise is expected. */
-  forRise(): Promise<void> | undefined {
-    if (this.#waiting === undefined && this.#isRising()) this.#waiting = this.#wait();
-    return this.#waiting;
-  }
-
-  /** Like `forRise`, if the command needs a higher level. Other commands wait only behind such a one, to keep their order. */
+  /**
+   * If the command needs a higher level, resolves when the level has risen, or has not risen in time. Other commands wait only
+   * behind such a one, to keep their order. Returns undefined if no rise is expected.
+   */
   before(command: JournalCommand): Promise<void> | undefined {
-    return needsHigherLevel(command, this.#options.current()) ? this.forRise() : this.#waiting;
+    if (missingFeature(command, this.#options.current(), 'writer') !== undefined && this.#isRising())
+      this.#waiting ??= this.#wait();
+    return this.#waiting;
   }
 
   async #wait(): Promise<void> {
@@ -53,8 +52,7 @@ export class LevelWait {
 
   #isRising(): boolean {
     const { current, members } = this.#options;
-    // The leader does not commit the second level by itself.
-    const present = Math.max(current(), SECOND_LEVEL);
+    const present = current();
     if (present === RULES_NEWEST) return false;
     const mayConnect = performance.now() < this.#connectUntilMs;
     return members().every(

@@ -15,7 +15,7 @@ import type { NotLeaderError } from '@pact-journal/raft-core';
 import type { ClusterFacts } from '../cluster/facts.ts';
 import type { JournalGroup } from '../cluster/group.ts';
 import type { JournalClock } from '../cluster/journal-clock.ts';
-import type { LevelWait } from '../levels/level-wait.ts';
+import type { LevelRaiser } from '../levels/level-raiser.ts';
 import type { JournalMachine } from '../machine/journal-machine.ts';
 import type { MemberLog, SpanRecorder } from '../observers.ts';
 import type { LagGuard } from '../rpc/lag-guard.ts';
@@ -77,11 +77,9 @@ export interface MemberParts {
   /** Like `catchUp` on the leader. Otherwise rejects with `NotLeaderError`, so that the call is forwarded. */
   readonly requireLeader: () => Promise<void>;
   readonly featureLevel: () => number;
-  /** Returns true while the cluster needs the overlays of the first feature level. */
-  readonly plainMounts: () => boolean;
-  /** Rejects with `RpcError` if the command needs a higher feature level for a site. Waits if the level is rising. */
+  /** Rejects with `RpcError` if the command needs a higher feature level. Waits if the level is rising. */
   readonly checkLevel: (command: JournalCommand) => Promise<void>;
-  readonly levelWait: LevelWait;
+  readonly raiser: LevelRaiser;
   readonly writer: JournalWriter;
   readonly secrecy: SecrecyGuard;
   readonly overlays: OverlayManager;

@@ -24,7 +24,7 @@ import {
   type Scope,
   type StateDelta,
 } from '@pact-journal/journal-state';
-import { parseRolloutPlan, RULES_FOR_OPEN_CHANGES } from '@pact-journal/journal-state/internal/rollouts';
+import { parseRolloutPlan } from '@pact-journal/journal-state/internal/rollouts';
 import type { Caller } from '@pact-journal/journal-auth/internal/access';
 import { requiredId, unknownNode, unknownVCluster } from '../rpc/errors.ts';
 import type { JournalMember } from '../member/member.ts';
@@ -122,14 +122,12 @@ export function queryService(context: JournalMember): ServiceMethods<typeof meth
       const staged = request.rollout && {
         rollout: parseRolloutPlan(fromJson(request.rollout, 'rollout'), 'rollout'),
       };
-      await context.checkLevel({ type: 'AppendEntry', entry, ...staged });
       const now = state();
-      const supersedes = request.supersedes === true && context.featureLevel() >= RULES_FOR_OPEN_CHANGES;
       const steps = previewSteps(
         now,
         request.replace ? now.replacingEntry(entry) : entry,
         staged,
-        supersedes,
+        request.supersedes,
       );
       const { delta, nodes, ...preview } = await runWithPauses(steps);
       const changes = nodes.map((change) => ({ ...change, delta: toJson(change.delta) }));

@@ -21,11 +21,16 @@ export class LagGuard {
   #collecting: Promise<unknown> | undefined;
   #takeover: Promise<void> | undefined;
 
-  constructor(node: Node) {
+  /** `prepare` is the last step of each takeover. It must not reject. */
+  constructor(node: Node, prepare: () => Promise<void> | undefined = () => undefined) {
     this.#node = node;
     const noteRole = ({ role }: { readonly role: string }): void => {
       if (role !== 'leader') return;
-      this.#takeover ??= this.isConfirmed().then(() => (this.#takeover = undefined));
+      this.#takeover ??= this.isConfirmed().then(async (isConfirmed) => {
+        const preparing = isConfirmed ? prepare() : undefined;
+        if (preparing !== undefined) await this.#inTime(preparing, Infinity);
+        this.#takeover = undefined;
+      });
     };
     node.on('roleChange', noteRole);
     noteRole(node.status());

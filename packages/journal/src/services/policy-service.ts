@@ -23,12 +23,12 @@ import {
   type Identity,
   type JournalState,
 } from '@pact-journal/journal-state';
-import { formatChange, RULES_FOR_LONG_HISTORIES } from '@pact-journal/journal-state/internal/commands';
-import { certifiedName, couldBeAnyone } from '@pact-journal/journal-state/internal/names';
+import { formatChange } from '@pact-journal/journal-state/internal/commands';
+import { couldBeAnyone } from '@pact-journal/journal-state/internal/names';
 import { RpcError } from '@pact-journal/rpc-server';
 import { approvalScopes, readingTargets } from '@pact-journal/journal-auth/internal/roles';
 import { NODE_ROLE } from '@pact-journal/journal-auth/internal/access';
-import { notFound, notPossible, requiredId } from '../rpc/errors.ts';
+import { notFound, requiredId } from '../rpc/errors.ts';
 import type { JournalMember } from '../member/member.ts';
 import type { ServiceMethods } from '../rpc/rpc.ts';
 import { withLimits } from '../rpc/request-limits.ts';
@@ -93,7 +93,6 @@ export function policyService(member: JournalMember, planner: Planner): ServiceM
       const decision = decisionGivenFromWire(request.decision);
       if (decision === 'approved' && couldBeAnyone(approver.principal)) throw noSecondPerson(approver);
       checkMayApprove(state(), pending, decision, author === undefined ? approver : undefined);
-      if (decision === 'approved') checkLevelOfRequest(state(), pending);
       const reason = request.reason === undefined ? {} : { reason: request.reason };
       const command = { type: 'DecideApproval', pending, approver, decision, ...reason } as const;
       const { sequence, pendingApproval, outcome } = await decide(member, planner, command, call);
@@ -110,15 +109,6 @@ function noSecondPerson({ principal }: Identity): RpcError {
   return new RpcError(
     status.PERMISSION_DENIED,
     `${principal} cannot approve a change, because root on a member or the owner of a certificate could be the same person as its author: log in with a token`,
-  );
-}
-
-/** The older rules would take the name in a certificate for one of the two people. */
-function checkLevelOfRequest(state: JournalState, pending: EntrySeq): void {
-  const requester = state.entry(pending)?.author.principal ?? '';
-  if (certifiedName(requester) === undefined || state.level.applied >= RULES_FOR_LONG_HISTORIES) return;
-  throw notPossible(
-    `a request of ${requester} needs feature level ${String(RULES_FOR_LONG_HISTORIES)}: finish the upgrade, or request the change with a token`,
   );
 }
 

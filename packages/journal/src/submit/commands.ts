@@ -16,7 +16,6 @@ import {
   type JournalCommand,
   type VClusterPolicy,
 } from '@pact-journal/journal-state';
-import { RULES_FOR_INTENTS } from '@pact-journal/journal-state/internal/commands';
 import type { JournalMember } from '../member/member.ts';
 import { authored, invalid, requiredId } from '../rpc/errors.ts';
 import { noApprovers } from '../writes/approvers.ts';
@@ -124,13 +123,13 @@ export function groupCommand(
 }
 
 export function policyCommand(
-  { featureLevel, hasProvider, journal: state }: JournalMember,
+  { hasProvider, journal: state }: JournalMember,
   request: policy.UpdatePolicyRequest,
   author: Identity | undefined,
   isDryRun = false,
 ): CommandOfType<'SetPolicy'> {
   const present = state().policy(request.vclusterId);
-  const fields = featureLevel() >= RULES_FOR_INTENTS ? request.fields?.texts : undefined;
+  const fields = request.fields?.texts;
   const command = { ...setPolicyOf(request, author, present), ...(fields && { fields }) };
   const turnsOn = command.policy.two_person_approval && !present.two_person_approval;
   if (turnsOn && author !== undefined && !hasProvider && !isDryRun) throw noApprovers();

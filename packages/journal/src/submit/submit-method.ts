@@ -1,16 +1,10 @@
 /** `ChangeService.SubmitChange`: validates a change, plans it, and proposes the resulting command. Begin here. */
 import { hash } from 'node:crypto';
-import { status } from '@grpc/grpc-js';
 import { fromJson, journal, toJson } from '@pact-journal/journal-proto';
 import { parseCommand } from '@pact-journal/journal-state';
-import {
-  parseDeliveryOptions,
-  RULES_FOR_OPEN_CHANGES,
-  undoAsValues,
-} from '@pact-journal/journal-state/internal/commands';
+import { parseDeliveryOptions, undoAsValues } from '@pact-journal/journal-state/internal/commands';
 import type { ChangeOutcome, DeliveryOptions } from '@pact-journal/journal-state/internal/effect';
 import { asksForRollout } from '@pact-journal/journal-state/internal/rollouts';
-import { RpcError } from '@pact-journal/rpc-server';
 import { contentOf } from '../effect/proposals.ts';
 import type { JournalMember } from '../member/member.ts';
 import { invalid } from '../rpc/errors.ts';
@@ -43,12 +37,6 @@ export function submitMethod(
     const elsewhere = member.whoLeads();
     // A plan is a read, so it also works while there is no leader.
     if (elsewhere !== undefined && !(request.dryRun && elsewhere.leaderId === 0)) throw elsewhere;
-    if (member.featureLevel() < RULES_FOR_OPEN_CHANGES) await member.levelWait.forRise();
-    if (member.featureLevel() < RULES_FOR_OPEN_CHANGES)
-      throw new RpcError(
-        status.UNIMPLEMENTED,
-        `SubmitChange needs feature level ${String(RULES_FOR_OPEN_CHANGES)}: finish the upgrade`,
-      );
     return submit(member, planner, request, call);
   };
   return member.rpc.write(methods.submitChange, handle, { worksAlone: true });

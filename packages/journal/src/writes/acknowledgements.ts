@@ -1,17 +1,12 @@
 /** An acknowledgement ends an alert, so a mistyped number must be refused. */
 import type { JournalCommand, JournalState } from '@pact-journal/journal-state';
-import { RULES_FOR_OPEN_REMOVALS } from '@pact-journal/journal-state/internal/commands';
 import type { JournalMember } from '../member/member.ts';
 import { validationError } from '../rpc/grpc-status.ts';
 import { runWithPauses } from '../rpc/pages.ts';
 
-type Checked = Pick<JournalMember, 'clock' | 'featureLevel' | 'journal'>;
+type Checked = Pick<JournalMember, 'clock' | 'journal'>;
 
-async function refuseNeedless(
-  id: number,
-  state: JournalState,
-  { clock, featureLevel }: Checked,
-): Promise<void> {
+async function refuseNeedless(id: number, state: JournalState, { clock }: Checked): Promise<void> {
   const { changes } = state.review;
   const named = state.entry(id);
   if (named === undefined || changes.hasFailed(id)) return;
@@ -19,11 +14,8 @@ async function refuseNeedless(
   const first = state.entry(changes.idOf(id) ?? -1);
   const isWhole = first !== undefined && (first.sequence === id || named.rollout?.step === 'start');
   const kept = isWhole ? await runWithPauses(changes.keptAccess(first, clock.now())) : [];
-  if (kept.length > 0 && featureLevel() >= RULES_FOR_OPEN_REMOVALS) return;
-  const reason =
-    kept.length > 0
-      ? `change ${String(id)} can be acknowledged only from feature level ${String(RULES_FOR_OPEN_REMOVALS)} on: finish the upgrade`
-      : `${String(id)} is not a change that has ended without its commit, or whose removal of access is open: see "pact-journal log --changes"`;
+  if (kept.length > 0) return;
+  const reason = `${String(id)} is not a change that has ended without its commit, or whose removal of access is open: see "pact-journal log --changes"`;
   throw validationError({ type: 'ValidationError', code: 'rolloutChanged', reason });
 }
 

@@ -3,9 +3,7 @@ import { endsWithin } from '@pact-journal/utilities/internal/timing';
 import {
   accountAt,
   fileSpecOf,
-  hasTakeoverField,
   ignoredWordSteps,
-  isFromAnsible,
   problemOfAccountFile,
   problemSteps,
 } from '@pact-journal/boot-files/internal/translation';
@@ -16,11 +14,7 @@ import {
   type JournalCommand,
   type JournalState,
 } from '@pact-journal/journal-state';
-import {
-  partsWithFiles,
-  RULES_FOR_BUSY_CLUSTERS,
-  RULES_FOR_TAKEOVERS,
-} from '@pact-journal/journal-state/internal/commands';
+import { partsWithFiles } from '@pact-journal/journal-state/internal/commands';
 import type { Steps } from '@pact-journal/journal-state/internal/config';
 import { excessOfData } from '@pact-journal/journal-state/internal/items';
 import { validationError } from '../rpc/grpc-status.ts';
@@ -33,11 +27,10 @@ const AT_ONCE_MS = 5;
 export function checkContents(
   journal: () => JournalState,
   command: JournalCommand,
-  level: number,
 ): Promise<void> | undefined {
   const items = parsedItems(journal(), command);
   if (items.length === 0) return undefined;
-  const steps = checkSteps(journal, command, items, level);
+  const steps = checkSteps(journal, command, items);
   return endsWithin(steps, AT_ONCE_MS) ? undefined : runWithPauses(steps);
 }
 
@@ -45,7 +38,6 @@ function* checkSteps(
   journal: () => JournalState,
   command: JournalCommand,
   items: readonly DeltaItem[],
-  level: number,
 ): Steps {
   const seen = new Set<string>();
   for (const item of items) {
@@ -62,19 +54,9 @@ function* checkSteps(
       problem = content && (excessOfData(content) ?? problemOfAccountFile(item.key, content));
     else if (content === undefined) problem = 'store the content of a template before the entry';
     else problem = yield* problemSteps(content, spec);
-    if (spec.syntax === 'liquid' && content !== undefined) {
-      if (level < RULES_FOR_BUSY_CLUSTERS && isFromAnsible(content))
-        problem ??= `a converted template needs feature level ${String(RULES_FOR_BUSY_CLUSTERS)}: upgrade all members`;
-      if (command.type !== 'AppendEntry' || command.entry.entry_type !== 'Rollback')
-        problem ??= yield* ignoredWordSteps(content);
-    }
-    // An older member would leave the whole account out of its bundles.
-    if (
-      level < RULES_FOR_TAKEOVERS &&
-      accountAt(item.key) &&
-      hasTakeoverField(Buffer.from(content ?? []).toString())
-    )
-      problem ??= `a password and exclusive need feature level ${String(RULES_FOR_TAKEOVERS)}: upgrade all members`;
+    const isRollback = command.type === 'AppendEntry' && command.entry.entry_type === 'Rollback';
+    if (spec.syntax === 'liquid' && content !== undefined && !isRollback)
+      problem ??= yield* ignoredWordSteps(content);
     if (problem === undefined) continue;
     // The problem can quote a secret that the author must not use, so the journal's own refusal comes first.
     const refusal = journal().check(

@@ -48,7 +48,6 @@ export function precheck(
   // These commands come from the journal itself.
   if (command.type === 'SetOverlay' || command.type === 'MoveCursor') return undefined;
   const sizeBytes = encoded.length + ADDED_SIZE_BYTES;
-  // At a lower feature level, `commandAtLevel` has already refused the larger changes and contents.
   const sizeMax = sizeBytesMaxOf(command);
   if (sizeBytes > sizeMax) return tooLarge(sizeBytes, sizeMax);
   const reason = leads ? unrecorded.refusal(envelope) : undefined;

@@ -194,11 +194,11 @@ test('a stop does not wait forever for a commit without a majority', async () =>
 });
 
 test('a journal stays at the level of its options, and refuses what needs a higher one', async () => {
-  const [leader] = await startGroup({ admit: 'everyone', featureLevel: 4 });
-  await expect.poll(() => leader.machine.state.level.applied).toBe(4);
-  const command = { type: 'RevokeUser', author: anIdentity(), name: 'ada' } as const;
+  const [leader] = await startGroup({ admit: 'everyone', featureLevel: 17 });
+  await expect.poll(() => leader.machine.state.level.applied).toBe(17);
+  const command = { type: 'SetClockBack', author: anIdentity(), by_ms: 1 } as const;
   await expect(leader.journal.commit(command)).rejects.toThrow(
-    /has level 4: upgrade all members, and then pass that featureLevel to startJournal$/u,
+    /has level 17: upgrade all members, and then pass that featureLevel to startJournal$/u,
   );
 });
 
@@ -212,6 +212,9 @@ test('wrong options are refused with their name', async () => {
   expect(() => start({ machine: {} })).toThrow(/^machine: /u);
   expect(() => start({ node: undefined })).toThrow(/^node: /u);
   expect(() => start({ featureLevel: RULES_NEWEST + 1 })).toThrow(/^featureLevel: /u);
+  expect(() => start({ featureLevel: 16 })).toThrow(
+    /^featureLevel: .*: pass 17 while a member runs version 0\.21$/u,
+  );
 });
 
 test('the machine stops at a command of a later version, even if it knows neither its type nor its fields', () => {

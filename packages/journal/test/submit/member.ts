@@ -33,7 +33,7 @@ export async function securedMember({ hasProvider = true, isEmbedded = false } =
     logStore: new MemoryLogStore(),
     snapshotStore: new MemorySnapshotStore(),
   });
-  const level = new GroupLevel({ id, version: '', holds: false }, machine, () => 'named');
+  const level = new GroupLevel({ id, version: '', holds: false }, machine);
   level.attach(node, () => ({ id, version: '', level: RULES_NEWEST, holds: false, isConnected: true }));
   const clock = new JournalClock({ wallMs: Date.now, elapsedMs: Date.now });
   const member = createMember({

@@ -4,7 +4,6 @@
  */
 import { status } from '@grpc/grpc-js';
 import { DELTA_KINDS, nodesIn, type Change, type JournalCommand } from '@pact-journal/journal-state';
-import { RULES_FOR_LONG_HISTORIES } from '@pact-journal/journal-state/internal/commands';
 import { RpcError } from '@pact-journal/rpc-server';
 import type { Alarms } from './alarms.ts';
 import type { MemoryUse, Use } from './memory-use.ts';
@@ -106,12 +105,11 @@ export class MemoryGuard {
 const mib = (bytes: number): string => `${String(Math.round(bytes / 2 ** 20))} MiB`;
 
 /** Returns about how much memory a command can add. 0 for those that repair, remove, or let nodes boot. */
-export function addedBy(command: JournalCommand, level: number): number {
-  const record = level < RULES_FOR_LONG_HISTORIES ? ITEM_BYTES : 0;
+export function addedBy(command: JournalCommand): number {
   if (command.type === 'AppendEntry') {
     const { entry_type, scope, state_delta } = command.entry;
-    if (entry_type === 'Rollback' || state_delta === null) return 0;
-    return entry_type === 'DriftDetected' ? record : addedByValues([{ scope, state_delta }]);
+    if (entry_type === 'Rollback' || entry_type === 'DriftDetected' || state_delta === null) return 0;
+    return addedByValues([{ scope, state_delta }]);
   }
   if (command.type === 'CommitChange') {
     const { groups, moves, undoes, values } = command.change;
@@ -122,9 +120,7 @@ export function addedBy(command: JournalCommand, level: number): number {
   if (command.type === 'AssignNodes' || command.type === 'SetGroup')
     return (command.node_ids?.length ?? 0) * NODE_BYTES;
   if (command.type === 'AssignNode' || command.type === 'RegisterNode') return NODE_BYTES;
-  if (command.type === 'StoreContent') return ITEM_BYTES;
-  if (command.type === 'RecordActivity') return record * command.batches.length;
-  return command.type === 'RecordOperation' ? record : 0;
+  return command.type === 'StoreContent' ? ITEM_BYTES : 0;
 }
 
 function addedByValues(values: Change['values']): number {

@@ -8,7 +8,6 @@ import {
   type Repository,
 } from '@pact-journal/journal-backup/internal/backup';
 import type { AdminOperation, ArchivedRange } from '@pact-journal/journal-state';
-import { RULES_FOR_LONG_HISTORIES } from '@pact-journal/journal-state/internal/commands';
 import type { JournalMachine } from '@pact-journal/journal/internal/member';
 import { pause } from '@pact-journal/utilities/internal/timing';
 import type { Logger } from '../lifecycle/log.ts';
@@ -73,8 +72,8 @@ export class Archiver {
   /** Stores and verifies the next segments that are old enough. Returns undefined if there are none. */
   async #store(signal: AbortSignal): Promise<ArchivedRange | undefined> {
     const { machine, nowMs, openBackup } = this.#options;
-    const { audit, level } = machine.state;
-    if (signal.aborted || level.applied < RULES_FOR_LONG_HISTORIES) return undefined;
+    const { audit } = machine.state;
+    if (signal.aborted) return undefined;
     const latestMs = nowMs() - audit.retentionDays * DAY_MS;
     let chain: ChainEnd = audit.archive.at(-1) ?? CHAIN_START;
     const keys = [...(machine.held?.keys() ?? [])].filter(

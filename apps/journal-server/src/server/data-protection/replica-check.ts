@@ -5,12 +5,7 @@
  */
 import { status } from '@grpc/grpc-js';
 import { journal } from '@pact-journal/journal-proto';
-import {
-  MARK_INTERVAL,
-  UNNAMED_GROUP,
-  type DigestMark,
-  type MemberFacts,
-} from '@pact-journal/journal/internal/member';
+import { MARK_INTERVAL, type DigestMark, type MemberFacts } from '@pact-journal/journal/internal/member';
 import type { ServerMember } from '../member.ts';
 
 const CALL_TIMEOUT_MS = 2_000;
@@ -103,7 +98,7 @@ export class ReplicaCheck {
     for (const mark of checkpoints.marksAfter(after)) this.#note(nodeId, mark);
     for (const answer of answers) {
       // A member with another journal under the same name has no fault. It can have the only copy of its entries.
-      if (answer === undefined || !hasJournal(answer, groupId)) continue;
+      if (answer?.groupId !== groupId) continue;
       if (answer.removed) membership.removed(answer.appliedIndex);
       for (const mark of answer.marks) this.#note(answer.nodeId, mark);
       // Use its present digest too, if this member has recorded its own at the same index.
@@ -209,14 +204,7 @@ export class ReplicaCheck {
   }
 }
 
-/** The first release has a journal, but sends no group id. */
-function hasJournal({ groupId, appliedIndex }: journal.GetDigestResponse, own: string): boolean {
-  return groupId === own || (groupId === '' && appliedIndex > 0 && own === UNNAMED_GROUP);
-}
-
 function isRefusal(error: unknown): boolean {
   const code = error instanceof Error && 'code' in error ? error.code : undefined;
-  return (
-    code === status.UNAUTHENTICATED || code === status.PERMISSION_DENIED || code === status.UNIMPLEMENTED
-  );
+  return code === status.UNAUTHENTICATED || code === status.PERMISSION_DENIED;
 }

@@ -1,9 +1,8 @@
 /**
- * Takes additional snapshots from feature level 7 on. Only a snapshot moves history out of the memory, and a start replays
+ * Takes additional snapshots. Only a snapshot moves history out of the memory, and a start replays
  * the log after the newest one.
  */
 import { setImmediate } from 'node:timers/promises';
-import { RULES_FOR_LONG_HISTORIES } from '@pact-journal/journal-state/internal/commands';
 import type { RaftNode } from '@pact-journal/raft-core';
 import type { JournalMachine } from '@pact-journal/journal/internal/member';
 import type { Logger } from '../lifecycle/log.ts';
@@ -61,15 +60,16 @@ export class SnapshotPace {
       await this.#take();
   }
 
+  /** Until the level of old data has risen, a snapshot would have the old format, which can keep the history in memory. */
   #hasLevel(): boolean {
-    return this.#options.machine.state.level.applied >= RULES_FOR_LONG_HISTORIES;
+    return !this.#options.machine.state.level.isOutdated;
   }
 
   #check(): void {
     if (this.#isTaking || this.#isStopped || !this.#hasLevel()) return;
     const { state, replayBytes, held } = this.#options.machine;
     const { evictableBytes } = state;
-    // The first snapshot at this level converts the history of the older formats.
+    // The first snapshot after the rise converts the history of the older formats.
     const converts = !this.#hasSeenLevel && evictableBytes > 0 && held?.hasColdSections !== true;
     this.#hasSeenLevel = true;
     if (!converts && evictableBytes < EVICTABLE_BYTES && replayBytes < REPLAY_BYTES) return;

@@ -1,7 +1,7 @@
 /** What a member keeps outside the log, and how it goes from one member to another. */
 import { status } from '@grpc/grpc-js';
 import { journal } from '@pact-journal/journal-proto';
-import { isRpcError, RpcError } from '@pact-journal/rpc-server';
+import { RpcError } from '@pact-journal/rpc-server';
 import { reasonOf } from '@pact-journal/utilities/internal/system';
 import {
   notPossible,
@@ -55,12 +55,6 @@ export function holdingsMethods(
   };
 }
 
-/** A member of an earlier release lacks the method. */
-function ignoreOlder(error: unknown): undefined {
-  if (isRpcError(error) && error.code === Number(status.UNIMPLEMENTED)) return undefined;
-  throw error;
-}
-
 /** Exchanges holdings with another member. */
 export class OtherHoldings {
   readonly #own: OwnHoldings;
@@ -89,24 +83,27 @@ export class OtherHoldings {
   async giveKeys(to: MemberFacts): Promise<void> {
     const { addSecretKey } = journal.SecretServiceDefinition;
     for (const key of this.#own.keys())
-      await this.#client
-        .ask(to, addSecretKey, { key: Buffer.from(key), onlyThisMember: true }, ASK_TIMEOUT_MS)
-        .catch(ignoreOlder);
+      await this.#client.ask(
+        to,
+        addSecretKey,
+        { key: Buffer.from(key), onlyThisMember: true },
+        ASK_TIMEOUT_MS,
+      );
   }
 
   async giveFacts(to: MemberFacts): Promise<void> {
     const { shareFacts } = journal.HardwareServiceDefinition;
     for (let at = 0, page; (page = this.#own.factsPage(at)) !== undefined; at += 1)
-      await this.#client.ask(to, shareFacts, { page }, ASK_TIMEOUT_MS).catch(ignoreOlder);
+      await this.#client.ask(to, shareFacts, { page }, ASK_TIMEOUT_MS);
     const { shareInventories } = journal.UpdateServiceDefinition;
     for (const page of this.#own.inventoryPages())
-      await this.#client.ask(to, shareInventories, { page }, ASK_TIMEOUT_MS).catch(ignoreOlder);
+      await this.#client.ask(to, shareInventories, { page }, ASK_TIMEOUT_MS);
   }
 
   /** Runs {@link OwnHoldings.check} on it. */
   async check(member: MemberFacts): Promise<void> {
     // A connection that never opens has no keepalive.
     await this.#client.ask(member, journal.ClusterServiceDefinition.listMembers, {}, ASK_TIMEOUT_MS);
-    await this.#client.ask(member, methods.checkHoldings, {}, CHECK_TIMEOUT_MS).catch(ignoreOlder);
+    await this.#client.ask(member, methods.checkHoldings, {}, CHECK_TIMEOUT_MS);
   }
 }

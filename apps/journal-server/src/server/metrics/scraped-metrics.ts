@@ -167,14 +167,15 @@ function registerJournalMetrics(
   );
   watched(registry, 'pact_journal_boot_streams_active', 'Boots in progress.', () => boots().bootsActive);
   watched(registry, 'pact_journal_subscribers_active', 'Open subscriptions.', () => boots().subscribers);
-  const refusedBoots = {
-    pact_journal_boots_refused_total: 'Boots that were refused because too many others were in progress.',
-    pact_journal_boot_refusals_total: 'Deprecated name of pact_journal_boots_refused_total.',
-  };
-  for (const [name, help] of Object.entries(refusedBoots))
-    counted(registry, name, help, [], (counter) => {
+  counted(
+    registry,
+    'pact_journal_boots_refused_total',
+    'Boots that were refused because too many others were in progress.',
+    [],
+    (counter) => {
       counter.inc(boots().bootsRefused);
-    });
+    },
+  );
   counted(
     registry,
     'pact_journal_subscribers_cut_off_total',

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { rename, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { CommandResult } from '@pact-journal/journal-state';
-import { COMMAND_SIZE_BYTES_MAX } from '@pact-journal/journal-state/internal/commands';
+import { COMMAND_SIZE_BYTES_MAX, OLDEST_RELEASE } from '@pact-journal/journal-state/internal/commands';
 import {
   RaftError,
   RaftNode,
@@ -30,7 +30,6 @@ import { makeDirectory } from '@pact-journal/utilities/internal/system';
 import {
   GroupLevel,
   JournalGroup,
-  levelOf,
   type JournalClock,
   type JournalMachine,
   type MemberLevel,
@@ -40,6 +39,7 @@ import { formatAddress, type ServerConfig } from '../../config/index.ts';
 import type { Alarms } from '../alarms/alarms.ts';
 import { ServerError } from '../lifecycle/errors.ts';
 import { refuseForeignDirectory } from '../lifecycle/foreign-directory.ts';
+import { refuseHeldLevel } from '../lifecycle/held-level.ts';
 import { refuseOtherMember } from '../lifecycle/other-member.ts';
 import { FoundingVeto } from './founding/founding-veto.ts';
 import { askForMembers, askToJoin } from './joining.ts';
@@ -52,6 +52,9 @@ import { portLimits, limitsOf } from '../rpc/port-limits.ts';
 import { PeerEventLog } from './peer-events.ts';
 import { readdressed } from './readdressed-transport.ts';
 import type { SilentMember } from './silent-members.ts';
+
+/** The format of the data directory at today's feature levels. */
+const DIRECTORY_FORMAT = 3;
 
 export interface RaftGroupOptions {
   readonly config: ServerConfig;
@@ -162,11 +165,7 @@ export class RaftGroup extends JournalGroup {
     const waitsForRoom = new Promise<void>((resolve) => {
       outOfRoom = resolve;
     });
-    const level = new GroupLevel(
-      { id, version, holds: config.cluster.holdFeatureLevel },
-      machine,
-      () => storage.snapshots.latest()?.meta.groupId,
-    );
+    const level = new GroupLevel({ id, version, holds: config.cluster.holdFeatureLevel }, machine);
     const storage: WalStorage = openWalStorage({
       dataDir,
       clusterId: config.cluster.id,
@@ -174,7 +173,8 @@ export class RaftGroup extends JournalGroup {
       entriesPerFile: config.storage.entriesPerFile,
       // Commands are canonical JSON on one line.
       payload: 'json',
-      format: () => level.levels.directoryFormat,
+      // The store never lowers the format, so 1 keeps the directory readable for the release that has written it.
+      format: () => (isNew || level.levels.hasRisen ? DIRECTORY_FORMAT : 1),
       onWarning: ({ message, ...where }) => {
         log.warn(where, message);
         if (where.code === 'writesPaused') outOfRoom();
@@ -215,6 +215,12 @@ export class RaftGroup extends JournalGroup {
       logRetentionEntries: config.storage.retainedEntries,
       logRetentionBytes: config.storage.snapshotIntervalSize,
     });
+    try {
+      if (config.cluster.holdFeatureLevel) refuseHeldLevel(machine.state, storage.log, version);
+    } catch (error) {
+      await node.stop();
+      throw error;
+    }
     level.attach(node, (each) => (each === id ? level.levels.self : levelOfPeer(each, transport)));
     logDataLoss(node, log);
     if (bootstrap !== undefined) logOutdatedFounders(node, bootstrap.members, log);
@@ -413,7 +419,7 @@ export class RaftGroup extends JournalGroup {
 function levelOfPeer(id: number, transport: GrpcTransport): MemberLevel {
   const { features, connected = false } = transport.stats(toNodeId(id)) ?? {};
   const [version, holds] = [features?.softwareVersion ?? '', features?.holds ?? false];
-  return { id, version, level: features && levelOf(features), holds, isConnected: connected };
+  return { id, version, level: features?.level, holds, isConnected: connected };
 }
 
 function withoutReserved(attributes: Member['attributes']): Member['attributes'] {
@@ -440,8 +446,7 @@ function transportFor(
     clusterId: config.cluster.id,
     listen: formatAddress(listen.raft),
     advertise: formatAddress(advertise.raft ?? listen.raft),
-    // The version is only shown. The feature level decides who can be a member.
-    ...(/^\d/u.test(version) ? { release: { version, oldestPeer: '0' } } : {}),
+    ...(/^\d/u.test(version) ? { release: { version, oldestPeer: OLDEST_RELEASE.version } } : {}),
     features: level.announcement,
     limits: { maxEntryBytes: COMMAND_SIZE_BYTES_MAX },
     timeOfDayMs: () => clock.counted(),

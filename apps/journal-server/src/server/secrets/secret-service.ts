@@ -39,7 +39,7 @@ export function secretsFeature(
 }
 
 function secretService(
-  { checkLevel, facts, journal: state, leaderClient, requireLeader, rpc, writer }: ServerMember,
+  { facts, journal: state, leaderClient, requireLeader, rpc, writer }: ServerMember,
   secrets: Secrets,
   backup: BackupExport,
 ): ServiceMethods<typeof methods> {
@@ -92,7 +92,6 @@ function secretService(
         key_id,
       } as const;
       await requireLeader();
-      await checkLevel(command);
       const { failures } = await addKey(request.key, false);
       if (failures.length > 0)
         throw notPossible(

@@ -48,7 +48,7 @@ export function capacityChecks(
   return {
     memoryCheck: {
       last: (propose, envelope) => {
-        const addedBytes = addedBy(envelope.command, group.level.levels.current);
+        const addedBytes = addedBy(envelope.command);
         const refusal = memory.refusal(addedBytes, voters);
         // A repeated request gets its first result.
         if (refusal !== undefined && group.whoLeads() === undefined && !machine.state.knowsRequest(envelope))

@@ -1,6 +1,5 @@
 /** Every member must apply a committed command, so the leader proposes none that could exhaust a member's memory. */
 import { status } from '@grpc/grpc-js';
-import { RULES_NEWEST } from '@pact-journal/journal-state';
 import { aCommit, aRollback, nodes } from '@pact-journal/journal-state/testing';
 import { expect, test } from 'vitest';
 import { Alarms } from '../../../src/server/alarms/alarms.ts';
@@ -66,7 +65,7 @@ test('a value costs memory per node, and a rollback is always possible', () => {
     aCommit(scope, { kernel: { 'vm.a': 1 } }),
   );
   const [one = 0, three, rollback] = [...entries, aRollback('Global', 0)].map((entry) =>
-    addedBy({ type: 'AppendEntry', entry }, RULES_NEWEST),
+    addedBy({ type: 'AppendEntry', entry }),
   );
   expect(one).toBeGreaterThan(0);
   expect([three, rollback]).toEqual([3 * one, 0]);

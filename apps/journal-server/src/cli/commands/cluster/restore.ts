@@ -74,9 +74,6 @@ export function register(program: Command, context: CliContext): void {
         'restore the state at this time, for example 2026-11-24T08:00:00Z',
       ).argParser(parseTime),
     )
-    // Every restore creates a new cluster now. The flag is still accepted for old scripts.
-    .addOption(new Option('--as-new-cluster').hideHelp())
-    .addOption(new Option('--same-cluster-id').hideHelp())
     .option('--exact', 'do not repeat the revocations, removals and erasures after that point')
     .option(
       '--from-cluster <id>',
