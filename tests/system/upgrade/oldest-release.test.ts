@@ -23,7 +23,7 @@ function places(count: number): Promise<NodePlace[]> {
 }
 
 /** Starts a single member, commits, and stops it. Returns its feature level. */
-async function levelAfterCommit(place: NodePlace, flags: Flags): Promise<number | null> {
+async function levelAfterCommit(place: NodePlace, flags: Flags): Promise<unknown> {
   const server = await startHere(place, { ...groupFlags([place]), ...flags }, SILENT);
   const client = new JournalClient({ endpoints: [place.grpc] });
   try {
