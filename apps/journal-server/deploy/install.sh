@@ -76,7 +76,7 @@ install_files() {
   "$root$program" completion bash >"$root$completion"
   cp "$here/deploy/systemd/pact-journal.service" "$root$unit"
   [ -e "$root$config" ] || cp "$here/config/standalone.toml" "$root$config"
-  # Earlier versions linked single pages.
+  # An existing installation can have links to single pages.
   rm -f "$root$docs"/*.md
   for name in config deploy docs; do ln -sfn "$tree/$name" "$root$docs/$name"; done
 }

@@ -80,7 +80,7 @@ export class PolicyCalls extends OverlayCalls {
     author: Identity,
     message: string,
     options: WriteOptions & {
-      /** Changes only these fields, from feature level 14 on. */
+      /** Changes only these fields. */
       readonly fields?: readonly string[];
     } = {},
   ): Promise<PolicyReceipt> {

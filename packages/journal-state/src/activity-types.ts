@@ -2,7 +2,7 @@
 import type { ComputeNodeId, Timestamp } from './basic-types.ts';
 
 /**
- * For each type: the type of its audit record, and its name in timelines. Older clients fail on an unknown type of operation,
+ * For each type: the type of its audit record, and its name in timelines. The stored records use only a few types of operation,
  * so the role of the author tells these apart. `exit` ends a command that was recorded while it ran.
  *
  * @internal

@@ -166,7 +166,7 @@ export interface RolloutStatus {
   readonly undo?: {
     readonly confirmed: number;
     readonly total: number;
-    /** The time of the undo, as long as some nodes have not confirmed it. Members up to 0.19.0 omit it. */
+    /** The time of the undo, as long as some nodes have not confirmed it. */
     readonly since?: string;
     /** The nodes still reboot into the old configuration. */
     readonly rebooting?: true;

@@ -17,7 +17,7 @@ export interface DeliveryOptions {
   readonly reboot_nodes?: readonly ComputeNodeId[] | undefined;
   readonly drain?: boolean | undefined;
   readonly together?: boolean | undefined;
-  /** Does not take over `drain`, `reboot` and `together` from an earlier rollout of the same items. It needs feature level 17. */
+  /** Does not take over `drain`, `reboot` and `together` from an earlier rollout of the same items. */
   readonly no_inherit?: boolean | undefined;
   /** Waits for the rollouts that the change overlaps, instead of replacing their values. */
   readonly queue?: boolean | undefined;

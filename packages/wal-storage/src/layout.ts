@@ -13,7 +13,7 @@ export const DEFAULT_FORMAT = 2;
 
 /**
  * The newest format of snapshots. Format 2 adds sized batches, for records with newlines. A snapshot without them has
- * format 1, because members of earlier versions receive it too.
+ * format 1.
  */
 export const SNAPSHOT_FORMAT_VERSION = 2;
 

@@ -92,7 +92,7 @@ export function applyEncoded(tables: Tables, bytes: Uint8Array): ApplyOutcome {
   return applyEnvelope(tables, json, 0);
 }
 
-/** Older members refuse a command with a newer feature, so each member does that for their versions. */
+/** A stored command with a feature of later rules was refused, and must be refused again in a replay. */
 function commandOf(json: unknown, rules: number): JournalCommand {
   if (rules < RULES_FOR_SITES) refuseSiteFields(json);
   if (rules === 0) refuseManagedPolicy(json);

@@ -54,7 +54,7 @@ export function merged(
 
 /**
  * Returns true if completing a `Modify` could copy fields that a TTL or a rollout is about to change.
- * Older clients send no intent, and their scripts can rely on that copy.
+ * A plain append has no intent, and keeps that copy.
  */
 const canCarryFields = (
   { expirations, rollouts }: Tables,

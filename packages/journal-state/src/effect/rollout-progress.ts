@@ -29,7 +29,7 @@ const NAMES_LENGTH_MAX = 60;
 
 const inUtc = (timestamp: string): string => timestamp.slice(0, 19).replace('T', ' ');
 
-/** Returns what a rollout waits for, and since when. Members up to 0.19.0 report only the first. */
+/** Returns what a rollout waits for, and since when. */
 export function waitWords({ reason, wait }: RolloutStatus, time = inUtc): string {
   const { names = '', since } = wait ?? {};
   const list = names.length > NAMES_LENGTH_MAX ? `${names.slice(0, NAMES_LENGTH_MAX)}…` : names;

@@ -19,13 +19,6 @@ export { parseNodeLimit } from '../parse/waves.ts';
 export * from '../effect/default-rollout.ts';
 export * from '../effect/rollout-progress.ts';
 export {
-  RULES_FOR_OBSERVERS,
-  RULES_FOR_OPEN_CHANGES,
-  RULES_FOR_RESERVATIONS,
-  RULES_FOR_SELECTED_REBOOTS,
-  RULES_FOR_SLURM,
-} from '../parse/rules.ts';
-export {
   finalFindings,
   findingsIn,
   REVIEW_CHECKS,

@@ -63,7 +63,7 @@ export const isAccountId: Rule[0] = (value) =>
 /** As in /etc/shadow. `*` and `!` stand for no password. */
 export const isPasswordHash = (text: string): boolean => /^(?:!?(?:\$[\w+,./=-]*){3,6}|[!*])$/u.test(text);
 
-/** Returns true if the text of an account has a field that needs feature level 12. */
+/** Returns true if the text of an account has a password, or makes a group exclusive. */
 export const hasTakeoverField = (text: string): boolean =>
   /"(?:exclusive|password_variable)"\s*:/u.test(text);
 

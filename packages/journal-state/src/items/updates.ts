@@ -22,7 +22,7 @@ export interface AdoptedUpdates {
 
 export const NO_UPDATES: AdoptedUpdates = { adoptions: [], versions: [] };
 
-/** Older releases skip such a line as a comment. */
+/** Begins the line that lets a successor replace a package. */
 const REPLACED = '#replaced';
 
 const isWord = (text: string): boolean => /^\w[\w.:+-]{0,99}$/u.test(text);

@@ -142,7 +142,7 @@ const fileSpec = objectOf<FileSpec>(
 
 /** Returns undefined if there are no attributes. Only a partial spec, the one of a `Modify`, keeps empty lists. */
 export function parseFileSpec(json: unknown, where: string, isPartial = false): FileSpec | undefined {
-  // The text of a refusal is a part of the digest, so it must not suggest fields that older members lack.
+  // The text of a refusal is a part of the digest, so it must not suggest fields that the rules of a stored command lack.
   for (const name of isRecord(json) ? Object.keys(json) : [])
     if (!Object.hasOwn(FIELDS, name)) refuseField(where, name, OLDER_NAMES);
   const spec = optional(fileSpec)(json, where) ?? {};

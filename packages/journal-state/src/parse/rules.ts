@@ -74,29 +74,14 @@ export const RULES_FOR_TEMPLATE_APPROVALS = 8;
 /** Version 9. */
 export const RULES_FOR_LASTING_DRIFT = 9;
 
-/** Version 10. @internal */
-export const RULES_FOR_MANAGED_NODES = 10;
-
-/** Version 11. A `pact-node` with this level checks its vital signs. @internal */
-export const RULES_FOR_VITAL_SIGNS = 11;
-
-/** Version 12. From this level on, the leader also accepts passwords and exclusive Unix groups. @internal */
-export const RULES_FOR_TAKEOVERS = 12;
-
 /** Version 13. @internal */
 export const RULES_FOR_KEPT_ORIGINS = 13;
 
-/** Version 14. A `pact-node` with this level checks a change without a drain, and reports its jobs. @internal */
+/** Version 14. @internal */
 export const RULES_FOR_BUSY_CLUSTERS = 14;
 
 /** From this version on, the journal merges a change at its commit, and a change can contain policies. @internal */
 export const RULES_FOR_INTENTS = 14;
-
-/** Version 15. A `pact-node` with this level can be an observer. @internal */
-export const RULES_FOR_OBSERVERS = 15;
-
-/** Version 16. @internal */
-export const RULES_FOR_SELECTED_REBOOTS = 16;
 
 /** From this version on, a group's copy of an account is checked against the rollouts in all layers of its nodes. @internal */
 export const RULES_FOR_GROUP_COPIES = 16;
@@ -109,14 +94,8 @@ export function levelOfRules(rules: number): number {
 /** From this version on, the newest intent wins, and rollouts share their drains. @internal */
 export const RULES_FOR_OPEN_CHANGES = 16;
 
-/** A `pact-node` with this level has Slurm support. @internal */
-export const RULES_FOR_SLURM = 16;
-
 /** From this version on, any change can be acknowledged. @internal */
 export const RULES_FOR_OPEN_REMOVALS = 17;
-
-/** Version 17. A `pact-node` with this level can reserve nodes in Slurm, and keeps its drain while it waits for a place. @internal */
-export const RULES_FOR_RESERVATIONS = 17;
 
 /** Version 18. @internal */
 export const RULES_FOR_CLOCK_STEPS = 18;

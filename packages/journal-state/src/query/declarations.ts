@@ -22,10 +22,7 @@ export interface Declaration {
   readonly kept?: true;
   /** The `policy_ref` of the entry that set the value, if `apply` has committed it. It begins with `site:`. */
   readonly site?: string;
-  /**
-   * Set if the value has a TTL: what the scope will declare when all TTLs have ended. The action is `Unset` if that is nothing.
-   * Servers before 0.4.0 never set it.
-   */
+  /** Set if the value has a TTL: what the scope will declare when all TTLs have ended. The action is `Unset` if that is nothing. */
   readonly lasting?: DeltaItem;
   /**
    * The entry that has set or kept the value, if the request asks for it. `over_site`: the site whose item this value replaced

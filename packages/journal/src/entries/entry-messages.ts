@@ -107,7 +107,7 @@ export function* entryMessages(
     for (const piece of piecesOf(written))
       yield messageOf({ ...entry, scope, state_delta: null }, previous, piece);
   } else if (entry === given) {
-    // A released client with a higher limit gets the stored delta.
+    // A client that takes no pieces can have a higher limit, so it gets the stored delta.
     yield messageOf(entry, previous, isEnough ? undefined : emptyPiece(true));
   } else {
     yield messageOf({ ...entry, state_delta: null }, previous, emptyPiece(true));

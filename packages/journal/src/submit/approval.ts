@@ -19,7 +19,7 @@ import type { Planner } from './planner.ts';
 import { checkMayEnd } from './replaced.ts';
 import { subjectOfRequest } from './subject.ts';
 
-/** Returns undefined for a request of a released method, which keeps the form that its client has chosen. */
+/** Returns undefined for a request that did not come through `SubmitChange`, which keeps the form that its client has chosen. */
 function submittedAt(
   state: JournalState,
   sequence: number,

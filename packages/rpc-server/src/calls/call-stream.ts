@@ -14,8 +14,6 @@ export interface CallConnection {
   readonly peer?: TlsPeer | undefined;
   /** See `channelBindingOf`. A worker sets it for a client without a certificate. */
   readonly binding?: string | undefined;
-  /** Calls back after a round trip to the client. */
-  ping(callback: (error: Error | null) => void): boolean;
   /** Enlarges the receive window, if a worker serves the connection. */
   widen?(sizeBytes: number): void;
 }

@@ -47,10 +47,6 @@ class Http1Connection implements CallConnection {
   awaitRequest(): void {
     if (!this.destroyed) this.idle = setTimeout(() => this.socket.destroy(), IDLE_MS).unref();
   }
-
-  ping(): boolean {
-    return false;
-  }
 }
 
 export class Http1Server {

@@ -26,7 +26,6 @@ export type Control =
 /** To the worker. `store`, `task`, and each 0 in `pieces`, have attachments. Other numbers there refer to stored values. */
 export type Order =
   | { readonly type: 'store' | 'forget'; readonly value: number }
-  | { readonly type: 'ping'; readonly connection: number }
   | { readonly type: 'widen'; readonly connection: number; readonly sizeBytes: number }
   | StreamOrder
   | TaskOrder;
@@ -57,7 +56,6 @@ export type ConnectionNotice = { readonly connection: number } & (
       readonly binding: string | undefined;
     }
   | { readonly type: 'call'; readonly stream: number; readonly headers: IncomingHttpHeaders }
-  | { readonly type: 'pong'; readonly failed: boolean }
   | { readonly type: 'flood'; readonly reason: FloodReason | 'stalled' }
   | { readonly type: 'handshakeFailed'; readonly message: string; readonly code: string | undefined }
   | { readonly type: 'gone' }

@@ -152,13 +152,7 @@ export class Relay {
       else this.#stored.delete(order.value);
       return;
     }
-    const { connection } = order;
-    const session = this.#connections.get(connection)?.session;
-    if (order.type === 'widen') return widen(session, order.sizeBytes);
-    const pong = (error: unknown): void =>
-      this.#channel.send({ type: 'pong', connection, failed: error !== null });
-    if (session?.destroyed === false) session.ping(pong);
-    else pong(undefined);
+    widen(this.#connections.get(order.connection)?.session, order.sizeBytes);
   }
 
   #ofStream(order: StreamOrder, take: Take): void {

@@ -23,7 +23,6 @@ export class RelayedConnection implements CallConnection {
   binding: string | undefined;
   readonly #id: number;
   readonly #channel: Channel<Order, Notice>;
-  readonly #pings: ((error: Error | null) => void)[] = [];
 
   constructor(id: number, socket: Socket, channel: Channel<Order, Notice>) {
     this.#id = id;
@@ -33,16 +32,6 @@ export class RelayedConnection implements CallConnection {
 
   get destroyed(): boolean {
     return this.socket.destroyed;
-  }
-
-  ping(callback: (error: Error | null) => void): boolean {
-    this.#pings.push(callback);
-    this.#channel.send({ type: 'ping', connection: this.#id });
-    return true;
-  }
-
-  pong(failed: boolean): void {
-    this.#pings.shift()?.(failed ? new Error('the ping has failed') : null);
   }
 
   widen(sizeBytes: number): void {

@@ -136,8 +136,6 @@ export class Worker {
           new RelayedStream(notice.stream, connection, this.#link),
           notice.headers,
         );
-      case 'pong':
-        return connection.pong(notice.failed);
       case 'flood':
         return this.#listener.onFlood(socket, notice.reason);
       case 'handshakeFailed': {

@@ -99,10 +99,6 @@ async function revoke(context: CliContext, name: string, flags: RevokeFlags): Pr
   );
   const principal = certifiedPrincipal(name);
   const { texts = [] } = unfinished ?? {};
-  if (unfinished === undefined)
-    context.out.warn(
-      `this cluster is too old to end the unfinished changes of ${principal}: look at "pact-journal rollout status" and "pact-journal policy approvals"`,
-    );
   if (context.globals.json)
     return context.out.json({
       principal,

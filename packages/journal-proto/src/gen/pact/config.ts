@@ -315,7 +315,7 @@ export interface FileDelta {
   template: boolean;
   /** The content before the change was a template. An addition of this project. */
   previousTemplate: boolean;
-  /** More attributes. They need feature level 5. An addition of this project. */
+  /** More attributes. An addition of this project. */
   details:
     | FileDetails
     | undefined;
@@ -381,7 +381,7 @@ export interface FileDetails {
   comment?:
     | string
     | undefined;
-  /** `run` follows the start of these units. It needs feature level 12, like the next two fields. */
+  /** `run` follows the start of these units. */
   waitFor:
     | UnitList
     | undefined;
@@ -393,7 +393,7 @@ export interface FileDetails {
   part?:
     | string
     | undefined;
-  /** In a rollout, a node drains before the file changes. It needs feature level 14, like the next field. */
+  /** In a rollout, a node drains before the file changes. */
   drain?:
     | boolean
     | undefined;

@@ -22,7 +22,7 @@ import { Identity, Scope } from "./config.ts";
 
 /** The content of a file. */
 export interface StoreContentRequest {
-  /** At most 16 MiB. 8 MiB at feature level 6, and 1 MiB below it. */
+  /** At most 16 MiB. */
   content: Uint8Array;
   /** The author. If authentication is on, the server takes the author from the token. */
   author:

@@ -175,7 +175,7 @@ export interface NodePoll {
   booted?:
     | number
     | undefined;
-  /** The feature level of its `pact-node`. Missing before level 10. */
+  /** The feature level of its `pact-node`. Missing if it reports none. */
   level?: number | undefined;
 }
 

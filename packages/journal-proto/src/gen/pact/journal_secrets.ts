@@ -1107,7 +1107,7 @@ export const EraseContentResponse: MessageFns<EraseContentResponse> = {
   },
 };
 
-/** Encrypts the contents of secret files, and erases contents. Only for administrators. It needs feature level 7. */
+/** Encrypts the contents of secret files, and erases contents. Only for administrators. */
 export type SecretServiceDefinition = typeof SecretServiceDefinition;
 export const SecretServiceDefinition = {
   /**

@@ -36,7 +36,7 @@ export interface RevokeUserResponse {
   sequence?:
     | number
     | undefined;
-  /** What has happened to the user's unfinished changes. Missing if the server is too old to end them. */
+  /** What has happened to the user's unfinished changes. */
   unfinished?: UnfinishedOutcomes | undefined;
 }
 
@@ -251,7 +251,7 @@ export const UnfinishedOutcomes: MessageFns<UnfinishedOutcomes> = {
   },
 };
 
-/** Revokes the certificates of users. Only for administrators. It needs feature level 7. */
+/** Revokes the certificates of users. Only for administrators. */
 export type UserServiceDefinition = typeof UserServiceDefinition;
 export const UserServiceDefinition = {
   /**

@@ -130,15 +130,15 @@ export interface VClusterPolicy {
   ignoredSigns?:
     | TextList
     | undefined;
-  /** Makes changes rollouts by default. It needs feature level 14. If an update lacks it, it stays. */
+  /** Makes changes rollouts by default. If an update lacks it, it stays. */
   rollout?:
     | RolloutPolicy
     | undefined;
-  /** The nodes that test each wave from outside. It needs feature level 15. If an update lacks it, it stays. */
+  /** The nodes that test each wave from outside. If an update lacks it, it stays. */
   observers?:
     | TextList
     | undefined;
-  /** An unknown result of these checks pauses a rollout. It needs feature level 15. If an update lacks it, it stays. */
+  /** An unknown result of these checks pauses a rollout. If an update lacks it, it stays. */
   requiredChecks?: TextList | undefined;
 }
 
@@ -160,7 +160,7 @@ export interface RolloutPolicy {
   healthySeconds?:
     | number
     | undefined;
-  /** How many nodes can stop accepting jobs at a time, such as `100` or `25%`. It needs feature level 17. */
+  /** How many nodes can stop accepting jobs at a time, such as `100` or `25%`. */
   maxDraining?: string | undefined;
 }
 
@@ -188,7 +188,7 @@ export interface UpdatePolicyRequest {
     | undefined;
   /** A message from the author. */
   message: string;
-  /** Changes only these fields. Below feature level 14, or if it is missing, the policy is replaced. */
+  /** Changes only these fields. If it is missing, the policy is replaced. */
   fields?: TextList | undefined;
 }
 
