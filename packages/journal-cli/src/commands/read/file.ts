@@ -3,7 +3,6 @@ import { canonicalKey, type EntrySeq } from '@pact-journal/journal-state';
 import type { Command } from 'commander';
 import { withJournal } from '../../connection/journal.ts';
 import type { CliContext } from '../../context.ts';
-import { CliError } from '../../errors.ts';
 import { addScopeOptions, parseSequence, requiredScope, type ScopeFlags } from '../../options.ts';
 
 export function register(program: Command, context: CliContext): void {
@@ -18,12 +17,9 @@ export function register(program: Command, context: CliContext): void {
       const scope = requiredScope(flags);
       await withJournal(context, async (journal) => {
         const key = canonicalKey('files', path);
-        const found = await (flags.asOf === undefined
+        const { content, hash } = await (flags.asOf === undefined
           ? journal.file(scope, key)
           : journal.pastFile(scope, key, flags.asOf));
-        if (found === undefined)
-          throw new CliError('refused', '--as-of: the server is older than 0.4.0: upgrade it');
-        const { content, hash } = found;
         if (context.globals.json)
           context.out.json({ content: Buffer.from(content).toString('base64'), hash });
         else context.out.content(content);
