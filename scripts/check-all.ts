@@ -16,6 +16,8 @@ const REST: Checks = {
   'wire contract formatting': ['buf', 'format', '--diff', '--exit-code'],
   'generated code is current': ['node', 'scripts/generate.mjs', '--check'],
   'API reference is current': ['node', 'scripts/api.mjs', '--check'],
+  'exports of the last release': ['node', 'scripts/check-exports.ts'],
+  'wire contract of the last release': ['node', 'scripts/check-wire.ts'],
   'import directions': [
     'depcruise',
     '--config=.dependency-cruiser.mjs',

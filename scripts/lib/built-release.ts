@@ -9,12 +9,17 @@ export const BUILT_RELEASES =
   process.env['PACT_BUILT_RELEASES'] ??
   join(process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache'), 'pact-journal', 'releases');
 
-/** Returns the directory of a built checkout of this commit or tag. Ends the process if it cannot be built. */
-export function builtRelease(name: string): string {
+/** Returns the full hash of this commit or tag. Ends the process if the history lacks it. */
+export function commitOf(name: string): string {
   const found = capture('git', ['rev-parse', '--verify', '--quiet', '--end-of-options', `${name}^{commit}`]);
   if (found.code !== 0)
     fail(`${name} is no commit of this repository: name a release, or run git fetch --unshallow`);
-  const commit = found.stdout.trim();
+  return found.stdout.trim();
+}
+
+/** Returns the directory of a built checkout of this commit or tag. Ends the process if it cannot be built. */
+export function builtRelease(name: string): string {
+  const commit = commitOf(name);
   const directory = join(BUILT_RELEASES, commit);
   const stamp = join(directory, '.built');
   if (existsSync(stamp)) return directory;
