@@ -210,15 +210,14 @@ const pure = [
     name: 'raft-core-has-no-dependencies',
     severity: 'error',
     from: { path: '^packages/raft-core/src/' },
-    to: { pathNot: '^packages/raft-core/src/' },
+    to: { pathNot: ['^packages/raft-core/src/', '^crypto$'] },
   },
   {
     name: 'journal-state-is-pure',
-    comment:
-      'The state machine imports no Node module and no native code: it must run anywhere, the same everywhere.',
+    comment: 'The state machine imports no module of Node that can reach a clock, a file or the network.',
     severity: 'error',
     from: { path: '^packages/journal-state/src/', pathNot: onlyOnNode },
-    to: { dependencyTypes: ['core'] },
+    to: { dependencyTypes: ['core'], pathNot: '^crypto$' },
   },
   {
     name: 'the-decisions-of-pact-node-are-pure',
@@ -228,8 +227,8 @@ const pure = [
     to: { path: '^apps/pact-node/src/(?!follow/decide/)', dependencyTypesNot: ['type-only'] },
   },
   {
-    name: 'journal-state-works-without-node',
-    comment: 'What is only for Node is an entry of its own, on top of the rest.',
+    name: 'journal-state-works-without-threads',
+    comment: 'What needs threads or the console is an entry of its own, on top of the rest.',
     severity: 'error',
     from: { path: '^packages/journal-state/src/', pathNot: onlyOnNode },
     to: { path: onlyOnNode },
@@ -258,11 +257,9 @@ export default {
       name: 'no-development-dependencies-in-shipped-code',
       severity: 'error',
       from: { path: '^packages/[^/]+/src/', pathNot: '/src/testing/' },
-      // tsup copies @noble/hashes into journal-state, because its newest version cannot be used in CommonJS.
       to: {
         dependencyTypes: ['npm-dev'],
         dependencyTypesNot: ['npm', 'npm-peer', 'type-only'],
-        pathNot: 'node_modules/@noble/hashes/',
       },
     },
     {

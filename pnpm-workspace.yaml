@@ -15,8 +15,6 @@ catalog:
   '@grpc/proto-loader': 0.8.1
   '@grpc/reflection': 1.0.4
   '@huggingface/jinja': 0.5.13
-  '@noble/hashes': 2.4.0
-  '@node-rs/crc32': ^1.10.8
   '@peculiar/x509': 2.2.0
   '@tanstack/preact-query': 5.107.1
   '@types/node': 24.19.2

@@ -10,7 +10,7 @@ import { build, type Plugin } from 'esbuild';
 import { fail, root } from './workspace.mjs';
 
 /** These packages load files by computed names, or are large and rarely used. */
-const LEFT_OUTSIDE = /^(?:@node-rs\/crc32|jsonc-parser|@aws-sdk\/.*)$/;
+const LEFT_OUTSIDE = /^(?:jsonc-parser|@aws-sdk\/.*)$/;
 
 const replacements = process.env['PACT_BUNDLE_SOURCES'];
 const replaced = JSON.parse(replacements === undefined ? '{}' : readFileSync(replacements, 'utf8')) as Record<

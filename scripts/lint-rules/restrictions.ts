@@ -16,7 +16,6 @@ const PURE = [
 const ONLY_ON_NODE = ['packages/journal-state/src/node/**/*.ts'];
 const IMPURE_GLOBALS = [
   'process',
-  'Buffer',
   'performance',
   'crypto',
   'setTimeout',
@@ -147,16 +146,25 @@ export const RESTRICTIONS: OxlintOverride[] = [
         'error',
         ...SKIPPED_TESTS,
         { object: 'Math', property: 'random', message: 'Chance comes in as a seeded generator.' },
+        ...['allocUnsafe', 'allocUnsafeSlow'].map((property) => ({
+          object: 'Buffer',
+          property,
+          message: 'Its content depends on the process.',
+        })),
       ],
       'no-restricted-imports': [
         'error',
-        { patterns: [{ regex: '^node:', message: 'This folder is pure.' }] },
+        {
+          paths: [{ name: 'node:crypto', allowImportNames: ['hash'], message: 'This folder is pure.' }],
+          patterns: [{ group: ['node:*', 'node:*/*', '!node:crypto'], message: 'This folder is pure.' }],
+        },
       ],
       'pact/no-restricted-syntax': [
         'error',
         {
+          // `new Date(ms).toISOString()` reads neither the clock nor the time zone.
           selector:
-            "NewExpression[callee.name='Date'], CallExpression[callee.object.name='Date'][callee.property.name='now']",
+            "NewExpression[callee.name='Date']:not(MemberExpression[property.name='toISOString'] > NewExpression[arguments.length=1]), CallExpression[callee.name='Date'], CallExpression[callee.object.name='Date'][callee.property.name='now']",
           message: 'Time comes in as data.',
         },
         {

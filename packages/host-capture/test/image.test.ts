@@ -20,6 +20,12 @@ test('sysctls are those that administrators have set, in the order of sysctl --s
   expect(leftOut).toEqual([{ kind: 'kernel', reason: 'pattern for several parameters', count: 1 }]);
 });
 
+test('a mount that is not UTF-8 is left out', async () => {
+  put('etc/fstab', String.raw`a:/m\374 /m nfs ro 0 0`);
+  const { delta, leftOut } = await captureHost({ root, include: ['mounts'] });
+  expect([delta.mounts, leftOut]).toEqual([[], [{ kind: 'mounts', reason: 'not UTF-8', count: 1 }]]);
+});
+
 test('mounts come from fstab and from units, which win', async () => {
   put(
     'etc/fstab',

@@ -49,6 +49,10 @@ describe('unescapeOctal', () => {
     expect(unescapeOctal(String.raw`caf\303\251`)).toBe('café');
   });
 
+  test('marks a byte that is not UTF-8', () => {
+    expect(unescapeOctal(String.raw`caf\351`)).toBe('caf\uFFFD');
+  });
+
   test('keeps a backslash without an escape', () => {
     expect(unescapeOctal(String.raw`a\9b\4`)).toBe(String.raw`a\9b\4`);
   });

@@ -1,6 +1,6 @@
 /** Computes the state at a point from a snapshot and the log after it. Verifies every hash. */
 import { isJournalStateError, JournalState } from '@pact-journal/journal-state';
-import { nativeSha256, restoreJournal } from '@pact-journal/journal-state/node';
+import { restoreJournal } from '@pact-journal/journal-state/node';
 import type { Entry, StoredSnapshot } from '@pact-journal/raft-core';
 import type { DirectorySnapshotStore } from '@pact-journal/wal-storage';
 import type { HeldSnapshot } from '@pact-journal/wal-storage/internal/history';
@@ -101,7 +101,7 @@ export class Replay {
 
   /** Returns the state of a new cluster. */
   static fromNothing(): Replay {
-    return new Replay(new JournalState({ sha256: nativeSha256 }), 1, 1);
+    return new Replay(new JournalState(), 1, 1);
   }
 
   /** Returns a state that this program has not created with its own log. */

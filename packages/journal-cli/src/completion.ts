@@ -1,6 +1,7 @@
 /** Generates completion scripts for shells from the commands and options of the program. */
 import type { Command, Option } from 'commander';
 import { SITE_KINDS } from '@pact-journal/journal-state/internal/effect';
+import { shellWord } from '@pact-journal/utilities/internal/text';
 import { KIND_WORDS, takesKind } from './kind-words.ts';
 import { isOptionOf } from './kinds.ts';
 
@@ -120,7 +121,7 @@ complete -o default -F ${FUNCTION} pact-journal
 
 function zsh(nodes: readonly CompletionNode[]): string {
   const describe = (name: string, summary: string) =>
-    shellQuote(`${name.replaceAll(':', '\\:')}:${oneLine(summary)}`);
+    shellWord(`${name.replaceAll(':', '\\:')}:${oneLine(summary)}`);
   const cases = nodes.map((node) => {
     const commands = node.commands.map((command) => describe(command.name, command.summary));
     const options = node.options.map((option) => describe(option.long, option.summary));
@@ -149,20 +150,20 @@ compdef ${FUNCTION} pact-journal
 
 function fish(nodes: readonly CompletionNode[]): string {
   const lines = nodes.flatMap((node) => {
-    const condition = shellQuote(`${FUNCTION}_at ${node.path.join(' ')}`.trim());
+    const condition = shellWord(`${FUNCTION}_at ${node.path.join(' ')}`.trim());
     const commands = node.commands.map(
       ({ name, summary }) =>
-        `complete -c pact-journal -n ${condition} -f -a ${name} -d ${shellQuote(oneLine(summary))}`,
+        `complete -c pact-journal -n ${condition} -f -a ${name} -d ${shellWord(oneLine(summary))}`,
     );
     const options = node.options.map((option) => {
       const short = option.short === undefined ? '' : ` -s ${option.short.replace(/^-+/u, '')}`;
       const value = option.takesValue ? ' -r' : '';
       const long = option.long.replace(/^-+/u, '');
-      return `complete -c pact-journal -n ${condition} -l ${long}${short}${value} -d ${shellQuote(oneLine(option.summary))}`;
+      return `complete -c pact-journal -n ${condition} -l ${long}${short}${value} -d ${shellWord(oneLine(option.summary))}`;
     });
     return [...commands, ...options];
   });
-  const paths = nodes.filter((node) => node.path.length > 0).map((node) => shellQuote(node.path.join(' ')));
+  const paths = nodes.filter((node) => node.path.length > 0).map((node) => shellWord(node.path.join(' ')));
   return `# fish completion of pact-journal: pact-journal completion fish | source
 function ${FUNCTION}_at
   set -l path
@@ -175,10 +176,6 @@ function ${FUNCTION}_at
 end
 ${lines.join('\n')}
 `;
-}
-
-function shellQuote(text: string): string {
-  return `'${text.replaceAll("'", "'\\''")}'`;
 }
 
 function oneLine(text: string): string {

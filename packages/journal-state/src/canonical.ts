@@ -1,16 +1,10 @@
 import stableStringify from 'fast-json-stable-stringify';
-import { sha256 as nobleSha256 } from '@noble/hashes/sha2.js';
 
 /**
  * Returns the SHA-256 (FIPS 180-4) of the bytes, as 32 bytes or as 64 lower-case hexadecimal digits. Must not keep or
  * change its argument.
  */
 export type Sha256 = (bytes: Uint8Array) => Uint8Array | string;
-
-/**
- * SHA-256 in JavaScript. A native implementation is several times as fast: see the option `sha256` of `JournalState`.
- */
-export const pureSha256: Sha256 = (bytes) => nobleSha256(bytes);
 
 /** Encodes a value as canonical JSON: sorted keys and no white space. */
 export function canonicalJson(value: unknown): string {
@@ -82,9 +76,6 @@ export const HASH_SCHEME = 'sha256:';
 export function formatHash(digest: Uint8Array | string): string {
   return `${HASH_SCHEME}${typeof digest === 'string' ? digest : toHex(digest)}`;
 }
-
-/** The hash of no bytes. It stands for the predecessor of the first record in a chain. */
-export const EMPTY_HASH = formatHash(pureSha256(new Uint8Array(0)));
 
 const HASH = /^sha256:[0-9a-f]{64}$/u;
 

@@ -81,10 +81,7 @@ import { originFinder } from './query/declaration-origins.ts';
 
 /** The options of a new `JournalState`. */
 export interface JournalStateOptions {
-  /**
-   * The default is written in JavaScript. On Node, use `nativeSha256` of `@pact-journal/journal-state/node`, which is
-   * ten times as fast.
-   */
+  /** Replaces the SHA-256 of `node:crypto`. */
   readonly sha256?: Sha256;
 }
 

@@ -23,6 +23,10 @@ describe('timestamps', () => {
     );
   });
 
+  it('have a year of five digits for a deadline after 9999', () => {
+    expect(msToTimestamp(Date.UTC(10_000, 0, 1))).toBe('10000-01-01T00:00:00.000Z');
+  });
+
   it.each([
     ['2026-11-24T08:00:00Z', '2026-11-24T08:00:00.000Z'],
     ['2026-11-24T08:00:00.1Z', '2026-11-24T08:00:00.100Z'],

@@ -155,6 +155,7 @@ test.each<[Format, string, string]>([
     `kernel:\n  vm.a: ${value}`,
     'site: kernel vm.a: expected a value such as',
   ]),
+  ['fstab', 'nas:/m\\374 /m nfs ro 0 0', 'an octal escape is not UTF-8'],
   ['yaml', 'kernel: {<<: *none}', 'needs an earlier table'],
   ['yaml', 'kernel: &a {vm: *a}', 'inside its own anchor'],
   ['yaml', 'network: {eth0: {addresses: [10.0.0.1]}}', 'eth0: addresses: expected an address such as'],

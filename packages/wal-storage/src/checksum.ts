@@ -20,7 +20,7 @@ export function putHex32(bytes: Uint8Array, at: number, value: number): void {
 
 /** Returns the CRC32C of `bytes`. To continue an earlier checksum, pass it as `seed`. */
 export function checksum(bytes: Uint8Array, seed = 0): number {
-  return bytes.length === 0 ? seed : crc32c(bytes, seed);
+  return crc32c(bytes, seed);
 }
 
 /**

@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { parse, TomlError } from 'smol-toml';
-import { tomlReason } from '@pact-journal/site-config/internal/text';
+import { tomlKeysIn, tomlReason, type LocatedKey } from '@pact-journal/site-config/internal/text';
 import { systemCode } from '@pact-journal/utilities/internal/system';
 import { ConfigError } from './errors.ts';
 
@@ -30,13 +30,16 @@ export async function readToml(path: string): Promise<TomlSource> {
       { cause: error },
     );
   }
-  return parseToml(path, source);
+  const table = parseToml(path, source);
+  // A second parser finds the lines. If it refuses the text, the messages only lack them.
+  const keys = await tomlKeysIn(source).catch(() => []);
+  return { path, table, where: (keyPath) => locate(path, keys, keyPath) };
 }
 
 /** Parses TOML text. `path` is only used in messages. Throws a {@link ConfigError} with the code `syntax`. */
-export function parseToml(path: string, source: string): TomlSource {
+function parseToml(path: string, source: string): TomlSource['table'] {
   try {
-    return { path, table: parse(source), where: (keyPath) => locate(path, source, keyPath) };
+    return parse(source);
   } catch (error) {
     if (!(error instanceof TomlError)) throw error;
     const message = `invalid TOML: ${tomlReason(error)}`;
@@ -45,32 +48,11 @@ export function parseToml(path: string, source: string): TomlSource {
   }
 }
 
-/**
- * Finds the line of a key by searching headers and assignments. For unusual forms, such as a key in an inline table,
- * it returns the line of the nearest table or key above.
- */
-function locate(path: string, source: string, keyPath: readonly string[]): string {
-  const wanted = keyPath.filter((part) => !/^\d+$/.test(part));
-  let header: readonly string[] = [];
-  let nearest: { readonly line: number; readonly depth: number } | undefined;
-  for (const [index, text] of source.split('\n').entries()) {
-    const headerText = /^\s*\[\[?([^\]]+)\]\]?\s*(#.*)?$/.exec(text)?.[1];
-    const keyText = /^\s*([\w."'-]+)\s*=/.exec(text)?.[1];
-    if (headerText !== undefined) header = splitKey(headerText);
-    const here =
-      headerText !== undefined
-        ? header
-        : keyText !== undefined
-          ? [...header, ...splitKey(keyText)]
-          : undefined;
-    if (here === undefined || here.length > wanted.length || !here.every((part, at) => part === wanted[at]))
-      continue;
-    if (nearest === undefined || here.length > nearest.depth)
-      nearest = { line: index + 1, depth: here.length };
-  }
+/** Returns the place of a key, or of the nearest key above it. A number in `keyPath` is a position in an array. */
+function locate(path: string, keys: readonly LocatedKey[], keyPath: readonly string[]): string {
+  const wanted = keyPath.map((part) => part.replace(/^\d+$/u, '[$&]'));
+  const [nearest] = keys
+    .filter((key) => key.path.every((part, at) => part === wanted[at]))
+    .sort((one, other) => other.path.length - one.path.length);
   return nearest === undefined ? path : `${path}:${String(nearest.line)}`;
-}
-
-function splitKey(text: string): readonly string[] {
-  return text.split('.').map((part) => part.trim().replace(/^["']|["']$/g, ''));
 }

@@ -6,6 +6,7 @@ import {
   signName,
   uncheckedLine,
 } from '@pact-journal/boot-files/internal/protocol';
+import { shellWord } from '@pact-journal/utilities/internal/text';
 import { kindOf } from '../kinds/table.ts';
 import { failedWith, messageOf, say } from '../messages.ts';
 import { groupedBy, type Scene } from '../scene.ts';
@@ -106,7 +107,7 @@ const lossOf = (name: string): string =>
 
 /** Ends the message about a loss with the option that accepts it, quoted for a shell. */
 function withRemedy(text: string, sign: string): string {
-  const word = /^[\w:/.@+-]+$/u.test(sign) ? sign : `'${sign.replaceAll("'", String.raw`'\''`)}'`;
+  const word = shellWord(sign);
   const logs = sign.startsWith('unit:')
     ? `; for the cause, see the unit's log on the node: journalctl -u ${word.replace('unit:', '')}`
     : '';

@@ -1,5 +1,4 @@
 /** The command diff. */
-import { isUtf8 } from 'node:buffer';
 import { FILE, keyIn, type ItemOf } from '@pact-journal/boot-files/internal/protocol';
 import { differenceLines, type Difference } from '../apply/outcome.ts';
 import type { Bundle } from '../bundle/bundle.ts';
@@ -66,7 +65,8 @@ async function printChangedLines(
   if (present.includes(0) || declared.includes(0))
     return print(`Binary files ${path} (declared) and ${path} differ`);
   const { structuredPatch } = await import('diff');
-  const encoding = isUtf8(present) && isUtf8(declared) ? 'utf8' : 'latin1';
+  // Latin-1 has one character per byte, so the output has the bytes of the files, whatever their encoding.
+  const encoding = 'latin1';
   const patch = structuredPatch('', '', declared.toString(encoding), present.toString(encoding), '', '', {
     context: 3,
     timeout: DIFF_TIMEOUT_MS,

@@ -16,6 +16,7 @@ export function imageMounts(source: CaptureSource): readonly DeltaItem[] {
   for (const item of mounts) {
     const options = item.spec !== undefined && 'options' in item.spec ? item.spec.options : '';
     if (hasSecret(`${item.value ?? ''} ${options ?? ''}`)) source.leftOut.add('mounts', 'secret in options');
+    else if (JSON.stringify(item).includes('\uFFFD')) source.leftOut.add('mounts', 'not UTF-8');
     else items.push(item);
   }
   return sortedByKey(items);

@@ -9,7 +9,6 @@ import {
   TTL_SECONDS_MIN,
   type JournalState,
 } from '@pact-journal/journal-state';
-import { nativeSha256 } from '@pact-journal/journal-state/node';
 import {
   enrollmentOf,
   entryOf,
@@ -39,7 +38,7 @@ type Table = (typeof TABLES)[number];
 const ENTRY_BYTES_MIN = 50;
 
 export class RustJournalBuilder {
-  readonly #journal = new ImportBuilder({ sha256: nativeSha256 });
+  readonly #journal = new ImportBuilder();
   /** What is missing because a file is damaged, one line each. */
   readonly lost: string[] = [];
   /** What our journal cannot store as it was, one line each. */

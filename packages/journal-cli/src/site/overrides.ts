@@ -3,9 +3,7 @@ import { foldNames, nodesIn } from '@pact-journal/journal-state';
 import { siteKey } from '@pact-journal/journal-state/internal/effect';
 import type { Site } from '@pact-journal/site-config/internal/files';
 import { overridesOf, type Override, type Plan, type Present } from '@pact-journal/site-config/internal/plan';
-
-const quoted = (word: string): string =>
-  /^[\w@%+=:,./-]+$/u.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;
+import { shellWord } from '@pact-journal/utilities/internal/text';
 
 /** Returns one warning per item and overriding entry. `present` needs the origins of its declarations. */
 export function overrideWarnings(present: Present, plan: Plan, site?: Site): readonly string[] {
@@ -28,12 +26,12 @@ function warningOf({ declaration, hidesChange, isInPlace }: Override, nodes: str
   const cause = `${entry}${kept ? ', a rollback,' : ''} overrides it${lasting ? ' until its TTL ends' : ''}`;
   const remedy = isInPlace
     ? 'apply the site with --overwrite'
-    : `run "pact-journal unset ${kind} ${quoted(key)} ${scopeFlag(declaration, nodes)}"`;
+    : `run "pact-journal unset ${kind} ${shellWord(key)} ${scopeFlag(declaration, nodes)}"`;
   return `${kind} ${key}: ${hidesChange ? 'this change' : 'the site'} has no effect on ${nodes}: ${cause}. To end that, ${remedy}`;
 }
 
 function scopeFlag({ group, scope }: Override['declaration'], nodes: string): string {
-  if (group !== undefined) return `--group ${quoted(group)}`;
+  if (group !== undefined) return `--group ${shellWord(group)}`;
   if (scope === 'Global') return '--global';
-  return 'VCluster' in scope ? `--vcluster ${quoted(scope.VCluster)}` : `--node ${quoted(nodes)}`;
+  return 'VCluster' in scope ? `--vcluster ${shellWord(scope.VCluster)}` : `--node ${shellWord(nodes)}`;
 }

@@ -4,7 +4,7 @@ export { writeCommand } from '../apply/envelope.ts';
 export { sizeBytesMaxOf } from '../apply/commands.ts';
 export { missingFeature } from '../apply/features.ts';
 export { exceedsSmallLimits } from '../apply/large.ts';
-export { decodeBase64, decodeBase64With } from '../base64.ts';
+export { decodeBase64 } from '../base64.ts';
 export * from '../limits.ts';
 export { parseChange } from '../parse/change.ts';
 export * from '../parse/change-parts.ts';

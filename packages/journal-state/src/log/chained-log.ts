@@ -1,5 +1,4 @@
 import {
-  EMPTY_HASH,
   HASH_SCHEME,
   HASH_TEXT_LENGTH,
   encodeUtf8,
@@ -7,6 +6,7 @@ import {
   formatHash,
   toHex,
 } from '../canonical.ts';
+import { EMPTY_HASH } from '../sha256.ts';
 import type { Sha256 } from '../canonical.ts';
 import { findBrokenLink, HASH_FIELD_LENGTH, HASH_FIELD_OPEN } from './chain-stretch.ts';
 import { hasFoldedLists } from '../parse/folded-lists.ts';

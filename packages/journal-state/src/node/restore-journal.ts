@@ -3,7 +3,6 @@ import type { JournalState } from '../journal-state.ts';
 import { RestoreBuilder } from '../import/restore-builder.ts';
 import type { RestoreOptions } from '../import/restore-builder.ts';
 import { RestoreThread } from './restore-thread.ts';
-import { nativeSha256 } from './native-sha256.ts';
 
 /** The sections of a snapshot, in the order in which they were written. */
 export type SnapshotSections = AsyncIterable<{
@@ -31,7 +30,6 @@ export async function restoreJournal(
   };
   const builder = new RestoreBuilder({
     ...options,
-    sha256: nativeSha256,
     verifyLater: (stretch) => thread.verify(stretch),
     allocate: (sizeBytes) => thread.allocate(sizeBytes),
   });

@@ -3,7 +3,7 @@ import { Worker } from 'node:worker_threads';
 import { SEGMENT_SIZE_BYTES_MAX } from '../limits.ts';
 import { findBrokenLink } from '../log/chain-stretch.ts';
 import type { ChainStretch } from '../log/chain-stretch.ts';
-import { nativeSha256 } from './native-sha256.ts';
+import { nativeSha256 } from '../sha256.ts';
 import type { RestoreReply, RestoreRequest } from './restore-worker.ts';
 
 /** Verifying less than this takes less time than starting a thread. */

@@ -2,7 +2,7 @@
 import { parentPort } from 'node:worker_threads';
 import { findBrokenLink } from '../log/chain-stretch.ts';
 import type { ChainStretch } from '../log/chain-stretch.ts';
-import { nativeSha256 } from './native-sha256.ts';
+import { nativeSha256 } from '../sha256.ts';
 
 /** A request to the thread: new memory, or the check of a stretch. The thread returns the memory of the stretch. */
 export type RestoreRequest =

@@ -4,7 +4,8 @@
 import type * as FastCheck from 'fast-check';
 import { TTL_SECONDS_MAX, TTL_SECONDS_MIN } from '../limits.ts';
 import { encodeBase64 } from '../base64.ts';
-import { encodeUtf8, formatHash, pureSha256 } from '../canonical.ts';
+import { encodeUtf8, formatHash } from '../canonical.ts';
+import { nativeSha256 } from '../sha256.ts';
 import { ENTRY_TYPES } from '../parse/entry.ts';
 import { CONFIG_STATES } from '../parse/command.ts';
 import { defaultPolicy } from '../parse/policy.ts';
@@ -314,7 +315,7 @@ function overlays(fc: Fc): Arbitrary<JournalCommand> {
     })
     .map(({ vcluster_id, version, text, damaged }) => {
       const bytes = encodeUtf8(text);
-      const checksum = damaged === 0 ? 'sha256:00' : formatHash(pureSha256(bytes));
+      const checksum = damaged === 0 ? 'sha256:00' : formatHash(nativeSha256(bytes));
       const overlay = {
         vcluster_id,
         version,

@@ -1,6 +1,7 @@
 /** The sections with the logs and columns of the history. In format 5, the open parts come first, and the cold ones last. */
 import { decodeBase64 } from '../base64.ts';
-import { decodeUtf8, EMPTY_HASH, formatHash } from '../canonical.ts';
+import { decodeUtf8, formatHash } from '../canonical.ts';
+import { EMPTY_HASH } from '../sha256.ts';
 import { findBrokenLink } from '../log/chain-stretch.ts';
 import type { VerifyLater } from '../log/chained-log.ts';
 import { segmentRecords } from '../past/segment-log.ts';

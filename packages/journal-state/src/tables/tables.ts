@@ -3,7 +3,8 @@ import type { ArchivedRange } from '../archive-types.ts';
 import type { ClockNotice } from '../clock-types.ts';
 import { RULES_FOR_LONG_HISTORIES, RULES_NEWEST, RULES_WITH_LEVELS } from '../parse/rules.ts';
 import { sizeLimits } from '../parse/sizes.ts';
-import { canonicalJson, encodeUtf8, formatHash, pureSha256 } from '../canonical.ts';
+import { canonicalJson, encodeUtf8, formatHash } from '../canonical.ts';
+import { nativeSha256 } from '../sha256.ts';
 import type { Sha256 } from '../canonical.ts';
 import { keysOf } from '../parse/change-parts.ts';
 import { ConfigFold } from '../config/fold.ts';
@@ -104,7 +105,7 @@ export class Tables {
   failure: HistoryReadError | undefined;
 
   /** `nodes`: the table of another journal, for a replay that only reads it. */
-  constructor(sha256: Sha256 = pureSha256, allocate?: Allocate, nodes?: NodeTable) {
+  constructor(sha256: Sha256 = nativeSha256, allocate?: Allocate, nodes?: NodeTable) {
     this.nodes = nodes ?? new NodeTable(this.past);
     this.sha256 = sha256;
     this.entries = new EntryLog(this.past, sha256, allocate, () => sizeLimits(this.rules).changeBytes);

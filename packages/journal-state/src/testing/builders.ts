@@ -1,6 +1,7 @@
 /** Builders for tests. Each returns a valid value with the given fields, and defaults for the others. */
 import { encodeBase64 } from '../base64.ts';
-import { encodeUtf8, formatHash, pureSha256 } from '../canonical.ts';
+import { encodeUtf8, formatHash } from '../canonical.ts';
+import { nativeSha256 } from '../sha256.ts';
 import { isJournalStateError } from '../errors.ts';
 import { parseNewEntry } from '../parse/entry.ts';
 import { entrySeq } from '../parse/fields.ts';
@@ -167,7 +168,7 @@ export function anOverlay(
     vcluster_id: vclusterId,
     version: entrySeq(version),
     data: encodeBase64(bytes),
-    checksum: formatHash(pureSha256(bytes)),
+    checksum: formatHash(nativeSha256(bytes)),
     raw_size_bytes: bytes.length,
   };
 }

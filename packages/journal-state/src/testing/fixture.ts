@@ -1,7 +1,8 @@
 import type { ApplyOutcome } from '../apply/outcome.ts';
 import { appendChecked } from '../apply/previous.ts';
 import { encodeBase64 } from '../base64.ts';
-import { decodeUtf8, encodeUtf8, formatHash, pureSha256 } from '../canonical.ts';
+import { decodeUtf8, encodeUtf8, formatHash } from '../canonical.ts';
+import { nativeSha256 } from '../sha256.ts';
 import { JournalStateError } from '../errors.ts';
 import { fileOfNode } from '../file-of-node.ts';
 import { fileSpecOf } from '../items/files.ts';
@@ -127,7 +128,7 @@ export class JournalFixture {
   storeContent(content: string | Uint8Array): string {
     const bytes = typeof content === 'string' ? encodeUtf8(content) : content;
     this.#do({ type: 'StoreContent', author: anIdentity(), data: encodeBase64(bytes) });
-    return formatHash(pureSha256(bytes));
+    return formatHash(nativeSha256(bytes));
   }
 
   /**

@@ -7,7 +7,7 @@ import {
   type CommandResult,
   type StateChanges,
 } from '@pact-journal/journal-state';
-import { nativeSha256, restoreJournal, type SnapshotSections } from '@pact-journal/journal-state/node';
+import { restoreJournal, type SnapshotSections } from '@pact-journal/journal-state/node';
 import type { Entry, SnapshotContent, StateMachine, StoredSnapshot } from '@pact-journal/raft-core';
 import type { DirectorySnapshotStore } from '@pact-journal/wal-storage';
 import type { HeldSnapshot } from '@pact-journal/wal-storage/internal/history';
@@ -62,7 +62,7 @@ export class JournalMachine implements StateMachine<CommandResult> {
 
   /** Logs applied commands at level debug if there is a log, and as spans if there is tracing. */
   constructor(options: JournalMachineOptions = {}) {
-    this.#state = options.state ?? new JournalState({ sha256: nativeSha256 });
+    this.#state = options.state ?? new JournalState();
     this.#log = options.log;
     this.#tracing = options.tracing;
   }

@@ -1,3 +1,4 @@
+import { hash } from 'node:crypto';
 import type {
   SnapshotChunkRef,
   SnapshotContent,
@@ -7,7 +8,6 @@ import type {
   SnapshotStore,
   StoredSnapshot,
 } from '../runtime/interfaces.ts';
-import { sha256Hex } from './sha256.ts';
 
 const SNAPSHOTS_KEPT = 3;
 const READ_SLICE_BYTES = 64 * 1024;
@@ -180,7 +180,7 @@ export class MemorySnapshotStore implements SnapshotStore {
     }
     this.#partial.delete(ref.sha256);
     const whole = concat(parts);
-    if (sha256Hex(whole) !== ref.sha256)
+    if (hash('sha256', whole) !== ref.sha256)
       throw new Error(`receiving chunk ${ref.sha256}: its content has another hash`);
     this.#blobs.set(ref.sha256, whole);
   }
@@ -216,7 +216,7 @@ export class MemorySnapshotStore implements SnapshotStore {
   }
 
   #keep(bytes: Uint8Array): SnapshotChunkRef {
-    const sha256 = sha256Hex(bytes);
+    const sha256 = hash('sha256', bytes);
     if (!this.#blobs.has(sha256)) this.#blobs.set(sha256, bytes);
     return { sha256, sizeBytes: bytes.length };
   }

@@ -107,6 +107,11 @@ function mountOf({ text, where }: Line): readonly [string, object] {
   const [source, path, type, options = '', ...numbers] = fstabFields(text);
   if (source === undefined || path === undefined || type === undefined)
     throw new SiteConfigError('invalidInput', `${where}: expected device, mount point and type`);
+  if ([source, path, options].some((field) => field.includes('\uFFFD')))
+    throw new SiteConfigError(
+      'invalidInput',
+      String.raw`${where}: an octal escape is not UTF-8: write the bytes of UTF-8, such as \303\274 instead of \374`,
+    );
   if (numbers.length > 2 || !numbers.every((number) => /^\d+$/u.test(number)))
     refuse(
       numbers.join(' '),

@@ -1,15 +1,10 @@
 /** Adds the line to an error about a value. The parsers keep no positions, so the file is parsed again after an error. */
-import type { AST } from 'toml-eslint-parser';
 import { isMap, isNode, isScalar, isSeq, LineCounter, parseDocument } from 'yaml';
 import { isSiteConfigError, SiteConfigError } from '../errors.ts';
 import { isTable } from './fields/values.ts';
 import { parseFormat, type Format } from './formats.ts';
 import { withUnixLines, type InputText } from './input.ts';
-
-interface Key {
-  readonly path: readonly string[];
-  readonly line: number;
-}
+import { tomlKeysIn, type LocatedKey } from './toml-keys.ts';
 
 /** The parsers with positions need several hundred times the size of a file in memory. An error still names the keys. */
 const LOCATED_LENGTH_MAX = 2 ** 20;
@@ -59,11 +54,8 @@ function beginsWith(place: string, path: readonly string[]): boolean {
   return true;
 }
 
-async function keysIn(text: string, format: Format): Promise<readonly Key[]> {
-  if (format === 'toml') {
-    const { parseTOML } = await import('toml-eslint-parser');
-    return [...tomlKeys(parseTOML(text).body[0].body, [])];
-  }
+async function keysIn(text: string, format: Format): Promise<readonly LocatedKey[]> {
+  if (format === 'toml') return tomlKeysIn(text);
   if (format === 'sysctl' || format === 'fstab')
     return text
       .split('\n')
@@ -72,33 +64,13 @@ async function keysIn(text: string, format: Format): Promise<readonly Key[]> {
   return [...yamlKeys(parseDocument(text, { lineCounter, uniqueKeys: false }).contents, [], lineCounter)];
 }
 
-function keysOfLine(text: string, line: number, format: Format): readonly Key[] {
+function keysOfLine(text: string, line: number, format: Format): readonly LocatedKey[] {
   return Object.entries(parseFormat({ name: '', text }, format, 'a line') ?? {}).flatMap(([kind, items]) =>
     Object.keys(isTable(items) ? items : {}).map((key) => ({ path: [kind, key], line })),
   );
 }
 
-function* tomlKeys(
-  nodes: readonly (AST.TOMLKeyValue | AST.TOMLTable)[],
-  parent: readonly string[],
-): Generator<Key> {
-  for (const node of nodes) {
-    const path = [...parent];
-    for (const key of node.key.keys) {
-      path.push(key.type === 'TOMLBare' ? key.name : key.value);
-      yield { path: [...path], line: key.loc.start.line };
-    }
-    if (node.type === 'TOMLTable' && node.kind === 'array') path.push(`[${String(node.resolvedKey.at(-1))}]`);
-    if (node.type === 'TOMLTable') yield* tomlKeys(node.body, path);
-    else if (node.value.type === 'TOMLInlineTable') yield* tomlKeys(node.value.body, path);
-    else if (node.value.type === 'TOMLArray')
-      for (const each of node.value.elements)
-        if (each.type === 'TOMLValue')
-          yield { path: [...path, String(each.value)], line: each.loc.start.line };
-  }
-}
-
-function* yamlKeys(node: unknown, parent: readonly string[], lines: LineCounter): Generator<Key> {
+function* yamlKeys(node: unknown, parent: readonly string[], lines: LineCounter): Generator<LocatedKey> {
   for (const [at, item] of (isSeq(node) ? node.items.filter(isNode) : []).entries()) {
     const line = lines.linePos(item.range?.[0] ?? 0).line;
     const key = isMap(item) ? item.get('key') : isScalar(item) && item.value;

@@ -14,7 +14,6 @@ import type {
   StateDelta,
 } from '@pact-journal/journal-state';
 import type { ChangePart } from '@pact-journal/journal-state/internal/commands';
-import { nativeSha256 } from '@pact-journal/journal-state/node';
 import { SiteConfigError } from '../errors.ts';
 import { changesOf } from './changes.ts';
 import { deltaFrom, itemsIn } from './plan-site.ts';
@@ -37,7 +36,7 @@ export class Draft extends JournalState {
   readonly #contents: ReadonlyMap<string, KnownContent>;
 
   constructor({ assignments, declarations, groups }: Present, contents: ReadonlyMap<string, KnownContent>) {
-    super({ sha256: nativeSha256 });
+    super();
     this.#contents = contents;
     const parts = Array.from(byScope(declarations).values(), ({ scope, declared }) => ({
       scope,

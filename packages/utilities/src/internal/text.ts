@@ -1,2 +1,3 @@
 export { cutLongWords } from '../long-words.ts';
 export { maskPasswords } from '../passwords.ts';
+export { shellWord } from '../shell-word.ts';

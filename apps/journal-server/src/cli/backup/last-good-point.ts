@@ -2,7 +2,7 @@
 import { BackupError } from '@pact-journal/journal-backup';
 import { BlockedRestore } from '@pact-journal/journal-backup/internal/backup';
 import { formatMoment } from '@pact-journal/journal-cli/internal/commands';
-import { quoted } from './taken-back.ts';
+import { shellWord } from '@pact-journal/utilities/internal/text';
 
 const TARGET_FLAGS = ['--to-sequence', '--to-time'];
 
@@ -14,7 +14,7 @@ export function withLastGoodPoint(error: unknown, args: readonly string[]): unkn
     (word, at) =>
       !TARGET_FLAGS.includes(word.split('=')[0] ?? '') && !TARGET_FLAGS.includes(args[at - 1] ?? ''),
   );
-  const command = ['pact-journal', ...kept.map(quoted), '--to-sequence', String(entries - 1)].join(' ');
+  const command = ['pact-journal', ...kept.map(shellWord), '--to-sequence', String(entries - 1)].join(' ');
   const advice =
     entries === 0
       ? 'No entry before the damage can be restored'

@@ -1,5 +1,6 @@
 /** Describes the protective decisions after the point of a restore. */
 import { formatScope, type JournalState, type NewConfigEntry, type Scope } from '@pact-journal/journal-state';
+import { shellWord } from '@pact-journal/utilities/internal/text';
 import type { LaterJournal } from './later-journal.ts';
 
 export type DecisionAfterPoint = ReturnType<JournalState['audit']['decisionsSince']>[number];
@@ -57,11 +58,8 @@ export function nameOf(decision: DecisionAfterPoint): string {
   }
 }
 
-/** Quotes a word of a command for the shell, if it needs that. */
-export const quoted = (word: string): string =>
-  /^[\w@%+=:,./-]+$/u.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;
 const run = (command: string, ...words: readonly string[]): string =>
-  `run "${['pact-journal', command, ...words.map(quoted)].join(' ')}"`;
+  `run "${['pact-journal', command, ...words.map(shellWord)].join(' ')}"`;
 
 function remedyFor(decision: DecisionAfterPoint): string {
   if ('hash' in decision) return aboutContent(decision);

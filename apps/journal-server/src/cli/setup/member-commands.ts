@@ -10,6 +10,7 @@ import {
   type CliContext,
 } from '@pact-journal/journal-cli/internal/commands';
 import { DEFAULT_DATA_DIR, reasonOf, systemCode } from '@pact-journal/utilities/internal/system';
+import { shellWord } from '@pact-journal/utilities/internal/text';
 import { checkedNodes, checkedUser, daysOption, dirOption, nodeOption, type FolderFlags } from './flags.ts';
 import { CONFIG_FILE, SERVICE, SERVICE_GROUP } from './places.ts';
 
@@ -77,20 +78,17 @@ async function bundle(
   const voters = flags.join === undefined ? report.members.length : 0;
   for (const warning of twoVotersWarnings(voters)) out.warn(warning);
   if (globals.json) return out.json(report);
-  const path = (file: string): string => forShell(join(flags.dir, file));
+  const path = (file: string): string => shellWord(join(flags.dir, file));
   out.note(`${report.folder} contains the keys to the whole cluster: keep it safe. Next:`);
   for (const member of report.members)
     out.line(`ssh root@${member.host} pact-journal certs install < ${path(member.bundle)}`);
   const [admin] = admins;
   if (admin === undefined) return;
-  const endpoints = forShell(report.members.map(({ endpoint }) => endpoint).join());
+  const endpoints = shellWord(report.members.map(({ endpoint }) => endpoint).join());
   const own = `--cert ${path(`user-${admin}/client.pem`)} --key ${path(`user-${admin}/client.key`)}`;
-  const name = forShell(report.cluster_id);
+  const name = shellWord(report.cluster_id);
   out.line(`pact-journal context set ${name} --endpoint ${endpoints} --ca ${path('server-ca.pem')} ${own}`);
 }
-
-const forShell = (word: string): string =>
-  /^[\w@:,./-]+$/u.test(word) ? word : `'${word.replaceAll("'", String.raw`'\''`)}'`;
 
 async function install(context: CliContext, file: string, flags: InstallFlags): Promise<void> {
   const { globals, out } = context;

@@ -4,13 +4,12 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { journal } from '@pact-journal/journal-proto';
-import { decodeBase64With, type SecretCommand } from '@pact-journal/journal-state/internal/commands';
+import type { SecretCommand } from '@pact-journal/journal-state/internal/commands';
 import { reasonOf } from '@pact-journal/utilities/internal/system';
 import { otherMembers, type FailureOutputs } from '@pact-journal/fleet/internal/server';
 import type { BackupExport } from '../data-protection/backup-export.ts';
 import { DiskPurge } from './disk-purge.ts';
 import { keyIdOf, type KeyRing } from './key-ring.ts';
-import { nativeBase64 } from './native-base64.ts';
 import type { ServerMember } from '../member.ts';
 
 const ROUND_MS = 500;
@@ -42,7 +41,6 @@ export class Secrets {
       group,
       exported: (index) => this.#exported(index),
     });
-    decodeBase64With(nativeBase64);
     const attach = (): void => {
       machine.state.secrets.decryptWith(this.keys.decrypt);
     };

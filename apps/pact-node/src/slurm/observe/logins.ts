@@ -1,4 +1,5 @@
 /** What the test account does on a node through SSH. */
+import { shellWord } from '@pact-journal/utilities/internal/text';
 import { linesOf, type CommandLine } from '../client.ts';
 import type { TestAccount } from './account.ts';
 import type { CheckResults } from './results.ts';
@@ -31,10 +32,9 @@ done`;
 const COPY =
   'f=$(mktemp -p /dev/shm || mktemp) || exit; scp "$@" "$f" && [ -s "$f" ]; s=$?; rm -f "$f"; exit $s';
 
-const quoted = (word: string): string => `'${word.replaceAll("'", String.raw`'\''`)}'`;
-const inLoginShell = (script: string): string => `exec "$SHELL" -lc ${quoted(script)}`;
+const inLoginShell = (script: string): string => `exec "$SHELL" -lc ${shellWord(script)}`;
 const submission = ({ sbatch }: TestAccount): string =>
-  `; echo pact-test:sbatch=$(exec 2>&1; id=$(${sbatch.map(quoted).join(' ')} --hold --wrap=true) && scancel "\${id%%;*}" && echo ok)`;
+  `; echo pact-test:sbatch=$(exec 2>&1; id=$(${sbatch.map(shellWord).join(' ')} --hold --wrap=true) && scancel "\${id%%;*}" && echo ok)`;
 
 async function connect(
   account: TestAccount,

@@ -11,6 +11,7 @@ import {
   within,
 } from '@pact-journal/journal-backup/internal/backup';
 import { ignoreMissing, reasonOf } from '@pact-journal/utilities/internal/system';
+import { shellWord } from '@pact-journal/utilities/internal/text';
 import type { ServerConfig } from '../../../config/index.ts';
 import { missingMount } from '../../lifecycle/start-retry.ts';
 import type { Obstacle } from './obstacle.ts';
@@ -66,7 +67,7 @@ async function hasContent(path: string): Promise<boolean> {
 }
 
 function earlierJournal(dataDir: string, evidence: string, source = 'BACKUP'): Obstacle {
-  const from = /^[\w./:-]+$/u.test(source) ? source : `'${source.replaceAll("'", String.raw`'\''`)}'`;
+  const from = shellWord(source);
   return {
     kind: 'earlierJournal',
     message:
