@@ -103,7 +103,6 @@ export function copyNodeFiles(folder) {
   const target = join(folder, 'deploy', 'pact-node');
   rmSync(target, { recursive: true, force: true });
   cpSync(join(root, 'apps', 'pact-node', 'deploy'), target, { recursive: true });
-  cpSync(join(APP, 'deploy', 'pact-report'), join(target, 'lib'), { recursive: true });
 }
 
 /** Removes types, source maps and TypeScript sources. */

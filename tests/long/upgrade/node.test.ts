@@ -1,16 +1,15 @@
-/** `pact-node` takes over from the shell programs of earlier releases, and follows their members. */
+/** `pact-node` takes turns with `pact-report` and with the previous release, and a node without a level still boots. */
 import { execFileSync } from 'node:child_process';
 import { lstatSync, mkdirSync, mkdtempSync, readdirSync, readlinkSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { localSocketPath } from '@pact-journal/utilities/internal/system';
 import { afterAll, beforeAll, beforeEach, expect, it, onTestFinished } from 'vitest';
 import { admin, Image, PACT_NODE, run, type Result } from '../../system/node/image.ts';
 import { needs } from '../../support/programs.ts';
-import { CLUSTER_ID, protection, SecuredCluster } from '../../support/server/secured-cluster.ts';
-import { TestCluster } from '../../support/server/test-cluster.ts';
-import { loadRelease } from '../../system/upgrade/support/programs.ts';
+import { runHere } from '../../support/server/run-cli.ts';
+import { SecuredCluster } from '../../support/server/secured-cluster.ts';
 
+/** Its `pact-node` sends no `pact-level`. */
 const VERSION_0_6 = 'dcf1aca5';
 const PROJECT = join(import.meta.dirname, '../../..');
 const DEPLOY = 'apps/journal-server/deploy';
@@ -19,27 +18,22 @@ const MAC = '02:00:00:00:00:01';
 const WANTS = '/etc/systemd/system/multi-user.target.wants';
 
 let cluster: SecuredCluster;
-let shell: string;
 
 const PROGRAMS = {
   'pact-node': (image: Image) => image.run('apply'),
-  'pact-node 0.6': (image: Image) =>
-    run('sh', [join(shell, DEPLOY, 'pact-node/pact-node'), 'apply', '--root', image.root]),
   'pact-report': (image: Image) => report(PROJECT, image),
   'the released pact-report': (image: Image) => report(RELEASE, image),
 };
 type Program = keyof typeof PROGRAMS;
 
 /** The programs that apply the first version, the second one, and their end. */
-const ORDERS: readonly (readonly [Program, Program, Program])[] = [
-  ['pact-node 0.6', 'pact-node 0.6', 'pact-node'],
-  ['pact-node 0.6', 'pact-node', 'pact-node'],
-  ...(['pact-report', 'the released pact-report'] as const).flatMap((other) => [
-    ['pact-node', other, 'pact-node'] as const,
-    ['pact-node', other, other] as const,
-    [other, 'pact-node', other] as const,
-  ]),
-];
+const ORDERS: readonly (readonly [Program, Program, Program])[] = (
+  ['pact-report', 'the released pact-report'] as const
+).flatMap((other) => [
+  ['pact-node', other, 'pact-node'] as const,
+  ['pact-node', other, other] as const,
+  [other, 'pact-node', other] as const,
+]);
 const CASES = ORDERS.map((order, at) => ({ order, title: order.join(', '), node: `n${String(at)}` }));
 
 beforeEach((context) => {
@@ -47,16 +41,12 @@ beforeEach((context) => {
 });
 beforeAll(async () => {
   cluster = await SecuredCluster.start({
-    computeNodes: [...CASES.map(({ node }) => node), 'mixed1', 'mixed2'],
+    computeNodes: [...CASES.map(({ node }) => node), 'mixed1', 'mixed2', 'outdated1'],
     days: 3,
   });
-  shell = mkdtempSync(join(tmpdir(), 'pact-shell-'));
-  const input = execFileSync('git', ['archive', VERSION_0_6, `${DEPLOY}/pact-node`], { cwd: PROJECT });
-  execFileSync('tar', ['-xC', shell], { input });
 });
 afterAll(async () => {
   await cluster.stop();
-  rmSync(shell, { recursive: true });
 });
 
 function report(checkout: string, { root }: Image): Promise<Result> {
@@ -166,47 +156,38 @@ it('the released pact-node enrolls, and takes turns with the present one', async
   }
 });
 
-it('pact-node enrolls at a member of the release, and follows it', async () => {
-  const [release, old] = [await loadRelease(), await TestCluster.prepare()];
-  onTestFinished(() => old.stop());
-  const settings = {
-    ...protection(cluster.folder, 1),
-    'cluster-id': CLUSTER_ID,
-    'auth-issuer': cluster.provider.issuer,
-  };
-  const flags = Object.entries(settings).flatMap(([name, value]) => [`--${name}`, value]);
-  const member = old.startNode(1, { ...release.start, flags });
-  await member.ready();
-  const pact = async (command: string): Promise<void> => {
-    const env = { PACT_ENDPOINT: `unix:${localSocketPath(member.place.dataDir)}` };
-    const { code, stderr } = await release.run(command.split(' '), { env });
-    expect(code, stderr).toBe(0);
-  };
-  await pact(`node register n0 --mac ${MAC}`);
-  await pact('node assign n0 a --create');
-  const image = disklessImage();
-  image.put('/etc/pact/node.conf', `MEMBERS=${member.place.grpc}\n`);
-  image.watch();
-  for (const version of ['1', '2']) {
-    await pact(`set files /etc/motd --content ${version} --vcluster a`);
-    await expect.poll(() => image.read('/etc/motd')).toBe(version);
-  }
-  await pact('unset files /etc/motd --vcluster a --wait');
-  expect(image.read('/etc/motd')).toBe('motd of the image');
+it('a pact-node without a level boots and gets commits, and a rollout names it', async () => {
+  const checkout = mkdtempSync(join(tmpdir(), 'pact-shell-'));
+  onTestFinished(() => rmSync(checkout, { recursive: true }));
+  const input = execFileSync('git', ['archive', VERSION_0_6, `${DEPLOY}/pact-node`], { cwd: PROJECT });
+  execFileSync('tar', ['-xC', checkout], { input });
+  const program = join(checkout, DEPLOY, 'pact-node/pact-node');
+  const set = (words: string) =>
+    admin(cluster, ...`set files /etc/motd --vcluster outdated --content ${words}`.split(' '));
 
-  // The member is upgraded while the node waits for a job in its wave.
-  image.put(
-    '/etc/pact/hooks/idle',
-    '#!/bin/sh\necho yes >"$0.waits"; until [ -e "$0.done" ]; do sleep 0.2; done\n',
-    0o755,
-  );
-  await pact('set files /etc/motd --content 3 --vcluster a --rollout 1 --healthy-for 0s --silent-after 10m');
-  await expect.poll(() => image.read('/etc/pact/hooks/idle.waits')).toBe('yes');
-  await member.kill('SIGTERM');
-  await old.startNode(1, { flags }).ready();
-  image.put('/etc/pact/hooks/idle.done', '');
-  await pact('rollout status --wait');
-  expect(image.read('/etc/motd')).toBe('3');
+  await admin(cluster, 'node', 'assign', 'outdated1', 'outdated', '--create');
+  await set('booted');
+  const image = new Image(cluster, 'outdated1');
+  const { code, output } = await run('sh', [program, 'boot', '--root', image.root]);
+  expect([code, image.read('/etc/motd')], output).toEqual([0, 'booted']);
+  image.watch(program);
+  await expect
+    .poll(() => set('planned --rollout 1 --plan'), { timeout: 60_000 })
+    .toContain('outdated1: needs a newer pact-node');
+  await set('committed --wait');
+  expect(image.read('/etc/motd')).toBe('committed');
+
+  await admin(cluster, 'policy', 'set', 'outdated', '--set', 'rollout=1,100%');
+  await expect(set('refused --wait')).rejects.toThrow('install pact-node 0.21 or newer');
+  const status = JSON.parse(
+    (await runHere(['--endpoint', cluster.localSocket(1), 'rollout', 'status', '--json'])).stdout,
+  ) as unknown;
+  expect(status).toMatchObject({
+    state: 'undone',
+    wave: 0,
+    nodes: [{ names: 'outdated1', output: 'needs a newer pact-node' }],
+  });
+  expect(image.read('/etc/motd')).toBe('committed');
 });
 
 it('the released pact-node takes part in the rollouts of the policy', async () => {
@@ -233,13 +214,6 @@ it('the released pact-node takes part in the rollouts of the policy', async () =
   expect(await set('good')).toContain('mixed[1-2]: passed');
   await expect(set('bad', '--max-failed', '0')).rejects.toThrow('was reverted');
   expect([released.read('/etc/motd'), present.read('/etc/motd')]).toEqual(['good', 'good']);
-  // Only this level has both the warnings of rolling plans and no Slurm support.
-  if ((await loadRelease()).level === 15) {
-    const slurm = 'set files /etc/pact/slurm --content account=test --vcluster mixed --wait'.split(' ');
-    await expect(admin(cluster, ...slurm)).rejects.toThrow("cannot protect Slurm's jobs");
-    await admin(cluster, ...slurm, '--now');
-    expect(await set('unchecked')).toContain('mixed1: passed: slurm is not checked');
-  }
   await set('together', '--together');
   await expect.poll(() => released.read('/etc/motd')).toBe('together');
 });

@@ -1,4 +1,4 @@
-/** Upgrades three members of a real release one at a time, while its `pact-node` waits for jobs in several rollouts. */
+/** Upgrades three members of a real release one at a time, under writes, while its `pact-node` waits for jobs in several ordinary rollouts. */
 import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
@@ -6,6 +6,7 @@ import { Image, PACT_NODE } from '../../system/node/image.ts';
 import { needs } from '../../support/programs.ts';
 import { MixedCluster, PATIENCE } from '../../system/upgrade/support/mixed-cluster.ts';
 import { loadRelease, present, type Program } from '../../system/upgrade/support/programs.ts';
+import { Traffic } from '../../system/upgrade/support/traffic.ts';
 
 const release = await loadRelease();
 const RELEASED_NODE = join(
@@ -26,7 +27,7 @@ const HOOKS = {
   health: '! grep bad ../../motd',
 };
 
-test.runIf(release.level >= 14)(
+test(
   'the open rollouts of a release reach their outcomes after a rolling upgrade',
   { timeout: 600_000 },
   async (context) => {
@@ -72,13 +73,20 @@ test.runIf(release.level >= 14)(
     await expect.poll(drains, PATIENCE).toEqual([false, true, true, false, true]);
     await expect.poll(() => pact(release, 'file get /etc/motd --vcluster late'), PATIENCE).toContain('good');
 
+    await pact(release, 'node assign n1 ml --create');
+    const traffic = new Traffic(mixed, [release, present]);
+    onTestFinished(() => traffic.stop());
+    await traffic.goesOn();
     for (const id of await mixed.leaderLast()) {
       await mixed.restart(id, present);
+      await traffic.goesOn();
       await pact(present, `set files /etc/issue --content ${String(id)} --global --now`);
       await expect.poll(() => read('/etc/issue'), PATIENCE).toEqual(everywhere(String(id)));
       expect(read('/etc/motd')).toEqual(before);
     }
     await expect.poll(async () => (await mixed.status()).feature_level, PATIENCE).toBe(present.level);
+    await traffic.goesOn();
+    await traffic.stop();
 
     const states = async (): Promise<Record<string, string | undefined>> => {
       const lines = (await pact(present, 'log --changes'))
@@ -118,6 +126,6 @@ test.runIf(release.level >= 14)(
     await expect.poll(drains, PATIENCE).toEqual(everywhere(false));
     await expect.poll(async () => (await mixed.status()).alarms, PATIENCE).toEqual([]);
     await mixed.done(present, ['verify']);
-    await mixed.expectEqualDigests();
+    await traffic.expectWhole();
   },
 );

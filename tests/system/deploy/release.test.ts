@@ -56,7 +56,7 @@ test('a release contains the manual', () => {
 });
 
 test('a release contains the launcher, the units and the dracut module of pact-node', async () => {
-  const paths = ['node.conf', 'systemd/pact-node.service', 'dracut/module-setup.sh', 'lib/kinds/files.sh'];
+  const paths = ['node.conf', 'systemd/pact-node.service', 'dracut/module-setup.sh'];
   expect(files).toEqual(expect.arrayContaining(paths.map((path) => `deploy/pact-node/${path}`)));
   const launcher = await lstat(join(directory, 'tree/deploy/pact-node/pact-node'));
   expect([launcher.isFile(), launcher.mode & 0o100]).toEqual([true, 0o100]);

@@ -33,7 +33,7 @@ export const UNUSUAL = aCommit(
 );
 
 /**
- * A release has stored those of these commands that it had. Only the first one has accepted, and stored, a node with the name `c[1-2]`
+ * Each release has run only the commands that it had. Only the first one has accepted, and stored, a node with the name `c[1-2]`
  * and a mount without a type.
  */
 export const LATER_COMMANDS = [

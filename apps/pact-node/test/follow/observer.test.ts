@@ -163,7 +163,7 @@ describe('in a test', () => {
     expect(observer.lastLines).toContain('works job n1');
   });
 
-  it("tests only the first of an older leader's candidates", async () => {
+  it('tests only the first of the candidates in a survey of version 0.21', async () => {
     const { cluster, observer } = setUp();
     cluster.nodes.push({ name: 'n2' });
     await observer.follow({ observe: [orderFor(['n1', 'n2'], { awaitsJob: true })] }, 2);

@@ -168,7 +168,7 @@ function refusalOf(census: Census): RolloutDecision | undefined {
   if (settings.isTogether && remaining.some((nodeId) => isDisturbed(census, nodeId)))
     return { reason: TOGETHER_WITH_DRAIN, step: 'undo' };
   const images = remaining.filter(
-    (nodeId) => rebootOf(rollout.plan, nodeId) && facts.reportOf(nodeId).lacksReboots,
+    (nodeId) => rebootOf(rollout.plan, nodeId) && facts.reportOf(nodeId).isImage,
   );
   return (
     refusalFor(outdatedIn(census), NEEDS_UPGRADE, `some nodes need a newer pact-node: ${UPGRADE_ADVICE}`) ??
