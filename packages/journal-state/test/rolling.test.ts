@@ -29,6 +29,7 @@ const PLAN = {
   waves: '1',
   rolling: { max_down: 1, max_failed: 1 },
 };
+const WITH_DRAIN = { ...PLAN, rolling: { ...PLAN.rolling, drain: true as const } };
 const [NODES, KEYS] = [
   ['n1', 'n2', 'n3'],
   ['vm.a', 'vm.b'],
@@ -181,7 +182,7 @@ test.each([
 function afterCanary() {
   const site = new Site();
   const id = site.journal.entryCount;
-  site.commit(set('vm.a', 'new'), PLAN);
+  site.commit(set('vm.a', 'new'), WITH_DRAIN);
   site.step(id, 'enlist', NODES);
   for (const step of ['wave', 'pass'] as const) site.step(id, step, ['n1']);
   const rollout = site.journal.rollouts.active[0] ?? expect.fail('no rollout');
@@ -250,7 +251,7 @@ test('a decision looks each node up equally often, however many there are', () =
     ];
     site.outcome({ type: 'AssignNodes', author: anIdentity(), node_ids: affected, vcluster_id: 'hpc' });
     const id = site.journal.entryCount;
-    site.commit(set('vm.a', 'new'), PLAN);
+    site.commit(set('vm.a', 'new'), WITH_DRAIN);
     site.step(id, 'enlist', affected);
     for (const step of ['wave', 'pass'] as const) site.step(id, step, affected.slice(0, count / 4));
     const sightings = new Map<string, Sighting>(
