@@ -21,7 +21,7 @@ import { runHostCommand } from './run.ts';
 import { LeftOut, sortedByKey, type CaptureSource, type CommandRunner } from './types.ts';
 
 /** Default maximum size of files in /etc, in bytes. */
-export const DEFAULT_ETC_MAX_BYTES = 1024 * 1024;
+const DEFAULT_ETC_MAX_BYTES = 1024 * 1024;
 
 export interface CaptureOptions {
   /** Directory of the system. The default is `/`. */

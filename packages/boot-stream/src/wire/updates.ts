@@ -35,7 +35,7 @@ const CASES = {
  * - `node_change`: any other entry of a node. Contains the entry.
  * - `vcluster_change`: any other entry of a virtual cluster or the global scope. Contains the entry.
  */
-export function updateKind(entry: ConfigEntry): UpdateKind {
+function updateKind(entry: ConfigEntry): UpdateKind {
   if (entry.entry_type === 'PolicyUpdate' && vclusterOf(entry.scope) !== undefined) return 'policy_change';
   if (blacklistedVCluster(entry) !== undefined) return 'blacklist_change';
   return nodesIn(entry.scope).length > 0 ? 'node_change' : 'vcluster_change';

@@ -77,7 +77,7 @@ export const fitsHostList = (name: string): boolean => !/[[\],]/u.test(name);
 
 /**
  * An operation on several nodes has the scope `{"Node": "list:n[001-512]"}`. Clients compute the hash of an operation from the
- * fields that they know, so with a new field or kind of scope, older ones would report a broken chain.
+ * fields that they know, so with a new field or kind of scope, clients of the previous release would report a broken chain.
  */
 const LIST = 'list:';
 

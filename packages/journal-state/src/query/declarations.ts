@@ -90,7 +90,7 @@ function* declarationsOf(
   }
 }
 
-/** Programs that are older than the values of groups know only three types of scope. */
+/** Returns a group beside the global scope, because the public `Scope` has no case for groups. */
 export function publicScope(scope: LayerScope): { readonly scope: Scope; readonly group?: string } {
   return scope !== 'Global' && 'Group' in scope ? { scope: 'Global', group: scope.Group } : { scope };
 }

@@ -39,7 +39,7 @@ export interface Replaced {
   readonly entries: readonly ReplacedEntry[];
   /** The hashes of secrets in the change that their files had before they got a newer one. */
   readonly old_secrets: readonly string[];
-  /** The earlier values for the same items that were reverted or rolled back. Missing if the member is older than 0.21.0. @internal */
+  /** The earlier values for the same items that were reverted or rolled back. @internal */
   readonly turned_down?: readonly TurnedDown[];
 }
 

@@ -51,11 +51,8 @@ const CHANGE_LETTERS: Readonly<Record<ConfChangeType, string>> = {
   updateNode: 'u',
 };
 
-/** Returns the data of an entry as text. */
-export type DataFormatter = (data: Uint8Array) => string;
-
 /** Describes a message. The text has several lines if it has several entries, a snapshot or responses. */
-export function describeMessage(message: Message, format: DataFormatter = quoteBytes, indent = ''): string {
+export function describeMessage(message: Message, indent = ''): string {
   const { entries, snapshot, responses } = message;
   let text =
     `${indent}${describeTarget(message.from)}->${describeTarget(message.to)} ${message.type}` +
@@ -65,31 +62,31 @@ export function describeMessage(message: Message, format: DataFormatter = quoteB
   if (message.vote !== NO_NODE) text += ` Vote:${message.vote}`;
   const [first] = entries;
   if (first !== undefined && entries.length === 1) {
-    text += ` Entries:[${describeEntry(first, format)}]`;
+    text += ` Entries:[${describeEntry(first)}]`;
   } else if (entries.length > 1) {
-    const lines = entries.map((entry) => `\n${indent}  ${describeEntry(entry, format)}`);
+    const lines = entries.map((entry) => `\n${indent}  ${describeEntry(entry)}`);
     text += ` Entries:[${lines.join('')}\n${indent}]`;
   }
   if (snapshot !== undefined && snapshot.metadata.index !== NO_INDEX) {
     text += `\n${indent}  Snapshot: ${describeSnapshot(snapshot)}`;
   }
   if (responses.length > 0) {
-    const lines = responses.map((response) => `\n${describeMessage(response, format, `${indent}  `)}`);
+    const lines = responses.map((response) => `\n${describeMessage(response, `${indent}  `)}`);
     text += ` Responses:[${lines.join('')}\n${indent}]`;
   }
   return text;
 }
 
-export function describeEntry(entry: Entry, format: DataFormatter = quoteBytes): string {
-  const content = entry.type === 'normal' ? format(entry.data) : describeEncodedChange(entry.data);
+function describeEntry(entry: Entry): string {
+  const content = entry.type === 'normal' ? quoteBytes(entry.data) : describeEncodedChange(entry.data);
   return `${entry.term}/${entry.index} ${ENTRY_NAMES[entry.type]}${content === '' ? '' : ` ${content}`}`;
 }
 
-export function describeEntries(entries: readonly Entry[], format: DataFormatter = quoteBytes): string {
-  return entries.map((entry) => `${describeEntry(entry, format)}\n`).join('');
+export function describeEntries(entries: readonly Entry[]): string {
+  return entries.map((entry) => `${describeEntry(entry)}\n`).join('');
 }
 
-export function describeReady(ready: Ready, format: DataFormatter = quoteBytes): string {
+export function describeReady(ready: Ready): string {
   let text = '';
   if (ready.softState !== undefined) {
     text += `Lead:${ready.softState.leader} State:${ROLE_NAMES[ready.softState.role]}\n`;
@@ -97,18 +94,18 @@ export function describeReady(ready: Ready, format: DataFormatter = quoteBytes):
   if (ready.hardState !== undefined) text += `HardState ${describeHardState(ready.hardState)}\n`;
   if (ready.readStates.length > 0)
     text += `ReadStates [${ready.readStates.map(describeReadState).join(' ')}]\n`;
-  if (ready.entries.length > 0) text += `Entries:\n${describeEntries(ready.entries, format)}`;
+  if (ready.entries.length > 0) text += `Entries:\n${describeEntries(ready.entries)}`;
   if (ready.snapshot !== undefined) text += `Snapshot ${describeSnapshot(ready.snapshot)}\n`;
   if (ready.committedEntries.length > 0) {
-    text += `CommittedEntries:\n${describeEntries(ready.committedEntries, format)}`;
+    text += `CommittedEntries:\n${describeEntries(ready.committedEntries)}`;
   }
   if (ready.messages.length > 0) {
-    text += `Messages:\n${ready.messages.map((message) => `${describeMessage(message, format)}\n`).join('')}`;
+    text += `Messages:\n${ready.messages.map((message) => `${describeMessage(message)}\n`).join('')}`;
   }
   return text === '' ? '<empty Ready>' : `Ready MustSync=${ready.mustSync}:\n${text}`;
 }
 
-export function describeHardState(state: HardState): string {
+function describeHardState(state: HardState): string {
   const vote = state.vote === NO_NODE ? '' : ` Vote:${state.vote}`;
   return `Term:${state.term}${vote} Commit:${state.commit}`;
 }
@@ -118,7 +115,7 @@ export function describeSnapshot(snapshot: Snapshot): string {
   return `Index:${index} Term:${term} ConfState:${describeConfState(confState)}`;
 }
 
-export function describeConfState(state: ConfState): string {
+function describeConfState(state: ConfState): string {
   return (
     `Voters:${list(state.voters)} VotersOutgoing:${list(state.votersOutgoing)}` +
     ` Learners:${list(state.learners)} LearnersNext:${list(state.learnersNext)} AutoLeave:${state.autoLeave}`
@@ -157,7 +154,7 @@ export function describeProgressMap(progress: ReadonlyMap<NodeId, ProgressStatus
 }
 
 /** Describes membership changes, for example `v1 l2 r3`. */
-export function describeConfChanges(changes: readonly ConfChangeSingle[]): string {
+function describeConfChanges(changes: readonly ConfChangeSingle[]): string {
   return changes.map(({ type, nodeId }) => `${CHANGE_LETTERS[type]}${nodeId}`).join(' ');
 }
 

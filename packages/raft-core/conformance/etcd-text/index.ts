@@ -1,12 +1,8 @@
 /** Text in the format of etcd's Raft library. The conformance scripts compare that text. */
 export {
-  describeConfChanges,
   describeConfig,
-  describeConfState,
   describeEntries,
-  describeEntry,
   describeError,
-  describeHardState,
   describeMessage,
   describeProgress,
   describeProgressMap,
@@ -15,7 +11,6 @@ export {
   describeTarget,
   ROLE_NAMES,
 } from './describe.ts';
-export type { DataFormatter } from './describe.ts';
 export { renderEvent } from './log-line.ts';
 export type { LogLevel, LogLine } from './log-line.ts';
 export { describeMajority } from './majority.ts';
