@@ -90,7 +90,7 @@ function* declarationsOf(
   }
 }
 
-/** Returns a group beside the global scope, because the public `Scope` has no case for groups. */
+/** Returns a group with the global scope, because the public `Scope` has no case for groups. */
 export function publicScope(scope: LayerScope): { readonly scope: Scope; readonly group?: string } {
   return scope !== 'Global' && 'Group' in scope ? { scope: 'Global', group: scope.Group } : { scope };
 }
