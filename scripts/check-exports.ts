@@ -17,8 +17,6 @@ const announced = [
 for (const page of globSync('docs/api/*.md', { cwd: release }))
   for (const name of removedNames(read(join(release, page)), read(join(root, page)))) {
     if (announced.includes(`\`${name}\``)) continue;
-    console.error(
-      `${page}: the last release has \`${name}\`: keep it as @deprecated, or name it in a changeset`,
-    );
+    console.error(`${page}: the last release has \`${name}\`: keep it, or name it in a changeset`);
     process.exitCode = 1;
   }

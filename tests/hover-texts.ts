@@ -3,7 +3,7 @@ import ts from 'typescript';
 
 const MEMBER = ts.SymbolFlags.Property | ts.SymbolFlags.Method | ts.SymbolFlags.Accessor;
 
-/** Checks the exports of the files, and the members of their classes and interfaces. Advice after `@deprecated` counts as text. */
+/** Checks the exports of the files, and the members of their classes and interfaces. */
 export function namesWithoutHoverText(entries: readonly string[]): readonly string[] {
   const program = ts.createProgram(entries, {
     module: ts.ModuleKind.NodeNext,
@@ -13,10 +13,7 @@ export function namesWithoutHoverText(entries: readonly string[]): readonly stri
     types: [],
   });
   const checker = program.getTypeChecker();
-  const isCurrent = (symbol: ts.Symbol): boolean =>
-    !symbol.getJsDocTags(checker).some(({ name, text }) => name === 'deprecated' && text !== undefined);
-  const isSilent = (symbol: ts.Symbol): boolean =>
-    isCurrent(symbol) && symbol.getDocumentationComment(checker).length === 0;
+  const isSilent = (symbol: ts.Symbol): boolean => symbol.getDocumentationComment(checker).length === 0;
   const exported = entries.flatMap((entry) => {
     const file = program.getSourceFile(entry);
     const module = file && checker.getSymbolAtLocation(file);
@@ -24,11 +21,9 @@ export function namesWithoutHoverText(entries: readonly string[]): readonly stri
     return checker.getExportsOfModule(module);
   });
   return exported
-    .filter(isCurrent)
     .map((symbol) =>
       (symbol.flags & ts.SymbolFlags.Alias) === 0 ? symbol : checker.getAliasedSymbol(symbol),
     )
-    .filter(isCurrent)
     .flatMap((symbol) => {
       const members = [...(symbol.members?.values() ?? []), ...(symbol.exports?.values() ?? [])].filter(
         ({ flags, name }) => (flags & MEMBER) !== 0 && !name.startsWith('#') && name !== 'prototype',

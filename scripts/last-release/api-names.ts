@@ -6,8 +6,6 @@ interface ApiPage {
   readonly exports: ReadonlyMap<string, readonly string[]>;
   /** The declarations of each name, also of the types without an export. */
   readonly declarations: ReadonlyMap<string, ts.Node>;
-  /** As `Name` or `Name.member`. The page lists them nowhere else. */
-  readonly deprecated: ReadonlySet<string>;
 }
 
 const allOf = (text: string, pattern: RegExp): string[] => [...(text.match(pattern) ?? [])];
@@ -29,9 +27,7 @@ function readPage(page: string): ApiPage {
       );
     }
   }
-  const [, list = ''] = page.split(/^## Deprecated$/mu);
-  const listed = allOf(list, /(?<=^- ).*?(?=: )/gmu).join();
-  return { exports, declarations, deprecated: new Set(allOf(listed, /[\w$.]+/gu)) };
+  return { exports, declarations };
 }
 
 /** Returns the members of a declaration at any depth, with those that it inherits from types of the same page. */
@@ -48,7 +44,7 @@ function membersOf(page: ApiPage, name: string): ReadonlySet<string> {
   return members;
 }
 
-/** Returns what `released` has and `present` lacks, as `Name` or `Name.member`. A deprecated name exists, but can be removed. */
+/** Returns what `released` has and `present` lacks, as `Name` or `Name.member`. */
 export function removedNames(released: string, present: string): readonly string[] {
   const before = readPage(released);
   const now = readPage(present);
@@ -61,5 +57,5 @@ export function removedNames(released: string, present: string): readonly string
       const kept = membersOf(now, name);
       return [...membersOf(before, name)].flatMap((member) => (kept.has(member) ? [] : `${name}.${member}`));
     });
-  return [...new Set([...names, ...members])].filter((name) => !now.deprecated.has(name));
+  return [...new Set([...names, ...members])];
 }

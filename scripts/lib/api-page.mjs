@@ -27,8 +27,6 @@ export function apiPage(directory) {
       names: declarations.exportsOf(resolve(directory, target.import.types)),
     }));
 
-  const deprecated = takeDeprecated(entries.map(({ names }) => names));
-
   /** The name under which the page shows each declaration. */
   const shown = new Map();
   for (const [exportedAs, { nodes }] of entries.flatMap(({ names }) => [...names]))
@@ -59,51 +57,7 @@ export function apiPage(directory) {
     .map(([, { name: localName, nodes }]) => [localName.replace(/\$\w+$/, ''), nodes]);
   if (others.length > 0) text += '\n## Types without an export\n';
   for (const [localName, nodes] of others.sort(byName)) text += section(localName, nodes, anchors);
-  return text + deprecatedSection(deprecated);
-}
-
-/** Returns the advice in the `@deprecated` tag of a declaration, or undefined if it has none. */
-function adviceOf(node) {
-  const tag = node.jsDoc?.at(-1)?.tags?.find(ts.isJSDocDeprecatedTag);
-  return tag && (ts.getTextOfJSDocComment(tag.comment) ?? '').replace(/\s+/g, ' ');
-}
-
-/** Returns the deprecated members of a declaration, at any depth. */
-function deprecatedIn(node) {
-  const found = [];
-  ts.forEachChild(node, (child) => {
-    found.push(...(adviceOf(child) === undefined ? deprecatedIn(child) : [child]));
-  });
-  return found;
-}
-
-/** Removes the deprecated names from the exports of each entry. Returns them and all deprecated members, with the advice. */
-function takeDeprecated(exportsOfEntries) {
-  const deprecated = new Map();
-  for (const names of exportsOfEntries) {
-    for (const [name, { nodes = [] }] of names) {
-      const advice = nodes.map(adviceOf);
-      if (nodes.length > 0 && !advice.includes(undefined)) {
-        deprecated.set(name, advice[0]);
-        names.delete(name);
-      } else {
-        for (const member of nodes.flatMap(deprecatedIn))
-          if (member.name !== undefined) deprecated.set(`${name}.${member.name.getText()}`, adviceOf(member));
-      }
-    }
-  }
-  return deprecated;
-}
-
-/** Returns one list, in which names with the same advice share a line. */
-function deprecatedSection(deprecated) {
-  const lines = new Map();
-  for (const [name, advice] of [...deprecated].sort(byName))
-    lines.set(advice, [...(lines.get(advice) ?? []), `\`${name}\``]);
-  const list = [...lines].map(([advice, names]) => `- ${names.join(', ')}: ${advice}\n`).join('');
-  return list === ''
-    ? ''
-    : `\n## Deprecated\n\nThese names still work, but the next release can remove them.\n\n${list}`;
+  return text;
 }
 
 const byName = ([left], [right]) => (left < right ? -1 : 1);
@@ -118,13 +72,8 @@ function section(name, nodes, anchors) {
 
 function codeOf(node, hasComment) {
   const source = node.getSourceFile();
-  let code = '';
-  let at = node.getStart(source, hasComment);
-  for (const member of deprecatedIn(node)) {
-    code += source.text.slice(at, member.getFullStart());
-    at = member.getEnd();
-  }
-  return (code + source.text.slice(at, node.getEnd()))
+  return source.text
+    .slice(node.getStart(source, hasComment), node.getEnd())
     .replace(/^((?:\/\*\*[^]*?\*\/\s*)?)(?:export )?declare /, '$1')
     .replace(/^ *#private;\n/gm, '')
     .replace(/\b(\w+)\$\w+\b/g, '$1')

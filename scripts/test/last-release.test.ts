@@ -27,14 +27,12 @@ test.each([
     page(UNEXPORTED, SMALL_STORE),
     ['Store.close', 'Store.force'],
   ],
-  ['an export that only a piece of advice mentions', page(STORE), page(deprecated('`Old`')), ['Store']],
 ])('the loss of %s is found', (_what, released, present, names) => {
   expect(removedNames(released, present)).toEqual(names);
 });
 
 test.each([
   ['a deprecated name is removed', page(deprecated('`Old`')), page()],
-  ['a name becomes deprecated', page(STORE), page(deprecated('`Old`, `Store`'))],
   ['a type without an export is removed', page(UNEXPORTED, STORE), page()],
   [
     'a member moves to a base class',

@@ -153,6 +153,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
     'restore --from s3://backups/pact --to-time 2026-12-31T08:00:00Z --data-dir /var/lib/pact/journal',
   ],
   'start-over': ['start-over --config /etc/pact/journal.toml'],
+  'reset-time': ['reset-time'],
   import: ['import /var/lib/pact/old-journal --dry-run'],
   verify: ['verify', 'verify /var/lib/pact/journal'],
   'wal inspect': ['wal inspect /var/lib/pact/journal'],

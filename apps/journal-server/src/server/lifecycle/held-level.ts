@@ -6,7 +6,7 @@ import { ServerError } from './errors.ts';
 
 type StoredLog = Pick<LogStore, 'entries' | 'firstIndex' | 'lastIndex'>;
 
-/** Returns the rules of the last command in the log, which the member may not have applied yet. */
+/** Returns the rules of the last command in the log, which the member has possibly not applied yet. */
 function lastRules(log: StoredLog): number | undefined {
   for (let index: number = log.lastIndex(); index >= log.firstIndex(); index -= 1) {
     const [entry] = log.entries(toLogIndex(index), toLogIndex(index + 1), 0);
