@@ -53,7 +53,7 @@ const NOT_FOUND = 5;
 export const isNotFound = (error: unknown): boolean =>
   error instanceof Error && 'grpcCode' in error && error.grpcCode === NOT_FOUND;
 
-/** Throws if a name is a pattern, so that no node gets such a name. Earlier versions accepted them. */
+/** Throws if a name is a pattern, so that no node gets such a name. Stored data can have such names. */
 export async function checkPatterns(journal: JournalClient, names: readonly ComputeNodeId[]): Promise<void> {
   const patterns = names.filter((name) => PATTERN.test(name));
   if (patterns.length === 0) return;

@@ -19,7 +19,7 @@ export function register(program: Command, context: CliContext): void {
   command.action(async (named: SiteKind, names: readonly string[], flags: ChangeFlags) => {
     const kind = storedKind(named);
     const keys = names.map((name) => storedAs(named, name)[1]);
-    // Earlier versions stored keys as they were written.
+    // Old entries have their keys as they were written.
     const spellings = new Set(keys.flatMap((key) => [canonicalKey(kind, key), key]));
     const items = [...spellings].map((key) => ({ action: 'Unset', key }));
     await commitChange(context, flags, () => {
