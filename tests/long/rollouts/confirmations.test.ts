@@ -169,9 +169,9 @@ it('a subscriber has a change only after a boot, and cannot take part in a rollo
 it('names an older pact-node in the plan of a reboot, and changes no node', async () => {
   (await following('r1', 2)).poll({ 'pact-level': '' });
   const set = 'set kernel vm.k 1 --vcluster r --rollout 1 --reboot';
-  await shows(`${set} --plan`, 'r1: needs a newer pact-node to take part in a rollout');
-  expect((await attempt(`${set} --wait`)).stdout).toContain('r1: failed: needs a newer pact-node');
-  expect((await status()).wave).toBe(0);
+  const refusal = 'r1: needs a newer pact-node to take part in a rollout';
+  await expect.poll(async () => (await attempt(`${set} --plan`)).stderr, PATIENCE).toContain(refusal);
+  expect(await attempt(`${set} --wait`)).toMatchObject({ code: 4, stderr: expect.stringContaining(refusal) });
 });
 
 it('names the change after which Slurm has drained nodes, on every member', async () => {

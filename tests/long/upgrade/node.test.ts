@@ -172,21 +172,13 @@ it('a pact-node without a level boots and gets commits, and a rollout names it',
   expect([code, image.read('/etc/motd')], output).toEqual([0, 'booted']);
   image.watch(program);
   await expect
-    .poll(() => set('planned --rollout 1 --plan'), { timeout: 60_000 })
+    .poll(() => set('planned --rollout 1 --plan').catch(String), { timeout: 60_000 })
     .toContain('outdated1: needs a newer pact-node');
   await set('committed --wait');
   expect(image.read('/etc/motd')).toBe('committed');
 
   await admin(cluster, 'policy', 'set', 'outdated', '--set', 'rollout=1,100%');
   await expect(set('refused --wait')).rejects.toThrow('install pact-node 0.21 or newer');
-  const status = JSON.parse(
-    (await runHere(['--endpoint', cluster.localSocket(1), 'rollout', 'status', '--json'])).stdout,
-  ) as unknown;
-  expect(status).toMatchObject({
-    state: 'undone',
-    wave: 0,
-    nodes: [{ names: 'outdated1', output: 'needs a newer pact-node' }],
-  });
   expect(image.read('/etc/motd')).toBe('committed');
 });
 

@@ -137,7 +137,7 @@ test('the time limits of a queued change count from the end of its wait', async 
   expect(await site.secondsUntil(queued, 'undo')).toBeCloseTo(300, -1);
 });
 
-describe('an older pact-node', () => {
+describe('an older pact-node that appears after the start', () => {
   const older = { level: undefined, boot: undefined };
 
   test.each([
@@ -145,8 +145,8 @@ describe('an older pact-node', () => {
     ['change packages', { manage_packages: true }, { packages: { htop: '3' } }, {}],
   ])('cannot %s, so such a rollout changes no node', async (_, policy, items, options) => {
     const site = await aSite({ nodes: ['n1'], policy });
-    site.node('n1').follow(() => older);
     const id = await site.submit(items, options);
+    site.node('n1').follow(() => older);
     await site.pass(5);
     expect(await site.status(id)).toMatchObject({
       state: 'undone',
@@ -157,8 +157,8 @@ describe('an older pact-node', () => {
 
   test('does not pass a rollout of adopted updates', async () => {
     const site = await aSite({ nodes: ['n1'] });
-    site.node('n1').follow(() => ({ level: OLDEST_RELEASE.level - 1 }));
     const id = await site.submit({ files: { '/etc/pact/updates': await site.store('adoptions') } });
+    site.node('n1').follow(() => ({ level: OLDEST_RELEASE.level - 1 }));
     await site.pass(5);
     expect(await site.status(id)).toMatchObject({
       state: 'undone',

@@ -4,6 +4,7 @@ import { fromJson, toJson } from '@pact-journal/journal-proto';
 import type { ChangeOutcome } from '@pact-journal/journal-state/internal/effect';
 import { describe, expect, test } from 'vitest';
 import { aSite, checks, hasJob, SYSCTL, type Site } from '../site.ts';
+import { send, sysctl } from './requests.ts';
 
 const NEEDS = 'needs a newer pact-node';
 
@@ -24,20 +25,29 @@ describe('a running one', () => {
   test.each([
     ['rolling', {}],
     ['strict', { rollout: undefined }],
-  ])('lets a %s rollout change no node, and is named with the step', async (_, policy) => {
+  ])('makes the leader refuse a %s rollout and its plan, and is named with the step', async (_, policy) => {
     const site = await aSite({ policy });
     outdate(site, 'n2');
     site.node('n3').follow(() => ({ level: undefined }));
-    const id = await site.submit(SYSCTL, { waves: '1,100%' });
+    const { entryCount } = site.state;
+    for (const dryRun of [true, false])
+      await expect(send(site, sysctl('1'), { waves: '1,100%' }, { dryRun })).rejects.toThrow(
+        `n[2-3]: ${NEEDS} to take part in a rollout: install pact-node 0.21 or newer there, or commit without checks with --now`,
+      );
+    expect(site.state.entryCount).toBe(entryCount);
+  });
+
+  test('ends a rollout that has no wave yet, and is named with the step', async () => {
+    const site = await aSite();
+    const id = await site.submit();
+    outdate(site, 'n2');
     await site.pass(5);
     expect(await site.status(id)).toMatchObject({
       state: 'undone',
       wave: 0,
-      reason: expect.stringContaining(
-        'install pact-node 0.21 or newer there, or commit without checks with --now',
-      ),
+      reason: expect.stringContaining('install pact-node 0.21 or newer there'),
     });
-    expect(await listed(site, id)).toEqual([`n[2-3] failed ${NEEDS}`]);
+    expect(await listed(site, id)).toEqual([`n2 failed ${NEEDS}`]);
   });
 
   test('gets a commit', async () => {

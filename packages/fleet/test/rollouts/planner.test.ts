@@ -118,12 +118,10 @@ describe('under the policy rollout', () => {
     });
   });
 
-  test('the plan warns of what an undo cannot take back, and of nodes that are too old', async () => {
+  test('the plan warns of what an undo cannot take back', async () => {
     const site = await aSite({ policy: { manage_packages: true } });
-    site.node('n2').follow(() => ({ level: undefined }));
     const notes = notesOf(await send(site, entry(aCommit(LAB, { packages: { htop: '3' } })), {}, DESCRIBE));
     expect(notes).toContain('a revert cannot take back what package scripts have done');
-    expect(notes).toContain('needs a newer pact-node to take part in a rollout: install pact-node 0.21');
     expect(notes).toContain('this will be a rollout in');
   });
 

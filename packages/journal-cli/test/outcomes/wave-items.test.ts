@@ -60,8 +60,9 @@ it('an older pact-node cannot install adopted updates, and the plan says so', as
   const older = new MemoryNode('z1', () => journal.member);
   const { sequence: applied, stamp } = older.fetch().header;
   older.wait({ stamp, applied, problems: [] }, () => undefined);
-  const { stdout } = await journal.run(
+  const { code, stderr } = await journal.run(
     'set files /etc/pact/updates --content adoptions --vcluster z --rollout 1 --plan',
   );
-  expect(stdout).toContain('z1: needs a newer pact-node to take part in a rollout');
+  expect(code).toBe(4);
+  expect(stderr).toContain('z1: needs a newer pact-node to take part in a rollout');
 });

@@ -7,7 +7,7 @@ import {
 } from '@pact-journal/journal-state';
 import type { Steps } from '@pact-journal/journal-state/internal/config';
 import { uncheckedIn } from '@pact-journal/journal-state/internal/reasons';
-import { isOutdated, NEEDS_UPGRADE, UPGRADE_ADVICE } from '@pact-journal/journal-state/internal/rollouts';
+import { isOutdated, NEEDS_UPGRADE } from '@pact-journal/journal-state/internal/rollouts';
 import { SLURM_PATH } from '@pact-journal/journal-state/internal/items';
 import type { Compared } from './describe.ts';
 import { hostsOf, nodesAmong } from './findings.ts';
@@ -17,7 +17,6 @@ const HOOK = '/etc/pact/hooks/observe';
 /** A node reports its unknown checks only in a rollout, so a plan looks at this many earlier ones. */
 const ROLLOUTS_MAX = 5;
 const NOTES_MAX = 20;
-const OUTDATED = `${NEEDS_UPGRADE} to take part in a rollout: ${UPGRADE_ADVICE}`;
 
 function whyAbsent(state: JournalState, contacts: NodeContacts, id: ComputeNodeId): string | undefined {
   const contact = contacts.get(id)?.contact;
@@ -78,8 +77,6 @@ export function* checkNotes(
     if (policy && !byVCluster.has(policy.vcluster_id))
       byVCluster.set(policy.vcluster_id, policyTexts(state, contacts, policy));
     const texts = [...(byVCluster.get(policy?.vcluster_id ?? '') ?? [])];
-    const contact = contacts.get(node)?.contact;
-    if (contact?.follows === true && isOutdated(contact.lastPoll)) texts.unshift(OUTDATED);
     const last = earlier.find(({ places }) => places.has(node));
     const checks = last?.unknown.get(node);
     if (last && checks)

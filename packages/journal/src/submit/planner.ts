@@ -16,6 +16,7 @@ import { ComparisonRunner, type ComparisonResult } from '../effect/comparisons.t
 import { deliveryOf } from '../effect/delivery.ts';
 import { proposedEffect } from '../effect/describe.ts';
 import { unsupportedNotes, type NodeContacts, type Note } from '../effect/notes.ts';
+import { outdatedRefusal } from '../effect/outdated-nodes.ts';
 import { disklessNotes, generalNote, rolloutNotes, summaryOf } from '../effect/rollout-notes.ts';
 import type { JournalMember } from '../member/member.ts';
 import { notPossible } from '../rpc/errors.ts';
@@ -191,6 +192,9 @@ export class Planner {
           compared &&
           (await runWithPauses(deliveryOf(reader, compared, options, presence.isRunning)));
         const delivery = found ? await this.#feasible(subject, options, found) : {};
+        const refusal =
+          compared && delivery.plan && (await runWithPauses(outdatedRefusal(compared, presence.contacts)));
+        if (refusal !== undefined) return { refusal };
         if (purpose !== 'describe') return delivery;
         const notes = await this.#notesOf(subject, delivery, comparison, presence.contacts);
         const hasNotes = notes.length + (compared?.findings.needs.size ?? 0) > 0;
