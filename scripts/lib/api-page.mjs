@@ -128,7 +128,7 @@ class Declarations {
     const found = new Map();
     const visit = (node, path) => {
       // Some classes are only for reading. Their constructors take internal types.
-      if (ts.isConstructorDeclaration(node) || adviceOf(node) !== undefined) return;
+      if (ts.isConstructorDeclaration(node)) return;
       if (ts.isIdentifier(node)) {
         const { nodes: used, path: place, name } = this.#resolve(path, { name: node.text });
         if (used === undefined || found.has(used[0])) return;

@@ -6,7 +6,6 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, expect, it, onTestFinished } from 'vitest';
 import { admin, Image, PACT_NODE, run, type Result } from '../../system/node/image.ts';
 import { needs } from '../../support/programs.ts';
-import { runHere } from '../../support/server/run-cli.ts';
 import { SecuredCluster } from '../../support/server/secured-cluster.ts';
 
 /** Its `pact-node` sends no `pact-level`. */
