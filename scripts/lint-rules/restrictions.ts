@@ -30,7 +30,8 @@ const IMPURE_GLOBALS = [
 export const RESTRICTIONS: OxlintOverride[] = [
   {
     files: ['{apps,packages}/*/src/**/*.{ts,tsx}'],
-    excludeFiles: ['packages/journal-state/**'],
+    // The coordination library counts its own levels, from 0 to 3.
+    excludeFiles: ['packages/journal-state/**', 'packages/raft/src/coordination/**'],
     rules: { 'pact/no-old-levels': 'error' },
   },
   {

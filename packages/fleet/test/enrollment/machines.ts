@@ -10,7 +10,6 @@ import {
 } from '@pact-journal/journal-auth/internal/node-certificates';
 import { ENROLL_PATH, RENEW_PATH } from '@pact-journal/journal-auth/internal/wire';
 import { enrollment } from '@pact-journal/journal-proto';
-import type { CertificateSigner, NodeRequest } from '../../src/host.ts';
 import { asNode, send, settled, type Received, type Sent } from '../requests/http.ts';
 import { ADMIN, aSite } from '../site.ts';
 
@@ -87,7 +86,7 @@ export async function registeredSite({ members = 1, bmcSerial = '' } = {}) {
       send(memberId === undefined ? group.leader : group.member(memberId), path, {
         address: '10.0.0.5',
         port: ROOT_PORT,
-        connection: { binding, destroyed: false, socket: new Socket() } as NodeRequest['connection'],
+        connection: { binding, destroyed: false, socket: new Socket() },
         body: sent.body ?? certificateRequest(),
         ...sent,
         headers: { 'mac-address': MAC, ...sent.headers },
