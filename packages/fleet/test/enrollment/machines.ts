@@ -10,6 +10,7 @@ import {
 } from '@pact-journal/journal-auth/internal/node-certificates';
 import { ENROLL_PATH, RENEW_PATH } from '@pact-journal/journal-auth/internal/wire';
 import { enrollment } from '@pact-journal/journal-proto';
+import type { CertificateSigner } from '../../src/host.ts';
 import { asNode, send, settled, type Received, type Sent } from '../requests/http.ts';
 import { ADMIN, aSite } from '../site.ts';
 
