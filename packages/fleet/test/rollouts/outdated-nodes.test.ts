@@ -4,7 +4,7 @@ import { fromJson, toJson } from '@pact-journal/journal-proto';
 import type { ChangeOutcome } from '@pact-journal/journal-state/internal/effect';
 import { describe, expect, test } from 'vitest';
 import { aSite, checks, hasJob, SYSCTL, type Site } from '../site.ts';
-import { send, sysctl } from './requests.ts';
+import { rollback, send, sysctl } from './requests.ts';
 
 const NEEDS = 'needs a newer pact-node';
 
@@ -56,6 +56,15 @@ describe('a running one', () => {
     const sequence = await site.submit(SYSCTL, { now: true });
     await site.pass(1);
     expect(node.header?.sequence).toBe(sequence);
+  });
+
+  test('makes the leader refuse a rollback that no other running node can try', async () => {
+    const site = await aSite({ nodes: ['n1'] });
+    await site.assign('off1', 'lab');
+    const first = await site.submit({ kernel: { 'vm.a': '0' } }, { now: true });
+    await site.submit(SYSCTL, { now: true });
+    outdate(site, 'n1');
+    await expect(send(site, rollback(first))).rejects.toThrow(`n1: ${NEEDS}`);
   });
 
   test('does not stop a rollback', async () => {

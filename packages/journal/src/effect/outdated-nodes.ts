@@ -8,17 +8,14 @@ import type { NodeContacts } from './notes.ts';
 const goesBack = ({ change, entry_type }: Described): boolean =>
   entry_type === 'Rollback' || (change?.undoes ?? change?.restores) !== undefined;
 
-/** Returns the refusal with the names of those nodes, or undefined. They never keep the other nodes from taking a change back. */
+/** Returns the refusal with the names of those nodes, or undefined. A rollback starts if another running node can try it. */
 export function* outdatedRefusal(
   { changes, findings }: Compared,
   contacts: NodeContacts,
 ): Steps<string | undefined> {
-  if (changes.some(goesBack)) return undefined;
-  const outdated = yield* nodesAmong(findings.affected, (id) => {
-    const contact = contacts.get(id)?.contact;
-    return contact?.follows === true && isOutdated(contact.lastPoll);
-  });
-  if (outdated.size === 0) return undefined;
+  const running = yield* nodesAmong(findings.affected, (id) => contacts.get(id)?.contact?.follows === true);
+  const outdated = yield* nodesAmong(running, (id) => isOutdated(contacts.get(id)?.contact?.lastPoll));
+  if (outdated.size === 0 || (changes.some(goesBack) && outdated.size < running.size)) return undefined;
   const { nodes } = yield* hostsOf(outdated);
   return `${nodes}: ${NEEDS_UPGRADE} to take part in a rollout: ${UPGRADE_ADVICE}`;
 }

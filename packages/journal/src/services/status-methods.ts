@@ -47,12 +47,14 @@ export function statusMethods(
     listMembers: member.rpc.unary(methods.listMembers, (_request, context) => membersByLeader(context)),
     getStatus: atMember(member, methods.getStatus, async (_request, context) => {
       const [details, byLeader] = await Promise.all([host.details(), membersByLeader(context)]);
-      const { entryCount: entries, operationCount: operations, headHash } = state();
+      const { entryCount: entries, operationCount: operations, headHash, level } = state();
+      // On old data, the cluster keeps its level until a member of this version leads.
+      const isBehind = level.isOutdated && entries > 0;
       return {
         ...{ ...facts(), ...details, ...byLeader, entries, operations, headHash },
         version: group.level.levels.self.version,
         uptimeMs: Math.round(performance.now() - host.startedMs),
-        featureLevel: member.featureLevel(),
+        featureLevel: isBehind ? level.applied : member.featureLevel(),
       };
     }),
     getDigest: atMember(member, methods.getDigest, ({ marksAfter, asker }) => {
