@@ -94,7 +94,6 @@ describe('a node', () => {
     expect(apply({ type: 'AssignNode', node_id: 'n1', vcluster_id: 'ml' })).toEqual({
       staleOverlays: [],
       assigned: ['n1'],
-      assignment: 'n1',
     });
     expect(apply({ type: 'AssignNode', node_id: 'n1', vcluster_id: 'ml' })).toEqual({ staleOverlays: [] });
     expect(apply({ type: 'UpdateNodeState', node_id: 'n1', state: 'Drifted' })).toEqual({

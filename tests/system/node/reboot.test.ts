@@ -124,8 +124,8 @@ it('names the nodes that cannot reboot', async () => {
     'c1: failed: cannot reboot: the node has no hook idle',
   );
   rmSync(image.at(BOOT_ID));
-  await pact('set files /etc/motd --content older --node c1 --wait');
-  expect((await attempt(change('c'))).stderr).toContain('c1: cannot reboot: needs a newer pact-node');
+  await pact('set files /etc/motd --content without-boot-id --node c1 --wait');
+  expect((await attempt(change('c'))).stderr).toMatch(/c1: cannot reboot$/mu);
   expect((await attempt('set kernel vm.k 1 --node c1 --reboot')).stderr).toContain('--reboot needs waves');
   expect((await attempt(`${change('c')} --max-down 10001`)).stderr).toContain('--max-down: ');
 });
