@@ -105,7 +105,7 @@ describe('a login', () => {
       expect.stringContaining(' -oBatchMode=yes '),
     ]);
     expect(logins.filter((line) => line.includes('sbatch'))).toEqual([
-      expect.stringContaining(String.raw`'\''sbatch'\'' '\''--parsable'\'' `),
+      expect.stringContaining('$(sbatch --parsable '),
     ]);
   });
 
