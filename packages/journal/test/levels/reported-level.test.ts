@@ -24,7 +24,11 @@ test('the status has the level of old data until it has risen', async () => {
     startedMs: 0,
   });
   const reported = async () => {
-    const call = new IncomingCall<Caller>(ORIGIN, { ':path': getStatus.path }, { kind: 'unauthenticated' });
+    const call = new IncomingCall<Caller>(
+      ORIGIN,
+      { ':path': getStatus.path },
+      { kind: 'unauthenticated', expiresAtMs: Infinity },
+    );
     const bytes = await (methods.getStatus as UnaryMethod<Caller>).handle(Buffer.alloc(0), call);
     return getStatus.responseDeserialize(Buffer.from(bytes)).featureLevel;
   };
