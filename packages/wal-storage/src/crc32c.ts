@@ -1,5 +1,5 @@
 /**
- * CRC32C in JavaScript, so that the package works in a bundle. Node has only the CRC-32 of zlib.
+ * CRC32C in JavaScript, so that the package works in a bundle. Node has only the CRC-32 of zlib, and none of our dependencies has CRC32C.
  *
  * It reads eight bytes per step ("slicing-by-8"). A log line of 600 bytes takes 1.1 µs, compared with 2.1 µs for one byte
  * per step, and 0.5 µs in a native module.
