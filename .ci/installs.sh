@@ -31,10 +31,13 @@ case $1 in
     node --input-type=module - "$checkout"/packages/*/ <<'END'
 import { readFileSync } from 'node:fs';
 for (const folder of process.argv.slice(2)) {
-  const { name, engines } = JSON.parse(readFileSync(`${folder}/package.json`, 'utf8'));
+  const { name, engines, exports } = JSON.parse(readFileSync(`${folder}/package.json`, 'utf8'));
   // The packages that the server consists of need a newer Node.
   const [, oldest] = /^>=(\d+)/.exec(engines.node);
-  if (parseInt(process.versions.node) >= Number(oldest)) await import(name);
+  if (parseInt(process.versions.node) < Number(oldest)) continue;
+  // A package that only its siblings use has no main entry point.
+  const internal = Object.keys(exports).filter((path) => path.startsWith('./internal/') && exports[path] !== null);
+  for (const path of '.' in exports ? ['.'] : internal) await import(name + path.slice(1));
 }
 END
     ;;
