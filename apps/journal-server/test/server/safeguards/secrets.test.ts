@@ -45,7 +45,6 @@ async function twoMembers() {
       leaderClient: { ask },
       askMember: ask,
       requireLeader: () => undefined,
-      checkLevel: () => undefined,
     };
     const { methods = {}, secrets } = secretsFeature(member as never, backup, {
       quoting: () => outputs,
